@@ -25,6 +25,8 @@ const MOST_PENDING: usize = 250;
 pub(super) struct Follower {
     pub dealer: Arc<Dealer>,
     pub viewer: Viewer,
+    /// Whether the viewer was a spectator when they got the last step.
+    pub is_spectator: bool,
     table: TableId,
     steps: broadcast::Receiver<Arc<Step>>,
     /// The end of the last step that has arrived.
@@ -53,6 +55,7 @@ impl Dealer {
         let follower = Follower {
             dealer: Arc::clone(self),
             viewer: viewer.clone(),
+            is_spectator: true,
             table,
             steps,
             place,
@@ -87,6 +90,7 @@ impl Follower {
             let first = self.pending.front().zip(newest);
             let wait = first.map(|(first, newest)| self.dealer.time_until_shown(first, newest, &self.viewer));
             if wait.is_some_and(|wait| wait.is_zero()) {
+                self.is_spectator = newest.is_none_or(|newest| newest.is_spectator(&self.viewer));
                 return Ok(self.pending.pop_front());
             }
             if self.goal.is_some() && self.pending.len() < MOST_PENDING {

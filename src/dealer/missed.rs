@@ -45,10 +45,7 @@ impl Dealer {
         // Everything that the next hand begins with comes before it.
         let until = next.map_or(end.table.seq, |(_, start)| start.table_tip.seq);
         let (tip, changes) = self.table_events(goal.id, from.table, until).await?;
-        let rest = match from.hand {
-            Some(hand) => Some(self.rest_of(hand, from.hand_tip, &end).await?),
-            None => None,
-        };
+        let rest = if from.hand.is_some() { Some(self.rest_after(goal.id, &from, &end).await?) } else { None };
         let to = TablePlace { table: tip, hand_tip: rest.as_ref().map_or(from.hand_tip, |rest| rest.tip), ..from };
         if to != from {
             let (told, earlier) = rest.map_or((Vec::new(), None), |rest| (rest.events, Some(rest.hand)));
@@ -106,9 +103,16 @@ impl Dealer {
     }
 
     /// The hand at this place, as it was then.
-    pub(super) async fn hand_at(&self, place: &TablePlace) -> Result<EarlierHand, DealerError> {
-        let id = place.hand.ok_or(DealerError::PlaceUnknown)?;
-        Ok(self.rest_of(id, place.hand_tip, place).await?.hand)
+    pub(super) async fn hand_at(&self, table: TableId, place: &TablePlace) -> Result<EarlierHand, DealerError> {
+        Ok(self.rest_after(table, place, place).await?.hand)
+    }
+
+    /// The rest of the hand at this place. A resume token can be forged, so the hand must really belong there.
+    /// Otherwise a seat at one table would show the hands of all others without their `spectator_delay`.
+    async fn rest_after(&self, table: TableId, place: &TablePlace, end: &TablePlace) -> Result<Rest, DealerError> {
+        let rest = self.rest_of(place.hand.ok_or(DealerError::PlaceUnknown)?, place.hand_tip, end).await?;
+        let of = rest.hand.get();
+        if of.table == table && of.hand.number() == place.hands { Ok(rest) } else { Err(DealerError::PlaceUnknown) }
     }
 
     /// What happened in a hand after a record. Of the latest hand, only what the end knows.

@@ -56,6 +56,8 @@ impl Late {
 pub(super) struct Backlog {
     /// How far the stream has come. It never shows an older state.
     pub seen: TablePlace,
+    /// The viewer has taken a seat since then, so the steps in between are not hidden any more.
+    pub is_released: bool,
     /// A cache of the hands that are over but still hidden, by number. Without it, each update would read them all.
     hidden: BTreeMap<u64, HiddenHand>,
 }
@@ -203,8 +205,8 @@ impl Dealer {
         backlog.hidden.retain(|&number, _| number > late.hands);
         if backlog.seen.hands == late.hands + 1 {
             // The stream has shown the beginning of this hand. But a resume token can come from anybody.
-            let begun = self.hand_at(&backlog.seen).await?;
-            if begun.get().table == cached.id && !self.is_hidden(cached, begun.get()) {
+            let begun = self.hand_at(cached.id, &backlog.seen).await?;
+            if !self.is_hidden(cached, begun.get()) {
                 late.go_on(cached, begun);
             }
         }

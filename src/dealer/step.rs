@@ -47,13 +47,15 @@ impl Step {
     ) -> Result<TableUpdate, DealerError> {
         let viewer = if self.is_public_for(viewer) { &Viewer::Public } else { viewer };
         let events = if is_new { self.events.clone() } else { Vec::new() };
-        let table = if self.table.is_spectator(viewer) {
+        // A public update is shared with other spectators.
+        let is_released = backlog.is_released && *viewer != Viewer::Public;
+        let table = if self.table.is_spectator(viewer) && !is_released {
             // The table can be ahead of its events. Then earlier hands may have to be read.
             let _place = if dealer.hides_latest(&self.table) { Some(dealer.begin_read().await?) } else { None };
             backlog.seen = self.to;
             dealer.show_late(&self.table, viewer, backlog).await?
         } else {
-            dealer.show_table(&self.table, viewer).await?
+            dealer.show_with(&self.table, self.table.latest(), viewer).await?
         };
         if let Some(earlier) = &self.earlier {
             dealer.show(earlier.get(), viewer).await?;

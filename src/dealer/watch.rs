@@ -122,6 +122,7 @@ impl TableWatch {
         let shows_start = mem::take(&mut self.shows_start);
         let news = if shows_start { None } else { self.follower.next().await? };
         let is_new = news.is_some();
+        self.backlog.is_released = !self.follower.is_spectator;
         let Follower { dealer, viewer, .. } = &self.follower;
         if let (false, Some(late)) = (is_new, &self.late) {
             let (events, message) = (Vec::new(), OnceLock::new());

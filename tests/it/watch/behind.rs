@@ -4,8 +4,9 @@ use std::sync::Arc;
 use std::sync::atomic::Ordering;
 use std::time::Duration;
 
-use razz_dealer::dealer::Decks;
+use razz_dealer::dealer::{DealerError, Decks, TablePlace};
 use razz_dealer::engine::{Settings, TableCommand, Viewer};
+use razz_dealer::ledger::TableId;
 use tokio::time::timeout;
 
 use super::scene::Scene;
@@ -97,5 +98,38 @@ async fn hidden_hands_are_not_read_again_for_each_update() {
     }
     let reads = store.hands.load(Ordering::Relaxed);
     assert!(reads <= 8 * HANDS.unsigned_abs(), "{reads} reads for {HANDS} hands");
+    scene.close().await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_forged_resume_token_does_not_show_the_hand_of_another_table() {
+    let ground = Ground::server().await;
+    let (scene, _) = scene(&ground).await;
+    let hidden = scene.house.deal().await;
+    let (dealer, own) = (&scene.house.dealer, TableId([4; 16]));
+    dealer.create_table(own, settings().into(), &context()).await.expect("a table");
+    dealer.deposit(player(3), chips(500), &context()).await.expect("a deposit");
+    let take = TableCommand::TakeSeat { seat: None, player: player(3), chips: chips(500) };
+    dealer.change_table(own, take, &context()).await.expect("a seat");
+
+    let forged = TablePlace { hand: Some(hidden.id), ..TablePlace::default() };
+    let shown = dealer.watch_table(own, &viewer(3), Some(forged)).await.expect("a stream").next().await;
+    assert!(matches!(shown, Err(DealerError::PlaceUnknown)), "{shown:?}");
+    scene.close().await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_spectator_who_sits_down_sees_the_hand_of_each_event() {
+    let ground = Ground::server().await;
+    let (scene, _) = scene(&ground).await;
+    let mut watch = scene.watch(&viewer(3), None).await;
+    watch.next().await.expect("the table");
+    let dealt = scene.house.deal().await;
+    scene.house.dealer.deposit(player(3), chips(500), &context()).await.expect("a deposit");
+    let take = TableCommand::TakeSeat { seat: None, player: player(3), chips: chips(500) };
+    scene.house.change(take).await.expect("a seat");
+    let update = watch.next().await.expect("the deal");
+    assert_eq!(update.table.hand.as_ref().map(|hand| hand.tip), Some(dealt.tip));
+    drop(watch);
     scene.close().await;
 }
