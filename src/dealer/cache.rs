@@ -17,7 +17,7 @@ use crate::store::StoreError;
 
 /// What a slot takes in memory beside its table: the locks, the counters, the links of the list, and the place of its
 /// hand.
-const SLOT_BYTES: usize = 320;
+const SLOT_BYTES: usize = 360;
 
 /// A table's place in the cache.
 #[derive(Debug)]
@@ -28,6 +28,8 @@ pub(super) struct Slot {
     writer: tokio::sync::Mutex<()>,
     /// Held while the snapshot is compared with the store, so that readers who come together share one lookup.
     pub checking: tokio::sync::Mutex<LastCheck>,
+    /// Held while the dealer records whether a player is connected.
+    pub reporting: tokio::sync::Mutex<()>,
     snapshot: Mutex<Snapshot>,
 }
 
@@ -56,6 +58,7 @@ impl Default for Slot {
             commands: Semaphore::new(AT_ONE_TABLE as usize),
             writer: tokio::sync::Mutex::default(),
             checking: tokio::sync::Mutex::default(),
+            reporting: tokio::sync::Mutex::default(),
             snapshot: Mutex::default(),
         }
     }

@@ -149,7 +149,11 @@ impl Dealer {
         // Another dealer may know of a player who leaves, or has lost the connection.
         let cached = self.snapshot(table).await?;
         let place = TablePlace::of(&cached);
-        if timer.place.is_some_and(|timed| timed != place) {
+        // Whoever has moved the hand has its timer. A change of the table alone does not pass the timer on, because it
+        // may be older than the last action here.
+        let is_same_hand = |timed: TablePlace| TablePlace { table: place.table, ..timed } == place;
+        let is_ours = |timed| timed == place || (is_same_hand(timed) && cached.duty().is_some());
+        if !timer.place.is_none_or(is_ours) {
             return Ok(());
         }
         if cached.duty().is_none() {
@@ -157,9 +161,10 @@ impl Dealer {
         }
         let mut failure = None;
         for duty in cached.duties() {
-            // If the table is locked, skip the duties that need the lock. They would delay actions and time-outs.
+            // Do not wait for a lock again for each seat. That would delay actions and time-outs. The hand still gets
+            // its turn, because the lock may be only on the wallet of a player who leaves.
             let is_locked = matches!(failure, Some(DealerError::Store(StoreError::Busy)));
-            if is_locked && !matches!(duty.task, Task::TimeOut | Task::ActForAbsent) {
+            if is_locked && matches!(duty.task, Task::SitOut(_) | Task::FreeSeat(_)) {
                 continue;
             }
             let now = self.now();

@@ -10,7 +10,7 @@ use super::limits::{AT_ONE_TABLE, Crowd, enter};
 use super::prepare::{Prepared, prepare_table, transfer};
 use super::table_request::{Effect, TableRequest};
 use super::{ATTEMPTS, Dealer, DealerError, ending};
-use crate::engine::TableEvent;
+use crate::engine::{Event, TableEvent};
 use crate::ledger::{Seq, TableId};
 use crate::record::{HandRecord, Origin, RequestHash, TableRecord};
 use crate::store::{Commit, Epoch, StoreError};
@@ -105,6 +105,14 @@ impl Dealer {
                 };
             }
         };
+        // An action does not conflict with changes of the table. But another dealer may have recorded a lost
+        // connection, and `reconnect_time` is used before the time bank (R38).
+        if matches!(&effect, Effect::Hand(events) if matches!(events[..], [Event::TimeBankUsed { .. }, ..]))
+            && cached.table.hand().opening().settings.clock.reconnect_ms > 0
+            && !Arc::ptr_eq(&Box::pin(self.current(table, slot)).await?, &cached)
+        {
+            return Ok(None);
+        }
         let event = if let Effect::Table(event) = &effect { Some(event.clone()) } else { None };
         let error = match self.apply(slot, &cached, context, hash, effect, deciding).await {
             Ok(next) => return Ok(Some(Done { table: next, is_new: true, event })),

@@ -6,7 +6,7 @@ use super::cached_table::CachedTable;
 use super::clock::LATE;
 use super::context::RequestContext;
 use super::table_request::TableRequest;
-use crate::engine::{Event, Occupant, Seat, TableCommand, TurnTime};
+use crate::engine::{Event, Seat, TableCommand, TurnTime};
 use crate::record::Micros;
 
 /// Something that the dealer must do.
@@ -56,15 +56,11 @@ impl CachedTable {
     /// Everything that the dealer must do here without a request, the most urgent first. If one thing fails, the others
     /// must not wait for it.
     pub fn duties(&self) -> impl Iterator<Item = Duty> + '_ {
-        let of_seat = |(seat, occupant): (Seat, &Occupant)| {
-            if self.table.must_sit_out(seat) {
-                Some(Task::SitOut(seat))
-            } else {
-                (occupant.leaving && !self.table.is_dealt_in(seat)).then_some(Task::FreeSeat(seat))
-            }
-        };
-        let of_seats = self.table.occupants().filter_map(of_seat).map(|task| Duty { at: AT_ONCE, task });
-        of_seats.chain(self.duty_of_hand())
+        let table = &self.table;
+        let absent = table.occupants().filter(|(seat, _)| table.must_sit_out(*seat));
+        let leaving = table.occupants().filter(|(seat, occupant)| occupant.leaving && !table.is_dealt_in(*seat));
+        let tasks = absent.map(|(seat, _)| Task::SitOut(seat)).chain(leaving.map(|(seat, _)| Task::FreeSeat(seat)));
+        tasks.map(|task| Duty { at: AT_ONCE, task }).chain(self.duty_of_hand())
     }
 
     /// What the dealer must do for the latest hand, or the next one.

@@ -75,7 +75,7 @@ pub struct Presence {
     is_counted: bool,
     /// The last record of the table at which the stream has shown the player as connected.
     connected_at: Option<Seq>,
-    is_closed_by_dealer: Box<dyn Fn() -> bool + Send>,
+    is_closed_by_dealer: Arc<dyn Fn() -> bool + Send + Sync>,
 }
 
 impl Presence {
@@ -85,14 +85,14 @@ impl Presence {
         dealer: Arc<Dealer>,
         table: TableId,
         player: PlayerId,
-        is_closed_by_dealer: impl Fn() -> bool + Send + 'static,
+        is_closed_by_dealer: impl Fn() -> bool + Send + Sync + 'static,
     ) -> Presence {
         Presence {
             dealer,
             key: (table, player),
             is_counted: false,
             connected_at: None,
-            is_closed_by_dealer: Box::new(is_closed_by_dealer),
+            is_closed_by_dealer: Arc::new(is_closed_by_dealer),
         }
     }
 
@@ -123,10 +123,11 @@ impl Drop for Presence {
     fn drop(&mut self) {
         // Without a runtime, the process is ending.
         let (true, Ok(runtime)) = (self.is_counted, Handle::try_current()) else { return };
-        let (dealer, key, is_lost) = (Arc::clone(&self.dealer), self.key.clone(), !(self.is_closed_by_dealer)());
+        let (dealer, key) = (Arc::clone(&self.dealer), self.key.clone());
+        let is_closed_by_dealer = Arc::clone(&self.is_closed_by_dealer);
         runtime.spawn(async move {
             tokio::time::sleep(GRACE).await;
-            if dealer.player_streams.remove(&key) && is_lost {
+            if dealer.player_streams.remove(&key) && !is_closed_by_dealer() {
                 dealer.report_connection(&key, None).await;
             }
         });
@@ -136,6 +137,9 @@ impl Drop for Presence {
 impl Dealer {
     /// Records whether the player has a stream here. A report of the platform after the record `since` stays in force.
     async fn report_connection(&self, key: &Key, since: Option<Seq>) {
+        // One player of a table at a time. Otherwise a locked table would take all permits.
+        let slot = self.cache.slot(key.0);
+        let _reporting = slot.reporting.lock().await;
         for attempt in 1..=ATTEMPTS {
             let Err(error) = Box::pin(self.try_report(key, since)).await else { return };
             tracing::debug!(table = %key.0, %error, "cannot record whether a player is connected");

@@ -19,7 +19,7 @@ const PAUSE: [i64; 2] = [1_000_000, 3_600_000_000];
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(super) struct Timer {
     at: Micros,
-    /// Where the table stood. If it has moved on since, another dealer has moved it, and has a timer of its own.
+    /// Where the table stood. If its hand has moved on since, another dealer has moved it, and has its own timer.
     /// `None`: look in any case.
     pub place: Option<TablePlace>,
     /// How often the dealer has failed at this table.

@@ -2,7 +2,7 @@
 
 use std::io::{self, ErrorKind, IoSlice};
 use std::pin::Pin;
-use std::sync::atomic::{AtomicU64, Ordering};
+use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::sync::{Arc, Mutex, PoisonError};
 use std::task::{Context, Poll, ready};
 use std::time::Duration;
@@ -109,6 +109,8 @@ pub(super) struct Connection {
     /// Nothing more is sent.
     is_shut_down: bool,
     limit: ReadLimit,
+    /// Set by the transport. Cleared when anything arrives from the client.
+    pub is_silent: Arc<AtomicBool>,
 }
 
 impl Connection {
@@ -126,6 +128,7 @@ impl Connection {
             blocked: 0,
             is_shut_down: false,
             limit: ReadLimit::new(),
+            is_silent: Arc::default(),
         }
     }
 
@@ -171,6 +174,9 @@ impl AsyncRead for Connection {
         ready!(self.limit.poll_pause(cx));
         let before = buffer.filled().len();
         let read = Pin::new(&mut self.stream).poll_read(cx, buffer);
+        if read.is_ready() {
+            self.is_silent.store(false, Ordering::Relaxed);
+        }
         let bytes = buffer.filled().len() - before;
         self.missing_preface = self.missing_preface.saturating_sub(bytes);
         if bytes > 0 {

@@ -19,11 +19,19 @@ pub(super) struct Peer {
     pub address: Option<IpAddr>,
     /// When the connection closes.
     pub closing: Closing,
+    /// Whether the client has not answered since the connection began to close. HTTP/2 sends it a ping then.
+    /// `None` for HTTP/1.1.
+    pub is_silent: Option<Arc<AtomicBool>>,
     /// Whether the client has made a call that it was allowed to make.
     pub is_known: Arc<AtomicBool>,
 }
 
 impl Peer {
+    /// Whether the dealer has closed a connection that was still working.
+    pub fn is_closed_by_dealer(&self) -> bool {
+        *self.closing.0.borrow() && !self.is_silent.as_ref().is_some_and(|it| it.load(Ordering::Relaxed))
+    }
+
     /// The client has made a call that it was allowed to make.
     pub fn set_known(&self) {
         // Writing at each call would slow down the other threads.
@@ -42,11 +50,6 @@ impl Closing {
     pub fn new() -> (watch::Sender<bool>, Closing) {
         let (sender, receiver) = watch::channel(false);
         (sender, Closing(receiver))
-    }
-
-    /// Whether the dealer has begun to close the connection.
-    pub fn has_begun(&self) -> bool {
-        *self.0.borrow()
     }
 
     /// Waits until the connection closes.

@@ -2,6 +2,8 @@
 
 use std::convert::Infallible;
 use std::pin::pin;
+use std::sync::Arc;
+use std::sync::atomic::Ordering;
 use std::time::Duration;
 
 use hyper::service::service_fn;
@@ -10,7 +12,7 @@ use hyper_util::server::conn::auto;
 use tokio::time::timeout;
 use tonic::body::Body;
 use tonic::codegen::Service;
-use tonic::codegen::http::{Request, Response};
+use tonic::codegen::http::{Request, Response, Version};
 use tower::ServiceExt;
 use tower::util::BoxCloneSyncService;
 
@@ -62,9 +64,11 @@ impl Transport {
     pub async fn serve(&self, connection: Connection, mut peer: Peer, end: impl Future<Output = ()>) {
         let (is_closing, closing) = Closing::new();
         peer.closing = closing;
+        let is_silent = Arc::clone(&connection.is_silent);
         let service = service_fn(|request: Request<hyper::body::Incoming>| {
             let mut request = request.map(Body::new);
-            request.extensions_mut().insert(peer.clone());
+            let is_silent = (request.version() == Version::HTTP_2).then(|| Arc::clone(&is_silent));
+            request.extensions_mut().insert(Peer { is_silent, ..peer.clone() });
             self.service.clone().oneshot(request)
         });
         let mut serving = pin!(self.http.serve_connection(TokioIo::new(connection), service));
@@ -72,6 +76,7 @@ impl Transport {
             ended = &mut serving => ended,
             () = end => {
                 serving.as_mut().graceful_shutdown();
+                is_silent.store(true, Ordering::Relaxed);
                 is_closing.send_replace(true);
                 let Ok(ended) = timeout(LAST_CALLS, serving).await else { return };
                 ended

@@ -70,13 +70,13 @@ fn grpc<T: Message + Default + Send + 'static>() -> Grpc<EncodedCodec<T>> {
 }
 
 async fn watch_table(dealer: Arc<Dealer>, request: Request<pb::WatchTableRequest>) -> Result<Answers, Status> {
-    let Peer { closing, .. } = request.extensions().get().cloned().unwrap_or_default();
+    let peer: Peer = request.extensions().get().cloned().unwrap_or_default();
     let (asker, request) = access::open(request)?;
     let (table, viewer) = (convert::table_id(&request.table_id), convert::viewer(&request.as_player)).all()?;
     let from = convert::table_place(&request.resume_token, table)?;
     let watch = dealer.watch_table(table, &viewer, from).await?;
     let player = asker.caller.player.clone();
-    let presence = player.map(|player| Presence::new(dealer, table, player, move || closing.has_begun()));
+    let presence = player.map(|player| Presence::new(dealer, table, player, move || peer.is_closed_by_dealer()));
     Ok(Response::new(Box::pin(try_unfold((watch, presence), |(mut watch, mut presence)| async move {
         let update = watch.next().await?;
         if let Some(presence) = &mut presence {

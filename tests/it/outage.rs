@@ -3,7 +3,7 @@
 
 pub mod pooler;
 mod ready;
-mod relay;
+pub mod relay;
 mod set_up;
 mod stalled;
 mod tls;

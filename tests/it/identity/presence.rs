@@ -4,14 +4,15 @@ use std::time::Duration;
 
 use razz_dealer::client::Client;
 use razz_dealer::dealer::RequestContext;
-use razz_dealer::engine::TableCommand;
+use razz_dealer::engine::{TableCommand, Viewer};
 use razz_dealer::identity::Role;
 use razz_dealer::pb;
 use tokio::time::timeout;
 use tonic::Streaming;
 
-use super::scene::{Scene, TABLE};
-use crate::house::{AN_HOUR, context};
+use super::scene::{Scene, TABLE, key, token};
+use crate::house::{AN_HOUR, context, seat};
+use crate::outage::relay::Relay;
 use crate::process::request::{millis, player_id, table_id};
 
 type Updates = Streaming<pb::WatchTableResponse>;
@@ -66,10 +67,10 @@ async fn r38_a_player_is_connected_while_they_watch() {
     expect(&mut table, &["Seat 1 has reconnected"]).await;
 
     // The dealer that ann used before reports her too late.
-    let (store, id) = (scene.store.clone(), table_id(TABLE));
+    let (dealer, id) = (scene.dealer.clone(), table_id(TABLE));
     let of_dealer = RequestContext { actor: "dealer".to_owned(), ..context() };
     let gone = TableCommand::SetConnected { player: player_id("ann"), connected: false };
-    scene.dealer.change_table(id, gone, &of_dealer).await.expect("reported");
+    dealer.change_table(id, gone, &of_dealer).await.expect("reported");
     expect(&mut table, &["Seat 1 has disconnected", "Seat 1 has reconnected"]).await;
 
     // The platform can know that a stream is dead. Only a new one proves that bob is back.
@@ -78,13 +79,17 @@ async fn r38_a_player_is_connected_while_they_watch() {
     platform.tables.set_connected(late).await.expect("reported");
     expect(&mut table, &["Seat 2 has disconnected"]).await;
     assert!(timeout(Duration::from_secs(3), table.message()).await.is_err(), "bob stays disconnected");
-    let again = watch(&mut bob, "").await;
+    let relay = Relay::start(scene.address().to_string()).await;
+    let mut bob = scene.client_at(relay.addr, &token(&key(1), &[Role::Player], "bob", 3600)).await;
+    drop(of_bob);
+    let of_bob = watch(&mut bob, "").await;
     expect(&mut table, &["Seat 2 has reconnected"]).await;
 
-    // A dealer that stops sends its players to another one. They have not lost the connection.
-    let before = store.position(id, None).await.expect("the table");
+    // A dealer that stops sends its players to another one. Only bob, who does not answer, has lost the connection.
+    relay.stall();
     let _folder = scene.stop().await;
     tokio::time::sleep(Duration::from_secs(3)).await;
-    assert_eq!(store.position(id, None).await.expect("the table"), before);
-    drop((of_ann, of_bob, again));
+    let seats = dealer.table(id, &Viewer::Public).await.expect("the table").state.seats;
+    assert_eq!([1, 2].map(|number| seats[seat(number)].as_ref().expect("a player").disconnected), [false, true]);
+    drop((of_ann, of_bob));
 }

@@ -91,10 +91,15 @@ impl Scene {
 
     /// A client with this token.
     pub async fn client_with(&self, token: &str) -> Client {
+        self.client_at(self.address, token).await
+    }
+
+    /// The same through a proxy.
+    pub async fn client_at(&self, address: SocketAddr, token: &str) -> Client {
         let file = tempfile::NamedTempFile::new_in(self.folder.path()).expect("a file");
         let (_, path) = file.keep().expect("it stays");
         fs::write(&path, token).expect("written");
-        Client::connect(Address::from(self.address).with_token(Some(path))).await.expect("a client")
+        Client::connect(Address::from(address).with_token(Some(path))).await.expect("a client")
     }
 
     /// A connection without a token.

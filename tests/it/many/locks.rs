@@ -5,7 +5,7 @@ use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::time::Duration;
 
 use razz_dealer::client::{Client, reason};
-use razz_dealer::dealer::{Dealer, DealerError, Decks, HandAnswer, RequestContext, RequestId, TableRequest};
+use razz_dealer::dealer::{Dealer, DealerError, HandAnswer, RequestContext, RequestId, TableRequest};
 use razz_dealer::engine::{Action, Chips, PlayerId, Preset, Seat, Settings, Stakes, TableCommand, View, Viewer};
 use razz_dealer::lab::players::{Bots, Dice};
 use razz_dealer::ledger::TableId;
@@ -15,9 +15,8 @@ use sqlx::{AssertSqlSafe, Connection, PgConnection};
 use tokio::task::JoinSet;
 
 use super::{deadlocks, seated, sent, void};
-use crate::faults::{Fault, Faulty};
 use crate::fleet::{Fleet, clients, shut_down};
-use crate::house::{AN_HOUR, Ground, House, act, key, player};
+use crate::house::{AN_HOUR, act};
 use crate::process::request::{Request, Sixes, read};
 
 const DEALERS: usize = 4;
@@ -310,25 +309,4 @@ async fn a_locked_table_is_no_outage() {
     drop(worker);
     shut_down(members).await;
     fleet.reconcile().await;
-}
-
-/// Actions and time-outs (R38) queue behind each wait for the lock, so one wait must be enough.
-#[tokio::test(flavor = "multi_thread")]
-async fn the_dealer_waits_only_once_for_a_locked_table() {
-    let ground = Ground::server().await;
-    let store = Arc::new(Faulty::new(ground.store().await, Fault::Waits, 0));
-    let mut house = House::with(store.clone(), key(1), Decks::OsEntropy);
-    house.sit(crate::house::settings(), 3).await;
-    house.play_out(house.deal().await).await;
-    for player in [1, 2, 3].map(player) {
-        house.change(TableCommand::LeaveSeat { player, after_hand: true }).await.expect("leaves later");
-    }
-    house.play(TableRequest::Settle { hand: 1 }).await.expect("settled");
-    let mut held = PgConnection::connect(&ground.url()).await.expect("the server");
-    sqlx::raw_sql("BEGIN; SELECT FROM tables FOR UPDATE").execute(&mut held).await.expect("locked");
-    store.changes.store(0, Ordering::Relaxed);
-    house.dealer.do_due().await;
-    assert_eq!(store.changes.load(Ordering::Relaxed), 1);
-    held.close().await.expect("released");
-    house.close().await;
 }

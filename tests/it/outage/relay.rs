@@ -27,7 +27,7 @@ struct State {
 }
 
 pub struct Relay {
-    addr: SocketAddr,
+    pub addr: SocketAddr,
     state: watch::Sender<State>,
     made: watch::Receiver<u64>,
 }

@@ -132,3 +132,20 @@ async fn a_server_that_was_started_in_the_future_is_no_outage() {
     room.wait(15_000).await;
     assert_eq!(room.told(1), [format!("{first} timed out"), format!("{first} brings in")]);
 }
+
+/// The dealer that takes the action has not heard of the lost connection.
+#[tokio::test]
+async fn a_lost_connection_at_another_dealer_costs_neither_the_timer_nor_the_time_bank() {
+    for thinks_ms in [1_000, 19_000] {
+        let mut room = Room::new(with_clock(10_000, 20_000), 2, 3).await;
+        let seen = room.deal().await;
+        let [first, second, _] = order(&room).await;
+        let (context, lost) = (room.context(), TableCommand::SetConnected { player: player(first), connected: false });
+        room.dealer(1).change_table(TABLE, lost, &context).await.expect("changed");
+        room.wait(thinks_ms).await;
+        room.act(0, &seen, Action::BringIn).await.expect("in time");
+        assert_eq!(room.told(1), [format!("{first} brings in")]);
+        room.wait(25_000).await;
+        assert_eq!(room.told(1)[1..], ["used 10000", "timed out", "folds"].map(|what| format!("{second} {what}")));
+    }
+}
