@@ -33,7 +33,7 @@ Formats:
   csv         A line for each player of each hand: what they paid in, won, and paid as rake.
 
 Hands come in the order in which they ended. Those that are still played are left out. PHH and PokerStars text also
-leave out voided hands.
+leave out voided hands. `replay` cannot play a showdown with hidden cards.
 
 The files show what the viewer may see, and `??` for other cards. Only --as-player and tables with `open_decks` need
 the keys of the database.
