@@ -11,9 +11,8 @@ use tokio::time::{sleep, timeout};
 
 use super::raw::Raw;
 use crate::house::AN_HOUR;
-use crate::many::sent;
 use crate::process::command::{Serve, command};
-use crate::process::request::Sixes;
+use crate::process::request::{Request, Sixes};
 
 const LONG_ENOUGH: Duration = Duration::from_secs(5);
 
@@ -31,6 +30,14 @@ async fn calls(mut client: Client) -> [u32; 2] {
     [answered, unsent]
 }
 
+/// Sends a change. If the connection closes just then, it is repeated once, as the README says.
+async fn send(client: &mut Client, request: &Request) {
+    if let Err(status) = request.send(client).await {
+        assert!(reason(&status).is_empty(), "{status:?}");
+        request.send(client).await.expect("the next connection works");
+    }
+}
+
 #[tokio::test(flavor = "multi_thread")]
 async fn no_call_fails_because_its_connection_is_old() {
     let folder = tempfile::tempdir().expect("a folder");
@@ -40,7 +47,7 @@ async fn no_call_fails_because_its_connection_is_old() {
     let mut client = serve.client().await;
     let mut table = Sixes::new(1, 500, AN_HOUR);
     for request in table.set_up() {
-        sent(&mut client, &request).await;
+        send(&mut client, &request).await;
     }
     let mut updates = follow(&Client::lazy(serve.addr()), &table.id, "");
     updates.recv().await.expect("a stream").expect("the table as it is");
@@ -55,7 +62,7 @@ async fn no_call_fails_because_its_connection_is_old() {
     let changes = tokio::spawn(async move {
         let (time, mut changes) = (Stopwatch::start(), 0);
         while time.elapsed() < LONG_ENOUGH {
-            sent(&mut client, &table.add_chips(1, 1)).await;
+            send(&mut client, &table.add_chips(1, 1)).await;
             changes += 1;
             sleep(Duration::from_millis(50)).await;
         }
