@@ -12,6 +12,7 @@ PokerKit plays a hand by its own rules. Where ours differ, it may end otherwise.
   then, and the others only match a short bring-in.
 - lone raise: under some house rules, a player may raise although all others are all-in.
 - common card: if the deck is too short, all players share the last card.
+- mucked side pot: the only player left in a side pot need not show (R30). PokerKit takes the pot away if they muck.
 """
 
 import sys
@@ -46,9 +47,13 @@ def rules_that_differ(hand: dict[str, Any]) -> str:
         player, price = int(name[1:]) - 1, max(bets.values(), default=0)
         if what == "f":
             folded.add(player)
+        others = set(range(len(stacks))) - folded - {player}
+        if what == "sm" and not amount:
+            put_in = [start - stack for start, stack in zip(hand["starting_stacks"], stacks)]
+            if all(put_in[other] < put_in[player] for other in others):
+                return "mucked side pot"
         if what in ("f", "sm"):
             continue
-        others = set(range(len(stacks))) - folded - {player}
         if what == "cbr" and all(stacks[other] + bets.get(other, 0) <= price for other in others):
             return "lone raise"
         full_bet = hand["small_bet"] if street < 3 else hand["big_bet"]
@@ -69,7 +74,7 @@ def compare(hand: dict[str, Any], history: HandHistory) -> str:
     """Plays a hand. Returns "same", the name of a known difference, or what else is wrong."""
     try:
         *_, end = history
-    except (AssertionError, KeyError, ValueError) as error:
+    except (AssertionError, KeyError, UserWarning, ValueError) as error:
         return rules_that_differ(hand) or f"{type(error).__name__}: {error}"
     more = [theirs - ours for theirs, ours in zip(end.stacks, hand["finishing_stacks"])]
     if not any(more):
@@ -90,6 +95,7 @@ def main() -> None:
     warnings.simplefilter("error")
     warnings.filterwarnings("ignore", "There is no reason for this player to fold")
     known = {"same", "rake", "odd chips", "raises", "bring-in", "short all-in", "lone raise", "common card"}
+    known.add("mucked side pot")
     ends, unknown = Counter[str](), 0
     for (name, hand), history in zip(tomllib.loads(text).items(), HandHistory.loads_all(text)):
         end = compare(hand, history)
