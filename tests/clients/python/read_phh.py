@@ -2,7 +2,8 @@
 
     python read_phh.py FILE.phhs [NUMBER_OF_HANDS]
 
-PokerKit plays a hand by its own rules. Where ours differ, it may end otherwise. These differences are known:
+PokerKit plays a hand by its own rules. Where ours differ, it may end otherwise, or refuse an action.
+These differences are known:
 
 - rake: the fields for it are our own, so PokerKit takes none. The winners then have more, by the rake.
 - odd chips: under some house rules, other winners get the chips that cannot be split.
@@ -19,19 +20,23 @@ import sys
 import tomllib
 import warnings
 from collections import Counter
+from collections.abc import Iterator
 from typing import Any
 
 from pokerkit import HandHistory
 
+OTHER_RULES = {"raises", "bring-in", "short all-in", "lone raise", "common card", "mucked side pot"}
+KNOWN = {"same", "rake", "odd chips"} | OTHER_RULES
 
-def rules_that_differ(hand: dict[str, Any]) -> str:
-    """Names a rule that this hand has used and PokerKit does not have. Empty if there is none."""
+
+def rules_that_differ(hand: dict[str, Any]) -> Iterator[str]:
+    """Names the rules that this hand has used and PokerKit does not have."""
     stacks = [max(stack - ante, 0) for stack, ante in zip(hand["starting_stacks"], hand["antes"])]
     usual_suits = "clubs_high" if hand["_rules"] == "romanian" else "spades_high"
     if hand.get("_suit_order", usual_suits) == "clubs_high":
-        return "bring-in"
+        yield "bring-in"
     if any(action.startswith("d db") for action in hand["actions"]):
-        return "common card"
+        yield "common card"
     street, wagers, dealing = 0, 0, False
     bets: dict[int, int] = {}
     folded = set()
@@ -43,7 +48,7 @@ def rules_that_differ(hand: dict[str, Any]) -> str:
             continue
         dealing = False
         if what == "f" and street == 1 and not bets:
-            return "bring-in"
+            yield "bring-in"
         player, price = int(name[1:]) - 1, max(bets.values(), default=0)
         if what == "f":
             folded.add(player)
@@ -51,11 +56,11 @@ def rules_that_differ(hand: dict[str, Any]) -> str:
         if what == "sm" and not amount:
             put_in = [start - stack for start, stack in zip(hand["starting_stacks"], stacks)]
             if all(put_in[other] < put_in[player] for other in others):
-                return "mucked side pot"
+                yield "mucked side pot"
         if what in ("f", "sm"):
             continue
         if what == "cbr" and all(stacks[other] + bets.get(other, 0) <= price for other in others):
-            return "lone raise"
+            yield "lone raise"
         full_bet = hand["small_bet"] if street < 3 else hand["big_bet"]
         to = {"pb": hand["bring_in"], "cc": price}.get(what) or int(*amount or [0])
         paid = min(to - bets.get(player, 0), stacks[player])
@@ -63,19 +68,21 @@ def rules_that_differ(hand: dict[str, Any]) -> str:
         bets[player] = bets.get(player, 0) + paid
         wagers += what == "cbr"
         if wagers > 4:
-            return "raises"
+            yield "raises"
         is_full = bets[player] == to if what == "pb" else to - price >= full_bet or to == full_bet
         if what != "cc" and not is_full:
-            return "short all-in"
-    return ""
+            yield "short all-in"
 
 
 def compare(hand: dict[str, Any], history: HandHistory) -> str:
     """Plays a hand. Returns "same", the name of a known difference, or what else is wrong."""
     try:
         *_, end = history
-    except (AssertionError, KeyError, UserWarning, ValueError) as error:
-        return rules_that_differ(hand) or f"{type(error).__name__}: {error}"
+    except UserWarning as warning:
+        is_known = "some chips will be burned" in str(warning) and "mucked side pot" in rules_that_differ(hand)
+        return "mucked side pot" if is_known else f"UserWarning: {warning}"
+    except (AssertionError, KeyError, ValueError) as error:
+        return next(rules_that_differ(hand), f"{type(error).__name__}: {error}")
     more = [theirs - ours for theirs, ours in zip(end.stacks, hand["finishing_stacks"])]
     if not any(more):
         return "same"
@@ -85,7 +92,7 @@ def compare(hand: dict[str, Any], history: HandHistory) -> str:
         # Each pot has fewer odd chips than winners.
         if -sum(chips for chips in more if chips < 0) < len(more):
             return "odd chips"
-    return rules_that_differ(hand) or f"the stacks differ by {more}"
+    return next(rules_that_differ(hand), f"the stacks differ by {more}")
 
 
 def main() -> None:
@@ -94,16 +101,14 @@ def main() -> None:
     # PokerKit warns of fields that it does not know. A fold where checking is free is only unwise.
     warnings.simplefilter("error")
     warnings.filterwarnings("ignore", "There is no reason for this player to fold")
-    known = {"same", "rake", "odd chips", "raises", "bring-in", "short all-in", "lone raise", "common card"}
-    known.add("mucked side pot")
     ends, unknown = Counter[str](), 0
     for (name, hand), history in zip(tomllib.loads(text).items(), HandHistory.loads_all(text)):
         end = compare(hand, history)
         ends[end] += 1
-        if end not in known:
+        if end not in KNOWN:
             unknown += 1
             print(f"hand {name}: {end}\n{hand}")
-    print(", ".join(f"{count} {end}" for end, count in ends.most_common(len(known))))
+    print(", ".join(f"{count} {end}" for end, count in ends.most_common(len(KNOWN))))
     if sys.argv[2:] and ends.total() != int(sys.argv[2]):
         sys.exit(f"PokerKit has read {ends.total()} hands, not {sys.argv[2]}")
     if unknown or ends["same"] + ends["rake"] < ends.total() / 2:
