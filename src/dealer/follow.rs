@@ -9,6 +9,7 @@ use tokio::sync::broadcast::error::RecvError;
 
 use super::cached_table::{CachedTable, EarlierHand};
 use super::place::TablePlace;
+use super::spectators::Backlog;
 use super::step::Step;
 use super::{Dealer, DealerError};
 use crate::engine::Viewer;
@@ -25,8 +26,7 @@ const MOST_PENDING: usize = 250;
 pub(super) struct Follower {
     pub dealer: Arc<Dealer>,
     pub viewer: Viewer,
-    /// Whether the viewer was a spectator when they got the last step.
-    pub is_spectator: bool,
+    pub backlog: Backlog,
     table: TableId,
     steps: broadcast::Receiver<Arc<Step>>,
     /// The end of the last step that has arrived.
@@ -55,7 +55,7 @@ impl Dealer {
         let follower = Follower {
             dealer: Arc::clone(self),
             viewer: viewer.clone(),
-            is_spectator: true,
+            backlog: Backlog::default(),
             table,
             steps,
             place,
@@ -90,7 +90,7 @@ impl Follower {
             let first = self.pending.front().zip(newest);
             let wait = first.map(|(first, newest)| self.dealer.time_until_shown(first, newest, &self.viewer));
             if wait.is_some_and(|wait| wait.is_zero()) {
-                self.is_spectator = newest.is_none_or(|newest| newest.is_spectator(&self.viewer));
+                self.backlog.is_released = newest.is_some_and(|newest| !newest.is_spectator(&self.viewer));
                 return Ok(self.pending.pop_front());
             }
             if self.goal.is_some() && self.pending.len() < MOST_PENDING {

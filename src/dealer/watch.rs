@@ -5,7 +5,6 @@ use std::sync::{Arc, OnceLock};
 
 use super::follow::Follower;
 use super::place::TablePlace;
-use super::spectators::Backlog;
 use super::step::{Step, known};
 use super::{Dealer, DealerError, HandAnswer, TableAnswer};
 use crate::engine::Viewer;
@@ -48,7 +47,6 @@ pub struct TableWatch {
     shows_start: bool,
     /// The last update, if the latest hand was kept from this viewer. To make it again can take many reads.
     late: Option<Arc<TableUpdate>>,
-    backlog: Backlog,
 }
 
 /// A stream of a hand.
@@ -74,8 +72,8 @@ impl Dealer {
         from: Option<TablePlace>,
     ) -> Result<TableWatch, DealerError> {
         let (mut follower, now) = self.follow(table, viewer, |now| from.unwrap_or(now)).await?;
-        let mut backlog = Backlog::default();
-        let late = if from.is_none() { Box::pin(self.late_place(&now, viewer, &mut backlog)).await? } else { None };
+        let backlog = &mut follower.backlog;
+        let late = if from.is_none() { Box::pin(self.late_place(&now, viewer, backlog)).await? } else { None };
         if let Some(late) = late {
             follower.go_back(late, &now);
         } else if from.is_none_or(|from| from == TablePlace::of(&now)) {
@@ -83,7 +81,7 @@ impl Dealer {
         }
         let place = follower.place;
         let last = Arc::new(Step::new(place, place, now, None, Vec::new()));
-        Ok(TableWatch { follower, last, shows_start: late.is_some(), late: None, backlog })
+        Ok(TableWatch { follower, last, shows_start: late.is_some(), late: None })
     }
 
     /// Watches a hand from now on, or from the last record of an earlier update, until it is settled or voided.
@@ -122,8 +120,7 @@ impl TableWatch {
         let shows_start = mem::take(&mut self.shows_start);
         let news = if shows_start { None } else { self.follower.next().await? };
         let is_new = news.is_some();
-        self.backlog.is_released = !self.follower.is_spectator;
-        let Follower { dealer, viewer, .. } = &self.follower;
+        let Follower { dealer, viewer, backlog, .. } = &mut self.follower;
         if let (false, Some(late)) = (is_new, &self.late) {
             let (events, message) = (Vec::new(), OnceLock::new());
             return Ok(Arc::new(TableUpdate { events, message, ..TableUpdate::clone(late) }));
@@ -131,9 +128,9 @@ impl TableWatch {
         let step = news.unwrap_or_else(|| Arc::clone(&self.last));
         // The first step belongs to this watcher alone, and nothing has happened in it.
         let update = if is_new && step.from != step.to && step.is_public_for(viewer) {
-            step.public_update(dealer, &mut self.backlog).await?
+            step.public_update(dealer, backlog).await?
         } else {
-            Arc::new(Box::pin(step.update(dealer, viewer, is_new, &mut self.backlog)).await?)
+            Arc::new(Box::pin(step.update(dealer, viewer, is_new, backlog)).await?)
         };
         let is_late = step.table.is_spectator(viewer) && dealer.hides_latest(&step.table);
         self.late = is_late.then(|| Arc::clone(&update));
