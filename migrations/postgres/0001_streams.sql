@@ -32,6 +32,9 @@ CREATE TABLE tables (
     hands      integer NOT NULL DEFAULT 0,
     hand       uuid,
     hand_open  boolean NOT NULL DEFAULT false,
+    -- If that hand has been idle for so long, a dealer must look at it. In milliseconds, 0: never. It is stored here,
+    -- because a lookup in `hands` would double the cost of the search for idle hands.
+    wake_after integer NOT NULL DEFAULT 0,
     -- The hash of the last record of the latest hand that has ended. The next hand continues its chain.
     last_hash  bytea CHECK (octet_length(last_hash) = 32),
     -- Who sits where.
@@ -86,8 +89,6 @@ CREATE TABLE hands (
     hand       uuid PRIMARY KEY,
     table_id   uuid NOT NULL,
     number     integer NOT NULL,
-    -- If the hand has been idle for so long, a dealer must look at it. In milliseconds, 0: never.
-    wake_after integer NOT NULL,
     -- The deck, encrypted with a key that is not in the database.
     key_id     bytea NOT NULL CHECK (octet_length(key_id) <= 64),
     sealed     bytea NOT NULL CHECK (octet_length(sealed) <= 4096)
@@ -303,11 +304,11 @@ GRANT EXECUTE ON FUNCTION razz_make_months(integer) TO razz_dealer;
 GRANT SELECT ON ALL TABLES IN SCHEMA public TO razz_dealer;
 GRANT USAGE, SELECT ON SEQUENCE hand_ends TO razz_dealer;
 GRANT INSERT (id, seq, hash, small_bet, seat_count, closed) ON tables TO razz_dealer;
-GRANT UPDATE (seq, hash, small_bet, seat_count, closed, deal_after, leaving, hands, hand, hand_open, last_hash,
-    p1, p2, p3, p4, p5, p6, p7, p8, s1, s2, s3, s4, s5, s6, s7, s8, rake) ON tables TO razz_dealer;
+GRANT UPDATE (seq, hash, small_bet, seat_count, closed, deal_after, leaving, hands, hand, hand_open, wake_after,
+    last_hash, p1, p2, p3, p4, p5, p6, p7, p8, s1, s2, s3, s4, s5, s6, s7, s8, rake) ON tables TO razz_dealer;
 GRANT INSERT (table_id, seq, actor, request_id, hash, bytes) ON table_records TO razz_dealer;
 GRANT INSERT (hand, seq, hash, bytes) ON hand_records TO razz_dealer;
-GRANT INSERT (hand, table_id, number, wake_after, key_id, sealed) ON hands TO razz_dealer;
+GRANT INSERT (hand, table_id, number, key_id, sealed) ON hands TO razz_dealer;
 GRANT INSERT (hand, seat, player, put_in, won, rake, ended) ON hand_players TO razz_dealer;
 GRANT INSERT (player, seq, actor, request_id, amount, table_id, table_seq, seat, hash, bytes)
     ON wallet_records TO razz_dealer;

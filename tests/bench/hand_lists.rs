@@ -141,7 +141,7 @@ async fn play_again(owner: &mut PgConnection, (hand, records): (HandId, &[Sealed
     let uuid = Uuid::from_bytes(id.0);
     let mut transaction = owner.begin().await.expect("a transaction");
     sqlx::query("SET LOCAL session_replication_role = replica").execute(&mut *transaction).await.expect("set");
-    let sql = "INSERT INTO hands (hand, table_id, number, wake_after, key_id, sealed) VALUES ($1, $2, $3, 0, '', '')";
+    let sql = "INSERT INTO hands (hand, table_id, number, key_id, sealed) VALUES ($1, $2, $3, '', '')";
     let (table, number) = (Uuid::from_bytes(played.start.table.0), i32::try_from(1_000 - ago).expect("small"));
     sqlx::query(sql).bind(uuid).bind(table).bind(number).execute(&mut *transaction).await.expect("a hand");
     let mut tip = Tip::default();

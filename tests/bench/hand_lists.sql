@@ -14,9 +14,9 @@ BEGIN
         EXECUTE format('CREATE TABLE %I (LIKE %I INCLUDING ALL EXCLUDING INDEXES)', parent || suffix, parent);
     END LOOP;
     EXECUTE format($sql$
-        INSERT INTO %I (hand, table_id, number, wake_after, key_id, sealed)
+        INSERT INTO %I (hand, table_id, number, key_id, sealed)
         SELECT (left(razz_first_id($1 + n * $2 / $3)::text, 13) || substr(md5(n::text || $4), 1, 20))::uuid,
-            md5((n %% 2000)::text)::uuid, ((200 - $4) * $3 + n) / 2000, 0, '\x00', '\x00'
+            md5((n %% 2000)::text)::uuid, ((200 - $4) * $3 + n) / 2000, '\x00', '\x00'
         FROM generate_series(0, $3 - 1) AS n
     $sql$, 'hands' || suffix) USING first, month, hands, ago;
     EXECUTE format($sql$

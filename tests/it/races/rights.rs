@@ -47,8 +47,8 @@ const BREACHES: &[(&str, &str)] = &[
     ("UPDATE tables SET p1 = 'thief'", "a player with chips at the table keeps the seat"),
     // A copy of a live deck, which a dealer would open for the forged hand.
     (
-        "INSERT INTO hands (hand, table_id, number, wake_after, key_id, sealed) \
-      SELECT razz_first_id(now()), table_id, number, 0, key_id, sealed FROM hands LIMIT 1",
+        "INSERT INTO hands (hand, table_id, number, key_id, sealed) \
+      SELECT razz_first_id(now()), table_id, number, key_id, sealed FROM hands LIMIT 1",
         "a new hand is the latest one of its table",
     ),
     // A record with another time, and a second table that takes the guard with it.

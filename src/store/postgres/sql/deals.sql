@@ -15,11 +15,11 @@ WITH asked AS MATERIALIZED (
     ) AS table_row
     WHERE NOT EXISTS (SELECT FROM deck_keys WHERE deck_keys.key_id = asked.key_id AND retired)
 ), moved AS (
-    UPDATE tables SET hands = ready.number, hand = ready.hand, hand_open = true
+    UPDATE tables SET hands = ready.number, hand = ready.hand, hand_open = true, wake_after = ready.wake_after
     FROM ready WHERE tables.id = ready.table_id
 ), begun AS (
-    INSERT INTO hands (hand, table_id, number, wake_after, key_id, sealed)
-    SELECT hand, table_id, number, wake_after, key_id, sealed FROM ready
+    INSERT INTO hands (hand, table_id, number, key_id, sealed)
+    SELECT hand, table_id, number, key_id, sealed FROM ready
 ), recorded AS (
     INSERT INTO hand_records (hand, seq, hash, bytes) SELECT hand, 1, hash, bytes FROM ready
 )

@@ -1,7 +1,6 @@
--- The open hands that have been idle for longer than their table allows a played-out hand to wait.
+-- The open hands that have been idle for longer than `wake_after`.
 SELECT id, tables.hand, hands, last.seq, (extract(epoch FROM clock_timestamp() - last.stored_at) * 1000000)::bigint
 FROM tables
-JOIN hands AS begun ON begun.hand = tables.hand
 CROSS JOIN LATERAL (
     SELECT seq, stored_at FROM hand_records WHERE hand_records.hand = tables.hand ORDER BY seq DESC LIMIT 1
 ) AS last
