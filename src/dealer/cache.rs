@@ -226,6 +226,11 @@ impl TableCache {
         slot
     }
 
+    /// The snapshot of a table, if there is one. This does not count as a use.
+    pub fn peek(&self, table: TableId) -> Option<Arc<CachedTable>> {
+        self.lock().slots.peek(&table)?.slot.latest()
+    }
+
     /// Counts what a table takes now, and remembers where its latest hand is played. To be called for each table that
     /// was loaded, and for each new hand.
     pub fn weigh(&self, table: &CachedTable) {

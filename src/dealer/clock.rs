@@ -13,11 +13,12 @@ use super::cached_table::CachedTable;
 use super::commit::Done;
 use super::duty::Task;
 use super::place::TablePlace;
-use super::timers::Timer;
+use super::timers::{Queued, Timer};
 use super::{Dealer, DealerError};
 use crate::ledger::TableId;
 use crate::record::Micros;
 use crate::store::StoreError;
+use crate::telemetry::{self, Expiry};
 
 /// How often the dealer looks at its timers at least, in microseconds.
 const TICK: i64 = 1_000_000;
@@ -28,7 +29,7 @@ pub(super) const LATE: i64 = 2_000_000;
 
 /// The same for a player whose time has not begun anew in this turn. After a short pause of the process, an action that
 /// came in time may still wait to be read.
-const PUNCTUAL: i64 = 200_000;
+pub(super) const PUNCTUAL: i64 = 200_000;
 
 /// How many tables are served at one time, so that players are not delayed.
 const AT_ONCE: usize = 64;
@@ -72,15 +73,17 @@ impl Dealer {
     pub async fn run_clock(self: Arc<Dealer>) {
         let places = Arc::new(Semaphore::new(AT_ONCE));
         loop {
+            // The semaphore is never closed.
+            let Ok(place) = Arc::clone(&places).acquire_owned().await else { return };
+            // Tick for each table. Otherwise a long queue would look like a pause of the process.
             let now = self.tick();
-            for (table, timer) in self.timers.take_due(now) {
-                // The semaphore is never closed.
-                let Ok(place) = Arc::clone(&places).acquire_owned().await else { return };
+            if let Some((table, timer)) = self.timers.take_due(now) {
                 let dealer = Arc::clone(&self);
                 tokio::spawn(async move {
                     dealer.attend(table, timer).await;
                     drop(place);
                 });
+                continue;
             }
             let wait = self.timers.first().map_or(TICK, |first| first.0.saturating_sub(now.0).clamp(0, TICK));
             // The next round begins at the next timer, or as soon as there is an earlier one.
@@ -90,7 +93,8 @@ impl Dealer {
 
     /// Does once what is due now, and says at how many tables. For those who keep the time themselves.
     pub async fn do_due(&self) -> usize {
-        let due = self.timers.take_due(self.tick());
+        let now = self.tick();
+        let due: Vec<_> = std::iter::from_fn(|| self.timers.take_due(now)).collect();
         for (table, timer) in &due {
             self.attend(*table, *timer).await;
         }
@@ -115,13 +119,15 @@ impl Dealer {
         answer.map_err(DealerError::from).inspect_err(|error| self.note_outage(error))
     }
 
-    /// Whether the player to act could act all the time since their turn began.
-    pub(super) fn could_act(&self, cached: &CachedTable, now: Micros) -> bool {
+    /// Whether the player to act could act all the time since their turn began. The time that the table has
+    /// `queued` behind others does not make the dealer late.
+    pub(super) fn could_act(&self, cached: &CachedTable, now: Micros, queued: Queued) -> bool {
         let Some(deadline) = cached.turn_clock(now).map(|clock| clock.deadline) else { return true };
         // Once is enough: a slow machine must not keep a table waiting for ever.
         let began_anew = cached.latest.as_ref().is_some_and(|latest| latest.log.acted < latest.log.tip.seq);
         let late = if began_anew { LATE } else { PUNCTUAL };
-        self.was_reachable(cached, now) && now.0.saturating_sub(deadline.0) <= late
+        self.was_reachable(cached, now)
+            && now.0.saturating_sub(deadline.0) <= late.saturating_add(queued.after(deadline))
     }
 
     /// Whether players could reach this dealer and its database all the time since the turn began.
@@ -187,16 +193,23 @@ impl Dealer {
     /// Does something that is due now.
     async fn do_task(&self, cached: &CachedTable, task: Task, timer: Timer) -> Result<(), DealerError> {
         let now = self.now();
-        let Some((context, request)) = task.request(cached, self.could_act(cached, now)) else { return Ok(()) };
+        let could_act = self.could_act(cached, now, timer.queued);
+        let Some((context, request)) = task.request(cached, could_act) else { return Ok(()) };
         match self.carry_out(cached.id, &context, &request).await {
             // It was done before, but its outcome was unknown, so there is no timer yet.
             Ok(Done { is_new: false, .. }) => {
                 self.timers.try_again(cached.id, now, timer, true);
                 Ok(())
             }
-            // Who has moved the table has set the next timer. If it was somebody else, nothing is due here any more.
-            Ok(Done { is_new: true, .. })
-            | Err(
+            // The commit has set the next timer.
+            Ok(Done { is_new: true, .. }) => {
+                if task == Task::TimeOut {
+                    telemetry::count_expired_clock(if could_act { Expiry::TimedOut } else { Expiry::Restarted });
+                }
+                Ok(())
+            }
+            // Somebody else has moved the table, and has the next timer.
+            Err(
                 DealerError::HandChanged { .. }
                 | DealerError::HandUnknown(_)
                 | DealerError::Rejected { .. }

@@ -130,7 +130,7 @@ impl Dealer {
             let Some(last) = page.last() else { break };
             after = Some(last.table);
             for open in &page {
-                if idle.can_wait(open, now, round) {
+                if idle.can_wait(open, now, round) || self.is_timing(open) {
                     continue;
                 }
                 match self.settle_for_nobody(open.table, open.number).await {
@@ -146,6 +146,15 @@ impl Dealer {
         }
         idle.0.retain(|_, idle| idle.round == round);
         Ok(done)
+    }
+
+    /// Whether this dealer has the timer for the player to act. Then a long turn costs no read.
+    fn is_timing(&self, open: &store::OpenHand) -> bool {
+        self.cache.peek(open.table).is_some_and(|cached| {
+            let place = TablePlace::of(&cached);
+            let is_current = place.hand == Some(open.hand) && place.hand_tip.seq == open.seq;
+            is_current && cached.turn_began().is_some() && self.timers.covers(open.table, &place)
+        })
     }
 
     /// Settles these hands, if they are due.

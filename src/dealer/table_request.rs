@@ -266,8 +266,13 @@ impl Dealer {
             // A time-out was decided before. It may have waited since, and must not give the time bank back.
             let is_timed_out = *command == Command::TimeOut
                 && !latest.hand.waits_for().is_some_and(|seat| cached.table.is_absent(seat));
-            let could_act = if is_timed_out { self.was_reachable(cached, now) } else { self.could_act(cached, now) };
-            let used = cached.time_bank_used(now).filter(|_| could_act);
+            let used = cached.time_bank_used(now).filter(|_| {
+                if is_timed_out {
+                    self.was_reachable(cached, now)
+                } else {
+                    self.could_act(cached, now, self.timers.queued(cached.id))
+                }
+            });
             events.splice(0..0, used);
         }
         Ok(events)

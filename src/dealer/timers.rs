@@ -1,12 +1,13 @@
 //! When the dealer must look at a table without a request. One list serves all tables, however many there are.
 
 use std::collections::{BTreeSet, HashMap};
+use std::mem;
 use std::sync::{Mutex, MutexGuard, PoisonError};
 
 use tokio::sync::Notify;
 
 use super::cached_table::CachedTable;
-use super::clock::LATE;
+use super::clock::{LATE, PUNCTUAL};
 use super::place::TablePlace;
 use crate::ledger::TableId;
 use crate::record::Micros;
@@ -24,6 +25,25 @@ pub(super) struct Timer {
     pub place: Option<TablePlace>,
     /// How often the dealer has failed at this table.
     failures: u32,
+    /// The last look at the timers before this one was set. That can be after `at`.
+    set_at: Micros,
+    /// It is filled in when the timer is taken out.
+    pub queued: Queued,
+}
+
+/// The period in which a timer was due and waited behind other tables, while the queue was moving. Players could act
+/// during this period, so it is no sign of an outage (R40).
+#[derive(Clone, Copy, PartialEq, Eq, Default, Debug)]
+pub(super) struct Queued {
+    from: Micros,
+    until: Micros,
+}
+
+impl Queued {
+    /// How much of it came after this time, in microseconds.
+    pub fn after(self, time: Micros) -> i64 {
+        self.until.0.saturating_sub(self.from.max(time).0).max(0)
+    }
 }
 
 /// The timers of all tables that this dealer has moved last.
@@ -40,6 +60,8 @@ struct List {
     by_time: BTreeSet<(Micros, TableId)>,
     /// When the timers were last looked at.
     looked_at: Micros,
+    /// Since when they were looked at without a long pause.
+    moving_since: Micros,
 }
 
 impl List {
@@ -50,11 +72,30 @@ impl List {
     }
 
     /// Says whether this is the first timer now.
-    fn set(&mut self, table: TableId, timer: Timer) -> bool {
-        self.remove(table);
-        self.of_tables.insert(table, timer);
-        self.by_time.insert((timer.at, table));
-        self.by_time.first() == Some(&(timer.at, table))
+    fn set(&mut self, table: TableId, at: Micros, place: Option<TablePlace>, failures: u32) -> bool {
+        // A timer that is set to the same time again has still waited.
+        let set_at = self.remove(table).filter(|old| old.at == at).map_or(self.looked_at, |old| old.set_at);
+        self.of_tables.insert(table, Timer { at, place, failures, set_at, queued: Queued::default() });
+        self.by_time.insert((at, table));
+        self.by_time.first() == Some(&(at, table))
+    }
+
+    fn queued(&self, timer: &Timer) -> Queued {
+        Queued { from: timer.at.max(timer.set_at).max(self.moving_since), until: self.looked_at }
+    }
+
+    /// Notices a long pause since the last look. If the clock was set back, all timers are due. The clock of the
+    /// database is read again and again, so small steps are normal.
+    fn look(&mut self, now: Micros) {
+        let pause = now.0.saturating_sub(mem::replace(&mut self.looked_at, now).0);
+        if !(-LATE..=PUNCTUAL).contains(&pause) {
+            self.moving_since = now;
+        }
+        if pause < -LATE {
+            for (table, timer) in self.of_tables.clone() {
+                self.set(table, now, timer.place, timer.failures);
+            }
+        }
     }
 }
 
@@ -75,7 +116,7 @@ impl Timers {
 
     /// Has the dealer look at a table at this time.
     pub fn set(&self, table: TableId, at: Micros, place: Option<TablePlace>) {
-        if self.lock().set(table, Timer { at, place, failures: 0 }) {
+        if self.lock().set(table, at, place, 0) {
             self.wake.notify_one();
         }
     }
@@ -83,7 +124,7 @@ impl Timers {
     /// The same, unless the table has a timer. What has set that timer knows more.
     pub fn set_if_none(&self, table: TableId, at: Micros, place: Option<TablePlace>) {
         let mut list = self.lock();
-        if !list.of_tables.contains_key(&table) && list.set(table, Timer { at, place, failures: 0 }) {
+        if !list.of_tables.contains_key(&table) && list.set(table, at, place, 0) {
             self.wake.notify_one();
         }
     }
@@ -94,7 +135,7 @@ impl Timers {
         let mut list = self.lock();
         let soon = Micros(list.looked_at.0.saturating_add(PAUSE[0]));
         let at = list.of_tables.get(&table).map_or(soon, |timer| timer.at.min(soon));
-        list.set(table, Timer { at, place: None, failures: 0 });
+        list.set(table, at, None, 0);
     }
 
     /// Has the dealer try again after a failure. If the table has moved meanwhile, it has a new timer already.
@@ -103,7 +144,7 @@ impl Timers {
         if !list.of_tables.contains_key(&table) {
             let failures = if is_outage { 0 } else { failed.failures + 1 };
             let pause = PAUSE[0].saturating_mul(1 << failures.saturating_sub(1).min(20)).min(PAUSE[1]);
-            list.set(table, Timer { at: Micros(now.0.saturating_add(pause)), place: None, failures });
+            list.set(table, Micros(now.0.saturating_add(pause)), None, failures);
         }
     }
 
@@ -118,20 +159,19 @@ impl Timers {
         self.lock().of_tables.get(&table).is_some_and(|timer| timer.place.is_none_or(|timed| timed == *place))
     }
 
-    /// Takes out the timers whose time has come. If the clock was set back, these are all. The clock of the database is
-    /// read again and again, so small steps are normal.
-    pub fn take_due(&self, now: Micros) -> Vec<(TableId, Timer)> {
+    /// Takes out the first timer, if it is due. The others stay here, so that they do not look lost.
+    pub fn take_due(&self, now: Micros) -> Option<(TableId, Timer)> {
         let mut list = self.lock();
-        let is_set_back = now.0.saturating_add(LATE) < list.looked_at.0;
-        let until = if is_set_back { Micros(i64::MAX) } else { now };
-        list.looked_at = now;
-        let mut due = Vec::new();
-        while let Some(&(at, table)) = list.by_time.first()
-            && at <= until
-        {
-            due.extend(list.remove(table).map(|timer| (table, timer)));
-        }
-        due
+        list.look(now);
+        let &(_, table) = list.by_time.first().filter(|(at, _)| *at <= now)?;
+        let timer = list.remove(table)?;
+        Some((table, Timer { queued: list.queued(&timer), ..timer }))
+    }
+
+    /// How long the timer of this table has waited so far.
+    pub fn queued(&self, table: TableId) -> Queued {
+        let list = self.lock();
+        list.of_tables.get(&table).map(|timer| list.queued(timer)).unwrap_or_default()
     }
 
     /// The time of the first timer.

@@ -35,6 +35,7 @@ struct Metrics {
     commits: Histogram<f64>,
     conflicts: Counter<u64>,
     hands: Counter<u64>,
+    expired_clocks: Counter<u64>,
     rake: Counter<u64>,
     failed_settlements: Counter<u64>,
     closed_connections: Counter<u64>,
@@ -68,6 +69,24 @@ impl Ending {
         match self {
             Ending::Settled => "settled",
             Ending::Voided => "voided",
+        }
+    }
+}
+
+/// What the dealer did when a player's time ran out.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub enum Expiry {
+    /// It acted for the player (R38).
+    TimedOut,
+    /// It gave the player their time again, because the service was interrupted (R40).
+    Restarted,
+}
+
+impl Expiry {
+    const fn name(self) -> &'static str {
+        match self {
+            Expiry::TimedOut => "timed_out",
+            Expiry::Restarted => "restarted",
         }
     }
 }
@@ -121,6 +140,7 @@ pub(super) fn start(meter: &Meter) {
             "Commands that were decided again because another dealer was faster.",
         ),
         hands: counter(metric::HANDS_FINISHED, "{hand}", "Hands that this dealer has settled or voided."),
+        expired_clocks: counter(metric::CLOCKS_EXPIRED, "{clock}", "How often a player's time ran out."),
         rake: counter(metric::RAKE, "{chip}", "Rake of the hands that this dealer has settled."),
         failed_settlements: counter(
             metric::SETTLEMENTS_FAILED,
@@ -147,6 +167,9 @@ pub(super) fn start(meter: &Meter) {
     }
     for ending in [Ending::Settled, Ending::Voided] {
         metrics.hands.add(0, &[KeyValue::new(attribute::OUTCOME, ending.name())]);
+    }
+    for expiry in [Expiry::TimedOut, Expiry::Restarted] {
+        metrics.expired_clocks.add(0, &[KeyValue::new(attribute::OUTCOME, expiry.name())]);
     }
     // If this is called twice, the first metrics stay.
     let _ = METRICS.set(metrics);
@@ -197,6 +220,13 @@ pub fn count_hand(ending: Ending, rake: u64) {
     if let Some(metrics) = METRICS.get() {
         metrics.hands.add(1, &[KeyValue::new(attribute::OUTCOME, ending.name())]);
         metrics.rake.add(rake, &[]);
+    }
+}
+
+/// Counts a clock that has run out.
+pub fn count_expired_clock(expiry: Expiry) {
+    if let Some(metrics) = METRICS.get() {
+        metrics.expired_clocks.add(1, &[KeyValue::new(attribute::OUTCOME, expiry.name())]);
     }
 }
 

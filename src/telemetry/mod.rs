@@ -27,8 +27,8 @@ use tracing_subscriber::filter::ParseError;
 pub use call::{Call, CallDetails, Method, describe_call, in_current_call};
 pub use caller::Caller;
 pub use metrics::{
-    Ending, Fault, Gauges, count_closed, count_conflict, count_failed_settlement, count_hand, has_metrics,
-    set_certificate_expiry, set_gauges,
+    Ending, Expiry, Fault, Gauges, count_closed, count_conflict, count_expired_clock, count_failed_settlement,
+    count_hand, has_metrics, set_certificate_expiry, set_gauges,
 };
 pub use spans::{Batch, Step};
 

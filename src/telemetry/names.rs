@@ -25,6 +25,7 @@ pub(super) mod metric {
     pub const CONFLICTS: &str = "razz.commit.conflicts";
     pub const HANDS_FINISHED: &str = "razz.hands.finished";
     pub const HANDS_OPEN: &str = "razz.hands.open";
+    pub const CLOCKS_EXPIRED: &str = "razz.clocks.expired";
     pub const CHIPS_IN_PLAY: &str = "razz.chips.in_play";
     pub const CACHE_SIZE: &str = "razz.cache.size";
     pub const CACHE_TABLES: &str = "razz.cache.tables";
@@ -42,7 +43,7 @@ pub(super) mod attribute {
     pub const ERROR: &str = "error.type";
     /// Why a call was refused: a name of `ErrorReason`. Or why a connection was closed: a name of `Fault`.
     pub const REASON: &str = "reason";
-    /// How a hand ended: `settled` or `voided`.
+    /// How a hand ended: `settled` or `voided`. Or what an expired clock led to: `timed_out` or `restarted`.
     pub const OUTCOME: &str = "outcome";
 
     pub const TABLE: &str = "razz.table";

@@ -18,7 +18,7 @@ use super::{dealt, free, play_out};
 use crate::network::raw::Raw;
 use crate::process::command::{Serve, command};
 
-const NAMES: [&str; 13] = [
+const NAMES: [&str; 14] = [
     "rpc_server_call_duration_seconds_bucket",
     "razz_refusals_total",
     "razz_commit_batch_size_bucket",
@@ -26,6 +26,7 @@ const NAMES: [&str; 13] = [
     "razz_commit_conflicts_total",
     "razz_hands_finished_total",
     "razz_hands_open",
+    "razz_clocks_expired_total",
     "razz_chips_in_play",
     "razz_cache_size_bytes",
     "razz_cache_tables",

@@ -17,7 +17,7 @@ const TRACE: &str = "0af7651916cd43dd8448eb211c80319c";
 const SPAN: &str = "b7ad6b7169203331";
 
 /// The metrics of the contract, and their units.
-const METRICS: [(&str, &str); 13] = [
+const METRICS: [(&str, &str); 14] = [
     ("rpc.server.call.duration", "s"),
     ("razz.refusals", "{refusal}"),
     ("razz.commit.batch.size", "{command}"),
@@ -25,6 +25,7 @@ const METRICS: [(&str, &str); 13] = [
     ("razz.commit.conflicts", "{conflict}"),
     ("razz.hands.finished", "{hand}"),
     ("razz.hands.open", "{hand}"),
+    ("razz.clocks.expired", "{clock}"),
     ("razz.chips.in_play", "{chip}"),
     ("razz.cache.size", "By"),
     ("razz.cache.tables", "{table}"),

@@ -2,6 +2,7 @@
 //! and whatever happens to them.
 
 mod alone;
+mod backlog;
 mod fair;
 mod room;
 

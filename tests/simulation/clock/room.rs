@@ -35,6 +35,7 @@ pub fn player(seat: u8) -> PlayerId {
 /// The table, and all that can go wrong there.
 pub struct Room {
     pub store: Arc<MemoryStore>,
+    pub table: TableId,
     /// Each of them looks at its timers, unless it is paused.
     pub dealers: Vec<Option<Arc<Dealer>>>,
     idle: Vec<IdleHands>,
@@ -46,17 +47,23 @@ impl Room {
     pub async fn new(settings: TableSettings, dealers: usize, players: u8) -> Room {
         let store = Arc::new(MemoryStore::default());
         store.data().clock = 1_750_000_000 * SECOND;
-        let mut room = Room { store, dealers: Vec::new(), idle: Vec::new(), requests: 0 };
+        let mut room = Room { store, table: TABLE, dealers: Vec::new(), idle: Vec::new(), requests: 0 };
         for _ in 0..dealers {
             room.start();
         }
         room.wait(1_000).await;
-        let context = room.context();
-        room.dealer(0).create_table(TABLE, settings, &context).await.expect("a table");
-        for seat in 1..=players {
-            room.sit(seat).await;
-        }
+        room.open_table(TABLE, settings, players).await;
         room
+    }
+
+    /// Adds a table. The other methods use it from now on.
+    pub async fn open_table(&mut self, table: TableId, settings: TableSettings, players: u8) {
+        self.table = table;
+        let context = self.context();
+        self.dealer(0).create_table(table, settings, &context).await.expect("a table");
+        for seat in 1..=players {
+            self.sit(seat).await;
+        }
     }
 
     /// One more dealer, with nothing in memory.
@@ -91,19 +98,20 @@ impl Room {
 
     pub async fn change(&mut self, command: TableCommand) {
         let context = self.context();
-        self.dealer(0).change_table(TABLE, command, &context).await.expect("changed");
+        self.dealer(0).change_table(self.table, command, &context).await.expect("changed");
     }
 
     pub async fn deal(&mut self) -> HandAnswer {
-        let (context, now) = (self.context(), self.dealer(0).table(TABLE, &Viewer::Public).await.expect("a table"));
+        let (context, now) =
+            (self.context(), self.dealer(0).table(self.table, &Viewer::Public).await.expect("a table"));
         let deal = TableRequest::Deal { hand: now.next_hand };
-        self.dealer(0).play(TABLE, &context, &deal, &Viewer::Public).await.expect("a hand")
+        self.dealer(0).play(self.table, &context, &deal, &Viewer::Public).await.expect("a hand")
     }
 
     /// The latest hand.
     pub async fn hand(&self) -> HandAnswer {
         let dealer = self.dealers.iter().flatten().next().expect("a dealer that lives");
-        dealer.table(TABLE, &Viewer::Public).await.expect("a table").hand.expect("a hand")
+        dealer.table(self.table, &Viewer::Public).await.expect("a table").hand.expect("a hand")
     }
 
     /// Somebody acts on what they see, through one of the dealers.
@@ -112,7 +120,7 @@ impl Room {
         let (player, context) = (player(seat.number()), self.context());
         let (hand, expected_seq) = (seen.view.number, Some(seen.tip.seq.0));
         let act = TableRequest::Act { hand, player, action, expected_seq };
-        self.dealer(dealer).play(TABLE, &context, &act, &Viewer::Public).await
+        self.dealer(dealer).play(self.table, &context, &act, &Viewer::Public).await
     }
 
     /// Checks or calls for the player to act.
@@ -145,7 +153,7 @@ impl Room {
     /// The records of a hand: who acted, and the events that are about the clock or an action.
     pub fn told(&self, hand: u64) -> Vec<String> {
         let data = self.store.data();
-        let records = &data.hands[&data.numbers[&(TABLE, hand)]].records;
+        let records = &data.hands[&data.numbers[&(self.table, hand)]].records;
         let records = records.iter().map(|stored| HandRecord::decode(&stored.record.bytes).expect("a record"));
         records.skip(1).flat_map(|record| record.events).filter_map(|event| tell(&event)).collect()
     }
@@ -153,7 +161,7 @@ impl Room {
     /// What the dealers did at the table by themselves.
     pub fn done_by_dealer(&self) -> Vec<TableEvent> {
         let data = self.store.data();
-        let records = data.tables[&TABLE].records.iter();
+        let records = data.tables[&self.table].records.iter();
         let records = records.map(|stored| TableRecord::decode(&stored.record.bytes).expect("a record"));
         records.filter(|record| record.origin.actor == "dealer").map(|record| record.event).collect()
     }

@@ -71,6 +71,8 @@ pub struct Data {
     pub read: u64,
     /// How often dealers have asked where a table stands.
     pub positions: u64,
+    /// How long such a read takes, for slow tables.
+    pub position_millis: BTreeMap<TableId, i64>,
     /// The next command waits for this, and is then refused because the database is too busy.
     pub held: Option<Arc<Notify>>,
     /// The requests that led to records of hands. Each is there once.

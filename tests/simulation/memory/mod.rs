@@ -85,6 +85,7 @@ impl Store for MemoryStore {
         let mut data = self.data();
         data.check_reachable()?;
         data.positions += 1;
+        data.clock += data.position_millis.get(&table).map_or(0, |millis| millis * 1_000);
         let Some(row) = data.tables.get(&table) else { return Ok(None) };
         let records = latest.and_then(|hand| data.hands.get(&hand)).map(|hand| &hand.records);
         Ok(Some(Position {
