@@ -10,8 +10,12 @@ use std::time::Duration;
 use razz_dealer::client::Client;
 use razz_dealer::lab::bots::{Plan, TableBots};
 use razz_dealer::lab::players::Dice;
+use razz_dealer::ledger::{Seq, TableId};
 use razz_dealer::pb::{self, GameEvent, GameEventType};
+use razz_dealer::record::TableRecord;
+use razz_dealer::store::Store;
 use tokio::sync::watch;
+use tokio::task::JoinSet;
 
 use crate::fleet::Fleet;
 use crate::process::command::{Serve, command};
@@ -43,6 +47,27 @@ async fn make_table(client: &mut Client, number: usize) -> String {
     let create = pb::CreateTableRequest { table_id: table_id.clone(), settings, request_id: "create".to_owned() };
     client.tables.create_table(create).await.expect("a table");
     table_id
+}
+
+async fn resume_token(client: &mut Client, table_id: &str) -> String {
+    let request = pb::WatchTableRequest { table_id: table_id.to_owned(), ..pb::WatchTableRequest::default() };
+    let mut stream = client.watch.watch_table(request).await.expect("a stream").into_inner();
+    stream.message().await.expect("no error").expect("a first message").resume_token
+}
+
+/// A player's connection comes and goes, so that events of the table race with those of its hands.
+async fn flap(mut client: Client, table_id: String, stopped: watch::Receiver<bool>) {
+    for number in (0..u32::MAX).take_while(|_| !*stopped.borrow()) {
+        let request = pb::SetConnectedRequest {
+            table_id: table_id.clone(),
+            player_id: "bot-chen".to_owned(),
+            connected: Some(number % 2 == 0),
+            request_id: format!("flap-{number}"),
+        };
+        // It is refused while the bot has no seat. The test counts how many were recorded.
+        let _ = client.tables.set_connected(request).await;
+        tokio::time::sleep(Duration::from_millis(500)).await;
+    }
 }
 
 /// Which of the seven cards of a player are dealt face down.
@@ -95,17 +120,18 @@ impl CardCheck {
     }
 }
 
-/// What a watcher has heard of the hands of a table, through as many streams as it took.
+/// What a watcher has heard of a table, through as many streams as it took.
 async fn listen(
     addrs: [SocketAddr; 2],
     table_id: String,
     as_player: &'static str,
+    mut resume_token: String,
     seed: u64,
     over: watch::Receiver<bool>,
 ) -> Vec<GameEvent> {
     // A connection carries a limited number of streams, so each watcher has its own.
     let clients = addrs.map(Client::lazy);
-    let (mut dice, mut heard, mut resume_token) = (Dice::new(seed, 0), Vec::new(), String::new());
+    let (mut dice, mut heard) = (Dice::new(seed, 0), Vec::new());
     let mut check = CardCheck { viewer: as_player, ..CardCheck::default() };
     loop {
         let mut client = clients[usize::try_from(dice.below(2)).expect("0 or 1")].clone();
@@ -120,7 +146,7 @@ async fn listen(
             match tokio::time::timeout(SILENCE, stream.message()).await {
                 Ok(Ok(Some(message))) => {
                     check.message(&message);
-                    heard.extend(message.events.into_iter().filter(is_in_hand));
+                    heard.extend(message.events);
                     resume_token = message.resume_token;
                 }
                 // The dealer was killed.
@@ -172,6 +198,17 @@ fn compare(who: &str, heard: &[GameEvent], told: &[GameEvent]) {
     assert_eq!(heard.len(), told.len(), "{who}");
 }
 
+/// Checks that a watcher has heard one event for each record of the table itself, in their order.
+async fn compare_changes(store: &dyn Store, table_id: &str, heard: &[GameEvent]) {
+    let table = TableId(uuid::Uuid::parse_str(table_id).expect("an id").into_bytes());
+    // The first record has created the table.
+    let records = store.table_records(table, Seq(1), 1_000_000).await.expect("records");
+    let stored = records.iter().map(|it| TableRecord::decode(&it.record.bytes).expect("a record").origin.at.0);
+    let times = heard.iter().map(|event| event.time.expect("a time"));
+    let times = times.map(|time| time.seconds * 1_000_000 + i64::from(time.nanos / 1_000));
+    assert_eq!(times.collect::<Vec<_>>(), stored.collect::<Vec<_>>(), "{table_id}");
+}
+
 #[tokio::test(flavor = "multi_thread")]
 async fn every_watcher_hears_everything_once_whoever_dies() {
     let (tables, watchers) = (setting("RAZZ_SOAK_TABLES", 4), setting("RAZZ_SOAK_WATCHERS", 16));
@@ -188,16 +225,16 @@ async fn every_watcher_hears_everything_once_whoever_dies() {
     let mut listening = Vec::new();
     for index in 0..watchers {
         let (table, viewer) = (ids[index % tables].clone(), VIEWERS[index / tables % VIEWERS.len()]);
-        let heard = tokio::spawn(listen(addrs, table.clone(), viewer, index as u64, over.clone()));
+        let token = resume_token(&mut client, &table).await;
+        let heard = tokio::spawn(listen(addrs, table.clone(), viewer, token, index as u64, over.clone()));
         listening.push((table, viewer, heard));
     }
-    // All watchers have a place to go on from before the first hand.
-    tokio::time::sleep(Duration::from_secs(1)).await;
     let (stop, stopped) = watch::channel(false);
-    let mut playing = Vec::new();
+    let (mut playing, mut flapping) = (Vec::new(), JoinSet::new());
     for (index, table_id) in ids.iter().enumerate() {
         let plan = Plan { table_id: table_id.clone(), players: 3, buy_in: None, pace: Duration::from_millis(20) };
         let bots = TableBots::new(Client::lazy(addrs[index % 2]), plan, index as u64);
+        flapping.spawn(flap(client.clone(), table_id.clone(), stopped.clone()));
         let mut stopped = stopped.clone();
         let stop = async move { drop(stopped.wait_for(|stop| *stop).await) };
         playing.push(tokio::spawn(bots.play(stop, |_| {})));
@@ -211,10 +248,14 @@ async fn every_watcher_hears_everything_once_whoever_dies() {
     for bots in playing {
         bots.await.expect("joined").expect("played to the end");
     }
+    flapping.join_all().await;
+    let store = fleet.database.store().await;
     end.send(true).expect("watchers listen");
-    let (mut stories, mut count) = (BTreeMap::new(), 0);
+    let (mut stories, mut count, mut flaps) = (BTreeMap::new(), 0, 0);
     for (table, viewer, heard) in listening {
-        let heard = heard.await.expect("joined");
+        let (heard, changes): (Vec<_>, _) = heard.await.expect("joined").into_iter().partition(is_in_hand);
+        compare_changes(&*store, &table, &changes).await;
+        flaps += changes.iter().filter(|event| event.r#type() == GameEventType::ConnectionChanged).count();
         let key = (table.clone(), viewer);
         if !stories.contains_key(&key) {
             stories.insert(key.clone(), told(&mut client, &table, viewer).await);
@@ -223,6 +264,7 @@ async fn every_watcher_hears_everything_once_whoever_dies() {
         count += heard.len();
     }
     assert!(count > 50 * watchers, "only {count} events");
-    println!("{watchers} watchers heard {count} events");
+    assert!(flaps > 2 * watchers, "only {flaps} changes of a connection");
+    println!("{watchers} watchers heard {count} events of hands, and {flaps} changes of a connection");
     fleet.reconcile().await;
 }
