@@ -1,0 +1,52 @@
+"""Starts and stops the processes of a benchmark. The databases are in TMPDIR."""
+
+import re
+import subprocess
+import tempfile
+import time
+from contextlib import contextmanager
+from pathlib import Path
+
+ROOT = Path(__file__).resolve().parents[2]
+
+
+def output(*command):
+    return subprocess.check_output([str(word) for word in command], text=True, cwd=ROOT).strip()
+
+
+@contextmanager
+def running(*command, **options):
+    with subprocess.Popen(command, stdout=subprocess.DEVNULL, **options) as process:
+        try:
+            yield process
+            if process.poll() is not None:
+                raise SystemExit(f"{command} has ended too early")
+        finally:
+            process.kill()
+
+
+@contextmanager
+def database(args):
+    """Creates a database and a key file, and yields the options that `serve` needs for them."""
+    with tempfile.TemporaryDirectory() as folder:
+        key = Path(folder, "key")
+        output(args.dealer, "keys", "new", key)
+        url = f"sqlite:{folder}/razz.db" if args.sqlite else output("tests/postgres", "start", folder)
+        try:
+            yield ["--database", url, "--key-file", key]
+        finally:
+            if not args.sqlite:
+                output("tests/postgres", "stop", folder)
+
+
+@contextmanager
+def service(args, options):
+    """Starts a dealer, and yields its address."""
+    serve = [args.dealer, "serve", "--listen", "127.0.0.1:0", "--migrate", "--log-json", *options]
+    with tempfile.NamedTemporaryFile() as errors, running(*serve, stderr=errors) as dealer:
+        log = Path(errors.name)
+        while not (found := re.search(r'"serving","address":"(.*?)"', log.read_text())):
+            if dealer.poll() is not None:
+                raise SystemExit(log.read_text())
+            time.sleep(0.05)
+        yield found[1]
