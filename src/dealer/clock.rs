@@ -119,8 +119,8 @@ impl Dealer {
         answer.map_err(DealerError::from).inspect_err(|error| self.note_outage(error))
     }
 
-    /// Whether the player to act could act all the time since their turn began. The time that the table has
-    /// `queued` behind others does not make the dealer late.
+    /// Whether the player to act could act all the time since their turn began. Time spent in the queue does not count
+    /// as an outage.
     pub(super) fn could_act(&self, cached: &CachedTable, now: Micros, queued: Queued) -> bool {
         let Some(deadline) = cached.turn_clock(now).map(|clock| clock.deadline) else { return true };
         // Once is enough: a slow machine must not keep a table waiting for ever.

@@ -27,7 +27,7 @@ pub(super) struct Timer {
     failures: u32,
     /// The last look at the timers before this one was set. That can be after `at`.
     set_at: Micros,
-    /// It is filled in when the timer is taken out.
+    /// Its wait in the queue. Only `take_due` sets this.
     pub queued: Queued,
 }
 
@@ -60,7 +60,7 @@ struct List {
     by_time: BTreeSet<(Micros, TableId)>,
     /// When the timers were last looked at.
     looked_at: Micros,
-    /// Since when they were looked at without a long pause.
+    /// When the last stall or idle period ended.
     moving_since: Micros,
 }
 
@@ -73,7 +73,7 @@ impl List {
 
     /// Says whether this is the first timer now.
     fn set(&mut self, table: TableId, at: Micros, place: Option<TablePlace>, failures: u32) -> bool {
-        // A timer that is set to the same time again has still waited.
+        // Keep the waiting time. Otherwise any change of the table would give a late player their time again.
         let set_at = self.remove(table).filter(|old| old.at == at).map_or(self.looked_at, |old| old.set_at);
         self.of_tables.insert(table, Timer { at, place, failures, set_at, queued: Queued::default() });
         self.by_time.insert((at, table));

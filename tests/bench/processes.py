@@ -22,6 +22,7 @@ def running(*command, **options):
             if process.poll() is not None:
                 raise SystemExit(f"{command} has ended too early")
         finally:
+            # No clean shutdown: `clocks` needs a real crash.
             process.kill()
 
 
