@@ -1,93 +1,21 @@
-//! Sends watchers what happens at a table. A channel carries the steps of its table, each from one place in the record
-//! to the next. Steps of this dealer come from its commits, all others are read from the store.
+//! Sends watchers what happens at a table. Steps of this dealer come from its commits, all others are read from the
+//! store.
 
 use std::collections::{BTreeSet, HashMap};
-use std::mem;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
-use std::time::Duration;
 
-use tokio::sync::{Notify, broadcast};
+use tokio::sync::Notify;
 
 use super::cached_table::CachedTable;
+use super::channel::{Channel, Subscription};
 use super::place::TablePlace;
 use super::step::Step;
+use super::wakeups::Wakeups;
 use crate::engine::{Hand, Impossible};
 use crate::history::{of_hand, of_table};
 use crate::ledger::TableId;
 use crate::record::{HandRecord, RecordError, Sealed, Stream, TableRecord};
 use crate::store::Commit;
-
-/// How many steps wait for a slow watcher.
-const WAITING: usize = 256;
-
-/// How long a step waits before its watchers get it. Waking them all takes the processors for a moment, and the player
-/// who has acted must get the answer first.
-const PAUSE: Duration = Duration::from_millis(1);
-
-/// The steps of one table.
-pub(super) struct Channel {
-    steps: broadcast::Sender<Arc<Step>>,
-    sent: Mutex<Sent>,
-    /// Held while steps are read from the store.
-    pub reading: tokio::sync::Mutex<()>,
-}
-
-#[derive(Default)]
-struct Sent {
-    /// Where the last step has ended.
-    place: TablePlace,
-    /// Steps that the watchers get after the pause.
-    waiting: Vec<Arc<Step>>,
-    /// Whether a task is about to send them.
-    is_sending: bool,
-}
-
-impl Channel {
-    fn new(now: TablePlace) -> Channel {
-        let sent = Mutex::new(Sent { place: now, waiting: Vec::new(), is_sending: false });
-        Channel { steps: broadcast::Sender::new(WAITING), sent, reading: tokio::sync::Mutex::default() }
-    }
-
-    fn lock(&self) -> MutexGuard<'_, Sent> {
-        self.sent.lock().unwrap_or_else(PoisonError::into_inner)
-    }
-
-    /// Where the last step has ended.
-    pub fn sent(&self) -> TablePlace {
-        self.lock().place
-    }
-
-    /// Sends a step if it begins where the last one has ended.
-    pub fn send(self: &Arc<Channel>, step: Step) -> bool {
-        let mut sent = self.lock();
-        if sent.place != step.from {
-            return false;
-        }
-        sent.place = step.to;
-        sent.waiting.push(Arc::new(step));
-        if !mem::replace(&mut sent.is_sending, true) {
-            tokio::spawn(Arc::clone(self).send_waiting());
-        }
-        true
-    }
-
-    async fn send_waiting(self: Arc<Channel>) {
-        loop {
-            tokio::time::sleep(PAUSE).await;
-            // Nobody waits for the lock while the watchers are woken.
-            let steps = mem::take(&mut self.lock().waiting);
-            for step in steps {
-                // Nobody may listen any more.
-                let _ = self.steps.send(step);
-            }
-            let mut sent = self.lock();
-            if sent.waiting.is_empty() {
-                sent.is_sending = false;
-                return;
-            }
-        }
-    }
-}
 
 /// The tables that somebody watches.
 #[derive(Default)]
@@ -96,6 +24,8 @@ pub(super) struct Feed {
     /// Tables whose steps must be read from the store.
     behind: Mutex<BTreeSet<TableId>>,
     pub wake: Notify,
+    /// Watchers who have a new step to read.
+    pub wakeups: Wakeups,
 }
 
 impl Feed {
@@ -104,14 +34,14 @@ impl Feed {
     }
 
     /// The steps of a table from now on.
-    pub fn watch(&self, table: TableId, now: TablePlace) -> broadcast::Receiver<Arc<Step>> {
+    pub fn watch(&self, table: TableId, now: TablePlace) -> Subscription {
         let new = || Arc::new(Channel::new(now));
         let mut channels = self.lock();
         // Now and then, drop the channels that nobody listens to. Their tables may never be asked for again.
         if channels.len().is_power_of_two() {
-            channels.retain(|_, channel| channel.steps.receiver_count() > 0);
+            channels.retain(|_, channel| channel.has_watchers());
         }
-        let watcher = channels.entry(table).or_insert_with(new).steps.subscribe();
+        let watcher = channels.entry(table).or_insert_with(new).subscribe();
         drop(channels);
         // The channel may not have heard yet of what the watcher knows.
         self.look_at(table);
@@ -122,7 +52,7 @@ impl Feed {
     pub fn channel(&self, table: TableId) -> Option<Arc<Channel>> {
         let mut channels = self.lock();
         let channel = channels.get(&table)?;
-        if channel.steps.receiver_count() == 0 {
+        if !channel.has_watchers() {
             channels.remove(&table);
             return None;
         }
@@ -132,7 +62,7 @@ impl Feed {
     /// The watched tables.
     pub fn watched(&self) -> Vec<TableId> {
         let mut channels = self.lock();
-        channels.retain(|_, channel| channel.steps.receiver_count() > 0);
+        channels.retain(|_, channel| channel.has_watchers());
         channels.keys().copied().collect()
     }
 
@@ -178,7 +108,7 @@ impl News {
             return self.feed.look_at(after.id);
         };
         let sent = match step(before, after, records) {
-            Ok(step) => channel.send(step),
+            Ok(step) => channel.send(step, &self.feed.wakeups),
             Err(error) => {
                 tracing::error!(table = %after.id, %error, "a commit cannot be sent to watchers");
                 false

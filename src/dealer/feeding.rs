@@ -1,10 +1,12 @@
-//! Reads for watchers what other dealers have done at their tables.
+//! The background work for watchers: waking them, and reading what other dealers have done at their tables.
 
 use std::sync::Arc;
 use std::time::Duration;
 
+use tokio::task::JoinSet;
 use tokio::time::sleep;
 
+use super::wakeups::MAX_WAIT;
 use super::{Dealer, DealerError};
 use crate::ledger::TableId;
 use crate::store::SeenTable;
@@ -19,9 +21,12 @@ const FAST_ROUND: Duration = Duration::from_millis(500);
 const SLOW_ROUND: Duration = Duration::from_secs(5);
 
 impl Dealer {
-    /// Sends watchers what other dealers have done, for as long as the dealer serves.
+    /// Wakes watchers, and reads for them what other dealers have done. It must run for as long as the dealer serves.
     pub async fn feed_watchers(self: Arc<Dealer>) {
-        tokio::join!(self.follow_changes(), self.poll_watched());
+        // In its own task, so that it runs on the same threads as the watchers. Dropping the set ends it.
+        let (mut waking, dealer) = (JoinSet::new(), Arc::clone(&self));
+        waking.spawn(async move { dealer.feed.wakeups.run(MAX_WAIT, || dealer.has_commands()).await });
+        tokio::join!(self.follow_changes(), self.poll_watched(), waking.join_all());
     }
 
     async fn follow_changes(self: &Arc<Dealer>) {
@@ -73,7 +78,7 @@ impl Dealer {
             let goal = self.snapshot(table).await?;
             while let Some(step) = self.next_step(sent, &goal).await? {
                 sent = step.to;
-                if !channel.send(step) {
+                if !channel.send(step, &self.feed.wakeups) {
                     // A commit of this dealer was faster. Look again, in case that something else is missing.
                     self.feed.look_at(table);
                     break;

@@ -4,10 +4,8 @@ use std::collections::VecDeque;
 use std::sync::Arc;
 use std::time::Duration;
 
-use tokio::sync::broadcast;
-use tokio::sync::broadcast::error::RecvError;
-
 use super::cached_table::{CachedTable, EarlierHand};
+use super::channel::Subscription;
 use super::place::TablePlace;
 use super::spectators::Backlog;
 use super::step::Step;
@@ -28,7 +26,7 @@ pub(super) struct Follower {
     pub viewer: Viewer,
     pub backlog: Backlog,
     table: TableId,
-    steps: broadcast::Receiver<Arc<Step>>,
+    steps: Subscription,
     /// The end of the last step that has arrived.
     pub place: TablePlace,
     /// Steps up to this state are read from the store.
@@ -102,10 +100,9 @@ impl Follower {
             if left.is_zero() {
                 return Ok(None);
             }
-            match tokio::time::timeout(wait.map_or(left, |wait| wait.min(left)), self.steps.recv()).await {
+            match tokio::time::timeout(wait.map_or(left, |wait| wait.min(left)), self.steps.next()).await {
                 Err(_) => {}
-                Ok(Err(RecvError::Lagged(_))) => return Err(DealerError::TooSlow),
-                Ok(Err(RecvError::Closed)) => return Err(DealerError::Closed),
+                Ok(Err(error)) => return Err(error),
                 Ok(Ok(step)) if step.from == self.place && self.pending.len() < MOST_PENDING => self.take(step),
                 // It was read from the store before.
                 Ok(Ok(step)) if self.place.covers(&step.to) => {}

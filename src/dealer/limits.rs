@@ -92,6 +92,11 @@ impl Dealer {
         enter(&self.places.commands, Crowd::Commands, self.limits.commands)
     }
 
+    /// Whether a command of a caller is in progress.
+    pub(super) fn has_commands(&self) -> bool {
+        self.places.commands.available_permits() < self.limits.commands as usize
+    }
+
     /// Waits for a permit to read from the store. If the caller is gone by then, nothing is read.
     pub(super) async fn begin_read(&self) -> Result<SemaphorePermit<'_>, DealerError> {
         let _waiting = enter(&self.places.waiting_reads, Crowd::Reads, WAITING_READS)?;

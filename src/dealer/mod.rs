@@ -7,6 +7,7 @@ mod answer;
 mod cache;
 mod cached_table;
 mod caller;
+mod channel;
 mod clock;
 mod commit;
 mod context;
@@ -35,6 +36,7 @@ mod step;
 mod table_request;
 mod tables;
 mod timers;
+mod wakeups;
 mod wallets;
 mod watch;
 

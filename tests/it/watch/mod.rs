@@ -2,6 +2,7 @@
 //! too early (promises 3 and 5).
 
 mod behind;
+mod busy;
 mod news;
 mod resume;
 mod scene;
