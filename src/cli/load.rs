@@ -2,6 +2,7 @@
 
 use std::path::PathBuf;
 use std::sync::Arc;
+use std::time::Duration;
 
 use anyhow::Context;
 
@@ -11,7 +12,7 @@ use crate::client::Address;
 use crate::config::{DatabaseUrl, PostgresConfig};
 use crate::dealer::Decks;
 use crate::lab::embedded::Embedded;
-use crate::lab::load::{Length, Plan, ServiceThreads, measure};
+use crate::lab::load::{Length, Plan, ServiceThreads, WatchPlan, measure, watch};
 use crate::store::Store;
 use crate::store::postgres::{PostgresSettings, PostgresStore};
 use crate::world::World;
@@ -54,10 +55,13 @@ pub struct LoadArgs {
     #[arg(long, value_name = "N", value_parser = clap::value_parser!(u32).range(1..=1_000_000))]
     rate: Option<u32>,
 
-    /// Let this many watchers follow the tables, and measure how long after the answer they hear of each action. They
-    /// run at the lowest priority, because real watchers use other machines.
-    #[arg(long, value_name = "N", default_value_t = 0, value_parser = clap::value_parser!(u32).range(..=1_000_000))]
-    watchers: u32,
+    /// Do not play, but let this many watchers follow the newest tables, and measure how late they get each update. Run
+    /// it beside a `load` that plays, ideally on another machine whose clock agrees with the database's. It uses the
+    /// options --connect, --tables, --seconds and --warm-up.
+    #[arg(long, value_name = "N", value_parser = clap::value_parser!(u32).range(1..=1_000_000))]
+    #[arg(requires = "connect", conflicts_with_all = ["database", "one_by_one", "hands", "timed", "rate"])]
+    #[arg(conflicts_with_all = ["seed", "journal", "echo", "scratch"])]
+    watchers: Option<u32>,
 
     /// Play for this many seconds. The last hands may stay unfinished.
     #[arg(long, value_name = "S", group = "length", value_parser = clap::value_parser!(u32).range(1..=86_400))]
@@ -99,6 +103,9 @@ pub struct LoadArgs {
 /// If the service cannot be started, or does not answer for a minute.
 pub async fn run(args: LoadArgs) -> anyhow::Result<u8> {
     let clock = World::system();
+    if let Some(watchers) = args.watchers {
+        return run_watchers(&args, watchers, clock).await;
+    }
     let threads = ServiceThreads::start()?;
     let service = if args.connect.is_empty() {
         let (args, clock) = (args.clone(), clock.clone());
@@ -119,14 +126,13 @@ pub async fn run(args: LoadArgs) -> anyhow::Result<u8> {
     };
     let addresses = match &service {
         Some(service) => vec![service.addr().into()],
-        None => args.connect.iter().map(|address| args.access.to(address)).collect::<anyhow::Result<_>>()?,
+        None => addresses(&args)?,
     };
     let plan = Plan {
         addresses,
         tables: args.tables,
         timed: args.timed,
         rate: args.rate,
-        watchers: args.watchers,
         length,
         seed: args.seed,
         warm_up: args.warm_up,
@@ -145,12 +151,25 @@ pub async fn run(args: LoadArgs) -> anyhow::Result<u8> {
     // If both failed, the first error is the cause.
     let report = report?;
     stopped?;
-    if args.json {
-        say!("{}", report.json());
-    } else {
-        say!("{}", report.text());
-    }
+    say!("{}", if args.json { report.json().to_string() } else { report.text() });
     Ok(if report.has_errors() { FINDING } else { CLEAN })
+}
+
+async fn run_watchers(args: &LoadArgs, watchers: u32, clock: World) -> anyhow::Result<u8> {
+    let plan = WatchPlan {
+        addresses: addresses(args)?,
+        tables: args.tables as usize,
+        watchers: watchers as usize,
+        warm_up: Duration::from_secs(args.warm_up.unwrap_or(1).into()),
+        length: Duration::from_secs(args.seconds.unwrap_or_default().into()),
+    };
+    let report = watch(&plan, clock).await?;
+    say!("{}", if args.json { report.json().to_string() } else { report.text() });
+    Ok(if report.has_errors() { FINDING } else { CLEAN })
+}
+
+fn addresses(args: &LoadArgs) -> anyhow::Result<Vec<Address>> {
+    args.connect.iter().map(|address| args.access.to(address)).collect()
 }
 
 /// Starts the service in this process.

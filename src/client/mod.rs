@@ -11,6 +11,7 @@ mod view;
 use std::error::Error;
 use std::time::Duration;
 
+use tonic::client::Grpc;
 use tonic::service::interceptor::InterceptedService;
 use tonic::transport::Channel;
 use tonic::{Code, Status};
@@ -19,7 +20,7 @@ use tonic_types::StatusExt;
 pub use address::{Address, Tls};
 pub use bearer::Bearer;
 pub use error::CallError;
-pub use follow::follow;
+pub use follow::{EventTimes, follow, follow_times};
 pub use health::{Health, check_health};
 pub use request::{Done, Failed, Request};
 pub use view::view_of;
@@ -58,6 +59,8 @@ pub struct Client {
     pub server: ServerServiceClient<Connection>,
     /// What happens at tables and in hands, as it happens.
     pub watch: WatchServiceClient<Connection>,
+    /// For calls whose answers are decoded only in part.
+    raw: Grpc<Connection>,
 }
 
 impl Client {
@@ -88,7 +91,8 @@ fn over(channel: Connection) -> Client {
         histories: HistoryServiceClient::new(channel.clone()),
         audits: AuditServiceClient::new(channel.clone()),
         server: ServerServiceClient::new(channel.clone()),
-        watch: WatchServiceClient::new(channel),
+        watch: WatchServiceClient::new(channel.clone()),
+        raw: Grpc::new(channel),
     }
 }
 

@@ -15,11 +15,11 @@ def output(*command):
 
 
 @contextmanager
-def running(*command, **options):
-    with subprocess.Popen(command, stdout=subprocess.DEVNULL, **options) as process:
+def running(*command, stdout=subprocess.DEVNULL, **options):
+    with subprocess.Popen(command, stdout=stdout, **options) as process:
         try:
             yield process
-            if process.poll() is not None:
+            if process.returncode is None and process.poll() is not None:
                 raise SystemExit(f"{command} has ended too early")
         finally:
             # No clean shutdown: `clocks` needs a real crash.

@@ -1,6 +1,7 @@
 //! `razz-dealer load`: its report and its journal. The crash tests show that it continues after a service dies.
 
 use std::path::Path;
+use std::thread;
 
 use crate::journal::{self, Records};
 use crate::process::command::{Serve, run};
@@ -63,6 +64,26 @@ async fn it_plays_through_several_addresses() {
 }
 
 #[test]
+fn watchers_get_the_updates_of_another_load() {
+    let folder = tempfile::tempdir().expect("a folder");
+    let serve = Serve::start(&folder.path().join("load.db"));
+    let addr = serve.addr().to_string();
+    let load = |args: &[&str]| report(&[&["--connect", &addr, "--tables", "2", "--warm-up", "0"], args].concat());
+    let watched = thread::scope(|scope| {
+        // They start first, and must wait for the tables.
+        let watchers = scope.spawn(|| load(&["--watchers", "6", "--seconds", "5"]));
+        load(&["--rate", "50", "--seconds", "8"]);
+        watchers.join().expect("no panic")
+    });
+    // Taking the seats alone would give each watcher at most six updates.
+    assert!(count(&watched, "updates") > 6 * 6 && count(&watched, "retries") == 0, "{watched}");
+    let delay = watched["delay_ms"]["p50"].as_f64().expect("a delay");
+    assert!(delay > 0.0 && delay < 60_000.0, "{watched}");
+    let too_late = run(&["load", "--connect", &addr, "--tables", "2", "--watchers", "6", "--seconds", "1"]);
+    assert!(too_late.code != Some(0) && too_late.err.contains("nothing has happened"), "{}", too_late.err);
+}
+
+#[test]
 fn each_echo_gives_a_ratio() {
     let folder = tempfile::tempdir().expect("a folder");
     let scratch = format!("sqlite:{}", folder.path().join("scratch.db").display());
@@ -86,6 +107,9 @@ fn it_takes_one_length_and_one_service() {
         &["--tables", "1", "--hands", "1", "--scratch", "sqlite:x.db"],
         &["--tables", "1", "--hands", "1", "--connect", "127.0.0.1:1", "--database", "sqlite:x.db"],
         &["--tables", "1", "--hands", "1", "--database", "mysql://x"],
+        &["--tables", "1", "--seconds", "1", "--watchers", "1"],
+        &["--tables", "1", "--seconds", "1", "--watchers", "1", "--database", "sqlite:x.db"],
+        &["--tables", "1", "--seconds", "1", "--watchers", "1", "--connect", "127.0.0.1:1", "--timed"],
     ] {
         assert_eq!(run(&[&["load"], args].concat()).code, Some(2), "{args:?}");
     }

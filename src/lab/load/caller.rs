@@ -9,7 +9,6 @@ use tokio::sync::Semaphore;
 
 use super::Plan;
 use super::connections::Connections;
-use super::heard::Heard;
 use super::journal::Journal;
 use super::pace::Pace;
 use super::report::Metrics;
@@ -42,8 +41,6 @@ pub(super) struct Run {
     timed: bool,
     /// The pause between the actions at a table.
     pause: Option<Duration>,
-    /// What watchers have heard, if somebody watches the tables.
-    pub heard: Option<Heard>,
 }
 
 impl Run {
@@ -57,7 +54,6 @@ impl Run {
             setups: Semaphore::new(MAX_SETUPS),
             timed: plan.timed,
             pause: plan.rate.map(|rate| Duration::from_secs(1) * plan.tables / rate),
-            heard: (plan.watchers > 0).then(Heard::new).transpose()?,
         })
     }
 }
@@ -79,7 +75,7 @@ pub(super) struct Caller {
     run: Arc<Run>,
     connections: Connections,
     bots: Bots,
-    pub table_id: String,
+    table_id: String,
     /// How many request ids were used.
     request_ids: u64,
     /// Requests to send before the play goes on.
@@ -176,9 +172,6 @@ impl Caller {
         }
         self.refusals = 0;
         if let Some(hand) = done.hand {
-            if let Some(heard) = &self.run.heard {
-                heard.answered(&hand, self.run.clock.now());
-            }
             self.update_hand(&hand)?;
             if let (Some(answers), Request::Act(_)) = (&mut self.answers, request) {
                 answers.push(hand);

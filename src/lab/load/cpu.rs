@@ -14,8 +14,9 @@ pub(super) struct Cpu {
 }
 
 impl Cpu {
-    /// Adds up all services and databases on this machine: threads of a service in this process, processes with the
-    /// name of this one, the threads of SQLite, and Postgres servers. `None` if this is not Linux.
+    /// Adds up all services and databases on this machine: threads of a service in this process, other processes
+    /// of this program that run `serve`, the threads of SQLite, and Postgres servers. `None` if this is not
+    /// Linux.
     pub fn now() -> Option<Cpu> {
         let mut cpu = Cpu::default();
         let own_id = std::process::id().to_string();
@@ -29,7 +30,7 @@ impl Cpu {
             let is_own = id.to_str() == Some(&own_id);
             // A process can end while this reads it. Then it does not count.
             let Some(command) = name(&path) else { continue };
-            if !is_own && command != own_name && command != "postgres" {
+            if !is_own && command != "postgres" && !(command == own_name && is_serving(&path)) {
                 continue;
             }
             for thread in fs::read_dir(path.join("task")).into_iter().flatten().flatten() {
@@ -57,6 +58,11 @@ impl Cpu {
 /// The name of a process or thread.
 fn name(path: &Path) -> Option<String> {
     fs::read_to_string(path.join("comm")).ok().map(|name| name.trim_end().to_owned())
+}
+
+/// Whether a process has the argument `serve`.
+fn is_serving(path: &Path) -> bool {
+    fs::read_to_string(path.join("cmdline")).is_ok_and(|line| line.split('\0').any(|argument| argument == "serve"))
 }
 
 /// The CPU time of a thread.

@@ -4,7 +4,6 @@ mod caller;
 mod connections;
 mod cpu;
 mod echo;
-mod heard;
 mod journal;
 mod pace;
 mod report;
@@ -24,8 +23,8 @@ use caller::{Caller, Goal, Run};
 use connections::Connections;
 use cpu::Cpu;
 use echo::Echo;
-use heard::Heard;
 pub use report::Report;
+pub use watchers::{WatchPlan, WatchReport, watch};
 
 /// What to play, and against which services.
 #[derive(Clone)]
@@ -38,8 +37,6 @@ pub struct Plan {
     pub timed: bool,
     /// How many actions a second all tables have together. `None` if each caller acts as soon as it can.
     pub rate: Option<u32>,
-    /// How many watchers follow the tables.
-    pub watchers: u32,
     /// How long to play.
     pub length: Length,
     /// Seeds the random choices: the players' actions, and the service for each call.
@@ -121,7 +118,6 @@ pub async fn measure(plan: &Plan, clock: World) -> anyhow::Result<Report> {
     let mut tables: Vec<Caller> =
         connections.map(|(number, connections)| Caller::new(run, number, plan.seed, connections)).collect();
     tables = play(tables, Goal::Seated).await?;
-    let _watchers = watchers::start(run, plan, tables.iter().map(|caller| caller.table_id.as_str())).await?;
     let mut echoes = Vec::new();
     if plan.echo || plan.scratch.is_some() {
         let answers = sample(&mut tables).await?;
@@ -141,7 +137,6 @@ pub async fn measure(plan: &Plan, clock: World) -> anyhow::Result<Report> {
         echo.measure(callers, micros.unwrap_or(SECOND) / 4).await?;
     }
     run.metrics.begin();
-    run.heard.iter().for_each(Heard::begin);
     let (start, cpu) = (clock.now(), Cpu::now());
     let goal = match plan.length {
         Length::Seconds(seconds) => Goal::Time(start + i64::from(seconds) * SECOND),
@@ -151,14 +146,12 @@ pub async fn measure(plan: &Plan, clock: World) -> anyhow::Result<Report> {
     let measured = clock.now() - start;
     let cpu = Cpu::now().zip(cpu).map(|(after, before)| after.since(before));
     let metrics = run.metrics.snapshot();
-    let watched = run.heard.as_ref().map_or_else(report::latencies, |heard| Ok(heard.latency()))?;
     let mut results = Vec::new();
     for mut echo in echoes {
         echo.measure(callers, micros.unwrap_or(SECOND) / 4).await?;
         results.push(echo.stop().await?);
     }
-    let (tables, watchers) = (plan.tables, plan.watchers);
-    Ok(Report { tables, watchers, micros: measured, metrics, watched, cpu, echoes: results })
+    Ok(Report { tables: plan.tables, start, micros: measured, metrics, cpu, echoes: results })
 }
 
 /// Lets all callers play at once until they reach the goal.

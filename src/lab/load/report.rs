@@ -87,7 +87,7 @@ impl Metrics {
     }
 }
 
-fn count(reasons: &mut Reasons, reason: &str) {
+pub(super) fn count(reasons: &mut Reasons, reason: &str) {
     *reasons.entry(reason.to_owned()).or_default() += 1;
 }
 
@@ -106,12 +106,11 @@ pub(super) struct EchoResult {
 /// The report of a run.
 pub struct Report {
     pub(super) tables: u32,
-    pub(super) watchers: u32,
+    /// When the measured time began, in microseconds since 1970.
+    pub(super) start: i64,
     /// The measured time, in microseconds.
     pub(super) micros: i64,
     pub(super) metrics: Snapshot,
-    /// How long after the answer to the caller a watcher hears of an action, in microseconds.
-    pub(super) watched: Histogram<u64>,
     /// The CPU time of services and databases in the measured time, if it is known.
     pub(super) cpu: Option<Cpu>,
     pub(super) echoes: Vec<EchoResult>,
@@ -181,10 +180,6 @@ impl Report {
             ),
             format!("act:     {}", latency_text(&self.metrics.acts)),
         ];
-        if self.watchers > 0 {
-            let (count, watched) = (self.watchers, &self.watched);
-            lines.push(format!("watched: {} after the answer, by {count} watchers", latency_text(watched)));
-        }
         if let Some((service, database)) = self.cpu_per_command() {
             lines.push(format!("CPU per command: {service:.0} us service, {database:.0} us database"));
         }
@@ -215,6 +210,7 @@ impl Report {
         serde_json::json!({
             "tables": self.tables,
             "callers_per_connection": CALLERS_PER_CONNECTION,
+            "start_us": self.start,
             "measured_us": self.micros,
             "acts": self.metrics.acts.len(),
             "hands": self.metrics.hands,
@@ -222,9 +218,6 @@ impl Report {
             "hands_per_second": self.hands_per_second(),
             "acts_per_hand": self.acts_per_hand(),
             "latency_ms": latency_json(&self.metrics.acts),
-            "watchers": self.watchers,
-            "watched": self.watched.len(),
-            "watched_ms": latency_json(&self.watched),
             "retries": self.metrics.retries.values().sum::<u64>(),
             "retries_by_reason": &self.metrics.retries,
             "errors": &self.metrics.errors,
@@ -237,16 +230,16 @@ impl Report {
     }
 }
 
-fn latency_text(latency: &Histogram<u64>) -> String {
+pub(super) fn latency_text(latency: &Histogram<u64>) -> String {
     let values: Vec<String> = quantiles(latency).map(|(name, millis)| format!("{name} {millis:.2}")).collect();
     format!("{} ms", values.join(", "))
 }
 
-fn latency_json(latency: &Histogram<u64>) -> serde_json::Value {
+pub(super) fn latency_json(latency: &Histogram<u64>) -> serde_json::Value {
     quantiles(latency).map(|(name, millis)| (name.to_owned(), millis.into())).collect::<serde_json::Map<_, _>>().into()
 }
 
-fn reasons_text(reasons: &Reasons) -> String {
+pub(super) fn reasons_text(reasons: &Reasons) -> String {
     if reasons.is_empty() {
         return "none".to_owned();
     }

@@ -1,92 +1,155 @@
-//! Watchers of the tables in play. They measure how long after its answer they hear of an action.
+//! Watchers of tables at which another process plays. They measure how long an event takes to reach them.
 
-use std::sync::Arc;
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::time::Duration;
 
-use rustix::process::setpriority_process;
-use tokio::runtime::Runtime;
+use anyhow::Context;
+use hdrhistogram::Histogram;
 use tokio::sync::mpsc::Receiver;
+use tokio::task::JoinSet;
+use tokio::time::sleep;
 
-use super::Plan;
-use super::caller::Run;
-use crate::client::{Client, Failed, follow};
+use super::report::{Reasons, count, latencies, latency_json, latency_text, reasons_text};
+use crate::client::{Address, Client, EventTimes, Failed, follow_times};
 use crate::pb;
+use crate::world::World;
 
 /// How many watchers share a connection. A service accepts 100 streams on each.
 const WATCHERS_PER_CONNECTION: usize = 50;
+/// The pause between two attempts to find enough tables.
+const RETRY_PAUSE: Duration = Duration::from_millis(250);
+/// The run fails if no new table appears during this many attempts.
+const MAX_ATTEMPTS: u32 = 240;
 
-/// Threads with the lowest priority. Real watchers use other machines, so ours get only the time that the players and
-/// the service do not need.
-fn threads() -> std::io::Result<Runtime> {
-    let mut threads = tokio::runtime::Builder::new_multi_thread();
-    threads.worker_threads(2).thread_name("watchers").on_thread_start(|| {
-        // Other systems would change the priority of the whole process.
-        if cfg!(target_os = "linux") {
-            // If the system refuses this, the watchers only take more time from the others.
-            let _ = setpriority_process(None, 19);
-        }
-    });
-    threads.enable_all().build()
+/// What to watch, and for how long.
+pub struct WatchPlan {
+    /// The addresses of the services. The watchers are spread over them.
+    pub addresses: Vec<Address>,
+    /// How many of the newest tables to watch.
+    pub tables: usize,
+    /// The number of watchers. They are spread over the tables.
+    pub watchers: usize,
+    /// The time between the first message of the last watcher and the start of the measurement.
+    pub warm_up: Duration,
+    /// How long to measure.
+    pub length: Duration,
 }
 
-/// The running watchers. They stop when this is dropped.
-pub(super) struct Watchers(Option<Runtime>);
+/// What the watchers have received.
+#[derive(Clone)]
+pub struct WatchReport {
+    /// The start and the end of the measurement, in microseconds since 1970.
+    period: [i64; 2],
+    /// The age of each update when it arrived, in microseconds. It includes the commit, because the time of an event is
+    /// set before the commit.
+    delays: Histogram<u64>,
+    /// Why streams broke and were resumed.
+    retries: Reasons,
+    /// Why streams ended for good.
+    errors: Reasons,
+}
 
-impl Drop for Watchers {
-    fn drop(&mut self) {
-        if let Some(threads) = self.0.take() {
-            // A runtime cannot wait for its threads inside of another one.
-            threads.shutdown_background();
-        }
+impl WatchReport {
+    /// Whether a watcher had to give up.
+    pub fn has_errors(&self) -> bool {
+        !self.errors.is_empty()
+    }
+
+    /// The report for people. It does not end with a line break.
+    pub fn text(&self) -> String {
+        let (updates, delays) = (self.delays.len(), latency_text(&self.delays));
+        let (retries, errors) = (reasons_text(&self.retries), reasons_text(&self.errors));
+        format!("{updates} updates\ndelay:   {delays}, including the commit\nretries: {retries}\nerrors:  {errors}")
+    }
+
+    /// The report for programs.
+    pub fn json(&self) -> serde_json::Value {
+        serde_json::json!({
+            "start_us": self.period[0],
+            "measured_us": self.period[1] - self.period[0],
+            "updates": self.delays.len(),
+            "delay_ms": latency_json(&self.delays),
+            "retries": self.retries.values().sum::<u64>(),
+            "retries_by_reason": &self.retries,
+            "errors": &self.errors,
+        })
     }
 }
 
-/// Starts the watchers, and waits until each has its first message.
-pub(super) async fn start<'a>(
-    run: &Arc<Run>,
-    plan: &Plan,
-    tables: impl Iterator<Item = &'a str> + Clone,
-) -> anyhow::Result<Watchers> {
-    let threads = threads()?;
-    let handle = threads.handle().clone();
-    let watchers = Watchers(Some(threads));
+/// Waits until there are enough tables, then watches them and measures.
+///
+/// # Errors
+/// If there are too few tables, if nothing happens at them, or if the services refuse a watcher.
+pub async fn watch(plan: &WatchPlan, clock: World) -> anyhow::Result<WatchReport> {
+    let tables = wait_for_tables(plan).await?;
+    let report = WatchReport { period: [0; 2], delays: latencies()?, retries: Reasons::new(), errors: Reasons::new() };
+    let report = Arc::new(Mutex::new(report));
     let (mut clients, mut streams): (Vec<Client>, _) = (Vec::new(), Vec::new());
-    {
-        let _entered = handle.enter();
-        for (number, table) in (0..plan.watchers as usize).zip(tables.cycle()) {
-            if number.is_multiple_of(WATCHERS_PER_CONNECTION * plan.addresses.len()) {
-                clients = plan.addresses.iter().cloned().map(Client::lazy).collect();
-            }
-            streams.push(follow(&clients[number % clients.len()], table, ""));
+    for (number, table) in (0..plan.watchers).zip(tables.iter().cycle()) {
+        if number.is_multiple_of(WATCHERS_PER_CONNECTION * plan.addresses.len()) {
+            clients = plan.addresses.iter().cloned().map(Client::lazy).collect();
         }
+        streams.push(follow_times(&clients[number % clients.len()], table));
     }
+    // The watchers stop when this is dropped.
+    let mut watchers = JoinSet::new();
     for mut stream in streams {
-        if let Some(Err(failed)) = stream.recv().await {
-            return Err(failed.into());
-        }
-        handle.spawn(watch(Arc::clone(run), stream));
+        stream.recv().await.transpose()?;
+        watchers.spawn(receive(stream, Arc::clone(&report), clock.clone()));
     }
-    Ok(watchers)
+    sleep(plan.warm_up).await;
+    lock(&report).delays.reset();
+    let start = clock.now();
+    sleep(plan.length).await;
+    let report = WatchReport { period: [start, clock.now()], ..lock(&report).clone() };
+    let is_silent = report.delays.is_empty() && !report.has_errors();
+    anyhow::ensure!(!is_silent, "nothing has happened at the newest tables: first start another `load` that plays");
+    Ok(report)
 }
 
-async fn watch(run: Arc<Run>, mut stream: Receiver<Result<pb::WatchTableResponse, Failed>>) {
-    let mut last = None;
+fn lock(report: &Mutex<WatchReport>) -> MutexGuard<'_, WatchReport> {
+    report.lock().unwrap_or_else(PoisonError::into_inner)
+}
+
+async fn receive(mut stream: Receiver<Result<EventTimes, Failed>>, report: Arc<Mutex<WatchReport>>, clock: World) {
     while let Some(update) = stream.recv().await {
-        let hand = match update {
-            Ok(update) => update.table.and_then(|table| table.hand),
-            Err(failed) => {
-                run.metrics.add_error(&failed.reason);
-                continue;
-            }
-        };
-        let Some(hand) = hand else { continue };
-        // The same state comes again now and then.
-        let state = Some((hand.hand_number, hand.seq));
-        if state <= last {
-            continue;
+        let (now, mut report) = (clock.now(), lock(&report));
+        match update.map(|update| update.first()) {
+            // The delay is negative if this machine's clock is behind the database's.
+            Ok(Some(time)) => report.delays.saturating_record(u64::try_from(now - time).unwrap_or_default()),
+            // A heartbeat has no events.
+            Ok(None) => {}
+            Err(failed) if failed.again => count(&mut report.retries, &failed.reason),
+            Err(failed) => count(&mut report.errors, &failed.reason),
         }
-        last = state;
-        if let Some(heard) = &run.heard {
-            heard.add(&hand, run.clock.now());
+    }
+}
+
+/// The ids of the newest tables. The players may still be creating them.
+async fn wait_for_tables(plan: &WatchPlan) -> anyhow::Result<Vec<String>> {
+    let mut client = Client::lazy(plan.addresses.first().context("the watchers need an address")?.clone());
+    let (mut most, mut attempts) = (0, 0);
+    while attempts < MAX_ATTEMPTS {
+        let tables = newest_tables(&mut client, plan.tables).await?;
+        if tables.len() == plan.tables {
+            return Ok(tables);
         }
+        attempts = if tables.len() > most { 0 } else { attempts + 1 };
+        most = most.max(tables.len());
+        sleep(RETRY_PAUSE).await;
+    }
+    anyhow::bail!("the service has only {most} of {} tables: start another `load` that plays at them", plan.tables)
+}
+
+async fn newest_tables(client: &mut Client, limit: usize) -> anyhow::Result<Vec<String>> {
+    let mut request = pb::ListTablesRequest { page_size: 1000, ..pb::ListTablesRequest::default() };
+    let mut tables = Vec::new();
+    loop {
+        let page = client.tables.list_tables(request.clone()).await?.into_inner();
+        tables.extend(page.tables.into_iter().map(|table| table.table_id).take(limit - tables.len()));
+        if tables.len() == limit || page.next_page_token.is_empty() {
+            return Ok(tables);
+        }
+        request.page_token = page.next_page_token;
     }
 }
