@@ -77,6 +77,7 @@ fn watchers_get_the_updates_of_another_load() {
     });
     // Taking the seats alone would give each watcher at most six updates.
     assert!(count(&watched, "updates") > 6 * 6 && count(&watched, "retries") == 0, "{watched}");
+    assert_eq!(count(&watched, "active_watchers"), 6, "{watched}");
     let delay = watched["delay_ms"]["p50"].as_f64().expect("a delay");
     assert!(delay > 0.0 && delay < 60_000.0, "{watched}");
     let too_late = run(&["load", "--connect", &addr, "--tables", "2", "--watchers", "6", "--seconds", "1"]);

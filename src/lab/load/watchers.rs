@@ -1,5 +1,6 @@
 //! Watchers of tables at which another process plays. They measure how long an event takes to reach them.
 
+use std::collections::BTreeSet;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
@@ -43,6 +44,10 @@ pub struct WatchReport {
     /// The age of each update when it arrived, in microseconds. It includes the commit, because the time of an event is
     /// set before the commit.
     delays: Histogram<u64>,
+    /// The number of watchers.
+    watchers: usize,
+    /// The watchers who have received an update during the measurement, and have not lost their stream since.
+    active: BTreeSet<usize>,
     /// Why streams broke and were resumed.
     retries: Reasons,
     /// Why streams ended for good.
@@ -50,16 +55,21 @@ pub struct WatchReport {
 }
 
 impl WatchReport {
-    /// Whether a watcher had to give up.
+    /// Whether a watcher had to give up, or all have lost their streams.
     pub fn has_errors(&self) -> bool {
-        !self.errors.is_empty()
+        !self.errors.is_empty() || self.active.is_empty()
     }
 
     /// The report for people. It does not end with a line break.
     pub fn text(&self) -> String {
         let (updates, delays) = (self.delays.len(), latency_text(&self.delays));
         let (retries, errors) = (reasons_text(&self.retries), reasons_text(&self.errors));
-        format!("{updates} updates\ndelay:   {delays}, including the commit\nretries: {retries}\nerrors:  {errors}")
+        format!(
+            "{updates} updates, {} of {} watchers were receiving them at the end\n\
+             delay:   {delays}, including the commit\nretries: {retries}\nerrors:  {errors}",
+            self.active.len(),
+            self.watchers
+        )
     }
 
     /// The report for programs.
@@ -67,6 +77,8 @@ impl WatchReport {
         serde_json::json!({
             "start_us": self.period[0],
             "measured_us": self.period[1] - self.period[0],
+            "watchers": self.watchers,
+            "active_watchers": self.active.len(),
             "updates": self.delays.len(),
             "delay_ms": latency_json(&self.delays),
             "retries": self.retries.values().sum::<u64>(),
@@ -82,7 +94,14 @@ impl WatchReport {
 /// If there are too few tables, if nothing happens at them, or if the services refuse a watcher.
 pub async fn watch(plan: &WatchPlan, clock: World) -> anyhow::Result<WatchReport> {
     let tables = wait_for_tables(plan).await?;
-    let report = WatchReport { period: [0; 2], delays: latencies()?, retries: Reasons::new(), errors: Reasons::new() };
+    let report = WatchReport {
+        period: [0; 2],
+        delays: latencies()?,
+        watchers: plan.watchers,
+        active: BTreeSet::new(),
+        retries: Reasons::new(),
+        errors: Reasons::new(),
+    };
     let report = Arc::new(Mutex::new(report));
     let (mut clients, mut streams): (Vec<Client>, _) = (Vec::new(), Vec::new());
     for (number, table) in (0..plan.watchers).zip(tables.iter().cycle()) {
@@ -93,16 +112,17 @@ pub async fn watch(plan: &WatchPlan, clock: World) -> anyhow::Result<WatchReport
     }
     // The watchers stop when this is dropped.
     let mut watchers = JoinSet::new();
-    for mut stream in streams {
+    for (number, mut stream) in streams.into_iter().enumerate() {
         stream.recv().await.transpose()?;
-        watchers.spawn(receive(stream, Arc::clone(&report), clock.clone()));
+        watchers.spawn(receive(number, stream, Arc::clone(&report), clock.clone()));
     }
     sleep(plan.warm_up).await;
     lock(&report).delays.reset();
+    lock(&report).active.clear();
     let start = clock.now();
     sleep(plan.length).await;
     let report = WatchReport { period: [start, clock.now()], ..lock(&report).clone() };
-    let is_silent = report.delays.is_empty() && !report.has_errors();
+    let is_silent = report.delays.is_empty() && report.errors.is_empty() && report.retries.is_empty();
     anyhow::ensure!(!is_silent, "nothing has happened at the newest tables: first start another `load` that plays");
     Ok(report)
 }
@@ -111,12 +131,23 @@ fn lock(report: &Mutex<WatchReport>) -> MutexGuard<'_, WatchReport> {
     report.lock().unwrap_or_else(PoisonError::into_inner)
 }
 
-async fn receive(mut stream: Receiver<Result<EventTimes, Failed>>, report: Arc<Mutex<WatchReport>>, clock: World) {
+async fn receive(
+    number: usize,
+    mut stream: Receiver<Result<EventTimes, Failed>>,
+    report: Arc<Mutex<WatchReport>>,
+    clock: World,
+) {
     while let Some(update) = stream.recv().await {
         let (now, mut report) = (clock.now(), lock(&report));
+        if update.is_err() {
+            report.active.remove(&number);
+        }
         match update.map(|update| update.first()) {
-            // The delay is negative if this machine's clock is behind the database's.
-            Ok(Some(time)) => report.delays.saturating_record(u64::try_from(now - time).unwrap_or_default()),
+            Ok(Some(time)) => {
+                report.active.insert(number);
+                // The delay is negative if this machine's clock is behind the database's.
+                report.delays.saturating_record(u64::try_from(now - time).unwrap_or_default());
+            }
             // A heartbeat has no events.
             Ok(None) => {}
             Err(failed) if failed.again => count(&mut report.retries, &failed.reason),
@@ -127,10 +158,11 @@ async fn receive(mut stream: Receiver<Result<EventTimes, Failed>>, report: Arc<M
 
 /// The ids of the newest tables. The players may still be creating them.
 async fn wait_for_tables(plan: &WatchPlan) -> anyhow::Result<Vec<String>> {
-    let mut client = Client::lazy(plan.addresses.first().context("the watchers need an address")?.clone());
+    let address = plan.addresses.first().context("the watchers need an address")?;
+    let mut client = Client::lazy(address.clone());
     let (mut most, mut attempts) = (0, 0);
     while attempts < MAX_ATTEMPTS {
-        let tables = newest_tables(&mut client, plan.tables).await?;
+        let tables = newest_tables(&mut client, plan.tables).await.with_context(|| format!("service {address}"))?;
         if tables.len() == plan.tables {
             return Ok(tables);
         }
