@@ -45,6 +45,20 @@ impl AccessArgs {
         Box::pin(Client::connect(self.to(address)?)).await.with_context(|| format!("address {address}"))
     }
 
+    /// The options with which another command reaches the same service, as a user would type them.
+    pub fn command_line(&self, address: &Address) -> String {
+        let files = [
+            ("ca", &self.ca),
+            ("certificate", &self.certificate.certificate),
+            ("certificate-key", &self.certificate.certificate_key),
+            ("token-file", &self.token.token_file),
+        ];
+        let option = |(name, path): (&str, &Option<PathBuf>)| {
+            Some(format!(" --{name} '{}'", path.as_ref()?.to_string_lossy().replace('\'', r"'\''")))
+        };
+        format!("--connect {address}{}", files.into_iter().filter_map(option).collect::<String>())
+    }
+
     /// The address with our token, and with the settings for TLS if the service uses it.
     ///
     /// # Errors
@@ -73,4 +87,18 @@ impl CertificateArgs {
 
 fn read(path: &Path) -> anyhow::Result<Vec<u8>> {
     std::fs::read(path).with_context(|| path.display().to_string())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_command_line_has_each_given_file_in_quotes() {
+        let certificate = CertificateArgs { certificate: None, certificate_key: None };
+        let token = TokenConfig { token_file: Some("ada's token".into()) };
+        let access = AccessArgs { ca: Some("ca.pem".into()), certificate, token };
+        let line = access.command_line(&"https://dealer:50051".parse().expect("an address"));
+        assert_eq!(line, r"--connect https://dealer:50051 --ca 'ca.pem' --token-file 'ada'\''s token'");
+    }
 }

@@ -62,7 +62,8 @@ pub(super) async fn run(args: BotsArgs) -> anyhow::Result<u8> {
         say!("There is no seat for more than {players} of the {wanted} bots.");
     }
     let bots = if players == 1 { "1 bot plays".to_owned() } else { format!("{players} bots play") };
-    say!("{bots} at table {table_id}. To watch: razz-dealer watch {table_id}");
+    let options = args.access.command_line(&args.connect);
+    say!("{bots} at table {table_id}. To watch: razz-dealer watch {table_id} {options}");
     say!("Press Ctrl-C to make them leave with their chips.");
     let plan = Plan { table_id, players, buy_in: args.buy_in, pace: args.pace };
     let bots = TableBots::new(client, plan, u64::from_be_bytes(world.random()?));

@@ -326,6 +326,7 @@ async fn bots_say_why_they_cannot_play() {
         ended.out,
         ended.err
     );
+    assert!(ended.out.contains(&format!("razz-dealer watch {} --connect {address}\n", sixes.id)), "{}", ended.out);
     let closed = run(&args);
     assert!(closed.code == Some(2) && closed.err.contains("is closed"), "{}{}", closed.out, closed.err);
 }
