@@ -1,10 +1,13 @@
 //! `razz-dealer load`: plays many tables at once through the real service, and measures it.
 
+use std::io::{self, BufRead};
+use std::mem;
 use std::path::PathBuf;
 use std::sync::Arc;
 use std::time::Duration;
 
 use anyhow::Context;
+use tokio::task::spawn_blocking;
 
 use super::access::AccessArgs;
 use super::{CLEAN, FINDING, database};
@@ -12,7 +15,7 @@ use crate::client::Address;
 use crate::config::{DatabaseUrl, PostgresConfig};
 use crate::dealer::Decks;
 use crate::lab::embedded::Embedded;
-use crate::lab::load::{Length, Plan, ServiceThreads, WatchPlan, measure, watch};
+use crate::lab::load::{Length, Plan, Players, ServiceThreads, WatchPlan, Watchers};
 use crate::store::Store;
 use crate::store::postgres::{PostgresSettings, PostgresStore};
 use crate::world::World;
@@ -57,7 +60,8 @@ pub struct LoadArgs {
 
     /// Do not play, but let this many watchers follow the newest tables, and measure how late they get each update. Run
     /// it beside a `load` that plays, ideally on another machine whose clock agrees with the database's. It uses the
-    /// options --connect, --tables, --seconds and --warm-up. If there are too few tables, it waits a minute for more.
+    /// options --connect, --tables, --seconds, --warm-up and --repeat. If there are too few tables, it waits a minute
+    /// for more.
     #[arg(long, value_name = "N", value_parser = clap::value_parser!(u32).range(1..=1_000_000))]
     #[arg(requires = "connect", conflicts_with_all = ["database", "one_by_one", "hands", "timed", "rate"])]
     #[arg(conflicts_with_all = ["seed", "journal", "echo", "scratch"])]
@@ -78,6 +82,12 @@ pub struct LoadArgs {
     /// Play for this many seconds before the measurement begins. The default is 1 with --seconds, and 0 with --hands.
     #[arg(long, value_name = "S", value_parser = clap::value_parser!(u32).range(0..=86_400))]
     warm_up: Option<u32>,
+
+    /// Measure once for each line on the standard input, always at the same tables. Each measurement has its own
+    /// warm-up. Nobody plays in between, but the clocks of --timed keep running. Errors and retries are counted from
+    /// the start. With --json, each report of the players also has a histogram.
+    #[arg(long, conflicts_with_all = ["echo", "scratch"])]
+    repeat: bool,
 
     /// Append a line `TABLE HAND PLAYER REQUEST_ID` to this file for each acknowledged command.
     #[arg(long, value_name = "FILE")]
@@ -136,23 +146,35 @@ pub async fn run(args: LoadArgs) -> anyhow::Result<u8> {
         length,
         seed: args.seed,
         warm_up: args.warm_up,
-        journal: args.journal,
+        journal: args.journal.clone(),
         echo: args.echo,
-        scratch,
+        scratch: scratch.clone(),
     };
-    let report = measure(&plan, clock).await;
+    let code = run_players(&args, plan, clock).await;
     let stopped = match service {
         Some(service) => service.shut_down().await,
         None => Ok(()),
     };
-    if let Some(scratch) = &plan.scratch {
+    if let Some(scratch) = scratch {
         scratch.close().await;
     }
     // If both failed, the first error is the cause.
-    let report = report?;
-    stopped?;
-    say!("{}", if args.json { report.json().to_string() } else { report.text() });
-    Ok(if report.has_errors() { FINDING } else { CLEAN })
+    code.and_then(|code| stopped.map(|()| code))
+}
+
+async fn run_players(args: &LoadArgs, plan: Plan, clock: World) -> anyhow::Result<u8> {
+    let mut players = Players::seat(plan, clock).await?;
+    let (mut rounds, mut code) = (Rounds::new(args.repeat), CLEAN);
+    while rounds.next().await? {
+        let report = players.measure().await?;
+        let mut json = report.json();
+        if args.repeat {
+            json["latency_histogram_us"] = serde_json::json!(report.histogram());
+        }
+        say!("{}", if args.json { json.to_string() } else { report.text() });
+        code = if report.has_errors() { FINDING } else { code };
+    }
+    Ok(code)
 }
 
 async fn run_watchers(args: &LoadArgs, watchers: u32, clock: World) -> anyhow::Result<u8> {
@@ -163,9 +185,40 @@ async fn run_watchers(args: &LoadArgs, watchers: u32, clock: World) -> anyhow::R
         warm_up: Duration::from_secs(args.warm_up.unwrap_or(1).into()),
         length: Duration::from_secs(args.seconds.unwrap_or_default().into()),
     };
-    let report = watch(&plan, clock).await?;
-    say!("{}", if args.json { report.json().to_string() } else { report.text() });
-    Ok(if report.has_errors() { FINDING } else { CLEAN })
+    let watchers = Watchers::connect(plan, clock).await?;
+    let (mut rounds, mut code) = (Rounds::new(args.repeat), CLEAN);
+    while rounds.next().await? {
+        let report = watchers.measure().await?;
+        say!("{}", if args.json { report.json().to_string() } else { report.text() });
+        code = if report.has_errors() { FINDING } else { code };
+    }
+    Ok(code)
+}
+
+/// How often to measure.
+enum Rounds {
+    Once,
+    Done,
+    ForEachLine,
+}
+
+impl Rounds {
+    fn new(repeat: bool) -> Rounds {
+        if !repeat {
+            return Rounds::Once;
+        }
+        eprintln!("Ready. Press Enter to measure, or Ctrl-D to end.");
+        Rounds::ForEachLine
+    }
+
+    /// Waits for the next round. Returns false after the last one.
+    async fn next(&mut self) -> anyhow::Result<bool> {
+        if !matches!(self, Rounds::ForEachLine) {
+            return Ok(matches!(mem::replace(self, Rounds::Done), Rounds::Once));
+        }
+        let line = spawn_blocking(|| io::stdin().lock().skip_until(b'\n'));
+        Ok(line.await?.context("the standard input cannot be read")? > 0)
+    }
 }
 
 fn addresses(args: &LoadArgs) -> anyhow::Result<Vec<Address>> {

@@ -1,10 +1,12 @@
 //! `razz-dealer load`: its report and its journal. The crash tests show that it continues after a service dies.
 
+use std::fs::{self, File};
 use std::path::Path;
 use std::thread;
+use std::time::Duration;
 
 use crate::journal::{self, Records};
-use crate::process::command::{Serve, run};
+use crate::process::command::{Running, Serve, command, run};
 
 /// Runs `load`, which must end with exit code 0, and reads its report.
 fn report(args: &[&str]) -> serde_json::Value {
@@ -80,8 +82,33 @@ fn watchers_get_the_updates_of_another_load() {
     assert_eq!(count(&watched, "active_watchers"), 6, "{watched}");
     let delay = watched["delay_ms"]["p50"].as_f64().expect("a delay");
     assert!(delay > 0.0 && delay < 60_000.0, "{watched}");
-    let too_late = run(&["load", "--connect", &addr, "--tables", "2", "--watchers", "6", "--seconds", "1"]);
+    let late = ["load", "--connect", &addr, "--tables", "2", "--watchers", "6", "--seconds", "1"];
+    let waiting = run(&[&late[..], &["--repeat"]].concat());
+    assert!(waiting.code == Some(0) && waiting.out.is_empty(), "no line, so no measurement: {}", waiting.err);
+    let too_late = run(&late);
     assert!(too_late.code != Some(0) && too_late.err.contains("nothing has happened"), "{}", too_late.err);
+}
+
+#[test]
+fn it_repeats_the_measurement_for_each_line_at_the_same_tables() {
+    let folder = tempfile::tempdir().expect("a folder");
+    let (input, written) = (folder.path().join("input"), folder.path().join("journal"));
+    fs::write(&input, "\n\n\n").expect("written");
+    let path = written.display().to_string();
+    let mut load = command(&["load", "--json", "--repeat", "--tables", "2", "--hands", "1", "--journal", &path]);
+    load.stdin(File::open(&input).expect("a file"));
+    let ended = Running::spawn(load).ended(Duration::from_mins(1));
+    assert!(ended.code == Some(0) && ended.err.starts_with("Ready"), "{}{}", ended.out, ended.err);
+    let reports: Vec<_> = ended.out.lines().map(read).collect();
+    assert_eq!(reports.iter().map(|report| count(report, "hands")).collect::<Vec<_>>(), [2, 2, 2]);
+    for report in &reports {
+        let histogram: Vec<(u64, u64)> =
+            serde_json::from_value(report["latency_histogram_us"].clone()).expect("a histogram");
+        assert_eq!(histogram.iter().map(|(_, count)| count).sum::<u64>(), count(report, "acts"), "{report}");
+    }
+    // Each table is created and filled once, and then has three deals.
+    let acts: u64 = reports.iter().map(|report| count(report, "acts")).sum();
+    assert_eq!(journal::read(&written).len() as u64, 2 * (1 + 6 + 6 + 3) + acts);
 }
 
 #[test]
@@ -105,6 +132,7 @@ fn it_takes_one_length_and_one_service() {
         &["--tables", "1", "--seconds", "1", "--hands", "1"],
         &["--tables", "0", "--hands", "1"],
         &["--tables", "1", "--hands", "1", "--echo"],
+        &["--tables", "1", "--seconds", "1", "--echo", "--repeat"],
         &["--tables", "1", "--hands", "1", "--scratch", "sqlite:x.db"],
         &["--tables", "1", "--hands", "1", "--connect", "127.0.0.1:1", "--database", "sqlite:x.db"],
         &["--tables", "1", "--hands", "1", "--database", "mysql://x"],

@@ -159,6 +159,9 @@ impl Caller {
                 }
             }
         }
+        if let Some(pace) = &mut self.pace {
+            pace.stop();
+        }
         Ok(self)
     }
 

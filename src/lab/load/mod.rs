@@ -9,6 +9,7 @@ mod pace;
 mod report;
 mod watchers;
 
+use std::mem;
 use std::path::PathBuf;
 use std::sync::Arc;
 use std::time::Duration;
@@ -24,7 +25,7 @@ use connections::Connections;
 use cpu::Cpu;
 use echo::Echo;
 pub use report::Report;
-pub use watchers::{WatchPlan, WatchReport, watch};
+pub use watchers::{WatchPlan, WatchReport, Watchers};
 
 /// What to play, and against which services.
 #[derive(Clone)]
@@ -106,52 +107,69 @@ impl Drop for ServiceThreads {
     }
 }
 
-/// Plays and measures.
-///
-/// # Errors
-/// If the services do not answer for a minute.
-pub async fn measure(plan: &Plan, clock: World) -> anyhow::Result<Report> {
-    let run = &Arc::new(Run::new(clock, plan)?);
-    let seconds = if let Length::Seconds(seconds) = plan.length { Some(seconds) } else { None };
-    let (clock, callers) = (&run.clock, plan.tables);
-    let connections = (0..).zip(Connections::for_callers(callers, &plan.addresses, plan.seed, clock));
-    let mut tables: Vec<Caller> =
-        connections.map(|(number, connections)| Caller::new(run, number, plan.seed, connections)).collect();
-    tables = play(tables, Goal::Seated).await?;
-    let mut echoes = Vec::new();
-    if plan.echo || plan.scratch.is_some() {
-        let answers = sample(&mut tables).await?;
-        if plan.echo {
-            echoes.push(Echo::start(answers.clone(), None, clock.clone()).await?);
+/// The players of all tables. They only play during a measurement and its warm-up.
+pub struct Players {
+    plan: Plan,
+    run: Arc<Run>,
+    tables: Vec<Caller>,
+}
+
+impl Players {
+    /// Creates the tables and seats the players.
+    ///
+    /// # Errors
+    /// If the services do not answer for a minute.
+    pub async fn seat(plan: Plan, clock: World) -> anyhow::Result<Players> {
+        let run = Arc::new(Run::new(clock, &plan)?);
+        let connections = (0..).zip(Connections::for_callers(plan.tables, &plan.addresses, plan.seed, &run.clock));
+        let tables = connections.map(|(number, connections)| Caller::new(&run, number, plan.seed, connections));
+        let tables = play(tables.collect(), Goal::Seated).await?;
+        Ok(Players { plan, run, tables })
+    }
+
+    /// Plays and measures. Each table continues where it stopped.
+    ///
+    /// # Errors
+    /// If the services do not answer for a minute.
+    pub async fn measure(&mut self) -> anyhow::Result<Report> {
+        let (plan, run, mut tables) = (&self.plan, &self.run, mem::take(&mut self.tables));
+        let seconds = if let Length::Seconds(seconds) = plan.length { Some(seconds) } else { None };
+        let (clock, callers) = (&run.clock, plan.tables);
+        let mut echoes = Vec::new();
+        if plan.echo || plan.scratch.is_some() {
+            let answers = sample(&mut tables).await?;
+            if plan.echo {
+                echoes.push(Echo::start(answers.clone(), None, clock.clone()).await?);
+            }
+            if let Some(scratch) = &plan.scratch {
+                echoes.push(Echo::start(answers, Some(Arc::clone(scratch)), clock.clone()).await?);
+            }
         }
-        if let Some(scratch) = &plan.scratch {
-            echoes.push(Echo::start(answers, Some(Arc::clone(scratch)), clock.clone()).await?);
+        let warm_up = i64::from(plan.warm_up.unwrap_or_else(|| u32::from(seconds.is_some())));
+        if warm_up > 0 {
+            tables = play(tables, Goal::Time(clock.now() + warm_up * SECOND)).await?;
         }
+        let micros = seconds.map(|seconds| i64::from(seconds) * SECOND);
+        for echo in &mut echoes {
+            echo.measure(callers, micros.unwrap_or(SECOND) / 4).await?;
+        }
+        run.metrics.begin();
+        let (start, cpu) = (clock.now(), Cpu::now());
+        let goal = match plan.length {
+            Length::Seconds(seconds) => Goal::Time(start + i64::from(seconds) * SECOND),
+            Length::Hands(hands) => Goal::Hands(hands),
+        };
+        self.tables = play(tables, goal).await?;
+        let measured = clock.now() - start;
+        let cpu = Cpu::now().zip(cpu).map(|(after, before)| after.since(before));
+        let metrics = run.metrics.snapshot();
+        let mut results = Vec::new();
+        for mut echo in echoes {
+            echo.measure(callers, micros.unwrap_or(SECOND) / 4).await?;
+            results.push(echo.stop().await?);
+        }
+        Ok(Report { tables: plan.tables, start, micros: measured, metrics, cpu, echoes: results })
     }
-    let warm_up = i64::from(plan.warm_up.unwrap_or_else(|| u32::from(seconds.is_some())));
-    if warm_up > 0 {
-        tables = play(tables, Goal::Time(clock.now() + warm_up * SECOND)).await?;
-    }
-    let micros = seconds.map(|seconds| i64::from(seconds) * SECOND);
-    for echo in &mut echoes {
-        echo.measure(callers, micros.unwrap_or(SECOND) / 4).await?;
-    }
-    run.metrics.begin();
-    let (start, cpu) = (clock.now(), Cpu::now());
-    let goal = match plan.length {
-        Length::Seconds(seconds) => Goal::Time(start + i64::from(seconds) * SECOND),
-        Length::Hands(hands) => Goal::Hands(hands),
-    };
-    play(tables, goal).await?;
-    let measured = clock.now() - start;
-    let cpu = Cpu::now().zip(cpu).map(|(after, before)| after.since(before));
-    let metrics = run.metrics.snapshot();
-    let mut results = Vec::new();
-    for mut echo in echoes {
-        echo.measure(callers, micros.unwrap_or(SECOND) / 4).await?;
-        results.push(echo.stop().await?);
-    }
-    Ok(Report { tables: plan.tables, start, micros: measured, metrics, cpu, echoes: results })
 }
 
 /// Lets all callers play at once until they reach the goal.

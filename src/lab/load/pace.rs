@@ -13,33 +13,77 @@ pub(super) struct Pace {
     dice: Dice,
     clock: World,
     longest: u64,
-    /// When the next action is due, in microseconds since 1970. Zero before the first one.
-    due: i64,
+    next: Next,
+}
+
+/// When the next action is due, in microseconds.
+#[derive(Clone, Copy)]
+enum Next {
+    /// At this time.
+    At(i64),
+    /// This long after the table starts to play.
+    After(u64),
 }
 
 impl Pace {
     /// Pauses of this length on average.
-    pub fn new(pause: Duration, dice: Dice, clock: World) -> Pace {
+    pub fn new(pause: Duration, mut dice: Dice, clock: World) -> Pace {
         let longest = u64::try_from(2 * pause.as_micros()).unwrap_or(u64::MAX);
-        Pace { dice, longest, due: 0, clock }
+        // Start partway through a pause, so that the rate is right from the start. The remaining time is distributed
+        // like the shorter of two pauses.
+        let next = Next::After(dice.below(longest).min(dice.below(longest)));
+        Pace { dice, clock, longest, next }
     }
 
-    /// The next action is due after a new pause. A table that is late does not catch up.
-    fn pause(&mut self) {
-        self.due = self.due.max(self.clock.now()).saturating_add_unsigned(self.dice.below(self.longest));
+    /// When the next action is due. Resumes the countdown after `stop`.
+    fn due(&mut self) -> i64 {
+        let due = match self.next {
+            Next::At(due) => due,
+            Next::After(rest) => self.clock.now().saturating_add_unsigned(rest),
+        };
+        self.next = Next::At(due);
+        due
+    }
+
+    /// Keeps the rest of the pause for later. Otherwise all tables would act at once after a break.
+    pub fn stop(&mut self) {
+        if let Next::At(due) = self.next {
+            self.next = Next::After(u64::try_from(due - self.clock.now()).unwrap_or_default());
+        }
     }
 
     /// Waits until the next action is due, but only until the end. Returns whether the action is due.
     pub async fn wait(&mut self, end: i64) -> bool {
-        if self.due == 0 {
-            self.pause();
-        }
-        let left = u64::try_from(self.due.min(end) - self.clock.now()).unwrap_or_default();
+        let due = self.due();
+        let left = u64::try_from(due.min(end) - self.clock.now()).unwrap_or_default();
         sleep(Duration::from_micros(left)).await;
-        let is_due = self.due <= end;
-        if is_due {
-            self.pause();
+        if due <= end {
+            // A table that is late does not catch up.
+            self.next = Next::At(due.max(self.clock.now()).saturating_add_unsigned(self.dice.below(self.longest)));
         }
-        is_due
+        due <= end
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    const SECOND: i64 = 1_000_000;
+
+    #[test]
+    fn the_rate_is_right_from_the_start_and_after_a_break() {
+        let (start, later) = (World::scripted(0, 0, 0), World::scripted(3600 * SECOND, 0, 0));
+        let new = |table| Pace::new(Duration::from_secs(10), Dice::new(1, table), start.clone());
+        let mut tables: Vec<Pace> = (0..10_000).map(new).collect();
+        for clock in [start, later] {
+            let mut due = 0;
+            for table in &mut tables {
+                table.clock = clock.clone();
+                due += u32::from(table.due() < clock.now() + SECOND);
+                table.stop();
+            }
+            assert!((900..1100).contains(&due), "{due} of 10,000 tables act in the first tenth of a pause");
+        }
     }
 }

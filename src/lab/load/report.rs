@@ -194,6 +194,11 @@ impl Report {
         lines.join("\n")
     }
 
+    /// Each latency of an Act in microseconds, and how often it occurred. Unlike quantiles, these can be added up.
+    pub fn histogram(&self) -> Vec<(u64, u64)> {
+        self.metrics.acts.iter_recorded().map(|step| (step.value_iterated_to(), step.count_at_value())).collect()
+    }
+
     /// The report for programs.
     pub fn json(&self) -> serde_json::Value {
         let echo = |commits: bool| {

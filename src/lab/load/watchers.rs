@@ -30,7 +30,7 @@ pub struct WatchPlan {
     pub tables: usize,
     /// The number of watchers. They are spread over the tables.
     pub watchers: usize,
-    /// The time between the first message of the last watcher and the start of the measurement.
+    /// How long to wait before each measurement.
     pub warm_up: Duration,
     /// How long to measure.
     pub length: Duration,
@@ -88,43 +88,60 @@ impl WatchReport {
     }
 }
 
-/// Waits until there are enough tables, then watches them and measures.
-///
-/// # Errors
-/// If there are too few tables, if nothing happens at them, or if the services refuse a watcher.
-pub async fn watch(plan: &WatchPlan, clock: World) -> anyhow::Result<WatchReport> {
-    let tables = wait_for_tables(plan).await?;
-    let report = WatchReport {
-        period: [0; 2],
-        delays: latencies()?,
-        watchers: plan.watchers,
-        active: BTreeSet::new(),
-        retries: Reasons::new(),
-        errors: Reasons::new(),
-    };
-    let report = Arc::new(Mutex::new(report));
-    let (mut clients, mut streams): (Vec<Client>, _) = (Vec::new(), Vec::new());
-    for (number, table) in (0..plan.watchers).zip(tables.iter().cycle()) {
-        if number.is_multiple_of(WATCHERS_PER_CONNECTION * plan.addresses.len()) {
-            clients = plan.addresses.iter().cloned().map(Client::lazy).collect();
+/// Watchers whose streams are open. They stop when this is dropped.
+pub struct Watchers {
+    plan: WatchPlan,
+    clock: World,
+    report: Arc<Mutex<WatchReport>>,
+    _tasks: JoinSet<()>,
+}
+
+impl Watchers {
+    /// Waits until there are enough tables, and then until each watcher has its first message.
+    ///
+    /// # Errors
+    /// If there are too few tables, or if the services refuse a watcher.
+    pub async fn connect(plan: WatchPlan, clock: World) -> anyhow::Result<Watchers> {
+        let tables = wait_for_tables(&plan).await?;
+        let report = WatchReport {
+            period: [0; 2],
+            delays: latencies()?,
+            watchers: plan.watchers,
+            active: BTreeSet::new(),
+            retries: Reasons::new(),
+            errors: Reasons::new(),
+        };
+        let report = Arc::new(Mutex::new(report));
+        let (mut clients, mut streams): (Vec<Client>, _) = (Vec::new(), Vec::new());
+        for (number, table) in (0..plan.watchers).zip(tables.iter().cycle()) {
+            if number.is_multiple_of(WATCHERS_PER_CONNECTION * plan.addresses.len()) {
+                clients = plan.addresses.iter().cloned().map(Client::lazy).collect();
+            }
+            streams.push(follow_times(&clients[number % clients.len()], table));
         }
-        streams.push(follow_times(&clients[number % clients.len()], table));
+        let mut tasks = JoinSet::new();
+        for (number, mut stream) in streams.into_iter().enumerate() {
+            stream.recv().await.transpose()?;
+            tasks.spawn(receive(number, stream, Arc::clone(&report), clock.clone()));
+        }
+        Ok(Watchers { plan, clock, report, _tasks: tasks })
     }
-    // The watchers stop when this is dropped.
-    let mut watchers = JoinSet::new();
-    for (number, mut stream) in streams.into_iter().enumerate() {
-        stream.recv().await.transpose()?;
-        watchers.spawn(receive(number, stream, Arc::clone(&report), clock.clone()));
+
+    /// Measures how late the updates arrive.
+    ///
+    /// # Errors
+    /// If nothing happens at the tables.
+    pub async fn measure(&self) -> anyhow::Result<WatchReport> {
+        sleep(self.plan.warm_up).await;
+        lock(&self.report).delays.reset();
+        lock(&self.report).active.clear();
+        let start = self.clock.now();
+        sleep(self.plan.length).await;
+        let report = WatchReport { period: [start, self.clock.now()], ..lock(&self.report).clone() };
+        let is_silent = report.delays.is_empty() && report.errors.is_empty() && report.retries.is_empty();
+        anyhow::ensure!(!is_silent, "nothing has happened at the newest tables: first start another `load` that plays");
+        Ok(report)
     }
-    sleep(plan.warm_up).await;
-    lock(&report).delays.reset();
-    lock(&report).active.clear();
-    let start = clock.now();
-    sleep(plan.length).await;
-    let report = WatchReport { period: [start, clock.now()], ..lock(&report).clone() };
-    let is_silent = report.delays.is_empty() && report.errors.is_empty() && report.retries.is_empty();
-    anyhow::ensure!(!is_silent, "nothing has happened at the newest tables: first start another `load` that plays");
-    Ok(report)
 }
 
 fn lock(report: &Mutex<WatchReport>) -> MutexGuard<'_, WatchReport> {
