@@ -1,13 +1,19 @@
 """Starts and stops the processes of a benchmark. The databases are in TMPDIR."""
 
 import re
+import signal
 import subprocess
+import sys
 import tempfile
 import time
 from contextlib import contextmanager
 from pathlib import Path
 
 ROOT = Path(__file__).resolve().parents[2]
+
+# Without a handler, these signals would skip the clean-up and leave servers behind.
+for number in (signal.SIGTERM, signal.SIGHUP):
+    signal.signal(number, lambda received, _: sys.exit(128 + received))
 
 
 def output(*command):
@@ -26,6 +32,16 @@ def running(*command, stdout=subprocess.DEVNULL, **options):
             process.kill()
 
 
+def prepare_log(url):
+    """Creates 1 GB of write-ahead log files in advance. A server that has run for a while reuses its old files.
+
+    A new server creates a file for each 16 MB of the log, and all commits wait for that.
+    """
+    next_file = ["SELECT txid_current()", "SELECT pg_switch_wal()"]
+    commands = ["ALTER SYSTEM SET min_wal_size = '1GB'", "SELECT pg_reload_conf()", *next_file * 64, "CHECKPOINT"]
+    output("psql", "--no-psqlrc", "--set=ON_ERROR_STOP=1", url, *(f"--command={command}" for command in commands))
+
+
 @contextmanager
 def database(args):
     """Creates a database and a key file, and yields the options that `serve` needs for them."""
@@ -34,6 +50,8 @@ def database(args):
         output(args.dealer, "keys", "new", key)
         url = f"sqlite:{folder}/razz.db" if args.sqlite else output("tests/postgres", "start", folder)
         try:
+            if not args.sqlite:
+                prepare_log(url)
             yield ["--database", url, "--key-file", key]
         finally:
             if not args.sqlite:
@@ -42,7 +60,7 @@ def database(args):
 
 @contextmanager
 def service(args, options):
-    """Starts a dealer, and yields its address."""
+    """Starts a dealer, and yields its address and its process."""
     serve = [args.dealer, "serve", "--listen", "127.0.0.1:0", "--migrate", "--log-json", *options]
     with tempfile.NamedTemporaryFile() as errors, running(*serve, stderr=errors) as dealer:
         log = Path(errors.name)
@@ -50,4 +68,4 @@ def service(args, options):
             if dealer.poll() is not None:
                 raise SystemExit(log.read_text())
             time.sleep(0.05)
-        yield found[1]
+        yield found[1], dealer
