@@ -19,6 +19,8 @@ resources:
 parameters:
   shared_buffers: 1GB
   max_wal_size: 4GB
+  # Keeps old files of the write-ahead log for reuse. Commits must wait while a new one is created.
+  min_wal_size: 1GB
 
 # A secret of the type kubernetes.io/basic-auth, with the username `dealer` and a password of letters and digits.
 login: razz-dealer-login
