@@ -66,6 +66,8 @@ async fn greedy(way: Way, path: &str, bytes: Bytes, has_end: bool) {
 
 async fn a_connection_holds_little_memory_and_not_for_long(scene: Scene) {
     let Scene { serve, mut client, way, .. } = scene;
+    // Callers are told apart by their addresses. With the same address, our lists would queue behind the greedy ones.
+    let way = Way { from: [127, 0, 0, 2].into(), ..way };
     thousand_tables(&client).await;
     let answer = client.tables.list_tables(page()).await.expect("a page").into_inner();
     let before = resident(&serve);
