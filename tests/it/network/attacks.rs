@@ -19,7 +19,7 @@ use super::{GET, LIST, page, resident, thousand_tables};
 use crate::process::command::Serve;
 
 /// The address of all attackers.
-const ATTACKER: IpAddr = IpAddr::V4(Ipv4Addr::new(127, 0, 0, 66));
+pub const ATTACKER: IpAddr = IpAddr::V4(Ipv4Addr::new(127, 0, 0, 66));
 /// How many connections each kind of attacker keeps.
 const CONNECTIONS: usize = 4;
 /// How many calls a flooding attacker has in progress over one connection.

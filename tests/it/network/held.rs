@@ -11,6 +11,7 @@ use tempfile::TempDir;
 use tokio::task::JoinSet;
 use tokio::time::{sleep, timeout};
 
+use super::attacks::ATTACKER;
 use super::certificates::Authority;
 use super::raw::{Call, HELLO, Raw, Way, deaf, framed, silent_after};
 use super::{GET, LIST, page, resident, thousand_tables};
@@ -67,7 +68,7 @@ async fn greedy(way: Way, path: &str, bytes: Bytes, has_end: bool) {
 async fn a_connection_holds_little_memory_and_not_for_long(scene: Scene) {
     let Scene { serve, mut client, way, .. } = scene;
     // Callers are told apart by their addresses. With the same address, our lists would queue behind the greedy ones.
-    let way = Way { from: [127, 0, 0, 2].into(), ..way };
+    let way = Way { from: ATTACKER, ..way };
     thousand_tables(&client).await;
     let answer = client.tables.list_tables(page()).await.expect("a page").into_inner();
     let before = resident(&serve);
