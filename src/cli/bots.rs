@@ -20,7 +20,7 @@ pub struct BotsArgs {
     /// The id of the table. Without it, a new table is made.
     #[arg(value_name = "TABLE")]
     table: Option<String>,
-    /// The number of bots. They take free seats only.
+    /// The number of bots. Bots from an earlier run that still have a seat are included. The others take free seats.
     #[arg(long, value_name = "N", default_value_t = 5, value_parser = clap::value_parser!(u8).range(1..=8))]
     players: u8,
     /// How many chips each bot brings. If its wallet has too few, it gets a deposit. The default is 50 big bets.
