@@ -11,6 +11,7 @@ mod convert;
 mod deadline;
 mod dealer_service;
 pub mod echo;
+mod executor;
 mod export;
 mod fairness_service;
 mod health;

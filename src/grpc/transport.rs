@@ -7,7 +7,7 @@ use std::sync::atomic::Ordering;
 use std::time::Duration;
 
 use hyper::service::service_fn;
-use hyper_util::rt::{TokioExecutor, TokioIo, TokioTimer};
+use hyper_util::rt::{TokioIo, TokioTimer};
 use hyper_util::server::conn::auto;
 use tokio::time::timeout;
 use tonic::body::Body;
@@ -18,6 +18,7 @@ use tower::util::BoxCloneSyncService;
 
 use super::budget::MAX_CALLS;
 use super::connection::Connection;
+use super::executor::Executor;
 use super::peer::{Closing, Peer};
 
 /// How often a silent client is pinged.
@@ -34,7 +35,7 @@ const MAX_EARLY_CANCELS: usize = 20;
 
 /// Serves connections. It has the same type for all services. Otherwise each of them would compile HTTP again.
 pub(super) struct Transport {
-    http: auto::Builder<TokioExecutor>,
+    http: auto::Builder<Executor>,
     service: BoxCloneSyncService<Request<Body>, Response<Body>, Infallible>,
 }
 
@@ -45,7 +46,7 @@ impl Transport {
         S: Service<Request<Body>, Response = Response<Body>, Error = Infallible> + Clone + Send + Sync + 'static,
         S::Future: Send,
     {
-        let http = auto::Builder::new(TokioExecutor::new());
+        let http = auto::Builder::new(Executor);
         let mut http = if accepts_http1 { http } else { http.http2_only() };
         // With a timer, a client must send the headers of a request in time.
         http.http1().timer(TokioTimer::new());
