@@ -9,10 +9,10 @@ use tokio::sync::Notify;
 use super::cached_table::CachedTable;
 use super::channel::{Channel, Subscription};
 use super::place::TablePlace;
-use super::step::Step;
+use super::step::{Events, Step};
 use super::wakeups::Wakeups;
 use crate::engine::{Hand, Impossible};
-use crate::history::{of_hand, of_table};
+use crate::history::{GameEvent, of_hand, of_table};
 use crate::ledger::TableId;
 use crate::record::{HandRecord, RecordError, Sealed, Stream, TableRecord};
 use crate::store::Commit;
@@ -101,21 +101,22 @@ pub(super) struct News {
 
 impl News {
     /// Sends watchers what the commit has done.
-    pub fn publish(self, before: &CachedTable, after: &Arc<CachedTable>) {
-        let Some(channel) = self.feed.channel(after.id) else { return };
-        let Some(records) = &self.records else {
+    pub fn publish(self, before: &Arc<CachedTable>, after: &Arc<CachedTable>) {
+        let table = after.id;
+        let Some(channel) = self.feed.channel(table) else { return };
+        let Some(records) = self.records else {
             // Somebody came during the commit, and perhaps has seen the table before it.
-            return self.feed.look_at(after.id);
+            return self.feed.look_at(table);
         };
-        let sent = match step(before, after, records) {
-            Ok(step) => channel.send(step, &self.feed.wakeups),
-            Err(error) => {
-                tracing::error!(table = %after.id, %error, "a commit cannot be sent to watchers");
-                false
-            }
-        };
-        if !sent {
-            self.feed.look_at(after.id);
+        let (from, to) = (TablePlace::of(before), TablePlace::of(after));
+        let same_hand = (from.hands == to.hands).then(|| Arc::clone(before));
+        let events = Events::new(Box::new(move || {
+            let hand = same_hand.map_or_else(Hand::default, |before| before.table.hand().clone());
+            let report = |error: &Unsendable| tracing::error!(%table, %error, "a commit cannot be sent to watchers");
+            decode(hand, &records).inspect_err(report).ok()
+        }));
+        if !channel.send(Step::lazy(from, to, Arc::clone(after), events), &self.feed.wakeups) {
+            self.feed.look_at(table);
         }
     }
 
@@ -134,9 +135,8 @@ pub(super) enum Unsendable {
     Event(#[from] Impossible),
 }
 
-fn step(before: &CachedTable, after: &Arc<CachedTable>, records: &[(Stream, Sealed)]) -> Result<Step, Unsendable> {
-    let (from, to) = (TablePlace::of(before), TablePlace::of(after));
-    let mut hand = if from.hands == to.hands { before.table.hand().clone() } else { Hand::default() };
+/// The events of these records. `hand` is the hand before them.
+fn decode(mut hand: Hand, records: &[(Stream, Sealed)]) -> Result<Vec<GameEvent>, Unsendable> {
     let mut events = Vec::new();
     for (stream, sealed) in records {
         match stream {
@@ -148,7 +148,7 @@ fn step(before: &CachedTable, after: &Arc<CachedTable>, records: &[(Stream, Seal
             Stream::Wallet(_) => {}
         }
     }
-    Ok(Step::new(from, to, Arc::clone(after), None, events))
+    Ok(events)
 }
 
 #[cfg(test)]

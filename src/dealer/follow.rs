@@ -103,7 +103,7 @@ impl Follower {
             match tokio::time::timeout(wait.map_or(left, |wait| wait.min(left)), self.steps.next()).await {
                 Err(_) => {}
                 Ok(Err(error)) => return Err(error),
-                Ok(Ok(step)) if step.from == self.place && self.pending.len() < MOST_PENDING => self.take(step),
+                Ok(Ok(step)) if self.can_take(&step) => self.take(step),
                 // It was read from the store before.
                 Ok(Ok(step)) if self.place.covers(&step.to) => {}
                 Ok(Ok(_)) => self.goal = Some(Box::pin(self.dealer.snapshot(self.table)).await?),
@@ -123,6 +123,10 @@ impl Follower {
             None => self.goal = None,
         }
         Ok(())
+    }
+
+    fn can_take(&self, step: &Step) -> bool {
+        step.from == self.place && self.pending.len() < MOST_PENDING && step.is_readable()
     }
 
     fn take(&mut self, step: Arc<Step>) {

@@ -99,7 +99,7 @@ impl Dealer {
         if !now.is_spectator(viewer) {
             return Duration::ZERO;
         }
-        let (told, hand) = (step.events.iter().map(|event| event.at).max(), step.hand());
+        let (told, hand) = (step.events().iter().map(|event| event.at).max(), step.hand());
         let left = |at| self.time_left(at, delay(&step.table, hand));
         let (told, shown) = (told.map_or(0, left), hand.map_or(0, |of| left(of.cached.log.at)));
         Duration::from_micros(told.max(shown).unsigned_abs())

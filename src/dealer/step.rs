@@ -1,6 +1,6 @@
 //! What happened at a table between two places of its record, and what viewers see of it.
 
-use std::sync::{Arc, Mutex, MutexGuard, OnceLock, PoisonError};
+use std::sync::{Arc, LazyLock, Mutex, MutexGuard, OnceLock, PoisonError};
 
 use super::cached_table::{CachedTable, EarlierHand, HandAt};
 use super::place::TablePlace;
@@ -17,11 +17,15 @@ pub(super) struct Step {
     /// The table after it. If the step was read from the store, the table may be ahead of it.
     pub table: Arc<CachedTable>,
     /// The hand of the events, if it is not the latest one of `table`.
-    pub earlier: Option<EarlierHand>,
-    pub events: Vec<GameEvent>,
+    pub earlier: Option<Arc<EarlierHand>>,
+    events: Events,
     /// The update for everybody who sees no more than a spectator, and when it was made.
     shared: Mutex<Option<(Micros, Arc<TableUpdate>)>>,
 }
+
+/// The events of a step. The first watcher decodes them, so that the player who has acted does not wait for that.
+/// `None` if decoding fails.
+pub(super) type Events = LazyLock<Option<Vec<GameEvent>>, Box<dyn FnOnce() -> Option<Vec<GameEvent>> + Send>>;
 
 /// An update says how much time the player to act has left, so it is shared only for this long, in microseconds.
 const FRESH: i64 = 20_000;
@@ -34,7 +38,27 @@ impl Step {
         earlier: Option<EarlierHand>,
         events: Vec<GameEvent>,
     ) -> Step {
-        Step { from, to, table, earlier, events, shared: Mutex::default() }
+        Step { earlier: earlier.map(Arc::new), ..Step::lazy(from, to, table, Events::new(Box::new(|| Some(events)))) }
+    }
+
+    /// A step of the latest hand of `table`, whose events are not decoded yet.
+    pub fn lazy(from: TablePlace, to: TablePlace, table: Arc<CachedTable>, events: Events) -> Step {
+        Step { from, to, table, earlier: None, events, shared: Mutex::default() }
+    }
+
+    /// Whether its events can be decoded. If not, the step must be read from the store.
+    pub fn is_readable(&self) -> bool {
+        self.events.is_some()
+    }
+
+    pub fn events(&self) -> &[GameEvent] {
+        self.events.as_deref().unwrap_or_default()
+    }
+
+    /// A step at the end of this one, in which nothing happens.
+    pub fn end(&self) -> Step {
+        let nothing = Events::new(Box::new(|| Some(Vec::new())));
+        Step { earlier: self.earlier.clone(), ..Step::lazy(self.to, self.to, Arc::clone(&self.table), nothing) }
     }
 
     /// The table after this step, as this viewer may see it.
@@ -46,7 +70,7 @@ impl Step {
         backlog: &mut Backlog,
     ) -> Result<TableUpdate, DealerError> {
         let viewer = if self.is_public_for(viewer) { &Viewer::Public } else { viewer };
-        let events = if is_new { self.events.clone() } else { Vec::new() };
+        let events = if is_new { self.events().to_vec() } else { Vec::new() };
         // A public update is shared with other spectators.
         let is_released = backlog.is_released && *viewer != Viewer::Public;
         let table = if self.table.is_spectator(viewer) && !is_released {
@@ -95,7 +119,7 @@ impl Step {
     /// The hand that its events are about. `None` before the first one.
     pub fn hand(&self) -> Option<HandAt<'_>> {
         let latest = || self.table.latest().filter(|latest| self.to.hand == Some(latest.cached.log.id));
-        self.earlier.as_ref().map(EarlierHand::get).or_else(latest)
+        self.earlier.as_deref().map(EarlierHand::get).or_else(latest)
     }
 }
 

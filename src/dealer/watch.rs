@@ -41,8 +41,8 @@ pub struct HandUpdate {
 /// A stream of a table.
 pub struct TableWatch {
     follower: Follower,
-    /// The last step. In the first one, nothing happens: it is where the stream begins.
-    last: Arc<Step>,
+    /// The end of the last step, for heartbeats. Keeping the whole step would also keep its update in memory.
+    last: Step,
     /// Whether the table is shown before somebody hears of the next step.
     shows_start: bool,
     /// The last update, if the latest hand was kept from this viewer. To make it again can take many reads.
@@ -80,7 +80,7 @@ impl Dealer {
             follower.begin_with(Arc::clone(&now), None);
         }
         let place = follower.place;
-        let last = Arc::new(Step::new(place, place, now, None, Vec::new()));
+        let last = Step::new(place, place, now, None, Vec::new());
         Ok(TableWatch { follower, last, shows_start: late.is_some(), late: None })
     }
 
@@ -125,7 +125,7 @@ impl TableWatch {
             let (events, message) = (Vec::new(), OnceLock::new());
             return Ok(Arc::new(TableUpdate { events, message, ..TableUpdate::clone(late) }));
         }
-        let step = news.unwrap_or_else(|| Arc::clone(&self.last));
+        let step = news.as_deref().unwrap_or(&self.last);
         // The first step belongs to this watcher alone, and nothing has happened in it.
         let update = if is_new && step.from != step.to && step.is_public_for(viewer) {
             step.public_update(dealer, backlog).await?
@@ -134,7 +134,7 @@ impl TableWatch {
         };
         let is_late = step.table.is_spectator(viewer) && dealer.hides_latest(&step.table);
         self.late = is_late.then(|| Arc::clone(&update));
-        self.last = step;
+        self.last = step.end();
         Ok(update)
     }
 }
@@ -151,7 +151,7 @@ impl HandWatch {
             let (step, events) = match (self.follower.next().await?, &self.last) {
                 (Some(step), last) if last.is_some() && step.to.hand_tip == self.told => continue,
                 (Some(step), _) => {
-                    let events = step.events.iter().filter(|event| event.what.is_in_hand()).cloned().collect();
+                    let events = step.events().iter().filter(|event| event.what.is_in_hand()).cloned().collect();
                     (step, events)
                 }
                 (None, Some(last)) => (Arc::clone(last), Vec::new()),
