@@ -86,10 +86,26 @@ pub(super) fn enter(places: &Semaphore, crowd: Crowd, limit: u32) -> Result<Sema
     places.try_acquire().map_err(|_| DealerError::Crowded { crowd, limit })
 }
 
+/// A command in progress. When the last one is dropped, watchers get their updates.
+pub(super) struct CommandPermit<'a> {
+    dealer: &'a Dealer,
+    permit: Option<SemaphorePermit<'a>>,
+}
+
+impl Drop for CommandPermit<'_> {
+    fn drop(&mut self) {
+        drop(self.permit.take());
+        if !self.dealer.has_commands() {
+            self.dealer.feed.wakeups.begin_gap();
+        }
+    }
+}
+
 impl Dealer {
     /// Takes a permit for a command.
-    pub(super) fn begin_command(&self) -> Result<SemaphorePermit<'_>, DealerError> {
-        enter(&self.places.commands, Crowd::Commands, self.limits.commands)
+    pub(super) fn begin_command(&self) -> Result<CommandPermit<'_>, DealerError> {
+        let permit = enter(&self.places.commands, Crowd::Commands, self.limits.commands)?;
+        Ok(CommandPermit { dealer: self, permit: Some(permit) })
     }
 
     /// Whether a command of a caller is in progress.
@@ -113,5 +129,37 @@ impl Dealer {
     pub fn begin_reconciliation(&self) -> Result<OwnedSemaphorePermit, DealerError> {
         let place = Arc::clone(&self.places.reconciliations).try_acquire_owned();
         place.map_err(|_| DealerError::Crowded { crowd: Crowd::Reconciliations, limit: 1 })
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use std::time::Duration;
+
+    use tokio::sync::oneshot;
+    use tokio::time::timeout;
+
+    use super::*;
+    use crate::dealer::Decks;
+    use crate::fairness::SealingKey;
+    use crate::store::sqlite::SqliteStore;
+    use crate::world::World;
+
+    #[tokio::test]
+    async fn watchers_are_woken_when_the_last_command_ends() {
+        let folder = tempfile::tempdir().expect("a folder");
+        let store = Arc::new(SqliteStore::open(&folder.path().join("x.db")).await.expect("a store"));
+        let dealer = Arc::new(Dealer::new(store, World::system(), SealingKey::new([1; 32]), Decks::OsEntropy));
+        let copy = Arc::clone(&dealer);
+        tokio::spawn(async move { copy.feed.wakeups.run(Duration::from_hours(1), || copy.has_commands()).await });
+
+        let commands = [dealer.begin_command().expect("a permit"), dealer.begin_command().expect("a permit")];
+        let (wakeup, mut watcher) = oneshot::channel();
+        dealer.feed.wakeups.add(vec![wakeup]);
+        for command in commands {
+            assert!(timeout(Duration::from_millis(30), &mut watcher).await.is_err(), "a command is in progress");
+            drop(command);
+        }
+        timeout(Duration::from_secs(30), watcher).await.expect("the gap is used").expect("woken");
     }
 }
