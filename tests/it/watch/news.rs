@@ -1,11 +1,16 @@
 //! Notifications between dealers. While they work, a dealer polls its watched tables only slowly.
 
+use std::sync::Arc;
 use std::time::Duration;
 
+use razz_dealer::dealer::Decks;
+use razz_dealer::engine::{TableCommand, Viewer};
+use razz_dealer::store::postgres::{PostgresSettings, PostgresStore};
 use tokio::time::{sleep, timeout};
 
+use super::scene::Scene;
 use crate::database::run;
-use crate::house::{Ground, TABLE};
+use crate::house::{Ground, House, TABLE, key, player};
 
 /// Repeats a check until it passes.
 async fn until(what: &str, check: impl AsyncFn() -> bool) {
@@ -42,4 +47,26 @@ async fn a_new_dealer_announces_at_once_and_a_lost_listener_is_noticed() {
     until("it listens again", works).await;
     playing.close().await;
     watching.close().await;
+}
+
+/// Promise 5. The poll continues while announcements work.
+#[tokio::test(flavor = "multi_thread")]
+async fn a_step_without_an_announcement_still_reaches_the_watchers() {
+    let ground = Ground::server().await;
+    let Ground::Server(database) = &ground else { panic!("a server") };
+    let scene = Scene::start(&ground, 2).await;
+    // A dealer behind a pooler announces nothing.
+    let settings = PostgresSettings { pooler: true, ..PostgresSettings::new(&database.dealer()) };
+    let silent = House::with(Arc::new(PostgresStore::open(settings).await.expect("a store")), key(1), Decks::OsEntropy);
+    let mut watch = scene.watch(&Viewer::Public, None).await;
+    watch.next().await.expect("the table");
+    until("announcements work", async || scene.house.store.gets_announcements()).await;
+
+    for (house, sitting_out) in [(&scene.house, true), (&silent, false), (&silent, true)] {
+        house.change(TableCommand::SetSittingOut { player: player(1), sitting_out }).await.expect("a change");
+        let update = watch.next().await.expect("an update");
+        assert_eq!(update.events.len(), 1, "a heartbeat came before the step");
+    }
+    silent.close().await;
+    scene.close().await;
 }
