@@ -10,6 +10,7 @@ mod deck_keys;
 mod error;
 mod hand_lists;
 mod lists;
+mod migrations;
 
 pub mod postgres;
 pub mod sqlite;

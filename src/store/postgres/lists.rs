@@ -4,7 +4,7 @@ use sqlx::AssertSqlSafe;
 use sqlx::types::Uuid;
 
 use super::audit_reads::stored_seat;
-use super::read::{Rows, chips, from_i32, last_record, player, sealed, to_i32, uuid};
+use super::read::{Rows, chips, from_i32, last_record, player, row, sealed, to_i32, uuid};
 use crate::engine::Chips;
 use crate::ledger::{Seq, TableId, Transfer, TransferKind};
 use crate::record::Micros;
@@ -20,15 +20,16 @@ fn time(at: Micros) -> i64 {
     at.0.clamp(0, END_OF_TIME)
 }
 
-/// The columns of `sql/lobby.sql`.
-#[derive(sqlx::FromRow)]
-pub(super) struct LobbyRow {
-    id: Uuid,
-    created: i64,
-    seq: i32,
-    hash: Vec<u8>,
-    bytes: Option<Vec<u8>>,
-    previous: Option<Vec<u8>>,
+row! {
+    /// The columns of `sql/lobby.sql`.
+    pub(super) struct LobbyRow {
+        id: Uuid,
+        created: i64,
+        seq: i32,
+        hash: Vec<u8>,
+        bytes: Option<Vec<u8>>,
+        previous: Option<Vec<u8>>,
+    }
 }
 
 pub(super) fn lobby(filter: &LobbyFilter, before: Option<(Micros, TableId)>, limit: u32) -> Rows<LobbyRow> {
@@ -54,20 +55,21 @@ impl LobbyRow {
     }
 }
 
-/// A transfer: the columns of `sql/transfers.sql`.
-#[derive(sqlx::FromRow)]
-pub(super) struct TransferRow {
-    player: String,
-    seq: i32,
-    hash: Vec<u8>,
-    bytes: Vec<u8>,
-    at: i64,
-    actor: String,
-    request_id: String,
-    amount: i64,
-    table_id: Option<Uuid>,
-    table_seq: Option<i32>,
-    seat: Option<i16>,
+row! {
+    /// A transfer: the columns of `sql/transfers.sql`.
+    pub(super) struct TransferRow {
+        player: String,
+        seq: i32,
+        hash: Vec<u8>,
+        bytes: Vec<u8>,
+        at: i64,
+        actor: String,
+        request_id: String,
+        amount: i64,
+        table_id: Option<Uuid>,
+        table_seq: Option<i32>,
+        seat: Option<i16>,
+    }
 }
 
 /// The order stands in the text, because an index is read in one direction.

@@ -1,5 +1,7 @@
 //! The schema. Its owner creates it and brings it up to date. Dealers only check it.
 
+use std::sync::LazyLock;
+
 use sqlx::Connection as _;
 use sqlx::migrate::{MigrateError, Migrator};
 
@@ -8,9 +10,9 @@ use super::error::Failure;
 use super::read::Rows;
 use super::servers::Servers;
 use super::{PostgresSettings, PostgresStore};
-use crate::store::StoreError;
+use crate::store::{StoreError, migrations};
 
-static MIGRATIONS: Migrator = sqlx::migrate!("migrations/postgres");
+static MIGRATIONS: LazyLock<Migrator> = LazyLock::new(migrations::postgres);
 
 /// What a migration did.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]

@@ -15,23 +15,39 @@ use crate::store::{Epoch, LatestHand, OpenHand, Position, Row, SeenTable, StoreE
 /// A statement with its values, and the rows that it gives.
 pub(super) type Rows<T> = QueryAs<'static, Postgres, T, PgArguments>;
 
-/// The columns of `sql/table.sql`.
-#[derive(sqlx::FromRow)]
-pub(super) struct TableRow {
-    id: Uuid,
-    epoch: i64,
-    seq: i32,
-    hash: Vec<u8>,
-    bytes: Option<Vec<u8>>,
-    previous: Option<Vec<u8>>,
-    players: Vec<Option<String>>,
-    stacks: Vec<i64>,
-    rake: i64,
-    bank: i64,
-    hands: i32,
-    hand: Option<Uuid>,
-    hand_open: bool,
-    last_hash: Option<Vec<u8>>,
+/// Declares a struct that is read from the columns with the names of its fields.
+macro_rules! row {
+    ($(#[$doc:meta])* $vis:vis struct $name:ident { $($field:ident: $type:ty,)* }) => {
+        $(#[$doc])*
+        $vis struct $name { $($field: $type,)* }
+
+        impl sqlx::FromRow<'_, sqlx::postgres::PgRow> for $name {
+            fn from_row(row: &sqlx::postgres::PgRow) -> sqlx::Result<$name> {
+                Ok($name { $($field: sqlx::Row::try_get(row, stringify!($field))?,)* })
+            }
+        }
+    };
+}
+pub(super) use row;
+
+row! {
+    /// The columns of `sql/table.sql`.
+    pub(super) struct TableRow {
+        id: Uuid,
+        epoch: i64,
+        seq: i32,
+        hash: Vec<u8>,
+        bytes: Option<Vec<u8>>,
+        previous: Option<Vec<u8>>,
+        players: Vec<Option<String>>,
+        stacks: Vec<i64>,
+        rake: i64,
+        bank: i64,
+        hands: i32,
+        hand: Option<Uuid>,
+        hand_open: bool,
+        last_hash: Option<Vec<u8>>,
+    }
 }
 
 pub(super) fn table(table: TableId) -> Rows<TableRow> {

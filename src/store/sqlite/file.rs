@@ -4,14 +4,15 @@ use std::fs::{File, OpenOptions};
 use std::io::{self, Read};
 use std::os::unix::fs::OpenOptionsExt;
 use std::path::{Path, PathBuf};
+use std::sync::LazyLock;
 
 use sqlx::SqliteConnection;
 use sqlx::migrate::{MigrateError, Migrator};
 
 use super::error::meaning;
-use crate::store::StoreError;
+use crate::store::{StoreError, migrations};
 
-static MIGRATIONS: Migrator = sqlx::migrate!("migrations/sqlite");
+static MIGRATIONS: LazyLock<Migrator> = LazyLock::new(migrations::sqlite);
 
 /// "Razz". The first migration writes it into the header of the file.
 const APPLICATION_ID: i64 = 0x5261_7A7A;
