@@ -1,0 +1,8 @@
+//! Programs that use the whole public Rust API of a release: paths, signatures, fields, variants and traits. If this
+//! target does not compile, a change breaks users of that release. `tests/compat/run` checks everything else.
+
+#![allow(warnings, clippy::all, clippy::pedantic, reason = "generated code that never runs")]
+
+#[rustfmt::skip]
+#[path = "00c8bfa/api.rs"]
+mod release_00c8bfa;
