@@ -1,4 +1,4 @@
-# Alerts for Prometheus. alerts.md says what to do about each of them. `critical` is worth waking somebody up.
+# Alerts for Prometheus. docs/operate/alerts.md says what to do about each. `critical` is worth waking somebody up.
 groups:
   - name: razz-dealer
     rules:

@@ -1,4 +1,5 @@
-# Two dealers behind Envoy that share one Postgres database, and their monitoring. README.md explains how to start it.
+# Two dealers behind Envoy that share one Postgres database, and their monitoring.
+# docs/operate/containers.md explains how to start it.
 name: razz
 
 x-locked-down: &locked-down
@@ -175,7 +176,7 @@ services:
       - ./grafana/dashboards.yaml:/etc/grafana/provisioning/dashboards/razz.yaml:ro
       - ./grafana/dashboard.json:/etc/grafana/dashboards/dashboard.json:ro
       # Alerts link to it.
-      - ./alerts.md:/usr/share/grafana/public/alerts.txt:ro
+      - ../docs/operate/alerts.md:/usr/share/grafana/public/alerts.txt:ro
     # Grafana stores nothing. Everything comes from the files above and from Prometheus.
     tmpfs: [/tmp, "/var/lib/grafana:mode=1777"]
     networks: [published, telemetry]

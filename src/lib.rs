@@ -1,4 +1,8 @@
-#![doc = include_str!("README.md")]
+//! A gRPC service that deals, referees and settles fixed-limit Razz, and can prove it.
+//!
+//! [`engine`] has the rules, as plain functions over plain data. [`dealer`] carries out requests and commits them to a
+//! [`store`]. [`grpc`] serves the API, and [`client`] calls it. The manual is in `docs/` of the repository: begin with
+//! `docs/internals/architecture.md`.
 
 pub mod audit;
 pub mod cli;

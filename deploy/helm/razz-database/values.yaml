@@ -1,4 +1,4 @@
-# The settings of the database. ../../kubernetes.md explains how to install it.
+# The settings of the database. docs/operate/kubernetes.md explains how to install it.
 
 image: ghcr.io/cloudnative-pg/postgresql:18.7-standard-trixie
 
@@ -6,7 +6,7 @@ image: ghcr.io/cloudnative-pg/postgresql:18.7-standard-trixie
 instances: 3
 
 storage:
-  # ../../sizing.md has the arithmetic. It can grow later, but not shrink.
+  # docs/operate/sizing.md has the arithmetic. It can grow later, but not shrink.
   size: 100Gi
   # The default is the standard class of the cluster.
   class: ""

@@ -1,4 +1,4 @@
-# The settings of the dealers. ../../kubernetes.md explains how to install them. Secrets are only named here.
+# The settings of the dealers. docs/operate/kubernetes.md explains how to install them. Secrets are only named here.
 
 image:
   # Where you have pushed the image, such as registry.example/razz-dealer.
@@ -44,7 +44,7 @@ tls:
   # More names for the certificate, besides that of the service.
   names: []
 
-# Other environment variables, such as RAZZ_CACHE_MIB: "512". ../../README.md lists them.
+# Other environment variables, such as RAZZ_CACHE_MIB: "512". `razz-dealer serve --help` lists them.
 settings: {}
 
 service:
@@ -66,7 +66,7 @@ monitoring:
   enabled: false
   # Labels by which your Prometheus finds them, such as {release: prometheus}.
   labels: {}
-  # Where your team can read ../../alerts.md. Alerts link to it.
+  # Where your team can read docs/operate/alerts.md. Alerts link to it.
   runbooks: ""
 
 resources:

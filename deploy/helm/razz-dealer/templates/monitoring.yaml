@@ -1,5 +1,5 @@
 {{- if .Values.monitoring.enabled }}
-{{- $runbooks := required "monitoring.runbooks: say where your team can read alerts.md" .Values.monitoring.runbooks }}
+{{- $runbooks := required "monitoring.runbooks: set the URL of docs/operate/alerts.md" .Values.monitoring.runbooks }}
 apiVersion: monitoring.coreos.com/v1
 kind: PodMonitor
 metadata:
