@@ -13,7 +13,8 @@ fn main() -> Result<(), Box<dyn Error>> {
     println!("cargo:rerun-if-changed=migrations");
     let out = PathBuf::from(std::env::var("OUT_DIR")?);
     let names = std::fs::read_dir(format!("proto/{API}"))?.map(|entry| entry.map(|entry| entry.file_name()));
-    let names = names.collect::<Result<BTreeSet<_>, _>>()?;
+    let mut names = names.collect::<Result<BTreeSet<_>, _>>()?;
+    names.retain(|name| name.to_str().is_some_and(is_proto));
     let api = compiler(names.iter().map(|name| Path::new(API).join(name)))?;
     // For reflection. What is stored is not part of the API.
     std::fs::write(out.join("razz_descriptor.bin"), api.encode_file_descriptor_set())?;
@@ -21,6 +22,13 @@ fn main() -> Result<(), Box<dyn Error>> {
     tonic_prost_build::configure()
         .compile_fds(compiler([PathBuf::from("razz/record/v1/record.proto")])?.file_descriptor_set())?;
     Ok(())
+}
+
+/// Whether this is the name of a proto: `lower_snake_case.proto`. Editors and file managers leave other files behind,
+/// such as `.DS_Store`, `._hand.proto`, `hand.proto~` and `hand copy.proto`.
+fn is_proto(name: &str) -> bool {
+    let is_snake_case = |stem: &str| stem.bytes().all(|byte| matches!(byte, b'a'..=b'z' | b'0'..=b'9' | b'_'));
+    name.strip_suffix(".proto").is_some_and(|stem| !stem.is_empty() && is_snake_case(stem))
 }
 
 fn compiler(files: impl IntoIterator<Item = PathBuf>) -> Result<protox::Compiler, protox::Error> {
