@@ -4,9 +4,27 @@
 use sqlx::SqlStr;
 use sqlx::migrate::{Migration, MigrationType, Migrator};
 
+use super::StoreError;
+
 const POSTGRES: &[(i64, &str, &str)] = &[(1, "streams", include_str!("../../migrations/postgres/0001_streams.sql"))];
 
 const SQLITE: &[(i64, &str, &str)] = &[(1, "streams", include_str!("../../migrations/sqlite/0001_streams.sql"))];
+
+/// The first migration of commit `603530c`, for Postgres and for SQLite: the first 8 bytes of its checksum.
+const FIRST_OF_603530C: [&str; 2] = ["d6acef1df2cea6de", "d16f4fb36a7541cb"];
+
+/// The other schemas from before 0.1.0, which `603530c` does not read. Each is listed by its first migration, or by its
+/// last one if it has the same first one as `603530c`.
+const OTHER_UNRELEASED: &str = "\
+    05669079165ae3e8 ef343b2816b406a1 6630dc26993e840f 9f79ea3015e96815 09f1684200012f00 496919486172c406 \
+    c0c7bdd354d71965 43761603ebf61ff3 ce74e2ecf0c84074 33c7d86699e96b22 998d5925e37fb5cf 23efd0c6029bdad5 \
+    95b6f7a945ced327 5fe0e999424c1741 7b5364c96a3f30d9 c66162e99250b753 99194c1179ea8cd4 daee1ebc14ab4903 \
+    7b3dc72d224b4e6d c5f4a3ee92c64829 3be4174f44b9e820 209b3c4f8d9a3870 525fbfb6630b9642 3fb83d255c41ce4f \
+    05cf663633f84040 502dcf35b5a7d44f 8420cbfd7bec2048 e37f7492e5bcd8b2 f3da06fa76d1c9b0 c9b0eaab35196b25 \
+    f79470e696a61406 ae45aaf46eeeb42d f7a1f10a021d5f92 271a48da08608f63 46ce9025449a51cf b0e68cb9130d61d8";
+
+/// Selects what [`check_released`] takes.
+pub(super) const CHECKSUMS: &str = "SELECT checksum FROM _sqlx_migrations ORDER BY version";
 
 pub(super) fn postgres() -> Migrator {
     migrator(POSTGRES)
@@ -16,10 +34,62 @@ pub(super) fn sqlite() -> Migrator {
     migrator(SQLITE)
 }
 
+/// The version of the last migration.
+pub(super) fn newest(migrator: &Migrator) -> i64 {
+    migrator.iter().map(|migration| migration.version).max().unwrap_or_default()
+}
+
+/// Refuses a database from before 0.1.0. Its version number cannot tell, because that release counts from 1 again.
+pub(super) fn check_released(checksums: &[(Vec<u8>,)]) -> Result<(), StoreError> {
+    let prefix = |row: Option<&(Vec<u8>,)>| hex::encode(row.and_then(|(sum,)| sum.get(..8)).unwrap_or_default());
+    let (first, last) = (prefix(checksums.first()), prefix(checksums.last()));
+    let reader = if OTHER_UNRELEASED.split(' ').any(|other| other == first || other == last) {
+        "use the build that wrote it"
+    } else if FIRST_OF_603530C.contains(&first.as_str()) {
+        "commit 603530c reads it"
+    } else {
+        return Ok(());
+    };
+    Err(StoreError::Unusable(format!("it is from before release 0.1.0, and this version cannot read it; {reader}")))
+}
+
 fn migrator(files: &[(i64, &'static str, &'static str)]) -> Migrator {
     let migration = |&(version, name, sql): &(i64, &'static str, &'static str)| {
         let no_transaction = sql.starts_with("-- no-transaction");
         Migration::new(version, name.into(), MigrationType::Simple, SqlStr::from_static(sql), no_transaction)
     };
     Migrator::with_migrations(files.iter().map(migration).collect())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::{POSTGRES, SQLITE, check_released, postgres, sqlite};
+
+    #[test]
+    fn every_file_is_listed() {
+        for (store, listed) in [("postgres", POSTGRES), ("sqlite", SQLITE)] {
+            let folder = std::path::Path::new(env!("CARGO_MANIFEST_DIR")).join("migrations").join(store);
+            let files = folder.read_dir().expect("the folder").map(|file| file.expect("a file").path());
+            let mut files: Vec<_> = files.map(|path| (std::fs::read_to_string(&path).expect("SQL"), path)).collect();
+            files.sort_by(|one, other| one.1.cmp(&other.1));
+            let file = |&(version, name, sql): &(i64, &str, &str)| {
+                (sql.to_owned(), folder.join(format!("{version:04}_{name}.sql")))
+            };
+            assert!(files == listed.iter().map(file).collect::<Vec<_>>(), "the list differs from migrations/{store}");
+        }
+    }
+
+    #[test]
+    fn only_schemas_from_before_the_release_are_refused() {
+        let check = |sums: [&str; 2]| check_released(&sums.map(|sum| (hex::decode(sum).expect("hex"),)));
+        let refusal = |sums| check(sums).expect_err("it is too old").to_string();
+        assert!(refusal(["d16f4fb36a7541cb00", "e00d2ac95f4653d100"]).ends_with("commit 603530c reads it"));
+        assert!(refusal(["d16f4fb36a7541cb00", "f3da06fa76d1c9b000"]).ends_with("the build that wrote it"));
+        assert!(refusal(["3fb83d255c41ce4f00"; 2]).ends_with("the build that wrote it"));
+        for migrator in [postgres(), sqlite()] {
+            let released: Vec<_> = migrator.iter().map(|migration| (migration.checksum.to_vec(),)).collect();
+            assert_eq!(check_released(&released), Ok(()));
+        }
+        assert_eq!((check(["00", ""]), check_released(&[])), (Ok(()), Ok(())));
+    }
 }

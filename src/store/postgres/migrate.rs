@@ -28,6 +28,7 @@ pub struct Migrated {
 ///
 /// # Errors
 /// `NewerFormat` if this build is too old for the schema, `Unreachable` or `Unusable` if the database refuses.
+/// `Unusable` also if the schema is from before 0.1.0.
 pub async fn migrate(settings: &PostgresSettings) -> Result<Migrated, StoreError> {
     let failed = |error: sqlx::Error| Failure::from(error).of_read();
     // Without timeouts: a migration may take long.
@@ -35,8 +36,11 @@ pub async fn migrate(settings: &PostgresSettings) -> Result<Migrated, StoreError
     servers.find().await?;
     let mut open = servers.connect(Use::Writes).await.map_err(Failure::of_read)?.open;
     let (has_versions,) = has_versions().fetch_one(&mut open).await.map_err(failed)?;
+    if has_versions {
+        migrations::check_released(&checksums().fetch_all(&mut open).await.map_err(failed)?)?;
+    }
     let (from,) = if has_versions { version().fetch_one(&mut open).await.map_err(failed)? } else { (0,) };
-    let to = newest();
+    let to = migrations::newest(&MIGRATIONS);
     if from > to {
         let (oldest,) = oldest_dealer().fetch_one(&mut open).await.map_err(failed)?;
         open.close().await.map_err(failed)?;
@@ -51,13 +55,13 @@ pub async fn migrate(settings: &PostgresSettings) -> Result<Migrated, StoreError
     Ok(Migrated { from, to })
 }
 
-fn newest() -> i64 {
-    MIGRATIONS.iter().map(|migration| migration.version).max().unwrap_or_default()
-}
-
 /// Whether there is a table of migrations.
 fn has_versions() -> Rows<(bool,)> {
     sqlx::query_as("SELECT to_regclass('_sqlx_migrations') IS NOT NULL")
+}
+
+fn checksums() -> Rows<(Vec<u8>,)> {
+    sqlx::query_as(migrations::CHECKSUMS)
 }
 
 /// The version of the schema.
@@ -72,7 +76,7 @@ fn oldest_dealer() -> Rows<(i64,)> {
 
 /// Checks that this build may use a newer schema.
 fn check_newer(found: i64, oldest: i64) -> Result<(), StoreError> {
-    let known = newest();
+    let known = migrations::newest(&MIGRATIONS);
     if oldest > known { Err(StoreError::NewerFormat { found, known }) } else { Ok(()) }
 }
 
@@ -81,7 +85,7 @@ impl PostgresStore {
     pub(super) async fn check_version(&self) -> Result<(), StoreError> {
         let has_versions = self.read(has_versions).await? == [(true,)];
         let found = if has_versions { self.read(version).await?.pop().map_or(0, |(version,)| version) } else { 0 };
-        let needed = newest();
+        let needed = migrations::newest(&MIGRATIONS);
         if found < needed {
             return Err(StoreError::NotMigrated { found, needed });
         }
@@ -94,6 +98,9 @@ impl PostgresStore {
 
     /// Checks that the schema can be used, and that the server keeps what it has committed.
     pub(super) async fn check_schema(&self) -> Result<(), StoreError> {
+        if self.read(has_versions).await? == [(true,)] {
+            migrations::check_released(&self.read(checksums).await?)?;
+        }
         self.check_version().await?;
         let sql = include_str!("sql/server.sql");
         let rows: Vec<(i64, bool, bool, bool, bool)> = self.read(|| sqlx::query_as(sql)).await?;

@@ -138,7 +138,7 @@ impl PostgresStore {
     ///
     /// # Errors
     /// `NotMigrated` or `NewerFormat` if the schema is another one, `Unreachable` or `Unusable` if there is no
-    /// connection.
+    /// connection. `Unusable` also if the schema is from before 0.1.0.
     pub async fn open(settings: PostgresSettings) -> Result<PostgresStore, StoreError> {
         let servers = Arc::new(Servers::new(settings)?);
         servers.find().await?;

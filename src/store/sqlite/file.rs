@@ -51,13 +51,16 @@ pub(super) async fn migrate(conn: &mut SqliteConnection) -> Result<(), StoreErro
     if has_tables && id != APPLICATION_ID {
         return Err(StoreError::Corrupt("it is a database of another program".to_owned()));
     }
+    if has_tables {
+        let checksums = sqlx::query_as(migrations::CHECKSUMS).fetch_all(&mut *conn).await.map_err(meaning)?;
+        migrations::check_released(&checksums)?;
+    }
     match MIGRATIONS.run_direct(None, conn, false).await {
         Ok(()) => Ok(()),
         Err(MigrateError::VersionMissing(_)) => {
             let newest = sqlx::query_scalar("SELECT max(version) FROM _sqlx_migrations");
             let found = newest.fetch_one(conn).await.map_err(meaning)?;
-            let known = MIGRATIONS.iter().map(|migration| migration.version).max().unwrap_or_default();
-            Err(StoreError::NewerFormat { found, known })
+            Err(StoreError::NewerFormat { found, known: migrations::newest(&MIGRATIONS) })
         }
         Err(MigrateError::Execute(error) | MigrateError::ExecuteMigration(error, _)) => Err(meaning(error)),
         Err(error) => Err(StoreError::Corrupt(error.to_string())),

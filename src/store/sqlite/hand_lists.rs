@@ -53,7 +53,7 @@ impl HandLists for SqliteStore {
 
     async fn records_of(&self, hands: &[HandId]) -> Result<Vec<RecordsOf>, StoreError> {
         // The only list that a statement of SQLite can take is a text in JSON.
-        let ids: Vec<String> = hands.iter().map(|hand| format!("\"{:032X}\"", u128::from_be_bytes(hand.0))).collect();
+        let ids: Vec<String> = hands.iter().map(|hand| format!("\"{}\"", hex::encode(hand.0))).collect();
         let sql = "SELECT hand, seq, hash, bytes FROM hand_records \
                    WHERE hand IN (SELECT unhex(value) FROM json_each(?)) ORDER BY hand, seq";
         let query = query_as(sql).bind(format!("[{}]", ids.join(",")));

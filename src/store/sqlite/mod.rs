@@ -51,8 +51,8 @@ impl SqliteStore {
     /// Opens the database at this path. If there is none, it is created. Must be called within a runtime.
     ///
     /// # Errors
-    /// `Held` if another process uses it, `NewerFormat` if a newer version wrote it, `Corrupt` if it is no database of
-    /// this service, `Unreachable` if it cannot be read or created.
+    /// `Held` if another process uses it, `NewerFormat` if a newer version wrote it, `Unusable` if it is from before
+    /// 0.1.0, `Corrupt` if it is no database of this service, `Unreachable` if it cannot be read or created.
     pub async fn open(path: &Path) -> Result<SqliteStore, StoreError> {
         let connection = Arc::new(Mutex::new(Connection::open(path).await?));
         let (queue, received) = mpsc::channel(QUEUE);
