@@ -1,7 +1,8 @@
 //! The clock of the database. All dealers use it, so a wrong clock of one machine does no harm.
 
-use std::sync::{Mutex, PoisonError};
 use std::time::Duration;
+
+use parking_lot::Mutex;
 
 use crate::record::Micros;
 use crate::world::Stopwatch;
@@ -28,7 +29,7 @@ impl Clock {
     pub fn set(&self, answer: Micros, question: Stopwatch) {
         let error = question.elapsed() / 2;
         let new = Reading { at: Micros(answer.0 + micros(error)), since: Stopwatch::start(), error };
-        let mut last = self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut last = self.0.lock();
         if last.is_none_or(|last| error <= last.error + last.since.elapsed() / DRIFT) {
             *last = Some(new);
         }
@@ -36,7 +37,7 @@ impl Clock {
 
     /// The time now. `None` before the clock was set.
     pub fn now(&self) -> Option<Micros> {
-        let last = *self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        let last = *self.0.lock();
         last.map(|last| Micros(last.at.0 + micros(last.since.elapsed())))
     }
 }

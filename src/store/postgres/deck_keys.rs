@@ -1,29 +1,33 @@
 //! Sealed decks, and the keys that they are sealed with.
 
+use std::collections::BTreeMap;
+
+use async_trait::async_trait;
 use sqlx::types::Uuid;
 
 use super::PostgresStore;
-use super::read::{Rows, from_i32, uuid};
+use super::link::pool::Rows;
+use super::values::{from_i32, uuid};
 use crate::ledger::{HandId, TableId};
-use crate::store::{SealedDeck, StoreError, StoredDeck};
+use crate::store::{DeckKeys, SealedDeck, StoreError, StoredDeck};
 
 /// A deck: the hand, its table and number, the key, the sealed deck, and whether the hand is open.
-pub(super) type DeckRow = (Uuid, Uuid, i32, Vec<u8>, Vec<u8>, bool);
+type DeckRow = (Uuid, Uuid, i32, Vec<u8>, Vec<u8>, bool);
 
-pub(super) fn decks(after: Option<HandId>, limit: u32) -> Rows<DeckRow> {
+fn decks(after: Option<HandId>, limit: u32) -> Rows<DeckRow> {
     let sql = "SELECT hands.hand, table_id, number, key_id, sealed, \
                    coalesce(hand_open AND tables.hand = hands.hand, false) \
                FROM hands LEFT JOIN tables ON id = table_id WHERE hands.hand > $1 ORDER BY hands.hand LIMIT $2";
     sqlx::query_as(sql).bind(after.map_or(Uuid::nil(), |hand| uuid(hand.0))).bind(i64::from(limit))
 }
 
-pub(super) fn stored((hand, table, number, key_id, sealed, in_use): DeckRow) -> Result<StoredDeck, StoreError> {
+fn stored((hand, table, number, key_id, sealed, in_use): DeckRow) -> Result<StoredDeck, StoreError> {
     let (hand, table) = (HandId(hand.into_bytes()), TableId(table.into_bytes()));
     Ok(StoredDeck { hand, table, number: from_i32(number)?, in_use, deck: SealedDeck { key_id, sealed } })
 }
 
 /// Seals a deck with another key that is not retired, and remembers that the old key was used.
-pub(super) fn reseal(hand: HandId, old: &SealedDeck, new: &SealedDeck) -> Rows<(i64,)> {
+fn reseal(hand: HandId, old: &SealedDeck, new: &SealedDeck) -> Rows<(i64,)> {
     let sql = "WITH known AS (INSERT INTO deck_keys (key_id, retired) VALUES ($3, false) ON CONFLICT DO NOTHING) \
                UPDATE hands SET key_id = $4, sealed = $5 WHERE hand = $1 AND sealed = $2 \
                    AND NOT EXISTS (SELECT FROM deck_keys WHERE deck_keys.key_id = $4 AND retired) \
@@ -36,48 +40,64 @@ pub(super) fn reseal(hand: HandId, old: &SealedDeck, new: &SealedDeck) -> Rows<(
         .bind(new.sealed.clone())
 }
 
-pub(super) fn in_use() -> Rows<(Vec<u8>, i64)> {
-    let sql = "SELECT key_id, count(*) FROM tables JOIN hands ON hands.hand = tables.hand \
-               WHERE hand_open AND NOT closed GROUP BY key_id ORDER BY key_id";
-    sqlx::query_as(sql)
-}
+#[async_trait]
+impl DeckKeys for PostgresStore {
+    async fn decks(&self, after: Option<HandId>, limit: u32) -> Result<Vec<StoredDeck>, StoreError> {
+        self.pool.read(|| decks(after, limit)).await?.into_iter().map(stored).collect()
+    }
 
-pub(super) fn old() -> Rows<(Vec<u8>, bool)> {
-    sqlx::query_as("SELECT key_id, retired FROM deck_keys")
-}
+    async fn reseal_deck(&self, hand: HandId, old: &SealedDeck, new: &SealedDeck) -> Result<(), StoreError> {
+        if !self.pool.write(reseal(hand, old, new)).await?.is_empty() {
+            return Ok(());
+        }
+        let is_retired = self.old_keys().await?.get(&new.key_id) == Some(&true);
+        Err(if is_retired { StoreError::KeyRetired } else { StoreError::Conflict })
+    }
 
-impl PostgresStore {
+    async fn keys_in_use(&self) -> Result<Vec<(Vec<u8>, u64)>, StoreError> {
+        let sql = "SELECT key_id, count(*) FROM tables JOIN hands ON hands.hand = tables.hand \
+                   WHERE hand_open AND NOT closed GROUP BY key_id ORDER BY key_id";
+        let rows: Vec<(Vec<u8>, i64)> = self.pool.read(|| sqlx::query_as(sql)).await?;
+        Ok(rows.into_iter().map(|(key, count)| (key, count.unsigned_abs())).collect())
+    }
+
+    async fn old_keys(&self) -> Result<BTreeMap<Vec<u8>, bool>, StoreError> {
+        Ok(self.pool.read(|| sqlx::query_as("SELECT key_id, retired FROM deck_keys")).await?.into_iter().collect())
+    }
+
     /// Hands are dealt all the time while this searches: nothing is locked. First look for a deck that is sealed with
     /// the key. If there is none, forbid the key, wait for the deals that have not seen this yet, and look again.
-    pub(super) async fn retire(&self, key_id: &[u8]) -> Result<(), StoreError> {
+    async fn retire_key(&self, key_id: &[u8]) -> Result<(), StoreError> {
         if self.is_needed(key_id).await? {
             // An earlier attempt may have been interrupted after it had forbidden the key.
             return self.allow(key_id).await;
         }
         let forbid =
             "UPDATE deck_keys SET retired = true WHERE key_id = $1 RETURNING pg_current_xact_id()::text::bigint";
-        let Some((forbidden,)) = self.write(sqlx::query_as(forbid).bind(key_id.to_vec())).await?.pop() else {
+        let Some((forbidden,)) = self.pool.write(sqlx::query_as(forbid).bind(key_id.to_vec())).await?.pop() else {
             return Err(StoreError::KeyUnknown);
         };
-        let oldest = "SELECT pg_snapshot_xmin(pg_current_snapshot())::text::bigint";
-        while self.read(|| sqlx::query_as::<_, (i64,)>(oldest)).await?.pop().is_none_or(|(oldest,)| oldest <= forbidden)
-        {
+        let sql = "SELECT pg_snapshot_xmin(pg_current_snapshot())::text::bigint";
+        let oldest = || sqlx::query_as::<_, (i64,)>(sql);
+        while self.pool.read(oldest).await?.pop().is_none_or(|(oldest,)| oldest <= forbidden) {
             tokio::time::sleep(std::time::Duration::from_millis(20)).await;
         }
         if self.is_needed(key_id).await? { self.allow(key_id).await } else { Ok(()) }
     }
+}
 
+impl PostgresStore {
     /// Keeps a key in use, because there are decks that need it.
     async fn allow(&self, key_id: &[u8]) -> Result<(), StoreError> {
         let allow = "UPDATE deck_keys SET retired = false WHERE key_id = $1 RETURNING 1::bigint";
-        self.write(sqlx::query_as::<_, (i64,)>(allow).bind(key_id.to_vec())).await?;
+        self.pool.write(sqlx::query_as::<_, (i64,)>(allow).bind(key_id.to_vec())).await?;
         Err(StoreError::KeyNeeded)
     }
 
     /// Whether a deck is sealed with the key. This can read all hands, so it has no timeout.
     async fn is_needed(&self, key_id: &[u8]) -> Result<bool, StoreError> {
         let sql = "SELECT EXISTS (SELECT FROM hands WHERE key_id = $1)";
-        let found: Vec<(bool,)> = self.read_slowly(sqlx::query_as(sql).bind(key_id.to_vec())).await?;
+        let found: Vec<(bool,)> = self.pool.read_slowly(sqlx::query_as(sql).bind(key_id.to_vec())).await?;
         Ok(found == [(true,)])
     }
 }

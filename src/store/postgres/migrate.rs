@@ -1,15 +1,15 @@
 //! The schema. Its owner creates it and brings it up to date. Dealers only check it.
 
-use std::sync::LazyLock;
+use std::sync::{Arc, LazyLock};
 
 use sqlx::Connection as _;
 use sqlx::migrate::{MigrateError, Migrator};
 
-use super::connection::Use;
 use super::error::Failure;
-use super::read::Rows;
-use super::servers::Servers;
-use super::{PostgresSettings, PostgresStore};
+use super::link::options::Workload;
+use super::link::pool::{Pool, Rows};
+use super::link::servers::Servers;
+use super::settings::PostgresSettings;
 use crate::store::{StoreError, migrations};
 
 static MIGRATIONS: LazyLock<Migrator> = LazyLock::new(migrations::postgres);
@@ -33,25 +33,25 @@ pub async fn migrate(settings: &PostgresSettings) -> Result<Migrated, StoreError
     let failed = |error: sqlx::Error| Failure::from(error).of_read();
     // Without timeouts: a migration may take long.
     let servers = Servers::new(PostgresSettings { pooler: true, ..settings.clone() })?;
-    servers.find().await?;
-    let mut open = servers.connect(Use::Writes).await.map_err(Failure::of_read)?.open;
-    let (has_versions,) = has_versions().fetch_one(&mut open).await.map_err(failed)?;
+    servers.find_primary().await?;
+    let mut conn = servers.connect(Workload::Writes).await.map_err(Failure::of_read)?.conn;
+    let (has_versions,) = has_versions().fetch_one(&mut conn).await.map_err(failed)?;
     if has_versions {
-        migrations::check_released(&checksums().fetch_all(&mut open).await.map_err(failed)?)?;
+        migrations::check_released(&checksums().fetch_all(&mut conn).await.map_err(failed)?)?;
     }
-    let (from,) = if has_versions { version().fetch_one(&mut open).await.map_err(failed)? } else { (0,) };
+    let (from,) = if has_versions { version().fetch_one(&mut conn).await.map_err(failed)? } else { (0,) };
     let to = migrations::newest(&MIGRATIONS);
     if from > to {
-        let (oldest,) = oldest_dealer().fetch_one(&mut open).await.map_err(failed)?;
-        open.close().await.map_err(failed)?;
+        let (oldest,) = oldest_dealer().fetch_one(&mut conn).await.map_err(failed)?;
+        conn.close().await.map_err(failed)?;
         return check_newer(from, oldest).map(|()| Migrated { from, to: from });
     }
-    match MIGRATIONS.run_direct(None, &mut open, false).await {
+    match MIGRATIONS.run_direct(None, &mut conn, false).await {
         Ok(()) => {}
         Err(MigrateError::Execute(error) | MigrateError::ExecuteMigration(error, _)) => return Err(failed(error)),
         Err(error) => return Err(StoreError::Corrupt(error.to_string())),
     }
-    open.close().await.map_err(failed)?;
+    conn.close().await.map_err(failed)?;
     Ok(Migrated { from, to })
 }
 
@@ -80,48 +80,46 @@ fn check_newer(found: i64, oldest: i64) -> Result<(), StoreError> {
     if oldest > known { Err(StoreError::NewerFormat { found, known }) } else { Ok(()) }
 }
 
-impl PostgresStore {
-    /// Checks that this build may use the schema. It may change while the dealer serves.
-    pub(super) async fn check_version(&self) -> Result<(), StoreError> {
-        let has_versions = self.read(has_versions).await? == [(true,)];
-        let found = if has_versions { self.read(version).await?.pop().map_or(0, |(version,)| version) } else { 0 };
-        let needed = migrations::newest(&MIGRATIONS);
-        if found < needed {
-            return Err(StoreError::NotMigrated { found, needed });
-        }
-        if found > needed {
-            let oldest = self.read(oldest_dealer).await?.pop().map_or(found, |(oldest,)| oldest);
-            return check_newer(found, oldest);
-        }
-        Ok(())
+/// Checks that this build may use the schema. It may change while the dealer serves.
+pub(super) async fn check_version(pool: &Arc<Pool>) -> Result<(), StoreError> {
+    let has_versions = pool.read(has_versions).await? == [(true,)];
+    let found = if has_versions { pool.read(version).await?.pop().map_or(0, |(version,)| version) } else { 0 };
+    let needed = migrations::newest(&MIGRATIONS);
+    if found < needed {
+        return Err(StoreError::NotMigrated { found, needed });
     }
+    if found > needed {
+        let oldest = pool.read(oldest_dealer).await?.pop().map_or(found, |(oldest,)| oldest);
+        return check_newer(found, oldest);
+    }
+    Ok(())
+}
 
-    /// Checks that the schema can be used, and that the server keeps what it has committed.
-    pub(super) async fn check_schema(&self) -> Result<(), StoreError> {
-        if self.read(has_versions).await? == [(true,)] {
-            migrations::check_released(&self.read(checksums).await?)?;
-        }
-        self.check_version().await?;
-        let sql = include_str!("sql/server.sql");
-        let rows: Vec<(i64, bool, bool, bool, bool)> = self.read(|| sqlx::query_as(sql)).await?;
-        let &[(version, is_durable, can_write, is_owner, is_cashier)] = rows.as_slice() else { return Ok(()) };
-        if version < 150_000 {
-            let found = version / 10_000;
-            return Err(StoreError::Unusable(format!("Postgres {found} is not supported: use version 15 or newer")));
-        }
-        if !is_durable {
-            tracing::warn!("fsync or synchronous_commit is off: a power failure can lose acknowledged commands");
-        }
-        if !can_write {
-            tracing::warn!("the database is read-only, or the role may not add records: only reads will work");
-            return Ok(());
-        }
-        if is_owner {
-            tracing::warn!("the role of this dealer owns the schema: use one that is only a member of razz_dealer");
-        }
-        if !is_cashier {
-            tracing::info!("the role of this dealer is not in razz_cashier, so deposits and withdrawals are refused");
-        }
-        Ok(())
+/// Checks that the schema can be used, and that the server keeps what it has committed.
+pub(super) async fn check_schema(pool: &Arc<Pool>) -> Result<(), StoreError> {
+    if pool.read(has_versions).await? == [(true,)] {
+        migrations::check_released(&pool.read(checksums).await?)?;
     }
+    check_version(pool).await?;
+    let sql = include_str!("server.sql");
+    let rows: Vec<(i64, bool, bool, bool, bool)> = pool.read(|| sqlx::query_as(sql)).await?;
+    let &[(version, is_durable, can_write, is_owner, is_cashier)] = rows.as_slice() else { return Ok(()) };
+    if version < 150_000 {
+        let found = version / 10_000;
+        return Err(StoreError::Unusable(format!("Postgres {found} is not supported: use version 15 or newer")));
+    }
+    if !is_durable {
+        tracing::warn!("fsync or synchronous_commit is off: a power failure can lose acknowledged commands");
+    }
+    if !can_write {
+        tracing::warn!("the database is read-only, or the role may not add records: only reads will work");
+        return Ok(());
+    }
+    if is_owner {
+        tracing::warn!("the role of this dealer owns the schema: use one that is only a member of razz_dealer");
+    }
+    if !is_cashier {
+        tracing::info!("the role of this dealer is not in razz_cashier, so deposits and withdrawals are refused");
+    }
+    Ok(())
 }

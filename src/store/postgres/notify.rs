@@ -4,19 +4,18 @@
 //! database wait for each other. Notifications can get lost: they only say where to look.
 
 use std::collections::BTreeSet;
-use std::str::FromStr;
+use std::sync::Arc;
 use std::sync::atomic::{AtomicU32, Ordering};
-use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 
+use hex::FromHex;
+use parking_lot::Mutex;
 use sqlx::postgres::{PgListener, PgPoolOptions};
-use sqlx::types::Uuid;
 use tokio::sync::Notify;
 
-use super::connection::Connection;
 use super::error::Failure;
-use super::read::uuid;
-use super::servers::Servers;
+use super::link::connection::Connection;
+use super::link::servers::Servers;
 use crate::ledger::TableId;
 use crate::world::Stopwatch;
 
@@ -36,20 +35,20 @@ const COLLECT: Duration = Duration::from_millis(3);
 const REMIND: Duration = Duration::from_secs(5);
 
 /// How long to wait before the next attempt to connect.
-const PAUSE: Duration = Duration::from_secs(1);
+const RETRY_INTERVAL: Duration = Duration::from_secs(1);
 
 /// How many tables fit into a notification. The database allows 8,000 bytes.
-const MOST: usize = 200;
+const TABLES_PER_MESSAGE: usize = 200;
 
 /// The tables to announce, and those that others have announced.
 #[derive(Default)]
-pub(super) struct News {
+pub(super) struct Notifier {
     outgoing: Mutex<Outgoing>,
     to_send: Notify,
     incoming: Mutex<BTreeSet<TableId>>,
     arrived: Notify,
-    /// The session that sends, to tell own notifications from those of others.
-    session: AtomicU32,
+    /// The server process that sends, to tell own notifications from those of others.
+    sender_pid: AtomicU32,
 }
 
 #[derive(Default)]
@@ -69,14 +68,10 @@ fn is_recent(since: Option<Stopwatch>, limit: Duration) -> bool {
     since.is_some_and(|since| since.elapsed() < limit)
 }
 
-impl News {
-    fn outgoing(&self) -> std::sync::MutexGuard<'_, Outgoing> {
-        self.outgoing.lock().unwrap_or_else(PoisonError::into_inner)
-    }
-
+impl Notifier {
     /// Sends this table to the other dealers, if their clients watch tables.
     pub fn announce(&self, table: TableId) {
-        let mut outgoing = self.outgoing();
+        let mut outgoing = self.outgoing.lock();
         if is_recent(outgoing.heard, 3 * REMIND) {
             outgoing.tables.insert(table);
             drop(outgoing);
@@ -86,7 +81,7 @@ impl News {
 
     /// Tells the other dealers now and then that clients of this one watch tables.
     pub fn remind(&self) {
-        let mut outgoing = self.outgoing();
+        let mut outgoing = self.outgoing.lock();
         if !is_recent(outgoing.reminded, REMIND) {
             outgoing.reminded = Some(Stopwatch::start());
             outgoing.remind = true;
@@ -97,13 +92,13 @@ impl News {
 
     /// Whether other dealers know of the watchers here, and their notifications arrive.
     pub fn is_working(&self) -> bool {
-        is_recent(self.outgoing().echoed, REMIND + PAUSE)
+        is_recent(self.outgoing.lock().echoed, REMIND + RETRY_INTERVAL)
     }
 
     /// Waits for tables from others.
     pub async fn announced(&self) -> Vec<TableId> {
         loop {
-            let arrived = std::mem::take(&mut *self.incoming.lock().unwrap_or_else(PoisonError::into_inner));
+            let arrived = std::mem::take(&mut *self.incoming.lock());
             if !arrived.is_empty() {
                 return arrived.into_iter().collect();
             }
@@ -111,48 +106,46 @@ impl News {
         }
     }
 
-    /// The messages that wait.
+    /// Takes the messages that wait to be sent.
     fn take_messages(&self) -> Vec<String> {
-        let mut outgoing = self.outgoing();
+        let mut outgoing = self.outgoing.lock();
         let tables: Vec<TableId> = std::mem::take(&mut outgoing.tables).into_iter().collect();
         let remind = std::mem::take(&mut outgoing.remind).then(|| WATCHING.to_owned());
         let greet = std::mem::take(&mut outgoing.greet).then(|| HELLO.to_owned());
-        let ids = |tables: &[TableId]| tables.iter().map(|table| uuid(table.0).simple().to_string()).collect();
-        greet.into_iter().chain(remind).chain(tables.chunks(MOST).map(ids)).collect()
+        let ids = |tables: &[TableId]| tables.iter().map(|table| hex::encode(table.0)).collect();
+        greet.into_iter().chain(remind).chain(tables.chunks(TABLES_PER_MESSAGE).map(ids)).collect()
     }
 
-    fn take_in(&self, message: &str, is_own: bool) {
+    fn receive(&self, message: &str, is_own: bool) {
         match message {
-            WATCHING if is_own => self.outgoing().echoed = Some(Stopwatch::start()),
+            WATCHING if is_own => self.outgoing.lock().echoed = Some(Stopwatch::start()),
             _ if is_own => {}
-            WATCHING => self.outgoing().heard = Some(Stopwatch::start()),
+            WATCHING => self.outgoing.lock().heard = Some(Stopwatch::start()),
             HELLO => {
-                let mut outgoing = self.outgoing();
+                let mut outgoing = self.outgoing.lock();
                 outgoing.remind |= is_recent(outgoing.reminded, 2 * REMIND);
                 drop(outgoing);
                 self.to_send.notify_one();
             }
-            tables => self.take_tables(tables),
+            tables => self.receive_tables(tables),
         }
     }
 
-    fn take_tables(&self, message: &str) {
-        let ids = message.as_bytes().chunks(32).filter_map(|id| Uuid::from_str(std::str::from_utf8(id).ok()?).ok());
-        let mut incoming = self.incoming.lock().unwrap_or_else(PoisonError::into_inner);
-        incoming.extend(ids.map(|id| TableId(id.into_bytes())));
-        drop(incoming);
+    fn receive_tables(&self, message: &str) {
+        let ids = message.as_bytes().chunks(32).filter_map(|id| FromHex::from_hex(id).ok());
+        self.incoming.lock().extend(ids.map(TableId));
         self.arrived.notify_one();
     }
 
     /// Sends what there is to send, until the task is aborted.
-    pub async fn send(self: Arc<News>, mut connection: Connection) {
+    pub async fn send(self: Arc<Notifier>, mut connection: Connection) {
         loop {
             self.to_send.notified().await;
             tokio::time::sleep(COLLECT).await;
             for message in self.take_messages() {
                 if self.notify(&mut connection, &message).await.is_err() {
                     connection.discard();
-                    tokio::time::sleep(PAUSE).await;
+                    tokio::time::sleep(RETRY_INTERVAL).await;
                 }
             }
         }
@@ -163,37 +156,37 @@ impl News {
         let session = connection.get().await?;
         let sql = "SELECT pg_backend_pid(), pg_notify($1, $2)::text";
         let query = sqlx::query_as::<_, (i32, String)>(sql).bind(CHANNEL).bind(message);
-        let (session, _) = servers
-            .in_time(session.server, servers.settings.statement_timeout, query.fetch_one(&mut session.open))
+        let (pid, _) = servers
+            .with_timeout(session.server, servers.settings.statement_timeout, query.fetch_one(&mut session.conn))
             .await?;
-        self.session.store(session.unsigned_abs(), Ordering::Relaxed);
+        self.sender_pid.store(pid.unsigned_abs(), Ordering::Relaxed);
         Ok(())
     }
 
-    /// Takes in what others send, until the task is aborted.
-    pub async fn listen(self: Arc<News>, servers: Arc<Servers>) {
+    /// Receives what others send, until the task is aborted.
+    pub async fn listen(self: Arc<Notifier>, servers: Arc<Servers>) {
         loop {
             let server = servers.primary().await;
             let pool = PgPoolOptions::new().max_connections(1).max_lifetime(None).idle_timeout(None);
-            let pool = pool.connect_lazy_with(servers.reads_of(server));
+            let pool = pool.connect_lazy_with(servers.read_options(server));
             tokio::select! {
                 Err(error) = self.listen_over(&pool) => tracing::debug!(%error, "no notifications from other dealers"),
-                () = servers.is_left(server) => {}
+                () = servers.until_out_of_use(server) => {}
             }
-            self.outgoing().echoed = None;
-            tokio::time::sleep(PAUSE).await;
+            self.outgoing.lock().echoed = None;
+            tokio::time::sleep(RETRY_INTERVAL).await;
         }
     }
 
     async fn listen_over(&self, pool: &sqlx::PgPool) -> Result<(), sqlx::Error> {
         let mut listener = PgListener::connect_with(pool).await?;
         listener.listen(CHANNEL).await?;
-        self.outgoing().greet = true;
+        self.outgoing.lock().greet = true;
         self.to_send.notify_one();
         // `recv` would reconnect by itself, and hide that notifications were lost.
         while let Some(message) = listener.try_recv().await? {
             // An own message that slips through does no harm.
-            self.take_in(message.payload(), message.process_id() == self.session.load(Ordering::Relaxed));
+            self.receive(message.payload(), message.process_id() == self.sender_pid.load(Ordering::Relaxed));
         }
         Err(sqlx::Error::Io(std::io::ErrorKind::ConnectionAborted.into()))
     }

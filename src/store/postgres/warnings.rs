@@ -1,7 +1,8 @@
 //! What the server warns of during a commit. The driver does not return warnings, it only logs them.
 //!
 //! One of them matters: if somebody cancels a commit that waits for its standby, the server answers as if all were
-//! well. The commit is lost if the standby takes over now.
+//! well. The commit is lost if the standby takes over now. The test
+//! `a_commit_that_no_standby_has_is_not_acknowledged` fails if a new driver logs that in another way.
 
 use std::cell::RefCell;
 use std::fmt::Debug;

@@ -1,76 +1,157 @@
 //! The connections for reads, and for the few commands that need a transaction of their own.
 
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::Arc;
+use std::time::Duration;
 
-use sqlx::Connection as _;
+use parking_lot::Mutex;
+use sqlx::postgres::{PgArguments, PgRow};
+use sqlx::query::QueryAs;
+use sqlx::{AssertSqlSafe, Connection as _, FromRow, Postgres};
 use tokio::sync::{OwnedSemaphorePermit, Semaphore};
 
-use super::connection::Use;
-use super::error::Failure;
+use super::options::{Workload, begin};
 use super::servers::{Servers, Session};
 use crate::store::StoreError;
+use crate::store::postgres::error::Failure;
+use crate::store::postgres::settings::PostgresSettings;
+use crate::store::postgres::warnings::with_warning;
+use crate::telemetry::in_current_call;
 
-/// A pool of connections. They are made when they are needed.
+/// A statement with its values, and the rows that it gives.
+pub(crate) type Rows<T> = QueryAs<'static, Postgres, T, PgArguments>;
+
+/// What a row can be decoded into.
+pub(crate) trait Decoded: for<'r> FromRow<'r, PgRow> + Send + Unpin + 'static {}
+
+impl<T: for<'r> FromRow<'r, PgRow> + Send + Unpin + 'static> Decoded for T {}
+
+/// A pool of connections. They are opened on demand.
 ///
 /// The pool of the driver is not used: it checks a connection after each use, and waits without limit for one that no
 /// longer answers.
-pub(super) struct Pool {
-    servers: Arc<Servers>,
+pub(crate) struct Pool {
+    pub servers: Arc<Servers>,
     idle: Mutex<Vec<Session>>,
-    places: Arc<Semaphore>,
+    permits: Arc<Semaphore>,
 }
 
 /// A connection in use. If it is dropped in the middle of its use, it is closed.
-pub(super) struct Borrowed {
+pub(crate) struct Borrowed {
     pub session: Session,
-    _place: OwnedSemaphorePermit,
+    _permit: OwnedSemaphorePermit,
 }
 
 impl Pool {
     pub fn new(servers: Arc<Servers>) -> Pool {
-        let places = Arc::new(Semaphore::new(servers.settings.connections.max(1) as usize));
-        Pool { servers, idle: Mutex::default(), places }
+        let permits = Arc::new(Semaphore::new(servers.settings.connections.max(1) as usize));
+        Pool { servers, idle: Mutex::default(), permits }
     }
 
-    /// A connection for a read. It may have broken while it was idle.
-    pub async fn borrow(&self) -> Result<Borrowed, Failure> {
-        self.in_time(self.find(false)).await
+    /// Runs a read. If the connection is broken, this retries once with another one.
+    pub async fn read<T: Decoded>(
+        self: &Arc<Pool>,
+        query: impl Fn() -> Rows<T> + Send + Sync,
+    ) -> Result<Vec<T>, StoreError> {
+        let first = self.try_read(query()).await;
+        let answer = if matches!(first, Err(Failure::Lost(_))) { self.try_read(query()).await } else { first };
+        answer.map_err(Failure::of_read)
+    }
+
+    /// Runs a read that may take an hour.
+    pub async fn read_slowly<T: Decoded>(&self, query: Rows<T>) -> Result<Vec<T>, StoreError> {
+        // As behind a pooler, the transaction sets its own timeout.
+        let settings = PostgresSettings {
+            pooler: true,
+            statement_timeout: Duration::from_hours(1),
+            ..self.servers.settings.clone()
+        };
+        let borrowed = self.borrow(false).await.map_err(Failure::of_read)?;
+        self.read_over(borrowed, query, &settings).await.map_err(Failure::of_read)
+    }
+
+    async fn try_read<T: Decoded>(self: &Arc<Pool>, query: Rows<T>) -> Result<Vec<T>, Failure> {
+        let borrowed = self.borrow(false).await?;
+        let pool = Arc::clone(self);
+        // In its own task, so that it ends even if the caller stops waiting. Otherwise its connection would be closed,
+        // and a new one costs the server more than the read.
+        let read = async move { pool.read_over(borrowed, query, &pool.servers.settings).await };
+        let read = tokio::spawn(in_current_call(read)).await;
+        read.unwrap_or_else(|error| Err(Failure::Lost(error.to_string())))
+    }
+
+    /// Runs a write that adds no record, in a transaction of its own.
+    pub async fn write<T: Decoded>(&self, query: Rows<T>) -> Result<Vec<T>, StoreError> {
+        let mut borrowed = self.borrow_checked().await.map_err(Failure::of_read)?;
+        let (settings, session) = (&self.servers.settings, &mut borrowed.session);
+        let done = with_warning(async {
+            let mut transaction = session.conn.begin_with(AssertSqlSafe(begin(settings))).await?;
+            let rows = query.persistent(!settings.pooler).fetch_all(&mut *transaction).await?;
+            transaction.commit().await?;
+            Ok(rows)
+        });
+        let done = self.servers.with_timeout(session.server, settings.statement_timeout, done).await;
+        let done = self.servers.confirm_if_warned(session, done).await;
+        self.give_back(borrowed, &done);
+        done.map_err(Failure::of_commit)
+    }
+
+    /// Runs a read on this connection, and gives it back.
+    async fn read_over<T: Decoded>(
+        &self,
+        mut borrowed: Borrowed,
+        query: Rows<T>,
+        settings: &PostgresSettings,
+    ) -> Result<Vec<T>, Failure> {
+        let session = &mut borrowed.session;
+        let answer = self.servers.with_timeout(session.server, settings.statement_timeout, async {
+            if !settings.pooler {
+                return query.fetch_all(&mut session.conn).await;
+            }
+            let mut transaction = session.conn.begin_with(AssertSqlSafe(begin(settings))).await?;
+            let answer = query.persistent(false).fetch_all(&mut *transaction).await?;
+            transaction.rollback().await?;
+            Ok(answer)
+        });
+        let answer = answer.await;
+        self.give_back(borrowed, &answer);
+        answer
     }
 
     /// A connection for a commit. It has just answered, so that its loss later means that the outcome is unknown.
     pub async fn borrow_checked(&self) -> Result<Borrowed, Failure> {
-        self.in_time(self.find(true)).await
+        self.borrow(true).await
     }
 
-    async fn in_time<T>(&self, found: impl Future<Output = Result<T, Failure>>) -> Result<T, Failure> {
-        if let Ok(found) = tokio::time::timeout(self.servers.settings.acquire_timeout, found).await {
+    /// Without the check, the connection may have broken while it was idle.
+    async fn borrow(&self, checked: bool) -> Result<Borrowed, Failure> {
+        let limit = self.servers.settings.acquire_timeout;
+        if let Ok(found) = tokio::time::timeout(limit, self.take_or_connect(checked)).await {
             return found;
         }
         self.drop_idle();
         Err(unreachable("no connection was free in time"))
     }
 
-    async fn find(&self, checked: bool) -> Result<Borrowed, Failure> {
-        let place = Arc::clone(&self.places).acquire_owned().await.map_err(|_| unreachable("the store is closed"))?;
+    async fn take_or_connect(&self, checked: bool) -> Result<Borrowed, Failure> {
+        let permit = Arc::clone(&self.permits).acquire_owned().await.map_err(|_| unreachable("the store is closed"))?;
         while let Some(mut session) = self.pop() {
-            if self.servers.is_in_use(session.server) && (!checked || session.open.ping().await.is_ok()) {
-                return Ok(Borrowed { session, _place: place });
+            if self.servers.is_in_use(session.server) && (!checked || session.conn.ping().await.is_ok()) {
+                return Ok(Borrowed { session, _permit: permit });
             }
             self.drop_idle();
         }
-        Ok(Borrowed { session: self.servers.connect(Use::Reads).await?, _place: place })
+        Ok(Borrowed { session: self.servers.connect(Workload::Reads).await?, _permit: permit })
     }
 
+    /// A function of its own, so that no loop holds the lock.
     fn pop(&self) -> Option<Session> {
-        self.idle.lock().unwrap_or_else(PoisonError::into_inner).pop()
+        self.idle.lock().pop()
     }
 
     /// Takes a connection back, if its last use leaves it usable.
     pub fn give_back<T>(&self, borrowed: Borrowed, outcome: &Result<T, Failure>) {
         match outcome {
-            Ok(_) if !self.places.is_closed() => {
-                self.idle.lock().unwrap_or_else(PoisonError::into_inner).push(borrowed.session);
-            }
+            Ok(_) if !self.permits.is_closed() => self.idle.lock().push(borrowed.session),
             // What broke this connection has probably broken the others.
             Err(Failure::Lost(_)) => self.drop_idle(),
             // Its transaction has failed.
@@ -79,17 +160,17 @@ impl Pool {
     }
 
     fn drop_idle(&self) {
-        self.idle.lock().unwrap_or_else(PoisonError::into_inner).clear();
+        self.idle.lock().clear();
     }
 
     /// Closes all connections.
     pub async fn close(&self) {
         // Reads whose callers are gone may still be in progress.
-        let all = self.places.acquire_many(self.servers.settings.connections.max(1));
+        let all = self.permits.acquire_many(self.servers.settings.connections.max(1));
         let _ = tokio::time::timeout(self.servers.settings.acquire_timeout, all).await;
-        self.places.close();
+        self.permits.close();
         while let Some(session) = self.pop() {
-            let closed = tokio::time::timeout(self.servers.settings.acquire_timeout, session.open.close());
+            let closed = tokio::time::timeout(self.servers.settings.acquire_timeout, session.conn.close());
             if let Ok(Err(error)) = closed.await {
                 tracing::debug!(%error, "a database connection did not close cleanly");
             }

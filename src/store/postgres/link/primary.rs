@@ -1,4 +1,4 @@
-//! Which of several servers is the primary. This decides on what is known of them, and asks nobody.
+//! Which of several servers is the primary. This decides from their last answers, and does no I/O.
 
 use crate::store::StoreError;
 
@@ -26,15 +26,15 @@ pub(super) enum Unfit {
 
 /// The server in use, since its last start.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
-pub(super) struct Primary {
-    /// Its place among the servers.
-    pub place: usize,
+pub(crate) struct Primary {
+    /// Its index in the list of URLs.
+    pub index: usize,
     pub start: i64,
 }
 
-/// What part a server plays.
+/// What a server is to this dealer.
 #[derive(Clone, PartialEq, Eq, Debug)]
-pub(super) enum Part {
+pub(super) enum Status {
     /// It is in use.
     Primary,
     /// It was the primary before another one took over, and still confirms commits.
@@ -46,24 +46,24 @@ pub(super) enum Part {
 
 /// What is known of the servers.
 #[derive(Debug, Default)]
-pub(super) struct Known {
+pub(super) struct Cluster {
     /// The last answer of each.
     pub servers: Vec<Option<Result<Confirmed, Unfit>>>,
-    /// What was last logged of each.
-    pub told: Vec<Option<Part>>,
+    /// The status that was last logged for each.
+    pub logged: Vec<Option<Status>>,
     /// The newest timeline that any server has confirmed a commit on.
     newest: i64,
 }
 
-impl Known {
-    pub fn of(count: usize) -> Known {
-        Known { servers: vec![None; count], told: vec![None; count], newest: 0 }
+impl Cluster {
+    pub fn new(count: usize) -> Cluster {
+        Cluster { servers: vec![None; count], logged: vec![None; count], newest: 0 }
     }
 
     /// The servers that accept commits.
     fn confirmed(&self) -> impl Iterator<Item = (Primary, Confirmed)> {
-        self.servers.iter().enumerate().filter_map(|(place, answer)| match answer {
-            Some(Ok(server)) => Some((Primary { place, start: server.start }, *server)),
+        self.servers.iter().enumerate().filter_map(|(index, answer)| match answer {
+            Some(Ok(server)) => Some((Primary { index, start: server.start }, *server)),
             _ => None,
         })
     }
@@ -79,20 +79,20 @@ impl Known {
         }
     }
 
-    /// What part a server plays now. `None` if it has not answered yet.
-    pub fn part(&self, place: usize, in_use: Option<Primary>) -> Option<Part> {
-        self.servers[place].as_ref().map(|answer| match answer {
-            Err(unfit) => Part::Unfit(unfit.clone()),
-            Ok(server) if server.timeline < self.newest => Part::Former,
-            Ok(server) if in_use == Some(Primary { place, start: server.start }) => Part::Primary,
-            Ok(_) => Part::Rival,
+    /// The status of a server. `None` if it has not answered yet.
+    pub fn status(&self, index: usize, in_use: Option<Primary>) -> Option<Status> {
+        self.servers[index].as_ref().map(|answer| match answer {
+            Err(unfit) => Status::Unfit(unfit.clone()),
+            Ok(server) if server.timeline < self.newest => Status::Former,
+            Ok(server) if in_use == Some(Primary { index, start: server.start }) => Status::Primary,
+            Ok(_) => Status::Rival,
         })
     }
 }
 
 #[cfg(test)]
 mod tests {
-    use super::{Confirmed, Known, Primary, Unfit};
+    use super::{Cluster, Confirmed, Primary, Unfit};
 
     /// The answers of two servers. A number is the timeline of a primary, 0 is a standby, and -1 is no answer.
     fn answers(timelines: [i64; 2]) -> Vec<Option<Result<Confirmed, Unfit>>> {
@@ -120,11 +120,11 @@ mod tests {
             &[([1, -1], Some(0)), ([1, 0], Some(0))],
         ];
         for case in cases {
-            let (mut known, mut in_use) = (Known::of(2), None);
+            let (mut cluster, mut in_use) = (Cluster::new(2), None);
             for (step, (timelines, expected)) in case.iter().enumerate() {
-                known.servers = answers(*timelines);
-                in_use = known.choose(in_use);
-                assert_eq!(in_use, expected.map(|place| Primary { place, start: 7 }), "{case:?}, step {step}");
+                cluster.servers = answers(*timelines);
+                in_use = cluster.choose(in_use);
+                assert_eq!(in_use, expected.map(|index| Primary { index, start: 7 }), "{case:?}, step {step}");
             }
         }
     }

@@ -4,36 +4,36 @@ use std::collections::BTreeMap;
 
 use sqlx::types::Uuid;
 
-use super::read::{Rows, chips, from_i32, hash, player, sealed, to_i32, uuid};
-use crate::engine::Seat;
 use crate::ledger::{HandId, PlayerResult, Seq, TableId};
-use crate::record::{Micros, Tip};
+use crate::record::Micros;
+use crate::store::postgres::link::pool::Rows;
+use crate::store::postgres::values::{chips, from_i32, player, sealed, stored_seat, tip, to_i32, uuid};
 use crate::store::{AuditedHand, RequestKey, Row, StoreError, StoredRecord, StoredWallet, Total};
 
 /// A record of a table: its number, hash, bytes, time, actor and request id.
-pub(super) type TableRecordRow = (i32, Vec<u8>, Vec<u8>, i64, String, String);
+pub(crate) type TableRecordRow = (i32, Vec<u8>, Vec<u8>, i64, String, String);
 
-pub(super) fn table_records(table: TableId, after: Seq, limit: u32) -> Rows<TableRecordRow> {
+pub(crate) fn table_records(table: TableId, after: Seq, limit: u32) -> Rows<TableRecordRow> {
     let sql = "SELECT seq, hash, bytes, (extract(epoch FROM stored_at) * 1000000)::bigint, actor, request_id \
                FROM table_records WHERE table_id = $1 AND seq > $2 ORDER BY seq LIMIT $3";
     sqlx::query_as(sql).bind(uuid(table.0)).bind(to_i32(after.0)).bind(i64::from(limit))
 }
 
-pub(super) fn table_record((seq, hash, bytes, at, actor, id): TableRecordRow) -> Result<StoredRecord, StoreError> {
+pub(crate) fn table_record((seq, hash, bytes, at, actor, id): TableRecordRow) -> Result<StoredRecord, StoreError> {
     let request = Some(RequestKey { actor, id });
     Ok(StoredRecord { record: sealed((seq, hash, bytes))?, stored_at: Micros(at), request })
 }
 
-pub(super) fn hands_of(table: TableId, after: u64, limit: u32) -> Rows<(Uuid, i32)> {
+pub(crate) fn hands_of(table: TableId, after: u64, limit: u32) -> Rows<(Uuid, i32)> {
     let sql = "SELECT hand, number FROM hands WHERE table_id = $1 AND number > $2 ORDER BY number, hand LIMIT $3";
     sqlx::query_as(sql).bind(uuid(table.0)).bind(to_i32(after)).bind(i64::from(limit))
 }
 
 /// A record of a hand: the hand, and the record's number, hash, bytes and time.
-pub(super) type HandRecordRow = (Uuid, i32, Vec<u8>, Vec<u8>, i64);
+pub(crate) type HandRecordRow = (Uuid, i32, Vec<u8>, Vec<u8>, i64);
 
 /// The range of ids comes as parameters, so that only the partitions of these hands are read.
-pub(super) fn records_of_hands(hands: &[Uuid]) -> Rows<HandRecordRow> {
+pub(crate) fn records_of_hands(hands: &[Uuid]) -> Rows<HandRecordRow> {
     let sql = "SELECT hand, seq, hash, bytes, (extract(epoch FROM stored_at) * 1000000)::bigint \
                FROM unnest($1::uuid[]) AS asked (hand) JOIN hand_records USING (hand) \
                WHERE hand_records.hand BETWEEN $2 AND $3 ORDER BY hand, seq";
@@ -42,9 +42,9 @@ pub(super) fn records_of_hands(hands: &[Uuid]) -> Rows<HandRecordRow> {
 }
 
 /// The result of a player: the hand, seat, player, what they put in and won, and their part of the rake.
-pub(super) type ResultRow = (Uuid, i16, String, i64, i64, i64);
+pub(crate) type ResultRow = (Uuid, i16, String, i64, i64, i64);
 
-pub(super) fn results_of_hands(hands: &[Uuid]) -> Rows<ResultRow> {
+pub(crate) fn results_of_hands(hands: &[Uuid]) -> Rows<ResultRow> {
     let sql = "SELECT hand, seat, player, put_in, won, rake \
                FROM unnest($1::uuid[]) AS asked (hand) JOIN hand_players USING (hand) \
                WHERE hand_players.hand BETWEEN $2 AND $3 ORDER BY hand, seat";
@@ -58,7 +58,7 @@ fn range(hands: &[Uuid]) -> (Uuid, Uuid) {
 }
 
 /// Puts the rows of several hands together.
-pub(super) fn audited(
+pub(crate) fn audited(
     hands: &[(Uuid, i32)],
     records: Vec<HandRecordRow>,
     results: Vec<ResultRow>,
@@ -80,20 +80,15 @@ pub(super) fn audited(
     hands.iter().map(audited).collect()
 }
 
-pub(super) fn stored_seat(number: i16) -> Result<Seat, StoreError> {
-    let seat = u8::try_from(number).ok().and_then(Seat::new);
-    seat.ok_or_else(|| StoreError::Corrupt(format!("seat {number} is stored, and there is none")))
-}
-
-pub(super) fn wallets(after: Option<&str>, limit: u32) -> Rows<(String, i32, Vec<u8>, i64)> {
+pub(crate) fn wallets(after: Option<&str>, limit: u32) -> Rows<(String, i32, Vec<u8>, i64)> {
     let sql = "SELECT player, seq, hash, balance FROM wallets \
                WHERE $1 IS NULL OR player > $1 ORDER BY player LIMIT $2";
     sqlx::query_as(sql).bind(after.map(str::to_owned)).bind(i64::from(limit))
 }
 
-pub(super) fn wallet_row((name, seq, tip, balance): (String, i32, Vec<u8>, i64)) -> Row<String, StoredWallet> {
+pub(crate) fn wallet_row((name, seq, hash, balance): (String, i32, Vec<u8>, i64)) -> Row<String, StoredWallet> {
     let wallet = || {
-        let tip = Tip { seq: Seq(from_i32(seq)?), hash: hash(tip)? };
+        let tip = tip(seq, hash)?;
         Ok(StoredWallet { player: player(&name)?, tip, balance })
     };
     let row = wallet();
@@ -101,11 +96,11 @@ pub(super) fn wallet_row((name, seq, tip, balance): (String, i32, Vec<u8>, i64))
 }
 
 /// How many hands are looked at by one statement.
-pub(super) const STRAYS_PAGE: i64 = 10_000;
+const STRAYS_PAGE: i64 = 10_000;
 
 /// What can belong to nothing, what it should belong to, and the statement that looks at the next hands. Transfers
 /// always have a wallet and a table: the schema sees to that.
-pub(super) const STRAYS: [(&str, &str, &str); 3] = [
+pub(crate) const STRAYS: [(&str, &str, &str); 3] = [
     (
         "records",
         "hand",
@@ -127,12 +122,12 @@ pub(super) const STRAYS: [(&str, &str, &str); 3] = [
 ];
 
 /// The next hands, and whether they have what they should belong to.
-pub(super) fn strays(sql: &'static str, after: Uuid) -> Rows<(Uuid, bool)> {
+pub(crate) fn strays(sql: &'static str, after: Uuid) -> Rows<(Uuid, bool)> {
     sqlx::query_as(sql).bind(after).bind(STRAYS_PAGE)
 }
 
 /// Sums come as text, because they can be larger than any integer of the driver.
-pub(super) fn total() -> Rows<(String, String, String)> {
+pub(crate) fn total() -> Rows<(String, String, String)> {
     sqlx::query_as(
         "SELECT (SELECT coalesce(sum(amount), 0)::text FROM wallet_records WHERE table_id IS NULL), \
              (SELECT coalesce(sum(balance), 0)::text FROM wallets), \
@@ -140,7 +135,7 @@ pub(super) fn total() -> Rows<(String, String, String)> {
     )
 }
 
-pub(super) fn total_of((deposited, in_wallets, at_tables): (String, String, String)) -> Result<Total, StoreError> {
+pub(crate) fn total_of((deposited, in_wallets, at_tables): (String, String, String)) -> Result<Total, StoreError> {
     let sum = |text: &str| text.parse().map_err(|_| StoreError::Corrupt(format!("a sum of chips is {text:?}")));
     Ok(Total { deposited: sum(&deposited)?, in_wallets: sum(&in_wallets)?, at_tables: sum(&at_tables)? })
 }

@@ -3,11 +3,13 @@
 use sqlx::AssertSqlSafe;
 use sqlx::types::Uuid;
 
-use super::audit_reads::stored_seat;
-use super::read::{Rows, chips, from_i32, last_record, player, row, sealed, to_i32, uuid};
+use super::row;
+use super::state::last_record;
 use crate::engine::Chips;
 use crate::ledger::{Seq, TableId, Transfer, TransferKind};
 use crate::record::Micros;
+use crate::store::postgres::link::pool::Rows;
+use crate::store::postgres::values::{chips, from_i32, player, sealed, stored_seat, to_i32, uuid};
 use crate::store::{
     ListedTable, LobbyFilter, RequestKey, Row, StoreError, StoredRecord, StoredTransfer, TransferQuery, TransfersOf,
 };
@@ -22,7 +24,7 @@ fn time(at: Micros) -> i64 {
 
 row! {
     /// The columns of `sql/lobby.sql`.
-    pub(super) struct LobbyRow {
+    pub(crate) struct LobbyRow {
         id: Uuid,
         created: i64,
         seq: i32,
@@ -32,7 +34,7 @@ row! {
     }
 }
 
-pub(super) fn lobby(filter: &LobbyFilter, before: Option<(Micros, TableId)>, limit: u32) -> Rows<LobbyRow> {
+pub(crate) fn lobby(filter: &LobbyFilter, before: Option<(Micros, TableId)>, limit: u32) -> Rows<LobbyRow> {
     let (created, id) = before.unwrap_or((Micros(END_OF_TIME), TableId([u8::MAX; 16])));
     sqlx::query_as(include_str!("sql/lobby.sql"))
         .bind(time(created))
@@ -57,7 +59,7 @@ impl LobbyRow {
 
 row! {
     /// A transfer: the columns of `sql/transfers.sql`.
-    pub(super) struct TransferRow {
+    pub(crate) struct TransferRow {
         player: String,
         seq: i32,
         hash: Vec<u8>,
@@ -73,7 +75,7 @@ row! {
 }
 
 /// The order stands in the text, because an index is read in one direction.
-pub(super) fn transfers(query: &TransferQuery, after: Option<Seq>, limit: u32) -> Rows<TransferRow> {
+pub(crate) fn transfers(query: &TransferQuery, after: Option<Seq>, limit: u32) -> Rows<TransferRow> {
     let (player, table, position) = match &query.of {
         TransfersOf::Wallet { player, table } => (Some(player.as_str().to_owned()), *table, "seq"),
         TransfersOf::Table(table) => (None, Some(*table), "table_seq"),

@@ -2,37 +2,19 @@
 
 use std::time::Duration;
 
-use sqlx::Postgres;
-use sqlx::postgres::PgArguments;
-use sqlx::query::QueryAs;
 use sqlx::types::Uuid;
 
-use crate::engine::{Chips, PerSeat, PlayerId, TableChips};
+use super::row;
+use crate::engine::{PerSeat, PlayerId, TableChips};
 use crate::ledger::{HandId, Seq, TableId};
 use crate::record::{Hash, Sealed, Tip};
+use crate::store::postgres::link::pool::Rows;
+use crate::store::postgres::values::{RecordRow, chips, from_i32, hash, player, tip, to_i32, uuid};
 use crate::store::{Epoch, LatestHand, OpenHand, Position, Row, SeenTable, StoreError, StoredTable};
-
-/// A statement with its values, and the rows that it gives.
-pub(super) type Rows<T> = QueryAs<'static, Postgres, T, PgArguments>;
-
-/// Declares a struct that is read from the columns with the names of its fields.
-macro_rules! row {
-    ($(#[$doc:meta])* $vis:vis struct $name:ident { $($field:ident: $type:ty,)* }) => {
-        $(#[$doc])*
-        $vis struct $name { $($field: $type,)* }
-
-        impl sqlx::FromRow<'_, sqlx::postgres::PgRow> for $name {
-            fn from_row(row: &sqlx::postgres::PgRow) -> sqlx::Result<$name> {
-                Ok($name { $($field: sqlx::Row::try_get(row, stringify!($field))?,)* })
-            }
-        }
-    };
-}
-pub(super) use row;
 
 row! {
     /// The columns of `sql/table.sql`.
-    pub(super) struct TableRow {
+    pub(crate) struct TableRow {
         id: Uuid,
         epoch: i64,
         seq: i32,
@@ -50,11 +32,11 @@ row! {
     }
 }
 
-pub(super) fn table(table: TableId) -> Rows<TableRow> {
+pub(crate) fn table(table: TableId) -> Rows<TableRow> {
     sqlx::query_as(concat!(include_str!("sql/table.sql"), "WHERE id = $1")).bind(uuid(table.0))
 }
 
-pub(super) fn tables(after: Option<TableId>, limit: u32) -> Rows<TableRow> {
+pub(crate) fn tables(after: Option<TableId>, limit: u32) -> Rows<TableRow> {
     let sql = concat!(include_str!("sql/table.sql"), "WHERE $1 IS NULL OR id > $1 ORDER BY id LIMIT $2");
     sqlx::query_as(sql).bind(after.map(|table| uuid(table.0))).bind(i64::from(limit))
 }
@@ -87,39 +69,36 @@ impl TableRow {
 pub(super) fn last_record(
     table: Uuid,
     seq: i32,
-    tip: Vec<u8>,
+    last: Vec<u8>,
     bytes: Option<Vec<u8>>,
     previous: Option<Vec<u8>>,
 ) -> Result<(Tip, Sealed), StoreError> {
     let seq = from_i32(seq)?;
     let missing = || StoreError::Corrupt(format!("record {seq} of table {table} is missing"));
-    let record = Sealed { seq: Seq(seq), hash: hash(tip)?, bytes: bytes.ok_or_else(missing)? };
+    let record = Sealed { seq: Seq(seq), hash: hash(last)?, bytes: bytes.ok_or_else(missing)? };
     let previous = Tip { seq: Seq(seq.saturating_sub(1)), hash: previous.map_or(Ok(Hash::default()), hash)? };
     Ok((previous, record))
 }
 
 /// Where a table stands: its last record, its latest hand, and the last record of the hand that was asked for.
-pub(super) type PositionRow = (i64, i32, Vec<u8>, Option<Uuid>, bool, Option<i32>, Option<Vec<u8>>);
+pub(crate) type PositionRow = (i64, i32, Vec<u8>, Option<Uuid>, bool, Option<i32>, Option<Vec<u8>>);
 
-pub(super) fn position(table: TableId, latest: Option<HandId>) -> Rows<PositionRow> {
+pub(crate) fn position(table: TableId, latest: Option<HandId>) -> Rows<PositionRow> {
     let sql = include_str!("sql/position.sql");
     sqlx::query_as(sql).bind(uuid(table.0)).bind(latest.map(|hand| uuid(hand.0)))
 }
 
-pub(super) fn position_of(row: PositionRow) -> Result<Position, StoreError> {
+pub(crate) fn position_of(row: PositionRow) -> Result<Position, StoreError> {
     let (epoch, seq, table_hash, hand, hand_open, hand_seq, hand_hash) = row;
     Ok(Position {
         epoch: Epoch(epoch),
-        table: Tip { seq: Seq(from_i32(seq)?), hash: hash(table_hash)? },
+        table: tip(seq, table_hash)?,
         latest: hand.map(|id| LatestHand { id: HandId(id.into_bytes()), is_open: hand_open }),
-        hand: match (hand_seq, hand_hash) {
-            (Some(seq), Some(bytes)) => Tip { seq: Seq(from_i32(seq)?), hash: hash(bytes)? },
-            _ => Tip::default(),
-        },
+        hand: hand_seq.zip(hand_hash).map_or(Ok(Tip::default()), |(seq, hash)| tip(seq, hash))?,
     })
 }
 
-pub(super) fn moved(seen: &[SeenTable]) -> Rows<(Uuid,)> {
+pub(crate) fn moved(seen: &[SeenTable]) -> Rows<(Uuid,)> {
     sqlx::query_as(include_str!("sql/moved.sql"))
         .bind(seen.iter().map(|one| uuid(one.table.0)).collect::<Vec<_>>())
         .bind(seen.iter().map(|one| to_i32(one.seq.0)).collect::<Vec<_>>())
@@ -127,62 +106,59 @@ pub(super) fn moved(seen: &[SeenTable]) -> Rows<(Uuid,)> {
         .bind(seen.iter().map(|one| to_i32(one.hand_seq.0)).collect::<Vec<_>>())
 }
 
-/// A record: its number, hash and bytes.
-pub(super) type RecordRow = (i32, Vec<u8>, Vec<u8>);
-
 /// The records of a hand, each with its age in microseconds.
-pub(super) fn hand(hand: HandId) -> Rows<(i32, Vec<u8>, Vec<u8>, i64)> {
+pub(crate) fn hand(hand: HandId) -> Rows<(i32, Vec<u8>, Vec<u8>, i64)> {
     let sql = "SELECT seq, hash, bytes, (extract(epoch FROM clock_timestamp() - stored_at) * 1000000)::bigint \
                FROM hand_records WHERE hand = $1 ORDER BY seq";
     sqlx::query_as(sql).bind(uuid(hand.0))
 }
 
-pub(super) fn hand_id(table: TableId, number: u64) -> Rows<(Uuid,)> {
+pub(crate) fn hand_id(table: TableId, number: u64) -> Rows<(Uuid,)> {
     sqlx::query_as("SELECT hand FROM hands WHERE table_id = $1 AND number = $2")
         .bind(uuid(table.0))
         .bind(to_i32(number))
 }
 
-pub(super) fn deck(hand: HandId) -> Rows<(Vec<u8>, Vec<u8>)> {
+pub(crate) fn deck(hand: HandId) -> Rows<(Vec<u8>, Vec<u8>)> {
     sqlx::query_as("SELECT key_id, sealed FROM hands WHERE hand = $1").bind(uuid(hand.0))
 }
 
 /// The epoch, and the last record and the balance of the wallet if it exists.
-pub(super) type WalletRow = (i64, Option<i32>, Option<Vec<u8>>, Option<i64>);
+pub(crate) type WalletRow = (i64, Option<i32>, Option<Vec<u8>>, Option<i64>);
 
-pub(super) fn wallet(player: &PlayerId) -> Rows<WalletRow> {
+pub(crate) fn wallet(player: &PlayerId) -> Rows<WalletRow> {
     let sql = "SELECT (extract(epoch FROM pg_postmaster_start_time()) * 1000000)::bigint, seq, hash, balance \
                FROM (SELECT) AS always LEFT JOIN wallets ON player = $1";
     sqlx::query_as(sql).bind(player.as_str().to_owned())
 }
 
-pub(super) fn table_request(table: TableId, actor: &str, id: &str) -> Rows<RecordRow> {
+pub(crate) fn table_request(table: TableId, actor: &str, id: &str) -> Rows<RecordRow> {
     let sql = "SELECT seq, hash, bytes FROM table_records WHERE table_id = $1 AND actor = $2 AND request_id = $3";
     sqlx::query_as(sql).bind(uuid(table.0)).bind(actor.to_owned()).bind(id.to_owned())
 }
 
-pub(super) fn wallet_request(player: &PlayerId, actor: &str, id: &str) -> Rows<RecordRow> {
+pub(crate) fn wallet_request(player: &PlayerId, actor: &str, id: &str) -> Rows<RecordRow> {
     let sql = "SELECT seq, hash, bytes FROM wallet_records \
                WHERE player = $1 AND actor = $2 AND request_id = $3 AND table_id IS NULL";
     sqlx::query_as(sql).bind(player.as_str().to_owned()).bind(actor.to_owned()).bind(id.to_owned())
 }
 
 /// An open hand: table, hand, number, last record, and the time since it was stored in microseconds.
-pub(super) type OpenRow = (Uuid, Uuid, i32, Option<i32>, Option<i64>);
+pub(crate) type OpenRow = (Uuid, Uuid, i32, Option<i32>, Option<i64>);
 
-pub(super) fn open_hands(after: Option<TableId>, limit: u32) -> Rows<OpenRow> {
+pub(crate) fn open_hands(after: Option<TableId>, limit: u32) -> Rows<OpenRow> {
     sqlx::query_as(include_str!("sql/open_hands.sql")).bind(after.map(|table| uuid(table.0))).bind(i64::from(limit))
 }
 
-pub(super) fn overdue_hands(after: Option<TableId>, limit: u32) -> Rows<OpenRow> {
+pub(crate) fn overdue_hands(after: Option<TableId>, limit: u32) -> Rows<OpenRow> {
     sqlx::query_as(include_str!("sql/overdue_hands.sql")).bind(after.map(|table| uuid(table.0))).bind(i64::from(limit))
 }
 
-pub(super) fn idle_tables(after: Option<TableId>, limit: u32) -> Rows<(Uuid,)> {
+pub(crate) fn idle_tables(after: Option<TableId>, limit: u32) -> Rows<(Uuid,)> {
     sqlx::query_as(include_str!("sql/idle_tables.sql")).bind(after.map(|table| uuid(table.0))).bind(i64::from(limit))
 }
 
-pub(super) fn open_hand((table, hand, number, seq, age): OpenRow) -> Result<OpenHand, StoreError> {
+pub(crate) fn open_hand((table, hand, number, seq, age): OpenRow) -> Result<OpenHand, StoreError> {
     Ok(OpenHand {
         table: TableId(table.into_bytes()),
         hand: HandId(hand.into_bytes()),
@@ -193,46 +169,15 @@ pub(super) fn open_hand((table, hand, number, seq, age): OpenRow) -> Result<Open
 }
 
 /// The time since something was stored. If the clock was set back since, nobody knows, and it counts as very long.
-pub(super) fn duration(micros: i64) -> Duration {
+pub(crate) fn duration(micros: i64) -> Duration {
     u64::try_from(micros).map_or(Duration::MAX, Duration::from_micros)
 }
 
-pub(super) fn in_play() -> Rows<(i64, i64)> {
+pub(crate) fn in_play() -> Rows<(i64, i64)> {
     sqlx::query_as(
         "SELECT count(*), coalesce(sum(s1 + s2 + s3 + s4 + s5 + s6 + s7 + s8), 0)::bigint \
          FROM tables WHERE hand_open AND NOT closed",
     )
-}
-
-pub(super) fn sealed((seq, bytes_of_hash, bytes): RecordRow) -> Result<Sealed, StoreError> {
-    Ok(Sealed { seq: Seq(from_i32(seq)?), hash: hash(bytes_of_hash)?, bytes })
-}
-
-pub(super) const fn uuid(bytes: [u8; 16]) -> Uuid {
-    Uuid::from_bytes(bytes)
-}
-
-/// No stored number is as large as `i32::MAX`, so this finds nothing for numbers that do not fit.
-pub(super) fn to_i32(number: u64) -> i32 {
-    i32::try_from(number).unwrap_or(i32::MAX)
-}
-
-pub(super) fn from_i32(number: i32) -> Result<u64, StoreError> {
-    u64::try_from(number).map_err(|_| StoreError::Corrupt(format!("the stored number {number} is negative")))
-}
-
-pub(super) fn hash(bytes: Vec<u8>) -> Result<Hash, StoreError> {
-    let found = bytes.len();
-    let bytes = bytes.try_into();
-    bytes.map(Hash).map_err(|_| StoreError::Corrupt(format!("a stored hash has {found} bytes instead of 32")))
-}
-
-pub(super) fn player(name: &str) -> Result<PlayerId, StoreError> {
-    PlayerId::new(name).ok_or_else(|| StoreError::Corrupt(format!("the stored player id {name:?} is not valid")))
-}
-
-pub(super) fn chips(units: i64) -> Result<Chips, StoreError> {
-    Chips::new(units).ok_or_else(|| StoreError::Corrupt(format!("the stored amount of {units} chips is not valid")))
 }
 
 fn per_seat<T, U: Default>(

@@ -5,10 +5,10 @@ use std::collections::{BTreeMap, BTreeSet};
 use sqlx::PgConnection;
 use sqlx::types::Uuid;
 
-use super::read::{to_i32, uuid};
 use crate::engine::{PerSeat, Seat};
 use crate::ledger::{HandId, PlayerResult, TableId};
 use crate::record::Sealed;
+use crate::store::postgres::values::{to_i32, uuid};
 use crate::store::{Act, Commit, Deal, End, Epoch, StoreError};
 
 /// The hands in which something was done.
@@ -25,16 +25,16 @@ fn number(record: &Sealed) -> i32 {
 
 /// The hands among the rows.
 async fn hands(
-    open: &mut PgConnection,
+    conn: &mut PgConnection,
     query: sqlx::query::QueryAs<'_, sqlx::Postgres, (Uuid,), sqlx::postgres::PgArguments>,
 ) -> Result<Done, sqlx::Error> {
-    let rows = query.fetch_all(open).await?;
+    let rows = query.fetch_all(conn).await?;
     Ok(rows.into_iter().map(|(hand,)| HandId(hand.into_bytes())).collect())
 }
 
 /// Adds records to hands.
 pub(super) async fn acts(
-    open: &mut PgConnection,
+    conn: &mut PgConnection,
     all: &[(Epoch, &Commit)],
     prepared: bool,
 ) -> Result<Done, sqlx::Error> {
@@ -46,12 +46,12 @@ pub(super) async fn acts(
         .bind(column(&rows, |(_, act)| number(&act.record)))
         .bind(column(&rows, |(_, act)| &act.record.hash.0[..]))
         .bind(column(&rows, |(_, act)| &act.record.bytes[..]));
-    hands(open, query.persistent(prepared)).await
+    hands(conn, query.persistent(prepared)).await
 }
 
 /// Begins hands.
 pub(super) async fn deals(
-    open: &mut PgConnection,
+    conn: &mut PgConnection,
     all: &[(Epoch, &Commit)],
     prepared: bool,
 ) -> Result<Done, sqlx::Error> {
@@ -68,12 +68,12 @@ pub(super) async fn deals(
         .bind(column(&rows, |(_, deal)| &deal.deck.key_id[..]))
         .bind(column(&rows, |(_, deal)| &deal.deck.sealed[..]))
         .bind(column(&rows, |(_, deal)| i32::try_from(deal.wake_after_ms).unwrap_or(i32::MAX)));
-    hands(open, query.persistent(prepared)).await
+    hands(conn, query.persistent(prepared)).await
 }
 
 /// Ends hands.
 pub(super) async fn ends(
-    open: &mut PgConnection,
+    conn: &mut PgConnection,
     all: &[(Epoch, &Commit)],
     prepared: bool,
 ) -> Result<Done, sqlx::Error> {
@@ -101,7 +101,7 @@ pub(super) async fn ends(
         .bind(column(&results, |(_, result)| result.put_in.units()))
         .bind(column(&results, |(_, result)| result.won.units()))
         .bind(column(&results, |(_, result)| result.rake.units()));
-    hands(open, query.persistent(prepared)).await
+    hands(conn, query.persistent(prepared)).await
 }
 
 /// What each seat has won or lost.
@@ -137,7 +137,7 @@ impl<'a> Missed<'a> {
 
 /// Says for each hand why its deal or end was not done. `None`: another session has locked the table.
 pub(super) async fn why_missed(
-    open: &mut PgConnection,
+    conn: &mut PgConnection,
     missed: &[(Epoch, &Commit)],
     prepared: bool,
 ) -> Result<BTreeMap<HandId, Option<StoreError>>, sqlx::Error> {
@@ -153,7 +153,7 @@ pub(super) async fn why_missed(
         .bind(column(&missed, |one| uuid(one.hand.0)))
         .bind(column(&missed, |one| one.seq))
         .bind(column(&missed, |one| one.deal.map(|(.., key)| key)));
-    let rows: Vec<(Uuid, Option<bool>, bool)> = query.persistent(prepared).fetch_all(open).await?;
+    let rows: Vec<(Uuid, Option<bool>, bool)> = query.persistent(prepared).fetch_all(conn).await?;
     let why = |(hand, was_locked, key_is_retired): (Uuid, Option<bool>, bool)| {
         let why = match (key_is_retired, was_locked) {
             (true, _) => Some(StoreError::KeyRetired),

@@ -3,14 +3,14 @@
 
 use sqlx::{AssertSqlSafe, Connection as _, PgConnection};
 
-use super::PostgresStore;
-use super::connection::begin;
-use super::error::Failure;
-use super::read::{to_i32, uuid};
 use super::statements;
-use super::warnings::with_warning;
 use crate::engine::PlayerId;
 use crate::store::batch::Outcome;
+use crate::store::postgres::error::Failure;
+use crate::store::postgres::link::options::begin;
+use crate::store::postgres::link::pool::Pool;
+use crate::store::postgres::values::{to_i32, uuid};
+use crate::store::postgres::warnings::with_warning;
 use crate::store::{Commit, Deal, Epoch, NewTransfer, StoreError, TableChange};
 use crate::telemetry::{Batch, Step};
 
@@ -18,11 +18,11 @@ use crate::telemetry::{Batch, Step};
 const ATTEMPTS: u32 = 8;
 
 /// Carries out one command in a transaction of its own.
-pub(super) async fn run(store: &PostgresStore, epoch: Epoch, commit: &Commit) -> Outcome {
+pub(super) async fn run(pool: &Pool, epoch: Epoch, commit: &Commit) -> Outcome {
     let mut step = Step::commit();
     for _ in 0..ATTEMPTS {
         let measured = Batch::begin(std::iter::once(&mut step));
-        let done = attempt(store, epoch, commit).await;
+        let done = attempt(pool, epoch, commit).await;
         drop(measured);
         match done {
             Ok(true) => return Ok(()),
@@ -35,14 +35,14 @@ pub(super) async fn run(store: &PostgresStore, epoch: Epoch, commit: &Commit) ->
 }
 
 /// Says whether it was done. If not, something has changed since the command was decided.
-async fn attempt(store: &PostgresStore, epoch: Epoch, commit: &Commit) -> Result<bool, Failure> {
-    let (servers, settings) = (&store.servers, &store.servers.settings);
-    let mut borrowed = store.pool.borrow_checked().await?;
+async fn attempt(pool: &Pool, epoch: Epoch, commit: &Commit) -> Result<bool, Failure> {
+    let (servers, settings) = (&pool.servers, &pool.servers.settings);
+    let mut borrowed = pool.borrow_checked().await?;
     let prepared = !settings.pooler;
     let session = &mut borrowed.session;
     let done = with_warning(async {
         let begin = format!("{}; SET LOCAL lock_timeout = {}", begin(settings), settings.lock_timeout().as_millis());
-        let mut transaction = session.open.begin_with(AssertSqlSafe(begin)).await?;
+        let mut transaction = session.conn.begin_with(AssertSqlSafe(begin)).await?;
         let done = match commit {
             Commit::Table(change) => table(&mut transaction, epoch, change, prepared).await?,
             Commit::Transfer(moved) => transfer(&mut transaction, epoch, moved, prepared).await?,
@@ -57,30 +57,27 @@ async fn attempt(store: &PostgresStore, epoch: Epoch, commit: &Commit) -> Result
         }
         Ok(done)
     });
-    let done = servers.in_time(session.server, settings.statement_timeout, done).await;
-    let done = match done {
-        Ok(done) => servers.confirmed(session, done).await,
-        Err(failure) => Err(failure),
-    };
-    store.pool.give_back(borrowed, &done);
+    let done = servers.with_timeout(session.server, settings.statement_timeout, done).await;
+    let done = servers.confirm_if_warned(session, done).await;
+    pool.give_back(borrowed, &done);
     done
 }
 
 /// A hand that nobody can act in is dealt and ended at once.
-async fn deal_and_end(open: &mut PgConnection, epoch: Epoch, deal: &Deal, prepared: bool) -> Result<bool, sqlx::Error> {
+async fn deal_and_end(conn: &mut PgConnection, epoch: Epoch, deal: &Deal, prepared: bool) -> Result<bool, sqlx::Error> {
     let begins = Commit::Deal(Box::new(deal.clone()));
-    if statements::deals(open, &[(epoch, &begins)], prepared).await?.is_empty() {
+    if statements::deals(conn, &[(epoch, &begins)], prepared).await?.is_empty() {
         return Ok(false);
     }
     let Some(end) = &deal.end else { return Ok(true) };
     let ends = Commit::End(Box::new(end.clone()));
-    Ok(!statements::ends(open, &[(epoch, &ends)], prepared).await?.is_empty())
+    Ok(!statements::ends(conn, &[(epoch, &ends)], prepared).await?.is_empty())
 }
 
 /// A new table, or a change to one. Chips move while the player has the seat: after a player sits down, and before a
 /// player leaves.
 async fn table(
-    open: &mut PgConnection,
+    conn: &mut PgConnection,
     epoch: Epoch,
     change: &TableChange,
     prepared: bool,
@@ -99,12 +96,12 @@ async fn table(
         let (hand, is_open) = (latest.map(|hand| uuid(hand.id.0)), latest.is_some_and(|hand| hand.is_open));
         query.bind(&change.previous.0[..]).bind(hand).bind(is_open).bind(epoch.0)
     };
-    if query.persistent(prepared).fetch_all(&mut *open).await?.is_empty() {
+    if query.persistent(prepared).fetch_all(&mut *conn).await?.is_empty() {
         return Ok(false);
     }
     let leaves = change.transfer.as_ref().filter(|moved| moved.transfer.kind.is_gain());
     if let Some(moved) = leaves
-        && !transfer(open, epoch, moved, prepared).await?
+        && !transfer(conn, epoch, moved, prepared).await?
     {
         return Ok(false);
     }
@@ -115,7 +112,7 @@ async fn table(
         let query = query.bind(change.small_bet).bind(seat_count).bind(change.closed);
         let query =
             query.bind(change.deal_after_ms.map(|pause| i32::try_from(pause).unwrap_or(i32::MAX))).bind(change.leaving);
-        query.persistent(prepared).execute(&mut *open).await?;
+        query.persistent(prepared).execute(&mut *conn).await?;
     }
     let query = sqlx::query(include_str!("sql/table_record.sql"))
         .bind(uuid(change.table.0))
@@ -124,16 +121,16 @@ async fn table(
         .bind(&change.request.id)
         .bind(&change.record.hash.0[..])
         .bind(&change.record.bytes[..]);
-    query.persistent(prepared).execute(&mut *open).await?;
+    query.persistent(prepared).execute(&mut *conn).await?;
     match &change.transfer {
-        Some(moved) if leaves.is_none() => transfer(open, epoch, moved, prepared).await,
+        Some(moved) if leaves.is_none() => transfer(conn, epoch, moved, prepared).await,
         _ => Ok(true),
     }
 }
 
 /// A transfer. A trigger moves the chips.
 async fn transfer(
-    open: &mut PgConnection,
+    conn: &mut PgConnection,
     epoch: Epoch,
     moved: &NewTransfer,
     prepared: bool,
@@ -154,5 +151,5 @@ async fn transfer(
         .bind(seat)
         .bind(&moved.record.hash.0[..])
         .bind(&moved.record.bytes[..]);
-    Ok(query.persistent(prepared).execute(open).await?.rows_affected() == 1)
+    Ok(query.persistent(prepared).execute(conn).await?.rows_affected() == 1)
 }

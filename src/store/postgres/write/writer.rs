@@ -7,11 +7,12 @@ use std::time::Duration;
 use sqlx::{AssertSqlSafe, Connection as _, PgConnection};
 use tokio::sync::{Mutex, mpsc};
 
-use super::connection::{Connection, begin};
-use super::error::Failure;
 use super::statements::{self, Done};
-use super::warnings::with_warning;
 use crate::store::batch::{Outcome, Waiting, fill, next_batch};
+use crate::store::postgres::error::Failure;
+use crate::store::postgres::link::connection::Connection;
+use crate::store::postgres::link::options::begin;
+use crate::store::postgres::warnings::with_warning;
 use crate::store::{Commit, Epoch, StoreError};
 use crate::telemetry::Batch;
 
@@ -19,7 +20,7 @@ use crate::telemetry::Batch;
 const IDLE: Duration = Duration::from_secs(1);
 
 /// The time between two attempts, if other sessions have locked the tables of all commands.
-const PAUSE: Duration = Duration::from_millis(1);
+const RETRY_INTERVAL: Duration = Duration::from_millis(1);
 
 /// What a writer writes. Actions have writers of their own, because they are many and cheap.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -32,7 +33,7 @@ pub(super) enum Kind {
     Ends,
 }
 
-/// A command and its outcome. `None` if its table was locked by another session.
+/// The outcome of each command. `None` if its table was locked by another session.
 type Outcomes = Vec<Option<Outcome>>;
 
 /// Writes what comes through the queue until the store is closed. Several writers can share a queue.
@@ -71,7 +72,7 @@ pub(super) async fn run(kind: Kind, mut connection: Connection, queue: Arc<Mutex
             }
         }
         if all_locked {
-            tokio::time::sleep(PAUSE).await;
+            tokio::time::sleep(RETRY_INTERVAL).await;
         }
     }
     connection.close().await;
@@ -84,20 +85,20 @@ async fn write(kind: Kind, connection: &mut Connection, batch: &[Waiting]) -> Ou
         Ok(outcomes) => return outcomes,
         Err(Failure::Refused(error)) if all.len() == 1 => return vec![Some(Err(error))],
         Err(Failure::Refused(_)) => {}
-        Err(failure) => return vec![given_up(connection, failure); all.len()],
+        Err(failure) => return vec![outcome_of(connection, failure); all.len()],
     }
     let mut outcomes = Vec::with_capacity(all.len());
     for one in &all {
         outcomes.push(match attempt(kind, connection, std::slice::from_ref(one)).await {
             Ok(mut outcomes) => outcomes.pop().flatten(),
-            Err(failure) => given_up(connection, failure),
+            Err(failure) => outcome_of(connection, failure),
         });
     }
     outcomes
 }
 
 /// What a failure means for each command of its batch.
-fn given_up(connection: &mut Connection, failure: Failure) -> Option<Outcome> {
+fn outcome_of(connection: &mut Connection, failure: Failure) -> Option<Outcome> {
     match &failure {
         Failure::Refused(_) => {}
         Failure::Raced | Failure::Locked => return None,
@@ -114,35 +115,35 @@ async fn attempt(kind: Kind, connection: &mut Connection, all: &[(Epoch, &Commit
     let servers = Arc::clone(&connection.servers);
     let settings = &servers.settings;
     let session = connection.get().await?;
-    let (server, open) = (session.server, &mut session.open);
+    let (server, conn) = (session.server, &mut session.conn);
     let done = with_warning(async {
         if !settings.pooler {
-            return statement(kind, open, all, true).await;
+            return statement(kind, conn, all, true).await;
         }
-        let mut transaction = open.begin_with(AssertSqlSafe(begin(settings))).await?;
+        let mut transaction = conn.begin_with(AssertSqlSafe(begin(settings))).await?;
         let done = statement(kind, &mut transaction, all, false).await?;
         transaction.commit().await?;
         Ok(done)
     });
-    let done = servers.in_time(server, settings.statement_timeout, done).await?;
-    let done = servers.confirmed(session, done).await?;
+    let done = servers.with_timeout(server, settings.statement_timeout, done).await;
+    let done = servers.confirm_if_warned(session, done).await?;
     let missed: Vec<(Epoch, &Commit)> = all.iter().filter(|(_, one)| !one.is_among(&done)).copied().collect();
     let why = if missed.is_empty() {
         Ok(BTreeMap::new())
     } else {
-        let open = &mut session.open;
+        let conn = &mut session.conn;
         let why = async {
             if !settings.pooler {
-                return statements::why_missed(open, &missed, true).await;
+                return statements::why_missed(conn, &missed, true).await;
             }
-            let mut transaction = open.begin_with(AssertSqlSafe(begin(settings))).await?;
+            let mut transaction = conn.begin_with(AssertSqlSafe(begin(settings))).await?;
             let why = statements::why_missed(&mut transaction, &missed, false).await?;
             transaction.rollback().await?;
             Ok(why)
         };
-        servers.in_time(server, settings.statement_timeout, why).await
+        servers.with_timeout(server, settings.statement_timeout, why).await
     };
-    // What is done stays done, whatever becomes of this question. The others are tried again.
+    // If this query fails, the commands that are done stay done. The others are retried.
     if why.is_err() {
         connection.discard();
     }
@@ -156,13 +157,13 @@ async fn attempt(kind: Kind, connection: &mut Connection, all: &[(Epoch, &Commit
 
 async fn statement(
     kind: Kind,
-    open: &mut PgConnection,
+    conn: &mut PgConnection,
     all: &[(Epoch, &Commit)],
     prepared: bool,
 ) -> Result<Done, sqlx::Error> {
     match kind {
-        Kind::Acts => statements::acts(open, all, prepared).await,
-        Kind::Deals => statements::deals(open, all, prepared).await,
-        Kind::Ends => statements::ends(open, all, prepared).await,
+        Kind::Acts => statements::acts(conn, all, prepared).await,
+        Kind::Deals => statements::deals(conn, all, prepared).await,
+        Kind::Ends => statements::ends(conn, all, prepared).await,
     }
 }

@@ -1,0 +1,79 @@
+//! The options of a connection, and the settings of its session.
+
+use sqlx::postgres::PgConnectOptions;
+
+use crate::store::StoreError;
+use crate::store::postgres::settings::PostgresSettings;
+
+/// The settings of each session. Every lookup is by key. Without statistics, the planner would otherwise read whole
+/// tables.
+const SESSION_SETTINGS: [(&str, &str); 8] = [
+    ("default_transaction_isolation", "read committed"),
+    // An acknowledged command survives a crash, whatever the defaults of the role are.
+    ("synchronous_commit", "on"),
+    // It warns of a commit that no standby has confirmed.
+    ("client_min_messages", "warning"),
+    ("search_path", "public"),
+    ("enable_seqscan", "off"),
+    ("enable_hashjoin", "off"),
+    ("enable_mergejoin", "off"),
+    ("jit", "off"),
+];
+
+/// If a dealer stops in the middle of a transaction, the server ends its session after this time, in milliseconds.
+/// Others must not wait long for its locks.
+const STALLED_MS: u16 = 1_000;
+
+/// What a session is for. This decides how its statements are planned.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub(crate) enum Workload {
+    /// Few large statements: plan them once.
+    Writes,
+    /// Lookups by hand: plan them for the id that is asked for, so that they use the partition of one month.
+    Reads,
+}
+
+impl Workload {
+    const fn plan_cache_mode(self) -> &'static str {
+        match self {
+            Workload::Writes => "force_generic_plan",
+            Workload::Reads => "force_custom_plan",
+        }
+    }
+}
+
+/// How to connect to a server. A pooler does not keep the settings of a session, so each transaction has to set them.
+pub(super) fn options(
+    settings: &PostgresSettings,
+    url: &str,
+    workload: Workload,
+) -> Result<PgConnectOptions, StoreError> {
+    let url = url.parse::<PgConnectOptions>();
+    let url = url.map_err(|error| StoreError::Unusable(error.to_string()))?;
+    let options = url.application_name("razz-dealer");
+    if settings.pooler {
+        return Ok(options.extra_float_digits(None).statement_cache_capacity(0));
+    }
+    let timeout = settings.statement_timeout.as_millis().to_string();
+    let timeouts = [
+        ("statement_timeout", timeout.clone()),
+        ("lock_timeout", timeout),
+        ("idle_in_transaction_session_timeout", STALLED_MS.to_string()),
+    ];
+    let plans = [("plan_cache_mode", workload.plan_cache_mode())];
+    Ok(options.options(SESSION_SETTINGS).options(timeouts).options(plans))
+}
+
+/// Begins a transaction with the settings of a session.
+pub(crate) fn begin(settings: &PostgresSettings) -> String {
+    if !settings.pooler {
+        return "BEGIN".to_owned();
+    }
+    let timeout = settings.statement_timeout.as_millis();
+    let sql = format!(
+        "BEGIN ISOLATION LEVEL READ COMMITTED; SET LOCAL statement_timeout = {timeout}; \
+         SET LOCAL lock_timeout = {timeout}; SET LOCAL idle_in_transaction_session_timeout = {STALLED_MS}"
+    );
+    let settings = SESSION_SETTINGS.iter().skip(1).map(|(name, value)| format!("; SET LOCAL {name} = {value}"));
+    std::iter::once(sql).chain(settings).collect()
+}

@@ -1,0 +1,21 @@
+//! The statements that read, and what their rows mean.
+
+pub(super) mod audit;
+pub(super) mod hand_lists;
+pub(super) mod lists;
+pub(super) mod state;
+
+/// Declares a struct that is read from the columns with the names of its fields.
+macro_rules! row {
+    ($(#[$doc:meta])* $vis:vis struct $name:ident { $($field:ident: $type:ty,)* }) => {
+        $(#[$doc])*
+        $vis struct $name { $($field: $type,)* }
+
+        impl sqlx::FromRow<'_, sqlx::postgres::PgRow> for $name {
+            fn from_row(row: &sqlx::postgres::PgRow) -> sqlx::Result<$name> {
+                Ok($name { $($field: sqlx::Row::try_get(row, stringify!($field))?,)* })
+            }
+        }
+    };
+}
+use row;

@@ -1,0 +1,79 @@
+//! Commits. Actions, new hands and ends of hands go through writers in batches, one statement each. All other commands
+//! have a transaction of their own.
+
+mod statements;
+mod transaction;
+mod writer;
+
+use std::sync::Arc;
+
+use parking_lot::RwLock;
+use tokio::sync::{Mutex, mpsc};
+use tokio::task::JoinHandle;
+
+use crate::store::batch::{Outcome, QUEUE, Waiting, submit};
+use crate::store::postgres::link::connection::Connection;
+use crate::store::postgres::link::pool::Pool;
+use crate::store::postgres::link::servers::Servers;
+use crate::store::{Commit, Epoch, StoreError};
+use writer::Kind;
+
+struct Queues {
+    acts: mpsc::Sender<Waiting>,
+    deals: mpsc::Sender<Waiting>,
+    ends: mpsc::Sender<Waiting>,
+}
+
+/// The writers and their queues.
+pub(super) struct Writers {
+    /// `None` once the store is closed. The writers stop when they have written what is in their queues.
+    queues: RwLock<Option<Queues>>,
+    tasks: Mutex<Vec<JoinHandle<()>>>,
+}
+
+impl Writers {
+    pub fn start(servers: &Arc<Servers>) -> Writers {
+        let (mut tasks, lost) = (Vec::new(), Arc::default());
+        let mut start = |kind: Kind, count: u32| {
+            let (queue, received) = mpsc::channel(QUEUE);
+            let received = Arc::new(Mutex::new(received));
+            for _ in 0..count.max(1) {
+                let connection = Connection::new(Arc::clone(servers), Arc::clone(&lost));
+                tasks.push(tokio::spawn(writer::run(kind, connection, Arc::clone(&received))));
+            }
+            queue
+        };
+        let acts = start(Kind::Acts, servers.settings.writers);
+        let queues = Queues { acts, deals: start(Kind::Deals, 1), ends: start(Kind::Ends, 1) };
+        Writers { queues: RwLock::new(Some(queues)), tasks: Mutex::new(tasks) }
+    }
+
+    /// Commits a command in a batch, or in a transaction of its own on a connection of the pool.
+    pub async fn commit(&self, pool: &Pool, epoch: Epoch, commit: Commit) -> Outcome {
+        match self.queue(&commit)?.filter(|_| pool.servers.settings.batches) {
+            Some(queue) => submit(&queue, epoch, commit).await,
+            None => transaction::run(pool, epoch, &commit).await,
+        }
+    }
+
+    /// The queue for a command. `None` if it cannot be part of a batch.
+    fn queue(&self, commit: &Commit) -> Result<Option<mpsc::Sender<Waiting>>, StoreError> {
+        let queues = self.queues.read();
+        let queues = queues.as_ref().ok_or_else(|| StoreError::Unreachable("the store is closed".to_owned()))?;
+        Ok(match commit {
+            Commit::Act(_) => Some(queues.acts.clone()),
+            Commit::Deal(deal) if deal.end.is_none() => Some(queues.deals.clone()),
+            Commit::End(_) => Some(queues.ends.clone()),
+            Commit::Deal(_) | Commit::Table(_) | Commit::Transfer(_) => None,
+        })
+    }
+
+    /// Refuses further commands, and waits until those in the queues are written.
+    pub async fn close(&self) {
+        self.queues.write().take();
+        for task in self.tasks.lock().await.drain(..) {
+            // A writer that has panicked has no connection left.
+            let _ = task.await;
+        }
+    }
+}
