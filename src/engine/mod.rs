@@ -4,58 +4,40 @@
 //! [`Table::apply`], [`Table::apply_to_hand`] and [`Hand::apply`] change anything, in play and in replay.
 //! [`Hand::legal`] says which actions are legal. [`View`] is what one viewer may see. R1 to R41 are the rules of the
 //! rulebook.
+//!
+//! Each of these modules uses only those before it: `values`, `rules`, `pots`, `hand`, and then `table` and `view`.
 
-mod apply;
-mod betting;
-mod card;
-mod chips;
-mod clock;
-mod decide;
-mod event;
-mod flow;
 mod hand;
-mod held;
-mod low;
-mod occupant;
-mod opening;
-mod player;
 pub mod pots;
-mod rejection;
-mod round;
 mod rules;
-mod seat;
-mod showdown;
-mod stakes;
 mod table;
-mod table_decide;
-mod table_event;
-mod table_settings;
+mod values;
 mod view;
-mod viewer;
-mod words;
 
-pub use apply::Impossible;
-pub use betting::{Legal, Offer};
-pub use card::{Card, CardSet, Deck, NotACard, Rank, Suit};
-pub use chips::Chips;
-pub use clock::{Clock, TimeUsed, TurnTime};
-pub use decide::{Refused, decide};
-pub use event::{Action, Award, Command, Event, PlayerId, Street};
+pub use hand::apply::Impossible;
+pub use hand::betting::{Legal, Offer};
+pub use hand::decide::{Refused, decide};
+pub use hand::event::{Action, Award, Command, Event, Street};
+pub use hand::opening::{CardKey, DealtIn, DeckBond, DeckOrigin, Opening, Settings};
+pub use hand::player::{Player, Showing};
+pub use hand::rejection::Rejection;
 pub use hand::{Due, Hand, Outcome};
-pub use low::{Low, LowClass};
-pub use occupant::Occupant;
-pub use opening::{CardKey, DealtIn, DeckBond, DeckOrigin, Opening, Settings};
-pub use player::{Player, Showing};
-pub use rejection::Rejection;
+pub use rules::stakes::{Stakes, StakesError};
 pub use rules::{
     FirstToShow, HeadsUpCap, HouseRules, LosingHands, MuckedHands, OddChip, Preset, RULES_REVISION, Rake, RulesError,
     SuitOrder,
 };
-pub use seat::{PerSeat, Seat, SeatSet};
-pub use stakes::{Stakes, StakesError};
+pub use table::clock::TurnTime;
+pub use table::event::{TableCommand, TableEvent};
+pub use table::occupant::Occupant;
+pub use table::settings::{Departure, TableSettings, TableState};
 pub use table::{Table, TableChips};
-pub use table_event::{TableCommand, TableEvent};
-pub use table_settings::{Departure, Micros, TableSettings, TableState};
+pub use values::card::{Card, CardSet, Deck, NotACard, Rank, Suit};
+pub use values::chips::Chips;
+pub use values::low::{Low, LowClass};
+pub use values::player_id::PlayerId;
+pub use values::seat::{PerSeat, Seat, SeatSet};
+pub use values::time::{Clock, Micros, TimeUsed};
+pub use values::words::low_in_words;
+pub use view::viewer::{Sight, Viewer};
 pub use view::{SeatView, Standing, Status, View};
-pub use viewer::{Sight, Viewer};
-pub use words::low_in_words;

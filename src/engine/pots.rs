@@ -1,10 +1,10 @@
 //! Pots (R34 to R37): the main pot and side pots, the rake on them, and how a pot is split.
 
-use super::card::{Card, CardSet, Rank, Suit};
-use super::chips::Chips;
-use super::low::Low;
 use super::rules::{OddChip, SuitOrder};
-use super::seat::{PerSeat, Seat, SeatSet};
+use super::values::card::{Card, CardSet, Rank, Suit};
+use super::values::chips::Chips;
+use super::values::low::Low;
+use super::values::seat::{PerSeat, Seat, SeatSet};
 
 /// A pot.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]

@@ -1,9 +1,9 @@
 //! A player at a table.
 
-use super::event::PlayerId;
-use super::opening::CardKey;
-use super::table_event::TableEvent;
-use super::table_settings::Micros;
+use super::super::hand::opening::CardKey;
+use super::super::values::player_id::PlayerId;
+use super::super::values::time::Micros;
+use super::event::TableEvent;
 
 /// Who sits in a seat.
 #[derive(Clone, PartialEq, Eq, Debug)]
@@ -42,7 +42,7 @@ impl Occupant {
     }
 
     /// Applies an event that is about this player and moves no chips.
-    pub(super) fn apply(&mut self, event: &TableEvent, at: Micros) {
+    pub(in super::super) fn apply(&mut self, event: &TableEvent, at: Micros) {
         match event {
             TableEvent::SatOut { sitting_out, .. } => {
                 self.sitting_out = *sitting_out;

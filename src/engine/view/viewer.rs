@@ -1,12 +1,12 @@
 //! The viewer rule: who may see which down cards, and when (promise 3, R32). This file never reads a card.
 
-use super::event::PlayerId;
-use super::hand::Hand;
-use super::opening::CardKey;
-use super::player::Showing;
-use super::rules::MuckedHands;
-use super::seat::Seat;
-use super::view::{Status, status};
+use super::super::hand::Hand;
+use super::super::hand::opening::CardKey;
+use super::super::hand::player::Showing;
+use super::super::rules::MuckedHands;
+use super::super::values::player_id::PlayerId;
+use super::super::values::seat::Seat;
+use super::{Status, status};
 
 /// Who sees a hand.
 #[derive(Clone, PartialEq, Eq, Debug)]

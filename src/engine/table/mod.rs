@@ -1,20 +1,28 @@
 //! A table between and around its hands: who sits where with how much, at which stakes and rules (R1, R2, R4).
 
+pub(super) mod clock;
+mod decide;
+pub(super) mod event;
+pub(super) mod occupant;
+pub(super) mod settings;
+
 use std::sync::Arc;
 
-use super::apply::Impossible;
-use super::card::Deck;
-use super::chips::Chips;
-use super::decide::{Refused, decide, decide_without_deck};
-use super::event::{Command, Event, PlayerId};
+use super::hand::apply::Impossible;
+use super::hand::decide::{Refused, decide, decide_without_deck};
+use super::hand::event::{Command, Event};
+use super::hand::opening::{DealtIn, DeckBond, Opening, Settings};
+use super::hand::rejection::Rejection;
 use super::hand::{Hand, Outcome};
-use super::occupant::Occupant;
-use super::opening::{DealtIn, DeckBond, Opening, Settings};
-use super::rejection::Rejection;
 use super::rules::RULES_REVISION;
-use super::seat::{PerSeat, Seat};
-use super::table_event::TableEvent;
-use super::table_settings::{Micros, TableSettings, TableState};
+use super::values::card::Deck;
+use super::values::chips::Chips;
+use super::values::player_id::PlayerId;
+use super::values::seat::{PerSeat, Seat};
+use super::values::time::Micros;
+use event::TableEvent;
+use occupant::Occupant;
+use settings::{TableSettings, TableState};
 
 /// The chips at a table. A hand moves them only when it is settled.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
@@ -35,10 +43,10 @@ impl TableChips {
 /// A table with its chips and its latest hand.
 #[derive(Clone, Debug)]
 pub struct Table {
-    pub(super) state: TableState,
-    pub(super) chips: TableChips,
+    state: TableState,
+    chips: TableChips,
     /// The number of hands that were dealt.
-    pub(super) hands: u64,
+    hands: u64,
     pub(super) hand: Hand,
 }
 
@@ -111,7 +119,7 @@ impl Table {
 
     /// The most that a player has now, or will have when the open hand is paid: what was put in may come back, and what
     /// was won is still in the middle.
-    pub(super) fn chips_at_most(&self, seat: Seat) -> Chips {
+    fn chips_at_most(&self, seat: Seat) -> Chips {
         let won = self.hand.awards().iter().flat_map(|award| &award.shares).filter(|share| share.0 == seat);
         let won = if self.hand.is_open() { won.map(|share| share.1).sum() } else { Chips::ZERO };
         self.chips.seats[seat].max(self.chips_in_front(seat) + won)

@@ -1,11 +1,11 @@
 //! One betting round (R12 to R22): prices, full levels, the cap, and the legal actions with their amounts.
 
-use super::chips::Chips;
+use super::super::rules::HeadsUpCap;
+use super::super::values::chips::Chips;
+use super::super::values::seat::{Seat, SeatSet};
 use super::event::{Action, Street};
-use super::hand::{Due, Hand};
 use super::round::Round;
-use super::rules::HeadsUpCap;
-use super::seat::{Seat, SeatSet};
+use super::{Due, Hand};
 
 /// A legal action with its amount. In fixed limit there is only one.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -57,7 +57,7 @@ impl Legal {
 
 impl Round {
     /// A new round on this street.
-    pub(super) fn begin(hand: &Hand) -> Round {
+    pub(in super::super) fn begin(hand: &Hand) -> Round {
         let heads_up = hand.rules().heads_up_cap == HeadsUpCap::NotHeadsUp && hand.able().len() == 2;
         Round { uncapped: heads_up, opened: hand.street > Street::Third, ..Round::default() }
     }

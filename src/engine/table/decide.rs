@@ -2,13 +2,13 @@
 
 use std::sync::Arc;
 
-use super::chips::Chips;
-use super::event::PlayerId;
-use super::rejection::Rejection;
-use super::seat::Seat;
-use super::table::Table;
-use super::table_event::{TableCommand, TableEvent};
-use super::table_settings::Micros;
+use super::super::hand::rejection::Rejection;
+use super::super::values::chips::Chips;
+use super::super::values::player_id::PlayerId;
+use super::super::values::seat::Seat;
+use super::super::values::time::Micros;
+use super::Table;
+use super::event::{TableCommand, TableEvent};
 
 impl Table {
     /// The event that a command to the table itself leads to. `None` if nothing changes. To sit out twice is an event

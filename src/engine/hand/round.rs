@@ -1,6 +1,6 @@
 //! The state of a betting round (R17, R19).
 
-use super::chips::Chips;
+use super::super::values::chips::Chips;
 use super::event::{Action, Street};
 
 /// The state of a betting round. The capital letters are those of the rulebook (R19).
@@ -34,7 +34,7 @@ impl Round {
     }
 
     /// What a raise to `to` is called (rulebook, section 9).
-    pub(super) fn name(&self, to: Chips, bet: Chips, street: Street) -> Action {
+    pub(in super::super) fn name(&self, to: Chips, bet: Chips, street: Street) -> Action {
         if street > Street::Third && self.highest.is_zero() {
             Action::Bet
         } else if self.is_full(to, bet) && self.highest > self.full_level {

@@ -2,15 +2,15 @@
 
 use std::sync::Arc;
 
+use super::super::values::card::Deck;
+use super::super::values::chips::Chips;
+use super::super::values::low::Low;
+use super::super::values::seat::Seat;
 use super::apply::{Impossible, taken};
 use super::betting::{Barred, Legal, Offer};
-use super::card::Deck;
-use super::chips::Chips;
 use super::event::{Action, Command, Event};
-use super::hand::{Due, Hand, Outcome};
-use super::low::Low;
 use super::rejection::Rejection;
-use super::seat::Seat;
+use super::{Due, Hand, Outcome};
 
 /// Why [`decide`] gave no events.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, thiserror::Error)]

@@ -1,7 +1,9 @@
 //! House rules. Each point on which the sources disagree is a field, and each source is a preset (rulebook, section 9).
 
-use super::card::Suit;
-use super::chips::Chips;
+pub(super) mod stakes;
+
+use super::values::card::Suit;
+use super::values::chips::Chips;
 
 /// The revision of the rules that this engine plays. Each hand records it, so that a later correction does not make an
 /// old hand look wrong.

@@ -1,7 +1,7 @@
 //! Stakes (R5 to R7).
 
-use super::chips::Chips;
-use super::rules::Preset;
+use super::super::values::chips::Chips;
+use super::Preset;
 
 /// The stakes of a fixed-limit table. They are always valid (R7).
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -43,7 +43,7 @@ pub enum StakesError {
 
 impl Stakes {
     /// The lowest that R7 allows.
-    pub(super) const LOWEST: Stakes =
+    pub(in super::super) const LOWEST: Stakes =
         Stakes { ante: Chips::ZERO, bring_in: Chips::ONE, small_bet: Chips::ONE.double() };
 
     /// Stakes of these amounts.

@@ -1,52 +1,65 @@
 //! The state of one hand, as everybody may know it: no down card is ever in here, so it can be kept, replayed and
 //! checked without the deck and without a key. What hangs on down cards has become an event with its outcome.
 
+pub(super) mod apply;
+pub(super) mod betting;
+mod clock;
+pub(super) mod decide;
+pub(super) mod event;
+mod flow;
+pub(super) mod opening;
+pub(super) mod player;
+pub(super) mod rejection;
+mod round;
+mod showdown;
+
 use std::sync::Arc;
 
-use super::card::{Card, CardSet};
-use super::chips::Chips;
-use super::event::{Award, PlayerId, Street};
-use super::held::Held;
-use super::opening::Opening;
-use super::player::Player;
 use super::pots::{self, Pot};
-use super::round::Round;
 use super::rules::HouseRules;
-use super::seat::{PerSeat, Seat, SeatSet};
-use super::stakes::Stakes;
+use super::rules::stakes::Stakes;
+use super::values::card::{Card, CardSet};
+use super::values::chips::Chips;
+use super::values::held::Held;
+use super::values::player_id::PlayerId;
+use super::values::seat::{PerSeat, Seat, SeatSet};
+use event::{Award, Street};
+use opening::Opening;
+use player::Player;
+use round::Round;
 
 /// One hand of Razz. [`Hand::default`] is a hand that has not been opened.
 ///
 /// It changes by [`Hand::apply`] only. Between two events it waits for exactly one thing, [`Hand::due`].
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
 pub struct Hand {
-    pub(super) opening: Option<Arc<Opening>>,
-    pub(super) players: PerSeat<Option<Player>>,
-    pub(super) stage: Stage,
-    pub(super) street: Street,
-    pub(super) round: Round,
+    opening: Option<Arc<Opening>>,
+    players: PerSeat<Option<Player>>,
+    stage: Stage,
+    street: Street,
+    round: Round,
     /// Who the round begins with, until somebody has acted.
-    pub(super) first_to_bet: Option<Seat>,
+    first_to_bet: Option<Seat>,
     /// Who acted last.
-    pub(super) last_to_bet: Option<Seat>,
-    pub(super) due: Due,
+    last_to_bet: Option<Seat>,
+    due: Due,
     /// How many cards have been dealt, and so the deck position of the next (R3: no burns).
-    pub(super) dealt: u8,
-    pub(super) common: Option<Card>,
+    dealt: u8,
+    common: Option<Card>,
     /// The deck positions of all cards that lie or lay open, a bit each.
-    pub(super) revealed: u64,
+    revealed: u64,
     /// Every card that has been seen: none may come twice (R3).
-    pub(super) seen: CardSet,
+    seen: CardSet,
     /// Who opened third street with the bring-in (R29).
-    pub(super) opener: Option<Seat>,
+    opener: Option<Seat>,
     /// How many bets and raises there were so far (R29).
-    pub(super) aggressions: u32,
+    aggressions: u32,
     /// Who has shown, in order.
-    pub(super) shown: Held<Seat, 8>,
+    shown: Held<Seat, 8>,
     pub(super) awards: Vec<Award>,
-    pub(super) outcome: Option<Outcome>,
+    outcome: Option<Outcome>,
     /// The time of the player to act was up. The dealer acts for them next.
-    pub(super) timed_out: bool,
+    timed_out: bool,
 }
 
 /// The parts of a hand, in order.
@@ -73,8 +86,8 @@ pub enum Stage {
     Closed,
 }
 
-/// What a hand waits for. Anything else is refused: as a [`super::Rejection`] when a player asks, as an
-/// [`super::Impossible`] when a record claims it.
+/// What a hand waits for. Anything else is refused: as a [`Rejection`](rejection::Rejection) when a player asks, as an
+/// [`Impossible`](apply::Impossible) when a record claims it.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
 pub enum Due {
     /// To be opened.
@@ -114,7 +127,7 @@ impl Due {
     }
 
     /// Whose hand may be shown now.
-    pub(super) const fn shows(self) -> Option<Seat> {
+    const fn shows(self) -> Option<Seat> {
         match self {
             Due::Table(seat) | Due::Reveal(seat) | Due::Choice(seat) => Some(seat),
             _ => None,
@@ -135,10 +148,10 @@ pub enum Outcome {
 static UNOPENED: std::sync::LazyLock<Opening> = std::sync::LazyLock::new(|| Opening {
     number: 0,
     rules_revision: super::rules::RULES_REVISION,
-    settings: super::opening::Settings::new(Stakes::LOWEST, super::rules::Preset::Pokerstars.rules()),
+    settings: opening::Settings::new(Stakes::LOWEST, super::rules::Preset::Pokerstars.rules()),
     dealt_in: Vec::new(),
     time_used: Vec::new(),
-    bond: super::opening::DeckBond { origin: super::opening::DeckOrigin::OsEntropy, root: [0; 32] },
+    bond: opening::DeckBond { origin: opening::DeckOrigin::OsEntropy, root: [0; 32] },
 });
 
 impl Hand {
@@ -248,7 +261,7 @@ impl Hand {
     }
 
     /// What each seat wagered in this round.
-    pub(super) fn wagers(&self) -> PerSeat<Chips> {
+    fn wagers(&self) -> PerSeat<Chips> {
         PerSeat::from_fn(|seat| self.players[seat].map_or(Chips::ZERO, |player| player.wager))
     }
 
@@ -313,7 +326,7 @@ impl Hand {
         player.up.iter().chain(player.shown.iter()).chain(self.common).collect()
     }
 
-    pub(super) fn player_mut(&mut self, seat: Seat) -> Option<&mut Player> {
+    fn player_mut(&mut self, seat: Seat) -> Option<&mut Player> {
         self.players[seat].as_mut()
     }
 }

@@ -2,10 +2,10 @@
 
 use std::fmt;
 
+use super::super::values::chips::Chips;
+use super::super::values::seat::Seat;
 use super::betting::{Legal, Offer};
-use super::chips::Chips;
 use super::event::Action;
-use super::seat::Seat;
 
 /// Why a request is refused: the caller's fault, and nothing has changed. In order of precedence: where several apply,
 /// the first is named. No variant holds anything that hangs on a down card.

@@ -3,14 +3,14 @@
 
 use std::sync::Arc;
 
+use super::super::values::card::Card;
+use super::super::values::chips::Chips;
+use super::super::values::seat::Seat;
 use super::betting::Offer;
-use super::card::Card;
-use super::chips::Chips;
 use super::event::{Action, Event, Street};
-use super::hand::{Due, Hand, Outcome, Stage};
 use super::opening::Opening;
 use super::player::{Player, Showing};
-use super::seat::Seat;
+use super::{Due, Hand, Outcome, Stage};
 
 /// An event that cannot have happened in this hand: the record is wrong.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, thiserror::Error)]

@@ -1,15 +1,15 @@
 //! What a hand waits for next. The order of antes, cards, betting, showdown and awards follows from the state of the
 //! hand alone. Play and replay both use it, so a replay refuses what could not have been played.
 
-use super::card::Card;
-use super::chips::Chips;
+use super::super::pots;
+use super::super::values::card::Card;
+use super::super::values::chips::Chips;
+use super::super::values::low::Low;
+use super::super::values::seat::Seat;
 use super::event::Street;
-use super::hand::{Due, Hand, Stage};
-use super::low::Low;
 use super::player::Player;
-use super::pots;
 use super::round::Round;
-use super::seat::Seat;
+use super::{Due, Hand, Stage};
 
 impl Hand {
     /// Moves on to the next thing that needs an event.

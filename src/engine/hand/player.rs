@@ -1,10 +1,10 @@
 //! One player in a hand.
 
-use super::card::Card;
-use super::chips::Chips;
-use super::clock::TimeUsed;
+use super::super::values::card::Card;
+use super::super::values::chips::Chips;
+use super::super::values::held::Held;
+use super::super::values::time::TimeUsed;
 use super::event::Street;
-use super::held::Held;
 use super::opening::DealtIn;
 
 /// A player who was dealt in.
@@ -26,19 +26,19 @@ pub struct Player {
     /// Acted in this round.
     pub(super) acted: bool,
     /// Acted, and there was no full raise since (R19).
-    pub(super) closed: bool,
+    pub(in super::super) closed: bool,
     /// Positions of the down cards in the deck, in the order dealt.
-    pub(super) down: Held<u8, 3>,
+    pub(in super::super) down: Held<u8, 3>,
     /// Up cards, the door card first.
     pub(super) up: Held<Card, 4>,
     /// The down cards, once they are shown.
     pub(super) shown: Held<Card, 3>,
     /// The player's part in the showdown.
-    pub(super) showing: Showing,
+    pub(in super::super) showing: Showing,
     /// The street of the player's last bet or raise, and its number among all bets and raises of the hand.
     pub(super) aggression: Option<(Street, u32)>,
     /// What the player has used of the clock since they sat down.
-    pub(super) time_used: TimeUsed,
+    pub(in super::super) time_used: TimeUsed,
 }
 
 /// What a player has done at the showdown.
@@ -56,7 +56,7 @@ pub enum Showing {
 }
 
 impl Player {
-    pub(super) fn dealt_in(dealt: &DealtIn) -> Player {
+    pub(in super::super) fn dealt_in(dealt: &DealtIn) -> Player {
         Player { brought: dealt.stack, stack: dealt.stack, ..Player::default() }
     }
 

@@ -1,18 +1,21 @@
 //! What one viewer may see of a hand (promise 3). Cards that the viewer may not see are not in it, so nothing later can
 //! reveal them.
 
-use super::betting::Legal;
-use super::card::{Card, CardSet, Deck};
-use super::chips::Chips;
-use super::event::{Award, PlayerId, Street};
+pub(super) mod viewer;
+
+use super::hand::betting::Legal;
+use super::hand::event::{Award, Street};
+use super::hand::player::{Player, Showing};
 use super::hand::{Due, Hand, Outcome};
-use super::low::Low;
-use super::player::{Player, Showing};
 use super::pots::Pot;
-use super::seat::Seat;
-use super::stakes::Stakes;
-use super::viewer::{Sight, Viewer};
-use super::words::low_in_words;
+use super::rules::stakes::Stakes;
+use super::values::card::{Card, CardSet, Deck};
+use super::values::chips::Chips;
+use super::values::low::Low;
+use super::values::player_id::PlayerId;
+use super::values::seat::Seat;
+use super::values::words::low_in_words;
+use viewer::{Sight, Viewer};
 
 /// The state of a hand.
 #[derive(Clone, PartialEq, Eq, Debug)]
@@ -178,7 +181,7 @@ fn best_hand(cards: CardSet) -> Option<String> {
     (cards.len() >= 5).then(|| low_in_words(Low::of(cards)))
 }
 
-pub(super) fn status(hand: &Hand) -> Status {
+fn status(hand: &Hand) -> Status {
     match hand.outcome() {
         Some(Outcome::Settled) => Status::Settled,
         Some(Outcome::Voided(reason)) => Status::Voided(reason.to_string()),

@@ -2,15 +2,12 @@
 
 use std::sync::Arc;
 
-use super::chips::Chips;
-use super::event::PlayerId;
+use super::super::hand::opening::Settings;
+use super::super::values::chips::Chips;
+use super::super::values::player_id::PlayerId;
+use super::super::values::seat::{PerSeat, Seat};
+use super::super::values::time::Micros;
 use super::occupant::Occupant;
-use super::opening::Settings;
-use super::seat::{PerSeat, Seat};
-
-/// Microseconds since 1970.
-#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Default)]
-pub struct Micros(pub i64);
 
 /// The settings of a table. Changes apply from the next hand on.
 #[derive(Clone, PartialEq, Eq, Debug)]
@@ -85,7 +82,7 @@ impl TableState {
     }
 
     /// The least and the most that this player may sit down with. The maximum never keeps anybody from coming back.
-    pub(super) fn buy_in(&self, player: &PlayerId, now: Micros) -> (Chips, Option<Chips>) {
+    pub(in super::super) fn buy_in(&self, player: &PlayerId, now: Micros) -> (Chips, Option<Chips>) {
         let left = self.departures.iter().find(|left| left.player == *player && self.is_recent(left, now));
         let brings = left.map_or(Chips::ZERO, |left| left.chips);
         (self.settings.min_buy_in.max(brings), self.settings.max_buy_in.map(|most| most.max(brings)))

@@ -1,13 +1,13 @@
 //! The showdown (R29 to R32, R41) and the awards (R34 to R37).
 
-use super::card::{Card, CardSet, Deck};
+use super::super::pots::{self, Pot, Winner};
+use super::super::rules::{FirstToShow, LosingHands};
+use super::super::values::card::{Card, CardSet, Deck};
+use super::super::values::low::Low;
+use super::super::values::seat::{Seat, SeatSet};
 use super::event::{Award, Street};
-use super::hand::{Due, Hand};
-use super::low::Low;
 use super::player::Showing;
-use super::pots::{self, Pot, Winner};
-use super::rules::{FirstToShow, LosingHands};
-use super::seat::{Seat, SeatSet};
+use super::{Due, Hand};
 
 impl Hand {
     /// The order in which live players show (R29): clockwise from the first one.
@@ -92,7 +92,7 @@ impl Hand {
     }
 
     /// The award of a pot. All winners have shown their cards (R31), or there is only one player left.
-    pub(super) fn award(&self, number: u8) -> Option<Award> {
+    pub(in super::super) fn award(&self, number: u8) -> Option<Award> {
         let pots = self.pots();
         let pot = pots.get(usize::from(number))?;
         let rake = *pots::share_rake(&pots, self.rake()).get(usize::from(number))?;

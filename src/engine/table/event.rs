@@ -2,11 +2,11 @@
 
 use std::sync::Arc;
 
-use super::chips::Chips;
-use super::event::PlayerId;
-use super::opening::CardKey;
-use super::seat::Seat;
-use super::table_settings::TableSettings;
+use super::super::hand::opening::CardKey;
+use super::super::values::chips::Chips;
+use super::super::values::player_id::PlayerId;
+use super::super::values::seat::Seat;
+use super::settings::TableSettings;
 
 /// A request to a table that is not about a hand.
 #[derive(Clone, PartialEq, Eq, Debug)]

@@ -2,12 +2,12 @@
 
 use std::sync::Arc;
 
-use super::chips::Chips;
-use super::clock::{Clock, TimeUsed};
-use super::event::PlayerId;
-use super::rules::HouseRules;
-use super::seat::Seat;
-use super::stakes::Stakes;
+use super::super::rules::HouseRules;
+use super::super::rules::stakes::Stakes;
+use super::super::values::chips::Chips;
+use super::super::values::player_id::PlayerId;
+use super::super::values::seat::Seat;
+use super::super::values::time::{Clock, TimeUsed};
 
 /// Where a hand's deck came from.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -94,7 +94,7 @@ impl Settings {
 pub struct Opening {
     /// Counts the table's hands from 1.
     pub number: u64,
-    /// [`super::rules::RULES_REVISION`] of the engine that opened it.
+    /// [`super::super::rules::RULES_REVISION`] of the engine that opened it.
     pub rules_revision: u32,
     /// In full, so that the record needs no preset to be read.
     pub settings: Settings,

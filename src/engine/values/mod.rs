@@ -1,0 +1,10 @@
+//! Cards, chips, seats, ids and times. They use nothing else of the engine.
+
+pub(super) mod card;
+pub(super) mod chips;
+pub(super) mod held;
+pub(super) mod low;
+pub(super) mod player_id;
+pub(super) mod seat;
+pub(super) mod time;
+pub(super) mod words;
