@@ -1,86 +1,39 @@
-//! The command line: its commands, and the exit codes.
+//! The command line. Each folder has the commands of one kind, and `args` has what they share. The folders of commands
+//! do not use each other.
 
 /// Prints a line.
 macro_rules! say {
     ($($arg:tt)*) => {
-        $crate::cli::print(format_args!($($arg)*))
+        $crate::cli::output::print(format_args!($($arg)*))
     };
 }
 
-mod access;
-pub mod bots;
+mod admin;
+mod args;
+mod audit;
 mod bytes;
-pub mod cards;
-mod checks;
-pub mod config;
-mod connections;
-mod database;
-pub mod demo;
-pub mod export;
-mod gauges;
-pub mod health;
+mod exit;
 mod help;
-pub mod keys;
-pub mod load;
+mod lab;
+mod output;
 mod parse;
-mod process;
-pub mod proof;
-pub mod reconcile;
-pub mod recover;
-pub mod replay;
-pub mod rng_report;
-mod sealing;
+mod play;
 mod serve;
 mod shell;
-pub mod show;
 mod signals;
-pub mod tokens;
-pub mod verify;
-pub mod void;
-pub mod watch;
 
-use std::fmt;
-use std::io::{ErrorKind, Write};
 use std::path::PathBuf;
-use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::atomic::Ordering;
 
 use clap::{Parser, Subcommand};
 
-use bytes::{from_hex, in_base64, in_hex, read_bytes};
+pub use admin::{config, health, keys, recover, tokens, void};
+pub use audit::{cards, export, proof, reconcile, show, verify};
+pub use exit::{CLEAN, FINDING, UNAVAILABLE, UNUSABLE, exit_code};
+pub use lab::{load, replay, rng_report};
+pub use output::in_words;
 pub use parse::parse;
-
-use crate::client::answer_in;
-use crate::store::StoreError;
-use crate::world::NoEntropy;
-
-/// Whether a line could not be written.
-static OUTPUT_FAILED: AtomicBool = AtomicBool::new(false);
-
-/// Prints a line. If nobody reads the output any more, as with `| head`, this is not an error and the command
-/// continues. If the line cannot be written, for example because the disk is full, the exit code is [`UNAVAILABLE`].
-fn print(line: fmt::Arguments<'_>) {
-    if let Err(error) = writeln!(std::io::stdout(), "{line}")
-        && error.kind() != ErrorKind::BrokenPipe
-        && !OUTPUT_FAILED.swap(true, Ordering::Relaxed)
-    {
-        eprintln!("razz-dealer: the output cannot be written: {error}");
-    }
-}
-
-/// An error and its causes. Of an answer of a service, only the message.
-pub fn in_words(error: &anyhow::Error) -> String {
-    let words = error.chain().map(|cause| answer_in(cause).unwrap_or_else(|| cause.to_string()));
-    words.collect::<Vec<_>>().join(": ")
-}
-
-/// Exit code: everything is right.
-pub const CLEAN: u8 = 0;
-/// Exit code: the command found something wrong.
-pub const FINDING: u8 = 1;
-/// Exit code: the command line, or a file or folder that it names, cannot be used.
-pub const UNUSABLE: u8 = 2;
-/// Exit code: something that the command needs is unavailable, such as an address, a database or the service.
-pub const UNAVAILABLE: u8 = 3;
+pub use play::{bots, demo, watch};
 
 /// The command line of `razz-dealer`.
 #[derive(Debug, Parser)]
@@ -159,7 +112,7 @@ enum Command {
     #[command(subcommand)]
     Tokens(tokens::Tokens),
     /// Update the schema of a Postgres database, as the role that owns it.
-    Migrate(database::MigrateArgs),
+    Migrate(admin::migrate::MigrateArgs),
 
     /// Play recorded hands (PHH files, variant FR) through the real service, and compare the results.
     Replay(replay::ReplayArgs),
@@ -188,7 +141,7 @@ enum Command {
 /// # Errors
 /// Any error that stops the command. [`exit_code`] returns the exit code for it.
 pub async fn run(cli: Cli) -> anyhow::Result<u8> {
-    process::forbid_core_dumps()?;
+    serve::process::forbid_core_dumps()?;
     let code = match cli.command {
         Command::Serve(config) => serve::run(&config).await?,
         Command::Health(args) => health::run(&args).await,
@@ -196,7 +149,7 @@ pub async fn run(cli: Cli) -> anyhow::Result<u8> {
         Command::Watch(args) => signals::run_until_signal(Box::pin(watch::run(args))).await?,
         Command::Bots(args) => bots::run(args).await?,
         Command::Replay(args) => signals::run_until_signal(Box::pin(replay::run(args))).await?,
-        Command::Migrate(args) => database::migrate(&args).await?,
+        Command::Migrate(args) => admin::migrate::run(&args).await?,
         Command::Recover(args) => recover::run(&args).await?,
         Command::Void(args) => void::run(&args).await?,
         Command::Keys(keys) => keys::run(&keys).await?,
@@ -213,30 +166,5 @@ pub async fn run(cli: Cli) -> anyhow::Result<u8> {
         Command::Completions(args) => shell::completions(args),
         Command::Man(args) => shell::man(&args)?,
     };
-    Ok(if OUTPUT_FAILED.load(Ordering::Relaxed) { UNAVAILABLE } else { code })
-}
-
-/// Whether somebody must correct the database or its setup first, so that a retry does not help.
-const fn needs_correction(error: &StoreError) -> bool {
-    use StoreError::{Corrupt, KeyRetired, NewerFormat, NotCashier, NotMigrated, Unusable};
-    matches!(error, Corrupt(_) | KeyRetired | NewerFormat { .. } | NotCashier | NotMigrated { .. } | Unusable(_))
-}
-
-/// Whether a retry may succeed: the address is taken, or the disk is full. If a file is missing or cannot be read or
-/// made, the user must correct that first.
-fn is_temporary(error: &std::io::Error) -> bool {
-    use ErrorKind::{AddrInUse, AddrNotAvailable, QuotaExceeded, StorageFull};
-    matches!(error.kind(), AddrInUse | AddrNotAvailable | QuotaExceeded | StorageFull)
-}
-
-/// The exit code for an error: 3 if something is unavailable, 2 if the input cannot be used.
-pub fn exit_code(error: &anyhow::Error) -> u8 {
-    let unavailable = error.chain().any(|cause| {
-        let store = cause.downcast_ref::<StoreError>();
-        store.is_some_and(|error| !needs_correction(error))
-            || cause.downcast_ref().is_some_and(is_temporary)
-            || cause.is::<NoEntropy>()
-            || crate::client::is_unavailable(cause)
-    });
-    if unavailable { UNAVAILABLE } else { UNUSABLE }
+    Ok(if output::OUTPUT_FAILED.load(Ordering::Relaxed) { UNAVAILABLE } else { code })
 }

@@ -9,7 +9,10 @@ use clap::builder::ValueParser;
 use clap::error::{ContextKind, ContextValue, ErrorKind};
 use clap::{Arg, ArgAction, ArgMatches, CommandFactory, FromArgMatches};
 
-use super::{Cli, Command, UNUSABLE, checks, in_words, serve};
+use super::exit::UNUSABLE;
+use super::output::in_words;
+use super::serve::checks;
+use super::{Cli, Command, serve};
 use crate::config::{FileOption, read_file};
 
 /// Reads the command. A usage error ends the process with code 2. The error message quotes the invalid value, unless it

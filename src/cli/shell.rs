@@ -6,7 +6,8 @@ use anyhow::Context;
 use clap::CommandFactory;
 use clap_complete::Shell;
 
-use super::{CLEAN, Cli};
+use super::Cli;
+use super::exit::CLEAN;
 
 /// Options of `completions`.
 #[derive(Clone, Copy, Debug, clap::Args)]

@@ -1,10 +1,11 @@
-//! Ends a command on Ctrl-C (SIGINT), SIGTERM or a closed terminal (SIGHUP), after it has removed its temporary files.
+//! The signals that end a command: Ctrl-C (SIGINT), SIGTERM, and a closed terminal (SIGHUP).
 
 use std::time::Duration;
 use std::{process, thread};
 
 use signal_hook::consts::{SIGHUP, SIGINT, SIGTERM};
 use signal_hook::iterator::Signals;
+use tokio::signal::unix::{SignalKind, signal};
 use tokio::sync::oneshot;
 
 /// How long a command may take to clean up.
@@ -33,4 +34,15 @@ pub async fn run_until_signal(command: impl Future<Output = anyhow::Result<u8>>)
         // The command is dropped before this line runs.
         Ok(code) = signalled => process::exit(code),
     }
+}
+
+/// Ends when the process gets SIGINT or SIGTERM.
+pub(super) fn stop_signal() -> std::io::Result<impl Future<Output = ()> + Send + 'static> {
+    let (mut interrupt, mut terminate) = (signal(SignalKind::interrupt())?, signal(SignalKind::terminate())?);
+    Ok(async move {
+        tokio::select! {
+            _ = interrupt.recv() => {}
+            _ = terminate.recv() => {}
+        }
+    })
 }

@@ -1,0 +1,56 @@
+//! `razz-dealer health`: checks whether a service accepts calls. A process supervisor can use it.
+
+use std::time::Duration;
+
+use anyhow::anyhow;
+use clap::builder::FalseyValueParser;
+
+use crate::cli::args::access::CertificateArgs;
+use crate::cli::exit::{CLEAN, UNAVAILABLE};
+use crate::client::{Address, Health, check_health};
+
+/// How long the service may take to answer.
+const PATIENCE: Duration = Duration::from_secs(2);
+
+/// Options of `health`.
+#[derive(Clone, Debug, clap::Args)]
+pub struct HealthArgs {
+    /// The address of the service, as in `localhost:50051`. If `serve` gets its address from `RAZZ_LISTEN`, this
+    /// command finds it there too.
+    #[arg(long, env = "RAZZ_LISTEN", default_value = "127.0.0.1:50051", value_name = "HOST:PORT")]
+    connect: Address,
+
+    /// Only ask whether the process works, and not whether its database answers. Restart a service if this fails.
+    #[arg(long)]
+    live: bool,
+
+    /// Use TLS. The service can have any certificate, because this command tells it no secrets. If `serve` gets its
+    /// certificate from `RAZZ_TLS_CERTIFICATE`, this command uses TLS too.
+    #[arg(long, env = "RAZZ_TLS_CERTIFICATE", value_parser = FalseyValueParser::new(), hide_env_values = true)]
+    tls: bool,
+
+    /// The certificate of the client.
+    #[command(flatten)]
+    certificate: CertificateArgs,
+}
+
+/// Asks once, and returns the exit code.
+pub(in crate::cli) async fn run(args: &HealthArgs) -> u8 {
+    let asked = async {
+        let health = if args.live { Health::Live } else { Health::Ready };
+        let has_tls = args.tls || args.connect.has_tls();
+        let tls = has_tls.then(|| args.certificate.read()).transpose()?;
+        check_health(&args.connect, tls.as_ref(), health).await
+    };
+    let answer = tokio::time::timeout(PATIENCE, asked).await;
+    match answer.unwrap_or_else(|_| Err(anyhow!("no answer within {} seconds", PATIENCE.as_secs()))) {
+        Ok(()) => {
+            say!("SERVING");
+            CLEAN
+        }
+        Err(error) => {
+            eprintln!("razz-dealer: {}: {error:#}", args.connect);
+            UNAVAILABLE
+        }
+    }
+}

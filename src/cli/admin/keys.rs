@@ -1,0 +1,237 @@
+//! `razz-dealer keys`: manages the keys that encrypt decks in the database.
+
+use std::collections::BTreeMap;
+use std::path::PathBuf;
+
+use anyhow::Context;
+use serde_json::json;
+
+use crate::cli::args::{database, sealing};
+use crate::cli::bytes::in_hex;
+use crate::cli::exit::{CLEAN, FINDING};
+use crate::config::{DatabaseUrl, KeysConfig, PostgresConfig};
+use crate::fairness::{self, KeyId, SealingKeys};
+use crate::keyfile;
+use crate::ledger::HandId;
+use crate::store::{SealedDeck, Store, StoreError, StoredDeck};
+use crate::world::World;
+
+/// How many decks are read at a time.
+const PAGE_SIZE: u32 = 500;
+
+/// The commands for keys.
+#[derive(Clone, Debug, clap::Subcommand)]
+pub enum Keys {
+    /// Create a new key in a file that only its owner can read. An existing file is never changed.
+    New {
+        /// The file.
+        #[arg(value_name = "PATH")]
+        path: PathBuf,
+    },
+    /// List the keys of the decks in a database, and how many decks each key has.
+    List {
+        /// The database, and the available keys.
+        #[command(flatten)]
+        place: Place,
+        /// Print a JSON object.
+        #[arg(long)]
+        json: bool,
+    },
+    /// Encrypt all decks with the first key, if they have another one. Dealers can keep running. You can interrupt and
+    /// repeat this command.
+    Rewrap {
+        /// The database and the keys. The first key encrypts, and all of them can decrypt.
+        #[command(flatten)]
+        place: Place,
+    },
+    /// Retire a key, as the owner of the schema. This fails while a deck needs the key. Afterwards the database rejects
+    /// decks with this key. Only older backups need its file.
+    Retire {
+        /// The database.
+        #[command(flatten)]
+        place: Place,
+        /// The id of the key, as shown by `keys list`: 32 hexadecimal digits.
+        #[arg(value_name = "KEY_ID")]
+        key_id: String,
+    },
+}
+
+/// A database, and the keys for it.
+#[derive(Clone, Debug, clap::Args)]
+pub struct Place {
+    /// The database. For `rewrap` and `retire`, a Postgres URL must have the role that owns the schema.
+    #[arg(long, env = "RAZZ_DATABASE", value_name = "URL", hide_env_values = true)]
+    pub database: String,
+    /// How to use a Postgres database.
+    #[command(flatten)]
+    pub postgres: PostgresConfig,
+    /// The available keys.
+    #[command(flatten)]
+    pub keys: KeysConfig,
+}
+
+impl Place {
+    /// Opens the database, does some work with it, and closes it.
+    async fn with_store<T>(&self, work: impl AsyncFnOnce(&dyn Store) -> anyhow::Result<T>) -> anyhow::Result<T> {
+        let url = DatabaseUrl::parse(&self.database)?;
+        let store = database::open(&url, &self.postgres, false).await?;
+        let result = work(&*store).await;
+        store.close().await;
+        result.with_context(|| format!("database {url}"))
+    }
+
+    fn keys(&self) -> anyhow::Result<Option<SealingKeys>> {
+        sealing::available_keys(&DatabaseUrl::parse(&self.database)?, &self.keys)
+    }
+}
+
+/// Runs the command, and returns the exit code.
+///
+/// # Errors
+/// If a file or database cannot be used.
+pub async fn run(keys: &Keys) -> anyhow::Result<u8> {
+    match keys {
+        Keys::New { path } => {
+            anyhow::ensure!(!path.exists(), "key file {}: it already exists, and was not changed", path.display());
+            let keys = keyfile::load_or_create(path, &World::system())?;
+            say!("{}: key {}", path.display(), keys.current().id());
+            Ok(CLEAN)
+        }
+        Keys::List { place, json } => {
+            let keys = place.keys()?;
+            place.with_store(async |store| list(store, keys.as_ref(), *json).await).await
+        }
+        Keys::Rewrap { place } => {
+            let keys = place.keys()?.context("there is no key to encrypt with; expected --key-file")?;
+            place.with_store(async |store| rewrap(store, &keys).await).await
+        }
+        Keys::Retire { place, key_id } => {
+            // The message does not repeat the text. It could be a secret key that was pasted instead of an id.
+            let id = parse_id(key_id).context("this is not the id of a key; expected 32 hexadecimal digits")?;
+            place.with_store(async |store| retire(store, id).await).await
+        }
+    }
+}
+
+/// Calls `work` with the deck of every hand.
+async fn for_each_deck(
+    store: &dyn Store,
+    mut work: impl AsyncFnMut(&StoredDeck) -> anyhow::Result<()>,
+) -> anyhow::Result<()> {
+    let mut after: Option<HandId> = None;
+    loop {
+        let page = store.decks(after, PAGE_SIZE).await?;
+        let Some(last) = page.last() else { return Ok(()) };
+        after = Some(last.hand);
+        for deck in &page {
+            work(deck).await?;
+        }
+    }
+}
+
+async fn list(store: &dyn Store, keys: Option<&SealingKeys>, as_json: bool) -> anyhow::Result<u8> {
+    let mut counts: BTreeMap<Vec<u8>, (u64, u64)> = BTreeMap::new();
+    for_each_deck(store, async |stored| {
+        let (decks, needed) = counts.entry(stored.deck.key_id.clone()).or_default();
+        *decks += 1;
+        *needed += u64::from(stored.in_use);
+        Ok(())
+    })
+    .await?;
+    let old = store.old_keys().await?;
+    let available: Vec<Vec<u8>> = keys.iter().flat_map(|keys| keys.ids()).map(KeyId::to_vec).collect();
+    for key in old.keys().chain(&available) {
+        counts.entry(key.clone()).or_default();
+    }
+    let mut lines = Vec::new();
+    for (key, (decks, in_use)) in counts {
+        let (id, is_available, is_retired) = (in_hex(&key), available.contains(&key), old.get(&key) == Some(&true));
+        let current = available.first() == Some(&key);
+        let is_free = old.get(&key) == Some(&false) && decks == 0 && !current;
+        if as_json {
+            lines.push(json!({
+                "key_id": id, "decks": decks, "in_use": in_use, "at_hand": is_available,
+                "current": current, "retired": is_retired,
+            }));
+            continue;
+        }
+        let states = [
+            (current, "current"),
+            (is_available && !current, "available"),
+            (!is_available, "not available"),
+            (is_retired, "retired"),
+            (is_free, "no longer needed: it can be retired"),
+        ];
+        let states: Vec<&str> = states.iter().filter(|(applies, _)| *applies).map(|(_, state)| *state).collect();
+        say!("key {id}: decks: {decks}, for open hands: {in_use}; {}", states.join(", "));
+    }
+    if as_json {
+        say!("{}", json!({ "keys": lines }));
+    }
+    Ok(CLEAN)
+}
+
+async fn rewrap(store: &dyn Store, keys: &SealingKeys) -> anyhow::Result<u8> {
+    let (world, current) = (World::system(), keys.current());
+    let (mut encrypted, mut unchanged) = (0_u64, 0_u64);
+    // For each reason: how many decks have failed, and the first of them.
+    let mut failed = BTreeMap::<String, (u64, String)>::new();
+    for_each_deck(store, async |stored| {
+        let StoredDeck { hand, table, number, deck: old, .. } = stored;
+        if old.key_id == current.id().0 {
+            unchanged += 1;
+            return Ok(());
+        }
+        match keys.open(hand.0, *number, &old.sealed) {
+            Ok(secret) => {
+                let sealed = fairness::seal(current, world.random::<24>()?, hand.0, *number, &secret);
+                match store.reseal_deck(*hand, old, &SealedDeck { key_id: current.id().to_vec(), sealed }).await {
+                    Ok(()) => encrypted += 1,
+                    // Somebody else does the same at this moment.
+                    Err(StoreError::Conflict) => unchanged += 1,
+                    Err(error) => return Err(error.into()),
+                }
+            }
+            Err(error) => {
+                let first = || (0, format!("table {table} hand {number}"));
+                failed.entry(format!("key {}: {error}", in_hex(&old.key_id))).or_insert_with(first).0 += 1;
+            }
+        }
+        Ok(())
+    })
+    .await?;
+    say!("{encrypted} decks were encrypted with key {}, and {unchanged} already had it", current.id());
+    for (reason, (decks, first)) in &failed {
+        say!("{decks} decks were not changed, the first is that of {first}: {reason}");
+    }
+    Ok(if failed.is_empty() { CLEAN } else { FINDING })
+}
+
+async fn retire(store: &dyn Store, id: KeyId) -> anyhow::Result<u8> {
+    match store.retire_key(&id.0).await {
+        Ok(()) => {
+            say!("key {id} is retired. No deck uses it. Only older backups need its file.");
+            Ok(CLEAN)
+        }
+        Err(StoreError::KeyNeeded) => {
+            let mut decks = 0_u64;
+            for_each_deck(store, async |stored| {
+                decks += u64::from(stored.deck.key_id == id.0);
+                Ok(())
+            })
+            .await?;
+            say!("key {id} was not retired, because {decks} decks use it. Run `razz-dealer keys rewrap` first.");
+            Ok(FINDING)
+        }
+        Err(StoreError::KeyUnknown) => {
+            say!("key {id} was not retired, because no deck has ever used it. See `razz-dealer keys list`.");
+            Ok(FINDING)
+        }
+        Err(error) => Err(error.into()),
+    }
+}
+
+fn parse_id(text: &str) -> Option<KeyId> {
+    let number = u128::from_str_radix(text, 16).ok().filter(|_| text.len() == 32 && !text.starts_with('+'))?;
+    Some(KeyId(number.to_be_bytes()))
+}

@@ -1,0 +1,9 @@
+//! Commands that operate a service and its database.
+
+pub mod config;
+pub mod health;
+pub mod keys;
+pub(super) mod migrate;
+pub mod recover;
+pub mod tokens;
+pub mod void;

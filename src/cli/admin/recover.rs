@@ -1,0 +1,129 @@
+//! `razz-dealer recover`: lists open hands, and settles those that are due.
+
+use anyhow::Context;
+use uuid::Uuid;
+
+use crate::cli::args::{database, sealing};
+use crate::cli::exit::{CLEAN, FINDING, UNAVAILABLE};
+use crate::config::{DatabaseUrl, KeysConfig, PostgresConfig};
+use crate::dealer::{Dealer, Decks, Waits};
+use crate::fairness::SealingKey;
+use crate::record::Micros;
+use crate::world::World;
+
+/// Options of `recover`.
+#[derive(Clone, Debug, clap::Args)]
+#[command(after_help = "\
+Lists every open hand by its id, and says what it waits for. Then settles the hands that are due: their play is over,
+and the time in `settle_after` of their table has passed. With --dry-run nothing is settled. A running service does the
+same by itself, and each hand is settled only once. A table with damaged records is reported, and the others are still
+settled.
+
+Exit codes: 0 everything is right, 1 a table cannot be read or settled, 2 wrong usage or a database that is not set up
+for this, 3 the database is unavailable.")]
+pub struct RecoverArgs {
+    /// The database, as for `serve`.
+    #[arg(long, env = "RAZZ_DATABASE", value_name = "URL", hide_env_values = true)]
+    pub database: String,
+    /// How to use a Postgres database.
+    #[command(flatten)]
+    pub postgres: PostgresConfig,
+    /// The keys that encrypt the decks. Only tables with `open_decks` need them.
+    #[command(flatten)]
+    pub keys: KeysConfig,
+    /// Only list the hands, and settle nothing.
+    #[arg(long)]
+    pub dry_run: bool,
+}
+
+/// Lists open hands, and settles those that are due.
+///
+/// # Errors
+/// If the database cannot be opened, or fails.
+pub async fn run(args: &RecoverArgs) -> anyhow::Result<u8> {
+    let (url, world) = (DatabaseUrl::parse(&args.database)?, World::system());
+    let keys = match sealing::available_keys(&url, &args.keys)? {
+        Some(keys) => keys,
+        // This command encrypts nothing, and most hands can be settled without the key of their deck.
+        None => SealingKey::new(world.random()?).into(),
+    };
+    let store = database::open(&url, &args.postgres, false).await?;
+    let dealer = Dealer::new(std::sync::Arc::clone(&store), world.clone(), keys, Decks::OsEntropy);
+    let outcome = recover(&dealer, args.dry_run, Micros(world.now())).await;
+    store.close().await;
+    outcome.with_context(|| format!("database {url}"))
+}
+
+async fn recover(dealer: &Dealer, dry_run: bool, now: Micros) -> anyhow::Result<u8> {
+    let (mut after, mut due_hands) = (None, Vec::new());
+    let (mut counts, mut damaged, mut locked) = ([0_u64; 3], 0_u64, 0_u64);
+    loop {
+        let (open, next) = dealer.open_hands(after).await?;
+        for hand in &open {
+            let text = match &hand.waits {
+                Ok(waits) => {
+                    let (kind, text) = describe(*waits, now);
+                    counts[kind] += 1;
+                    match (kind, hand.needs_key) {
+                        (DUE, true) => {
+                            locked += 1;
+                            format!("{text}, but the key of its deck is missing")
+                        }
+                        (DUE, false) => {
+                            due_hands.push((hand.table, hand.hand));
+                            text
+                        }
+                        _ => text,
+                    }
+                }
+                Err(error) => {
+                    damaged += 1;
+                    format!("cannot be read: {error}")
+                }
+            };
+            say!("{}  table {} hand {}: {text}", hand.id, hand.table, hand.hand);
+        }
+        after = next;
+        if after.is_none() {
+            break;
+        }
+    }
+    let [playing, played_out, due] = counts;
+    say!("{playing} wait for a player, {played_out} are played out and wait for Settle, {due} are due");
+    if damaged > 0 {
+        say!("{damaged} cannot be read: run `razz-dealer reconcile` for details");
+    }
+    if locked > 0 {
+        say!("{locked} must open their decks: name the key with --key-file. Without it, only `serve` settles them");
+    }
+    let is_clean = damaged == 0 && locked == 0;
+    if dry_run {
+        say!("0 settled (dry run)");
+        return Ok(if is_clean { CLEAN } else { FINDING });
+    }
+    let round = dealer.settle_due(&due_hands).await?;
+    for (table, hand, error) in &round.failed {
+        say!("table {} hand {hand}: cannot be settled: {error}", Uuid::from_bytes(table.0));
+    }
+    say!("{} settled", round.settled);
+    if round.busy > 0 {
+        say!("{} could not be settled, because their tables were busy: run this command again", round.busy);
+        return Ok(UNAVAILABLE);
+    }
+    Ok(if is_clean && round.failed.is_empty() { CLEAN } else { FINDING })
+}
+
+/// The index of hands that are due.
+const DUE: usize = 2;
+
+/// Describes what a hand waits for. The number is its index in the counts.
+fn describe(waits: Waits, now: Micros) -> (usize, String) {
+    match waits {
+        Waits::Player(seat) => (0, format!("waits for seat {seat}")),
+        Waits::Settle(due) if due > now => {
+            let seconds = (due.0 - now.0) / 1_000_000;
+            (1, format!("played out: due for settlement in {seconds} s"))
+        }
+        Waits::Settle(_) => (DUE, "played out: due for settlement".to_owned()),
+    }
+}

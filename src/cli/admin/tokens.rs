@@ -1,0 +1,124 @@
+//! `razz-dealer tokens`: issues tokens, for platforms without an identity provider.
+
+use std::fs::OpenOptions;
+use std::io::{ErrorKind, Write};
+use std::os::unix::fs::OpenOptionsExt;
+use std::path::{Path, PathBuf};
+
+use anyhow::{Context, ensure};
+use serde_json::{Value, json};
+use tempfile::NamedTempFile;
+use zeroize::Zeroizing;
+
+use crate::cli::exit::CLEAN;
+use crate::engine::Micros;
+use crate::identity::{Caller, Role, SigningKey, TokenKeys, TokenRules};
+use crate::world::World;
+
+/// A day, in microseconds.
+const DAY: i64 = 24 * 60 * 60 * 1_000_000;
+
+/// The commands for tokens.
+#[derive(Clone, Debug, clap::Subcommand)]
+pub enum Tokens {
+    /// Create a key that signs tokens. Keep it secret: whoever has it can issue tokens.
+    NewKey {
+        /// The new file with the secret key. An existing file is not changed.
+        #[arg(value_name = "PRIVATE.pem")]
+        path: PathBuf,
+        /// Add the public key to this file, a JSON Web Key Set. `serve --token-keys` reads it, also while it runs.
+        #[arg(long, value_name = "FILE")]
+        jwks: PathBuf,
+    },
+    /// Print a new token. A single token cannot be revoked. To revoke all tokens of a key, remove it from the key set.
+    Issue(Issue),
+}
+
+/// Options of `tokens issue`.
+#[derive(Clone, Debug, clap::Args)]
+pub struct Issue {
+    /// The file with the secret key.
+    #[arg(long, value_name = "PRIVATE.pem")]
+    key: PathBuf,
+    /// What the caller may do. Repeat the option for several roles. A player has no other role.
+    #[arg(long, value_name = "ROLE", required = true, value_parser = clap::builder::PossibleValuesParser::new(
+        Role::ALL.map(|(_, name)| name)))]
+    role: Vec<String>,
+    /// The name of the caller. It stands in every record that the caller makes. For a player, it is the `player_id`.
+    #[arg(long, value_name = "NAME")]
+    name: String,
+    /// How many days the token is valid.
+    #[arg(long, value_name = "N", default_value_t = 30, value_parser = clap::value_parser!(i64).range(1..=3650))]
+    days: i64,
+    /// The audience of the token (`aud`). It must be the --token-audience of the service.
+    #[arg(long, env = "RAZZ_TOKEN_AUDIENCE", value_name = "AUDIENCE", default_value = "razz-dealer")]
+    audience: String,
+    /// Who issues it: the --token-issuer of the service, if it has one.
+    #[arg(long, env = "RAZZ_TOKEN_ISSUER", value_name = "ISSUER", default_value = "", hide_default_value = true)]
+    issuer: String,
+}
+
+/// Runs the command, and returns the exit code.
+///
+/// # Errors
+/// If a file cannot be used, or the name does not fit the role.
+pub fn run(tokens: &Tokens) -> anyhow::Result<u8> {
+    match tokens {
+        Tokens::NewKey { path, jwks } => new_key(path, jwks),
+        Tokens::Issue(issue) => {
+            say!("{}", issue.token(Micros(World::system().now()))?);
+            Ok(CLEAN)
+        }
+    }
+}
+
+fn new_key(path: &Path, jwks: &Path) -> anyhow::Result<u8> {
+    let key = SigningKey::new(&Zeroizing::new(World::system().random()?)).context("the key cannot be made")?;
+    let mut set = key_set(jwks).with_context(|| format!("key set {}", jwks.display()))?;
+    let keys = set.get_mut("keys").and_then(Value::as_array_mut).context("the key set has no keys")?;
+    keys.push(key.public());
+    let made = OpenOptions::new().write(true).create_new(true).mode(0o600).open(path);
+    let mut file = made.with_context(|| format!("key file {}", path.display()))?;
+    file.write_all(key.pem().as_bytes())?;
+    file.sync_all()?;
+    write_whole(jwks, &format!("{set:#}\n")).with_context(|| format!("key set {}", jwks.display()))?;
+    say!("{}: key {}", path.display(), key.id());
+    say!("{}: now has its public key", jwks.display());
+    Ok(CLEAN)
+}
+
+/// The key set in this file, or a new one.
+fn key_set(path: &Path) -> anyhow::Result<Value> {
+    match std::fs::read(path) {
+        Err(error) if error.kind() == ErrorKind::NotFound => Ok(json!({ "keys": [] })),
+        read => {
+            let text = read?;
+            TokenKeys::read(&text)?;
+            Ok(serde_json::from_slice(&text)?)
+        }
+    }
+}
+
+/// Replaces a file at once, because a service may read it at this moment. Everybody may read it.
+fn write_whole(path: &Path, text: &str) -> anyhow::Result<()> {
+    let folder = path.parent().filter(|folder| !folder.as_os_str().is_empty()).unwrap_or(Path::new("."));
+    let mode = std::os::unix::fs::PermissionsExt::from_mode(0o644);
+    let mut file = tempfile::Builder::new().permissions(mode).tempfile_in(folder)?;
+    file.write_all(text.as_bytes())?;
+    file.as_file().sync_all()?;
+    NamedTempFile::persist(file, path)?;
+    Ok(())
+}
+
+impl Issue {
+    fn token(&self, now: Micros) -> anyhow::Result<String> {
+        let pem = Zeroizing::new(std::fs::read(&self.key).with_context(|| format!("key file {}", self.key.display()))?);
+        let key = SigningKey::read(&pem);
+        let key = key.with_context(|| format!("key file {}: expected a secret Ed25519 key", self.key.display()))?;
+        let roles = self.role.iter().filter_map(|name| Role::named(name)).collect();
+        let caller = Caller::new(&self.name, roles, Some(Micros(now.0 + self.days * DAY)))?;
+        ensure!(!self.audience.is_empty(), "--audience: expected a name, such as razz-dealer");
+        let issuer = Some(self.issuer.clone()).filter(|issuer| !issuer.is_empty());
+        Ok(key.issue(&caller, &TokenRules { audience: self.audience.clone(), issuer }, now)?)
+    }
+}

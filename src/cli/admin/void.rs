@@ -1,0 +1,46 @@
+//! `razz-dealer void`: cancels a hand of a running service.
+
+use uuid::Uuid;
+
+use crate::cli::args::access::AccessArgs;
+use crate::cli::bytes::in_hex;
+use crate::cli::exit::CLEAN;
+use crate::client::Address;
+use crate::pb;
+use crate::world::World;
+
+/// Options of `void`.
+#[derive(Clone, Debug, clap::Args)]
+#[command(after_help = "\
+Every player gets back the chips that they began the hand with. A hand that is already paid cannot be voided. If the
+service checks who calls, the token needs the role `operator`. `razz-dealer recover --dry-run` lists the open hands.
+
+Exit codes: 0 the hand is void, 2 wrong usage or the service refuses it, 3 the service is unavailable.")]
+pub struct VoidArgs {
+    /// The hand's id.
+    #[arg(value_name = "HAND_ID")]
+    pub hand: Uuid,
+    /// Why. Everybody can read it in the hand.
+    #[arg(long, value_name = "TEXT")]
+    pub reason: String,
+    /// The service to ask.
+    #[arg(long, value_name = "HOST:PORT", default_value = "127.0.0.1:50051")]
+    pub connect: Address,
+    /// How to reach a service that uses TLS or checks who calls.
+    #[command(flatten)]
+    pub access: AccessArgs,
+}
+
+/// Voids the hand.
+///
+/// # Errors
+/// If the service refuses it, or is unavailable.
+pub async fn run(args: &VoidArgs) -> anyhow::Result<u8> {
+    let random: [u8; 32] = World::system().random()?;
+    let (hand_id, reason, request_id) = (args.hand.to_string(), args.reason.clone(), in_hex(&random));
+    let ask = pb::VoidHandRequest { hand_id, reason, request_id };
+    let mut client = args.access.connect(&args.connect).await?;
+    let hand = client.dealer.void_hand(ask).await?.into_inner().hand.unwrap_or_default();
+    say!("hand {} is void: {}", hand.hand_id, hand.void_reason);
+    Ok(CLEAN)
+}

@@ -1,0 +1,53 @@
+//! Opens the database of a command.
+
+use std::fs::File;
+use std::io::Read;
+use std::sync::Arc;
+use std::time::Duration;
+
+use anyhow::Context;
+
+use crate::config::{DatabaseUrl, PostgresConfig, PostgresUrl};
+use crate::store::Store;
+use crate::store::postgres::{Migrated, PostgresSettings, PostgresStore, migrate as migrate_schema};
+use crate::store::sqlite::SqliteStore;
+
+/// Opens a database. A missing SQLite file is created if `create` is true.
+pub(in crate::cli) async fn open(
+    url: &DatabaseUrl,
+    config: &PostgresConfig,
+    create: bool,
+) -> anyhow::Result<Arc<dyn Store>> {
+    let context = || format!("database {url}");
+    Ok(match url {
+        DatabaseUrl::Sqlite(path) if !create => {
+            // A missing or unreadable file is a wrong input, not an outage.
+            File::open(path).and_then(|mut file| file.read(&mut [0])).with_context(context)?;
+            Arc::new(SqliteStore::open_existing(path).await.with_context(context)?)
+        }
+        DatabaseUrl::Sqlite(path) => Arc::new(SqliteStore::open(path).await.with_context(context)?),
+        DatabaseUrl::Postgres(url) => Arc::new(PostgresStore::open(settings(url, config)).await.with_context(context)?),
+    })
+}
+
+/// The settings of a Postgres database.
+pub(in crate::cli) fn settings(url: &PostgresUrl, config: &PostgresConfig) -> PostgresSettings {
+    PostgresSettings {
+        connections: config.database_connections,
+        writers: config.database_writers,
+        acquire_timeout: Duration::from_millis(config.database_wait_ms.into()),
+        statement_timeout: Duration::from_millis(config.database_timeout_ms.into()),
+        pooler: config.database_pooler,
+        ..PostgresSettings::of(&url.servers, url.needs_primary)
+    }
+}
+
+/// Updates the schema, as its owner.
+pub(in crate::cli) async fn bring_up_to_date(url: &DatabaseUrl) -> anyhow::Result<Migrated> {
+    let DatabaseUrl::Postgres(owner) = url else {
+        anyhow::bail!("{url}: an SQLite database is updated whenever it is opened; expected postgres://...");
+    };
+    migrate_schema(&PostgresSettings::of(&owner.servers, owner.needs_primary))
+        .await
+        .with_context(|| format!("database {url}"))
+}

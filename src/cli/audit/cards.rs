@@ -1,0 +1,103 @@
+//! `razz-dealer cards`: creates the key of a player, and decrypts the cards for it.
+
+use std::fs::OpenOptions;
+use std::io::Write as _;
+use std::os::unix::fs::OpenOptionsExt;
+use std::path::{Path, PathBuf};
+use std::str::FromStr;
+
+use anyhow::Context;
+use uuid::Uuid;
+use zeroize::Zeroizing;
+
+use crate::cli::bytes::{from_hex, in_base64, in_hex, read_bytes};
+use crate::cli::exit::{CLEAN, FINDING};
+use crate::engine::Seat;
+use crate::fairness::{CardSecret, HandRef, Revealed, take_over};
+use crate::world::World;
+
+/// The commands for the cards of a player.
+#[derive(Clone, Debug, clap::Subcommand)]
+pub enum Cards {
+    /// Create the key of a player. The secret key is written to a file that only its owner can read. The public key is
+    /// printed: use it as `card_key` in `SetCardKey`.
+    NewKey {
+        /// The new file. An existing file is not changed.
+        #[arg(value_name = "PATH")]
+        path: PathBuf,
+    },
+    /// Decrypt down cards with the secret key of the player.
+    Open(Open),
+}
+
+/// Options of `cards open`.
+#[derive(Clone, Debug, clap::Args)]
+pub struct Open {
+    /// The file with the secret key.
+    #[arg(long, value_name = "FILE")]
+    pub key: PathBuf,
+    /// The id of the hand.
+    #[arg(long, value_name = "ID", value_parser = spelled::<Uuid>)]
+    pub hand: Uuid,
+    /// The seat with these cards, 1 to 8.
+    #[arg(long, value_name = "N", value_parser = spelled::<u8>)]
+    pub seat: u8,
+    /// The `sealed_cards` of `GetHand` or `GetCardProofs`, in hexadecimal or in base64.
+    #[arg(long, value_name = "BYTES")]
+    pub sealed: String,
+}
+
+/// Accepts a value only in the form that the service uses.
+fn spelled<T: FromStr + ToString>(text: &str) -> Result<T, String> {
+    let value = text.parse().ok().filter(|value: &T| value.to_string() == text);
+    value.ok_or_else(|| "expected a plain number, or a lower-case UUID with hyphens".to_owned())
+}
+
+/// Runs the command, and returns the exit code.
+///
+/// # Errors
+/// If a file cannot be created or read, or an option is not valid.
+pub fn run(cards: &Cards) -> anyhow::Result<u8> {
+    match cards {
+        Cards::NewKey { path } => new_key(path),
+        Cards::Open(open) => open_cards(open),
+    }
+}
+
+fn new_key(path: &Path) -> anyhow::Result<u8> {
+    let bytes = Zeroizing::new(World::system().random::<32>()?);
+    let text = Zeroizing::new(in_hex(&*bytes) + "\n");
+    let made = OpenOptions::new().write(true).create_new(true).mode(0o600).open(path);
+    let mut file = made.with_context(|| format!("key file {}", path.display()))?;
+    file.write_all(text.as_bytes())?;
+    file.sync_all()?;
+    let public = CardSecret::new(*bytes).card_key();
+    say!("{}: card_key {public:?}", path.display());
+    say!("in JSON: {}", in_base64(public.bytes()));
+    Ok(CLEAN)
+}
+
+fn open_cards(open: &Open) -> anyhow::Result<u8> {
+    let place = || format!("key file {}", open.key.display());
+    let text = Zeroizing::new(std::fs::read_to_string(&open.key).with_context(place)?);
+    let bytes = from_hex(text.strip_suffix('\n').unwrap_or(&text)).filter(|bytes| bytes.len() == 32);
+    let bytes =
+        Zeroizing::new(bytes.with_context(|| format!("{}: expected 64 lower-case hexadecimal digits", place()))?);
+    let mut key = Zeroizing::new([0; 32]);
+    key.copy_from_slice(&bytes);
+    let seat = Seat::new(open.seat).context("--seat: expected a seat from 1 to 8")?;
+    let sealed = read_bytes(&open.sealed).context("--sealed: expected bytes in hexadecimal or in base64")?;
+    let of = HandRef(open.hand.into_bytes());
+    match take_over(&CardSecret::new(*key), of, seat, &sealed) {
+        Ok(cards) => {
+            for Revealed { position, card, salt } in cards {
+                say!("position {position}: {card} salt {}", in_hex(&salt));
+            }
+            Ok(CLEAN)
+        }
+        Err(why) => {
+            say!("{}: {why}", why.name());
+            Ok(FINDING)
+        }
+    }
+}

@@ -1,0 +1,235 @@
+//! `razz-dealer proof`: writes proofs of a hand's cards to files, for `verify` or another verifier.
+
+use std::fs::OpenOptions;
+use std::io::Write;
+use std::os::unix::fs::OpenOptionsExt;
+use std::path::{Path, PathBuf};
+
+use anyhow::Context;
+use serde_json::{Value, json};
+use uuid::Uuid;
+
+use super::verify::FORMAT;
+use crate::cli::args::access::AccessArgs;
+use crate::cli::args::database;
+use crate::cli::bytes::in_hex;
+use crate::cli::exit::{CLEAN, FINDING};
+use crate::client::{Address, Client};
+use crate::config::{DatabaseUrl, PostgresConfig};
+use crate::fairness::{Multiproof, OpenedDeck, OpenedFrom, Revealed};
+use crate::ledger::{HandId, TableId};
+use crate::pb;
+use crate::replay::HandCards;
+use crate::store::Store;
+use crate::world::World;
+
+/// Options of `proof`.
+#[derive(Clone, Debug, clap::Args)]
+#[command(group = clap::ArgGroup::new("source").required(true).args(["connect", "database"]))]
+#[command(group = clap::ArgGroup::new("which").required(true).args(["hand", "table"]))]
+pub struct ProofArgs {
+    /// The address of a service, as in `localhost:50051`. It gives proofs of all cards that the viewer may see.
+    #[arg(long, value_name = "HOST:PORT")]
+    pub connect: Option<Address>,
+    /// How to reach a service that uses TLS.
+    #[command(flatten)]
+    pub access: AccessArgs,
+    /// The URL of a database. It gives proofs of the cards that everybody may see. No key is needed.
+    #[arg(long, value_name = "URL", conflicts_with_all = ["player", "deck"])]
+    pub database: Option<String>,
+    /// How to use a Postgres database.
+    #[command(flatten)]
+    pub postgres: PostgresConfig,
+    /// The hand's id.
+    #[arg(long, value_name = "ID")]
+    pub hand: Option<Uuid>,
+    /// Take the latest hand of the table with this id.
+    #[arg(long, value_name = "ID")]
+    pub table: Option<Uuid>,
+    /// Take the hand with this number at the table. Only with --database.
+    #[arg(long, value_name = "N", requires = "table", conflicts_with = "connect")]
+    pub number: Option<u64>,
+    /// The viewer: a player's id. By default, the proofs are for the public.
+    #[arg(long, value_name = "ID", conflicts_with = "deck")]
+    pub player: Option<String>,
+    /// Open the whole deck for an audit. The auditor and the reason are recorded.
+    #[arg(long, requires = "auditor", requires = "reason")]
+    pub deck: bool,
+    /// The auditor's id.
+    #[arg(long, value_name = "ID", requires = "deck")]
+    pub auditor: Option<String>,
+    /// The reason for the audit.
+    #[arg(long, value_name = "TEXT", requires = "deck")]
+    pub reason: Option<String>,
+    /// The folder for the files. Existing files are not overwritten.
+    #[arg(long, value_name = "DIR")]
+    pub out: PathBuf,
+}
+
+/// The fields that all proofs of a hand have in common.
+struct Head {
+    hand: String,
+    root: Vec<u8>,
+}
+
+impl Head {
+    fn new(hand: Uuid, root: &[u8]) -> Head {
+        say!("root {}", in_hex(root));
+        Head { hand: hand.to_string(), root: root.to_vec() }
+    }
+
+    fn proof(&self, kind: &str, rest: Value) -> Value {
+        let mut proof = json!({
+            "format": FORMAT,
+            "kind": kind,
+            "hand_id": self.hand,
+            "root": in_hex(&self.root),
+        });
+        if let (Value::Object(all), Value::Object(rest)) = (&mut proof, rest) {
+            all.extend(rest);
+        }
+        proof
+    }
+}
+
+/// Writes all available proofs.
+///
+/// # Errors
+/// If the service or the database is unreachable or refuses the request, or if a file cannot be written.
+pub async fn run(args: &ProofArgs) -> anyhow::Result<u8> {
+    let proofs = match (&args.connect, &args.database) {
+        (Some(address), _) if args.deck => opened(args, address).await?,
+        (Some(address), _) => asked(args, address).await?,
+        (None, Some(url)) => recorded(args, url).await?,
+        (None, None) => anyhow::bail!("expected --connect or --database"),
+    };
+    std::fs::create_dir_all(&args.out).with_context(|| format!("folder {}", args.out.display()))?;
+    // Check all of them first, so that no part of the proofs is written.
+    proofs.iter().try_for_each(|(name, _)| must_be_new(&args.out.join(name)))?;
+    for (name, proof) in &proofs {
+        write_new(&args.out.join(name), proof)?;
+        say!("{}", args.out.join(name).display());
+    }
+    if proofs.is_empty() {
+        say!("there are no proofs: the hand is not finished, or it was voided without its key");
+        return Ok(FINDING);
+    }
+    Ok(CLEAN)
+}
+
+type Proofs = Vec<(String, Value)>;
+
+/// The proofs from the record alone.
+async fn recorded(args: &ProofArgs, url: &str) -> anyhow::Result<Proofs> {
+    let url = DatabaseUrl::parse(url)?;
+    let store = database::open(&url, &args.postgres, false).await?;
+    let found = stored(args, &*store).await;
+    store.close().await;
+    let (id, cards) = found.with_context(|| format!("database {url}"))?;
+    let head = Head::new(Uuid::from_bytes(id.0), &cards.bond.root);
+    let hand = cards.proof().map(|proof| ("hand.json".to_owned(), multiproof(&head, &proof)));
+    let deck = cards.opened_deck().map(|deck| ("deck.json".to_owned(), whole_deck(&head, &deck)));
+    Ok(hand.into_iter().chain(deck).collect())
+}
+
+/// The hand that is asked for, as it is stored.
+async fn stored(args: &ProofArgs, store: &dyn Store) -> anyhow::Result<(HandId, HandCards)> {
+    let id = match (args.hand, args.table.map(|table| TableId(table.into_bytes())), args.number) {
+        (Some(hand), ..) => Some(HandId(hand.into_bytes())),
+        (None, Some(table), Some(number)) => store.hand_id(table, number).await?,
+        (None, Some(table), None) => store.table(table).await?.and_then(|table| table.latest).map(|latest| latest.id),
+        (None, None, _) => None,
+    };
+    let id = id.context("there is no such hand")?;
+    let records = store.hand(id).await?.records;
+    anyhow::ensure!(!records.is_empty(), "there is no hand {id}");
+    Ok((id, HandCards::of(id, &records)?))
+}
+
+/// The hand that is asked for, at a service.
+async fn known(args: &ProofArgs, client: &mut Client) -> anyhow::Result<Uuid> {
+    let Some(table) = args.table else { return args.hand.context("expected --hand or --table") };
+    let get = pb::GetTableRequest { table_id: table.to_string(), as_player: String::new() };
+    let hand = client.tables.get_table(get).await?.into_inner().table.and_then(|table| table.hand);
+    Ok(hand.with_context(|| format!("table {table} has no hand yet"))?.hand_id.parse()?)
+}
+
+/// A deck that was opened in the record.
+fn whole_deck(head: &Head, deck: &OpenedDeck) -> Value {
+    let order: Vec<String> = deck.order.iter().map(ToString::to_string).collect();
+    let rest = match &deck.from {
+        OpenedFrom::Script { salts } => json!({ "order": order, "salts_key": in_hex(salts.bytes()) }),
+        OpenedFrom::Seed(seed) => json!({ "order": order, "seed": in_hex(seed.bytes()) }),
+    };
+    head.proof("deck", rest)
+}
+
+fn multiproof(head: &Head, proof: &Multiproof) -> Value {
+    let card = |shown: &Revealed| {
+        let (card, salt) = (shown.card.to_string(), in_hex(&shown.salt));
+        json!({ "position": shown.position, "card": card, "salt": salt })
+    };
+    let nodes: Vec<String> = proof.nodes.iter().map(|node| in_hex(node)).collect();
+    head.proof("hand", json!({ "cards": proof.cards.iter().map(card).collect::<Vec<_>>(), "nodes": nodes }))
+}
+
+/// The proofs that the service gives to a viewer.
+async fn asked(args: &ProofArgs, address: &Address) -> anyhow::Result<Proofs> {
+    let as_player = args.player.clone().unwrap_or_default();
+    let mut client = args.access.connect(address).await?;
+    let hand = known(args, &mut client).await?;
+    let ask = pb::GetCardProofsRequest { hand_id: hand.to_string(), as_player };
+    let told = client.fairness.get_card_proofs(ask).await?.into_inner();
+    let head = Head::new(hand, &told.commitment.unwrap_or_default().deck_root);
+    let mut proofs = Proofs::new();
+    for card in told.cards.iter().filter(|card| !card.card.is_empty()) {
+        let rest = json!({
+            "position": card.position,
+            "card": card.card,
+            "salt": in_hex(&card.salt),
+            "path": nodes(&card.path),
+        });
+        proofs.push((format!("card-{}.json", card.position), head.proof("card", rest)));
+    }
+    Ok(proofs)
+}
+
+/// The whole deck, opened for an audit.
+async fn opened(args: &ProofArgs, address: &Address) -> anyhow::Result<Proofs> {
+    // Check this first, because the record of an opened deck is permanent.
+    must_be_new(&args.out.join("deck.json"))?;
+    let name: [u8; 16] = World::system().random()?;
+    let mut client = args.access.connect(address).await?;
+    let hand = known(args, &mut client).await?;
+    let ask = pb::OpenDeckRequest {
+        hand_id: hand.to_string(),
+        opened_by: args.auditor.clone().unwrap_or_default(),
+        reason: args.reason.clone().unwrap_or_default(),
+        request_id: format!("proof-{}", in_hex(&name)),
+    };
+    let told = client.audits.open_deck(ask).await?.into_inner();
+    let (commitment, order) = (told.commitment.unwrap_or_default(), told.deck);
+    let head = Head::new(hand, &commitment.deck_root);
+    anyhow::ensure!(
+        !commitment.seed.is_empty(),
+        "the deck was not shuffled but scripted, so there is no seed to check"
+    );
+    let rest = json!({ "order": order, "seed": in_hex(&commitment.seed) });
+    Ok(vec![("deck.json".to_owned(), head.proof("deck", rest))])
+}
+
+fn nodes(nodes: &[Vec<u8>]) -> Vec<String> {
+    nodes.iter().map(|node| in_hex(node)).collect()
+}
+
+fn must_be_new(path: &Path) -> anyhow::Result<()> {
+    anyhow::ensure!(!path.exists(), "file {}: it already exists, and is not overwritten", path.display());
+    Ok(())
+}
+
+fn write_new(path: &Path, proof: &Value) -> anyhow::Result<()> {
+    let place = || format!("file {}", path.display());
+    // It can have cards that others must not see.
+    let mut file = OpenOptions::new().write(true).create_new(true).mode(0o600).open(path).with_context(place)?;
+    file.write_all(format!("{proof:#}\n").as_bytes()).with_context(place)
+}

@@ -1,0 +1,254 @@
+//! `razz-dealer load`: plays many tables at once through the real service, and measures it.
+
+use std::io::{self, BufRead};
+use std::mem;
+use std::path::PathBuf;
+use std::sync::Arc;
+use std::time::Duration;
+
+use anyhow::Context;
+use tokio::task::spawn_blocking;
+
+use crate::cli::args::access::AccessArgs;
+use crate::cli::args::database;
+use crate::cli::exit::{CLEAN, FINDING};
+use crate::client::Address;
+use crate::config::{DatabaseUrl, PostgresConfig};
+use crate::dealer::Decks;
+use crate::lab::embedded::Embedded;
+use crate::lab::load::{Length, Plan, Players, ServiceThreads, WatchPlan, Watchers};
+use crate::store::Store;
+use crate::store::postgres::{PostgresSettings, PostgresStore};
+use crate::world::World;
+
+/// Options of `load`.
+#[derive(Clone, Debug, clap::Args)]
+#[command(group(clap::ArgGroup::new("length").required(true)))]
+#[expect(clippy::struct_excessive_bools, reason = "each is an option of the command")]
+pub struct LoadArgs {
+    /// The services to call. Each call goes to one of them, chosen at random. Never use a production service: the
+    /// tables and chips stay in its database forever. Without this option, a service is started in this process.
+    #[arg(long, value_name = "HOST:PORT", value_delimiter = ',', conflicts_with = "database")]
+    connect: Vec<Address>,
+
+    /// How to reach a service that uses TLS.
+    #[command(flatten)]
+    access: AccessArgs,
+
+    /// The database of the service in this process: `sqlite:PATH` or `postgres://...`. The default is a temporary one.
+    #[arg(long, value_name = "URL")]
+    database: Option<String>,
+
+    /// How to use a Postgres database.
+    #[command(flatten)]
+    postgres: PostgresConfig,
+
+    /// Use a separate Postgres transaction for each command, to compare with the usual shared ones.
+    #[arg(long, requires = "database")]
+    one_by_one: bool,
+
+    /// The number of tables. Each has six players and one caller, who plays for all of them.
+    #[arg(long, value_name = "N", value_parser = clap::value_parser!(u32).range(1..=1_000_000))]
+    tables: u32,
+
+    /// Give the players 30 seconds to act, and a time bank, so that the service has a clock to keep for each table.
+    #[arg(long)]
+    timed: bool,
+
+    /// Play this many actions a second, at all tables together. Without it, each caller acts as soon as it can.
+    #[arg(long, value_name = "N", value_parser = clap::value_parser!(u32).range(1..=1_000_000))]
+    rate: Option<u32>,
+
+    /// Do not play, but let this many watchers follow the newest tables, and measure how late they get each update. Run
+    /// it beside a `load` that plays, ideally on another machine whose clock agrees with the database's. It uses the
+    /// options --connect, --tables, --seconds, --warm-up and --repeat. If there are too few tables, it waits a minute
+    /// for more.
+    #[arg(long, value_name = "N", value_parser = clap::value_parser!(u32).range(1..=1_000_000))]
+    #[arg(requires = "connect", conflicts_with_all = ["database", "one_by_one", "hands", "timed", "rate"])]
+    #[arg(conflicts_with_all = ["seed", "journal", "echo", "scratch"])]
+    watchers: Option<u32>,
+
+    /// Play for this many seconds. The last hands may stay unfinished.
+    #[arg(long, value_name = "S", group = "length", value_parser = clap::value_parser!(u32).range(1..=86_400))]
+    seconds: Option<u32>,
+
+    /// Play this many complete hands at each table.
+    #[arg(long, value_name = "H", group = "length", value_parser = clap::value_parser!(u64).range(1..))]
+    hands: Option<u64>,
+
+    /// Seeds the random choices: the players' actions, and the service for each call.
+    #[arg(long, value_name = "N", default_value_t = 1)]
+    seed: u64,
+
+    /// Play for this many seconds before the measurement begins. The default is 1 with --seconds, and 0 with --hands.
+    #[arg(long, value_name = "S", value_parser = clap::value_parser!(u32).range(0..=86_400))]
+    warm_up: Option<u32>,
+
+    /// Measure once for each line on the standard input, always at the same tables. Each measurement has its own
+    /// warm-up. Nobody plays in between, but the clocks of --timed keep running. Errors and retries are counted from
+    /// the start. With --json, each report of the players also has a histogram.
+    #[arg(long, conflicts_with_all = ["echo", "scratch"])]
+    repeat: bool,
+
+    /// Append a line `TABLE HAND PLAYER REQUEST_ID` to this file for each acknowledged command.
+    #[arg(long, value_name = "FILE")]
+    journal: Option<PathBuf>,
+
+    /// Also measure a service that does nothing, with the same number of callers and responses of the same size.
+    #[arg(long, conflicts_with = "hands")]
+    echo: bool,
+
+    /// Also measure a service that only commits a record for each call, in this database. Use an empty one, because the
+    /// records stay, and the role that owns its schema.
+    #[arg(long, value_name = "URL", conflicts_with = "hands")]
+    scratch: Option<String>,
+
+    /// Print the report as a JSON object.
+    #[arg(long)]
+    json: bool,
+}
+
+/// Plays, measures and prints the report.
+///
+/// # Errors
+/// If the service cannot be started, or does not answer for a minute.
+pub async fn run(args: LoadArgs) -> anyhow::Result<u8> {
+    let clock = World::system();
+    if let Some(watchers) = args.watchers {
+        return run_watchers(&args, watchers, clock).await;
+    }
+    let threads = ServiceThreads::start()?;
+    let service = if args.connect.is_empty() {
+        let (args, clock) = (args.clone(), clock.clone());
+        Some(threads.run(async move { start(&args, clock).await }).await?)
+    } else {
+        None
+    };
+    let scratch = match args.scratch.clone() {
+        Some(url) => {
+            let config = args.postgres.clone();
+            Some(threads.run(async move { open_scratch(&url, &config).await }).await?)
+        }
+        None => None,
+    };
+    let length = match (args.seconds, args.hands) {
+        (Some(seconds), _) => Length::Seconds(seconds),
+        (None, hands) => Length::Hands(hands.unwrap_or_default()),
+    };
+    let addresses = match &service {
+        Some(service) => vec![service.addr().into()],
+        None => addresses(&args)?,
+    };
+    let plan = Plan {
+        addresses,
+        tables: args.tables,
+        timed: args.timed,
+        rate: args.rate,
+        length,
+        seed: args.seed,
+        warm_up: args.warm_up,
+        journal: args.journal.clone(),
+        echo: args.echo,
+        scratch: scratch.clone(),
+    };
+    let code = run_players(&args, plan, clock).await;
+    let stopped = match service {
+        Some(service) => service.shut_down().await,
+        None => Ok(()),
+    };
+    if let Some(scratch) = scratch {
+        scratch.close().await;
+    }
+    // If both failed, the first error is the cause.
+    code.and_then(|code| stopped.map(|()| code))
+}
+
+async fn run_players(args: &LoadArgs, plan: Plan, clock: World) -> anyhow::Result<u8> {
+    let mut players = Players::seat(plan, clock).await?;
+    let (mut rounds, mut code) = (Rounds::new(args.repeat), CLEAN);
+    while rounds.next().await? {
+        let report = players.measure().await?;
+        let mut json = report.json();
+        if args.repeat {
+            json["latency_histogram_us"] = serde_json::json!(report.histogram());
+        }
+        say!("{}", if args.json { json.to_string() } else { report.text() });
+        code = if report.has_errors() { FINDING } else { code };
+    }
+    Ok(code)
+}
+
+async fn run_watchers(args: &LoadArgs, watchers: u32, clock: World) -> anyhow::Result<u8> {
+    let plan = WatchPlan {
+        addresses: addresses(args)?,
+        tables: args.tables as usize,
+        watchers: watchers as usize,
+        warm_up: Duration::from_secs(args.warm_up.unwrap_or(1).into()),
+        length: Duration::from_secs(args.seconds.unwrap_or_default().into()),
+    };
+    let watchers = Watchers::connect(plan, clock).await?;
+    let (mut rounds, mut code) = (Rounds::new(args.repeat), CLEAN);
+    while rounds.next().await? {
+        let report = watchers.measure().await?;
+        say!("{}", if args.json { report.json().to_string() } else { report.text() });
+        code = if report.has_errors() { FINDING } else { code };
+    }
+    Ok(code)
+}
+
+/// How often to measure.
+enum Rounds {
+    Once,
+    Done,
+    ForEachLine,
+}
+
+impl Rounds {
+    fn new(repeat: bool) -> Rounds {
+        if !repeat {
+            return Rounds::Once;
+        }
+        eprintln!("Ready. Press Enter to measure, or Ctrl-D to end.");
+        Rounds::ForEachLine
+    }
+
+    /// Waits for the next round. Returns false after the last one.
+    async fn next(&mut self) -> anyhow::Result<bool> {
+        if !matches!(self, Rounds::ForEachLine) {
+            return Ok(matches!(mem::replace(self, Rounds::Done), Rounds::Once));
+        }
+        let line = spawn_blocking(|| io::stdin().lock().skip_until(b'\n'));
+        Ok(line.await?.context("the standard input cannot be read")? > 0)
+    }
+}
+
+fn addresses(args: &LoadArgs) -> anyhow::Result<Vec<Address>> {
+    args.connect.iter().map(|address| args.access.to(address)).collect()
+}
+
+/// Starts the service in this process.
+async fn start(args: &LoadArgs, clock: World) -> anyhow::Result<Embedded> {
+    match &args.database {
+        Some(url) => Embedded::start_with_store(open(url, args).await?, clock, Decks::OsEntropy).await,
+        None => Embedded::start(clock, Decks::OsEntropy).await,
+    }
+}
+
+async fn open_scratch(url: &str, config: &PostgresConfig) -> anyhow::Result<Arc<dyn Store>> {
+    let url = DatabaseUrl::parse(url)?;
+    if let DatabaseUrl::Postgres(_) = url {
+        database::bring_up_to_date(&url).await?;
+    }
+    database::open(&url, config, true).await
+}
+
+async fn open(url: &str, args: &LoadArgs) -> anyhow::Result<Arc<dyn Store>> {
+    let url = DatabaseUrl::parse(url)?;
+    match &url {
+        DatabaseUrl::Postgres(server) if args.one_by_one => {
+            let settings = PostgresSettings { batches: false, ..database::settings(server, &args.postgres) };
+            Ok(Arc::new(PostgresStore::open(settings).await.with_context(|| format!("database {url}"))?))
+        }
+        _ => database::open(&url, &args.postgres, true).await,
+    }
+}

@@ -1,0 +1,96 @@
+//! `razz-dealer rng-report`: shuffles millions of times as the service does, and tests the results statistically.
+
+use std::fs::File;
+use std::io::Write;
+use std::path::{Path, PathBuf};
+
+use anyhow::Context;
+use indicatif::{ProgressBar, ProgressDrawTarget, ProgressStyle};
+
+use crate::cli::exit::{CLEAN, FINDING};
+use crate::fairness::Seed;
+use crate::lab::shuffles::{HOW_TO_READ, Report, cards, examine, numbered_seed, svg};
+use crate::world::{NoEntropy, World};
+
+/// Options of `rng-report`.
+#[derive(Clone, Debug, clap::Args)]
+pub struct RngReportArgs {
+    /// The number of shuffles, at least 100,000. Fewer are not enough for the tests.
+    #[arg(long, value_name = "N", default_value_t = 10_000_000, value_parser = at_least(MIN_SHUFFLES))]
+    shuffles: u64,
+
+    /// Use seeds that are made from this number, so that the report can be repeated.
+    #[arg(long, value_name = "N", conflicts_with = "os")]
+    seed: Option<u64>,
+
+    /// Use random seeds from the operating system, like the service. This is the default.
+    #[arg(long)]
+    os: bool,
+
+    /// Draw how often each card was at each position, and write the picture to this SVG file.
+    #[arg(long, value_name = "FILE.svg", value_parser = svg_path)]
+    picture: Option<PathBuf>,
+
+    /// Print the report as a JSON object.
+    #[arg(long)]
+    json: bool,
+}
+
+const MIN_SHUFFLES: u64 = 100_000;
+
+fn at_least(minimum: u64) -> clap::builder::RangedU64ValueParser {
+    clap::value_parser!(u64).range(minimum..)
+}
+
+fn svg_path(path: &str) -> Result<PathBuf, String> {
+    let path = PathBuf::from(path);
+    let is_svg = path.extension().is_some_and(|extension| extension.eq_ignore_ascii_case("svg"));
+    if is_svg { Ok(path) } else { Err("the picture is an SVG file, so its name must end in .svg".to_owned()) }
+}
+
+/// Shuffles, tests and prints the report.
+///
+/// # Errors
+/// If there is no randomness, or the picture cannot be written.
+pub fn run(args: &RngReportArgs) -> anyhow::Result<u8> {
+    // The shuffles take a while, so a file that cannot be written is reported before them.
+    let create = |path: &PathBuf| File::create(path).with_context(|| describe(path));
+    let file = args.picture.as_ref().map(create).transpose()?;
+    let (world, bar) = (World::system(), progress_bar(args.shuffles));
+    let deal = |hand| match args.seed {
+        Some(seed) => Ok(cards(&numbered_seed(seed, hand))),
+        None => world.random().map(|bytes| cards(&Seed::new(bytes))),
+    };
+    let report: Result<Report, NoEntropy> = examine(args.shuffles, deal, |hands| bar.inc(hands));
+    bar.finish_and_clear();
+    let report = report?;
+    if let (Some(path), Some(mut file)) = (&args.picture, file) {
+        file.write_all(svg(&report).as_bytes()).with_context(|| describe(path))?;
+    }
+    let seeds = args.seed.map_or("from the operating system".to_owned(), |seed| format!("from the number {seed}"));
+    if args.json {
+        say!("{}", report.json(&seeds));
+    } else {
+        say!("{}", report.text(&seeds));
+        if let Some(path) = &args.picture {
+            say!("\n{}: {HOW_TO_READ}", describe(path));
+        }
+    }
+    Ok(report_code(&report))
+}
+
+/// The exit code of a report.
+pub fn report_code(report: &Report) -> u8 {
+    if report.passes() { CLEAN } else { FINDING }
+}
+
+fn describe(path: &Path) -> String {
+    format!("picture {}", path.display())
+}
+
+/// Creates a progress bar. It is only shown on a terminal.
+fn progress_bar(shuffles: u64) -> ProgressBar {
+    let bar = ProgressBar::with_draw_target(Some(shuffles), ProgressDrawTarget::stderr());
+    let style = ProgressStyle::with_template("{bar:40} {pos}/{len} shuffles, {elapsed}");
+    bar.with_style(style.unwrap_or_else(|_| ProgressStyle::default_bar()))
+}

@@ -1,0 +1,27 @@
+//! What commands print.
+
+use std::fmt;
+use std::io::{ErrorKind, Write};
+use std::sync::atomic::{AtomicBool, Ordering};
+
+use crate::client::answer_in;
+
+/// Whether a line could not be written.
+pub(super) static OUTPUT_FAILED: AtomicBool = AtomicBool::new(false);
+
+/// Prints a line. If nobody reads the output any more, as with `| head`, this is not an error and the command
+/// continues. If the line cannot be written, for example because the disk is full, the exit code is 3.
+pub(super) fn print(line: fmt::Arguments<'_>) {
+    if let Err(error) = writeln!(std::io::stdout(), "{line}")
+        && error.kind() != ErrorKind::BrokenPipe
+        && !OUTPUT_FAILED.swap(true, Ordering::Relaxed)
+    {
+        eprintln!("razz-dealer: the output cannot be written: {error}");
+    }
+}
+
+/// An error and its causes. Of an answer of a service, only the message.
+pub fn in_words(error: &anyhow::Error) -> String {
+    let words = error.chain().map(|cause| answer_in(cause).unwrap_or_else(|| cause.to_string()));
+    words.collect::<Vec<_>>().join(": ")
+}

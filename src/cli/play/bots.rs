@@ -1,0 +1,105 @@
+//! `razz-dealer bots`: fills a table of a running service with simple players.
+
+use std::time::Duration;
+
+use tokio::sync::oneshot;
+
+use crate::cli::args::access::AccessArgs;
+use crate::cli::exit::CLEAN;
+use crate::cli::signals::stop_signal;
+use crate::client::{Address, Client};
+use crate::lab::bots::{Plan, TableBots, room_for};
+use crate::pb;
+use crate::world::World;
+
+/// The usual exit code after Ctrl-C.
+const INTERRUPTED: i32 = 130;
+
+/// Options of `bots`.
+#[derive(Clone, Debug, clap::Args)]
+pub struct BotsArgs {
+    /// The id of the table. Without it, a new table is made.
+    #[arg(value_name = "TABLE")]
+    table: Option<String>,
+    /// The number of bots. Bots from an earlier run that still have a seat are included. The others take free seats.
+    #[arg(long, value_name = "N", default_value_t = 5, value_parser = clap::value_parser!(u8).range(1..=8))]
+    players: u8,
+    /// How many chips each bot brings. If its wallet has too few, it gets a deposit. The default is 50 big bets.
+    #[arg(long, value_name = "CHIPS", value_parser = clap::value_parser!(i64).range(1..))]
+    buy_in: Option<i64>,
+    /// How long a bot thinks, in seconds. 0 is as fast as possible.
+    #[arg(long, value_name = "SECONDS", default_value = "1.5", value_parser = seconds)]
+    pace: Duration,
+    /// The address of the service, as in `localhost:50051`.
+    #[arg(long, env = "RAZZ_LISTEN", default_value = "127.0.0.1:50051", value_name = "HOST:PORT")]
+    connect: Address,
+    /// How to reach a service that uses TLS.
+    #[command(flatten)]
+    access: AccessArgs,
+}
+
+fn seconds(text: &str) -> Result<Duration, String> {
+    let pace = text.parse().ok().and_then(|seconds| Duration::try_from_secs_f64(seconds).ok());
+    pace.filter(|pace| pace.as_secs() <= 3600).ok_or_else(|| "expected seconds, such as 0.5".to_owned())
+}
+
+/// Plays until a signal ends the command.
+///
+/// # Errors
+/// If the service cannot be reached at the start, or refuses something.
+pub(in crate::cli) async fn run(args: BotsArgs) -> anyhow::Result<u8> {
+    let world = World::system();
+    let mut client = args.access.connect(&args.connect).await?;
+    let wanted = usize::from(args.players);
+    let (table_id, players) = match args.table {
+        Some(table_id) => {
+            let get = pb::GetTableRequest { table_id: table_id.clone(), as_player: String::new() };
+            let table = client.tables.get_table(get).await?.into_inner().table.unwrap_or_default();
+            (table_id, room_for(&table, wanted).map_err(anyhow::Error::msg)?)
+        }
+        None => (new_table(&mut client, &world).await?, wanted),
+    };
+    if players < wanted {
+        say!("There is no seat for more than {players} of the {wanted} bots.");
+    }
+    let bots = if players == 1 { "1 bot plays".to_owned() } else { format!("{players} bots play") };
+    let options = args.access.command_line(&args.connect);
+    say!("{bots} at table {table_id}. To watch: razz-dealer watch {table_id} {options}");
+    say!("Press Ctrl-C to make them leave with their chips.");
+    let plan = Plan { table_id, players, buy_in: args.buy_in, pace: args.pace };
+    let bots = TableBots::new(client, plan, u64::from_be_bytes(world.random()?));
+    let (first, stop) = (stop_signal()?, oneshot::channel());
+    tokio::spawn(async move {
+        first.await;
+        say!("The bots are leaving. Those in a hand fold, and get their chips when it is over.");
+        // An error means that the bots have ended by themselves.
+        let _ = stop.0.send(());
+        // If the service does not answer, somebody may not want to wait.
+        if let Ok(second) = stop_signal() {
+            second.await;
+            std::process::exit(INTERRUPTED);
+        }
+    });
+    let stop = async { stop.1.await.unwrap_or_default() };
+    bots.play(stop, |lost| eprintln!("razz-dealer: no connection, trying again: {}", lost.message)).await?;
+    Ok(CLEAN)
+}
+
+async fn new_table(client: &mut Client, world: &World) -> anyhow::Result<String> {
+    let settings = pb::TableSettings {
+        display_name: "Bots".to_owned(),
+        time_to_act: Some(prost_types::Duration { seconds: 30, nanos: 0 }),
+        stakes: Some(pb::Stakes { small_bet: 20, ..pb::Stakes::default() }),
+        rules: Some(pb::HouseRules { preset: pb::RulesPreset::FullTilt.into(), ..pb::HouseRules::default() }),
+        rake: Some(pb::Rake { none: true, ..pb::Rake::default() }),
+        ..pb::TableSettings::default()
+    };
+    let table_id = uuid::Uuid::from_bytes(world.uuid_v7(world.now())?).to_string();
+    let create = pb::CreateTableRequest {
+        table_id: table_id.clone(),
+        settings: Some(settings),
+        request_id: "create".to_owned(),
+    };
+    client.tables.create_table(create).await?;
+    Ok(table_id)
+}

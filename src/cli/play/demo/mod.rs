@@ -1,0 +1,161 @@
+//! `razz-dealer demo`: plays one hand through the real service over a socket, and prints it street by street.
+
+mod story;
+
+use std::sync::Arc;
+
+use anyhow::{Context, anyhow};
+
+use crate::audit;
+use crate::cli::exit::{CLEAN, FINDING};
+use crate::client::{Client, view_of};
+use crate::dealer::Decks;
+use crate::engine::View;
+use crate::lab::embedded::Embedded;
+use crate::lab::players::{self, Bots};
+use crate::ledger::TableId;
+use crate::pb::{self, Coded};
+use crate::world::World;
+
+/// Options of `demo`.
+#[derive(Clone, Copy, Debug, clap::Args)]
+pub struct DemoArgs {
+    /// Always play the same cards and actions for this number. Without it, the deck is random.
+    #[arg(long, value_name = "N")]
+    seed: Option<u64>,
+}
+
+/// The players and their chips. Two stacks are short, so that there may be side pots.
+const PLAYERS: [(&str, i64); 6] =
+    [("Ada", 400), ("Bela", 400), ("Chen", 130), ("Dora", 400), ("Emil", 70), ("Fay", 400)];
+/// What each player brings from outside.
+const DEPOSIT: i64 = 1000;
+const SMALL_BET: i64 = 20;
+const TABLE: &str = "0198c0de-0000-7000-8000-000000000001";
+/// With a seed, the clock begins at this time in microseconds, and every reading adds a millisecond.
+const SEEDED_START: i64 = 1_750_000_000_000_000;
+
+/// Plays the hand and prints it.
+///
+/// # Errors
+/// If the service cannot be started or fails.
+pub async fn run(args: DemoArgs) -> anyhow::Result<u8> {
+    let (world, decks, players_seed) = if let Some(seed) = args.seed {
+        let decks = Decks::Scripted(Arc::new(move |_, hand| Some(players::deck(seed, hand))));
+        (World::scripted(SEEDED_START, 1000, seed), decks, seed)
+    } else {
+        let world = World::system();
+        let seed = u64::from_be_bytes(world.random()?);
+        (world, Decks::OsEntropy, seed)
+    };
+    let service = Embedded::start(world, decks).await?;
+    let mut demo = Demo { client: Client::connect(service.addr()).await?, bots: Bots::new(players_seed), requests: 0 };
+    demo.seat_players().await?;
+    demo.play().await?;
+    let balanced = demo.print_balances().await?;
+    let table = TableId(uuid::Uuid::try_parse(TABLE)?.into_bytes());
+    let record = audit::verify_table(service.store(), table).await;
+    service.shut_down().await?;
+    Ok(story::record(&record, balanced))
+}
+
+struct Demo {
+    client: Client,
+    bots: Bots,
+    /// How many requests there were.
+    requests: u32,
+}
+
+impl Demo {
+    fn request_id(&mut self) -> String {
+        self.requests += 1;
+        format!("demo-{}", self.requests)
+    }
+
+    async fn seat_players(&mut self) -> anyhow::Result<()> {
+        let settings = pb::TableSettings {
+            stakes: Some(pb::Stakes { small_bet: SMALL_BET, ..pb::Stakes::default() }),
+            rules: Some(pb::HouseRules { preset: pb::RulesPreset::FullTilt.into(), ..pb::HouseRules::default() }),
+            rake: Some(pb::Rake { amount: 1, step: 20, none_on_third_street: true, ..pb::Rake::default() }),
+            ..pb::TableSettings::default()
+        };
+        let (table_id, request_id) = (TABLE.to_owned(), self.request_id());
+        let create = pb::CreateTableRequest { table_id, settings: Some(settings), request_id };
+        let table =
+            self.client.tables.create_table(create).await?.into_inner().table.context("the answer has no table")?;
+        story::table(&table);
+        for (seat, (name, chips)) in (1..).zip(PLAYERS) {
+            let (player_id, request_id) = (name.to_lowercase(), self.request_id());
+            let deposit = pb::DepositRequest { player_id: player_id.clone(), amount: DEPOSIT, request_id };
+            self.client.wallets.deposit(deposit).await?;
+            let (table_id, request_id) = (TABLE.to_owned(), self.request_id());
+            let sit = pb::TakeSeatRequest { table_id, player_id, buy_in: chips, seat, request_id };
+            self.client.tables.take_seat(sit).await?;
+            say!("  Seat {seat}: {name} sits down with {chips}.");
+        }
+        Ok(())
+    }
+
+    async fn play(&mut self) -> anyhow::Result<()> {
+        let (table_id, request_id) = (TABLE.to_owned(), self.request_id());
+        let deal = pb::DealRequest { table_id, hand_number: 1, request_id };
+        let mut hand = self.client.dealer.deal(deal).await?.into_inner().hand.context("the answer has no hand")?;
+        let mut view = read(&hand)?;
+        story::dealt(&view);
+        while let Some(turn) = hand.turn.take() {
+            let own = self.hand_of(&hand.hand_id, &turn.player_id).await?;
+            let (seat, action) = self.bots.choose(&own).context("the player has no legal action")?;
+            let offer = view.legal.offer(action).context("the player chose an action that is not legal")?;
+            let act = pb::ActRequest {
+                hand_id: hand.hand_id,
+                player_id: turn.player_id,
+                action: action.code(),
+                expected_seq: hand.seq,
+                request_id: self.request_id(),
+                as_player: String::new(),
+            };
+            hand = self.client.dealer.act(act).await?.into_inner().hand.context("the answer has no hand")?;
+            let next = read(&hand)?;
+            story::action(&view, seat, offer, &next);
+            view = next;
+        }
+        story::settled(&view, &hand.result);
+        Ok(())
+    }
+
+    /// Loads the hand as one of its players sees it.
+    async fn hand_of(&mut self, hand: &str, player: &str) -> anyhow::Result<View> {
+        let get = pb::GetHandRequest { hand_id: hand.to_owned(), as_player: player.to_owned() };
+        read(&self.client.dealer.get_hand(get).await?.into_inner().hand.context("the answer has no hand")?)
+    }
+
+    /// Collects the rake, and prints where all chips are. Returns whether they are as many as were deposited.
+    async fn print_balances(&mut self) -> anyhow::Result<bool> {
+        let collect = pb::CollectRakeRequest { table_id: TABLE.to_owned(), request_id: self.request_id() };
+        let house = self.client.wallets.collect_rake(collect).await?.into_inner().wallet.unwrap_or_default().balance;
+        let get = pb::GetTableRequest { table_id: TABLE.to_owned(), as_player: String::new() };
+        let table = self.client.tables.get_table(get).await?.into_inner().table.unwrap_or_default();
+        say!("\nWhere the chips are");
+        let mut sum = house;
+        for (seat, (name, _)) in (1..).zip(PLAYERS) {
+            let get = pb::GetWalletRequest { player_id: name.to_lowercase() };
+            let wallet = self.client.wallets.get_wallet(get).await?.into_inner().wallet.unwrap_or_default().balance;
+            let stack = table.players.iter().find(|found| found.seat == seat).map_or(0, |found| found.chips);
+            say!("  {name:<6}{wallet:>6} in the wallet{stack:>6} at the table");
+            sum += wallet + stack;
+        }
+        let deposited = DEPOSIT * i64::try_from(PLAYERS.len())?;
+        say!("  House {house:>6} of rake");
+        say!("  All   {sum:>6}, and {deposited} were deposited");
+        Ok(sum == deposited)
+    }
+}
+
+fn read(hand: &pb::Hand) -> anyhow::Result<View> {
+    view_of(hand).ok_or_else(|| anyhow!("the service sent a hand that cannot be read"))
+}
+
+/// The exit code of the demo.
+const fn exit_code(is_right: bool) -> u8 {
+    if is_right { CLEAN } else { FINDING }
+}

@@ -1,0 +1,5 @@
+//! Commands that play at a table, or watch one.
+
+pub mod bots;
+pub mod demo;
+pub mod watch;

@@ -1,0 +1,136 @@
+//! `razz-dealer watch`: shows a table of a running service, live.
+
+pub mod draw;
+mod screen;
+mod seats;
+pub mod text;
+
+use std::io::{ErrorKind, Write};
+use std::time::Duration;
+
+use anyhow::Context;
+use signal_hook::consts::SIGTSTP;
+use tokio::signal::unix::{SignalKind, signal};
+use tokio::sync::mpsc::Receiver;
+
+use crate::cli::args::access::AccessArgs;
+use crate::cli::exit::CLEAN;
+use crate::client::{Address, Client, Failed, follow};
+use crate::pb;
+use crate::world::Stopwatch;
+use draw::{Scene, draw};
+use screen::Screen;
+use text::{Line, Style};
+
+/// How often the screen is drawn again while nothing happens, so that the clock runs.
+const FRAME: Duration = Duration::from_millis(200);
+/// How many events are kept for the screen.
+const EVENTS: usize = 200;
+
+/// Options of `watch`.
+#[derive(Clone, Debug, clap::Args)]
+pub struct WatchArgs {
+    /// The id of the table. The default is the newest open one.
+    #[arg(value_name = "TABLE")]
+    table: Option<String>,
+    /// Also show the down cards that this player may see.
+    #[arg(long, value_name = "PLAYER", default_value = "", hide_default_value = true)]
+    as_player: String,
+    /// The address of the service, as in `localhost:50051`.
+    #[arg(long, env = "RAZZ_LISTEN", default_value = "127.0.0.1:50051", value_name = "HOST:PORT")]
+    connect: Address,
+    /// How to reach a service that uses TLS.
+    #[command(flatten)]
+    access: AccessArgs,
+}
+
+type Updates = Receiver<Result<pb::WatchTableResponse, Failed>>;
+
+/// Shows the table until a signal ends the command.
+///
+/// # Errors
+/// If the service cannot be reached at the start, or has no such table.
+pub(in crate::cli) async fn run(args: WatchArgs) -> anyhow::Result<u8> {
+    let mut client = args.access.connect(&args.connect).await?;
+    let table = match args.table {
+        Some(table) => table,
+        None => newest_table(&mut client).await?,
+    };
+    let updates = follow(&client, &table, &args.as_player);
+    match Screen::open()? {
+        Some(screen) => show(updates, screen).await,
+        None => print(updates).await,
+    }
+}
+
+/// As in `Seats: 1 ann, 4 bob`.
+fn who_sits_where(table: &pb::Table) -> String {
+    let seats: Vec<String> = table.players.iter().map(|seat| format!("{} {}", seat.seat, seat.player_id)).collect();
+    if seats.is_empty() { "Nobody sits at the table.".to_owned() } else { format!("Seats: {}", seats.join(", ")) }
+}
+
+async fn newest_table(client: &mut Client) -> anyhow::Result<String> {
+    let newest = pb::ListTablesRequest { page_size: 1, ..pb::ListTablesRequest::default() };
+    let tables = client.tables.list_tables(newest).await?.into_inner().tables;
+    let table = tables.into_iter().next().context("there is no open table: `razz-dealer bots` makes one")?;
+    Ok(table.table_id)
+}
+
+/// Draws the table on the screen, and again after each change.
+async fn show(mut updates: Updates, mut screen: Screen) -> anyhow::Result<u8> {
+    let mut resized = signal(SignalKind::window_change())?;
+    let mut suspended = signal(SignalKind::from_raw(SIGTSTP))?;
+    let mut frames = tokio::time::interval(FRAME);
+    let (mut latest, mut events, mut trouble) = (None, Vec::new(), String::new());
+    loop {
+        tokio::select! {
+            news = updates.recv() => match news {
+                Some(Ok(update)) => {
+                    trouble.clear();
+                    events.extend(update.events.into_iter().map(|event| event.text));
+                    events.drain(..events.len().saturating_sub(EVENTS));
+                    latest = update.table.map(|table| (table, Stopwatch::start()));
+                }
+                Some(Err(lost)) if lost.again => trouble = format!("No connection, trying again: {}", lost.message),
+                Some(Err(refused)) => return Err(refused.into()),
+                None => return Ok(CLEAN),
+            },
+            _ = frames.tick() => {}
+            _ = resized.recv() => {}
+            _ = suspended.recv() => screen.suspend()?,
+        }
+        let (width, height) = Screen::size();
+        let lines = match &latest {
+            Some((table, received)) => {
+                draw(&Scene { table, age: received.elapsed(), events: &events, trouble: &trouble }, width, height)
+            }
+            None if trouble.is_empty() => vec![Line::new(Style::Faint, "Waiting for the table.")],
+            None => vec![Line::new(Style::Warning, &trouble)],
+        };
+        screen.show(&lines)?;
+    }
+}
+
+/// Prints a line for each event. Events name seats, so another line says who sits where, whenever that has changed.
+/// Ends when nobody reads the output any more, as with `| head`.
+async fn print(mut updates: Updates) -> anyhow::Result<u8> {
+    let (mut before, mut output) = (None, std::io::stdout());
+    while let Some(news) = updates.recv().await {
+        match news {
+            Ok(update) => {
+                let seats = update.table.as_ref().map(who_sits_where);
+                let news = seats.clone().filter(|_| seats != before).map(|seats| seats + "\n");
+                before = seats;
+                let events = update.events.iter().map(|event| (event.time.unwrap_or_default(), &event.text));
+                let lines = events.map(|(time, text)| format!("{time} {text}\n"));
+                match output.write_all(news.into_iter().chain(lines).collect::<String>().as_bytes()) {
+                    Err(error) if error.kind() == ErrorKind::BrokenPipe => return Ok(CLEAN),
+                    written => written.context("the output cannot be written")?,
+                }
+            }
+            Err(lost) if lost.again => eprintln!("razz-dealer: no connection, trying again: {}", lost.message),
+            Err(refused) => return Err(refused.into()),
+        }
+    }
+    Ok(CLEAN)
+}

@@ -1,0 +1,151 @@
+//! `razz-dealer serve`: runs the service.
+
+pub(super) mod checks;
+mod connections;
+mod gauges;
+pub(super) mod process;
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use anyhow::Context;
+use tokio::net::TcpListener;
+
+use super::args::{database, sealing};
+use super::exit::CLEAN;
+use super::signals::stop_signal;
+use crate::config::{DatabaseUrl, ServeConfig};
+use crate::dealer::{Dealer, Decks, IdleHands, Limits};
+use crate::grpc::{self, Incoming};
+use crate::telemetry::{self, Telemetry};
+use crate::world::World;
+use checks::Checked;
+
+/// How often the service looks for tables that no dealer has a timer for.
+const ROUND: Duration = Duration::from_secs(2);
+
+pub(super) fn telemetry_settings(config: &ServeConfig) -> telemetry::Settings {
+    telemetry::Settings {
+        log: config.log.clone(),
+        log_json: config.log_json,
+        otlp_endpoint: config.otlp_endpoint.clone().filter(|endpoint| !endpoint.is_empty()),
+        metrics_listen: config.metrics_listen,
+    }
+}
+
+pub(super) async fn run(config: &ServeConfig) -> anyhow::Result<u8> {
+    let settings = telemetry_settings(config);
+    let checked = checks::check(config, &settings)?;
+    let telemetry = Telemetry::start(&settings, &World::system()).await?;
+    let ended = serve(config, checked).await;
+    if let Err(error) = &ended
+        && telemetry.is_sent()
+    {
+        // This is for the collector. The error goes to standard error in any case.
+        tracing::error!("{error:#}");
+    }
+    telemetry.end().await;
+    ended
+}
+
+async fn serve(config: &ServeConfig, checked: Checked) -> anyhow::Result<u8> {
+    let Checked { database: url, owner, keys, callers } = checked;
+    let world = World::system();
+    process::warn_about_access(config);
+    let max_connections = process::max_connections(config)?;
+    let listener = TcpListener::bind(config.listen).await.with_context(|| format!("address {}", config.listen))?;
+    let address = listener.local_addr()?;
+    let incoming = Incoming::new(listener, connections::settings(config, max_connections))?.with_callers(callers);
+    let is_new = matches!(&url, DatabaseUrl::Sqlite(path) if !path.exists());
+    if config.migrate && matches!(url, DatabaseUrl::Postgres(_)) {
+        let migrated = database::bring_up_to_date(&owner).await?;
+        tracing::info!(from = migrated.from, to = migrated.to, "the schema is up to date");
+    }
+    let store = database::open(&url, &config.postgres, true).await?;
+    let keys = match (keys, url.key_path()) {
+        (None, Some(path)) => sealing::load_or_create(&path, is_new, &world)?,
+        (keys, _) => keys.context(sealing::NEEDS_KEY_FILE)?,
+    };
+    let current = keys.current().id();
+    if store.old_keys().await?.get(&current.0[..]) == Some(&true) {
+        store.close().await;
+        anyhow::bail!("key {current} was retired and cannot encrypt new decks: put the new key first in --key-file");
+    }
+    let limits = Limits {
+        cache_bytes: config.cache_mib as usize * 1024 * 1024,
+        commands: config.max_commands,
+        reads: connections::reads(config),
+    };
+    let dealer = Arc::new(Dealer::with_limits(Arc::clone(&store), world, keys, Decks::OsEntropy, limits));
+    // Install the signal handlers before the address is logged. A script may stop the service as soon as it reads that
+    // line.
+    let stop = stop_signal()?;
+    // The whole path, so that nobody wonders which file it is.
+    let database = match &url {
+        DatabaseUrl::Sqlite(path) => std::path::absolute(path)?.display().to_string(),
+        DatabaseUrl::Postgres(_) => url.to_string(),
+    };
+    tracing::info!(%address, database, "serving");
+    let background = tokio::spawn(run_background_work(Arc::clone(&dealer)));
+    let clock = tokio::spawn(Arc::clone(&dealer).run_clock());
+    tokio::spawn(warn_about_missing_keys(Arc::clone(&dealer)));
+    let measuring = tokio::spawn(gauges::measure(Arc::clone(&dealer)));
+    let stop = async move {
+        stop.await;
+        // Players cannot connect any more, so nobody is timed out here.
+        clock.abort();
+    };
+    grpc::serve(incoming, dealer, stop).await?;
+    measuring.abort();
+    background.abort();
+    store.close().await;
+    tracing::info!("stopped");
+    Ok(CLEAN)
+}
+
+/// Logs an error for each missing key that open hands need. The operator can add the key at the next start, or void the
+/// hands. The service can run without it. This may take a while, so it runs in the background.
+async fn warn_about_missing_keys(dealer: Arc<Dealer>) {
+    let needed = match dealer.store().keys_in_use().await {
+        Ok(needed) => needed,
+        Err(error) => return tracing::warn!(%error, "cannot check which keys the open hands need"),
+    };
+    for (key, hands) in needed {
+        if !dealer.has_key(&key) {
+            tracing::error!(
+                key = super::bytes::in_hex(&key),
+                hands,
+                "open hands need a key that this dealer does not have: add the key, or void the hands"
+            );
+        }
+    }
+}
+
+/// Takes care of tables that no dealer has a timer for, and regularly maintains the store.
+async fn run_background_work(dealer: Arc<Dealer>) {
+    /// The number of rounds between two maintenances.
+    const MAINTENANCE: u32 = 15;
+    let (mut round, mut idle): (u32, _) = (0, IdleHands::default());
+    loop {
+        // Also at the start: after a long stop, there is no partition for this month.
+        if round == 0
+            && let Err(error) = dealer.store().maintain().await
+        {
+            tracing::warn!(%error, "the maintenance of the store failed");
+        }
+        round = (round + 1) % MAINTENANCE;
+        tokio::time::sleep(ROUND).await;
+        match dealer.settle_overdue(&mut idle).await {
+            Ok(done) => {
+                for (table, hand, error) in done.failed {
+                    telemetry::count_failed_settlement();
+                    tracing::error!(%table, hand, %error, "a finished hand cannot be settled");
+                }
+            }
+            Err(error) => tracing::warn!(%error, "cannot look for hands that must be settled"),
+        }
+        if let Err(error) = dealer.take_over_tables().await {
+            tracing::warn!(%error, "cannot look for tables where a hand must be dealt");
+        }
+    }
+}

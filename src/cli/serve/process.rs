@@ -1,0 +1,84 @@
+//! Settings and checks of the process at its start.
+
+use std::net::SocketAddr;
+
+use anyhow::{Context, ensure};
+use rustix::process::{Resource, Rlimit, getrlimit, setrlimit};
+
+use crate::config::ServeConfig;
+
+/// The number of open files that are not client connections: the database file and its log, the standard streams, and
+/// the files of the runtime.
+const OTHER_FILES: u64 = 64;
+
+/// Keeps keys out of core dumps, and hides them from other processes of the same user.
+///
+/// # Errors
+/// If the system refuses it.
+pub(in crate::cli) fn forbid_core_dumps() -> anyhow::Result<()> {
+    let none = Rlimit { current: Some(0), maximum: Some(0) };
+    setrlimit(Resource::Core, none).context("core dumps cannot be switched off, and they would contain keys")?;
+    // If the system sends core dumps to a program, it ignores the limit and checks only this.
+    #[cfg(target_os = "linux")]
+    rustix::process::set_dumpable_behavior(rustix::process::DumpableBehavior::NotDumpable)
+        .context("core dumps cannot be switched off, and they would contain keys")?;
+    Ok(())
+}
+
+/// Checks the address to listen on. If the service does not check who calls, only this machine may connect, unless the
+/// operator allows others.
+///
+/// # Errors
+/// If unknown callers could connect from other machines, and the operator has not allowed it.
+pub(super) fn check_listen(config: &ServeConfig) -> anyhow::Result<()> {
+    let listen = config.listen;
+    let checks_callers = config.identity.token_keys.is_some() || config.tls.client_ca.is_some();
+    ensure!(
+        !checks_callers || !config.trust_callers,
+        "--token-keys and --client-ca check all callers: remove --trust-callers"
+    );
+    ensure!(
+        checks_callers || config.trust_callers || is_local(listen),
+        "--listen {listen}: other machines may reach this address, and there is no access control without \
+         --token-keys. Add it, or listen on 127.0.0.1, or add --trust-callers if only your own platform can reach it"
+    );
+    Ok(())
+}
+
+/// Reminds the operator of `--trust-callers`.
+pub(super) fn warn_about_access(config: &ServeConfig) {
+    let listen = config.listen;
+    if config.trust_callers && !is_local(listen) {
+        tracing::warn!(%listen, "there is no access control: anyone who can connect to this address can do anything");
+    }
+}
+
+/// Whether only this machine can reach the address.
+fn is_local(address: SocketAddr) -> bool {
+    address.ip().to_canonical().is_loopback()
+}
+
+/// Raises the limit of open files as far as the system allows. Returns the limit of client connections: the configured
+/// number, or less if there would be too many open files.
+///
+/// # Errors
+/// If the limit leaves no room for a connection.
+pub(super) fn max_connections(config: &ServeConfig) -> anyhow::Result<u32> {
+    let limit = getrlimit(Resource::Nofile);
+    // Some systems refuse the maximum that they report. Then the old limit stays.
+    let _ = setrlimit(Resource::Nofile, Rlimit { current: limit.maximum, ..limit });
+    let configured = config.max_connections;
+    let Some(files) = getrlimit(Resource::Nofile).current else { return Ok(configured) };
+    let database = config.postgres.database_connections + config.postgres.database_writers;
+    let room = files.saturating_sub(OTHER_FILES + u64::from(database));
+    ensure!(room > 0, "the limit of {files} open files is too low for any connection: raise it (ulimit -n)");
+    let room = u32::try_from(room).unwrap_or(u32::MAX);
+    if room < configured {
+        tracing::warn!(
+            configured,
+            room,
+            "the limit of open files allows fewer connections than configured (ulimit -n)"
+        );
+    }
+    Ok(configured.min(room))
+}
