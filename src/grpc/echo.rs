@@ -9,9 +9,10 @@ use tonic::service::Routes;
 use tonic::{Request, Response, Status};
 use tower::Layer;
 
-use super::budget_layer::BudgetLayer;
-use super::transport::Transport;
-use super::{Incoming, MAX_REQUEST_BYTES};
+use super::layers::budget::BudgetLayer;
+use super::net::http::Transport;
+use super::net::memory::MAX_REQUEST_BYTES;
+use super::server::Incoming;
 use crate::dealer::DealerError;
 use crate::engine::PlayerId;
 use crate::ledger::{HOUSE, HandId};

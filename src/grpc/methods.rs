@@ -1,48 +1,170 @@
-//! All methods of the service, as the descriptors list them.
+//! The table of methods: the kind of each, and who may call it. Tests compare it with the contract.
 
-use std::collections::BTreeMap;
+use std::collections::HashMap;
 use std::sync::LazyLock;
 
-use prost::Message;
-use prost_types::FileDescriptorSet;
-use tonic_health::pb as health;
-use tonic_reflection::pb as reflection;
+use Kind::{Export, Health, HealthWatch, List, Read, Reflection, Report, Unary, Watch};
 
-use crate::pb;
+use crate::identity::Role;
+use crate::identity::Role::{Auditor, Cashier, Operator, Platform, Player};
 
-/// A method.
-pub(super) struct Known {
-    /// Such as `razz.dealer.v1.DealerService/Act`.
-    pub name: String,
-    /// Whether it belongs to this project, and not to the health checks or the reflection.
-    pub is_own: bool,
-    /// Whether its answer can have several messages.
-    pub is_stream: bool,
+const EVERYBODY: &[Role] = &[Platform, Player, Cashier, Auditor, Operator];
+const READERS: &[Role] = &[Platform, Player, Auditor, Operator];
+
+/// The methods of the package `razz.dealer.v1`.
+const METHODS: &[(&str, Kind, &[Role])] = &[
+    ("AuditService/OpenDeck", Unary, &[Auditor]),
+    ("AuditService/Reconcile", Report, &[Auditor, Operator]),
+    ("DealerService/Act", Unary, &[Platform, Player]),
+    ("DealerService/Deal", Unary, &[Platform]),
+    ("DealerService/GetHand", Read, READERS),
+    ("DealerService/Settle", Unary, &[Platform]),
+    ("DealerService/VoidHand", Unary, &[Operator]),
+    ("FairnessService/GetCardProofs", Read, READERS),
+    ("FairnessService/SetCardKey", Unary, &[Platform, Player]),
+    ("HistoryService/ExportHands", Export, READERS),
+    ("HistoryService/GetHandHistory", Read, READERS),
+    ("HistoryService/ListHands", List, READERS),
+    ("ServerService/GetServerInfo", Read, EVERYBODY),
+    ("ServerService/ListDeckKeys", Unary, &[Operator]),
+    ("TableService/AddChips", Unary, &[Platform]),
+    ("TableService/CloseTable", Unary, &[Platform]),
+    ("TableService/CreateTable", Unary, &[Platform]),
+    ("TableService/GetTable", Read, READERS),
+    ("TableService/LeaveSeat", Unary, &[Platform, Player]),
+    ("TableService/ListTables", List, READERS),
+    ("TableService/SetConnected", Unary, &[Platform]),
+    ("TableService/SitIn", Unary, &[Platform, Player]),
+    ("TableService/SitOut", Unary, &[Platform, Player]),
+    ("TableService/TakeSeat", Unary, &[Platform]),
+    ("TableService/UpdateTable", Unary, &[Platform]),
+    ("WalletService/CollectRake", Unary, &[Operator]),
+    ("WalletService/Deposit", Unary, &[Cashier]),
+    ("WalletService/GetWallet", Read, EVERYBODY),
+    ("WalletService/ListTransfers", List, EVERYBODY),
+    // Only an operator may withdraw from the wallet of the house, and only a cashier from all others.
+    ("WalletService/Withdraw", Unary, &[Cashier, Operator]),
+    ("WatchService/WatchHand", Watch, READERS),
+    ("WatchService/WatchTable", Watch, READERS),
+];
+
+/// The standard methods of gRPC. Load balancers check the health, and have no token. Reflection tells only what the
+/// proto files tell, so it needs no role.
+const STANDARD: &[(&str, Kind, Allowed)] = &[
+    ("grpc.health.v1.Health/Check", Health, Allowed::Anybody),
+    ("grpc.health.v1.Health/Watch", HealthWatch, Allowed::Anybody),
+    ("grpc.reflection.v1.ServerReflection/ServerReflectionInfo", Reflection, Allowed::Authenticated),
+    ("grpc.reflection.v1alpha.ServerReflection/ServerReflectionInfo", Reflection, Allowed::Authenticated),
+];
+
+/// Which roles may call each method. All other methods are refused. A player may name no other player in a request.
+pub const ROLES: &[(&str, &[Role])] = &{
+    let (mut roles, mut row) = ([("", EVERYBODY); METHODS.len()], 0);
+    while row < METHODS.len() {
+        roles[row] = (METHODS[row].0, METHODS[row].2);
+        row += 1;
+    }
+    roles
+};
+
+/// What a method costs. The limits of its calls depend on it.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum Kind {
+    /// One request and one answer, with no special limit. All commands are of this kind.
+    Unary,
+    /// A read with a short answer.
+    Read,
+    /// A read with a long answer.
+    List,
+    /// An endless stream of short messages.
+    Watch,
+    /// A finite stream of long messages.
+    Export,
+    /// A finite stream of short messages.
+    Report,
+    /// A health check.
+    Health,
+    /// An endless stream of health reports.
+    HealthWatch,
+    /// An endless stream of requests, with long answers.
+    Reflection,
 }
 
-static METHODS: LazyLock<BTreeMap<String, Known>> = LazyLock::new(|| {
-    let others =
-        [health::FILE_DESCRIPTOR_SET, reflection::v1::FILE_DESCRIPTOR_SET, reflection::v1alpha::FILE_DESCRIPTOR_SET];
-    let files = std::iter::once((pb::FILE_DESCRIPTOR_SET, true)).chain(others.map(|file| (file, false)));
-    files.flat_map(|(files, is_own)| methods(files, is_own)).map(|method| (method.name.clone(), method)).collect()
+impl Kind {
+    /// Whether the answer can have several messages.
+    pub const fn is_stream(self) -> bool {
+        self.is_endless() || matches!(self, Export | Report)
+    }
+
+    /// Whether the answer goes on until one side closes it.
+    pub const fn is_endless(self) -> bool {
+        matches!(self, Watch | HealthWatch | Reflection)
+    }
+
+    pub const fn is_health(self) -> bool {
+        matches!(self, Health | HealthWatch)
+    }
+}
+
+/// Who may call a method.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum Allowed {
+    /// Also callers without a token.
+    Anybody,
+    /// Callers with any role.
+    Authenticated,
+    /// Callers with one of these roles.
+    Roles(&'static [Role]),
+    /// The method does not exist.
+    Nobody,
+}
+
+/// A row of the table.
+#[derive(Clone, Copy)]
+pub(super) struct Method {
+    /// Such as `razz.dealer.v1.DealerService/Act`. `None` if the method does not exist.
+    pub name: Option<&'static str>,
+    pub kind: Kind,
+    pub allowed: Allowed,
+}
+
+static BY_NAME: LazyLock<HashMap<String, (Kind, Allowed)>> = LazyLock::new(|| {
+    let own =
+        METHODS.iter().map(|&(name, kind, roles)| (format!("razz.dealer.v1.{name}"), (kind, Allowed::Roles(roles))));
+    own.chain(STANDARD.iter().map(|&(name, kind, allowed)| (name.to_owned(), (kind, allowed)))).collect()
 });
 
-fn methods(files: &[u8], is_own: bool) -> Vec<Known> {
-    let mut methods = Vec::new();
-    // The descriptors are compiled in. If one were invalid, its service would not work either.
-    for file in FileDescriptorSet::decode(files).unwrap_or_default().file {
-        for service in &file.service {
-            methods.extend(service.method.iter().map(|method| Known {
-                name: format!("{}.{}/{}", file.package(), service.name(), method.name()),
-                is_own,
-                is_stream: method.server_streaming(),
-            }));
+/// The method with the path of a request.
+pub(super) fn at(path: &str) -> Method {
+    match path.strip_prefix('/').and_then(|name| BY_NAME.get_key_value(name)) {
+        Some((name, &(kind, allowed))) => Method { name: Some(name), kind, allowed },
+        // A load balancer may try a newer method. It needs no token to learn that there is none.
+        None if path.starts_with("/grpc.health.v1.Health/") => {
+            Method { name: None, kind: Health, allowed: Allowed::Anybody }
         }
+        None => Method { name: None, kind: Unary, allowed: Allowed::Nobody },
     }
-    methods
 }
 
-/// The method with the path of a request.
-pub(super) fn at(path: &str) -> Option<&'static Known> {
-    METHODS.get(path.strip_prefix('/')?)
+#[cfg(test)]
+mod tests {
+    use prost_reflect::DescriptorPool;
+    use tonic_reflection::pb::{v1, v1alpha};
+
+    use super::*;
+
+    #[test]
+    fn the_table_has_the_methods_and_streams_of_the_descriptors() {
+        let mut pool = DescriptorPool::decode(crate::pb::FILE_DESCRIPTOR_SET).expect("descriptors");
+        for files in [tonic_health::pb::FILE_DESCRIPTOR_SET, v1::FILE_DESCRIPTOR_SET, v1alpha::FILE_DESCRIPTOR_SET] {
+            pool.decode_file_descriptor_set(files).expect("descriptors");
+        }
+        let mut declared = HashMap::new();
+        for service in pool.services() {
+            for method in service.methods() {
+                declared.insert(format!("{}/{}", service.full_name(), method.name()), method.is_server_streaming());
+            }
+        }
+        assert_eq!(declared, BY_NAME.iter().map(|(name, (kind, _))| (name.clone(), kind.is_stream())).collect());
+    }
 }

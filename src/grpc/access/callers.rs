@@ -3,11 +3,12 @@
 use std::fmt;
 use std::num::NonZeroUsize;
 use std::path::{Path, PathBuf};
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::Arc;
 use std::time::Duration;
 
 use anyhow::Context;
 use lru::LruCache;
+use parking_lot::Mutex;
 use tonic::codegen::http::HeaderMap;
 use tonic::codegen::http::header::AUTHORIZATION;
 
@@ -119,13 +120,13 @@ impl Callers {
     }
 
     /// Reads the key set again whenever it changes. Never ends.
-    pub(in super::super) async fn keep_current(&self) {
+    pub(in crate::grpc) async fn keep_current(&self) {
         let Known::Checked { tokens: Some(tokens), state } = &self.known else { return std::future::pending().await };
         loop {
             tokio::time::sleep(INTERVAL).await;
             let path = tokens.path.clone();
             let read = tokio::task::spawn_blocking(move || std::fs::read(path)).await;
-            lock(state).update(&tokens.path, read.map_err(std::io::Error::other).flatten());
+            state.lock().update(&tokens.path, read.map_err(std::io::Error::other).flatten());
         }
     }
 }
@@ -138,10 +139,6 @@ impl Known {
     }
 }
 
-fn lock(state: &Mutex<State>) -> MutexGuard<'_, State> {
-    state.lock().unwrap_or_else(PoisonError::into_inner)
-}
-
 /// The caller with this token or certificate. It is only checked if the caller is new.
 fn remembered(
     state: &Mutex<State>,
@@ -150,7 +147,7 @@ fn remembered(
 ) -> Result<Arc<Caller>, NotAuthenticated> {
     const IS_FORGED: NotAuthenticated = NotAuthenticated::Token(Unverified::WrongSignature);
     let keys = {
-        let mut state = lock(state);
+        let mut state = state.lock();
         if let Some(caller) = state.callers.get(proof) {
             return Ok(Arc::clone(caller));
         }
@@ -160,7 +157,7 @@ fn remembered(
         Arc::clone(&state.keys)
     };
     let checked = check(&keys).map(Arc::new);
-    let mut state = lock(state);
+    let mut state = state.lock();
     // Meanwhile, the keys may have changed.
     if Arc::ptr_eq(&state.keys, &keys) {
         match &checked {

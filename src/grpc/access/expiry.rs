@@ -8,11 +8,11 @@ use pin_project_lite::pin_project;
 use tokio::time::Sleep;
 use tonic::codegen::http::HeaderMap;
 
-use super::super::status;
+use crate::grpc::status;
 
 pin_project! {
     /// The body of an answer. It may have an end before its own.
-    pub(in super::super) struct Expiring<B> {
+    pub(in crate::grpc) struct Expiring<B> {
         #[pin]
         inner: B,
         // It runs from the beginning of the call on. A client that is slow gets no more time.

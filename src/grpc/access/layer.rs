@@ -12,16 +12,16 @@ use tonic::codegen::Service;
 use tonic::codegen::http::{Request, Response};
 use tower::Layer;
 
-use super::super::peer::Peer;
-use super::super::{methods, status};
 use super::callers::{Callers, NotAuthenticated};
 use super::expiry::Expiring;
-use super::roles::{Allowed, roles_of};
+use crate::grpc::methods::{self, Allowed, Method};
+use crate::grpc::net::peer::Peer;
+use crate::grpc::status;
 use crate::identity::{Caller, Role};
 
-/// Lets only those calls through that the table of roles allows. They then have an `Arc<Caller>` in their extensions.
+/// Lets only those calls through that the table of methods allows. They then have an `Arc<Caller>` in their extensions.
 #[derive(Clone)]
-pub(in super::super) struct AccessLayer(pub Arc<Callers>);
+pub(in crate::grpc) struct AccessLayer(pub Arc<Callers>);
 
 impl<S> Layer<S> for AccessLayer {
     type Service = AccessService<S>;
@@ -32,7 +32,7 @@ impl<S> Layer<S> for AccessLayer {
 }
 
 #[derive(Clone)]
-pub(in super::super) struct AccessService<S> {
+pub(in crate::grpc) struct AccessService<S> {
     inner: S,
     callers: Arc<Callers>,
 }
@@ -63,7 +63,7 @@ impl<S> AccessService<S> {
     /// Adds the caller to a request. If the answer must end when the caller is no longer known, the result is a timer
     /// for that. An answer with a single message is always sent, because its call has been carried out.
     fn admit(&self, request: &mut Request<Body>) -> Result<Option<Sleep>, Refusal> {
-        let allowed = roles_of(request.uri().path());
+        let Method { kind, allowed, .. } = methods::at(request.uri().path());
         if allowed == Allowed::Anybody {
             return Ok(None);
         }
@@ -86,9 +86,8 @@ impl<S> AccessService<S> {
         if let Some(peer) = request.extensions().get::<Peer>() {
             peer.set_known();
         }
-        let is_stream = methods::at(request.uri().path()).is_some_and(|method| method.is_stream);
         request.extensions_mut().insert(caller);
-        Ok(left.filter(|_| is_stream).map(sleep))
+        Ok(left.filter(|_| kind.is_stream()).map(sleep))
     }
 }
 
@@ -115,7 +114,7 @@ where
 pin_project! {
     /// The future of an answer.
     #[project = AnsweringProjection]
-    pub(in super::super) enum Answering<F> {
+    pub(in crate::grpc) enum Answering<F> {
         Refused { refusal: Refusal },
         Allowed { timer: Option<Sleep>, #[pin] inner: F },
     }

@@ -4,9 +4,7 @@ mod callers;
 mod expiry;
 mod layer;
 mod players;
-mod roles;
 
 pub use callers::Callers;
 pub(super) use layer::AccessLayer;
-pub(super) use players::{Asker, open};
-pub use roles::ROLES;
+pub(super) use players::{Requester, open};

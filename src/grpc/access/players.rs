@@ -5,23 +5,44 @@ use std::sync::Arc;
 use tonic::metadata::MetadataMap;
 use tonic::{Request, Status};
 
-use super::super::status;
+use crate::dealer::{PLAYER, RequestContext, RequestId};
 use crate::engine::PlayerId;
+use crate::grpc::convert::{self, BadRequest};
+use crate::grpc::status;
 use crate::identity::{Caller, Role};
 use crate::ledger::HOUSE;
-use crate::pb;
+use crate::{pb, telemetry};
+
+/// The actor of all requests that do not come from players. They share their request ids, so a platform can repeat a
+/// request under another name.
+const PLATFORM: &str = "platform";
 
 /// Who sent a request.
-pub(in super::super) struct Asker {
+pub(in crate::grpc) struct Requester {
     /// The caller.
     pub caller: Arc<Caller>,
     /// The headers of the request.
-    pub metadata: MetadataMap,
+    metadata: MetadataMap,
+}
+
+impl Requester {
+    /// What the record of a command says about its request.
+    pub fn context(&self, request_id: &str) -> Result<RequestContext, BadRequest> {
+        let id = convert::request_id(request_id);
+        telemetry::describe_call(|call| call.is_command(id.as_ref().map_or("", RequestId::as_str)));
+        // Only a valid trace context goes into the record.
+        let trace = convert::trace_parent(self.metadata.as_ref()).map(|span| span.to_string()).unwrap_or_default();
+        let (actor, caller) = match &self.caller.player {
+            Some(player) => (format!("{PLAYER}{player}"), String::new()),
+            None => (PLATFORM.to_owned(), self.caller.name.clone()),
+        };
+        Ok(RequestContext { request_id: id?, actor, caller, trace, hand: None })
+    }
 }
 
 /// Takes a request apart, if its caller may name the players in it. If a player leaves out a player, they mean
 /// themselves. Nothing was looked up yet, so a refusal does not say what exists.
-pub(in super::super) fn open<T: NamesPlayers>(request: Request<T>) -> Result<(Asker, T), Status> {
+pub(in crate::grpc) fn open<T: NamesPlayers>(request: Request<T>) -> Result<(Requester, T), Status> {
     let (metadata, mut extensions, mut message) = request.into_parts();
     // The layer has put it there.
     let caller = extensions
@@ -45,7 +66,7 @@ pub(in super::super) fn open<T: NamesPlayers>(request: Request<T>) -> Result<(As
         let message = format!("this request needs the role {}", needed.name());
         return Err(status::not_allowed(message));
     }
-    Ok((Asker { caller, metadata }, message))
+    Ok((Requester { caller, metadata }, message))
 }
 
 fn only_own(own: &PlayerId, named: &mut String) -> Result<(), Status> {
@@ -60,7 +81,7 @@ fn only_own(own: &PlayerId, named: &mut String) -> Result<(), Status> {
 }
 
 /// A request, with the fields that name a player.
-pub(in super::super) trait NamesPlayers {
+pub(in crate::grpc) trait NamesPlayers {
     /// Who acts, or whose wallet it is.
     fn player(&mut self) -> Option<&mut String> {
         None
@@ -76,7 +97,7 @@ pub(in super::super) trait NamesPlayers {
         None
     }
 
-    /// What the caller must be besides what the table of roles says.
+    /// What the caller must be besides what the table of methods says.
     fn needed_role(&self) -> Option<Role> {
         None
     }

@@ -2,36 +2,31 @@
 
 use std::sync::Arc;
 
-use super::super::access::Asker;
-use super::super::observe::caller;
+use tonic::codegen::http::HeaderMap;
+
 use super::fields::{BadRequest, wrong};
-use crate::dealer::{PLAYER, RequestContext, RequestId};
+use crate::dealer::RequestId;
 use crate::engine::{Action, CardKey, Chips, PlayerId, Seat, Viewer};
 use crate::fairness::usable;
 use crate::ledger::{HOUSE, HandId, TableId};
 use crate::pb::{ActionType, Coded};
 use crate::telemetry;
 
-/// The actor of all requests that do not come from players. They share their request ids, so a platform can repeat a
-/// request under another name.
-const PLATFORM: &str = "platform";
 /// The longest reason, in characters.
 const REASON_MAX: usize = 200;
 /// The longest name of a person, in characters.
 const NAME_MAX: usize = 64;
 
-pub fn request_context(request_id: &str, asker: &Asker) -> Result<RequestContext, BadRequest> {
-    let id = RequestId::new(request_id);
-    telemetry::describe_call(|call| call.is_command(id.as_ref().map_or("", RequestId::as_str)));
+pub fn request_id(text: &str) -> Result<RequestId, BadRequest> {
     let expected = "1 to 64 printable ASCII characters: a new text for each call, kept when the call is repeated";
-    let request_id = id.ok_or_else(|| wrong("request_id", expected))?;
-    // Only a valid trace context goes into the record.
-    let trace = caller(asker.metadata.as_ref()).map(|caller| caller.to_string()).unwrap_or_default();
-    let (actor, caller) = match &asker.caller.player {
-        Some(player) => (format!("{PLAYER}{player}"), String::new()),
-        None => (PLATFORM.to_owned(), asker.caller.name.clone()),
-    };
-    Ok(RequestContext { request_id, actor, caller, trace, hand: None })
+    RequestId::new(text).ok_or_else(|| wrong("request_id", expected))
+}
+
+/// The caller's span, if the request has exactly one valid `traceparent` header.
+pub fn trace_parent(headers: &HeaderMap) -> Option<telemetry::Caller> {
+    let mut given = headers.get_all("traceparent").iter();
+    let only = given.next().filter(|_| given.next().is_none())?;
+    telemetry::Caller::read(only.to_str().ok()?)
 }
 
 /// Each id has only one spelling, so that callers can compare ids as texts.

@@ -28,8 +28,8 @@ pub(super) use hand::{hand, turn};
 pub use history::hand_history;
 pub(super) use history::{hand_filter, hand_page, hand_summary, hand_token};
 pub(super) use ids::{
-    action, card_key, chips, connected, hand_id, hand_number, name, player_id, reason, request_context, seat,
-    seated_player, seq, table_id, viewer,
+    action, card_key, chips, connected, hand_id, hand_number, name, player_id, reason, request_id, seat, seated_player,
+    seq, table_id, trace_parent, viewer,
 };
 pub(super) use pages::{
     lobby_filter, lobby_page, lobby_token, page_size, transfer_page, transfer_query, transfer_token,

@@ -13,9 +13,8 @@ use tonic::codegen::http::{HeaderMap, Response};
 use tonic::{Code, Status};
 use tonic_types::pb::{BadRequest as WrongFields, ErrorInfo, RetryInfo, bad_request::FieldViolation};
 
-use super::MAX_REQUEST_BYTES;
 use super::convert::{self, BadRequest};
-use super::limits::Exceeded;
+use super::net::memory::MAX_REQUEST_BYTES;
 use crate::dealer::{DealerError, Turn};
 use crate::pb::ErrorReason;
 use crate::store::StoreError;
@@ -137,10 +136,9 @@ pub(super) fn too_many_partial_requests() -> Status {
 }
 
 /// A call of a caller who makes too many.
-pub(super) fn rate_limited(exceeded: &Exceeded) -> Status {
-    let Exceeded { what, limit, pause } = exceeded;
-    let parts = Parts::new(Code::ResourceExhausted, ErrorReason::RateLimited).fact("limit", limit);
-    parts.retry_after(*pause).into_status(format!("the limit for one caller is {limit} {what}"))
+pub(super) fn rate_limited(what: &str, limit: u32, retry_after: Duration) -> Status {
+    let parts = Parts::new(Code::ResourceExhausted, ErrorReason::RateLimited).fact("limit", &limit);
+    parts.retry_after(retry_after).into_status(format!("the limit for one caller is {limit} {what}"))
 }
 
 /// The end of a stream whose connection closes.

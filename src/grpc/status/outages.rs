@@ -1,8 +1,9 @@
 //! Logs why the service is unavailable. During an outage every call fails, and the log must stay readable.
 
 use std::collections::BTreeMap;
-use std::sync::{Mutex, PoisonError};
 use std::time::Duration;
+
+use parking_lot::Mutex;
 
 use crate::pb::ErrorReason;
 use crate::world::Stopwatch;
@@ -19,7 +20,7 @@ static LOGGED: Mutex<BTreeMap<String, (Stopwatch, u64)>> = Mutex::new(BTreeMap::
 /// Logs an error, unless there was the same line a moment ago. The next line has the number of lines that were left
 /// out.
 pub(super) fn log(reason: ErrorReason, error: &str) {
-    let mut logged = LOGGED.lock().unwrap_or_else(PoisonError::into_inner);
+    let mut logged = LOGGED.lock();
     let is_new = |(since, _): &(Stopwatch, u64)| since.elapsed() < INTERVAL;
     if let Some((_, left_out)) = logged.get_mut(error).filter(|line| is_new(line)) {
         *left_out += 1;

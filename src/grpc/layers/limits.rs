@@ -2,20 +2,22 @@
 
 use std::collections::HashMap;
 use std::net::{IpAddr, Ipv6Addr};
+use std::sync::Arc;
 use std::sync::atomic::{AtomicU32, AtomicU64, Ordering};
-use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 
+use parking_lot::Mutex;
 use tokio::sync::{OwnedSemaphorePermit, Semaphore};
 
 use crate::engine::PlayerId;
+use crate::grpc::net::peer::network;
 use crate::identity::Caller;
 use crate::world::Stopwatch;
 
-/// A caller who was silent may make as many calls at once as usually in this time.
+/// An idle caller may make the calls of this period in one burst.
 const BURST: Duration = Duration::from_secs(2);
-/// When to repeat a call that was refused because too many others were in progress.
-const PAUSE: Duration = Duration::from_millis(500);
+/// When to retry a call that was refused because too many others were in progress.
+const RETRY_AFTER: Duration = Duration::from_millis(500);
 
 /// What one caller may use at a time.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -47,40 +49,28 @@ enum Key {
     Address(IpAddr),
 }
 
-/// The machine or the home network of an address. A client with IPv6 has 2^64 addresses.
-pub(super) fn network(address: IpAddr) -> IpAddr {
-    match address.to_canonical() {
-        IpAddr::V6(address) => Ipv6Addr::from_bits(address.to_bits() >> 64 << 64).into(),
-        address @ IpAddr::V4(_) => address,
-    }
-}
-
 /// What a caller uses.
 struct Usage {
     calls: AtomicU32,
     streams: AtomicU32,
     lists: Arc<Semaphore>,
-    /// Long lists take much time of a processor. Each caller can have only half of the processors for them.
-    processors: Arc<Semaphore>,
     /// When the calls so far would be over at the highest rate, in microseconds since the start.
     spent_until: AtomicU64,
 }
 
 impl Usage {
     fn new(lists: u32) -> Usage {
-        let half = std::thread::available_parallelism().map_or(1, |all| all.get() / 2);
         Usage {
             calls: AtomicU32::new(0),
             streams: AtomicU32::new(0),
             lists: Arc::new(Semaphore::new(lists as usize)),
-            processors: Arc::new(Semaphore::new(half.max(1))),
             spent_until: AtomicU64::new(0),
         }
     }
 }
 
 /// Counts what each caller uses.
-pub(super) struct CallerLimits {
+pub(in crate::grpc) struct CallerLimits {
     allowances: Allowances,
     clock: Stopwatch,
     usages: Mutex<Usages>,
@@ -99,28 +89,19 @@ pub(super) struct Counted {
     is_stream: bool,
 }
 
-/// A long list that is being made.
-pub(super) struct List {
-    processor: Option<OwnedSemaphorePermit>,
-    _place: Option<OwnedSemaphorePermit>,
-    /// As long as the list is made, its caller is not forgotten.
+/// Held while a list is read.
+pub(super) struct ListPermit {
+    _permit: Option<OwnedSemaphorePermit>,
+    /// Keeps the caller in the map, also after the call is cancelled.
     _usage: Arc<Usage>,
 }
 
-impl List {
-    /// Lets another list use the processor.
-    pub fn release_processor(&mut self) {
-        drop(self.processor.take());
-    }
-}
-
 impl Counted {
-    /// Waits until the caller may have another long list.
-    pub async fn begin_list(&self) -> List {
-        // The semaphores are never closed.
-        let place = Arc::clone(&self.usage.lists).acquire_owned().await.ok();
-        let processor = Arc::clone(&self.usage.processors).acquire_owned().await.ok();
-        List { processor, _place: place, _usage: Arc::clone(&self.usage) }
+    /// Waits until the caller may have another list.
+    pub async fn begin_list(&self) -> ListPermit {
+        // The semaphore is never closed.
+        let permit = Arc::clone(&self.usage.lists).acquire_owned().await.ok();
+        ListPermit { _permit: permit, _usage: Arc::clone(&self.usage) }
     }
 }
 
@@ -136,8 +117,7 @@ pub(super) struct Exceeded {
     /// What there is too much of.
     pub what: &'static str,
     pub limit: u32,
-    /// How long to wait.
-    pub pause: Duration,
+    pub retry_after: Duration,
 }
 
 impl Usage {
@@ -151,14 +131,14 @@ impl Usage {
             if is_stream { ("open streams", allowance.streams) } else { ("calls at a time", allowance.calls) };
         let in_progress = self.in_progress(is_stream);
         if in_progress.load(Ordering::Relaxed) >= limit {
-            return Err(Exceeded { what, limit, pause: PAUSE });
+            return Err(Exceeded { what, limit, retry_after: RETRY_AFTER });
         }
         if allowance.rate > 0 {
             let spent_until = self.spent_until.load(Ordering::Relaxed).max(now) + 1_000_000 / u64::from(allowance.rate);
             let too_early = (spent_until - now).saturating_sub(micros(BURST));
             if too_early > 0 {
-                let pause = Duration::from_micros(too_early);
-                return Err(Exceeded { what: "calls per second", limit: allowance.rate, pause });
+                let retry_after = Duration::from_micros(too_early);
+                return Err(Exceeded { what: "calls per second", limit: allowance.rate, retry_after });
             }
             self.spent_until.store(spent_until, Ordering::Relaxed);
         }
@@ -179,7 +159,7 @@ impl CallerLimits {
     }
 
     /// Counts a call, unless its caller has reached a limit.
-    pub fn begin(
+    pub(super) fn begin(
         &self,
         caller: Option<&Caller>,
         address: Option<IpAddr>,
@@ -194,7 +174,7 @@ impl CallerLimits {
             }
         };
         let now = micros(self.clock.elapsed());
-        let mut usages = self.usages.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut usages = self.usages.lock();
         if usages.by_caller.len() >= usages.next_sweep {
             usages.by_caller.retain(|_, usage| !usage.is_idle(now));
             usages.next_sweep = 2 * usages.by_caller.len() + 1_000;
@@ -260,18 +240,21 @@ mod tests {
         let call = |name| callers.begin(Some(&caller(name, true)), None, false).unwrap_or_else(|_| panic!("a call"));
         let (ann, bob): (Vec<_>, _) = ((0..100).map(|_| call("ann")).collect(), call("bob"));
         let lists: Vec<_> = ann.iter().map_while(|call| call.begin_list().now_or_never()).collect();
-        assert!((1..100).contains(&lists.len()));
+        assert_eq!(lists.len(), 3);
         assert!(bob.begin_list().now_or_never().is_some());
     }
 
     #[test]
-    fn who_was_silent_may_be_quick_for_a_moment() {
+    fn an_idle_caller_may_make_a_burst_of_calls() {
         let slow = Allowance { rate: 1, calls: 100, streams: 100 };
         let callers = callers(slow, Allowance { rate: 0, ..slow });
         let (ann, platform) = (caller("ann", true), caller("platform", false));
         assert!((0..2).all(|_| callers.begin(Some(&ann), None, false).is_ok()));
         let exceeded = callers.begin(Some(&ann), None, false).err().expect("too fast");
-        assert!(exceeded.pause > Duration::ZERO && exceeded.pause <= Duration::from_secs(1), "{exceeded:?}");
+        assert!(
+            exceeded.retry_after > Duration::ZERO && exceeded.retry_after <= Duration::from_secs(1),
+            "{exceeded:?}"
+        );
         assert!((0..10_000).all(|_| callers.begin(Some(&platform), None, false).is_ok()), "0 is no limit");
     }
 }

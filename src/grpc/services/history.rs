@@ -4,11 +4,11 @@ use std::sync::Arc;
 
 use tonic::{Request, Response, Status};
 
-use super::access;
-use super::convert::{self, All};
+use super::export;
 use super::pieces::each;
-use super::{export, status};
 use crate::dealer::{Dealer, DealerError};
+use crate::grpc::convert::{self, All};
+use crate::grpc::{access, status};
 use crate::pb;
 use crate::pb::history_service_server::HistoryService;
 
@@ -37,10 +37,10 @@ impl HistoryService for Histories {
         &self,
         request: Request<pb::GetHandHistoryRequest>,
     ) -> Result<Response<pb::GetHandHistoryResponse>, Status> {
-        let (asker, request) = access::open(request)?;
+        let (requester, request) = access::open(request)?;
         let (hand, viewer) = (convert::hand_id(&request.hand_id), convert::viewer(&request.as_player)).all()?;
         let history = self.0.hand_history(hand, &viewer).await;
-        if let Some(player) = &asker.caller.player {
+        if let Some(player) = &requester.caller.player {
             let is_own = match &history {
                 Ok(history) => history.played.seat_of(player).is_some(),
                 // The answer is the same, whether or not a hand exists.

@@ -4,12 +4,11 @@ use std::sync::Arc;
 
 use tonic::{Request, Response, Status};
 
-use super::access;
-use super::convert::{self, All};
 use super::pieces::each;
-use super::to_the_end;
-use crate::dealer::{Dealer, DealerError, WalletAnswer};
+use crate::dealer::{Dealer, DealerError, WalletAnswer, to_the_end};
 use crate::engine::{PlayerId, TableCommand, TableEvent};
+use crate::grpc::access;
+use crate::grpc::convert::{self, All};
 use crate::ledger::HOUSE;
 use crate::pb;
 use crate::pb::wallet_service_server::WalletService;
@@ -19,9 +18,9 @@ pub(super) struct Wallets(pub Arc<Dealer>);
 #[tonic::async_trait]
 impl WalletService for Wallets {
     async fn deposit(&self, request: Request<pb::DepositRequest>) -> Result<Response<pb::DepositResponse>, Status> {
-        let (asker, request) = access::open(request)?;
+        let (requester, request) = access::open(request)?;
         let (context, player, amount) = (
-            convert::request_context(&request.request_id, &asker),
+            requester.context(&request.request_id),
             convert::player_id("player_id", &request.player_id),
             convert::chips("amount", request.amount, 1),
         )
@@ -32,9 +31,9 @@ impl WalletService for Wallets {
     }
 
     async fn withdraw(&self, request: Request<pb::WithdrawRequest>) -> Result<Response<pb::WithdrawResponse>, Status> {
-        let (asker, request) = access::open(request)?;
+        let (requester, request) = access::open(request)?;
         let (context, player, amount) = (
-            convert::request_context(&request.request_id, &asker),
+            requester.context(&request.request_id),
             convert::player_id("player_id", &request.player_id),
             convert::chips("amount", request.amount, 1),
         )
@@ -75,9 +74,8 @@ impl WalletService for Wallets {
         &self,
         request: Request<pb::CollectRakeRequest>,
     ) -> Result<Response<pb::CollectRakeResponse>, Status> {
-        let (asker, request) = access::open(request)?;
-        let (context, table) =
-            (convert::request_context(&request.request_id, &asker), convert::table_id(&request.table_id)).all()?;
+        let (requester, request) = access::open(request)?;
+        let (context, table) = (requester.context(&request.request_id), convert::table_id(&request.table_id)).all()?;
         let dealer = Arc::clone(&self.0);
         let collected =
             to_the_end(async move { dealer.change_table(table, TableCommand::CollectRake, &context).await }).await?;

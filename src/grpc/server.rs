@@ -1,23 +1,26 @@
-//! Where clients connect, and with which settings.
+//! Puts the server together: the listener, the layers and the services.
 
 use std::sync::Arc;
 use std::time::Duration;
 
-use futures_util::FutureExt;
 use tokio::net::TcpListener;
-use tokio::sync::watch;
-use tokio::time::timeout;
-use tonic::codegen::http::HeaderValue;
+use tonic::body::Body;
+use tonic::codegen::http::{HeaderValue, Response};
+use tonic_web::GrpcWebLayer;
+use tower::ServiceBuilder;
+use tower::util::{MapResponseLayer, option_layer};
 
-use super::acceptor::{Acceptor, Door};
-use super::access::Callers;
-use super::limits::Allowances;
-use super::tls::{Tls, TlsFiles};
-use super::transport::Transport;
+use super::access::{AccessLayer, Callers};
+use super::layers::budget::BudgetLayer;
+use super::layers::limits::{Allowances, CallerLimits};
+use super::layers::{cors, observe};
+use super::net::BoxFuture;
+use super::net::http::Transport;
+use super::net::listener::{self, ConnectionLimits};
+use super::net::tls::{Tls, TlsFiles};
+use super::{services, status};
+use crate::dealer::Dealer;
 
-/// How long open calls may continue after the service gets the signal to stop. This is longer than a command can wait
-/// for the database. A client that does not answer must not delay the stop.
-const GRACE: Duration = Duration::from_secs(8);
 /// The protocols that clients may choose over TLS.
 const GRPC: &[&[u8]] = &[b"h2"];
 const GRPC_AND_WEB: &[&[u8]] = &[b"h2", b"http/1.1"];
@@ -82,38 +85,10 @@ impl Incoming {
         self
     }
 
-    pub(super) fn callers(&self) -> Arc<Callers> {
-        Arc::clone(&self.callers)
-    }
-
-    pub(super) fn web_origins(&self) -> Arc<[HeaderValue]> {
-        Arc::clone(&self.web_origins)
-    }
-
-    pub(super) const fn allowances(&self) -> Option<Allowances> {
-        self.settings.allowances
-    }
-
-    /// Serves connections until `stop` ends. Then finishes the open calls, and returns when all connections are closed.
     pub(super) async fn serve(self, transport: Transport, stop: impl Future<Output = ()>) {
-        let Incoming { listener, settings, tls, .. } = self;
-        let door = Arc::new(Door { transport, tls, total_unread: Arc::default(), closed: Arc::default() });
-        let (stopping, stopped) = watch::channel(());
-        let mut acceptor = Acceptor::new(Arc::clone(&door), settings, stopped);
-        tokio::select! {
-            () = stop => {}
-            () = acceptor.run(&listener) => {}
-            () = door.follow_files() => {}
-        }
-        // The system has connected these clients already, and they may have sent calls.
-        while let Some(Ok((socket, address))) = listener.accept().now_or_never() {
-            acceptor.accept(socket, address.ip());
-        }
-        // From now on the system refuses connections, and clients can try another dealer at once.
-        drop(listener);
-        drop(stopping);
-        // Dropping the rest closes it.
-        let _ = timeout(GRACE, acceptor.finish()).await;
+        let ConnectionSettings { max_connections, max_per_address, max_age, .. } = self.settings;
+        let limits = ConnectionLimits { total: max_connections, per_address: max_per_address, max_age };
+        listener::serve(self.listener, limits, self.tls, transport, stop).await;
     }
 }
 
@@ -126,5 +101,45 @@ impl From<TcpListener> for Incoming {
             tls: None,
             callers: Arc::new(Callers::anybody()),
         }
+    }
+}
+
+/// Serves the contract, health checks and reflection (v1 and v1alpha) on this listener until `stop` ends. Open calls
+/// are answered before the future ends.
+pub fn serve(
+    incoming: impl Into<Incoming>,
+    dealer: Arc<Dealer>,
+    stop: impl Future<Output = ()> + Send + 'static,
+) -> BoxFuture<anyhow::Result<()>> {
+    // The server has the same type for all callers. Otherwise each of them would compile the whole transport again.
+    boxed(incoming.into(), dealer, Box::pin(stop))
+}
+
+fn boxed(incoming: Incoming, dealer: Arc<Dealer>, stop: BoxFuture<()>) -> BoxFuture<anyhow::Result<()>> {
+    Box::pin(serve_until(incoming, dealer, stop))
+}
+
+async fn serve_until(incoming: Incoming, dealer: Arc<Dealer>, stop: BoxFuture<()>) -> anyhow::Result<()> {
+    let (reporter, health) = tonic_health::server::health_reporter();
+    let routes = services::routes(&dealer, health)?;
+    let feeding = Arc::clone(&dealer).feed_watchers();
+    let stop = services::health::report_until(stop, reporter, dealer);
+    let (origins, callers) = (Arc::clone(&incoming.web_origins), Arc::clone(&incoming.callers));
+    let limits = incoming.settings.allowances.map(|allowances| Arc::new(CallerLimits::new(allowances)));
+    let is_web = !origins.is_empty();
+    let service = ServiceBuilder::new()
+        .layer(option_layer(is_web.then(|| cors::layer(&origins))))
+        .layer(option_layer(is_web.then(|| cors::OriginLayer(origins))))
+        .layer(option_layer(is_web.then(GrpcWebLayer::new)))
+        .layer(MapResponseLayer::new(|response: Response<_>| response.map(Body::new)))
+        .layer(observe::Observe)
+        .layer(AccessLayer(Arc::clone(&callers)))
+        .layer(BudgetLayer(limits))
+        .layer(MapResponseLayer::new(status::with_reason))
+        .service(routes.prepare());
+    tokio::select! {
+        () = incoming.serve(Transport::new(service, is_web), stop) => Ok(()),
+        () = feeding => Ok(()),
+        () = callers.keep_current() => Ok(()),
     }
 }

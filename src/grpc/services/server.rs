@@ -4,9 +4,9 @@ use std::sync::Arc;
 
 use tonic::{Request, Response, Status};
 
-use super::access;
-use super::convert::{self, All};
 use crate::dealer::Dealer;
+use crate::grpc::access;
+use crate::grpc::convert::{self, All};
 use crate::pb;
 use crate::pb::server_service_server::ServerService;
 
@@ -18,8 +18,8 @@ impl ServerService for Serving {
         &self,
         request: Request<pb::GetServerInfoRequest>,
     ) -> Result<Response<pb::GetServerInfoResponse>, Status> {
-        let (asker, _) = access::open(request)?;
-        Ok(Response::new(convert::server_info(&asker.caller)))
+        let (requester, _) = access::open(request)?;
+        Ok(Response::new(convert::server_info(&requester.caller)))
     }
 
     async fn list_deck_keys(

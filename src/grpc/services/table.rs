@@ -4,13 +4,12 @@ use std::sync::Arc;
 
 use tonic::{Request, Response, Status};
 
-use super::access::{self, Asker};
-use super::convert::{self, All, BadRequest};
 use super::pieces::each;
-use super::to_the_end;
-use super::wallet_service::wallet_after;
-use crate::dealer::{Dealer, DealerError, RequestContext, TableChanged};
+use super::wallet::wallet_after;
+use crate::dealer::{Dealer, DealerError, RequestContext, TableChanged, to_the_end};
 use crate::engine::{PlayerId, TableCommand, TableEvent};
+use crate::grpc::access::{self, Requester};
+use crate::grpc::convert::{self, All, BadRequest};
 use crate::ledger::TableId;
 use crate::pb;
 use crate::pb::table_service_server::TableService;
@@ -36,11 +35,11 @@ impl Tables {
 /// What all requests for a seat have in common.
 fn of_seat(
     request_id: &str,
-    asker: &Asker,
+    requester: &Requester,
     table: &str,
     player: &str,
 ) -> Result<(RequestContext, TableId, PlayerId), BadRequest> {
-    (convert::request_context(request_id, asker), convert::table_id(table), convert::seated_player(player)).all()
+    (requester.context(request_id), convert::table_id(table), convert::seated_player(player)).all()
 }
 
 #[tonic::async_trait]
@@ -49,9 +48,9 @@ impl TableService for Tables {
         &self,
         request: Request<pb::CreateTableRequest>,
     ) -> Result<Response<pb::CreateTableResponse>, Status> {
-        let (asker, request) = access::open(request)?;
+        let (requester, request) = access::open(request)?;
         let (context, table, settings) = (
-            convert::request_context(&request.request_id, &asker),
+            requester.context(&request.request_id),
             convert::table_id(&request.table_id),
             convert::settings(request.settings.as_ref()),
         )
@@ -90,13 +89,10 @@ impl TableService for Tables {
         &self,
         request: Request<pb::UpdateTableRequest>,
     ) -> Result<Response<pb::UpdateTableResponse>, Status> {
-        let (asker, request) = access::open(request)?;
-        let (context, table, update) = (
-            convert::request_context(&request.request_id, &asker),
-            convert::table_id(&request.table_id),
-            convert::update(&request),
-        )
-            .all()?;
+        let (requester, request) = access::open(request)?;
+        let (context, table, update) =
+            (requester.context(&request.request_id), convert::table_id(&request.table_id), convert::update(&request))
+                .all()?;
         let dealer = Arc::clone(&self.0);
         let table = to_the_end(async move { dealer.update_settings(table, update, &context).await }).await?;
         Ok(Response::new(pb::UpdateTableResponse { table: Some(convert::table(&table)) }))
@@ -106,17 +102,16 @@ impl TableService for Tables {
         &self,
         request: Request<pb::CloseTableRequest>,
     ) -> Result<Response<pb::CloseTableResponse>, Status> {
-        let (asker, request) = access::open(request)?;
-        let (context, table) =
-            (convert::request_context(&request.request_id, &asker), convert::table_id(&request.table_id)).all()?;
+        let (requester, request) = access::open(request)?;
+        let (context, table) = (requester.context(&request.request_id), convert::table_id(&request.table_id)).all()?;
         let closed = self.change(table, TableCommand::Close, context).await?;
         Ok(Response::new(pb::CloseTableResponse { table: Some(convert::table(&closed.table)) }))
     }
 
     async fn take_seat(&self, request: Request<pb::TakeSeatRequest>) -> Result<Response<pb::TakeSeatResponse>, Status> {
-        let (asker, request) = access::open(request)?;
+        let (requester, request) = access::open(request)?;
         let ((context, table, player), seat, chips) = (
-            of_seat(&request.request_id, &asker, &request.table_id, &request.player_id),
+            of_seat(&request.request_id, &requester, &request.table_id, &request.player_id),
             convert::seat(request.seat),
             convert::chips("buy_in", request.buy_in, 1),
         )
@@ -132,9 +127,9 @@ impl TableService for Tables {
     }
 
     async fn add_chips(&self, request: Request<pb::AddChipsRequest>) -> Result<Response<pb::AddChipsResponse>, Status> {
-        let (asker, request) = access::open(request)?;
+        let (requester, request) = access::open(request)?;
         let ((context, table, player), chips) = (
-            of_seat(&request.request_id, &asker, &request.table_id, &request.player_id),
+            of_seat(&request.request_id, &requester, &request.table_id, &request.player_id),
             convert::chips("amount", request.amount, 1),
         )
             .all()?;
@@ -147,8 +142,8 @@ impl TableService for Tables {
         &self,
         request: Request<pb::LeaveSeatRequest>,
     ) -> Result<Response<pb::LeaveSeatResponse>, Status> {
-        let (asker, request) = access::open(request)?;
-        let (context, table, player) = of_seat(&request.request_id, &asker, &request.table_id, &request.player_id)?;
+        let (requester, request) = access::open(request)?;
+        let (context, table, player) = of_seat(&request.request_id, &requester, &request.table_id, &request.player_id)?;
         let left = self
             .change(table, TableCommand::LeaveSeat { player: player.clone(), after_hand: request.after_hand }, context)
             .await?;
@@ -161,16 +156,16 @@ impl TableService for Tables {
     }
 
     async fn sit_out(&self, request: Request<pb::SitOutRequest>) -> Result<Response<pb::SitOutResponse>, Status> {
-        let (asker, request) = access::open(request)?;
-        let (context, table, player) = of_seat(&request.request_id, &asker, &request.table_id, &request.player_id)?;
+        let (requester, request) = access::open(request)?;
+        let (context, table, player) = of_seat(&request.request_id, &requester, &request.table_id, &request.player_id)?;
         let command = TableCommand::SetSittingOut { player, sitting_out: true };
         let changed = self.change(table, command, context).await?;
         Ok(Response::new(pb::SitOutResponse { table: Some(convert::table(&changed.table)) }))
     }
 
     async fn sit_in(&self, request: Request<pb::SitInRequest>) -> Result<Response<pb::SitInResponse>, Status> {
-        let (asker, request) = access::open(request)?;
-        let (context, table, player) = of_seat(&request.request_id, &asker, &request.table_id, &request.player_id)?;
+        let (requester, request) = access::open(request)?;
+        let (context, table, player) = of_seat(&request.request_id, &requester, &request.table_id, &request.player_id)?;
         let command = TableCommand::SetSittingOut { player, sitting_out: false };
         let changed = self.change(table, command, context).await?;
         Ok(Response::new(pb::SitInResponse { table: Some(convert::table(&changed.table)) }))
@@ -180,9 +175,9 @@ impl TableService for Tables {
         &self,
         request: Request<pb::SetConnectedRequest>,
     ) -> Result<Response<pb::SetConnectedResponse>, Status> {
-        let (asker, request) = access::open(request)?;
+        let (requester, request) = access::open(request)?;
         let ((context, table, player), connected) = (
-            of_seat(&request.request_id, &asker, &request.table_id, &request.player_id),
+            of_seat(&request.request_id, &requester, &request.table_id, &request.player_id),
             convert::connected(request.connected),
         )
             .all()?;

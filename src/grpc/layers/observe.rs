@@ -9,12 +9,14 @@ use tonic::codegen::http::{HeaderMap, Request, Response};
 use tonic::codegen::{Body, Service};
 use tower::Layer;
 
-use super::{deadline, methods};
-use crate::telemetry::{Call, Caller, Method};
+use super::deadline;
+use crate::grpc::convert::trace_parent;
+use crate::grpc::methods::{self, Allowed};
+use crate::telemetry::{Call, Method};
 
 /// Puts [`Observed`] around a service.
 #[derive(Clone, Copy)]
-pub(super) struct Observe;
+pub(in crate::grpc) struct Observe;
 
 impl<S> Layer<S> for Observe {
     type Service = Observed<S>;
@@ -26,7 +28,7 @@ impl<S> Layer<S> for Observe {
 
 /// A service whose calls are counted and traced.
 #[derive(Clone)]
-pub(super) struct Observed<S>(S);
+pub(in crate::grpc) struct Observed<S>(S);
 
 impl<S, A, B> Service<Request<A>> for Observed<S>
 where
@@ -43,17 +45,12 @@ where
     fn call(&mut self, request: Request<A>) -> Answering<S::Future> {
         let headers = request.headers();
         let method = methods::at(request.uri().path());
-        let method = method.map_or(Method::OTHER, |it| Method { name: &it.name, is_traced: it.is_own });
-        let call = Call::begin(method, caller(headers).as_ref(), deadline::time_of(headers));
+        // Health checks and reflection are not traced.
+        let is_traced = matches!(method.allowed, Allowed::Roles(_));
+        let method = method.name.map_or(Method::OTHER, |name| Method { name, is_traced });
+        let call = Call::begin(method, trace_parent(headers).as_ref(), deadline::time_of(headers));
         Answering { call, inner: self.0.call(request) }
     }
-}
-
-/// The caller's span, if the request has exactly one valid `traceparent` header.
-pub(super) fn caller(headers: &HeaderMap) -> Option<Caller> {
-    let mut given = headers.get_all("traceparent").iter();
-    let only = given.next().filter(|_| given.next().is_none())?;
-    Caller::read(only.to_str().ok()?)
 }
 
 /// The status in headers or trailers.
@@ -69,7 +66,7 @@ fn end(call: &mut Option<Call>, status: Code) {
 
 pin_project! {
     /// The future of an answer.
-    pub(super) struct Answering<F> {
+    pub(in crate::grpc) struct Answering<F> {
         call: Option<Call>,
         #[pin]
         inner: F,
@@ -100,7 +97,7 @@ where
 
 pin_project! {
     /// The body of an answer. The call ends when the body ends.
-    pub(super) struct Answer<B> {
+    pub(in crate::grpc) struct Answer<B> {
         call: Option<Call>,
         #[pin]
         inner: B,

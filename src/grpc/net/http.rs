@@ -7,7 +7,7 @@ use std::sync::atomic::Ordering;
 use std::time::Duration;
 
 use hyper::service::service_fn;
-use hyper_util::rt::{TokioIo, TokioTimer};
+use hyper_util::rt::{TokioExecutor, TokioIo, TokioTimer};
 use hyper_util::server::conn::auto;
 use tokio::time::timeout;
 use tonic::body::Body;
@@ -16,10 +16,9 @@ use tonic::codegen::http::{Request, Response, Version};
 use tower::ServiceExt;
 use tower::util::BoxCloneSyncService;
 
-use super::budget::MAX_CALLS;
-use super::connection::Connection;
-use super::executor::Executor;
+use super::memory::MAX_CALLS;
 use super::peer::{Closing, Peer};
+use super::socket::Connection;
 
 /// How often a silent client is pinged.
 const PING_INTERVAL: Duration = Duration::from_secs(30);
@@ -34,19 +33,19 @@ const MAX_HEADER_BYTES: u32 = 8 * 1024;
 const MAX_EARLY_CANCELS: usize = 20;
 
 /// Serves connections. It has the same type for all services. Otherwise each of them would compile HTTP again.
-pub(super) struct Transport {
-    http: auto::Builder<Executor>,
+pub(in crate::grpc) struct Transport {
+    http: auto::Builder<TokioExecutor>,
     service: BoxCloneSyncService<Request<Body>, Response<Body>, Infallible>,
 }
 
 impl Transport {
-    /// The service must have the [`BudgetLayer`](super::budget_layer::BudgetLayer).
+    /// The service must have the `BudgetLayer`.
     pub fn new<S>(service: S, accepts_http1: bool) -> Transport
     where
         S: Service<Request<Body>, Response = Response<Body>, Error = Infallible> + Clone + Send + Sync + 'static,
         S::Future: Send,
     {
-        let http = auto::Builder::new(Executor);
+        let http = auto::Builder::new(TokioExecutor::new());
         let mut http = if accepts_http1 { http } else { http.http2_only() };
         // With a timer, a client must send the headers of a request in time.
         http.http1().timer(TokioTimer::new());
@@ -62,7 +61,7 @@ impl Transport {
 
     /// Serves a connection until the client closes it. When `end` comes first, the client is told to open another one.
     /// Then this connection closes as soon as its calls are answered, and its streams are ended.
-    pub async fn serve(&self, connection: Connection, mut peer: Peer, end: impl Future<Output = ()>) {
+    pub(super) async fn serve(&self, connection: Connection, mut peer: Peer, end: impl Future<Output = ()>) {
         let (is_closing, closing) = Closing::new();
         peer.closing = closing;
         let is_silent = Arc::clone(&connection.is_silent);

@@ -23,7 +23,7 @@ const STATUS_HEADERS: [HeaderName; 3] = [
 const MAX_AGE: Duration = Duration::from_hours(2);
 
 /// Tells browsers that pages of these origins may call, and may read the details of errors.
-pub(super) fn cors(origins: &[HeaderValue]) -> CorsLayer {
+pub(in crate::grpc) fn layer(origins: &[HeaderValue]) -> CorsLayer {
     CorsLayer::new()
         .allow_origin(AllowOrigin::list(origins.iter().cloned()))
         .allow_methods([Method::POST])
@@ -35,7 +35,7 @@ pub(super) fn cors(origins: &[HeaderValue]) -> CorsLayer {
 /// Refuses calls from pages of other origins. A browser would send them without asking if the page's own host name
 /// led to this service.
 #[derive(Clone)]
-pub(super) struct OriginLayer(pub Arc<[HeaderValue]>);
+pub(in crate::grpc) struct OriginLayer(pub Arc<[HeaderValue]>);
 
 impl<S> Layer<S> for OriginLayer {
     type Service = OriginService<S>;
@@ -46,7 +46,7 @@ impl<S> Layer<S> for OriginLayer {
 }
 
 #[derive(Clone)]
-pub(super) struct OriginService<S> {
+pub(in crate::grpc) struct OriginService<S> {
     inner: S,
     allowed: Arc<[HeaderValue]>,
 }

@@ -2,15 +2,16 @@
 
 use std::io::{self, ErrorKind, IoSlice};
 use std::pin::Pin;
+use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
-use std::sync::{Arc, Mutex, PoisonError};
 use std::task::{Context, Poll, ready};
 use std::time::Duration;
 
+use parking_lot::Mutex;
 use tokio::io::{AsyncRead, AsyncWrite, ReadBuf};
 use tokio::time::{Interval, MissedTickBehavior, Sleep, interval, sleep};
 
-use super::budget::Budget;
+use super::memory::Budget;
 use crate::world::Stopwatch;
 
 /// The length of the HTTP/2 preface, which a client sends first.
@@ -64,7 +65,7 @@ impl ReadLimit {
 
 /// How many connections were closed since the last line in the log, and why.
 #[derive(Default)]
-pub(super) struct Closed {
+pub(in crate::grpc) struct Closed {
     /// The TLS handshake has failed.
     pub no_tls: Failures,
     /// The client did not begin to speak HTTP/2.
@@ -79,18 +80,18 @@ pub(super) struct Failures(Mutex<Option<(io::Error, u64)>>);
 
 impl Failures {
     pub fn add(&self, error: io::Error) {
-        let mut failures = self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut failures = self.0.lock();
         let count = failures.as_ref().map_or(0, |(_, count)| *count);
         *failures = Some((error, count + 1));
     }
 
     pub fn take(&self) -> Option<(io::Error, u64)> {
-        self.0.lock().unwrap_or_else(PoisonError::into_inner).take()
+        self.0.lock().take()
     }
 }
 
 /// Bytes from and to a client, with or without TLS.
-pub(super) trait Stream: AsyncRead + AsyncWrite + Send + Unpin {}
+pub(in crate::grpc) trait Stream: AsyncRead + AsyncWrite + Send + Unpin {}
 impl<T: AsyncRead + AsyncWrite + Send + Unpin> Stream for T {}
 pub(super) type Socket = Box<dyn Stream>;
 

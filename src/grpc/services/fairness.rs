@@ -4,11 +4,10 @@ use std::sync::Arc;
 
 use tonic::{Request, Response, Status};
 
-use super::access;
-use super::convert::{self, All};
-use super::to_the_end;
-use crate::dealer::Dealer;
+use crate::dealer::{Dealer, to_the_end};
 use crate::engine::TableCommand;
+use crate::grpc::access;
+use crate::grpc::convert::{self, All};
 use crate::pb;
 use crate::pb::fairness_service_server::FairnessService;
 
@@ -30,9 +29,9 @@ impl FairnessService for Fairness {
         &self,
         request: Request<pb::SetCardKeyRequest>,
     ) -> Result<Response<pb::SetCardKeyResponse>, Status> {
-        let (asker, request) = access::open(request)?;
+        let (requester, request) = access::open(request)?;
         let (context, table, player, card_key) = (
-            convert::request_context(&request.request_id, &asker),
+            requester.context(&request.request_id),
             convert::table_id(&request.table_id),
             convert::seated_player(&request.player_id),
             convert::card_key(&request.card_key),

@@ -1,16 +1,16 @@
 //! The other end of a connection, as the transport knows it.
 
-use std::net::IpAddr;
+use std::net::{IpAddr, Ipv6Addr};
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 
 use tokio::sync::watch;
 
-use super::budget::Budget;
+use super::memory::Budget;
 
 /// Every request has this in its extensions.
 #[derive(Clone, Debug, Default)]
-pub(super) struct Peer {
+pub(in crate::grpc) struct Peer {
     /// What the client uses of the connection's memory.
     pub budget: Arc<Budget>,
     /// The client's certificate in DER, if it has one. The TLS handshake has already verified it.
@@ -41,9 +41,17 @@ impl Peer {
     }
 }
 
+/// The machine or the home network of an address. A client with IPv6 has 2^64 addresses.
+pub(in crate::grpc) fn network(address: IpAddr) -> IpAddr {
+    match address.to_canonical() {
+        IpAddr::V6(address) => Ipv6Addr::from_bits(address.to_bits() >> 64 << 64).into(),
+        address @ IpAddr::V4(_) => address,
+    }
+}
+
 /// Tells the streams of a connection that it closes. They have no end of their own, and would keep it open.
 #[derive(Clone, Debug)]
-pub(super) struct Closing(watch::Receiver<bool>);
+pub(in crate::grpc) struct Closing(watch::Receiver<bool>);
 
 impl Closing {
     /// The sender sends `true` when the connection closes.

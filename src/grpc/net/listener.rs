@@ -10,20 +10,22 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
 use std::time::Duration;
 
+use futures_util::FutureExt;
 use tokio::net::{TcpListener, TcpStream};
 use tokio::sync::watch;
 use tokio::task::{AbortHandle, JoinSet};
-use tokio::time::{interval, sleep};
+use tokio::time::{interval, sleep, timeout};
 
-use super::budget::Budget;
-use super::connection::{Closed, Connection, Failures, Socket};
-use super::incoming::ConnectionSettings;
-use super::limits::network;
-use super::peer::Peer;
+use super::http::Transport;
+use super::memory::Budget;
+use super::peer::{Peer, network};
+use super::socket::{Closed, Connection, Failures, Socket};
 use super::tls::Tls;
-use super::transport::Transport;
 use crate::telemetry::{Fault, count_closed};
 
+/// How long open calls may continue after the service gets the signal to stop. This is longer than a command can wait
+/// for the database. A client that does not answer must not delay the stop.
+const GRACE: Duration = Duration::from_secs(8);
 /// How often connection problems are logged, with a count.
 const LOG_INTERVAL: Duration = Duration::from_secs(10);
 /// How long to wait after an error such as too many open files. The next connection would fail in the same way.
@@ -31,19 +33,53 @@ const RETRY_DELAY: Duration = Duration::from_millis(100);
 
 /// How many connections from its own machine a full dealer still accepts. The health check of a container is one of
 /// them. If it failed, the container would be restarted, and all its clients would move to the next full dealer.
-const OWN_CONNECTIONS: usize = 8;
+const LOCAL_CONNECTIONS: usize = 8;
 
-/// What all connections go through.
-pub(super) struct Door {
-    pub transport: Transport,
-    pub tls: Option<Tls>,
-    pub total_unread: Arc<AtomicUsize>,
-    pub closed: Arc<Closed>,
+/// How many connections there may be, and how old they may get.
+pub(in crate::grpc) struct ConnectionLimits {
+    pub total: u32,
+    pub per_address: u32,
+    pub max_age: Option<Duration>,
 }
 
-impl Door {
-    /// Uses new files for TLS when they have changed, for as long as the service runs.
-    pub async fn follow_files(&self) {
+/// Serves connections until `stop` ends. Then finishes the open calls, and returns when all connections are closed.
+pub(in crate::grpc) async fn serve(
+    listener: TcpListener,
+    limits: ConnectionLimits,
+    tls: Option<Tls>,
+    transport: Transport,
+    stop: impl Future<Output = ()>,
+) {
+    let shared = Arc::new(Shared { transport, tls, total_unread: Arc::default(), closed: Arc::default() });
+    let (stopping, stopped) = watch::channel(());
+    let mut acceptor = Acceptor::new(Arc::clone(&shared), limits, stopped);
+    tokio::select! {
+        () = stop => {}
+        () = acceptor.run(&listener) => {}
+        () = shared.reload_tls() => {}
+    }
+    // The system has connected these clients already, and they may have sent calls.
+    while let Some(Ok((socket, address))) = listener.accept().now_or_never() {
+        acceptor.accept(socket, address.ip());
+    }
+    // From now on the system refuses connections, and clients can try another dealer at once.
+    drop(listener);
+    drop(stopping);
+    // Connections that are still open after this are dropped.
+    let _ = timeout(GRACE, acceptor.finish()).await;
+}
+
+/// What all connections share.
+struct Shared {
+    transport: Transport,
+    tls: Option<Tls>,
+    total_unread: Arc<AtomicUsize>,
+    closed: Arc<Closed>,
+}
+
+impl Shared {
+    /// Reloads the TLS files when they change, for as long as the service runs.
+    async fn reload_tls(&self) {
         match &self.tls {
             Some(tls) => tls.follow_files().await,
             None => pending().await,
@@ -79,12 +115,12 @@ impl Door {
     }
 }
 
-pub(super) struct Acceptor {
-    door: Arc<Door>,
-    settings: ConnectionSettings,
+struct Acceptor {
+    shared: Arc<Shared>,
+    limits: ConnectionLimits,
     connections: JoinSet<()>,
-    /// Connections whose clients were not known when they were last looked at, the oldest first.
-    strangers: VecDeque<(Arc<AtomicBool>, AbortHandle)>,
+    /// Connections that had made no allowed call at the last check, the oldest first.
+    unknown: VecDeque<(Arc<AtomicBool>, AbortHandle)>,
     /// The addresses of clients. Each connection has a copy of its entry.
     addresses: HashMap<IpAddr, Arc<()>>,
     /// Ends when the service stops.
@@ -100,12 +136,12 @@ pub(super) struct Acceptor {
 
 impl Acceptor {
     /// Connections end when the sender of `stopped` is dropped.
-    pub fn new(door: Arc<Door>, settings: ConnectionSettings, stopped: watch::Receiver<()>) -> Acceptor {
+    fn new(shared: Arc<Shared>, limits: ConnectionLimits, stopped: watch::Receiver<()>) -> Acceptor {
         Acceptor {
-            door,
-            settings,
+            shared,
+            limits,
             connections: JoinSet::new(),
-            strangers: VecDeque::new(),
+            unknown: VecDeque::new(),
             addresses: HashMap::new(),
             stopped,
             spread: 0,
@@ -116,14 +152,14 @@ impl Acceptor {
     }
 
     /// Accepts connections for as long as the service runs.
-    pub async fn run(&mut self, listener: &TcpListener) {
+    async fn run(&mut self, listener: &TcpListener) {
         let mut log_timer = interval(LOG_INTERVAL);
         loop {
             let accepted = tokio::select! {
                 accepted = listener.accept() => accepted,
                 _ = log_timer.tick() => {
                     self.addresses.retain(|_, connections| Arc::strong_count(connections) > 1);
-                    self.strangers.retain(is_stranger);
+                    self.unknown.retain(is_unknown);
                     self.log();
                     continue;
                 }
@@ -141,29 +177,30 @@ impl Acceptor {
     }
 
     /// Waits until the last connection is closed.
-    pub async fn finish(mut self) {
+    async fn finish(mut self) {
         while self.connections.join_next().await.is_some() {}
         self.log();
     }
 
     /// Serves the connection in a task of its own. If there are too many, one is closed: the oldest whose client has
     /// not made any call yet, or else this one.
-    pub fn accept(&mut self, socket: TcpStream, address: IpAddr) {
+    fn accept(&mut self, socket: TcpStream, address: IpAddr) {
         while self.connections.try_join_next().is_some() {}
-        let is_own = [IpAddr::from(Ipv4Addr::LOCALHOST), Ipv6Addr::LOCALHOST.into()].contains(&address.to_canonical());
-        let spare = if is_own { OWN_CONNECTIONS } else { 0 };
+        let is_local =
+            [IpAddr::from(Ipv4Addr::LOCALHOST), Ipv6Addr::LOCALHOST.into()].contains(&address.to_canonical());
+        let spare = if is_local { LOCAL_CONNECTIONS } else { 0 };
         let from_address = Arc::clone(self.addresses.entry(network(address)).or_default());
         // The entry and this copy are no connections.
-        if Arc::strong_count(&from_address) - 2 >= self.settings.max_per_address as usize + spare {
+        if Arc::strong_count(&from_address) - 2 >= self.limits.per_address as usize + spare {
             self.refused_by_address += 1;
             return;
         }
-        let max_connections = self.settings.max_connections as usize;
+        let max_connections = self.limits.total as usize;
         if self.connections.len() >= max_connections {
-            match self.oldest_stranger() {
-                Some(stranger) => {
+            match self.oldest_unknown() {
+                Some(oldest) => {
                     self.refused += 1;
-                    stranger.abort();
+                    oldest.abort();
                 }
                 None if self.connections.len() < max_connections + spare => {}
                 None => {
@@ -172,7 +209,7 @@ impl Acceptor {
                 }
             }
         }
-        let (door, mut stopped, age) = (Arc::clone(&self.door), self.stopped.clone(), self.next_age());
+        let (shared, mut stopped, age) = (Arc::clone(&self.shared), self.stopped.clone(), self.next_age());
         let is_known = Arc::new(AtomicBool::default());
         let known = Arc::clone(&is_known);
         let connection = self.connections.spawn(async move {
@@ -183,20 +220,20 @@ impl Acceptor {
                     () = after(age) => {}
                 }
             };
-            door.serve(socket, address, known, end).await;
+            shared.serve(socket, address, known, end).await;
             drop(from_address);
         });
-        self.strangers.push_back((is_known, connection));
+        self.unknown.push_back((is_known, connection));
     }
 
     /// The oldest connection whose client has not made any call yet that it was allowed to make. Without this, anybody
     /// could keep all others out with silent connections. A few of them are normal: load balancers check the health.
-    fn oldest_stranger(&mut self) -> Option<AbortHandle> {
-        self.strangers.retain(is_stranger);
-        if self.strangers.len() <= self.settings.max_connections as usize / 10 {
+    fn oldest_unknown(&mut self) -> Option<AbortHandle> {
+        self.unknown.retain(is_unknown);
+        if self.unknown.len() <= self.limits.total as usize / 10 {
             return None;
         }
-        self.strangers.pop_front().map(|(_, connection)| connection)
+        self.unknown.pop_front().map(|(_, connection)| connection)
     }
 
     /// The age at which the next connection closes: between four fifths of the highest age and all of it. So clients
@@ -205,12 +242,12 @@ impl Acceptor {
         // The multiples of the golden ratio are spread evenly, however many there are.
         self.spread = self.spread.wrapping_add(0x9e37_79b9);
         let part = 1.0 - f64::from(self.spread) / f64::from(u32::MAX) / 5.0;
-        self.settings.max_age.map(|age| age.mul_f64(part))
+        self.limits.max_age.map(|age| age.mul_f64(part))
     }
 
     /// Logs what happened since the last time.
     fn log(&mut self) {
-        let closed = &self.door.closed;
+        let closed = &self.shared.closed;
         let handshakes = closed.no_tls.take();
         let counts = [
             (Fault::Limit, mem::take(&mut self.refused)),
@@ -223,11 +260,11 @@ impl Acceptor {
             count_closed(fault, count);
             match fault {
                 Fault::Limit => {
-                    let limit = self.settings.max_connections;
+                    let limit = self.limits.total;
                     tracing::warn!(count, limit, "connections over the limit were closed (--max-connections)");
                 }
                 Fault::AddressLimit => {
-                    let limit = self.settings.max_per_address;
+                    let limit = self.limits.per_address;
                     tracing::warn!(count, limit, "connections over the limit of one address were closed");
                 }
                 Fault::Tls => {
@@ -248,7 +285,7 @@ impl Acceptor {
     }
 }
 
-fn is_stranger((is_known, connection): &(Arc<AtomicBool>, AbortHandle)) -> bool {
+fn is_unknown((is_known, connection): &(Arc<AtomicBool>, AbortHandle)) -> bool {
     !is_known.load(Ordering::Relaxed) && !connection.is_finished()
 }
 

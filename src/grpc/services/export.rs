@@ -6,9 +6,9 @@ use tokio::sync::mpsc;
 use tokio_stream::wrappers::ReceiverStream;
 use tonic::Status;
 
-use super::convert::{self, All};
-use super::status::wrong_export_token;
 use crate::dealer::{Dealer, Export};
+use crate::grpc::convert::{self, All};
+use crate::grpc::status::wrong_export_token;
 use crate::pb::{self, ExportFormat};
 
 type Answer = Result<pb::ExportHandsResponse, Status>;
@@ -19,7 +19,7 @@ pub(super) type Answers = ReceiverStream<Answer>;
 const WAITING: usize = 1;
 
 /// Starts an export. It ends early if the caller disconnects.
-pub(super) fn start(dealer: &Arc<Dealer>, request: &pb::ExportHandsRequest) -> Result<Answers, Status> {
+pub(in crate::grpc) fn start(dealer: &Arc<Dealer>, request: &pb::ExportHandsRequest) -> Result<Answers, Status> {
     let filter = request.filter.clone();
     let (format, query, viewer) = (
         convert::export_format(request.format),

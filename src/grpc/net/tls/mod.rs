@@ -29,7 +29,7 @@ const HANDSHAKE_TIMEOUT: Duration = Duration::from_secs(10);
 const REMINDER: Duration = Duration::from_hours(24);
 
 /// TLS with the present certificate.
-pub(super) struct Tls {
+pub(in crate::grpc) struct Tls {
     files: TlsFiles,
     protocols: &'static [&'static [u8]],
     config: watch::Sender<Arc<ServerConfig>>,

@@ -4,10 +4,10 @@ use std::sync::Arc;
 
 use tonic::{Request, Response, Status};
 
-use super::access;
-use super::convert::{self, All};
 use crate::dealer::{Dealer, RequestContext, TableRequest};
 use crate::engine::Viewer;
+use crate::grpc::access;
+use crate::grpc::convert::{self, All};
 use crate::pb;
 use crate::pb::dealer_service_server::DealerService;
 
@@ -16,9 +16,9 @@ pub(super) struct Dealing(pub Arc<Dealer>);
 #[tonic::async_trait]
 impl DealerService for Dealing {
     async fn deal(&self, request: Request<pb::DealRequest>) -> Result<Response<pb::DealResponse>, Status> {
-        let (asker, request) = access::open(request)?;
+        let (requester, request) = access::open(request)?;
         let (context, table, hand) = (
-            convert::request_context(&request.request_id, &asker),
+            requester.context(&request.request_id),
             convert::table_id(&request.table_id),
             convert::hand_number(request.hand_number),
         )
@@ -28,9 +28,9 @@ impl DealerService for Dealing {
     }
 
     async fn act(&self, request: Request<pb::ActRequest>) -> Result<Response<pb::ActResponse>, Status> {
-        let (asker, request) = access::open(request)?;
+        let (requester, request) = access::open(request)?;
         let (context, id, player, action, seq, viewer) = (
-            convert::request_context(&request.request_id, &asker),
+            requester.context(&request.request_id),
             convert::hand_id(&request.hand_id),
             convert::player_id("player_id", &request.player_id),
             convert::action(request.action),
@@ -46,9 +46,8 @@ impl DealerService for Dealing {
     }
 
     async fn settle(&self, request: Request<pb::SettleRequest>) -> Result<Response<pb::SettleResponse>, Status> {
-        let (asker, request) = access::open(request)?;
-        let (context, id) =
-            (convert::request_context(&request.request_id, &asker), convert::hand_id(&request.hand_id)).all()?;
+        let (requester, request) = access::open(request)?;
+        let (context, id) = (requester.context(&request.request_id), convert::hand_id(&request.hand_id)).all()?;
         let (table, hand) = self.0.locate(id).await?;
         let context = RequestContext { hand: Some(id), ..context };
         let hand = self.0.play(table, &context, &TableRequest::Settle { hand }, &Viewer::Public).await?;
@@ -56,9 +55,9 @@ impl DealerService for Dealing {
     }
 
     async fn void_hand(&self, request: Request<pb::VoidHandRequest>) -> Result<Response<pb::VoidHandResponse>, Status> {
-        let (asker, request) = access::open(request)?;
+        let (requester, request) = access::open(request)?;
         let (context, id, reason) = (
-            convert::request_context(&request.request_id, &asker),
+            requester.context(&request.request_id),
             convert::hand_id(&request.hand_id),
             convert::reason(&request.reason),
         )

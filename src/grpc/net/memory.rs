@@ -9,38 +9,17 @@ use std::sync::atomic::{AtomicUsize, Ordering};
 use tokio::sync::{OwnedSemaphorePermit, Semaphore};
 use tonic::codegen::Bytes;
 
+use crate::grpc::methods::Kind;
+
 /// Calls at one time on one connection. HTTP/2 tells the client this limit, and the client delays further calls.
 pub(super) const MAX_CALLS: u32 = 128;
-/// The same for calls with long answers. Further ones wait in the service.
-const MAX_LONG_CALLS: usize = 4;
-/// The methods with such answers.
-const LONG_METHODS: [&str; 3] = ["/ListTables", "/ListTransfers", "/ListHands"];
+/// The same for lists. Further ones wait in the service.
+const MAX_LISTS: usize = 4;
 
 /// Streams at one time on one connection. They may last for hours, and other calls must not wait for them.
 const MAX_STREAMS: usize = 100;
-/// The methods with such streams.
-const STREAMS: [&str; 2] = ["/WatchTable", "/WatchHand"];
 /// The same for streams with long messages.
 const MAX_LONG_STREAMS: usize = 4;
-/// The methods with such streams.
-const LONG_STREAMS: [&str; 2] = ["/ExportHands", "/ServerReflectionInfo"];
-/// Other methods whose answers have no end. The second one is for health checks.
-const OTHER_STREAMS: [&str; 2] = ["/ServerReflectionInfo", "/Watch"];
-
-/// Whether the answer of this method is a long list.
-pub(super) fn is_list(path: &str) -> bool {
-    LONG_METHODS.iter().any(|method| path.ends_with(method))
-}
-
-/// Whether this method only reads, and answers at once.
-pub(super) fn is_read(path: &str) -> bool {
-    is_list(path) || path.rsplit('/').next().is_some_and(|method| method.starts_with("Get"))
-}
-
-/// Whether the answer of this method has no end of its own.
-pub(super) fn has_no_end(path: &str) -> bool {
-    STREAMS.iter().chain(&OTHER_STREAMS).any(|method| path.ends_with(method))
-}
 
 /// The largest buffer of a long answer: a page of 1,000 tables with eight players each.
 const LONG_ANSWER_BYTES: usize = 2 * 1024 * 1024;
@@ -50,8 +29,10 @@ const SHORT_ANSWER_BYTES: usize = 32 * 1024;
 const HEADERS_BYTES: usize = 64 * 1024;
 /// All incomplete requests together. Beyond it, only short requests are accepted.
 const PARTIAL_REQUESTS_BYTES: usize = 1024 * 1024;
+/// The largest request. Normal requests have less than a tenth of it.
+pub(in crate::grpc) const MAX_REQUEST_BYTES: usize = 64 * 1024;
 /// A normal request is shorter, and arrives at once.
-pub(super) const SHORT_REQUEST_BYTES: usize = 8 * 1024;
+pub(in crate::grpc) const SHORT_REQUEST_BYTES: usize = 8 * 1024;
 
 /// A wasted call counts as this many bytes from the client. Otherwise, a client could begin and cancel calls without
 /// end, and never reach the limit of calls in progress. A client that cancels all calls of a connection at once is not
@@ -60,7 +41,7 @@ const WASTED_CALL_BYTES: usize = 6 * 1024;
 
 /// The most memory that the calls of one connection can hold, in bytes: answers that the client has not read, and
 /// requests that are not answered yet. It is 30 MiB.
-pub const MAX_CONNECTION_BYTES: usize = (MAX_LONG_CALLS + MAX_LONG_STREAMS) * LONG_ANSWER_BYTES
+pub const MAX_CONNECTION_BYTES: usize = (MAX_LISTS + MAX_LONG_STREAMS) * LONG_ANSWER_BYTES
     + MAX_CALLS as usize * (SHORT_ANSWER_BYTES + HEADERS_BYTES + SHORT_REQUEST_BYTES)
     + PARTIAL_REQUESTS_BYTES;
 
@@ -69,7 +50,7 @@ const HIGH_TOTAL_BYTES: usize = 256 * 1024 * 1024;
 
 /// What one connection holds in memory.
 #[derive(Debug)]
-pub(super) struct Budget {
+pub(in crate::grpc) struct Budget {
     partial_requests: AtomicUsize,
     /// What wasted calls have cost, as if the client had sent this many bytes.
     wasted: AtomicUsize,
@@ -78,7 +59,7 @@ pub(super) struct Budget {
     period: AtomicUsize,
     /// Unread answers of all connections.
     total_unread: Arc<AtomicUsize>,
-    long_calls: Arc<Semaphore>,
+    lists: Arc<Semaphore>,
     streams: Arc<Semaphore>,
     long_streams: Arc<Semaphore>,
 }
@@ -89,11 +70,11 @@ impl Default for Budget {
     }
 }
 
-/// Held by a long call or a stream until its whole answer is read.
-pub(super) type Permit = Option<Arc<OwnedSemaphorePermit>>;
+/// Held by a list or a stream until its whole answer is read.
+pub(in crate::grpc) type Permit = Option<Arc<OwnedSemaphorePermit>>;
 
 /// A call in progress. If this is dropped before [`Cancellable::answered`], the client has cancelled the call.
-pub(super) struct Cancellable(Option<Arc<Budget>>);
+pub(in crate::grpc) struct Cancellable(Option<Arc<Budget>>);
 
 impl Cancellable {
     pub fn new(budget: &Arc<Budget>) -> Cancellable {
@@ -115,7 +96,7 @@ impl Drop for Cancellable {
 }
 
 /// The connection has this many streams of a kind, and may not have more.
-pub(super) struct TooManyStreams(pub usize);
+pub(in crate::grpc) struct TooManyStreams(pub usize);
 
 impl Budget {
     /// The budget of a new connection. All connections share `total_unread`.
@@ -126,28 +107,23 @@ impl Budget {
             unread: Default::default(),
             period: AtomicUsize::new(0),
             total_unread,
-            long_calls: Arc::new(Semaphore::new(MAX_LONG_CALLS)),
+            lists: Arc::new(Semaphore::new(MAX_LISTS)),
             streams: Arc::new(Semaphore::new(MAX_STREAMS)),
             long_streams: Arc::new(Semaphore::new(MAX_LONG_STREAMS)),
         }
     }
 
-    /// Waits until a call of this method may begin. A stream never waits.
+    /// Waits until a call of this kind may begin. A stream never waits.
     ///
     /// # Errors
     /// If it is one more stream than the connection may have.
-    pub async fn begin_call(&self, path: &str) -> Result<Permit, TooManyStreams> {
-        let is = |method: &&str| path.ends_with(*method);
-        if is_list(path) {
+    pub async fn begin_call(&self, kind: Kind) -> Result<Permit, TooManyStreams> {
+        let (streams, limit) = match kind {
             // The semaphore is never closed.
-            return Ok(Arc::clone(&self.long_calls).acquire_owned().await.ok().map(Arc::new));
-        }
-        let (streams, limit) = if STREAMS.iter().any(is) {
-            (&self.streams, MAX_STREAMS)
-        } else if LONG_STREAMS.iter().any(is) {
-            (&self.long_streams, MAX_LONG_STREAMS)
-        } else {
-            return Ok(None);
+            Kind::List => return Ok(Arc::clone(&self.lists).acquire_owned().await.ok().map(Arc::new)),
+            Kind::Watch => (&self.streams, MAX_STREAMS),
+            Kind::Export | Kind::Reflection => (&self.long_streams, MAX_LONG_STREAMS),
+            Kind::Unary | Kind::Read | Kind::Report | Kind::Health | Kind::HealthWatch => return Ok(None),
         };
         let permit = Arc::clone(streams).try_acquire_owned().map_err(|_| TooManyStreams(limit))?;
         Ok(Some(Arc::new(permit)))

@@ -1,13 +1,13 @@
 //! The layer that counts the bytes of each call in the [`Budget`] of its connection, and refuses requests that are too
 //! long or too slow.
 
-use std::future::poll_fn;
 use std::mem;
-use std::pin::{Pin, pin};
+use std::pin::Pin;
 use std::sync::Arc;
 use std::task::{Context, Poll, ready};
 use std::time::Duration;
 
+use futures_util::FutureExt;
 use http_body::{Body as HttpBody, Frame, SizeHint};
 use http_body_util::{BodyExt, Full};
 use tokio::time::{Sleep, sleep};
@@ -17,29 +17,24 @@ use tonic::codegen::http::{Request, Response};
 use tonic::codegen::{Bytes, Service, StdError};
 use tower::Layer;
 
-use super::budget::{Budget, Cancellable, Permit, SHORT_REQUEST_BYTES, TooManyStreams, has_no_end, is_list, is_read};
-use super::limits::{CallerLimits, Counted, Exceeded, List};
-use super::peer::Peer;
-use super::{BoxFuture, MAX_REQUEST_BYTES, deadline, status, to_the_end};
+use super::deadline;
+use super::limits::{CallerLimits, Counted, Exceeded};
+use crate::dealer::to_the_end;
+use crate::grpc::methods::{self, Kind};
+use crate::grpc::net::BoxFuture;
+use crate::grpc::net::memory::{Budget, Cancellable, MAX_REQUEST_BYTES, Permit, SHORT_REQUEST_BYTES, TooManyStreams};
+use crate::grpc::net::peer::Peer;
+use crate::grpc::status;
 use crate::identity::Caller;
-use crate::world::Stopwatch;
 
 /// How long a request may take to arrive.
 const REQUEST_TIMEOUT: Duration = Duration::from_secs(10);
-/// A long list that takes longer than this may wait for the database.
-const SLOW_LIST: Duration = Duration::from_millis(100);
-/// The longest pause between two lists.
-const MAX_PAUSE: Duration = Duration::from_secs(1);
 /// The length of the prefix that gRPC puts before each message.
 const MESSAGE_HEADER_BYTES: usize = 5;
-/// Reflection uses a stream of requests, which may stay open. Together they have the same size limit as one request.
-const REFLECTION: &str = "/grpc.reflection.";
-/// Health checks are never refused.
-const HEALTH: &str = "/grpc.health.";
 
 /// Adds a [`BudgetService`]. Without [`CallerLimits`], a caller can make any number of calls.
 #[derive(Clone, Default)]
-pub(super) struct BudgetLayer(pub Option<Arc<CallerLimits>>);
+pub(in crate::grpc) struct BudgetLayer(pub Option<Arc<CallerLimits>>);
 
 impl<S> Layer<S> for BudgetLayer {
     type Service = BudgetService<S>;
@@ -49,20 +44,20 @@ impl<S> Layer<S> for BudgetLayer {
 }
 
 #[derive(Clone)]
-pub(super) struct BudgetService<S> {
+pub(in crate::grpc) struct BudgetService<S> {
     inner: S,
     callers: Option<Arc<CallerLimits>>,
 }
 
 impl<S> BudgetService<S> {
     /// Counts the call among those of its caller.
-    fn count<B>(&self, request: &Request<B>, peer: &Peer) -> Result<Option<Counted>, Exceeded> {
-        let path = request.uri().path();
-        let callers = self.callers.as_ref().filter(|_| !path.starts_with(HEALTH));
+    fn count<B>(&self, request: &Request<B>, peer: &Peer, kind: Kind) -> Result<Option<Counted>, Exceeded> {
+        // Health checks are never refused.
+        let callers = self.callers.as_ref().filter(|_| !kind.is_health());
         let caller = request.extensions().get::<Arc<Caller>>().map(|caller| &**caller);
         // If the service does not check who calls, nobody has a name.
         let caller = caller.filter(|caller| !caller.name.is_empty());
-        callers.map(|callers| callers.begin(caller, peer.address, has_no_end(path))).transpose()
+        callers.map(|callers| callers.begin(caller, peer.address, kind.is_endless())).transpose()
     }
 }
 
@@ -84,7 +79,8 @@ where
 
     fn call(&mut self, request: Request<Body>) -> Self::Future {
         let peer: Peer = request.extensions().get().cloned().unwrap_or_default();
-        let counted = self.count(&request, &peer);
+        let kind = methods::at(request.uri().path()).kind;
+        let counted = self.count(&request, &peer, kind);
         // `poll_ready` was called on this service, not on its clone.
         let clone = self.inner.clone();
         let mut inner = mem::replace(&mut self.inner, clone);
@@ -94,28 +90,30 @@ where
         let answer = async move {
             let counted = match counted {
                 Ok(counted) => counted,
-                Err(exceeded) => return Ok(status::rate_limited(&exceeded).into_http()),
+                Err(Exceeded { what, limit, retry_after }) => {
+                    return Ok(status::rate_limited(what, limit, retry_after).into_http());
+                }
             };
-            let path = request.uri().path();
-            let permit = match budget.begin_call(path).await {
+            let permit = match budget.begin_call(kind).await {
                 Ok(permit) => permit,
                 Err(TooManyStreams(limit)) => return Ok(status::too_many_streams(limit).into_http()),
             };
-            // Whoever watches the health of the service has been told that it stops.
-            let last = if path.starts_with(HEALTH) { || Status::ok("") } else { status::stream_closed };
-            let end = has_no_end(path).then(|| (Box::pin(closing.begun()) as BoxFuture<()>, last));
-            let (has_end, is_list, is_read) = (!path.starts_with(REFLECTION), is_list(path), is_read(path));
-            let request = request.map(|body| RequestBody::limit(body, &budget, has_end));
-            let answered = match &counted {
-                Some(counted) if is_list => {
+            // A health stream has already reported that the service stops.
+            let last = if kind.is_health() { || Status::ok("") } else { status::stream_closed };
+            let end = kind.is_endless().then(|| (Box::pin(closing.begun()) as BoxFuture<()>, last));
+            // The requests of reflection are a stream that may stay open. Together they have the size limit of one.
+            let request = request.map(|body| RequestBody::limit(body, &budget, kind != Kind::Reflection));
+            let answered = match (kind, &counted) {
+                (Kind::List, Some(counted)) => {
                     // A slow client must not keep others waiting who have the same name or address.
                     let request = match whole(request).await {
                         Ok(request) => request,
                         Err(status) => return Ok(status::with_reason(status.into_http())),
                     };
-                    finish(make(counted.begin_list().await, inner.call(request))).await
+                    let permit = counted.begin_list().await;
+                    finish(inner.call(request).inspect(move |_| drop(permit))).await
                 }
-                _ if is_read => finish(inner.call(request)).await,
+                (Kind::List | Kind::Read, _) => finish(inner.call(request)).await,
                 _ => Some(inner.call(request).await),
             };
             let Some(answered) = answered.transpose()? else {
@@ -133,33 +131,10 @@ where
     }
 }
 
-/// Reads something. If the client cancels the call, the read keeps its place until the database has done its part.
+/// Runs a read in its own task. If the client cancels the call, the read keeps its permits until the database is done.
 /// `None` if it has panicked.
 async fn finish<T: Send + 'static>(read: impl Future<Output = T> + Send + 'static) -> Option<T> {
     to_the_end(async move { Ok(read.await) }).await.ok()
-}
-
-/// Makes a long list. If it mostly waits for the database, another one can use its processor meanwhile. Its place stays
-/// taken for as long again, so that others notice little of somebody who asks for one list after the other.
-async fn make<F: Future>(mut list: List, call: F) -> F::Output {
-    let (mut call, mut slow) = (pin!(call), pin!(sleep(SLOW_LIST)));
-    let (begun, mut busy) = (Stopwatch::start(), Duration::ZERO);
-    let answer = poll_fn(|cx| {
-        let polled = begun.elapsed();
-        let answer = call.as_mut().poll(cx);
-        busy += begun.elapsed().saturating_sub(polled);
-        if slow.as_mut().poll(cx).is_ready() && busy < begun.elapsed() / 2 {
-            list.release_processor();
-        }
-        answer
-    });
-    let answer = answer.await;
-    let pause = begun.elapsed().min(MAX_PAUSE);
-    tokio::spawn(async move {
-        sleep(pause).await;
-        drop(list);
-    });
-    answer
 }
 
 /// Waits until the whole request has arrived.
@@ -174,15 +149,14 @@ struct RequestBody {
     body: Body,
     budget: Arc<Budget>,
     bytes: usize,
-    /// It must arrive in time.
-    has_end: bool,
+    has_timeout: bool,
     /// The timer starts when the service first waits for the client.
     timeout: Option<Pin<Box<Sleep>>>,
 }
 
 impl RequestBody {
-    fn limit(body: Body, budget: &Arc<Budget>, has_end: bool) -> Body {
-        Body::new(RequestBody { body, budget: Arc::clone(budget), bytes: 0, has_end, timeout: None })
+    fn limit(body: Body, budget: &Arc<Budget>, has_timeout: bool) -> Body {
+        Body::new(RequestBody { body, budget: Arc::clone(budget), bytes: 0, has_timeout, timeout: None })
     }
 
     fn count(&mut self, bytes: usize) -> Result<(), Status> {
@@ -206,7 +180,7 @@ impl HttpBody for RequestBody {
             let counted = self.count(frame.data_ref().map_or(0, Bytes::len));
             return Poll::Ready(Some(counted.map(|()| frame)));
         }
-        if !self.has_end {
+        if !self.has_timeout {
             return Poll::Pending;
         }
         let timeout = self.timeout.get_or_insert_with(|| Box::pin(sleep(REQUEST_TIMEOUT)));
@@ -272,13 +246,13 @@ mod tests {
     use std::convert::Infallible;
     use std::future::{pending, ready};
 
-    use futures_util::FutureExt;
     use tokio::time::timeout;
     use tower::{ServiceExt, service_fn};
 
     use super::super::limits::{Allowance, Allowances};
     use super::*;
 
+    const WAIT: Duration = Duration::from_millis(200);
     const LIST: &str = "/razz.dealer.v1.HistoryService/ListHands";
 
     fn request(path: &str, peer: &Peer) -> Request<Body> {
@@ -303,7 +277,7 @@ mod tests {
 
     /// A caller can have three lists at a time here. They begin although none of them ends.
     #[tokio::test]
-    async fn a_slow_list_does_not_keep_the_next_ones_waiting() {
+    async fn a_caller_has_a_limited_number_of_lists_at_a_time() {
         let all = Allowance { rate: 0, calls: 1_000, streams: 0 };
         let callers = Arc::new(CallerLimits::new(Allowances { player: all, platform: all, lists: 3 }));
         let (begun, mut lists) = tokio::sync::mpsc::unbounded_channel();
@@ -318,26 +292,20 @@ mod tests {
         for _ in 0..3 {
             timeout(REQUEST_TIMEOUT, lists.recv()).await.expect("the list begins");
         }
-        assert!(timeout(2 * SLOW_LIST, lists.recv()).await.is_err(), "one list too many");
-        // The database still works on a cancelled list for a moment. Until it is done, no other list takes its place.
+        assert!(timeout(WAIT, lists.recv()).await.is_err(), "one list too many");
+        // The database still works on a cancelled list for a moment. Until it is done, no other list gets its permit.
         calls.iter().for_each(tokio::task::JoinHandle::abort);
         let _next = call();
-        assert!(timeout(2 * SLOW_LIST, lists.recv()).await.is_err(), "cancelled lists still count");
+        assert!(timeout(WAIT, lists.recv()).await.is_err(), "cancelled lists still count");
     }
 
     #[tokio::test]
-    async fn the_next_list_of_a_caller_waits_as_long_as_the_last_one_took() {
-        const TIME: Duration = Duration::from_millis(50);
+    async fn a_list_that_has_ended_releases_its_permit() {
         let all = Allowance { rate: 0, calls: 1_000, streams: 0 };
         let callers = Arc::new(CallerLimits::new(Allowances { player: all, platform: all, lists: 1 }));
-        let list = service_fn(|_| async {
-            sleep(TIME).await;
-            Ok::<_, Infallible>(Response::new(Body::empty()))
-        });
-        let (service, clock) = (BudgetLayer(Some(callers)).layer(list), Stopwatch::start());
-        for _ in 0..2 {
-            service.clone().oneshot(request(LIST, &Peer::default())).await.expect("an answer");
-        }
-        assert!(clock.elapsed() >= 3 * TIME, "{:?}", clock.elapsed());
+        let list = service_fn(|_| ready(Ok::<_, Infallible>(Response::new(Body::empty()))));
+        let service = BudgetLayer(Some(Arc::clone(&callers))).layer(list);
+        let _unread = service.oneshot(request(LIST, &Peer::default())).await.expect("an answer");
+        assert!(callers.begin(None, None, false).expect("a call").begin_list().now_or_never().is_some());
     }
 }

@@ -6,9 +6,9 @@ use tokio::sync::mpsc;
 use tokio_stream::wrappers::ReceiverStream;
 use tonic::Status;
 
-use super::convert;
 use crate::audit::{self, Progress, Reconciled};
 use crate::dealer::{Dealer, DealerError};
+use crate::grpc::convert;
 use crate::ledger::TableId;
 use crate::pb;
 
@@ -27,7 +27,7 @@ const FINDINGS: usize = 100;
 ///
 /// # Errors
 /// If another one is running.
-pub(super) fn start(dealer: Arc<Dealer>, only: Option<TableId>) -> Result<Answers, DealerError> {
+pub(in crate::grpc) fn start(dealer: Arc<Dealer>, only: Option<TableId>) -> Result<Answers, DealerError> {
     let place = dealer.begin_reconciliation()?;
     let (sender, answers) = mpsc::channel(WAITING);
     tokio::spawn(async move {

@@ -4,10 +4,10 @@ use std::sync::Arc;
 
 use tonic::{Request, Response, Status};
 
-use super::access;
-use super::convert::{self, All};
 use super::reconcile;
 use crate::dealer::{Dealer, RequestContext};
+use crate::grpc::access;
+use crate::grpc::convert::{self, All};
 use crate::pb;
 use crate::pb::audit_service_server::AuditService;
 
@@ -16,9 +16,9 @@ pub(super) struct Auditing(pub Arc<Dealer>);
 #[tonic::async_trait]
 impl AuditService for Auditing {
     async fn open_deck(&self, request: Request<pb::OpenDeckRequest>) -> Result<Response<pb::OpenDeckResponse>, Status> {
-        let (asker, request) = access::open(request)?;
+        let (requester, request) = access::open(request)?;
         let (context, hand, opened_by, reason) = (
-            convert::request_context(&request.request_id, &asker),
+            requester.context(&request.request_id),
             convert::hand_id(&request.hand_id),
             convert::name("opened_by", &request.opened_by),
             convert::reason(&request.reason),

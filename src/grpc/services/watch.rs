@@ -19,10 +19,12 @@ use tonic::{Request, Response, Status};
 use tonic_prost::ProstDecoder;
 use tower::service_fn;
 
-use super::convert::{self, All};
-use super::peer::Peer;
-use super::{BoxFuture, MAX_REQUEST_BYTES, access, status};
 use crate::dealer::{Dealer, HandUpdate, Presence, TableUpdate};
+use crate::grpc::convert::{self, All};
+use crate::grpc::net::BoxFuture;
+use crate::grpc::net::memory::MAX_REQUEST_BYTES;
+use crate::grpc::net::peer::Peer;
+use crate::grpc::{access, status};
 use crate::pb;
 use crate::pb::watch_service_server::SERVICE_NAME;
 
@@ -71,11 +73,11 @@ fn grpc<T: Message + Default + Send + 'static>() -> Grpc<EncodedCodec<T>> {
 
 async fn watch_table(dealer: Arc<Dealer>, request: Request<pb::WatchTableRequest>) -> Result<Answers, Status> {
     let peer: Peer = request.extensions().get().cloned().unwrap_or_default();
-    let (asker, request) = access::open(request)?;
+    let (requester, request) = access::open(request)?;
     let (table, viewer) = (convert::table_id(&request.table_id), convert::viewer(&request.as_player)).all()?;
     let from = convert::table_place(&request.resume_token, table)?;
     let watch = dealer.watch_table(table, &viewer, from).await?;
-    let player = asker.caller.player.clone();
+    let player = requester.caller.player.clone();
     let presence = player.map(|player| Presence::new(dealer, table, player, move || peer.is_closed_by_dealer()));
     Ok(Response::new(Box::pin(try_unfold((watch, presence), |(mut watch, mut presence)| async move {
         let update = watch.next().await?;

@@ -5,41 +5,38 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use tokio::time::{sleep, timeout};
-use tonic::server::NamedService;
 use tonic_health::ServingStatus;
 use tonic_health::server::HealthReporter;
 
 use crate::dealer::Dealer;
 use crate::ledger::TableId;
-use crate::pb::audit_service_server::AuditServiceServer;
-use crate::pb::dealer_service_server::DealerServiceServer;
-use crate::pb::fairness_service_server::FairnessServiceServer;
-use crate::pb::history_service_server::HistoryServiceServer;
-use crate::pb::server_service_server::ServerServiceServer;
-use crate::pb::table_service_server::TableServiceServer;
-use crate::pb::wallet_service_server::WalletServiceServer;
+use crate::pb;
 
 /// How often the database is asked.
-const ROUND: Duration = Duration::from_secs(1);
+const INTERVAL: Duration = Duration::from_secs(1);
 /// How long it may take to answer.
-const PATIENCE: Duration = Duration::from_secs(2);
+const TIMEOUT: Duration = Duration::from_secs(2);
 /// After this many failures in a row, the services cannot be used. A single one may be a lost connection.
 const FAILURES: u32 = 3;
 
 const PROCESS: &str = "";
 const SERVICES: [&str; 8] = [
-    <DealerServiceServer<super::dealer_service::Dealing> as NamedService>::NAME,
-    <TableServiceServer<super::table_service::Tables> as NamedService>::NAME,
-    <WalletServiceServer<super::wallet_service::Wallets> as NamedService>::NAME,
-    <FairnessServiceServer<super::fairness_service::Fairness> as NamedService>::NAME,
-    <HistoryServiceServer<super::history_service::Histories> as NamedService>::NAME,
-    <AuditServiceServer<super::audit_service::Auditing> as NamedService>::NAME,
-    <super::watch_service::Watching as NamedService>::NAME,
-    <ServerServiceServer<super::server_service::Serving> as NamedService>::NAME,
+    pb::dealer_service_server::SERVICE_NAME,
+    pb::table_service_server::SERVICE_NAME,
+    pb::wallet_service_server::SERVICE_NAME,
+    pb::fairness_service_server::SERVICE_NAME,
+    pb::history_service_server::SERVICE_NAME,
+    pb::audit_service_server::SERVICE_NAME,
+    pb::watch_service_server::SERVICE_NAME,
+    pb::server_service_server::SERVICE_NAME,
 ];
 
 /// Reports the health of the process and of the database until `stop` ends, and then that everything stops.
-pub(super) async fn report_until(stop: impl Future<Output = ()>, reporter: HealthReporter, dealer: Arc<Dealer>) {
+pub(in crate::grpc) async fn report_until(
+    stop: impl Future<Output = ()>,
+    reporter: HealthReporter,
+    dealer: Arc<Dealer>,
+) {
     reporter.set_service_status(PROCESS, ServingStatus::Serving).await;
     report(&reporter, ServingStatus::Serving).await;
     tokio::select! {
@@ -60,10 +57,10 @@ async fn report(reporter: &HealthReporter, status: ServingStatus) {
 async fn follow_database(reporter: &HealthReporter, dealer: &Dealer) {
     let mut failures = 0;
     loop {
-        sleep(ROUND).await;
+        sleep(INTERVAL).await;
         // There is no such table, but the database must look for it.
         let asked = dealer.store().position(TableId([0; 16]), None);
-        if let Ok(Ok(_)) = timeout(PATIENCE, asked).await {
+        if let Ok(Ok(_)) = timeout(TIMEOUT, asked).await {
             if failures >= FAILURES {
                 tracing::info!("the database answers again");
                 report(reporter, ServingStatus::Serving).await;

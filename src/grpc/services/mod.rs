@@ -1,0 +1,55 @@
+//! The services of the contract, one in each file. A method converts its request, calls the dealer, and converts the
+//! answer.
+
+mod audit;
+mod dealer;
+mod export;
+mod fairness;
+pub(super) mod health;
+mod history;
+mod pieces;
+mod reconcile;
+mod server;
+mod table;
+mod wallet;
+mod watch;
+
+use std::sync::Arc;
+
+use tonic::service::Routes;
+use tonic_health::pb::health_server::{Health, HealthServer};
+
+use super::net::memory::MAX_REQUEST_BYTES;
+use crate::dealer::Dealer;
+use crate::pb;
+use crate::pb::audit_service_server::AuditServiceServer;
+use crate::pb::dealer_service_server::DealerServiceServer;
+use crate::pb::fairness_service_server::FairnessServiceServer;
+use crate::pb::history_service_server::HistoryServiceServer;
+use crate::pb::server_service_server::ServerServiceServer;
+use crate::pb::table_service_server::TableServiceServer;
+use crate::pb::wallet_service_server::WalletServiceServer;
+
+/// All services, with health checks and reflection.
+pub(super) fn routes(dealer: &Arc<Dealer>, health: HealthServer<impl Health>) -> anyhow::Result<Routes> {
+    const LIMIT: usize = MAX_REQUEST_BYTES;
+    let reflection = || {
+        tonic_reflection::server::Builder::configure()
+            .register_encoded_file_descriptor_set(pb::FILE_DESCRIPTOR_SET)
+            .register_encoded_file_descriptor_set(tonic_health::pb::FILE_DESCRIPTOR_SET)
+            // With this, clients such as grpcurl show the `reason` of an error.
+            .register_encoded_file_descriptor_set(tonic_types::pb::FILE_DESCRIPTOR_SET)
+    };
+    let shared = || Arc::clone(dealer);
+    Ok(Routes::new(health.max_decoding_message_size(LIMIT))
+        .add_service(reflection().build_v1()?.max_decoding_message_size(LIMIT))
+        .add_service(reflection().build_v1alpha()?.max_decoding_message_size(LIMIT))
+        .add_service(DealerServiceServer::new(dealer::Dealing(shared())).max_decoding_message_size(LIMIT))
+        .add_service(TableServiceServer::new(table::Tables(shared())).max_decoding_message_size(LIMIT))
+        .add_service(AuditServiceServer::new(audit::Auditing(shared())).max_decoding_message_size(LIMIT))
+        .add_service(FairnessServiceServer::new(fairness::Fairness(shared())).max_decoding_message_size(LIMIT))
+        .add_service(HistoryServiceServer::new(history::Histories(shared())).max_decoding_message_size(LIMIT))
+        .add_service(WalletServiceServer::new(wallet::Wallets(shared())).max_decoding_message_size(LIMIT))
+        .add_service(ServerServiceServer::new(server::Serving(shared())).max_decoding_message_size(LIMIT))
+        .add_service(watch::Watching(shared())))
+}
