@@ -1,9 +1,10 @@
 //! The token that says who we are, from a file.
 
 use std::path::{Path, PathBuf};
-use std::sync::{Arc, PoisonError, RwLock};
+use std::sync::Arc;
 use std::time::Duration;
 
+use parking_lot::RwLock;
 use tonic::metadata::{Ascii, MetadataValue};
 use tonic::service::Interceptor;
 use tonic::{Request, Status};
@@ -29,7 +30,7 @@ impl Bearer {
                     tokio::time::sleep(INTERVAL).await;
                     // Nobody uses the client any more.
                     let Some(header) = weak.upgrade() else { return };
-                    *header.write().unwrap_or_else(PoisonError::into_inner) = read(&file);
+                    *header.write() = read(&file);
                 }
             });
             header
@@ -41,7 +42,7 @@ impl Bearer {
 impl Interceptor for Bearer {
     fn call(&mut self, mut request: Request<()>) -> Result<Request<()>, Status> {
         if let Some(header) = &self.0 {
-            let header = header.read().unwrap_or_else(PoisonError::into_inner).clone();
+            let header = header.read().clone();
             request.metadata_mut().insert("authorization", header.map_err(Status::unauthenticated)?);
         }
         Ok(request)

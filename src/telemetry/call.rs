@@ -1,12 +1,13 @@
 //! A gRPC call in progress. It collects the data for the call's span, metrics and log line.
 
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::Arc;
 use std::time::Duration;
 
 use opentelemetry::context::FutureExt;
 use opentelemetry::trace::{Span as _, SpanBuilder, SpanKind, Status, Tracer};
 use opentelemetry::{Context, KeyValue};
 use opentelemetry_sdk::trace::Span;
+use parking_lot::Mutex;
 use tracing::Level;
 use uuid::Uuid;
 
@@ -88,7 +89,7 @@ struct Shared {
 /// Adds details to the current call. Does nothing if there is no call, or if calls are not observed.
 pub fn describe_call(about: impl FnOnce(&mut CallDetails)) {
     // This fails outside a call. Then there is nothing to describe.
-    let _ = CURRENT.try_with(|call| about(&mut call.details.lock().unwrap_or_else(PoisonError::into_inner)));
+    let _ = CURRENT.try_with(|call| about(&mut call.details.lock()));
 }
 
 /// Runs `work` with the context of the current call, if the call is traced.
@@ -144,7 +145,7 @@ impl Call {
         let status = usize::try_from(status).ok().and_then(|status| names::STATUSES.get(status));
         let status = *status.unwrap_or(&names::STATUSES[UNKNOWN as usize]);
         let is_error = names::ERRORS.contains(&status);
-        let details = std::mem::take(&mut *self.shared.details.lock().unwrap_or_else(PoisonError::into_inner));
+        let details = std::mem::take(&mut *self.shared.details.lock());
         let outcome = details.reason.unwrap_or(status);
         metrics::count_call(self.method, status, is_error, took);
         if let Some(reason) = details.reason.filter(|_| !is_error) {

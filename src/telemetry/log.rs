@@ -2,11 +2,11 @@
 //! commands.
 
 use std::io::{IsTerminal, stderr};
-use std::sync::{Mutex, PoisonError};
 use std::time::Duration;
 
 use opentelemetry_appender_tracing::layer::OpenTelemetryTracingBridge;
 use opentelemetry_sdk::logs::SdkLoggerProvider;
+use parking_lot::Mutex;
 use tracing::callsite::Identifier;
 use tracing::subscriber::Interest;
 use tracing::{Level, Metadata};
@@ -74,7 +74,7 @@ impl ComplaintLimit {
         if !is_complaint(line) {
             return true;
         }
-        let mut logged = self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut logged = self.0.lock();
         let before = logged.iter().position(|(complaint, _)| *complaint == line.callsite());
         if before.is_some_and(|before| logged[before].1.elapsed() < COMPLAINT_INTERVAL) {
             return false;

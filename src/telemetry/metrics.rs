@@ -1,11 +1,12 @@
 //! The metrics, and the functions that update them. The functions do nothing if metrics are switched off.
 
 use std::sync::atomic::{AtomicU64, Ordering};
-use std::sync::{Arc, Mutex, OnceLock, PoisonError};
+use std::sync::{Arc, OnceLock};
 use std::time::Duration;
 
 use opentelemetry::metrics::{AsyncInstrument, Counter, Histogram, Meter};
 use opentelemetry::{KeyValue, Value};
+use parking_lot::Mutex;
 
 use super::names::{self, attribute, metric};
 
@@ -180,7 +181,7 @@ fn observe(meter: &Meter, gauges: &Arc<Mutex<Gauges>>) {
         let gauges = Arc::clone(gauges);
         let gauge = meter.u64_observable_gauge(name).with_description(about).with_unit(unit);
         let observe = move |seen: &dyn AsyncInstrument<u64>| {
-            let gauges = *gauges.lock().unwrap_or_else(PoisonError::into_inner);
+            let gauges = *gauges.lock();
             if let Some(value) = read(&gauges) {
                 seen.observe(value, &[]);
             }
@@ -211,7 +212,7 @@ pub fn has_metrics() -> bool {
 /// Sets the measured values.
 pub fn set_gauges(gauges: Gauges) {
     if let Some(metrics) = METRICS.get() {
-        *metrics.gauges.lock().unwrap_or_else(PoisonError::into_inner) = gauges;
+        *metrics.gauges.lock() = gauges;
     }
 }
 

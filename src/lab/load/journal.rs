@@ -3,9 +3,9 @@
 use std::fs::{File, OpenOptions};
 use std::io::Write;
 use std::path::Path;
-use std::sync::{Mutex, PoisonError};
 
 use anyhow::Context;
+use parking_lot::Mutex;
 
 use crate::client::{Done, Request};
 
@@ -29,7 +29,7 @@ impl Journal {
             (None, _) => ("table", request.scope()),
         };
         let line = format!("{kind} {scope} {}\n", request.id());
-        let mut file = self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut file = self.0.lock();
         // A single write, so that the file never has half a line.
         file.write_all(line.as_bytes()).and_then(|()| file.flush()).context("the journal cannot be written")
     }

@@ -1,9 +1,9 @@
 //! The measurements of a run, and their report.
 
 use std::collections::BTreeMap;
-use std::sync::{Mutex, MutexGuard, PoisonError};
 
 use hdrhistogram::Histogram;
+use parking_lot::Mutex;
 
 use super::connections::CALLERS_PER_CONNECTION;
 use super::cpu::Cpu;
@@ -48,42 +48,38 @@ impl Metrics {
         })))
     }
 
-    fn lock(&self) -> MutexGuard<'_, Snapshot> {
-        self.0.lock().unwrap_or_else(PoisonError::into_inner)
-    }
-
     /// Adds an Act that was answered after this many microseconds.
     pub fn add_act(&self, micros: i64) {
         // The time is negative if the clock was set back.
-        self.lock().acts.saturating_record(u64::try_from(micros).unwrap_or_default());
+        self.0.lock().acts.saturating_record(u64::try_from(micros).unwrap_or_default());
     }
 
     pub fn add_command(&self) {
-        self.lock().commands += 1;
+        self.0.lock().commands += 1;
     }
 
     pub fn add_hand(&self) {
-        self.lock().hands += 1;
+        self.0.lock().hands += 1;
     }
 
     pub fn add_error(&self, reason: &str) {
-        count(&mut self.lock().errors, reason);
+        count(&mut self.0.lock().errors, reason);
     }
 
     pub fn add_retry(&self, reason: &str) {
-        count(&mut self.lock().retries, reason);
+        count(&mut self.0.lock().retries, reason);
     }
 
     /// Starts the measured time.
     pub fn begin(&self) {
-        let mut metrics = self.lock();
+        let mut metrics = self.0.lock();
         metrics.acts.reset();
         metrics.commands = 0;
         metrics.hands = 0;
     }
 
     pub fn snapshot(&self) -> Snapshot {
-        self.lock().clone()
+        self.0.lock().clone()
     }
 }
 

@@ -1,11 +1,12 @@
 //! Watchers of tables at which another process plays. They measure how long an event takes to reach them.
 
 use std::collections::BTreeSet;
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::Arc;
 use std::time::Duration;
 
 use anyhow::Context;
 use hdrhistogram::Histogram;
+use parking_lot::Mutex;
 use tokio::sync::mpsc::Receiver;
 use tokio::task::JoinSet;
 use tokio::time::sleep;
@@ -133,19 +134,15 @@ impl Watchers {
     /// If nothing happens at the tables.
     pub async fn measure(&self) -> anyhow::Result<WatchReport> {
         sleep(self.plan.warm_up).await;
-        lock(&self.report).delays.reset();
-        lock(&self.report).active.clear();
+        self.report.lock().delays.reset();
+        self.report.lock().active.clear();
         let start = self.clock.now();
         sleep(self.plan.length).await;
-        let report = WatchReport { period: [start, self.clock.now()], ..lock(&self.report).clone() };
+        let report = WatchReport { period: [start, self.clock.now()], ..self.report.lock().clone() };
         let is_silent = report.delays.is_empty() && report.errors.is_empty() && report.retries.is_empty();
         anyhow::ensure!(!is_silent, "nothing has happened at the newest tables: first start another `load` that plays");
         Ok(report)
     }
-}
-
-fn lock(report: &Mutex<WatchReport>) -> MutexGuard<'_, WatchReport> {
-    report.lock().unwrap_or_else(PoisonError::into_inner)
 }
 
 async fn receive(
@@ -155,7 +152,7 @@ async fn receive(
     clock: World,
 ) {
     while let Some(update) = stream.recv().await {
-        let (now, mut report) = (clock.now(), lock(&report));
+        let (now, mut report) = (clock.now(), report.lock());
         if update.is_err() {
             report.active.remove(&number);
         }

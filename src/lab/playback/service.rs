@@ -1,8 +1,9 @@
 //! The service that plays the recorded hands. Each hand has its own table.
 
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::Arc;
 
 use anyhow::anyhow;
+use parking_lot::Mutex;
 use uuid::Uuid;
 
 use crate::client::{CallError, Client, view_of};
@@ -50,8 +51,7 @@ impl Service {
     pub async fn start(default_rules: Preset) -> anyhow::Result<Service> {
         let deck: Arc<Mutex<Option<Deck>>> = Arc::default();
         let shared = Arc::clone(&deck);
-        let scripted =
-            Decks::Scripted(Arc::new(move |_, _| shared.lock().unwrap_or_else(PoisonError::into_inner).clone()));
+        let scripted = Decks::Scripted(Arc::new(move |_, _| shared.lock().clone()));
         let limits = Limits { cache_bytes: CACHE_BYTES, ..Limits::default() };
         let embedded = Embedded::start_with_limits(World::system(), scripted, limits).await?;
         let client = Client::connect(embedded.addr()).await?;
@@ -75,7 +75,7 @@ impl Service {
     pub async fn deal(&mut self, hand: &RecordedHand) -> Result<(Table<'_>, View), CallError> {
         self.tables += 1;
         let id = Uuid::from_u128(u128::from(self.tables));
-        *self.deck.lock().unwrap_or_else(PoisonError::into_inner) = Some(hand.deck.clone());
+        *self.deck.lock() = Some(hand.deck.clone());
         let (client, store) = (&mut self.client, self.embedded.store());
         let mut table = Table { client, store, id: id.to_string(), hand: pb::Hand::default(), requests: 0 };
         let settings = pb::TableSettings {
