@@ -7,7 +7,7 @@ use std::path::{Path, PathBuf};
 
 use clap::builder::ValueParser;
 use clap::error::{ContextKind, ContextValue, ErrorKind};
-use clap::{Arg, ArgAction, ArgMatches, CommandFactory, FromArgMatches};
+use clap::{Arg, ArgAction, CommandFactory, FromArgMatches};
 
 use super::exit::UNUSABLE;
 use super::output::in_words;
@@ -19,33 +19,48 @@ use crate::config::{FileOption, read_file};
 /// may contain a password.
 pub fn parse() -> Cli {
     let arguments: Vec<OsString> = std::env::args_os().collect();
-    let (mut errors, others) = match read(&arguments) {
-        Ok(cli) => return cli,
-        Err(Mistakes { errors, others }) => (errors, others),
+    let (command, mut errors) = match config_file(&arguments) {
+        Some(path) => with_file(Cli::command(), &path).unwrap_or_else(|error| error.exit()),
+        None => (Cli::command(), Vec::new()),
     };
+    // `clap` stops at the first mistake. To find the next one, each round accepts any value for one more option.
+    let (mut lenient, mut wrong) = (command.clone(), Vec::new());
+    loop {
+        let error = match lenient.clone().try_get_matches_from(&arguments) {
+            Ok(matches) if errors.is_empty() => {
+                return Cli::from_arg_matches(&matches).unwrap_or_else(|error| exit(vec![error], &[]));
+            }
+            Ok(_) => break,
+            Err(error) => error,
+        };
+        let has_bad_value = matches!(error.kind(), ErrorKind::InvalidValue | ErrorKind::ValueValidation);
+        let option = wrong_option(&error);
+        if has_bad_value && option.as_ref().is_some_and(|name| wrong.contains(name)) {
+            break;
+        }
+        errors.push(error);
+        wrong.extend(option.clone());
+        let Some(name) = option.filter(|_| has_bad_value) else { break };
+        lenient = each_option(lenient, &|arg| if arg.get_long() == Some(&name) { accept_any_value(arg) } else { arg });
+    }
+    exit(errors, &check_others(command, &arguments, &wrong))
+}
+
+/// Prints the errors of `clap` and those of the checks of `serve`, and ends the process.
+fn exit(mut errors: Vec<clap::Error>, others: &[String]) -> ! {
     errors.iter_mut().for_each(hide_password);
-    if let ([error], []) = (&errors[..], &others[..]) {
+    if let ([error], []) = (&errors[..], others) {
         error.exit();
     }
     eprintln!("error: {} options are wrong:", errors.len() + others.len());
-    for error in &errors {
-        let text = error.to_string();
+    for text in errors.iter().map(ToString::to_string) {
         // The usage follows, or a hint to the help.
-        let message = text.split("\n\n").next().unwrap_or_default();
-        eprintln!("- {}", message.trim_start_matches("error: "));
+        eprintln!("- {}", text.split("\n\n").next().unwrap_or_default().trim_start_matches("error: "));
     }
-    for other in &others {
+    for other in others {
         eprintln!("- {other}");
     }
     std::process::exit(UNUSABLE.into());
-}
-
-/// What is wrong with the options.
-struct Mistakes {
-    /// Options that cannot be read.
-    errors: Vec<clap::Error>,
-    /// What the checks of `serve` find wrong with the others.
-    others: Vec<String>,
 }
 
 fn hide_password(error: &mut clap::Error) {
@@ -63,51 +78,11 @@ fn may_hold_a_password(given: &str) -> bool {
     ["@", "://", "password", "passwd", "pwd"].iter().any(|sign| given.contains(sign))
 }
 
-fn read(arguments: &[OsString]) -> Result<Cli, Mistakes> {
-    let unreadable = |error| Mistakes { errors: vec![error], others: Vec::new() };
-    let (command, mut errors) = match config_file(arguments) {
-        Some(path) => with_file(Cli::command(), &path).map_err(unreadable)?,
-        None => (Cli::command(), Vec::new()),
-    };
-    let wrong: Vec<String> = match find_errors(command.clone(), arguments, &mut errors) {
-        Some(matches) if errors.is_empty() => return Cli::from_arg_matches(&matches).map_err(unreadable),
-        _ => errors.iter().filter_map(wrong_option).collect(),
-    };
-    Err(Mistakes { others: check_others(command, arguments, &wrong), errors })
-}
-
 /// The option that has a wrong value.
 fn wrong_option(error: &clap::Error) -> Option<String> {
     // The text is like `--cache-mib <MIB>`.
     let Some(ContextValue::String(text)) = error.get(ContextKind::InvalidArg) else { return None };
     text.split(' ').next()?.strip_prefix("--").map(str::to_owned)
-}
-
-/// Reads the arguments, and adds what is wrong with them.
-fn find_errors(
-    mut command: clap::Command,
-    arguments: &[OsString],
-    errors: &mut Vec<clap::Error>,
-) -> Option<ArgMatches> {
-    loop {
-        let error = match command.clone().try_get_matches_from(arguments) {
-            Ok(matches) => return Some(matches),
-            Err(error) => error,
-        };
-        let wrong = wrong_option(&error);
-        let has_bad_value = matches!(error.kind(), ErrorKind::InvalidValue | ErrorKind::ValueValidation);
-        let is_known = errors.iter().any(|known: &clap::Error| known.to_string() == error.to_string());
-        if !is_known {
-            errors.push(error);
-        }
-        if !has_bad_value || is_known {
-            return None;
-        }
-        // Look for the next mistake.
-        command = each_option(command, &|arg| {
-            if wrong.is_some() && arg.get_long() == wrong.as_deref() { accept_any_value(arg) } else { arg }
-        });
-    }
 }
 
 /// Reads the arguments without these options, and says what the checks of `serve` find.
