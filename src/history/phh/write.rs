@@ -6,7 +6,7 @@ use toml_edit::{Array, Value};
 
 use super::rules;
 use crate::engine::{Action, Card, Hand, PerSeat, Seat};
-use crate::history::times::DateTime;
+use crate::history::times::utc;
 use crate::history::{EndedHand, GameEvent, Missing, What};
 
 /// The fields of a hand: a whole `.phh` file. `None` if the hand was voided, because the format cannot say so.
@@ -20,9 +20,8 @@ pub fn write(ended: &EndedHand) -> Option<String> {
     let stakes = hand.stakes();
     let players = ended.players();
     let antes = players.clone().map(|_| stakes.ante().units());
-    let DateTime { date: [year, month, day], time } = DateTime::utc(ended.began_at);
-    // TOML knows no number with a leading zero.
-    let (month, day) = (month.trim_start_matches('0'), day.trim_start_matches('0'));
+    let began = utc(ended.began_at);
+    let (year, month, day, time) = (began.year(), began.month(), began.day(), began.strftime("%H:%M:%S"));
     let (actions, show_order) = Actions::of(ended);
     let mut text = format!(
         "variant = 'FR'\n\

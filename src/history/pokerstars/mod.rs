@@ -7,7 +7,7 @@ mod summary;
 
 use std::fmt::Write;
 
-use super::times::DateTime;
+use super::times::new_york;
 use super::{EndedHand, GameEvent, PotPart, What};
 use crate::engine::{Action, Card, Chips, Low, LowClass, PerSeat, PlayerId, Rank, Seat, Street};
 use crate::ledger::HandId;
@@ -18,15 +18,13 @@ pub fn write(ended: &EndedHand) -> Option<String> {
         return None;
     }
     let stakes = ended.hand.stakes();
-    let DateTime { date, time } = DateTime::new_york(ended.began_at);
     let mut text = format!(
-        "PokerStars Hand #{number}:  Razz Limit ({small}/{big} USD) - {date} {time} ET\nTable '{table}' 8-max\n",
+        "PokerStars Hand #{number}:  Razz Limit ({small}/{big} USD) - {time} ET\nTable '{table}' 8-max\n",
         number = hand_number(ended.id),
         small = dollars(stakes.small_bet()),
         big = dollars(stakes.big_bet()),
-        date = date.join("/"),
         // The hour has no leading zero.
-        time = time.strip_prefix('0').unwrap_or(&time),
+        time = new_york(ended.began_at).strftime("%Y/%m/%d %-H:%M:%S"),
         table = table_name(ended),
     );
     for (seat, player) in ended.players() {
