@@ -1,8 +1,8 @@
 //! Load tests: plays many tables at once through running services, and measures them.
 
-mod caller;
 mod connections;
 mod cpu;
+mod driver;
 mod echo;
 mod journal;
 mod pace;
@@ -20,9 +20,9 @@ use tokio::task::JoinSet;
 use crate::client::Address;
 use crate::store::Store;
 use crate::world::World;
-use caller::{Caller, Goal, Run};
 use connections::Connections;
 use cpu::Cpu;
+use driver::{Driver, Goal, Run};
 use echo::Echo;
 pub use report::Report;
 pub use watchers::{WatchPlan, WatchReport, Watchers};
@@ -111,7 +111,7 @@ impl Drop for ServiceThreads {
 pub struct Players {
     plan: Plan,
     run: Arc<Run>,
-    tables: Vec<Caller>,
+    tables: Vec<Driver>,
 }
 
 impl Players {
@@ -122,7 +122,7 @@ impl Players {
     pub async fn seat(plan: Plan, clock: World) -> anyhow::Result<Players> {
         let run = Arc::new(Run::new(clock, &plan)?);
         let connections = (0..).zip(Connections::for_callers(plan.tables, &plan.addresses, plan.seed, &run.clock));
-        let tables = connections.map(|(number, connections)| Caller::new(&run, number, plan.seed, connections));
+        let tables = connections.map(|(number, connections)| Driver::new(&run, number, plan.seed, connections));
         let tables = play(tables.collect(), Goal::Seated).await?;
         Ok(Players { plan, run, tables })
     }
@@ -134,7 +134,7 @@ impl Players {
     pub async fn measure(&mut self) -> anyhow::Result<Report> {
         let (plan, run, mut tables) = (&self.plan, &self.run, mem::take(&mut self.tables));
         let seconds = if let Length::Seconds(seconds) = plan.length { Some(seconds) } else { None };
-        let (clock, callers) = (&run.clock, plan.tables);
+        let (clock, drivers) = (&run.clock, plan.tables);
         let mut echoes = Vec::new();
         if plan.echo || plan.scratch.is_some() {
             let answers = sample(&mut tables).await?;
@@ -151,7 +151,7 @@ impl Players {
         }
         let micros = seconds.map(|seconds| i64::from(seconds) * SECOND);
         for echo in &mut echoes {
-            echo.measure(callers, micros.unwrap_or(SECOND) / 4).await?;
+            echo.measure(drivers, micros.unwrap_or(SECOND) / 4).await?;
         }
         run.metrics.begin();
         let (start, cpu) = (clock.now(), Cpu::now());
@@ -165,35 +165,35 @@ impl Players {
         let metrics = run.metrics.snapshot();
         let mut results = Vec::new();
         for mut echo in echoes {
-            echo.measure(callers, micros.unwrap_or(SECOND) / 4).await?;
+            echo.measure(drivers, micros.unwrap_or(SECOND) / 4).await?;
             results.push(echo.stop().await?);
         }
         Ok(Report { tables: plan.tables, start, micros: measured, metrics, cpu, echoes: results })
     }
 }
 
-/// Lets all callers play at once until they reach the goal.
-async fn play(callers: Vec<Caller>, goal: Goal) -> anyhow::Result<Vec<Caller>> {
+/// Lets all drivers play at once until they reach the goal.
+async fn play(drivers: Vec<Driver>, goal: Goal) -> anyhow::Result<Vec<Driver>> {
     let mut tasks = JoinSet::new();
-    for caller in callers {
-        tasks.spawn(caller.play(goal));
+    for driver in drivers {
+        tasks.spawn(driver.play(goal));
     }
-    let mut callers = Vec::new();
+    let mut drivers = Vec::new();
     // The first error ends the run: it drops the other tasks.
     while let Some(ended) = tasks.join_next().await {
-        callers.push(ended??);
+        drivers.push(ended??);
     }
-    callers.sort_by_key(|caller| caller.number);
-    Ok(callers)
+    drivers.sort_by_key(|driver| driver.number);
+    Ok(drivers)
 }
 
 /// Plays a few hands at one table and returns the answers.
-async fn sample(tables: &mut Vec<Caller>) -> anyhow::Result<Vec<crate::pb::Hand>> {
-    let mut caller = tables.remove(0);
-    caller.answers = Some(Vec::new());
-    let mut caller = caller.play(Goal::Hands(SAMPLE_HANDS)).await?;
-    let answers = caller.answers.take().unwrap_or_default();
-    tables.insert(0, caller);
+async fn sample(tables: &mut Vec<Driver>) -> anyhow::Result<Vec<crate::pb::Hand>> {
+    let mut driver = tables.remove(0);
+    driver.answers = Some(Vec::new());
+    let mut driver = driver.play(Goal::Hands(SAMPLE_HANDS)).await?;
+    let answers = driver.answers.take().unwrap_or_default();
+    tables.insert(0, driver);
     anyhow::ensure!(!answers.is_empty(), "no action was answered, so there is nothing to echo");
     Ok(answers)
 }

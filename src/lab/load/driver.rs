@@ -1,4 +1,4 @@
-//! The caller of one table. It seats six players and plays hand after hand, one call after the other.
+//! The driver of one table. It seats six players and plays hand after hand, one call after the other.
 
 use std::collections::VecDeque;
 use std::sync::Arc;
@@ -22,13 +22,13 @@ const PLAYERS: i32 = 6;
 const SMALL_BET: i64 = 20;
 /// The chips of a player at the start, and again after losing everything: a hundred big bets.
 const BUY_IN: i64 = 200 * SMALL_BET;
-/// A caller stops after this many refusals in a row.
+/// A driver stops after this many refusals in a row.
 const MAX_REFUSALS: u32 = 20;
-/// How many callers create their tables at the same time. The service moves money from wallets one command at a time,
-/// so with more callers some calls would reach their deadline.
+/// How many drivers create their tables at the same time. The service moves money from wallets one command at a time,
+/// so with more drivers some calls would reach their deadline.
 const MAX_SETUPS: usize = 64;
 
-/// What all callers of a run share.
+/// What all drivers of a run share.
 pub(super) struct Run {
     pub metrics: Metrics,
     pub journal: Option<Journal>,
@@ -58,7 +58,7 @@ impl Run {
     }
 }
 
-/// When a caller stops playing.
+/// When a driver stops playing.
 #[derive(Clone, Copy)]
 pub(super) enum Goal {
     /// When all players are seated.
@@ -69,8 +69,8 @@ pub(super) enum Goal {
     Hands(u64),
 }
 
-/// The caller of one table.
-pub(super) struct Caller {
+/// The driver of one table.
+pub(super) struct Driver {
     pub number: u32,
     run: Arc<Run>,
     connections: Connections,
@@ -91,15 +91,15 @@ pub(super) struct Caller {
     pub answers: Option<Vec<pb::Hand>>,
 }
 
-impl Caller {
-    pub fn new(run: &Arc<Run>, number: u32, seed: u64, connections: Connections) -> Caller {
+impl Driver {
+    pub fn new(run: &Arc<Run>, number: u32, seed: u64, connections: Connections) -> Driver {
         // A UUID of version 7: the time, six bytes of the run's id, and the number of the table.
         let mut random = [0; 10];
         random[..6].copy_from_slice(&run.id[..6]);
         random[6..].copy_from_slice(&number.to_be_bytes());
         let table_id = uuid::Builder::from_unix_timestamp_millis(run.start, &random).into_uuid().to_string();
         let bots = Bots::cautious(Dice::new(seed, u64::from(number)).below(u64::MAX));
-        let mut caller = Caller {
+        let mut driver = Driver {
             number,
             run: Arc::clone(run),
             connections,
@@ -113,15 +113,15 @@ impl Caller {
             pace: run.pause.map(|pause| Pace::new(pause, Dice::new(!seed, u64::from(number)), run.clock.clone())),
             answers: None,
         };
-        caller.set_up();
-        caller
+        driver.set_up();
+        driver
     }
 
-    /// Plays until the goal is reached, and returns the caller.
+    /// Plays until the goal is reached, and returns the driver.
     ///
     /// # Errors
     /// If the services do not answer for a minute, or an answer cannot be read.
-    pub async fn play(mut self, goal: Goal) -> anyhow::Result<Caller> {
+    pub async fn play(mut self, goal: Goal) -> anyhow::Result<Driver> {
         let run = Arc::clone(&self.run);
         let _permit = match goal {
             Goal::Seated => Some(run.setups.acquire().await?),
@@ -200,7 +200,7 @@ impl Caller {
         Ok(())
     }
 
-    /// Loads the current state of the hand, because the caller's state may be wrong.
+    /// Loads the current state of the hand, because the driver's state may be wrong.
     async fn handle_refusal(&mut self, reason: &str) -> anyhow::Result<()> {
         if reason == "NOT_ENOUGH_PLAYERS" {
             (1..=PLAYERS).for_each(|seat| self.top_up(seat));
