@@ -2,9 +2,8 @@
 //! owner may read it. New decks are sealed with the first key. Whoever has this file and the database can read every
 //! deck. Without the file, open hands cannot go on.
 
-use std::fmt::Write as _;
 use std::fs::{File, Permissions};
-use std::io::{ErrorKind, Read, Write as _};
+use std::io::{ErrorKind, Read, Write};
 use std::os::unix::fs::PermissionsExt;
 use std::path::{Path, PathBuf};
 
@@ -142,7 +141,8 @@ fn parse_line(path: &Path, line: &str) -> Result<SealingKey, KeyFileError> {
     let (Some(id), Some(key), None) = (words.next(), words.next(), words.next()) else {
         return Err(damaged("a line does not have exactly one key id and one key"));
     };
-    let bytes = from_hex(key).ok_or_else(|| damaged("its key is not 64 hexadecimal digits"))?;
+    let mut bytes = Zeroizing::new([0; KEY_BYTES]);
+    hex::decode_to_slice(key, &mut *bytes).map_err(|_| damaged("its key is not 64 hexadecimal digits"))?;
     let key = SealingKey::new(*bytes);
     if key.id().to_string() == id { Ok(key) } else { Err(damaged("its key does not belong to its key id")) }
 }
@@ -150,13 +150,9 @@ fn parse_line(path: &Path, line: &str) -> Result<SealingKey, KeyFileError> {
 fn create(path: &Path, world: &World) -> Result<(), KeyFileError> {
     let bytes = Zeroizing::new(world.random::<KEY_BYTES>()?);
     let key = SealingKey::new(*bytes);
-    let mut text = Zeroizing::new(String::with_capacity(128));
-    // Writing to a String cannot fail.
-    let _ = write!(text, "{NAME} {VERSION} {} ", key.id());
-    for byte in bytes.iter() {
-        let _ = write!(text, "{byte:02x}");
-    }
-    text.push('\n');
+    // Both texts are allocated once with their full length, so no copy of the key is left in freed memory.
+    let digits = Zeroizing::new(hex::encode(bytes.as_slice()));
+    let text = Zeroizing::new([NAME, " ", VERSION, " ", &key.id().to_string(), " ", &digits, "\n"].concat());
     match write_new(path, text.as_bytes()) {
         Err(error) if error.kind() != ErrorKind::AlreadyExists => {
             Err(KeyFileError::Unwritable { path: path.to_owned(), source: error })
@@ -175,16 +171,4 @@ fn write_new(path: &Path, text: &[u8]) -> std::io::Result<()> {
     file.as_file().sync_all()?;
     file.persist_noclobber(path).map_err(|error| error.error)?;
     File::open(folder)?.sync_all()
-}
-
-fn from_hex(text: &str) -> Option<Zeroizing<[u8; KEY_BYTES]>> {
-    let mut bytes = Zeroizing::new([0; KEY_BYTES]);
-    if text.len() != 2 * KEY_BYTES {
-        return None;
-    }
-    for (byte, pair) in bytes.iter_mut().zip(text.as_bytes().chunks_exact(2)) {
-        let digit = |letter: u8| char::from(letter).to_digit(16);
-        *byte = u8::try_from(digit(pair[0])? * 16 + digit(pair[1])?).ok()?;
-    }
-    Some(bytes)
 }

@@ -7,7 +7,6 @@ use anyhow::Context;
 use serde_json::json;
 
 use crate::cli::args::{database, sealing};
-use crate::cli::bytes::in_hex;
 use crate::cli::exit::{CLEAN, FINDING};
 use crate::config::{DatabaseUrl, KeysConfig, PostgresConfig};
 use crate::fairness::{self, KeyId, SealingKeys};
@@ -145,7 +144,8 @@ async fn list(store: &dyn Store, keys: Option<&SealingKeys>, as_json: bool) -> a
     }
     let mut lines = Vec::new();
     for (key, (decks, in_use)) in counts {
-        let (id, is_available, is_retired) = (in_hex(&key), available.contains(&key), old.get(&key) == Some(&true));
+        let (id, is_available, is_retired) =
+            (hex::encode(&key), available.contains(&key), old.get(&key) == Some(&true));
         let current = available.first() == Some(&key);
         let is_free = old.get(&key) == Some(&false) && decks == 0 && !current;
         if as_json {
@@ -194,7 +194,7 @@ async fn rewrap(store: &dyn Store, keys: &SealingKeys) -> anyhow::Result<u8> {
             }
             Err(error) => {
                 let first = || (0, format!("table {table} hand {number}"));
-                failed.entry(format!("key {}: {error}", in_hex(&old.key_id))).or_insert_with(first).0 += 1;
+                failed.entry(format!("key {}: {error}", hex::encode(&old.key_id))).or_insert_with(first).0 += 1;
             }
         }
         Ok(())
@@ -232,6 +232,5 @@ async fn retire(store: &dyn Store, id: KeyId) -> anyhow::Result<u8> {
 }
 
 fn parse_id(text: &str) -> Option<KeyId> {
-    let number = u128::from_str_radix(text, 16).ok().filter(|_| text.len() == 32 && !text.starts_with('+'))?;
-    Some(KeyId(number.to_be_bytes()))
+    hex::FromHex::from_hex(text).ok().map(KeyId)
 }

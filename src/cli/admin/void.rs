@@ -3,7 +3,6 @@
 use uuid::Uuid;
 
 use crate::cli::args::access::AccessArgs;
-use crate::cli::bytes::in_hex;
 use crate::cli::exit::CLEAN;
 use crate::client::Address;
 use crate::pb;
@@ -37,7 +36,7 @@ pub struct VoidArgs {
 /// If the service refuses it, or is unavailable.
 pub async fn run(args: &VoidArgs) -> anyhow::Result<u8> {
     let random: [u8; 32] = World::system().random()?;
-    let (hand_id, reason, request_id) = (args.hand.to_string(), args.reason.clone(), in_hex(&random));
+    let (hand_id, reason, request_id) = (args.hand.to_string(), args.reason.clone(), hex::encode(random));
     let ask = pb::VoidHandRequest { hand_id, reason, request_id };
     let mut client = args.access.connect(&args.connect).await?;
     let hand = client.dealer.void_hand(ask).await?.into_inner().hand.unwrap_or_default();

@@ -10,7 +10,7 @@ use anyhow::Context;
 use uuid::Uuid;
 use zeroize::Zeroizing;
 
-use crate::cli::bytes::{from_hex, in_base64, in_hex, read_bytes};
+use crate::cli::bytes::{from_hex, in_base64, read_bytes};
 use crate::cli::exit::{CLEAN, FINDING};
 use crate::engine::Seat;
 use crate::fairness::{CardSecret, HandRef, Revealed, take_over};
@@ -66,10 +66,10 @@ pub fn run(cards: &Cards) -> anyhow::Result<u8> {
 
 fn new_key(path: &Path) -> anyhow::Result<u8> {
     let bytes = Zeroizing::new(World::system().random::<32>()?);
-    let text = Zeroizing::new(in_hex(&*bytes) + "\n");
+    let text = Zeroizing::new(hex::encode(bytes.as_slice()));
     let made = OpenOptions::new().write(true).create_new(true).mode(0o600).open(path);
     let mut file = made.with_context(|| format!("key file {}", path.display()))?;
-    file.write_all(text.as_bytes())?;
+    writeln!(file, "{}", *text)?;
     file.sync_all()?;
     let public = CardSecret::new(*bytes).card_key();
     say!("{}: card_key {public:?}", path.display());
@@ -78,11 +78,11 @@ fn new_key(path: &Path) -> anyhow::Result<u8> {
 }
 
 fn open_cards(open: &Open) -> anyhow::Result<u8> {
-    let place = || format!("key file {}", open.key.display());
-    let text = Zeroizing::new(std::fs::read_to_string(&open.key).with_context(place)?);
+    let context = || format!("key file {}", open.key.display());
+    let text = Zeroizing::new(std::fs::read_to_string(&open.key).with_context(context)?);
     let bytes = from_hex(text.strip_suffix('\n').unwrap_or(&text)).filter(|bytes| bytes.len() == 32);
     let bytes =
-        Zeroizing::new(bytes.with_context(|| format!("{}: expected 64 lower-case hexadecimal digits", place()))?);
+        Zeroizing::new(bytes.with_context(|| format!("{}: expected 64 lower-case hexadecimal digits", context()))?);
     let mut key = Zeroizing::new([0; 32]);
     key.copy_from_slice(&bytes);
     let seat = Seat::new(open.seat).context("--seat: expected a seat from 1 to 8")?;
@@ -91,7 +91,7 @@ fn open_cards(open: &Open) -> anyhow::Result<u8> {
     match take_over(&CardSecret::new(*key), of, seat, &sealed) {
         Ok(cards) => {
             for Revealed { position, card, salt } in cards {
-                say!("position {position}: {card} salt {}", in_hex(&salt));
+                say!("position {position}: {card} salt {}", hex::encode(salt));
             }
             Ok(CLEAN)
         }

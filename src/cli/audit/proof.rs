@@ -12,7 +12,6 @@ use uuid::Uuid;
 use super::verify::FORMAT;
 use crate::cli::args::access::AccessArgs;
 use crate::cli::args::database;
-use crate::cli::bytes::in_hex;
 use crate::cli::exit::{CLEAN, FINDING};
 use crate::client::{Address, Client};
 use crate::config::{DatabaseUrl, PostgresConfig};
@@ -74,7 +73,7 @@ struct Head {
 
 impl Head {
     fn new(hand: Uuid, root: &[u8]) -> Head {
-        say!("root {}", in_hex(root));
+        say!("root {}", hex::encode(root));
         Head { hand: hand.to_string(), root: root.to_vec() }
     }
 
@@ -83,7 +82,7 @@ impl Head {
             "format": FORMAT,
             "kind": kind,
             "hand_id": self.hand,
-            "root": in_hex(&self.root),
+            "root": hex::encode(&self.root),
         });
         if let (Value::Object(all), Value::Object(rest)) = (&mut proof, rest) {
             all.extend(rest);
@@ -158,18 +157,18 @@ async fn known(args: &ProofArgs, client: &mut Client) -> anyhow::Result<Uuid> {
 fn whole_deck(head: &Head, deck: &OpenedDeck) -> Value {
     let order: Vec<String> = deck.order.iter().map(ToString::to_string).collect();
     let rest = match &deck.from {
-        OpenedFrom::Script { salts } => json!({ "order": order, "salts_key": in_hex(salts.bytes()) }),
-        OpenedFrom::Seed(seed) => json!({ "order": order, "seed": in_hex(seed.bytes()) }),
+        OpenedFrom::Script { salts } => json!({ "order": order, "salts_key": hex::encode(salts.bytes()) }),
+        OpenedFrom::Seed(seed) => json!({ "order": order, "seed": hex::encode(seed.bytes()) }),
     };
     head.proof("deck", rest)
 }
 
 fn multiproof(head: &Head, proof: &Multiproof) -> Value {
     let card = |shown: &Revealed| {
-        let (card, salt) = (shown.card.to_string(), in_hex(&shown.salt));
+        let (card, salt) = (shown.card.to_string(), hex::encode(shown.salt));
         json!({ "position": shown.position, "card": card, "salt": salt })
     };
-    let nodes: Vec<String> = proof.nodes.iter().map(|node| in_hex(node)).collect();
+    let nodes: Vec<String> = proof.nodes.iter().map(hex::encode).collect();
     head.proof("hand", json!({ "cards": proof.cards.iter().map(card).collect::<Vec<_>>(), "nodes": nodes }))
 }
 
@@ -186,7 +185,7 @@ async fn asked(args: &ProofArgs, address: &Address) -> anyhow::Result<Proofs> {
         let rest = json!({
             "position": card.position,
             "card": card.card,
-            "salt": in_hex(&card.salt),
+            "salt": hex::encode(&card.salt),
             "path": nodes(&card.path),
         });
         proofs.push((format!("card-{}.json", card.position), head.proof("card", rest)));
@@ -205,7 +204,7 @@ async fn opened(args: &ProofArgs, address: &Address) -> anyhow::Result<Proofs> {
         hand_id: hand.to_string(),
         opened_by: args.auditor.clone().unwrap_or_default(),
         reason: args.reason.clone().unwrap_or_default(),
-        request_id: format!("proof-{}", in_hex(&name)),
+        request_id: format!("proof-{}", hex::encode(name)),
     };
     let told = client.audits.open_deck(ask).await?.into_inner();
     let (commitment, order) = (told.commitment.unwrap_or_default(), told.deck);
@@ -214,12 +213,12 @@ async fn opened(args: &ProofArgs, address: &Address) -> anyhow::Result<Proofs> {
         !commitment.seed.is_empty(),
         "the deck was not shuffled but scripted, so there is no seed to check"
     );
-    let rest = json!({ "order": order, "seed": in_hex(&commitment.seed) });
+    let rest = json!({ "order": order, "seed": hex::encode(commitment.seed) });
     Ok(vec![("deck.json".to_owned(), head.proof("deck", rest))])
 }
 
 fn nodes(nodes: &[Vec<u8>]) -> Vec<String> {
-    nodes.iter().map(|node| in_hex(node)).collect()
+    nodes.iter().map(hex::encode).collect()
 }
 
 fn must_be_new(path: &Path) -> anyhow::Result<()> {

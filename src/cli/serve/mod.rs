@@ -113,7 +113,7 @@ async fn warn_about_missing_keys(dealer: Arc<Dealer>) {
     for (key, hands) in needed {
         if !dealer.has_key(&key) {
             tracing::error!(
-                key = super::bytes::in_hex(&key),
+                key = hex::encode(&key),
                 hands,
                 "open hands need a key that this dealer does not have: add the key, or void the hands"
             );

@@ -32,10 +32,6 @@ pub type Node = [u8; 32];
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct HandRef(pub [u8; 16]);
 
-fn hex(bytes: &[u8], f: &mut fmt::Formatter<'_>) -> fmt::Result {
-    bytes.iter().try_for_each(|byte| write!(f, "{byte:02x}"))
-}
-
 /// The public hash that fixes the deck.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct Root(pub [u8; 32]);
@@ -49,7 +45,7 @@ impl Root {
 
 impl fmt::Display for Root {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        hex(&self.0, f)
+        f.write_str(&hex::encode(self.0))
     }
 }
 

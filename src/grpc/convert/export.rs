@@ -71,22 +71,22 @@ fn in_json(history: &pb::GetHandHistoryResponse) -> Option<String> {
     String::from_utf8(text.into_inner()).ok()
 }
 
-/// A token that continues an export after this hand. It begins with a hash of the filter, because the place means
+/// A token that continues an export after this hand. It begins with a hash of the filter, because the cursor means
 /// nothing for other hands.
-pub fn export_token(filter: Option<&pb::HandFilter>, place: HandEnd) -> String {
-    token('e', &[&filter_hash(filter)[..], &place.number.to_be_bytes(), &place.hand.0].concat())
+pub fn export_token(filter: Option<&pb::HandFilter>, cursor: HandEnd) -> String {
+    token('e', &[&filter_hash(filter)[..], &cursor.number.to_be_bytes(), &cursor.hand.0].concat())
 }
 
-/// The place in a token. `None` if it is not one of this filter.
-pub fn export_place(filter: Option<&pb::HandFilter>, token: &str) -> Option<HandEnd> {
+/// The cursor in a token. `None` if it is not one of this filter.
+pub fn export_cursor(filter: Option<&pb::HandFilter>, token: &str) -> Option<HandEnd> {
     if token.is_empty() {
         return Some(HandEnd::default());
     }
     let bytes = token_bytes::<40>(token, 'e').ok()?;
-    let (hash, place) = bytes.split_first_chunk()?;
-    let (number, hand) = place.split_first_chunk()?;
-    let place = HandEnd { number: u64::from_be_bytes(*number), hand: HandId(hand.try_into().ok()?) };
-    (*hash == filter_hash(filter)).then_some(place)
+    let (hash, cursor) = bytes.split_first_chunk()?;
+    let (number, hand) = cursor.split_first_chunk()?;
+    let cursor = HandEnd { number: u64::from_be_bytes(*number), hand: HandId(hand.try_into().ok()?) };
+    (*hash == filter_hash(filter)).then_some(cursor)
 }
 
 fn filter_hash(filter: Option<&pb::HandFilter>) -> [u8; 16] {

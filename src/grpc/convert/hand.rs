@@ -109,14 +109,14 @@ fn cards(seat: &SeatView) -> Vec<String> {
 }
 
 fn pots(view: &View) -> Vec<pb::Pot> {
-    let award = |place: usize| view.awards.iter().find(|award| usize::from(award.pot) == place);
+    let award = |index: usize| view.awards.iter().find(|award| usize::from(award.pot) == index);
     let winner = |&(seat, amount): &(Seat, Chips)| pb::PotWinner { seat: number(seat), amount: chips(amount) };
     let winners = |award: &Award| award.shares.iter().map(winner).collect();
-    let pots = view.pots.iter().enumerate().map(|(place, pot)| pb::Pot {
+    let pots = view.pots.iter().enumerate().map(|(index, pot)| pb::Pot {
         amount: chips(pot.amount),
         seats: pot.seats.iter().map(number).collect(),
-        rake: award(place).map_or(0, |award| chips(award.rake)),
-        winners: award(place).map(winners).unwrap_or_default(),
+        rake: award(index).map_or(0, |award| chips(award.rake)),
+        winners: award(index).map(winners).unwrap_or_default(),
     });
     pots.collect()
 }

@@ -21,7 +21,7 @@ pub(super) use answer::{table, table_summary, transfer, wallet};
 pub(super) use audit::{finding, progress, summary};
 pub(super) use event::event;
 pub use export::{ended_hand, hands_in_format, head_of_format};
-pub(super) use export::{export_format, export_place, export_token};
+pub(super) use export::{export_cursor, export_format, export_token};
 pub(super) use fields::All;
 pub use fields::BadRequest;
 pub(super) use hand::{hand, turn};
@@ -35,7 +35,7 @@ pub(super) use pages::{
     lobby_filter, lobby_page, lobby_token, page_size, transfer_page, transfer_query, transfer_token,
 };
 pub(super) use proofs::{card_proofs, opened_deck};
-pub(super) use resume::{hand_place, resume_hand_token, resume_table_token, table_place};
+pub(super) use resume::{hand_cursor, resume_hand_token, resume_table_token, table_cursor};
 pub(super) use server::{deck_keys, key_page, server_info};
 pub(super) use settings::settings;
 pub(super) use update::update;

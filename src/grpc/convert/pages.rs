@@ -1,4 +1,4 @@
-//! Filters and pages of lists. A page token is the place in the record where the next page begins.
+//! Filters and pages of lists. A page token says where in the record the next page begins.
 
 use super::fields::{All, BadRequest, wrong};
 use super::ids::{chips, player_id, table_id};
@@ -60,7 +60,7 @@ pub(super) fn micros(field: &str, time: &prost_types::Timestamp) -> Result<Micro
     micros.map(Micros).ok_or_else(|| wrong(field, "a valid timestamp"))
 }
 
-/// A page of the lobby begins after this place.
+/// A page of the lobby begins after this key.
 pub fn lobby_page(token: &str) -> Result<Option<Place>, BadRequest> {
     let read = |token: &str| {
         let bytes = token_bytes::<24>(token, 't')?;
@@ -77,7 +77,7 @@ pub fn transfer_page(token: &str) -> Result<Option<Seq>, BadRequest> {
     given(token, |token| Ok(Seq(u64::from_be_bytes(token_bytes::<8>(token, 'x')?))))
 }
 
-/// The token of a page that begins after this place.
+/// The token of a page that begins after this key.
 pub fn lobby_token((at, table): Place) -> String {
     token('t', &[&at.0.to_be_bytes()[..], &table.0].concat())
 }
@@ -88,21 +88,12 @@ pub fn transfer_token(seq: Seq) -> String {
 }
 
 pub(super) fn token(kind: char, bytes: &[u8]) -> String {
-    format!("{kind}{}", in_hex(bytes))
-}
-
-pub(super) fn in_hex(bytes: &[u8]) -> String {
-    let digits = bytes.iter().flat_map(|byte| [byte >> 4, byte & 0xf]);
-    digits.filter_map(|digit| char::from_digit(digit.into(), 16)).collect()
+    format!("{kind}{}", hex::encode(bytes))
 }
 
 pub(super) fn token_bytes<const N: usize>(token: &str, kind: char) -> Result<[u8; N], BadRequest> {
     let wrong = || wrong("page_token", "the next_page_token of the page before, or nothing for the first page");
-    let hex = token.strip_prefix(kind).filter(|hex| hex.len() == 2 * N && hex.is_ascii()).ok_or_else(wrong)?;
     let mut bytes = [0; N];
-    for (byte, pair) in bytes.iter_mut().zip(hex.as_bytes().chunks(2)) {
-        let pair = std::str::from_utf8(pair).map_err(|_| wrong())?;
-        *byte = u8::from_str_radix(pair, 16).map_err(|_| wrong())?;
-    }
+    hex::decode_to_slice(token.strip_prefix(kind).ok_or_else(wrong)?, &mut bytes).map_err(|_| wrong())?;
     Ok(bytes)
 }

@@ -1,4 +1,4 @@
-//! Resume tokens of streams: a place in the record, with the hashes that lead to it.
+//! Resume tokens of streams: a cursor in the record, with the hashes that lead to it.
 
 use base64::Engine;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
@@ -7,10 +7,10 @@ use crate::dealer::{DealerError, TablePlace};
 use crate::ledger::{HandId, TableId};
 use crate::record::{Hash, Seq, Tip};
 
-/// The token of a stream of a table that goes on after this place.
-pub fn resume_table_token(table: TableId, place: &TablePlace) -> String {
-    let hand = place.hand.map_or([0; 16], |hand| hand.0);
-    write(&[&table.0, &tip(place.table), &number(place.hands), &hand, &tip(place.hand_tip)])
+/// The token of a stream of a table that goes on after this cursor.
+pub fn resume_table_token(table: TableId, cursor: &TablePlace) -> String {
+    let hand = cursor.hand.map_or([0; 16], |hand| hand.0);
+    write(&[&table.0, &tip(cursor.table), &number(cursor.hands), &hand, &tip(cursor.hand_tip)])
 }
 
 /// The token of a stream of a hand that goes on after this record.
@@ -19,7 +19,7 @@ pub fn resume_hand_token(hand: HandId, after: Tip) -> String {
 }
 
 /// Where a stream of this table goes on. `None` without a token.
-pub fn table_place(token: &str, table: TableId) -> Result<Option<TablePlace>, DealerError> {
+pub fn table_cursor(token: &str, table: TableId) -> Result<Option<TablePlace>, DealerError> {
     read(token, table.0, |rest| {
         let (table, hands) = (take_tip(rest)?, take_number(rest)?);
         let hand = take(rest)?;
@@ -28,7 +28,7 @@ pub fn table_place(token: &str, table: TableId) -> Result<Option<TablePlace>, De
 }
 
 /// Where a stream of this hand goes on. `None` without a token.
-pub fn hand_place(token: &str, hand: HandId) -> Result<Option<Tip>, DealerError> {
+pub fn hand_cursor(token: &str, hand: HandId) -> Result<Option<Tip>, DealerError> {
     read(token, hand.0, take_tip)
 }
 
@@ -52,8 +52,8 @@ fn read<T>(token: &str, id: [u8; 16], parts: impl FnOnce(&mut &[u8]) -> Option<T
     }
     let bytes = URL_SAFE_NO_PAD.decode(token).map_err(|_| DealerError::PlaceUnknown)?;
     let mut rest = &bytes[..];
-    let place = (take(&mut rest) == Some(id)).then(|| parts(&mut rest)).flatten();
-    place.filter(|_| rest.is_empty()).map(Some).ok_or(DealerError::PlaceUnknown)
+    let cursor = (take(&mut rest) == Some(id)).then(|| parts(&mut rest)).flatten();
+    cursor.filter(|_| rest.is_empty()).map(Some).ok_or(DealerError::PlaceUnknown)
 }
 
 fn take<const N: usize>(rest: &mut &[u8]) -> Option<[u8; N]> {

@@ -2,7 +2,7 @@
 
 use super::answer::timestamp;
 use super::fields::BadRequest;
-use super::pages::{given, in_hex, token, token_bytes};
+use super::pages::{given, token, token_bytes};
 use crate::dealer::DeckKey;
 use crate::identity::{Caller, Role};
 use crate::pb;
@@ -37,7 +37,8 @@ pub fn deck_keys(keys: &[DeckKey], after: Option<[u8; 16]>, size: u32) -> pb::Li
     let begin = after.and_then(|after| keys.iter().position(|key| key.id == after)).map_or(0, |last| last + 1);
     let rest = &keys[begin..];
     let page = &rest[..rest.len().min(size as usize)];
-    let key = |key: &DeckKey| pb::DeckKey { key_id: in_hex(&key.id), loaded: key.is_loaded, retired: key.is_retired };
+    let key =
+        |key: &DeckKey| pb::DeckKey { key_id: hex::encode(&key.id), loaded: key.is_loaded, retired: key.is_retired };
     let next = page.last().filter(|_| page.len() < rest.len());
     pb::ListDeckKeysResponse {
         keys: page.iter().map(key).collect(),

@@ -139,8 +139,8 @@ fn rake(given: Option<&pb::Rake>) -> Result<Option<Rake>, BadRequest> {
 fn caps(given: &[pb::RakeCap]) -> Result<[Option<Chips>; 7], BadRequest> {
     let mut caps = [None; 7];
     for cap in given {
-        let place = usize::try_from(cap.player_count).ok().and_then(|players| players.checked_sub(2));
-        let free = place.and_then(|place| caps.get_mut(place)).filter(|slot| slot.is_none());
+        let index = usize::try_from(cap.player_count).ok().and_then(|players| players.checked_sub(2));
+        let free = index.and_then(|index| caps.get_mut(index)).filter(|slot| slot.is_none());
         let free = free.ok_or_else(|| wrong("settings.rake.caps", "each player_count from 2 to 8 at most once"))?;
         *free = Some(chips("settings.rake.caps.max_rake", cap.max_rake, 0)?);
     }

@@ -27,9 +27,9 @@ pub(in crate::grpc) fn start(dealer: &Arc<Dealer>, request: &pb::ExportHandsRequ
         convert::viewer(&request.as_player),
     )
         .all()?;
-    let place = convert::export_place(filter.as_ref(), &request.resume_token).ok_or_else(wrong_export_token)?;
+    let cursor = convert::export_cursor(filter.as_ref(), &request.resume_token).ok_or_else(wrong_export_token)?;
     let head = if request.resume_token.is_empty() { convert::head_of_format(format) } else { "" };
-    let (dealer, export) = (Arc::clone(dealer), dealer.begin_export(query, viewer, place));
+    let (dealer, export) = (Arc::clone(dealer), dealer.begin_export(query, viewer, cursor));
     let (sender, answers) = mpsc::channel(WAITING);
     tokio::spawn(async move {
         tokio::select! {

@@ -75,7 +75,7 @@ async fn watch_table(dealer: Arc<Dealer>, request: Request<pb::WatchTableRequest
     let peer: Peer = request.extensions().get().cloned().unwrap_or_default();
     let (requester, request) = access::open(request)?;
     let (table, viewer) = (convert::table_id(&request.table_id), convert::viewer(&request.as_player)).all()?;
-    let from = convert::table_place(&request.resume_token, table)?;
+    let from = convert::table_cursor(&request.resume_token, table)?;
     let watch = dealer.watch_table(table, &viewer, from).await?;
     let player = requester.caller.player.clone();
     let presence = player.map(|player| Presence::new(dealer, table, player, move || peer.is_closed_by_dealer()));
@@ -92,7 +92,7 @@ async fn watch_table(dealer: Arc<Dealer>, request: Request<pb::WatchTableRequest
 async fn watch_hand(dealer: Arc<Dealer>, request: Request<pb::WatchHandRequest>) -> Result<Answers, Status> {
     let (_, request) = access::open(request)?;
     let (hand, viewer) = (convert::hand_id(&request.hand_id), convert::viewer(&request.as_player)).all()?;
-    let from = convert::hand_place(&request.resume_token, hand)?;
+    let from = convert::hand_cursor(&request.resume_token, hand)?;
     let watch = dealer.watch_hand(hand, &viewer, from).await?;
     Ok(Response::new(Box::pin(try_unfold(watch, |mut watch| async move {
         Ok(watch.next().await?.map(|update| (of_hand(&update).encode_to_vec().into(), watch)))
