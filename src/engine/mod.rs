@@ -2,8 +2,8 @@
 //!
 //! [`Table::deal`], [`Table::play`] and [`Table::decide`] turn a request into events, or refuse it. Only
 //! [`Table::apply`], [`Table::apply_to_hand`] and [`Hand::apply`] change anything, in play and in replay.
-//! [`Hand::legal`] says which actions are legal. [`View`] is what one viewer may see. R1 to R41 are the rules of the
-//! rulebook.
+//! [`Hand::legal`] says which actions are legal. [`View`] is what one viewer may see. R1 to R41 are the rules in
+//! `docs/rules.md`.
 //!
 //! Each of these modules uses only those before it: `values`, `rules`, `pots`, `hand`, and then `table` and `view`.
 

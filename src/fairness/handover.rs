@@ -2,7 +2,7 @@
 //! key can read the cards.
 //!
 //! HPKE (RFC 9180) in base mode: DHKEM(X25519, HKDF-SHA256), HKDF-SHA256, ChaCha20-Poly1305. Each message has its own
-//! key. `tests/clients/fairness.md` specifies every byte.
+//! key. `docs/audit/proof-formats.md` specifies every byte.
 
 use chacha20::ChaCha20Rng;
 use chacha20::rand_core::SeedableRng;

@@ -3,14 +3,14 @@
 use super::super::values::chips::Chips;
 use super::event::{Action, Street};
 
-/// The state of a betting round. The capital letters are those of the rulebook (R19).
+/// The state of a betting round. It decides what a short all-in counts as (R19).
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
 pub struct Round {
-    /// F: the last full level. The bring-in does not change it.
+    /// The last full level. The bring-in does not change it.
     pub(super) full_level: Chips,
-    /// H: the highest wager. To call is to match it.
+    /// The highest wager. To call is to match it.
     pub(super) highest: Chips,
-    /// S: the level of the last bet or raise, full or not. The bring-in does not count.
+    /// The level of the last bet or raise, full or not. The bring-in does not count.
     pub(super) last_increase: Chips,
     /// How many bets and raises count toward the cap so far.
     pub(super) levels: u32,
@@ -33,7 +33,7 @@ impl Round {
         to.less(self.full_level).double() >= bet
     }
 
-    /// What a raise to `to` is called (rulebook, section 9).
+    /// What a raise to `to` is called.
     pub(in super::super) fn name(&self, to: Chips, bet: Chips, street: Street) -> Action {
         if street > Street::Third && self.highest.is_zero() {
             Action::Bet

@@ -1,4 +1,4 @@
-//! House rules. Each point on which the sources disagree is a field, and each source is a preset (rulebook, section 9).
+//! House rules. Each point on which the sources disagree is a field, and each source is a preset.
 
 pub(super) mod stakes;
 
@@ -182,7 +182,7 @@ pub struct HouseRules {
     pub rake: Option<Rake>,
 }
 
-/// The rules of one source (rulebook, section 9). A table stores all fields, not the name.
+/// The rules of one source. A table stores all fields, not the name.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum Preset {
     /// `full_tilt`

@@ -1,5 +1,5 @@
 //! The commitment to a hand's deck, and the proofs of its cards. The root is published before the first card is dealt,
-//! and fixes all 52 cards. `tests/clients/fairness.md` specifies every byte.
+//! and fixes all 52 cards. `docs/audit/proof-formats.md` specifies every byte.
 //!
 //! The root reveals nothing about the other cards: each card is hidden by a salt that nobody can guess.
 

@@ -1,4 +1,4 @@
-//! Reads a proof file. `tests/clients/fairness.md` specifies the format. A missing or unknown field is an error:
+//! Reads a proof file. `docs/audit/proof-formats.md` specifies the format. A missing or unknown field is an error:
 //! an unknown field would look as if it were checked.
 
 use serde_json::{Map, Value};

@@ -23,7 +23,7 @@ deck_root that the service showed when the hand began. Without it, the file is o
 can write such a file.
 
 Exit codes: 0 the proof is valid, 1 it is not (the first word is the reason), 2 wrong usage or not a proof file.
-tests/clients/fairness.md explains what a proof means. There is also an independent verifier in Python.")]
+docs/audit/check-a-deal.md explains what a proof means. There is also an independent verifier in Python.")]
 pub struct VerifyArgs {
     /// The proof file.
     #[arg(long, value_name = "FILE")]
