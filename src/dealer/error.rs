@@ -1,9 +1,6 @@
 //! Everything that can go wrong with a request to the dealer.
 
-use super::cached_table::CachedTable;
-use super::limits::Crowd;
-use super::table_request::TableRequest;
-use super::{Turn, TurnClock};
+use super::turn::Turn;
 use crate::engine::{Chips, Impossible, PlayerId, Refused, Rejection};
 use crate::ledger::{HandId, TableId};
 use crate::record::RecordError;
@@ -121,6 +118,33 @@ pub enum DealerError {
     Store(StoreError),
 }
 
+/// The limit that was reached.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub enum Crowd {
+    /// Commands of all callers.
+    Commands,
+    /// Commands to one table.
+    Table,
+    /// Commands to one wallet, or to those that share its queue.
+    Wallet,
+    /// Reads.
+    Reads,
+    /// Reconciliations.
+    Reconciliations,
+}
+
+impl std::fmt::Display for Crowd {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        f.write_str(match self {
+            Crowd::Commands => "too many commands are in progress",
+            Crowd::Table => "too many commands are in progress at this table",
+            Crowd::Wallet => "too many commands are in progress for this wallet",
+            Crowd::Reads => "too many reads are waiting",
+            Crowd::Reconciliations => "another reconciliation is running",
+        })
+    }
+}
+
 /// The settings that a change would lead to are not valid.
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
 pub struct InvalidFields {
@@ -136,21 +160,25 @@ impl std::fmt::Display for InvalidFields {
 }
 
 impl DealerError {
-    /// Adds the latest hand of the table to a refusal, and whose turn it is if the request was about a hand.
-    pub(super) fn at(self, cached: &CachedTable, request: &TableRequest, clock: Option<TurnClock>) -> DealerError {
-        match self {
-            DealerError::Rejected { why, .. } => {
-                let latest = cached.latest().filter(|_| request.hand().is_some());
-                let turn = latest.and_then(|latest| latest.turn(clock)).map(Box::new);
-                DealerError::Rejected { why, hand: cached.stored.map(|latest| latest.id), turn }
-            }
-            other => other,
-        }
+    /// The records of a hand cannot be replayed.
+    pub(super) fn bad_hand(id: HandId, why: &Wrong) -> DealerError {
+        why.newer.map_or_else(|| DealerError::Corrupt(format!("hand {id}: {why}")), DealerError::FormatTooNew)
     }
 
-    /// Records that cannot be replayed.
-    pub(super) fn unread(what: &dyn std::fmt::Display, why: &Wrong) -> DealerError {
-        why.newer.map_or_else(|| DealerError::Corrupt(format!("{what}: {why}")), DealerError::FormatTooNew)
+    /// The record of a table cannot be read.
+    pub(super) fn bad_table(id: TableId, why: &Wrong) -> DealerError {
+        why.newer.map_or_else(|| DealerError::Corrupt(format!("table {id}: {why}")), DealerError::FormatTooNew)
+    }
+
+    /// Whether the store fails, whatever is asked of it.
+    pub(super) const fn is_outage(&self) -> bool {
+        matches!(self, DealerError::Store(error) if error.is_outage())
+    }
+
+    /// Whether a retry can succeed without anybody fixing anything.
+    pub(super) const fn is_transient(&self) -> bool {
+        self.is_outage()
+            || matches!(self, DealerError::Busy | DealerError::Crowded { .. } | DealerError::Store(StoreError::Busy))
     }
 
     /// The failure of whatever came after the commit of a command. The caller must not believe that nothing was done.

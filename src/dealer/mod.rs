@@ -1,96 +1,56 @@
-//! The only write path: load a table, decide, commit, and only then answer.
+//! Runs every request: loads a table, decides, commits, and only then answers.
 //!
 //! In one process, the commands of a table run one after the other. Other dealers may change the same table at the same
 //! time: then the database accepts one of them, and the others decide again on the new state.
+//!
+//! The folders are floors. Each uses only those below it, and the files beside this one. `tests/tidy.rs` checks that.
+//!
+//! | floor | job |
+//! | --- | --- |
+//! | `jobs` | what the dealer does without a request |
+//! | `command`, `query` | requests that change something, and requests that only read |
+//! | `watch` | live updates |
+//! | `view` | what one viewer may see |
+//! | `state` | tables, hands and decks in memory, and their timers |
 
-mod answer;
-mod cache;
-mod cached_table;
-mod caller;
-mod channel;
-mod clock;
-mod commit;
-mod context;
-mod deck_keys;
-mod decks;
-mod duty;
-mod ending;
+mod cancel;
+mod command;
 mod error;
-mod export;
-mod feed;
-mod feeding;
-mod follow;
-mod hands;
-mod histories;
+mod jobs;
 mod limits;
-mod missed;
-mod place;
-mod prepare;
-mod presence;
-mod proof;
-mod proofs;
-mod recover;
-mod snapshot;
-mod spectators;
-mod step;
-mod table_request;
-mod tables;
-mod timers;
-mod wakeups;
-mod wallets;
+mod query;
+mod state;
+mod turn;
+mod view;
 mod watch;
 
 use std::sync::Arc;
-use std::time::Duration;
 
-pub use answer::{HandAnswer, TableAnswer, TableChanged, Turn, WalletAnswer};
-pub use cache::CacheSize;
-pub use caller::to_the_end;
-pub use context::{PLAYER, REQUEST_ID_MAX_BYTES, RequestContext, RequestId};
-pub use deck_keys::DeckKey;
-pub use decks::{Decks, ScriptedDecks};
-pub use duty::TurnClock;
-pub use error::{DealerError, InvalidFields};
-pub use export::Export;
-pub use histories::{HandHistory, HandPage, ListedHand};
-pub use limits::{Crowd, Limits};
-pub use place::TablePlace;
-pub use presence::Presence;
-pub use proofs::{CardProofs, OpenedHand};
-pub use recover::{IdleHands, OpenHand, Round, Waits};
-pub use table_request::{SettingsUpdate, TableRequest};
-pub use tables::{Lobby, Place};
-pub use wallets::TransferPage;
+use tokio::sync::OwnedSemaphorePermit;
+
+pub use cancel::to_the_end;
+pub use command::{PLAYER, REQUEST_ID_MAX_BYTES, RequestContext, RequestId, SettingsUpdate, TableRequest};
+pub use error::{Crowd, DealerError, InvalidFields};
+pub use jobs::{IdleHands, Presence, Round};
+pub use limits::Limits;
+pub use query::{
+    CardProofs, DeckKey, Export, HandHistory, HandPage, ListedHand, Lobby, OpenHand, Place, TransferPage, Waits,
+};
+pub use state::{CacheSize, Decks, ScriptedDecks, TablePlace};
+pub use turn::{Turn, TurnClock};
+pub use view::{HandAnswer, OpenedHand, TableAnswer, TableChanged, WalletAnswer};
 pub use watch::{HandUpdate, HandWatch, TableUpdate, TableWatch};
 
-use limits::Places;
-
 use crate::fairness::SealingKeys;
-use crate::record::Micros;
 use crate::store::Store;
 use crate::world::World;
 
-/// How often a command is decided again after another dealer was faster. Then the caller is asked to try again.
-const ATTEMPTS: u32 = 16;
-
-/// How long a command waits for earlier ones at the same table or wallet. If the database does not answer, they would
-/// otherwise wait for it one after the other.
-const TURN: Duration = Duration::from_secs(10);
-
 /// The dealer of all tables. Cheap to share behind an [`Arc`].
 pub struct Dealer {
-    store: Arc<dyn Store>,
-    world: World,
-    keys: SealingKeys,
-    decks: Decks,
-    cache: cache::TableCache,
-    wallets: wallets::WalletLocks,
-    feed: Arc<feed::Feed>,
-    player_streams: presence::PlayerStreams,
-    timers: Arc<timers::Timers>,
-    interruptions: clock::Interruptions,
-    places: Places,
-    limits: Limits,
+    state: Arc<state::State>,
+    hub: Arc<watch::Hub>,
+    wallet_locks: command::WalletLocks,
+    player_streams: jobs::PlayerStreams,
 }
 
 impl Dealer {
@@ -107,42 +67,34 @@ impl Dealer {
         decks: Decks,
         limits: Limits,
     ) -> Dealer {
-        let keys = keys.into();
-        let cache = cache::TableCache::new(limits.cache_bytes);
-        let places = Places::new(&limits);
         Dealer {
-            store,
-            world,
-            keys,
-            decks,
-            cache,
-            wallets: wallets::WalletLocks::default(),
-            feed: Arc::default(),
-            player_streams: presence::PlayerStreams::new(),
-            timers: Arc::default(),
-            interruptions: clock::Interruptions::default(),
-            places,
-            limits,
+            state: Arc::new(state::State::new(store, world, keys.into(), decks, &limits)),
+            hub: Arc::default(),
+            wallet_locks: command::WalletLocks::new(),
+            player_streams: jobs::PlayerStreams::new(),
         }
-    }
-
-    /// The time. All dealers of a shared database use its clock.
-    fn now(&self) -> Micros {
-        self.store.now().unwrap_or_else(|| Micros(self.world.now()))
     }
 
     /// How much is in the cache of tables.
     pub fn cache_size(&self) -> CacheSize {
-        self.cache.size()
+        self.state.cache.size()
     }
 
     /// Whether the dealer has the key with this id.
     pub fn has_key(&self, id: &[u8]) -> bool {
-        self.keys.ids().any(|key| key.0 == id)
+        self.state.keys.ids().any(|key| key.0 == id)
     }
 
     /// The dealer's store. Use it only to read.
     pub fn store(&self) -> &dyn Store {
-        &*self.store
+        &*self.state.store
+    }
+
+    /// Takes the permit for a reconciliation. Only one may run at a time, because it reads the whole database.
+    ///
+    /// # Errors
+    /// [`DealerError::Crowded`] if one is running.
+    pub fn begin_reconciliation(&self) -> Result<OwnedSemaphorePermit, DealerError> {
+        self.state.permits.reconciliation()
     }
 }

@@ -1,0 +1,32 @@
+//! Cancellation: what happens to a request when its caller stops waiting.
+
+use tokio::sync::oneshot;
+
+use super::error::DealerError;
+use crate::store::StoreError;
+use crate::telemetry;
+
+tokio::task_local! {
+    /// Closed when the caller of the present command has stopped waiting.
+    static CALLER: oneshot::Sender<()>;
+}
+
+/// Finishes a command or a read even if its caller stops waiting. Otherwise a database session could still be busy
+/// after its permit has gone to the next caller. A request that is cancelled while it waits in a queue never starts.
+///
+/// # Errors
+/// As the command.
+pub async fn to_the_end<T: Send + 'static>(
+    command: impl Future<Output = Result<T, DealerError>> + Send + 'static,
+) -> Result<T, DealerError> {
+    let (sender, _caller) = oneshot::channel();
+    let task = tokio::spawn(telemetry::in_current_call(CALLER.scope(sender, command)));
+    task.await.unwrap_or(Err(DealerError::Store(StoreError::OutcomeUnknown)))
+}
+
+/// Fails if the caller has stopped waiting. Nobody receives this error.
+pub(super) fn check_cancelled() -> Result<(), DealerError> {
+    // Background jobs have no caller.
+    let is_gone = CALLER.try_with(oneshot::Sender::is_closed).unwrap_or(false);
+    if is_gone { Err(DealerError::Closed) } else { Ok(()) }
+}

@@ -1,0 +1,86 @@
+//! Commits a command, and then updates everything that depends on it: the cache, the timer and the watchers.
+
+use std::sync::Arc;
+
+use super::ending::{ends_hand, report_finished_hand};
+use super::prepare::Prepared;
+use crate::dealer::Dealer;
+use crate::dealer::state::{CachedTable, Slot, State};
+use crate::dealer::watch::{Change, Hub};
+use crate::store::{Commit, StoreError};
+use crate::telemetry;
+
+/// Returns the table after the commit.
+pub(super) async fn commit(
+    dealer: &Dealer,
+    slot: &Arc<Slot>,
+    before: &Arc<CachedTable>,
+    (commit, after): Prepared,
+) -> Result<Arc<CachedTable>, StoreError> {
+    let (after, is_action) = (Arc::new(after), matches!(commit, Commit::Act(_)));
+    let in_flight = InFlight {
+        state: Arc::clone(&dealer.state),
+        hub: Arc::clone(&dealer.hub),
+        slot: Arc::clone(slot),
+        before: Arc::clone(before),
+        is_committed: false,
+    };
+    let work = in_flight.run(commit, Arc::clone(&after));
+    let result = if ends_hand(before, &after) {
+        // In its own task, so that the hand is counted and logged even if the caller stops waiting. The task fails only
+        // if the runtime stops.
+        tokio::spawn(telemetry::in_current_call(work)).await.unwrap_or(Err(StoreError::OutcomeUnknown))
+    } else {
+        work.await
+    };
+    if is_action && result == Err(StoreError::Busy) {
+        // The player has acted in time, and must not be timed out for it (R40).
+        dealer.state.outages.record(dealer.state.now());
+    }
+    result.map(|()| after)
+}
+
+/// A commit in progress.
+struct InFlight {
+    state: Arc<State>,
+    hub: Arc<Hub>,
+    slot: Arc<Slot>,
+    before: Arc<CachedTable>,
+    is_committed: bool,
+}
+
+impl InFlight {
+    async fn run(mut self, commit: Commit, after: Arc<CachedTable>) -> Result<(), StoreError> {
+        let InFlight { state, hub, slot, before, is_committed } = &mut self;
+        let is_deal = matches!(commit, Commit::Deal(_));
+        // Usually nobody watches, and nothing is decoded.
+        let change = hub.is_watched(after.id).then(|| Change::of_commit(before, &after, &commit)).flatten();
+        state.store.commit(before.epoch, commit).await?;
+        *is_committed = true;
+        if ends_hand(before, &after) {
+            report_finished_hand(&after);
+        }
+        state.store.announce(after.id);
+        slot.publish(Arc::clone(&after));
+        if is_deal {
+            state.cache.weigh(&after);
+        }
+        state.timers.renew(before, &after);
+        hub.publish(after.id, change);
+        Ok(())
+    }
+}
+
+/// A commit that has failed or was cancelled may still happen. So the cache, the timer and the watchers all ask the
+/// store.
+impl Drop for InFlight {
+    fn drop(&mut self) {
+        if !self.is_committed {
+            self.slot.invalidate(&self.before);
+            if self.before.duty().is_some() {
+                self.state.timers.check_soon(self.before.id);
+            }
+            self.hub.schedule_catch_up(self.before.id);
+        }
+    }
+}

@@ -1,0 +1,121 @@
+//! Asks the engine what a request does to a table. This changes nothing yet.
+
+use std::sync::Arc;
+
+use super::request::TableRequest;
+use crate::dealer::error::DealerError;
+use crate::dealer::state::{CachedTable, Chance, HandAt, NextDeck, Queued, State};
+use crate::dealer::view::show;
+use crate::engine::{Command, Event, TableCommand, TableEvent};
+use crate::record::Seq;
+
+/// The effect of a command.
+pub(super) enum Effect {
+    /// A new hand.
+    Deal(Vec<Event>, Box<NextDeck>),
+    /// Events of the latest hand.
+    Hand(Vec<Event>),
+    /// An event of the table.
+    Table(TableEvent),
+}
+
+/// `None` if everything is already as requested.
+pub(super) async fn decide(
+    state: &State,
+    cached: &CachedTable,
+    request: &TableRequest,
+) -> Result<Option<Effect>, DealerError> {
+    let table = &cached.table;
+    let of_hand = |events: Vec<Event>| (!events.is_empty()).then_some(Effect::Hand(events));
+    Ok(match request {
+        TableRequest::Deal { hand } => {
+            // Check this first, so that a refused command uses no random numbers.
+            table.ready_to_deal(*hand)?;
+            let next = state.next_deck(cached.id, *hand)?;
+            Some(Effect::Deal(table.deal(*hand, &next.deck.deck, next.bond)?, Box::new(next)))
+        }
+        TableRequest::Act { hand, player, action, expected_seq } => {
+            let latest = to_act(cached, *hand)?;
+            if let Some(expected) = expected_seq {
+                // A restart of the clock does not count as a change.
+                check_seq(state, latest, Seq(*expected), latest.log.acted)?;
+            }
+            let seat = latest.seat_of(player).ok_or(DealerError::NotInHand)?;
+            let command = Command::Act { seat, action: *action, to: None };
+            Some(Effect::Hand(play(state, cached, latest, &command, false).await?))
+        }
+        TableRequest::TimeOut { hand, seq } => {
+            let latest = to_act(cached, *hand)?;
+            check_seq(state, latest, *seq, latest.log.tip.seq)?;
+            let is_expired = !latest.waits_for().is_some_and(|seat| table.is_absent(seat));
+            // The request may have waited for others at this table. If an action that came in time has failed
+            // meanwhile, the player can repeat it.
+            if is_expired && state.chance(cached, state.now(), Queued::default()) == Chance::Interrupted {
+                return Err(DealerError::Busy);
+            }
+            Some(Effect::Hand(play(state, cached, latest, &Command::TimeOut, is_expired).await?))
+        }
+        TableRequest::RestartClock { hand, seq } => {
+            let latest = to_act(cached, *hand)?;
+            check_seq(state, latest, *seq, latest.log.tip.seq)?;
+            of_hand(table.end(*hand, &Command::RestartClock)?)
+        }
+        TableRequest::Settle { hand } => of_hand(table.end(*hand, &Command::Settle)?),
+        TableRequest::Void { hand, reason } => {
+            of_hand(table.end(*hand, &Command::Void { reason: Arc::clone(reason) })?)
+        }
+        TableRequest::Update(update) => {
+            let settings = (update.apply)(&table.state().settings).map_err(DealerError::Invalid)?;
+            table.decide(&TableCommand::ChangeSettings(settings), state.now())?.map(Effect::Table)
+        }
+        TableRequest::Table(command) => {
+            let event = table.decide(command, state.now())?;
+            // If the deck cannot be loaded, do not record that it was opened.
+            if let TableCommand::OpenDeck { hand, .. } = command {
+                Box::pin(show::opened_hand(state, cached, *hand)).await?;
+            }
+            event.map(Effect::Table)
+        }
+    })
+}
+
+/// The hand with this number, if a player must act in it.
+fn to_act(cached: &CachedTable, hand: u64) -> Result<HandAt<'_>, DealerError> {
+    cached.table.check_number(hand)?;
+    let latest = cached.latest().ok_or(DealerError::HandArchived { table: cached.id, hand })?;
+    latest.to_act()?;
+    Ok(latest)
+}
+
+/// Checks that nobody has acted since the caller has seen the hand. `oldest` is the first record that counts as the
+/// present state.
+fn check_seq(state: &State, hand: HandAt<'_>, expected: Seq, oldest: Seq) -> Result<(), DealerError> {
+    if (oldest..=hand.log.tip.seq).contains(&expected) {
+        return Ok(());
+    }
+    let turn = hand.turn(hand.latest_of.and_then(|table| state.turn_clock(table))).map(Box::new);
+    Err(DealerError::HandChanged { expected: expected.0, latest: hand.log.tip.seq.0, turn })
+}
+
+/// The events of an action or a time-out, with what the player has used of the time bank.
+async fn play(
+    state: &State,
+    cached: &CachedTable,
+    hand: HandAt<'_>,
+    command: &Command,
+    is_expired: bool,
+) -> Result<Vec<Event>, DealerError> {
+    let deck = state.deck_of(hand).await?;
+    let mut events = cached.table.play(&deck.deck, hand.number(), command)?;
+    if cached.has_clock() {
+        let now = state.now();
+        let is_charged = |_: &Event| match state.chance(cached, now, state.timers.queued(cached.id)) {
+            Chance::Fair => true,
+            // The clock has judged this time-out before. A wait since then must not give the time bank back.
+            Chance::Stalled => is_expired,
+            Chance::Interrupted => false,
+        };
+        events.splice(0..0, cached.time_bank_used(now).filter(is_charged));
+    }
+    Ok(events)
+}

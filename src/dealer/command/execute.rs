@@ -1,0 +1,204 @@
+//! Executes a request to a table exactly once, whoever repeats it or competes with it.
+
+use std::sync::Arc;
+
+use super::MAX_ATTEMPTS;
+use super::commit::commit;
+use super::context::{DEALER, RequestContext};
+use super::decide::{Effect, decide};
+use super::prepare::{prepare_deal, prepare_hand, prepare_table, transfer};
+use super::repeat::{self, Scope};
+use super::request::TableRequest;
+use crate::dealer::Dealer;
+use crate::dealer::cancel::check_cancelled;
+use crate::dealer::error::DealerError;
+use crate::dealer::limits::lock;
+use crate::dealer::state::{CachedTable, HandAt, Slot, State};
+use crate::engine::{Event, TableEvent};
+use crate::ledger::TableId;
+use crate::record::{Origin, RequestHash};
+use crate::store::StoreError;
+use crate::telemetry;
+
+/// A command that has succeeded.
+pub(crate) struct Done {
+    /// The table now.
+    pub table: Arc<CachedTable>,
+    /// Whether this very call did it, and not an earlier one or another dealer.
+    pub is_new: bool,
+    /// What happened at the table itself, now or when the request came first.
+    pub event: Option<TableEvent>,
+}
+
+/// Executes a request, once for its request id. A repeat changes nothing.
+pub(crate) async fn execute(
+    dealer: &Dealer,
+    table: TableId,
+    context: &RequestContext,
+    request: &TableRequest,
+) -> Result<Done, DealerError> {
+    telemetry::describe_call(|call| call.table = Some(table.0));
+    let state = &*dealer.state;
+    let slot = state.cache.slot(table);
+    // What the dealer itself must do is never refused. Otherwise players could stop the clock with many calls.
+    let _permits =
+        if context.actor == DEALER { None } else { Some((state.permits.command()?, slot.commands.try_acquire()?)) };
+    let command = Command { dealer, state, table, slot: &slot, context, request, hash: request.hash() };
+    let _guard = lock(&slot.writer).await?;
+    check_cancelled()?;
+    for _ in 0..MAX_ATTEMPTS {
+        if let Some(done) = command.attempt().await.inspect_err(|error| state.record_if_outage(error))? {
+            return Ok(done);
+        }
+    }
+    Err(DealerError::Busy)
+}
+
+/// A request that holds the lock of its table.
+struct Command<'a> {
+    dealer: &'a Dealer,
+    state: &'a State,
+    table: TableId,
+    slot: &'a Arc<Slot>,
+    context: &'a RequestContext,
+    request: &'a TableRequest,
+    hash: RequestHash,
+}
+
+/// `Ok(None)` means that the cached table was stale. The next attempt has the current one.
+type Attempt = Result<Option<Done>, DealerError>;
+
+/// The usual way: decide on the cached table and commit, without a read. The rare ways are boxed, because they would
+/// make the future of every command larger.
+impl Command<'_> {
+    async fn attempt(&self) -> Attempt {
+        let cached = match self.slot.latest() {
+            Some(cached) => cached,
+            None => Box::pin(self.state.load_into(self.table, self.slot)).await?,
+        };
+        let span = telemetry::Step::decide();
+        telemetry::describe_call(|call| self.request.describe(self.table, call));
+        if let Some(hand) = cached.latest().filter(|latest| self.request.hand() == Some(latest.number()))
+            && (self.context.check_hand(hand.log.id).is_err() || repeat::seq_in(hand, self.context).is_some())
+        {
+            return Box::pin(self.repeated_or_wrong_hand(&cached, hand)).await;
+        }
+        let effect = match decide(self.state, &cached, self.request).await {
+            Ok(Some(effect)) => effect,
+            no_effect => return Box::pin(self.without_effect(cached, no_effect.err())).await,
+        };
+        if depends_on_connection(&cached, &effect) && Box::pin(self.is_stale(&cached)).await? {
+            return Ok(None);
+        }
+        let event = if let Effect::Table(event) = &effect { Some(event.clone()) } else { None };
+        match self.apply(&cached, effect, span).await {
+            Ok(table) => Ok(Some(Done { table, is_new: true, event })),
+            Err(error) => Box::pin(self.not_committed(error)).await,
+        }
+    }
+
+    /// Commits an effect, and returns the table after it.
+    async fn apply(
+        &self,
+        cached: &Arc<CachedTable>,
+        effect: Effect,
+        span: telemetry::Step,
+    ) -> Result<Arc<CachedTable>, DealerError> {
+        let Command { dealer, state, context, .. } = *self;
+        let at = if let Effect::Deal(_, next) = &effect { next.at } else { state.now() };
+        let origin = context.origin(self.hash, at);
+        let (prepared, _wallet_guard) = match effect {
+            Effect::Hand(events) => (prepare_hand(state, cached, origin, events).await?, None),
+            Effect::Deal(events, deck) => (Box::pin(prepare_deal(state, cached, origin, events, *deck)).await?, None),
+            Effect::Table(event) => match transfer(cached, &event) {
+                None => (prepare_table(cached, context, origin, event, None)?, None),
+                Some(transfer) => {
+                    let guard = Box::pin(dealer.wallet_locks.lock(&transfer.player)).await?;
+                    let (_, wallet) = state.store.wallet(&transfer.player).await?;
+                    // The wait for the wallet can take seconds.
+                    let origin = Origin { at: state.now(), ..origin };
+                    (prepare_table(cached, context, origin, event, Some((transfer, &wallet)))?, Some(guard))
+                }
+            },
+        };
+        drop(span);
+        Ok(commit(dealer, self.slot, cached, prepared).await?)
+    }
+}
+
+/// The rare ways. Each first compares the cached table with the store: another dealer may have changed the table, or a
+/// failover may have lost its last records.
+impl Command<'_> {
+    async fn is_stale(&self, cached: &Arc<CachedTable>) -> Result<bool, DealerError> {
+        Ok(!Arc::ptr_eq(&self.state.snapshot_in(self.table, self.slot).await?, cached))
+    }
+
+    /// The latest hand has this request id already, or it is not the hand that the request names.
+    async fn repeated_or_wrong_hand(&self, cached: &Arc<CachedTable>, hand: HandAt<'_>) -> Attempt {
+        if self.is_stale(cached).await? {
+            return Ok(None);
+        }
+        self.context.check_hand(hand.log.id)?;
+        self.find_repeat(Scope::Hand(hand), cached).await
+    }
+
+    /// The request is refused, or everything is already as it asks. Both can be the result of its own first try.
+    async fn without_effect(&self, cached: Arc<CachedTable>, refusal: Option<DealerError>) -> Attempt {
+        if self.is_stale(&cached).await? {
+            return Ok(None);
+        }
+        if let Some(done) = self.find_table_repeat(&cached).await? {
+            return Ok(Some(done));
+        }
+        match refusal {
+            Some(DealerError::Rejected { why, .. }) => {
+                let latest = cached.latest().filter(|_| self.request.hand().is_some());
+                let turn = latest.and_then(|latest| latest.turn(self.state.turn_clock(&cached))).map(Box::new);
+                Err(DealerError::Rejected { why, hand: cached.stored.map(|latest| latest.id), turn })
+            }
+            Some(refusal) => Err(refusal),
+            None => {
+                repeat::confirm(self.state, cached.epoch).await?;
+                Ok(Some(Done { table: cached, is_new: false, event: None }))
+            }
+        }
+    }
+
+    async fn not_committed(&self, error: DealerError) -> Attempt {
+        match error {
+            DealerError::Store(StoreError::Conflict) => {
+                telemetry::count_conflict();
+                Ok(None)
+            }
+            // Another dealer has taken chips from the wallet. The next attempt says how many are left.
+            DealerError::Store(StoreError::BalanceTooLow) => Ok(None),
+            DealerError::Store(StoreError::ChipLimit) => Err(DealerError::ChipLimit),
+            // Perhaps this very request has moved the chips before.
+            DealerError::BalanceTooLow { .. }
+            | DealerError::ChipLimit
+            | DealerError::Store(StoreError::DuplicateRequest) => {
+                let current = self.state.snapshot_in(self.table, self.slot).await?;
+                self.find_table_repeat(&current).await?.ok_or(error).map(Some)
+            }
+            error => Err(error),
+        }
+    }
+
+    /// Looks for the request among the records of the table itself. Requests to a hand are never there.
+    async fn find_table_repeat(&self, current: &Arc<CachedTable>) -> Result<Option<Done>, DealerError> {
+        if self.request.hand().is_some() { Ok(None) } else { self.find_repeat(Scope::Table(self.table), current).await }
+    }
+
+    async fn find_repeat(&self, scope: Scope<'_>, current: &Arc<CachedTable>) -> Result<Option<Done>, DealerError> {
+        let Some(repeat) = repeat::find(self.state, scope, self.context, self.hash).await? else { return Ok(None) };
+        let event = repeat.confirm(self.state, current.epoch).await?;
+        Ok(Some(Done { table: Arc::clone(current), is_new: false, event }))
+    }
+}
+
+/// Whether an action charges the time bank at a table with `reconnect_time`, which is used first (R38). Another dealer
+/// may have recorded a lost connection. The commit would not notice: an action never conflicts with a table's record.
+fn depends_on_connection(cached: &CachedTable, effect: &Effect) -> bool {
+    matches!(effect, Effect::Hand(events) if matches!(events[..], [Event::TimeBankUsed { .. }, ..]))
+        && cached.table.hand().opening().settings.clock.reconnect_ms > 0
+}

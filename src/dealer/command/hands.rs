@@ -1,0 +1,96 @@
+//! Commands to a hand.
+
+use std::sync::Arc;
+
+use super::context::RequestContext;
+use super::execute::execute;
+use super::repeat::{self, Scope};
+use super::request::TableRequest;
+use crate::dealer::Dealer;
+use crate::dealer::error::DealerError;
+use crate::dealer::view::{HandAnswer, OpenedHand, delay, show};
+use crate::engine::{Outcome, Rejection, TableCommand, Viewer};
+use crate::ledger::TableId;
+
+impl Dealer {
+    /// Executes a request to a hand: a deal, an action and all that the dealer does until the next one, a
+    /// settlement, a voiding. If the hand is so already, or this request was executed before, nothing changes. The
+    /// answer always shows the hand as it is now.
+    ///
+    /// # Errors
+    /// If the rules refuse it, the caller has seen an older state of the hand, or there is no entropy.
+    pub async fn play(
+        &self,
+        table: TableId,
+        context: &RequestContext,
+        request: &TableRequest,
+        viewer: &Viewer,
+    ) -> Result<HandAnswer, DealerError> {
+        delay::check_command(&self.state, table, context.hand, viewer).await?;
+        let done = match execute(self, table, context, request).await {
+            Err(DealerError::Rejected {
+                why: Rejection::HandOver { hand } | Rejection::AlreadyDealt { hand }, ..
+            }) => {
+                return Box::pin(self.answer_ended(table, hand, context, request, viewer)).await;
+            }
+            done => done?,
+        };
+        match done.table.latest() {
+            Some(latest) if request.hand() == Some(latest.number()) => {
+                show::hand(&self.state, latest, viewer).await.map_err(DealerError::after_commit)
+            }
+            // This is a repeat, and another dealer has dealt the next hand.
+            _ => Box::pin(self.answer_ended(table, request.hand().unwrap_or_default(), context, request, viewer)).await,
+        }
+    }
+
+    /// The answer to a request to a hand that takes no more actions. It is no error to repeat a request, and to settle
+    /// or void the hand again.
+    async fn answer_ended(
+        &self,
+        table: TableId,
+        hand: u64,
+        context: &RequestContext,
+        request: &TableRequest,
+        viewer: &Viewer,
+    ) -> Result<HandAnswer, DealerError> {
+        let epoch = self.state.snapshot(table).await?.epoch;
+        let earlier = self.state.load_hand_number(table, hand).await?;
+        let then = earlier.get();
+        context.check_hand(then.log.id)?;
+        delay::check_hand(&self.state, then, viewer).await?;
+        if let Some(repeat) = repeat::find(&self.state, Scope::Hand(then), context, request.hash()).await? {
+            repeat.confirm(&self.state, epoch).await?;
+            return show::hand(&self.state, then, viewer).await.map_err(DealerError::after_commit);
+        }
+        let why = match (request, then.outcome()) {
+            (TableRequest::Deal { .. }, _) => Rejection::AlreadyDealt { hand },
+            (TableRequest::Settle { .. }, Some(Outcome::Settled))
+            | (TableRequest::Void { .. }, Some(Outcome::Voided(_))) => {
+                return show::hand(&self.state, then, viewer).await;
+            }
+            (_, Some(Outcome::Settled)) => Rejection::HandSettled { hand },
+            (_, Some(Outcome::Voided(_))) => Rejection::HandVoided { hand },
+            (_, None) => Rejection::HandOver { hand },
+        };
+        Err(DealerError::Rejected { why, hand: Some(then.log.id), turn: None })
+    }
+
+    /// The whole deck of a hand that is over. Who opens it, and why, is recorded first.
+    ///
+    /// # Errors
+    /// If there is no such hand, it is not over, or its deck cannot be read. Nothing is recorded then.
+    pub async fn open_deck(
+        &self,
+        table: TableId,
+        hand: u64,
+        auditor: Arc<str>,
+        reason: Arc<str>,
+        context: &RequestContext,
+    ) -> Result<OpenedHand, DealerError> {
+        let command = TableCommand::OpenDeck { hand, auditor, reason };
+        let done = execute(self, table, context, &TableRequest::Table(command)).await?;
+        let opened = show::opened_hand(&self.state, &done.table, hand).await.map_err(DealerError::after_commit)?;
+        context.check_hand(opened.hand.id).map(|()| opened)
+    }
+}

@@ -1,0 +1,27 @@
+//! Requests that change something: the only write path.
+//!
+//! `hands`, `tables` and `wallets` have the public calls. `execute` takes a `request` to a table through `decide`,
+//! `prepare` and `commit`. `repeat` recognises a request that was executed before.
+
+mod commit;
+mod context;
+mod decide;
+mod ending;
+mod execute;
+mod hands;
+mod locks;
+mod prepare;
+mod proof;
+mod repeat;
+mod request;
+mod tables;
+mod wallets;
+
+pub(super) use context::DEALER;
+pub use context::{PLAYER, REQUEST_ID_MAX_BYTES, RequestContext, RequestId};
+pub(super) use execute::execute;
+pub(super) use locks::WalletLocks;
+pub use request::{SettingsUpdate, TableRequest};
+
+/// How often a command is decided again after another dealer was faster. Then the caller is asked to retry.
+const MAX_ATTEMPTS: u32 = 16;

@@ -1,0 +1,190 @@
+//! From the effect of a command to its commit, and to the table after it.
+
+use super::context::RequestContext;
+use super::proof::proof;
+use crate::dealer::error::DealerError;
+use crate::dealer::state::{CachedHand, CachedTable, NextDeck, State};
+use crate::engine::{Event, PlayerId, Settings, TableEvent};
+use crate::fairness::DeckSecret;
+use crate::ledger::{HandId, Transfer, results, transfer_of};
+use crate::record::{HandRecord, HandStart, Origin, Sealed, Stream, TableRecord, WalletRecord};
+use crate::store::{Act, Commit, Deal, End, LatestHand, NewTransfer, StoredWallet, TableChange};
+
+/// A turn that is longer than this can be looked at before its end, in milliseconds.
+const LONG_TURN_MS: u32 = 60_000;
+
+/// A commit, and the table after it.
+pub(super) type Prepared = (Commit, CachedTable);
+
+/// The next hand.
+pub(super) async fn prepare_deal(
+    state: &State,
+    cached: &CachedTable,
+    origin: Origin,
+    events: Vec<Event>,
+    deck: NextDeck,
+) -> Result<Prepared, DealerError> {
+    let mut next = cached.clone();
+    let id = deck.hand;
+    next.latest = Some(CachedHand::new(id, deck.deck));
+    next.stored = Some(LatestHand { id, is_open: true });
+    let start = HandStart { table: cached.id, table_tip: cached.tip, previous_hand: cached.last_hand };
+    // If all players are all-in with the antes, the hand is over before anybody can act. Then its settlement is a
+    // record of its own, as in every hand.
+    let is_settlement = |event: &Event| matches!(event, Event::HandSettled { .. });
+    let (settlement, events): (Vec<Event>, Vec<Event>) = events.into_iter().partition(is_settlement);
+    let record = add_record(state, &mut next, events, Some(start), &origin, None).await?;
+    let end = if settlement.is_empty() {
+        None
+    } else {
+        let origin = RequestContext::of_settlement().origin(origin.request_hash, origin.at);
+        let record = add_record(state, &mut next, settlement, None, &origin, Some(&deck.secret)).await?;
+        Some(end_hand(&mut next, id, record))
+    };
+    let deal = Deal {
+        table: cached.id,
+        table_hash: cached.tip.hash,
+        number: next.table.hand().number(),
+        hand: id,
+        record,
+        deck: deck.sealed,
+        wake_after_ms: wake_after_ms(next.table.settings()),
+        end,
+    };
+    Ok((Commit::Deal(Box::new(deal)), next))
+}
+
+/// More events of the latest hand.
+pub(super) async fn prepare_hand(
+    state: &State,
+    cached: &CachedTable,
+    origin: Origin,
+    events: Vec<Event>,
+) -> Result<Prepared, DealerError> {
+    let mut next = cached.clone();
+    let record = add_record(state, &mut next, events, None, &origin, None).await?;
+    let archived = || DealerError::HandArchived { table: cached.id, hand: cached.table.hand().number() };
+    let hand = next.latest.as_ref().ok_or_else(archived)?.log.id;
+    let commit = if next.table.hand().is_open() {
+        Commit::Act(Act { hand, record })
+    } else {
+        Commit::End(Box::new(end_hand(&mut next, hand, record)))
+    };
+    Ok((commit, next))
+}
+
+/// Applies events to the latest hand, and chains their record to it.
+async fn add_record(
+    state: &State,
+    next: &mut CachedTable,
+    events: Vec<Event>,
+    start: Option<HandStart>,
+    origin: &Origin,
+    new_deck: Option<&DeckSecret>,
+) -> Result<Sealed, DealerError> {
+    let was_over = start.is_none() && next.table.hand().is_played_out();
+    for event in &events {
+        next.table.apply_to_hand(event).map_err(DealerError::Broken)?;
+    }
+    let archived = || DealerError::HandArchived { table: next.id, hand: next.table.hand().number() };
+    let proof = proof(state, next.latest().ok_or_else(archived)?, was_over, &events, new_deck).await?;
+    let record = HandRecord { origin: origin.clone(), start, events, proof };
+    let latest = next.latest.as_mut().ok_or(DealerError::Busy)?;
+    let sealed = Sealed::next(&Stream::Hand(latest.log.id), latest.log.tip, record.encode());
+    latest.log.add(sealed.tip(), origin, &record.events);
+    latest.moved_at = origin.at;
+    Ok(sealed)
+}
+
+/// A change to the table, with the transfer of a wallet if chips move.
+pub(super) fn prepare_table(
+    cached: &CachedTable,
+    context: &RequestContext,
+    origin: Origin,
+    event: TableEvent,
+    transfer: Option<(Transfer, &StoredWallet)>,
+) -> Result<Prepared, DealerError> {
+    let mut next = cached.clone();
+    next.table.apply(&event, origin.at).map_err(DealerError::Broken)?;
+    let transfer = transfer.map(|(transfer, wallet)| new_transfer(transfer, wallet, context, origin.clone()));
+    let transfer = transfer.transpose()?;
+    let state = next.table.state().clone();
+    let record = TableRecord { origin, event, state };
+    let sealed = Sealed::next(&Stream::Table(cached.id), cached.tip, record.encode());
+    next.tip = sealed.tip();
+    let change = table_change(&next, cached, sealed, context, transfer);
+    Ok((Commit::Table(Box::new(change)), next))
+}
+
+/// The change that leads from one state of a table to the next. For a new table, both are the same.
+pub(super) fn table_change(
+    next: &CachedTable,
+    before: &CachedTable,
+    record: Sealed,
+    context: &RequestContext,
+    transfer: Option<NewTransfer>,
+) -> TableChange {
+    let mut players = crate::engine::PerSeat::<Option<PlayerId>>::default();
+    for (seat, occupant) in next.table.occupants() {
+        players[seat] = Some(occupant.player.clone());
+    }
+    TableChange {
+        table: next.id,
+        previous: before.tip.hash,
+        latest: before.stored,
+        record,
+        request: context.key(),
+        players,
+        small_bet: next.table.settings().stakes.small_bet().units(),
+        seat_count: next.table.state().settings.seat_count,
+        closed: next.table.is_closed(),
+        deal_after_ms: next.table.state().settings.deal_after_ms,
+        leaving: next.table.occupants().any(|(_, occupant)| occupant.leaving),
+        transfer,
+    }
+}
+
+/// After this time without a move, something may have been left undone in a hand. Turns within the time to act are not
+/// looked at. Long turns are, so that a hand that is played out is settled soon.
+fn wake_after_ms(settings: &Settings) -> u32 {
+    let (clock, settle_after) = (settings.clock, settings.settle_after_ms);
+    if !clock.is_on() {
+        return settle_after;
+    }
+    let turn = clock.time_to_act_ms.saturating_add(clock.reconnect_ms);
+    if settle_after == 0 { turn } else { turn.min(settle_after.max(LONG_TURN_MS)) }
+}
+
+/// The end of the latest hand.
+fn end_hand(next: &mut CachedTable, hand: HandId, record: Sealed) -> End {
+    next.stored = Some(LatestHand { id: hand, is_open: false });
+    next.last_hand = record.hash;
+    End { table: next.id, hand, record, results: results(next.table.hand()) }
+}
+
+/// The chips that an event of a table moves from or to a wallet.
+pub(super) fn transfer(cached: &CachedTable, event: &TableEvent) -> Option<Transfer> {
+    transfer_of(cached.id, cached.tip.seq.next(), event)
+}
+
+/// A transfer with its record.
+pub(super) fn new_transfer(
+    transfer: Transfer,
+    wallet: &StoredWallet,
+    context: &RequestContext,
+    origin: Origin,
+) -> Result<NewTransfer, DealerError> {
+    let before = crate::engine::Chips::new(wallet.balance);
+    let damaged = || DealerError::Corrupt(format!("the wallet of {} holds {}", wallet.player, wallet.balance));
+    let balance = transfer.balance_after(before.ok_or_else(damaged)?).ok_or_else(|| {
+        if transfer.kind.is_gain() {
+            return DealerError::ChipLimit;
+        }
+        let player = wallet.player.clone();
+        DealerError::BalanceTooLow { player, balance: wallet.balance, needed: transfer.chips }
+    })?;
+    let record = WalletRecord { origin, transfer, balance };
+    let sealed = Sealed::next(&Stream::Wallet(wallet.player.clone()), wallet.tip, record.encode());
+    let WalletRecord { transfer, .. } = record;
+    Ok(NewTransfer { previous: wallet.tip.hash, record: sealed, transfer, request: context.key() })
+}

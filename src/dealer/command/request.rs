@@ -1,0 +1,165 @@
+//! All commands to a table, and their hashes.
+
+use std::sync::Arc;
+
+use super::context::request_hash;
+use crate::dealer::error::InvalidFields;
+use crate::engine::{Action, Chips, PlayerId, Seat, TableCommand, TableEvent, TableSettings, TableState};
+use crate::ledger::TableId;
+use crate::record::{Micros, Origin, RequestHash, Seq, TableRecord};
+use crate::telemetry::CallDetails;
+
+/// A command to a table.
+#[derive(Clone, Debug)]
+pub enum TableRequest {
+    /// Deal a hand.
+    Deal {
+        /// The hand's number: the next one of the table.
+        hand: u64,
+    },
+    /// A player's action.
+    Act {
+        /// The hand's number.
+        hand: u64,
+        /// The player.
+        player: PlayerId,
+        /// The action.
+        action: Action,
+        /// The number of the latest record of the hand that the caller has seen.
+        expected_seq: Option<u64>,
+    },
+    /// The time of the player to act is up. Only the dealer itself asks for this.
+    TimeOut {
+        /// The hand's number.
+        hand: u64,
+        /// The last record of the hand. If there is a newer one, somebody has acted, and nobody is timed out.
+        seq: Seq,
+    },
+    /// The player to act gets all their time again (R40). Only the dealer itself asks for this.
+    RestartClock {
+        /// The hand's number.
+        hand: u64,
+        /// The last record of the hand, as for a time-out.
+        seq: Seq,
+    },
+    /// Settle the hand: pay its pots.
+    Settle {
+        /// The hand's number.
+        hand: u64,
+    },
+    /// Void the hand: every player gets their chips back.
+    Void {
+        /// The hand's number.
+        hand: u64,
+        /// The reason, for the record.
+        reason: Arc<str>,
+    },
+    /// Change a seat or the settings.
+    Table(TableCommand),
+    /// Change some of the settings.
+    Update(SettingsUpdate),
+}
+
+/// A change to some of the settings of a table. The others stay as they are at that moment.
+#[derive(Clone)]
+pub struct SettingsUpdate {
+    /// The request in canonical form. It tells a repeat from another request with the same id.
+    pub bytes: Vec<u8>,
+    /// Makes the new settings from the present ones, or says which field is wrong.
+    pub apply: Arc<NewSettings>,
+}
+
+/// Makes new settings from the present ones.
+pub type NewSettings = dyn Fn(&TableSettings) -> Result<TableSettings, InvalidFields> + Send + Sync;
+
+impl std::fmt::Debug for SettingsUpdate {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        f.debug_struct("SettingsUpdate").finish_non_exhaustive()
+    }
+}
+
+impl TableRequest {
+    /// The number of the hand that the request names. The request id counts within that hand.
+    pub(super) const fn hand(&self) -> Option<u64> {
+        match self {
+            TableRequest::Deal { hand }
+            | TableRequest::Act { hand, .. }
+            | TableRequest::TimeOut { hand, .. }
+            | TableRequest::RestartClock { hand, .. }
+            | TableRequest::Settle { hand }
+            | TableRequest::Void { hand, .. } => Some(*hand),
+            TableRequest::Table(_) | TableRequest::Update(_) => None,
+        }
+    }
+
+    /// Adds the table, the hand and the action to the details of a call.
+    pub(super) fn describe(&self, table: TableId, call: &mut CallDetails) {
+        call.table = Some(table.0);
+        call.hand = self.hand();
+        if let TableRequest::Act { action, .. } = self {
+            call.action = Some(action.word());
+        }
+    }
+
+    /// The hash of the request in canonical form.
+    pub(super) fn hash(&self) -> RequestHash {
+        match self {
+            TableRequest::Deal { hand } => request_hash("Deal", &[&hand.to_be_bytes()]),
+            // With another expected_seq it is another action, and not a repeat.
+            TableRequest::Act { hand, player, action, expected_seq } => {
+                let (player, seq) = (player.as_str().as_bytes(), expected_seq.unwrap_or_default().to_be_bytes());
+                request_hash("Act", &[&hand.to_be_bytes(), player, action.word().as_bytes(), &seq])
+            }
+            TableRequest::TimeOut { hand, seq } => {
+                request_hash("TimeOut", &[&hand.to_be_bytes(), &seq.0.to_be_bytes()])
+            }
+            TableRequest::RestartClock { hand, seq } => {
+                request_hash("RestartClock", &[&hand.to_be_bytes(), &seq.0.to_be_bytes()])
+            }
+            TableRequest::Settle { hand } => request_hash("Settle", &[&hand.to_be_bytes()]),
+            TableRequest::Void { hand, reason } => request_hash("VoidHand", &[&hand.to_be_bytes(), reason.as_bytes()]),
+            TableRequest::Table(command) => table_hash(command),
+            TableRequest::Update(update) => request_hash("UpdateTable", &[&update.bytes]),
+        }
+    }
+}
+
+/// Settings in canonical form: the same bytes as in a record.
+pub(super) fn settings_bytes(settings: &TableSettings) -> Vec<u8> {
+    let state = TableState::new(settings.clone(), Micros(0));
+    TableRecord { origin: Origin::default(), event: TableEvent::TableCreated, state }.encode()
+}
+
+fn table_hash(command: &TableCommand) -> RequestHash {
+    let chips_bytes = |chips: &Chips| chips.units().to_be_bytes();
+    match command {
+        TableCommand::ChangeSettings(settings) => request_hash("ChangeSettings", &[&settings_bytes(settings)]),
+        TableCommand::TakeSeat { seat, player, chips } => {
+            let seat = [seat.map_or(0, Seat::number)];
+            request_hash("TakeSeat", &[&seat, player.as_str().as_bytes(), &chips_bytes(chips)])
+        }
+        TableCommand::SetCardKey { player, card_key } => {
+            let key = card_key.as_ref().map_or(&[][..], |key| &key.bytes()[..]);
+            request_hash("SetCardKey", &[player.as_str().as_bytes(), key])
+        }
+        TableCommand::AddChips { player, chips } => {
+            request_hash("AddChips", &[player.as_str().as_bytes(), &chips_bytes(chips)])
+        }
+        TableCommand::LeaveSeat { player, after_hand } => {
+            request_hash("LeaveSeat", &[player.as_str().as_bytes(), &[u8::from(*after_hand)]])
+        }
+        TableCommand::FreeSeat { seat } => request_hash("FreeSeat", &[&[seat.number()]]),
+        TableCommand::SitOutAbsent { seat } => request_hash("SitOutAbsent", &[&[seat.number()]]),
+        TableCommand::SetConnected { player, connected } => {
+            request_hash("SetConnected", &[player.as_str().as_bytes(), &[u8::from(*connected)]])
+        }
+        TableCommand::SetSittingOut { player, sitting_out } => {
+            request_hash("SetSittingOut", &[player.as_str().as_bytes(), &[u8::from(*sitting_out)]])
+        }
+        TableCommand::CollectRake => request_hash("CollectRake", &[]),
+        TableCommand::OpenDeck { hand, auditor, reason } => {
+            request_hash("OpenDeck", &[&hand.to_be_bytes(), auditor.as_bytes(), reason.as_bytes()])
+        }
+        TableCommand::Close => request_hash("CloseTable", &[]),
+    }
+}

@@ -1,0 +1,93 @@
+//! Commands that create and change tables.
+
+use super::context::{RequestContext, request_hash};
+use super::execute::execute;
+use super::prepare::table_change;
+use super::repeat::{self, Scope};
+use super::request::{SettingsUpdate, TableRequest, settings_bytes};
+use crate::dealer::Dealer;
+use crate::dealer::error::DealerError;
+use crate::dealer::limits::lock;
+use crate::dealer::state::CachedTable;
+use crate::dealer::view::{TableAnswer, TableChanged, delay, show};
+use crate::engine::{Table, TableCommand, TableEvent, TableSettings, Viewer};
+use crate::ledger::TableId;
+use crate::record::{Sealed, Stream, TableRecord, Tip};
+use crate::store::{Commit, StoreError};
+use crate::telemetry;
+
+impl Dealer {
+    /// Makes a table with the caller's id.
+    ///
+    /// # Errors
+    /// [`DealerError::TableExists`] if another request made a table with this id.
+    pub async fn create_table(
+        &self,
+        id: TableId,
+        settings: TableSettings,
+        context: &RequestContext,
+    ) -> Result<TableAnswer, DealerError> {
+        let _permit = self.state.permits.command()?;
+        let hash = request_hash("CreateTable", &[&settings_bytes(&settings)]);
+        telemetry::describe_call(|call| call.table = Some(id.0));
+        let slot = self.state.cache.slot(id);
+        let _guard = lock(&slot.writer).await?;
+        let now = self.state.now();
+        let mut new = CachedTable::new(id, Table::new(settings, now));
+        let state = new.table.state().clone();
+        let record = TableRecord { origin: context.origin(hash, now), event: TableEvent::TableCreated, state };
+        let sealed = Sealed::next(&Stream::Table(id), Tip::default(), record.encode());
+        let change = table_change(&new, &new, sealed, context, None);
+        new.tip = change.record.tip();
+        match self.state.store.commit(new.epoch, Commit::Table(Box::new(change))).await {
+            Ok(()) => Ok(TableAnswer::of(&new, None)),
+            Err(StoreError::Conflict | StoreError::DuplicateRequest) => {
+                let repeat = repeat::find(&self.state, Scope::NewTable(id), context, hash).await?;
+                let repeat = repeat.ok_or(DealerError::TableExists(id))?;
+                let now = self.state.snapshot_in(id, &slot).await.map_err(DealerError::after_commit)?;
+                repeat.confirm(&self.state, now.epoch).await?;
+                show::table(&self.state, &now, &Viewer::Public).await.map_err(DealerError::after_commit)
+            }
+            Err(error) => Err(error.into()),
+        }
+    }
+
+    /// Changes seats.
+    ///
+    /// # Errors
+    /// If the table is unknown, the rules refuse it, or the wallet cannot pay.
+    pub async fn change_table(
+        &self,
+        table: TableId,
+        command: TableCommand,
+        context: &RequestContext,
+    ) -> Result<TableChanged, DealerError> {
+        self.change(table, &TableRequest::Table(command), context).await
+    }
+
+    /// Changes some of the settings.
+    ///
+    /// # Errors
+    /// If the table is unknown, or the new settings do not fit together.
+    pub async fn update_settings(
+        &self,
+        table: TableId,
+        update: SettingsUpdate,
+        context: &RequestContext,
+    ) -> Result<TableAnswer, DealerError> {
+        Ok(self.change(table, &TableRequest::Update(update), context).await?.table)
+    }
+
+    async fn change(
+        &self,
+        table: TableId,
+        request: &TableRequest,
+        context: &RequestContext,
+    ) -> Result<TableChanged, DealerError> {
+        let done = execute(self, table, context, request).await?;
+        // A player who has left may still repeat a request, and must wait for the hand like all spectators.
+        let viewer = context.player().filter(|player| delay::is_delayed(&done.table, player)).unwrap_or(Viewer::Public);
+        let table = show::table(&self.state, &done.table, &viewer).await.map_err(DealerError::after_commit)?;
+        Ok(TableChanged { table, event: done.event })
+    }
+}

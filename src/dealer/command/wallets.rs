@@ -1,0 +1,81 @@
+//! Deposits and withdrawals. The database computes every balance, and refuses one below zero.
+
+use super::MAX_ATTEMPTS;
+use super::context::{RequestContext, request_hash};
+use super::prepare::new_transfer;
+use super::repeat::{self, Scope};
+use crate::dealer::Dealer;
+use crate::dealer::error::DealerError;
+use crate::dealer::view::WalletAnswer;
+use crate::engine::{Chips, PlayerId};
+use crate::ledger::{Transfer, TransferKind};
+use crate::record::RequestHash;
+use crate::store::{Commit, StoreError};
+use crate::telemetry;
+
+impl Dealer {
+    /// Brings chips from outside into a player's wallet.
+    ///
+    /// # Errors
+    /// [`DealerError::ChipLimit`] if the wallet would hold too many.
+    pub async fn deposit(
+        &self,
+        player: PlayerId,
+        chips: Chips,
+        context: &RequestContext,
+    ) -> Result<WalletAnswer, DealerError> {
+        let hash = request_hash("Deposit", &[player.as_str().as_bytes(), &chips.units().to_be_bytes()]);
+        self.transfer(&Transfer { player, chips, kind: TransferKind::Deposit }, context, hash).await
+    }
+
+    /// Takes chips out of a player's wallet.
+    ///
+    /// # Errors
+    /// [`DealerError::BalanceTooLow`] if the wallet holds less.
+    pub async fn withdraw(
+        &self,
+        player: PlayerId,
+        chips: Chips,
+        context: &RequestContext,
+    ) -> Result<WalletAnswer, DealerError> {
+        let hash = request_hash("Withdraw", &[player.as_str().as_bytes(), &chips.units().to_be_bytes()]);
+        self.transfer(&Transfer { player, chips, kind: TransferKind::Withdrawal }, context, hash).await
+    }
+
+    async fn transfer(
+        &self,
+        transfer: &Transfer,
+        context: &RequestContext,
+        hash: RequestHash,
+    ) -> Result<WalletAnswer, DealerError> {
+        let (state, player) = (&*self.state, &transfer.player);
+        let _permit = state.permits.command()?;
+        let _guard = self.wallet_locks.lock(player).await?;
+        for _ in 0..MAX_ATTEMPTS {
+            let (epoch, wallet) = state.store.wallet(player).await?;
+            let error = match new_transfer(transfer.clone(), &wallet, context, context.origin(hash, state.now())) {
+                Ok(new) => {
+                    let (balance, tip) = (wallet.balance + transfer.gain(), new.record.tip());
+                    match state.store.commit(epoch, Commit::Transfer(Box::new(new))).await {
+                        Ok(()) => return Ok(WalletAnswer { player: wallet.player, balance, tip }),
+                        Err(StoreError::Conflict | StoreError::BalanceTooLow) => {
+                            telemetry::count_conflict();
+                            continue;
+                        }
+                        // Without an earlier record of this request, only the limit can be the cause.
+                        Err(StoreError::ChipLimit | StoreError::DuplicateRequest) => DealerError::ChipLimit,
+                        Err(error) => return Err(error.into()),
+                    }
+                }
+                Err(refusal @ (DealerError::BalanceTooLow { .. } | DealerError::ChipLimit)) => refusal,
+                Err(error) => return Err(error),
+            };
+            // Perhaps this very request has moved the chips before.
+            let repeat = repeat::find(state, Scope::Wallet(player), context, hash).await?.ok_or(error)?;
+            repeat.confirm(state, epoch).await?;
+            let (_, now) = state.store.wallet(player).await.map_err(|error| DealerError::from(error).after_commit())?;
+            return Ok(now.into());
+        }
+        Err(DealerError::Busy)
+    }
+}

@@ -1,0 +1,43 @@
+//! What the dealer does without a request. [`Dealer::run`] starts all of it, except `presence`, which follows the
+//! streams of players.
+
+mod clock;
+mod presence;
+mod takeover;
+mod tasks;
+mod upkeep;
+
+use std::sync::Arc;
+
+use tokio::task::JoinSet;
+
+pub(super) use presence::PlayerStreams;
+pub use presence::Presence;
+pub use takeover::{IdleHands, Round};
+
+use super::Dealer;
+
+impl Dealer {
+    /// Runs all background jobs until this future is dropped. The clock stops earlier, when `closing` ends: players
+    /// cannot connect any more then, so nobody may be timed out.
+    ///
+    /// # Panics
+    /// If a job panics.
+    pub(crate) async fn run(self: Arc<Dealer>, closing: impl Future<Output = ()> + Send + 'static) {
+        let mut jobs = JoinSet::new();
+        let clock = Arc::clone(&self).run_clock();
+        jobs.spawn(async move {
+            tokio::select! {
+                biased;
+                () = closing => {}
+                () = clock => {}
+            }
+        });
+        jobs.spawn(Arc::clone(&self).feed_watchers());
+        jobs.spawn(takeover::run(Arc::clone(&self)));
+        jobs.spawn(upkeep::maintain_store(Arc::clone(&self)));
+        jobs.spawn(upkeep::measure(Arc::clone(&self)));
+        jobs.spawn(upkeep::warn_about_missing_keys(self));
+        jobs.join_all().await;
+    }
+}

@@ -1,0 +1,131 @@
+//! Past hands: step by step, and in lists.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use tokio::task::yield_now;
+
+use crate::dealer::Dealer;
+use crate::dealer::error::DealerError;
+use crate::dealer::view::{HandAnswer, delay, show};
+use crate::engine::{Hand, PlayerId, Viewer};
+use crate::history::{GameEvent, KnownCards, of_records};
+use crate::ledger::{HandId, PlayerResult, results};
+use crate::record::Sealed;
+use crate::store::HandQuery;
+
+/// A hand with all that happened in it.
+#[derive(Clone, Debug)]
+pub struct HandHistory {
+    /// The hand as it is now.
+    pub hand: HandAnswer,
+    /// What happened, in order.
+    pub events: Vec<GameEvent>,
+    /// The cards in them that the viewer may see.
+    pub known: KnownCards,
+    /// The hand without its down cards, to look up more.
+    pub played: Hand,
+    /// What people call its table. Only exports look it up.
+    pub table_name: Arc<str>,
+}
+
+/// A line in a list of hands.
+#[derive(Clone, Debug)]
+pub struct ListedHand {
+    /// The hand as everybody may see it.
+    pub hand: HandAnswer,
+    /// How it went for each player, in seat order.
+    pub results: Vec<PlayerResult>,
+}
+
+/// A page of a list of hands.
+#[derive(Clone, Debug)]
+pub struct HandPage {
+    /// Newest first.
+    pub hands: Vec<ListedHand>,
+    /// The next page begins after this hand. `None` after the last page.
+    pub next: Option<HandId>,
+}
+
+/// How many hands of a list are read at once. Between two batches, other calls go first.
+const BATCH: usize = 20;
+
+impl Dealer {
+    /// The hands that match, those that are still played included.
+    ///
+    /// A hand whose records are damaged is left out and logged, so that it does not hide the hands behind it.
+    /// [`Dealer::hand_history`] says what is wrong with it.
+    ///
+    /// # Errors
+    /// If the store fails.
+    pub async fn list_hands(
+        &self,
+        query: &HandQuery,
+        after: Option<HandId>,
+        limit: u32,
+    ) -> Result<HandPage, DealerError> {
+        let ids = {
+            let _permit = self.state.permits.read().await?;
+            self.state.store.hands(query, after, limit).await?
+        };
+        let next = ids.last().copied().filter(|_| ids.len() >= limit as usize);
+        let mut hands: Vec<ListedHand> = Vec::with_capacity(ids.len());
+        for ids in ids.chunks(BATCH) {
+            let read = {
+                let _permit = self.state.permits.read().await?;
+                self.state.store.records_of(ids).await?
+            };
+            // Replaying takes a while, so other calls go first.
+            yield_now().await;
+            for (id, records) in read.into_iter().rev() {
+                match self.listed(id, &records) {
+                    Ok(listed) => hands.push(listed),
+                    Err(error) => tracing::error!(hand = %id, %error, "a hand cannot be listed"),
+                }
+            }
+        }
+        // An open hand is found by who sits at its table. Not all of them were dealt in.
+        hands.retain(|listed| {
+            let is_in = |player: &PlayerId| listed.results.iter().any(|result| result.player == *player);
+            query.player.as_ref().is_none_or(is_in)
+        });
+        Ok(HandPage { hands, next })
+    }
+
+    fn listed(&self, id: HandId, records: &[Sealed]) -> Result<ListedHand, DealerError> {
+        let loaded = self.state.replay_hand(id, records, Duration::ZERO)?;
+        let hand = loaded.get();
+        Ok(ListedHand { results: results(&hand), hand: HandAnswer::of(hand, &Viewer::Public, None) })
+    }
+
+    /// A hand from its first card to its payment, as this viewer may see it.
+    ///
+    /// # Errors
+    /// If there is no such hand, or it cannot be read.
+    pub async fn hand_history(&self, id: HandId, viewer: &Viewer) -> Result<HandHistory, DealerError> {
+        let _permit = self.state.permits.read().await?;
+        // Always from the records: the events and the hand must be of the same moment.
+        let stored = self.state.store.hand(id).await?;
+        if stored.records.is_empty() {
+            return Err(DealerError::HandUnknown(id));
+        }
+        self.history_of(id, &stored.records, stored.idle, viewer).await
+    }
+
+    /// A hand from its records.
+    pub(super) async fn history_of(
+        &self,
+        id: HandId,
+        records: &[Sealed],
+        idle: Duration,
+        viewer: &Viewer,
+    ) -> Result<HandHistory, DealerError> {
+        let (played, events) = of_records(id, records).map_err(|why| DealerError::bad_hand(id, &why))?;
+        let loaded = self.state.loaded_hand(played, idle);
+        let played = loaded.get();
+        delay::check_hand(&self.state, played, viewer).await?;
+        let hand = show::hand(&self.state, played, viewer).await?;
+        let known = show::known_cards(played, viewer);
+        Ok(HandHistory { hand, events, known, played: Hand::clone(&played), table_name: Arc::default() })
+    }
+}

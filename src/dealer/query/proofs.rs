@@ -1,0 +1,51 @@
+//! Proofs of the cards that a viewer may see.
+
+use crate::dealer::Dealer;
+use crate::dealer::error::DealerError;
+use crate::dealer::state::HandAt;
+use crate::dealer::view::{delay, show};
+use crate::engine::{DeckBond, Seat, Viewer};
+use crate::fairness::{CardProof, HandRef};
+use crate::ledger::HandId;
+use crate::replay::HandCards;
+
+/// The proofs of the cards that a viewer may see.
+#[derive(Clone, Debug)]
+pub struct CardProofs {
+    /// The hand.
+    pub hand: HandId,
+    /// The commitment to the deck.
+    pub bond: DeckBond,
+    /// The proofs by position. Cards of the seat in `sealed` must not be shown in clear.
+    pub cards: Vec<CardProof>,
+    /// The viewer's seat and down cards, if they get them sealed to their own key.
+    pub sealed: Option<(Seat, Vec<u8>)>,
+    /// What the records of the hand reveal to everybody.
+    pub public: HandCards,
+}
+
+impl Dealer {
+    /// The proofs of all cards of a hand that this viewer may see.
+    ///
+    /// # Errors
+    /// If there is no such hand, or its deck cannot be read.
+    pub async fn card_proofs(&self, hand: HandId, viewer: &Viewer) -> Result<CardProofs, DealerError> {
+        let _permit = self.state.permits.read().await?;
+        match self.state.snapshot_with_hand(hand).await?.as_ref().and_then(|cached| cached.latest()) {
+            Some(latest) => self.proofs_of(latest, viewer).await,
+            None => self.proofs_of(self.state.load_hand(hand).await?.get(), viewer).await,
+        }
+    }
+
+    async fn proofs_of(&self, hand: HandAt<'_>, viewer: &Viewer) -> Result<CardProofs, DealerError> {
+        delay::check_hand(&self.state, hand, viewer).await?;
+        let id = hand.log.id;
+        let records = self.state.store.hand(id).await?.records;
+        let public = HandCards::of(id, &records).map_err(|why| DealerError::bad_hand(id, &why))?;
+        let deck = self.state.deck_of(hand).await?;
+        let sealed = show::sealed_cards(&self.state, hand, viewer, &deck)?;
+        let commitment = deck.commit(HandRef(id.0));
+        let proofs = hand.visible(viewer).into_iter().filter_map(|position| commitment.card_proof(position).ok());
+        Ok(CardProofs { hand: id, bond: hand.opening().bond, cards: proofs.collect(), sealed, public })
+    }
+}

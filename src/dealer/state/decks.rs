@@ -1,0 +1,101 @@
+//! Creates decks, seals them for storage, and loads them again.
+
+use std::sync::Arc;
+
+use super::State;
+use super::table::HandAt;
+use crate::dealer::error::DealerError;
+use crate::engine::{Deck, DeckBond, DeckOrigin};
+use crate::fairness::{self, DeckSecret, HandRef, SaltedDeck, SaltsKey, Seed};
+use crate::ledger::{HandId, TableId};
+use crate::record::Micros;
+use crate::store::SealedDeck;
+
+/// Gives the deck for a table's hand with this number. `None` if the script has no deck for it.
+pub type ScriptedDecks = Arc<dyn Fn(TableId, u64) -> Option<Deck> + Send + Sync>;
+
+/// The source of decks. A request cannot choose it.
+#[derive(Clone)]
+pub enum Decks {
+    /// The random numbers of the operating system. `serve` has no other source.
+    OsEntropy,
+    /// Decks that `replay`, `demo --seed` or a test has chosen. The record marks them as SCRIPTED.
+    Scripted(ScriptedDecks),
+}
+
+/// The deck of a hand that is about to open.
+pub(crate) struct NextDeck {
+    /// The id of the hand.
+    pub hand: HandId,
+    /// When the hand begins. The id holds the same time, so that hands are listed by the time that their records show.
+    pub at: Micros,
+    pub deck: SaltedDeck,
+    pub bond: DeckBond,
+    /// What the deck was computed from.
+    pub secret: DeckSecret,
+    /// The deck for the database.
+    pub sealed: SealedDeck,
+}
+
+impl State {
+    /// A new deck for a hand.
+    pub fn next_deck(&self, table: TableId, hand: u64) -> Result<NextDeck, DealerError> {
+        let at = self.now();
+        let id = HandId(self.world.uuid_v7(at.0)?);
+        let (secret, origin) = self.new_secret(table, hand)?;
+        let sealed = self.seal_deck(id, hand, &secret)?;
+        let deck = secret.dealt();
+        let root = deck.commit(HandRef(id.0)).root().0;
+        Ok(NextDeck { hand: id, at, deck, bond: DeckBond { origin, root }, secret, sealed })
+    }
+
+    fn new_secret(&self, table: TableId, hand: u64) -> Result<(DeckSecret, DeckOrigin), DealerError> {
+        Ok(match &self.decks {
+            Decks::OsEntropy => (DeckSecret::Seed(Seed::new(self.world.random::<32>()?)), DeckOrigin::OsEntropy),
+            Decks::Scripted(decks) => {
+                let unscripted = || unreadable(hand, "the script has no deck for this hand");
+                let deck = decks(table, hand).ok_or_else(unscripted)?;
+                let salts = SaltsKey::new(self.world.random::<32>()?);
+                (DeckSecret::Script { deck, salts }, DeckOrigin::Scripted)
+            }
+        })
+    }
+
+    /// Encrypts a hand's secret for the database.
+    fn seal_deck(&self, id: HandId, number: u64, secret: &DeckSecret) -> Result<SealedDeck, DealerError> {
+        let nonce = self.world.random::<24>()?;
+        let key = self.keys.current();
+        let sealed = fairness::seal(key, nonce, id.0, number, secret);
+        Ok(SealedDeck { key_id: key.id().to_vec(), sealed })
+    }
+
+    /// The deck of a hand, loaded when it is first needed.
+    pub async fn deck_of(&self, hand: HandAt<'_>) -> Result<SaltedDeck, DealerError> {
+        if let Some(deck) = hand.deck.get() {
+            return Ok(deck.clone());
+        }
+        let (_, deck) = self.load_deck(hand).await?;
+        Ok(hand.deck.get_or_init(|| deck).clone())
+    }
+
+    /// Loads a hand's secret and its deck. Fails if the deck does not match the commitment in the hand's record.
+    pub async fn load_deck(&self, hand: HandAt<'_>) -> Result<(DeckSecret, SaltedDeck), DealerError> {
+        let (id, number) = (hand.log.id, hand.number());
+        let stored = self.store.deck(id).await?.ok_or_else(|| unreadable(number, "it is not in the database"))?;
+        let secret = self.keys.open(id.0, number, &stored.sealed);
+        let secret = secret.map_err(|why| unreadable(number, &why.to_string()))?;
+        let deck = secret.dealt();
+        if deck.commit(HandRef(id.0)).root().0 != hand.opening().bond.root {
+            return Err(unreadable(number, "it does not match the commitment in the record"));
+        }
+        let is_scripted = hand.opening().bond.origin == DeckOrigin::Scripted;
+        if matches!(secret, DeckSecret::Script { .. }) != is_scripted {
+            return Err(unreadable(number, "it was not made as the record says"));
+        }
+        Ok((secret, deck))
+    }
+}
+
+fn unreadable(hand: u64, why: &str) -> DealerError {
+    DealerError::DeckUnreadable { hand, why: why.to_owned() }
+}

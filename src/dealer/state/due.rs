@@ -1,0 +1,121 @@
+//! What the dealer must do at a table without a request, and when.
+
+use std::time::Duration;
+
+use super::State;
+use super::fair_time::MAX_LAG;
+use super::table::CachedTable;
+use crate::dealer::turn::TurnClock;
+use crate::engine::{Event, Seat, TurnTime};
+use crate::record::Micros;
+
+/// Something that the dealer must do.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub(crate) struct Duty {
+    /// When.
+    pub at: Micros,
+    pub task: Task,
+}
+
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub(crate) enum Task {
+    /// Sit out a player who has missed two turns in a row.
+    SitOut(Seat),
+    /// Free the seat of a player who leaves.
+    FreeSeat(Seat),
+    /// Act for a player who is not there any more.
+    ActForAbsent,
+    /// Act for the player to act: their time is up.
+    TimeOut,
+    /// Settle the hand with this number.
+    Settle(u64),
+    /// Deal the next hand.
+    Deal,
+}
+
+/// Before any other time.
+const AT_ONCE: Micros = Micros(0);
+
+impl CachedTable {
+    /// The next thing that the dealer must do here without a request.
+    pub fn duty(&self) -> Option<Duty> {
+        self.duties().next()
+    }
+
+    /// Everything that the dealer must do here without a request, the most urgent first. If one thing fails, the others
+    /// must not wait for it.
+    pub fn duties(&self) -> impl Iterator<Item = Duty> + '_ {
+        let table = &self.table;
+        let absent = table.occupants().filter(|(seat, _)| table.must_sit_out(*seat));
+        let leaving = table.occupants().filter(|(seat, occupant)| occupant.leaving && !table.is_dealt_in(*seat));
+        let tasks = absent.map(|(seat, _)| Task::SitOut(seat)).chain(leaving.map(|(seat, _)| Task::FreeSeat(seat)));
+        tasks.map(|task| Duty { at: AT_ONCE, task }).chain(self.duty_of_hand())
+    }
+
+    /// What the dealer must do for the latest hand, or the next one.
+    fn duty_of_hand(&self) -> Option<Duty> {
+        let table = &self.table;
+        let Some(latest) = self.latest().filter(|latest| latest.is_open()) else { return self.next_deal() };
+        match latest.waits_for() {
+            None => Some(Duty { at: latest.settles_at()?, task: Task::Settle(latest.number()) }),
+            Some(seat) if table.is_absent(seat) => Some(Duty { at: AT_ONCE, task: Task::ActForAbsent }),
+            Some(_) => {
+                let (began, time) = self.turn_time()?;
+                Some(Duty { at: Micros(began.0.saturating_add(time.free + time.bank)), task: Task::TimeOut })
+            }
+        }
+    }
+
+    /// Whether something that is planned for this time is due. If the clock was set back since the latest hand has
+    /// moved, everything is: nobody has to wait until the clock is there again.
+    pub fn is_due(&self, at: Micros, now: Micros) -> bool {
+        at <= now || self.latest.as_ref().is_some_and(|latest| latest.moved_at.0 > now.0.saturating_add(MAX_LAG))
+    }
+
+    /// The pause counts from the end of the latest hand. If there are enough players only later, nobody waits again.
+    fn next_deal(&self) -> Option<Duty> {
+        let pause = i64::from(self.table.state().settings.deal_after_ms?) * 1000;
+        self.table.ready_to_deal(self.table.next_number()).ok()?;
+        let at = self.latest.as_ref().map_or(AT_ONCE, |latest| Micros(latest.moved_at.0.saturating_add(pause)));
+        Some(Duty { at, task: Task::Deal })
+    }
+
+    /// Whether the players of the latest hand have to act in time.
+    pub fn has_clock(&self) -> bool {
+        self.table.hand().opening().settings.clock.is_on()
+    }
+
+    /// Whether a player must act, and their clock is running.
+    pub fn is_clock_running(&self) -> bool {
+        self.turn_time().is_some()
+    }
+
+    /// When the turn of the player to act began, and how long they may think. `None` without a clock.
+    fn turn_time(&self) -> Option<(Micros, TurnTime)> {
+        let began = self.latest.as_ref()?.moved_at;
+        Some((began, self.table.turn_time(began)?))
+    }
+
+    /// The clock of the player to act, as it stands at this time.
+    pub(super) fn turn_clock(&self, now: Micros) -> Option<TurnClock> {
+        let (began, time) = self.turn_time()?;
+        let deadline = began.0.saturating_add(time.free + time.bank);
+        let left = deadline.saturating_sub(now.0).clamp(0, time.free + time.bank);
+        let duration = |micros: i64| Duration::from_micros(micros.unsigned_abs());
+        Some(TurnClock { deadline: Micros(deadline), left: duration(left), bank: duration(left.min(time.bank)) })
+    }
+
+    /// What the player to act has used of the time bank, if they act now.
+    pub fn time_bank_used(&self, now: Micros) -> Option<Event> {
+        let (seat, (began, time)) = (self.table.hand().waits_for()?, self.turn_time()?);
+        let millis = time.bank_used_ms(now.0.saturating_sub(began.0));
+        (millis > 0).then_some(Event::TimeBankUsed { seat, millis })
+    }
+}
+
+impl State {
+    /// The time of the player to act, if there is a clock.
+    pub fn turn_clock(&self, table: &CachedTable) -> Option<TurnClock> {
+        table.has_clock().then(|| table.turn_clock(self.now())).flatten()
+    }
+}

@@ -1,0 +1,101 @@
+//! R40: could the player act in time? Nobody is timed out, or charged from the time bank, for the dealer's fault.
+
+use crate::record::Micros;
+
+/// How long after a deadline the dealer may notice it, in microseconds. After a longer pause of the process, an action
+/// that came in time may still wait to be read.
+pub(super) const MAX_STALL: i64 = 200_000;
+
+/// The same if the clock was already restarted in this turn. A slow machine must not keep a table waiting for ever. A
+/// dealer that lags more than this counts as gone.
+pub(crate) const MAX_LAG: i64 = 2_000_000;
+
+/// Whether the player to act had a fair chance to do so.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub(crate) enum Chance {
+    /// Yes.
+    Fair,
+    /// Perhaps not: the dealer noticed the deadline too late, so it may have been stalled.
+    Stalled,
+    /// No: the dealer or its database was unreachable during the turn.
+    Interrupted,
+}
+
+/// The period in which a timer was due and waited behind other tables, while the queue was moving. Players could act
+/// during this period, so it is no sign of a stall.
+#[derive(Clone, Copy, PartialEq, Eq, Default, Debug)]
+pub(crate) struct Queued {
+    pub(super) from: Micros,
+    pub(super) until: Micros,
+}
+
+/// All that [`chance`] depends on.
+#[derive(Clone, Copy, Debug)]
+pub(super) struct Facts {
+    pub turn_began: Micros,
+    pub deadline: Micros,
+    /// Whether the clock was already restarted in this turn.
+    pub was_restarted: bool,
+    /// When this dealer or its database was last unreachable.
+    pub last_outage: Micros,
+    pub database_started: Micros,
+    pub queued: Queued,
+    pub now: Micros,
+}
+
+pub(super) fn chance(facts: &Facts) -> Chance {
+    let Facts { turn_began, deadline, was_restarted, last_outage, database_started, queued, now } = *facts;
+    // If the server's clock was set back, its start can be in the future. That says nothing about this turn.
+    let reachable_since = if database_started <= now { last_outage.max(database_started) } else { last_outage };
+    if !(reachable_since..=now).contains(&turn_began) {
+        return Chance::Interrupted;
+    }
+    let allowed = if was_restarted { MAX_LAG } else { MAX_STALL };
+    let in_queue = queued.until.0.saturating_sub(queued.from.max(deadline).0).max(0);
+    if now.0.saturating_sub(deadline.0) <= allowed.saturating_add(in_queue) { Chance::Fair } else { Chance::Stalled }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::Chance::{Fair, Interrupted, Stalled};
+    use super::*;
+
+    /// In milliseconds. Each turn begins at 10,000, and its deadline is 20,000.
+    #[test]
+    fn r40_only_a_player_who_could_act_loses_their_time() {
+        #[rustfmt::skip]
+        let cases = [
+            // what happened                       now     restarted outage  database queued
+            ("an action within the time",          15_000, false,    0,      0,       (0, 0),           Fair),
+            ("the deadline is noticed in time",    20_200, false,    0,      0,       (0, 0),           Fair),
+            ("it is noticed too late",             20_201, false,    0,      0,       (0, 0),           Stalled),
+            ("a restarted clock allows more lag",  22_000, true,     0,      0,       (0, 0),           Fair),
+            ("but not any lag",                    22_001, true,     0,      0,       (0, 0),           Stalled),
+            ("a moving queue is no stall",         25_200, false,    0,      0,       (20_000, 25_000), Fair),
+            ("a stall after the queue",            25_201, false,    0,      0,       (20_000, 25_000), Stalled),
+            ("a stall before the queue",           25_000, false,    0,      0,       (21_000, 25_000), Stalled),
+            ("a queue from before the deadline",   20_701, false,    0,      0,       (15_000, 20_500), Stalled),
+            ("a queue that ended before it",       20_200, false,    0,      0,       (15_000, 16_000), Fair),
+            ("an outage before the turn",          20_000, false,    10_000, 0,       (0, 0),           Fair),
+            ("an outage during the turn",          20_000, false,    10_001, 0,       (0, 0),           Interrupted),
+            ("another outage after a restart",     20_000, true,     10_001, 0,       (0, 0),           Interrupted),
+            ("an outage and a stall",              30_000, false,    10_001, 0,       (0, 0),           Interrupted),
+            ("the database restarted in the turn", 20_000, false,    0,      10_001,  (0, 0),           Interrupted),
+            ("its start is in the future",         20_000, false,    0,      20_001,  (0, 0),           Fair),
+            ("the turn begins in the future",      9_999,  false,    0,      0,       (0, 0),           Interrupted),
+        ];
+        let at = |millis: i64| Micros(millis * 1000);
+        for (what, now, was_restarted, outage, database, (from, until), expected) in cases {
+            let facts = Facts {
+                turn_began: at(10_000),
+                deadline: at(20_000),
+                was_restarted,
+                last_outage: at(outage),
+                database_started: at(database),
+                queued: Queued { from: at(from), until: at(until) },
+                now: at(now),
+            };
+            assert_eq!(chance(&facts), expected, "{what}");
+        }
+    }
+}

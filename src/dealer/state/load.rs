@@ -1,0 +1,182 @@
+//! Loads tables and hands from the store, and keeps the cached snapshot of a table current.
+
+use std::sync::{Arc, OnceLock};
+use std::time::Duration;
+
+use super::State;
+use super::cache::Slot;
+use super::table::{CachedHand, CachedTable, LoadedHand};
+use crate::dealer::error::DealerError;
+use crate::dealer::limits::lock;
+use crate::engine::{Hand, Table};
+use crate::ledger::{HandId, TableId};
+use crate::record::{Micros, Sealed};
+use crate::replay::{PlayedHand, PlayedTable};
+use crate::store::{LatestHand, StoredHand, StoredTable};
+use crate::telemetry;
+
+/// How often a table is read again if its hand ended between two reads. Each time, it must be another hand.
+const MAX_READS: u32 = 10;
+
+impl State {
+    /// The table as it is stored at this moment. Readers get this, and no refusal is based on anything older. It never
+    /// waits for a command on the table, and no command waits for it.
+    pub async fn snapshot(&self, table: TableId) -> Result<Arc<CachedTable>, DealerError> {
+        telemetry::describe_call(|call| call.table = Some(table.0));
+        self.snapshot_in(table, &self.cache.slot(table)).await
+    }
+
+    /// The same, if the caller has the slot already. Callers who arrive during a check share the next one.
+    pub async fn snapshot_in(&self, table: TableId, slot: &Slot) -> Result<Arc<CachedTable>, DealerError> {
+        if !self.store.is_shared()
+            && let Some(latest) = slot.latest()
+        {
+            return Ok(latest);
+        }
+        let arrived = slot.checks_begun();
+        let mut last = lock(&slot.checking).await?;
+        if last.number > arrived {
+            if let Some(outage) = &last.outage {
+                return Err((**outage).clone().into());
+            }
+            if let Some(latest) = slot.latest() {
+                return Ok(latest);
+            }
+        }
+        let number = slot.begin_check();
+        let checked = self.check(table, slot).await;
+        last.number = number;
+        last.outage = match &checked {
+            Err(DealerError::Store(error)) if error.is_outage() => Some(Box::new(error.clone())),
+            _ => None,
+        };
+        checked
+    }
+
+    /// The snapshot of the table whose latest hand this is, if the cache knows the hand.
+    pub async fn snapshot_with_hand(&self, hand: HandId) -> Result<Option<Arc<CachedTable>>, DealerError> {
+        let Some((table, _)) = self.cache.locate(hand) else { return Ok(None) };
+        let cached = self.snapshot(table).await?;
+        let is_latest = cached.latest().is_some_and(|latest| latest.log.id == hand);
+        Ok(is_latest.then_some(cached))
+    }
+
+    /// Compares the snapshot with the store, and loads the table if another process has changed it. After a failover
+    /// the store may also be behind the snapshot: then what was in memory never happened.
+    async fn check(&self, table: TableId, slot: &Slot) -> Result<Arc<CachedTable>, DealerError> {
+        let Some(cached) = slot.latest() else { return self.load_into(table, slot).await };
+        let position = self.store.position(table, cached.stored.map(|latest| latest.id)).await?;
+        if position == Some(cached.position()) {
+            return Ok(cached);
+        }
+        slot.discard(&cached);
+        let loaded = self.load_into(table, slot).await?;
+        // Another dealer has played on in the same hand. Its deck is the same.
+        if let (Some(old), Some(new)) = (&cached.latest, &loaded.latest)
+            && old.log.id == new.log.id
+            && let Some(deck) = old.deck.get()
+        {
+            new.deck.get_or_init(|| deck.clone());
+        }
+        Ok(loaded)
+    }
+
+    /// Loads a table from the store, and caches it.
+    pub async fn load_into(&self, table: TableId, slot: &Slot) -> Result<Arc<CachedTable>, DealerError> {
+        let generation = slot.generation();
+        let loaded = self.load_table(table).await;
+        if matches!(loaded, Err(DealerError::TableUnknown(_))) {
+            self.cache.forget(table);
+        }
+        let cached = Arc::new(loaded?);
+        slot.publish_loaded(Arc::clone(&cached), generation);
+        self.cache.weigh(&cached);
+        Ok(cached)
+    }
+
+    async fn load_table(&self, table: TableId) -> Result<CachedTable, DealerError> {
+        let mut ended = None;
+        for _ in 0..MAX_READS {
+            let stored = self.store.table(table).await?.ok_or(DealerError::TableUnknown(table))?;
+            if ended.is_some() && stored.latest == ended {
+                return Err(DealerError::Corrupt(format!(
+                    "the latest hand of table {table} is over, and the table says that it is open"
+                )));
+            }
+            let hand = match stored.latest {
+                Some(latest) => self.store.hand(latest.id).await?,
+                None => StoredHand::default(),
+            };
+            if let Some(cached) = self.restore(&stored, &hand)? {
+                return Ok(cached);
+            }
+            ended = stored.latest;
+        }
+        Err(DealerError::Busy)
+    }
+
+    /// Builds a table from its rows. `None` if its hand ended between the two reads.
+    fn restore(&self, stored: &StoredTable, hand: &StoredHand) -> Result<Option<CachedTable>, DealerError> {
+        let table = stored.id;
+        let damaged = |why: &str| DealerError::Corrupt(format!("table {table}: {why}"));
+        let record = PlayedTable::read(table, &stored.record, stored.previous);
+        let record = record.map_err(|why| DealerError::bad_table(table, &why))?;
+        let players = record.state.seats.iter().map(|(_, occupant)| occupant.as_ref().map(|it| &it.player));
+        if !players.eq(stored.players.iter().map(|(_, player)| player.as_ref())) {
+            return Err(damaged("its players are not those of its last record"));
+        }
+        let (hand, latest) = match stored.latest {
+            Some(latest) if !hand.records.is_empty() => {
+                let LoadedHand { hand, cached, .. } = self.replay_hand(latest.id, &hand.records, hand.idle)?;
+                if hand.is_open() != latest.is_open {
+                    return if latest.is_open { Ok(None) } else { Err(damaged("its latest hand has lost its end")) };
+                }
+                (hand, Some(cached))
+            }
+            Some(LatestHand { id, is_open: true }) => return Err(damaged(&format!("open hand {id} has no records"))),
+            // The hand is archived.
+            _ => (Hand::default(), None),
+        };
+        Ok(Some(CachedTable {
+            id: table,
+            table: Table::restore(record.state, stored.chips, stored.hands, hand),
+            tip: stored.record.tip(),
+            epoch: stored.epoch,
+            latest,
+            stored: stored.latest,
+            last_hand: stored.last_hand,
+        }))
+    }
+
+    /// Loads a hand by its number at a table.
+    pub async fn load_hand_number(&self, table: TableId, number: u64) -> Result<LoadedHand, DealerError> {
+        let id = self.store.hand_id(table, number).await?.ok_or(DealerError::HandArchived { table, hand: number })?;
+        let loaded = self.load_hand(id).await?;
+        if (loaded.table, loaded.hand.number()) != (table, number) {
+            return Err(DealerError::Corrupt(format!("hand {id}: it is not hand {number} of table {table}")));
+        }
+        Ok(loaded)
+    }
+
+    /// Loads a hand by its id.
+    pub async fn load_hand(&self, id: HandId) -> Result<LoadedHand, DealerError> {
+        let stored = self.store.hand(id).await?;
+        if stored.records.is_empty() {
+            return Err(DealerError::HandUnknown(id));
+        }
+        self.replay_hand(id, &stored.records, stored.idle)
+    }
+
+    /// Builds a hand from records that were just read. `idle` is the age of the last one.
+    pub fn replay_hand(&self, id: HandId, records: &[Sealed], idle: Duration) -> Result<LoadedHand, DealerError> {
+        let played = PlayedHand::replay(id, records).map_err(|why| DealerError::bad_hand(id, &why))?;
+        Ok(self.loaded_hand(played, idle))
+    }
+
+    /// The same for a hand that is replayed already.
+    pub fn loaded_hand(&self, played: PlayedHand, idle: Duration) -> LoadedHand {
+        let moved_at = Micros(self.now().0.saturating_sub(i64::try_from(idle.as_micros()).unwrap_or(i64::MAX)));
+        let cached = CachedHand { log: played.log, moved_at, deck: OnceLock::new() };
+        LoadedHand { table: played.start.table, hand: played.hand, cached }
+    }
+}

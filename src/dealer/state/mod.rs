@@ -1,0 +1,64 @@
+//! What a dealer holds in memory, and how it is loaded: tables, hands, decks and timers. Nothing here writes to the
+//! store.
+
+mod cache;
+mod cursor;
+mod decks;
+mod due;
+mod fair_time;
+mod load;
+mod outages;
+mod records;
+mod table;
+mod timers;
+
+use std::sync::Arc;
+
+pub use cache::CacheSize;
+pub(super) use cache::Slot;
+pub use cursor::TablePlace;
+pub(super) use decks::NextDeck;
+pub use decks::{Decks, ScriptedDecks};
+pub(super) use due::Task;
+pub(super) use fair_time::{Chance, MAX_LAG, Queued};
+pub(super) use outages::Outages;
+pub(super) use table::{CachedHand, CachedTable, HandAt, LoadedHand};
+pub(super) use timers::Timer;
+
+use super::limits::{Limits, Permits};
+use crate::fairness::SealingKeys;
+use crate::record::Micros;
+use crate::store::Store;
+use crate::world::World;
+
+/// What all floors of a dealer share. Only this folder adds methods to it, so none of them can call a higher floor.
+pub(super) struct State {
+    pub store: Arc<dyn Store>,
+    pub world: World,
+    pub keys: SealingKeys,
+    pub cache: cache::TableCache,
+    pub timers: timers::Timers,
+    pub outages: Outages,
+    pub permits: Permits,
+    decks: Decks,
+}
+
+impl State {
+    pub fn new(store: Arc<dyn Store>, world: World, keys: SealingKeys, decks: Decks, limits: &Limits) -> State {
+        State {
+            store,
+            world,
+            keys,
+            cache: cache::TableCache::new(limits.cache_bytes),
+            timers: timers::Timers::default(),
+            outages: Outages::default(),
+            permits: Permits::new(limits),
+            decks,
+        }
+    }
+
+    /// The time. All dealers of a shared database use its clock.
+    pub fn now(&self) -> Micros {
+        self.store.now().unwrap_or_else(|| Micros(self.world.now()))
+    }
+}

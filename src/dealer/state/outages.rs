@@ -1,0 +1,62 @@
+//! Remembers when players could not reach this dealer or its database, so that nobody is timed out for it (R40).
+
+use std::sync::atomic::{AtomicI64, Ordering};
+
+use super::State;
+use super::fair_time::{Chance, Facts, MAX_LAG, Queued, chance};
+use super::table::CachedTable;
+use crate::dealer::error::DealerError;
+use crate::record::Micros;
+
+#[derive(Debug)]
+pub(crate) struct Outages {
+    latest: AtomicI64,
+    last_tick: AtomicI64,
+}
+
+impl Default for Outages {
+    fn default() -> Outages {
+        Outages { latest: AtomicI64::new(i64::MIN), last_tick: AtomicI64::new(i64::MIN) }
+    }
+}
+
+impl Outages {
+    /// The longest time between two ticks of a healthy dealer, in microseconds.
+    pub const TICK: i64 = 1_000_000;
+
+    pub fn record(&self, now: Micros) {
+        self.latest.fetch_max(now.0, Ordering::Relaxed);
+    }
+
+    /// Records an outage if the last tick is too far from now. Then the process was paused or has just started, or the
+    /// clock was set.
+    pub fn tick(&self, now: Micros) {
+        let since = now.0.saturating_sub(self.last_tick.swap(now.0, Ordering::Relaxed));
+        if !(-MAX_LAG..=Outages::TICK + MAX_LAG).contains(&since) {
+            self.latest.store(now.0, Ordering::Relaxed);
+        }
+    }
+}
+
+impl State {
+    /// Records an outage if this error is one.
+    pub fn record_if_outage(&self, error: &DealerError) {
+        if error.is_outage() {
+            self.outages.record(self.now());
+        }
+    }
+
+    /// Whether the player to act had a fair chance until now. Without a clock, they always have.
+    pub fn chance(&self, table: &CachedTable, now: Micros, queued: Queued) -> Chance {
+        let (Some(hand), Some(clock)) = (table.latest(), table.turn_clock(now)) else { return Chance::Fair };
+        chance(&Facts {
+            turn_began: hand.moved_at,
+            deadline: clock.deadline,
+            was_restarted: hand.log.acted < hand.log.tip.seq,
+            last_outage: Micros(self.outages.latest.load(Ordering::Relaxed)),
+            database_started: Micros(table.epoch.0),
+            queued,
+            now,
+        })
+    }
+}

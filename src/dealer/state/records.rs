@@ -1,0 +1,107 @@
+//! Reads the records of a table and its hands after a cursor.
+
+use super::State;
+use super::cursor::TablePlace;
+use super::table::LoadedHand;
+use crate::dealer::error::DealerError;
+use crate::engine::Hand;
+use crate::history::{GameEvent, of_hand, of_table};
+use crate::ledger::{HandId, Seq, TableId};
+use crate::record::{HandStart, Tip};
+use crate::replay::{PlayedHand, PlayedTable, Wrong};
+
+/// How many records of a table are read at once.
+const PAGE: u32 = 500;
+
+/// A hand, and its events after a cursor.
+pub(crate) struct HandTail {
+    pub hand: LoadedHand,
+    pub tip: Tip,
+    pub events: Vec<GameEvent>,
+}
+
+impl State {
+    /// The hand after the one at `from`, if there is one up to `end`.
+    pub async fn hand_after(
+        &self,
+        table: TableId,
+        from: &TablePlace,
+        end: &TablePlace,
+    ) -> Result<Option<(HandId, HandStart)>, DealerError> {
+        if from.hands >= end.hands {
+            return Ok(None);
+        }
+        let number = from.hands + 1;
+        let id = if number == end.hands { end.hand } else { self.store.hand_id(table, number).await? };
+        let id = id.ok_or(DealerError::HandArchived { table, hand: number })?;
+        let records = self.store.hand(id).await?.records;
+        let first = records.first().ok_or(DealerError::HandArchived { table, hand: number })?;
+        let (played, _) = PlayedHand::begin(id, first).map_err(|why| DealerError::bad_hand(id, &why))?;
+        Ok(Some((id, played.start)))
+    }
+
+    /// The events of the table itself after one record and up to another, and the last record that was read.
+    pub async fn table_events(
+        &self,
+        table: TableId,
+        after: Tip,
+        until: Seq,
+    ) -> Result<(Tip, Vec<GameEvent>), DealerError> {
+        let (mut tip, mut events) = (after, Vec::new());
+        if until <= after.seq {
+            return Ok((tip, events));
+        }
+        for stored in self.store.table_records(table, after.seq, PAGE).await? {
+            if stored.record.seq > until {
+                break;
+            }
+            // A record that does not chain to the cursor shows that the cursor is not in the record any more.
+            let record = PlayedTable::read(table, &stored.record, tip).map_err(|_| DealerError::PlaceUnknown)?;
+            tip = stored.record.tip();
+            events.extend(of_table(&record));
+        }
+        Ok((tip, events))
+    }
+
+    /// The hand at a cursor, and its events from there to `end`. A resume token can be forged, so the hand must really
+    /// belong there. Otherwise a seat at one table would show the hands of all others without their `spectator_delay`.
+    pub async fn hand_from(
+        &self,
+        table: TableId,
+        from: &TablePlace,
+        end: &TablePlace,
+    ) -> Result<HandTail, DealerError> {
+        let tail = self.hand_tail(from.hand.ok_or(DealerError::PlaceUnknown)?, from.hand_tip, end).await?;
+        let hand = tail.hand.get();
+        if hand.table == table && hand.number() == from.hands { Ok(tail) } else { Err(DealerError::PlaceUnknown) }
+    }
+
+    /// A hand and its events after a record. Records beyond `end` are left out.
+    pub async fn hand_tail(&self, id: HandId, after: Tip, end: &TablePlace) -> Result<HandTail, DealerError> {
+        let unreadable = |why: Wrong| DealerError::bad_hand(id, &why);
+        let damaged = |why| DealerError::Corrupt(format!("hand {id}: {why}"));
+        let stored = self.store.hand(id).await?;
+        let last = if end.hand == Some(id) { end.hand_tip.seq } else { Seq(u64::MAX) };
+        let mut records = stored.records.iter().take_while(|record| record.seq <= last);
+        let first = records.next().ok_or(DealerError::PlaceUnknown)?;
+        let (mut played, record) = PlayedHand::begin(id, first).map_err(unreadable)?;
+        let mut events = Vec::new();
+        if after.seq == Seq(0) {
+            events.extend(of_hand(&mut Hand::default(), record.origin.at, &record.events).map_err(damaged)?);
+        }
+        let mut is_known = after.seq == Seq(0) || played.log.tip == after;
+        for sealed in records {
+            let mut before = played.hand.clone();
+            let record = played.take(sealed).map_err(unreadable)?;
+            if sealed.seq > after.seq {
+                events.extend(of_hand(&mut before, record.origin.at, &record.events).map_err(damaged)?);
+            }
+            is_known |= played.log.tip == after;
+        }
+        if !is_known {
+            return Err(DealerError::PlaceUnknown);
+        }
+        let tip = played.log.tip;
+        Ok(HandTail { hand: self.loaded_hand(played, stored.idle), tip, events })
+    }
+}

@@ -1,0 +1,141 @@
+//! Tables and hands as they are kept in memory.
+
+use std::ops::Deref;
+use std::sync::OnceLock;
+
+use crate::dealer::turn::{Turn, TurnClock};
+use crate::engine::{Award, CardKey, Chips, DealtIn, Hand, Occupant, Opening, Seat, Table};
+use crate::fairness::SaltedDeck;
+use crate::ledger::{HandId, TableId};
+use crate::record::{Hash, Micros, Tip};
+use crate::replay::HandLog;
+use crate::store::{Epoch, LatestHand, Position};
+
+/// A table with its latest hand.
+#[derive(Clone, Debug)]
+pub(crate) struct CachedTable {
+    pub id: TableId,
+    pub table: Table,
+    /// The last record of the table.
+    pub tip: Tip,
+    /// The start of the database server that it was read from.
+    pub epoch: Epoch,
+    /// The latest hand. `None` before the first one, and if the latest one is archived.
+    pub latest: Option<CachedHand>,
+    /// The latest hand as the store has it.
+    pub stored: Option<LatestHand>,
+    /// The hash of the last record of the latest hand that has ended.
+    pub last_hand: Hash,
+}
+
+/// What is needed beside the state of a hand to continue and to show it.
+#[derive(Clone, Debug)]
+pub(crate) struct CachedHand {
+    pub log: HandLog,
+    /// When it last moved, by the clock of this dealer.
+    pub moved_at: Micros,
+    /// The deck, once somebody needed it.
+    pub deck: OnceLock<SaltedDeck>,
+}
+
+impl CachedHand {
+    /// A hand that is about to begin.
+    pub fn new(id: HandId, deck: SaltedDeck) -> CachedHand {
+        CachedHand { log: HandLog::new(id), moved_at: Micros(0), deck: deck.into() }
+    }
+
+    fn at<'a>(&'a self, table: TableId, hand: &'a Hand, latest_of: Option<&'a CachedTable>) -> HandAt<'a> {
+        HandAt { table, hand, log: &self.log, moved_at: self.moved_at, deck: &self.deck, latest_of }
+    }
+}
+
+/// A hand that was loaded without its table.
+pub(crate) struct LoadedHand {
+    pub(super) table: TableId,
+    pub(super) hand: Hand,
+    pub(super) cached: CachedHand,
+}
+
+impl LoadedHand {
+    pub fn get(&self) -> HandAt<'_> {
+        self.cached.at(self.table, &self.hand, None)
+    }
+}
+
+/// A borrowed hand: the latest one of a [`CachedTable`], or a [`LoadedHand`].
+#[derive(Clone, Copy)]
+pub(crate) struct HandAt<'a> {
+    pub table: TableId,
+    hand: &'a Hand,
+    pub log: &'a HandLog,
+    pub moved_at: Micros,
+    pub deck: &'a OnceLock<SaltedDeck>,
+    /// The table, if this is its latest hand.
+    pub latest_of: Option<&'a CachedTable>,
+}
+
+impl Deref for HandAt<'_> {
+    type Target = Hand;
+
+    fn deref(&self) -> &Hand {
+        self.hand
+    }
+}
+
+impl HandAt<'_> {
+    /// When the dealer settles the hand, if nobody else does it before.
+    pub fn settles_at(&self) -> Option<Micros> {
+        let wait = i64::from(self.opening().settings.settle_after_ms) * 1000;
+        (self.is_open() && self.is_played_out()).then(|| Micros(self.moved_at.0.saturating_add(wait)))
+    }
+
+    /// When the hand was settled or voided.
+    pub fn ended_at(&self) -> Option<Micros> {
+        (!self.is_open()).then_some(self.log.at)
+    }
+
+    /// Whose turn it is.
+    pub fn turn(&self, clock: Option<TurnClock>) -> Option<Turn> {
+        let legal = self.legal();
+        let seat = legal.seat?;
+        Some(Turn { player: self.player_id(seat)?.clone(), wager: self.player(seat)?.wager, legal, clock })
+    }
+}
+
+impl CachedTable {
+    /// A table that is not stored yet. It has no epoch, because it depends on nothing that was read.
+    pub fn new(id: TableId, table: Table) -> CachedTable {
+        let (tip, epoch, last_hand) = (Tip::default(), Epoch::default(), Hash::default());
+        CachedTable { id, table, tip, epoch, latest: None, stored: None, last_hand }
+    }
+
+    /// The latest hand.
+    pub fn latest(&self) -> Option<HandAt<'_>> {
+        Some(self.latest.as_ref()?.at(self.id, self.table.hand(), Some(self)))
+    }
+
+    /// What the store must have if this copy is current.
+    pub fn position(&self) -> Position {
+        let hand = self.latest.as_ref().map_or(Tip::default(), |latest| latest.log.tip);
+        Position { epoch: self.epoch, table: self.tip, latest: self.stored, hand }
+    }
+
+    /// Grows with every change. It compares two states that were read from the same server.
+    pub fn version(&self) -> (u64, u64, u64) {
+        let hand = self.latest.as_ref().map_or(0, |latest| latest.log.tip.seq.0);
+        (self.table.next_number(), hand, self.tip.seq.0)
+    }
+
+    /// What it takes in memory. An estimate, because names of players can be shared.
+    pub fn bytes(&self) -> usize {
+        let hand = self.table.hand();
+        let key = |key: Option<&CardKey>| key.map_or(0, |key| size_of_val(key.bytes()) + 16);
+        let name = |occupant: &Occupant| occupant.player.as_str().len() + 32 + key(occupant.card_key.as_ref());
+        let names = self.table.occupants().map(|(_, occupant)| name(occupant)).sum::<usize>();
+        let dealt_in = hand.opening().dealt_in.len() * size_of::<DealtIn>();
+        let award = |award: &Award| size_of::<Award>() + award.shares.len() * size_of::<(Seat, Chips)>();
+        let awards = hand.awards().iter().map(award).sum::<usize>();
+        let requests = self.latest.as_ref().map_or(0, |latest| latest.log.requests.bytes());
+        size_of::<CachedTable>() + size_of::<Opening>() + 16 + dealt_in + names + awards + requests
+    }
+}

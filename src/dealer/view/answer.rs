@@ -1,0 +1,119 @@
+//! What the dealer answers: a hand or a table as one viewer may see it.
+
+use crate::dealer::state::{CachedTable, HandAt};
+use crate::dealer::turn::TurnClock;
+use crate::engine::{Chips, Deck, DeckBond, PerSeat, PlayerId, Seat, TableEvent, TableState, View, Viewer};
+use crate::fairness::DeckSecret;
+use crate::ledger::{HandId, TableId};
+use crate::record::{Micros, Tip};
+use crate::store::StoredWallet;
+
+/// A hand as one viewer may see it.
+#[derive(Clone, Debug)]
+pub struct HandAnswer {
+    /// Its id.
+    pub id: HandId,
+    /// Its table.
+    pub table: TableId,
+    /// The hand's last record.
+    pub tip: Tip,
+    /// When it began.
+    pub began_at: Micros,
+    /// When it was settled or voided.
+    pub ended_at: Option<Micros>,
+    /// When the dealer settles it, if it is played out and nobody does it before.
+    pub settles_at: Option<Micros>,
+    /// The time of the player to act, if there is a clock.
+    pub clock: Option<TurnClock>,
+    /// The hand.
+    pub view: View,
+    /// The viewer's seat and down cards, if they get them sealed to their own key.
+    pub sealed: Option<(Seat, Vec<u8>)>,
+}
+
+/// A table as one viewer may see it.
+#[derive(Clone, Debug)]
+pub struct TableAnswer {
+    /// Its id.
+    pub id: TableId,
+    /// Its last record.
+    pub tip: Tip,
+    /// Its settings and players.
+    pub state: TableState,
+    /// What each player has in front.
+    pub chips: PerSeat<Chips>,
+    /// The latest hand.
+    pub hand: Option<HandAnswer>,
+    /// The number of the next hand.
+    pub next_hand: u64,
+}
+
+/// What a change to a table has done.
+#[derive(Clone, Debug)]
+pub struct TableChanged {
+    /// The table now.
+    pub table: TableAnswer,
+    /// What the request did, now or when it came first. `None` if there was nothing to do.
+    pub event: Option<TableEvent>,
+}
+
+/// A hand's whole deck, opened.
+#[derive(Clone, Debug)]
+pub struct OpenedHand {
+    /// The hand with all its cards.
+    pub hand: HandAnswer,
+    /// The commitment to the deck.
+    pub bond: DeckBond,
+    /// The order.
+    pub deck: Deck,
+    /// What the order was computed from.
+    pub secret: DeckSecret,
+}
+
+impl HandAnswer {
+    /// Without a clock, and without sealed cards.
+    pub(crate) fn of(hand: HandAt<'_>, viewer: &Viewer, deck: Option<&Deck>) -> HandAnswer {
+        HandAnswer {
+            id: hand.log.id,
+            table: hand.table,
+            tip: hand.log.tip,
+            began_at: hand.log.began_at,
+            ended_at: hand.ended_at(),
+            settles_at: hand.settles_at(),
+            clock: None,
+            view: View::of(&hand, viewer, deck),
+            sealed: None,
+        }
+    }
+}
+
+impl TableAnswer {
+    pub(crate) fn of(cached: &CachedTable, hand: Option<HandAnswer>) -> TableAnswer {
+        let table = &cached.table;
+        TableAnswer {
+            id: cached.id,
+            tip: cached.tip,
+            state: table.state().clone(),
+            chips: PerSeat::from_fn(|seat| table.chips_in_front(seat)),
+            hand,
+            next_hand: table.next_number(),
+        }
+    }
+}
+
+/// A wallet.
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub struct WalletAnswer {
+    /// Whose.
+    pub player: PlayerId,
+    /// What it holds.
+    pub balance: i64,
+    /// Its last record.
+    pub tip: Tip,
+}
+
+impl From<StoredWallet> for WalletAnswer {
+    fn from(StoredWallet { player, balance, tip, .. }: StoredWallet) -> WalletAnswer {
+        WalletAnswer { player, balance, tip }
+    }
+}

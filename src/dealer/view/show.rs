@@ -1,0 +1,109 @@
+//! Builds the answer for one viewer. The engine says which cards they may see, and the deck is loaded only for those.
+
+use zeroize::Zeroizing;
+
+use super::answer::{HandAnswer, OpenedHand, TableAnswer};
+use super::delay::{self, Backlog};
+use crate::dealer::error::DealerError;
+use crate::dealer::state::{CachedTable, HandAt, LoadedHand, State};
+use crate::engine::{Seat, Sight, Viewer};
+use crate::fairness::{HandRef, SaltedDeck, hand_over};
+use crate::history::KnownCards;
+
+/// A hand as this viewer may see it. The caller must have checked the `spectator_delay`.
+pub(crate) async fn hand(state: &State, hand: HandAt<'_>, viewer: &Viewer) -> Result<HandAnswer, DealerError> {
+    let needs_deck =
+        hand.players().any(|(seat, _)| matches!(hand.sight(viewer, seat), Sight::Clear | Sight::Sealed(_)));
+    let deck = match needs_deck.then_some(state.deck_of(hand)) {
+        None => None,
+        Some(deck) => match deck.await {
+            // Without its key, an opened deck cannot be shown. The table must stay usable all the same.
+            Err(DealerError::DeckUnreadable { .. }) if *viewer == Viewer::Public => None,
+            deck => Some(deck?),
+        },
+    };
+    let sealed = match &deck {
+        Some(deck) => sealed_cards(state, hand, viewer, deck)?,
+        None => None,
+    };
+    let clock = hand.latest_of.and_then(|table| state.turn_clock(table));
+    Ok(HandAnswer { clock, sealed, ..HandAnswer::of(hand, viewer, deck.as_ref().map(|salted| &salted.deck)) })
+}
+
+/// The down cards that the viewer may see. Call [`hand`] first: it loads the deck if it is needed.
+pub(crate) fn known_cards(hand: HandAt<'_>, viewer: &Viewer) -> KnownCards {
+    KnownCards::of(&hand, viewer, hand.deck.get().map(|salted| &salted.deck))
+}
+
+/// The seat and the down cards of a viewer who gets them sealed to their own key.
+pub(crate) fn sealed_cards(
+    state: &State,
+    hand: HandAt<'_>,
+    viewer: &Viewer,
+    deck: &SaltedDeck,
+) -> Result<Option<(Seat, Vec<u8>)>, DealerError> {
+    let own = hand.players().find_map(|(seat, player)| match hand.sight(viewer, seat) {
+        Sight::Sealed(key) => Some((seat, player, key)),
+        Sight::Open | Sight::Clear | Sight::Nothing => None,
+    });
+    let Some((seat, player, key)) = own else { return Ok(None) };
+    let entropy = Zeroizing::new(state.world.random::<32>()?);
+    let cards = deck.reveal(&player.down().collect::<Vec<_>>());
+    let text = hand_over(&key, &entropy, HandRef(hand.log.id.0), seat, &cards);
+    // SetCardKey refuses a key that nothing can be sealed to.
+    Ok(Some((seat, text.map_err(|why| DealerError::Corrupt(format!("seat {seat}: {why}")))?)))
+}
+
+/// A hand with its whole deck. Only for an auditor, after the record says that they have opened it.
+pub(crate) async fn opened_hand(state: &State, table: &CachedTable, number: u64) -> Result<OpenedHand, DealerError> {
+    let earlier;
+    let hand = if let Some(latest) = table.latest().filter(|latest| latest.number() == number) {
+        latest
+    } else {
+        earlier = state.load_hand_number(table.id, number).await?;
+        earlier.get()
+    };
+    let (secret, SaltedDeck { deck, .. }) = state.load_deck(hand).await?;
+    Ok(OpenedHand {
+        hand: HandAnswer::of(hand, &Viewer::Auditor, Some(&deck)),
+        bond: hand.opening().bond,
+        deck,
+        secret,
+    })
+}
+
+/// A table as this viewer may see it: delayed for a player who is a spectator, live for all others.
+pub(crate) async fn table(state: &State, table: &CachedTable, viewer: &Viewer) -> Result<TableAnswer, DealerError> {
+    if delay::is_delayed(table, viewer) {
+        return Box::pin(delayed_table(state, table, viewer, &mut Backlog::default())).await;
+    }
+    table_with(state, table, table.latest(), viewer).await
+}
+
+/// A table with the last hand that is not hidden from spectators.
+pub(crate) async fn delayed_table(
+    state: &State,
+    table: &CachedTable,
+    viewer: &Viewer,
+    backlog: &mut Backlog,
+) -> Result<TableAnswer, DealerError> {
+    let Some(past) = delay::visible_past(state, table, backlog).await? else {
+        return table_with(state, table, table.latest(), viewer).await;
+    };
+    let answer = table_with(state, table, past.last.as_ref().map(LoadedHand::get), viewer).await?;
+    Ok(TableAnswer { chips: past.chips, next_hand: past.hands + 1, ..answer })
+}
+
+/// A table with this hand. The caller must have checked the `spectator_delay`.
+pub(crate) async fn table_with(
+    state: &State,
+    table: &CachedTable,
+    shown: Option<HandAt<'_>>,
+    viewer: &Viewer,
+) -> Result<TableAnswer, DealerError> {
+    let shown = match shown {
+        Some(shown) => Some(hand(state, shown, viewer).await?),
+        None => None,
+    };
+    Ok(TableAnswer::of(table, shown))
+}

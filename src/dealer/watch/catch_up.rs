@@ -1,0 +1,99 @@
+//! Reads for watchers what other dealers have done at their tables.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use tokio::time::sleep;
+
+use super::missed::next_change;
+use crate::dealer::Dealer;
+use crate::dealer::error::DealerError;
+use crate::ledger::TableId;
+use crate::store::SeenTable;
+
+/// How many tables one poll asks about. A longer query would delay the players' commits.
+const BATCH: usize = 50;
+/// The longest pause between two polls.
+const PAUSE: Duration = Duration::from_millis(250);
+/// Each watched table is polled about this often, if other dealers cannot announce their commits.
+const FAST_ROUND: Duration = Duration::from_millis(500);
+/// The same if they can. Then a poll only finds the few announcements that were lost.
+const SLOW_ROUND: Duration = Duration::from_secs(5);
+
+impl Dealer {
+    /// Reads for watchers what other dealers have done. It must run for as long as the dealer serves.
+    pub async fn feed_watchers(self: Arc<Dealer>) {
+        tokio::join!(self.start_catch_ups(), self.poll_watched());
+    }
+
+    async fn start_catch_ups(self: &Arc<Dealer>) {
+        loop {
+            let moved = tokio::select! {
+                stale = self.hub.take_stale() => stale,
+                moved = self.state.store.announced() => moved,
+            };
+            for table in moved {
+                let dealer = Arc::clone(self);
+                tokio::spawn(async move { dealer.catch_up(table).await });
+            }
+        }
+    }
+
+    /// Asks the store which watched tables have moved on, one batch after the other.
+    async fn poll_watched(&self) {
+        while self.state.store.is_shared() {
+            let watched = self.hub.watched_tables();
+            if watched.is_empty() {
+                sleep(PAUSE).await;
+            }
+            let batches = u32::try_from(watched.len().div_ceil(BATCH)).unwrap_or(u32::MAX);
+            for batch in watched.chunks(BATCH) {
+                let round = if self.state.store.gets_announcements() { SLOW_ROUND } else { FAST_ROUND };
+                tokio::join!(self.poll(batch), sleep(PAUSE.min(round / batches)));
+            }
+        }
+    }
+
+    async fn poll(&self, tables: &[TableId]) {
+        let seen = |&table: &TableId| {
+            let cursor = self.hub.channel(table)?.cursor();
+            Some(SeenTable { table, seq: cursor.table.seq, hand: cursor.hand, hand_seq: cursor.hand_tip.seq })
+        };
+        let seen: Vec<SeenTable> = tables.iter().filter_map(seen).collect();
+        match self.state.store.moved(&seen).await {
+            Ok(moved) => moved.into_iter().for_each(|table| self.hub.schedule_catch_up(table)),
+            Err(error) => tracing::debug!(%error, "watchers must wait for the database"),
+        }
+    }
+
+    /// Sends the changes of a table that are in the store and were not sent yet.
+    async fn catch_up(&self, table: TableId) {
+        let Some(channel) = self.hub.channel(table) else { return };
+        let _guard = channel.catching_up.lock().await;
+        let read = async {
+            let mut sent = channel.cursor();
+            let goal = self.state.snapshot(table).await?;
+            while let Some(change) = next_change(&self.state, sent, &goal).await? {
+                sent = change.to;
+                if !channel.send(change) {
+                    // A commit of this dealer was faster. Read again, in case something else is missing.
+                    self.hub.schedule_catch_up(table);
+                    break;
+                }
+            }
+            Ok::<(), DealerError>(())
+        };
+        match read.await {
+            Ok(()) => {}
+            Err(error) if error.is_outage() => {
+                tracing::debug!(%table, %error, "watchers must wait for the database");
+                sleep(FAST_ROUND).await;
+                self.hub.schedule_catch_up(table);
+            }
+            Err(error) => {
+                tracing::warn!(%table, %error, "the watchers of a table must begin again");
+                self.hub.close(table);
+            }
+        }
+    }
+}

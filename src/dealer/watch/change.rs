@@ -1,0 +1,159 @@
+//! What happened at a table between two cursors, and what viewers see of it.
+
+use std::sync::{Arc, OnceLock};
+use std::time::Duration;
+
+use parking_lot::Mutex;
+
+use crate::dealer::error::DealerError;
+use crate::dealer::state::{CachedTable, HandAt, LoadedHand, State, TablePlace};
+use crate::dealer::view::delay::{self, Backlog};
+use crate::dealer::view::{TableAnswer, show};
+use crate::engine::{Hand, Micros, Viewer};
+use crate::history::{GameEvent, KnownCards, of_hand, of_table};
+use crate::record::{HandRecord, Stream, TableRecord};
+use crate::store::Commit;
+
+/// An update says how much time the player to act has left, so it is shared only for this long, in microseconds.
+const MAX_SHARED_AGE: i64 = 20_000;
+
+/// What has happened at a table, and the table after it.
+#[derive(Clone, Debug)]
+pub struct TableUpdate {
+    /// The table.
+    pub table: TableAnswer,
+    /// What has happened since the update before.
+    pub events: Vec<GameEvent>,
+    /// The down cards of the events that the viewer may see.
+    pub known: KnownCards,
+    /// Where to resume after a break.
+    pub place: TablePlace,
+    /// The update as a message. Many spectators get the same update, so the first of them keeps its message here.
+    pub message: OnceLock<Arc<[u8]>>,
+}
+
+/// What happened at a table between two cursors. It is about one hand at most.
+pub(crate) struct Change {
+    pub(super) from: TablePlace,
+    pub(super) to: TablePlace,
+    /// The table after it. If the change was read from the store, the table may be ahead of it.
+    pub(super) table: Arc<CachedTable>,
+    pub(super) events: Vec<GameEvent>,
+    /// The hand of the events, if it is not the latest one of `table`.
+    earlier: Option<Arc<LoadedHand>>,
+    /// The update for everybody who sees no more than a spectator, and when it was made.
+    shared: Mutex<Option<(Micros, Arc<TableUpdate>)>>,
+}
+
+impl Change {
+    pub(super) fn new(
+        from: TablePlace,
+        to: TablePlace,
+        table: Arc<CachedTable>,
+        earlier: Option<LoadedHand>,
+        events: Vec<GameEvent>,
+    ) -> Change {
+        Change { from, to, table, events, earlier: earlier.map(Arc::new), shared: Mutex::default() }
+    }
+
+    /// What a commit does. `None` if its records cannot be decoded.
+    pub fn of_commit(before: &CachedTable, after: &Arc<CachedTable>, commit: &Commit) -> Option<Change> {
+        let (from, to) = (TablePlace::of(before), TablePlace::of(after));
+        let hand = if from.hands == to.hands { before.table.hand().clone() } else { Hand::default() };
+        let events = decode(hand, commit)
+            .inspect_err(|error| tracing::error!(table = %after.id, %error, "a commit cannot be sent to watchers"));
+        Some(Change::new(from, to, Arc::clone(after), None, events.ok()?))
+    }
+
+    /// An empty change at the end of this one.
+    pub(super) fn end(&self) -> Change {
+        let empty = Change::new(self.to, self.to, Arc::clone(&self.table), None, Vec::new());
+        Change { earlier: self.earlier.clone(), ..empty }
+    }
+
+    /// The hand that its events are about. `None` before the first one.
+    pub(super) fn hand(&self) -> Option<HandAt<'_>> {
+        let latest = || self.table.latest().filter(|latest| self.to.hand == Some(latest.log.id));
+        self.earlier.as_deref().map(LoadedHand::get).or_else(latest)
+    }
+
+    /// How long it is still hidden from spectators.
+    pub(super) fn time_left(&self, state: &State) -> Duration {
+        let hand = self.hand();
+        let newest = self.events.iter().map(|event| event.at).chain(hand.map(|hand| hand.log.at)).max();
+        let left = newest.map_or(0, |at| delay::time_left(state, at, delay::delay_ms(&self.table, hand.as_ref())));
+        Duration::from_micros(left.unsigned_abs())
+    }
+
+    /// Whether this viewer sees exactly what [`Viewer::Public`] sees. A player who sees the table later does not.
+    pub(super) fn is_public_for(&self, viewer: &Viewer) -> bool {
+        match viewer {
+            Viewer::Public => true,
+            Viewer::Player(player) => {
+                delay::is_spectator(&self.table, viewer)
+                    && !delay::is_delayed(&self.table, viewer)
+                    && self.hand().is_none_or(|hand| hand.seat_of(player).is_none())
+            }
+            Viewer::Auditor => false,
+        }
+    }
+
+    /// The change and the table after it, as this viewer may see them.
+    pub(super) async fn update(
+        &self,
+        state: &State,
+        viewer: &Viewer,
+        backlog: &mut Backlog,
+    ) -> Result<TableUpdate, DealerError> {
+        let viewer = if self.is_public_for(viewer) { &Viewer::Public } else { viewer };
+        // A public update is shared with other spectators.
+        let is_released = backlog.is_released && *viewer != Viewer::Public;
+        let table = if delay::is_spectator(&self.table, viewer) && !is_released {
+            // The table can be ahead of its events. Then earlier hands may have to be read.
+            let _permit =
+                if delay::hides_latest(state, &self.table) { Some(state.permits.read().await?) } else { None };
+            backlog.seen = self.to;
+            show::delayed_table(state, &self.table, viewer, backlog).await?
+        } else {
+            show::table_with(state, &self.table, self.table.latest(), viewer).await?
+        };
+        if let Some(earlier) = &self.earlier {
+            // This loads its deck, if the viewer may see cards of it.
+            show::hand(state, earlier.get(), viewer).await?;
+        }
+        let known = self.hand().map(|hand| show::known_cards(hand, viewer)).unwrap_or_default();
+        Ok(TableUpdate { table, events: self.events.clone(), known, place: self.to, message: OnceLock::new() })
+    }
+
+    /// The update for everybody who sees no more than a spectator. The first of them makes it for the others.
+    pub(super) async fn public_update(
+        &self,
+        state: &State,
+        backlog: &mut Backlog,
+    ) -> Result<Arc<TableUpdate>, DealerError> {
+        let now = state.now();
+        let is_fresh = |made: &Micros| (0..MAX_SHARED_AGE).contains(&now.0.saturating_sub(made.0));
+        if let Some((_, update)) = self.shared.lock().as_ref().filter(|(made, _)| is_fresh(made)) {
+            return Ok(Arc::clone(update));
+        }
+        let update = Arc::new(Box::pin(self.update(state, &Viewer::Public, backlog)).await?);
+        *self.shared.lock() = Some((now, Arc::clone(&update)));
+        Ok(update)
+    }
+}
+
+/// The events of a commit. `hand` is the hand before them.
+fn decode(mut hand: Hand, commit: &Commit) -> Result<Vec<GameEvent>, DealerError> {
+    let mut events = Vec::new();
+    for (stream, sealed) in commit.records() {
+        match stream {
+            Stream::Hand(_) => {
+                let record = HandRecord::decode(&sealed.bytes)?;
+                events.extend(of_hand(&mut hand, record.origin.at, &record.events).map_err(DealerError::Broken)?);
+            }
+            Stream::Table(_) => events.extend(of_table(&TableRecord::decode(&sealed.bytes)?)),
+            Stream::Wallet(_) => {}
+        }
+    }
+    Ok(events)
+}

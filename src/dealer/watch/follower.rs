@@ -1,0 +1,133 @@
+//! Follows a table for one watcher: every change, once and in order, and not before its delay has passed.
+
+use std::collections::VecDeque;
+use std::sync::Arc;
+use std::time::Duration;
+
+use tokio::sync::broadcast::Receiver;
+use tokio::sync::broadcast::error::RecvError;
+
+use super::change::Change;
+use super::hub::Hub;
+use super::missed::next_change;
+use crate::dealer::error::DealerError;
+use crate::dealer::state::{CachedTable, LoadedHand, State, TablePlace};
+use crate::dealer::view::delay::{Backlog, is_spectator};
+use crate::engine::Viewer;
+use crate::ledger::TableId;
+use crate::world::Stopwatch;
+
+/// How long a stream is silent at most. Proxies close idle connections.
+const HEARTBEAT: Duration = Duration::from_secs(15);
+
+/// How many changes are kept until the first of them can be shown. The rest is read from the store later.
+const MAX_PENDING: usize = 250;
+
+pub(super) struct Follower {
+    pub state: Arc<State>,
+    pub viewer: Viewer,
+    pub backlog: Backlog,
+    /// The end of the last change that has arrived.
+    pub cursor: TablePlace,
+    table: TableId,
+    receiver: Receiver<Arc<Change>>,
+    /// Changes up to this snapshot are read from the store.
+    goal: Option<Arc<CachedTable>>,
+    /// Changes that have arrived. Those for spectators may have to wait.
+    pending: VecDeque<Arc<Change>>,
+}
+
+impl Follower {
+    /// Follows a table from now on. Also returns the snapshot that it starts at.
+    pub async fn start(
+        state: &Arc<State>,
+        hub: &Hub,
+        table: TableId,
+        viewer: &Viewer,
+    ) -> Result<(Follower, Arc<CachedTable>), DealerError> {
+        let _permit = state.permits.read().await?;
+        let before = state.snapshot(table).await?;
+        let receiver = hub.subscribe(table, TablePlace::of(&before));
+        // Read again: what happened before the subscription is in here, all the rest comes through the channel.
+        let now = state.snapshot(table).await?;
+        let follower = Follower {
+            state: Arc::clone(state),
+            viewer: viewer.clone(),
+            backlog: Backlog::default(),
+            cursor: TablePlace::of(&now),
+            table,
+            receiver,
+            goal: None,
+            pending: VecDeque::new(),
+        };
+        Ok((follower, now))
+    }
+
+    /// Starts at another cursor. What lies between it and the snapshot is read from the store.
+    pub fn seek(&mut self, cursor: TablePlace, now: &Arc<CachedTable>) {
+        self.cursor = cursor;
+        self.goal = (cursor != TablePlace::of(now)).then(|| Arc::clone(now));
+    }
+
+    /// Starts with an empty change. It shows this table, or an earlier hand of it.
+    pub fn begin_with(&mut self, table: Arc<CachedTable>, earlier: Option<LoadedHand>) {
+        self.pending.push_back(Arc::new(Change::new(self.cursor, self.cursor, table, earlier, Vec::new())));
+    }
+
+    /// Waits for the next change. `None` if it is time for a heartbeat.
+    ///
+    /// # Errors
+    /// [`DealerError::TooSlow`] if too many changes wait, [`DealerError::Closed`] if the watcher must begin again.
+    pub async fn next(&mut self) -> Result<Option<Arc<Change>>, DealerError> {
+        let silent = Stopwatch::start();
+        loop {
+            // A viewer who has a seat by now does not wait. If the queue is full, only the goal shows that.
+            let newest = self.goal.as_ref().or(self.pending.back().map(|last| &last.table));
+            let is_seated = newest.is_some_and(|newest| !is_spectator(newest, &self.viewer));
+            let time_left = |first: &Arc<Change>| if is_seated { Duration::ZERO } else { first.time_left(&self.state) };
+            let wait = self.pending.front().map(time_left);
+            if wait.is_some_and(|wait| wait.is_zero()) {
+                self.backlog.is_released = is_seated;
+                return Ok(self.pending.pop_front());
+            }
+            if self.goal.is_some() && self.pending.len() < MAX_PENDING {
+                // Boxed because it is rare. Otherwise each waiting watcher would need memory for it.
+                Box::pin(self.read_missed()).await?;
+                continue;
+            }
+            let left = HEARTBEAT.saturating_sub(silent.elapsed());
+            if left.is_zero() {
+                return Ok(None);
+            }
+            let timeout = wait.map_or(left, |wait| wait.min(left));
+            let Ok(received) = tokio::time::timeout(timeout, self.receiver.recv()).await else { continue };
+            match received {
+                Ok(change) if change.from == self.cursor && self.pending.len() < MAX_PENDING => self.push(change),
+                // It was read from the store before.
+                Ok(change) if self.cursor.covers(&change.to) => {}
+                Ok(_) => self.goal = Some(Box::pin(self.state.snapshot(self.table)).await?),
+                Err(RecvError::Lagged(_)) => return Err(DealerError::TooSlow),
+                Err(RecvError::Closed) => return Err(DealerError::Closed),
+            }
+        }
+    }
+
+    /// Reads one more change from the store, if some are missing.
+    async fn read_missed(&mut self) -> Result<(), DealerError> {
+        let Some(goal) = &self.goal else { return Ok(()) };
+        let next = {
+            let _permit = self.state.permits.read().await?;
+            next_change(&self.state, self.cursor, goal).await?
+        };
+        match next {
+            Some(change) => self.push(Arc::new(change)),
+            None => self.goal = None,
+        }
+        Ok(())
+    }
+
+    fn push(&mut self, change: Arc<Change>) {
+        self.cursor = change.to;
+        self.pending.push_back(change);
+    }
+}

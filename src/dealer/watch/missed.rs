@@ -1,0 +1,62 @@
+//! Rebuilds changes from the store: for watchers who resume, and for what other dealers have done.
+
+use std::sync::Arc;
+
+use super::change::Change;
+use crate::dealer::error::DealerError;
+use crate::dealer::state::{CachedTable, State, TablePlace};
+use crate::history::GameEvent;
+use crate::record::Tip;
+
+/// The next change after a cursor, on the way to a later snapshot of the table. `None` if the cursor is there.
+///
+/// # Errors
+/// [`DealerError::PlaceUnknown`] if the record does not lead to this cursor.
+pub(super) async fn next_change(
+    state: &State,
+    from: TablePlace,
+    goal: &Arc<CachedTable>,
+) -> Result<Option<Change>, DealerError> {
+    let (table, end) = (goal.id, TablePlace::of(goal));
+    if from == end {
+        return Ok(None);
+    }
+    // After a failover, the store may have lost what somebody has seen.
+    if from.covers(&end) || !end.covers(&from) {
+        return Err(DealerError::PlaceUnknown);
+    }
+    // First the rest of the hand at the cursor, and all records of the table that the next hand builds on.
+    let next = state.hand_after(table, &from, &end).await?;
+    let until = next.map_or(end.table.seq, |(_, start)| start.table_tip.seq);
+    let (tip, table_events) = state.table_events(table, from.table, until).await?;
+    let tail = if from.hand.is_some() { Some(state.hand_from(table, &from, &end).await?) } else { None };
+    let to = TablePlace { table: tip, hand_tip: tail.as_ref().map_or(from.hand_tip, |tail| tail.tip), ..from };
+    if to != from {
+        let (hand_events, earlier) = tail.map_or((Vec::new(), None), |tail| (tail.events, Some(tail.hand)));
+        let earlier = earlier.filter(|_| from.hand != end.hand);
+        return Ok(Some(Change::new(from, to, Arc::clone(goal), earlier, merged(hand_events, table_events))));
+    }
+    // Then the next hand, with what happened at the table meanwhile.
+    let Some((hand, _)) = next else { return Err(DealerError::PlaceUnknown) };
+    let tail = state.hand_tail(hand, Tip::default(), &end).await?;
+    let to = TablePlace { hands: from.hands + 1, hand: Some(hand), hand_tip: tail.tip, ..from };
+    let after = state.hand_after(table, &to, &end).await?;
+    let until = after.map_or(end.table.seq, |(_, start)| start.table_tip.seq);
+    let (tip, table_events) = state.table_events(table, from.table, until).await?;
+    let earlier = (Some(hand) != end.hand).then_some(tail.hand);
+    let (to, events) = (TablePlace { table: tip, ..to }, merged(tail.events, table_events));
+    Ok(Some(Change::new(from, to, Arc::clone(goal), earlier, events)))
+}
+
+/// The events of a hand and of its table, each in their order, by time.
+fn merged(hand: Vec<GameEvent>, table: Vec<GameEvent>) -> Vec<GameEvent> {
+    let mut all = Vec::with_capacity(hand.len() + table.len());
+    let (mut hand, mut table) = (hand.into_iter().peekable(), table.into_iter().peekable());
+    while let (Some(first), Some(second)) = (hand.peek(), table.peek()) {
+        let next = if first.at <= second.at { hand.next() } else { table.next() };
+        all.extend(next);
+    }
+    all.extend(hand);
+    all.extend(table);
+    all
+}
