@@ -1,6 +1,8 @@
-//! The rules of the source tree: which room may use which, what belongs where, and how long a file may be. Each rule is
-//! also tested on a deliberate breach, so a rule that no longer works is noticed.
+//! The rules of the source tree: which room or floor may use which, what belongs where, and how long a file may be.
+//! Each rule is also tested on a deliberate breach, so a rule that no longer works is noticed.
 
+#[path = "tidy/floors.rs"]
+mod floors;
 #[path = "tidy/planted.rs"]
 mod planted;
 #[path = "tidy/source.rs"]
@@ -11,7 +13,7 @@ use std::path::Path;
 
 use source::Source;
 
-/// The rooms of `src/`, and the rooms that each may name. `src/README.md` shows the same table.
+/// The rooms of `src/`, and the rooms that each may name. [`ARCHITECTURE`] shows the same table.
 const WALLS: &[(&str, &[&str])] = &[
     ("engine", &[]),
     ("world", &[]),
@@ -54,6 +56,8 @@ const WALLS: &[(&str, &[&str])] = &[
 ];
 const ALL: &[&str] = &["all"];
 
+const ARCHITECTURE: &str = "docs/internals/architecture.md";
+
 /// Words that must not occur in these rooms. A word is a whole identifier, or its start before `*`; `std::x` is that
 /// module of the standard library, however it is named.
 const BANS: &[(&[&str], &[&str])] = &[
@@ -91,6 +95,7 @@ const TOP: &[&str] = &[
     "src",
     "migrations",
     "deploy",
+    "docs",
     "tests",
     ".clippy.toml",
     ".rustfmt.toml",
@@ -152,13 +157,16 @@ fn size_breaches(path: &str, text: &str) -> Vec<(usize, String)> {
     let mut breaches = Vec::new();
     let lines = text.lines().count();
     let limit = if path == "src/main.rs" { MAIN_LINES } else { FILE_LINES };
+    // What a script has recorded of a release, in a folder with the name of its commit.
+    let folder = path.strip_prefix("tests/compat/").and_then(|rest| rest.split_once('/'));
+    let is_frozen = folder.is_some_and(|(name, _)| name.len() == 7 && name.chars().all(|c| c.is_ascii_hexdigit()));
     let kind = Path::new(path).extension().and_then(|kind| kind.to_str()).unwrap_or("script");
-    if ["rs", "proto", "sql", "hand", "script"].contains(&kind) && lines > limit {
+    if ["rs", "proto", "sql", "hand", "script"].contains(&kind) && lines > limit && !is_frozen {
         breaches.push((lines, format!("{lines} lines, at most {limit} are allowed")));
     }
     for (number, line) in (1..).zip(text.lines()) {
         let length = line.chars().count();
-        let is_free = ["lock", "md"].contains(&kind) || path.starts_with("tests/fuzz/inputs/");
+        let is_free = is_frozen || ["lock", "md"].contains(&kind) || path.starts_with("tests/fuzz/inputs/");
         if !is_free && length > LINE_CHARS {
             breaches.push((number, format!("{length} characters, at most {LINE_CHARS} are allowed")));
         }
@@ -177,11 +185,14 @@ fn size_breaches(path: &str, text: &str) -> Vec<(usize, String)> {
 }
 
 fn breaches(path: &str, text: &str) -> Vec<String> {
-    let all = wall_breaches(path, text).into_iter().chain(size_breaches(path, text));
+    let all = wall_breaches(path, text)
+        .into_iter()
+        .chain(floors::import_breaches(path, text))
+        .chain(size_breaches(path, text));
     all.map(|(line, what)| format!("{path}:{line}: {what}")).collect()
 }
 
-/// The walls as `src/README.md` shows them.
+/// The walls as [`ARCHITECTURE`] shows them.
 fn walls_in_markdown() -> String {
     let mut table = "| room | may name |\n| --- | --- |\n".to_owned();
     for (room, may) in WALLS {
@@ -230,6 +241,7 @@ fn the_walls_stand() {
     let mut found = Vec::new();
     files("", &mut found);
     let mut all: Vec<String> = found.iter().flat_map(|(path, text)| breaches(path, text)).collect();
+    all.extend(floors::method_breaches(&found));
     for (name, _) in WALLS {
         if !found.iter().any(|(path, _)| room(path).is_some_and(|(room, _)| room == *name)) {
             all.push(format!("tests/tidy.rs: the room {name} of the table is not in src"));
@@ -245,14 +257,14 @@ fn the_top_level_holds_nothing_else() {
 }
 
 #[test]
-fn the_readme_shows_the_walls() {
-    let readme = fs::read_to_string(root().join("src/README.md")).unwrap_or_default();
-    let shown = readme.split_once("<!-- walls -->").and_then(|(_, rest)| rest.split_once("<!-- /walls -->"));
+fn the_manual_shows_the_walls() {
+    let page = fs::read_to_string(root().join(ARCHITECTURE)).unwrap_or_default();
+    let shown = page.split_once("<!-- walls -->").and_then(|(_, rest)| rest.split_once("<!-- /walls -->"));
     let expected = walls_in_markdown();
     let shown = shown.map(|(table, _)| table.trim());
     assert!(
         shown == Some(expected.trim()),
-        "src/README.md must hold, between <!-- walls --> and <!-- /walls -->:\n\n{expected}"
+        "{ARCHITECTURE} must hold, between <!-- walls --> and <!-- /walls -->:\n\n{expected}"
     );
 }
 

@@ -1,5 +1,6 @@
 //! A planted breach of every rule must be found. Code that only looks like a breach must pass.
 
+use super::floors::method_breaches;
 use super::{MACHINE, WORLD_LINT, breaches};
 
 fn found(path: &str, text: &str, what: &str) {
@@ -37,6 +38,47 @@ fn a_room_that_names_another_is_found() {
     ];
     for (path, text, what) in plants {
         found(path, text, what);
+    }
+}
+
+#[test]
+fn an_import_that_does_not_lead_down_is_found() {
+    let plants = [
+        ("state/cache.rs", "\nuse crate::dealer::view::show;", "cache.rs:2: state may not use view"),
+        ("state/cache.rs", "use super::super::watch::Hub;", "state may not use watch"),
+        ("state/mod.rs", "use super::{error::DealerError, jobs::Round};", "state may not use jobs"),
+        ("state/mod.rs", "mod tests { use super::super::jobs; }", "state may not use jobs"),
+        ("view/show.rs", "fn f(dealer: &crate::dealer::Dealer) {}", "view may not use Dealer"),
+        (
+            "query/hands.rs",
+            "use crate::{dealer::{state::{A as B, C,}, command::execute}};",
+            "query may not use command",
+        ),
+        ("command/hands.rs", "use crate::dealer::query::Lobby;", "command may not use query"),
+        ("error.rs", "use super::state::State;", "error may not use state"),
+        ("watch/hub.rs", "use crate::dealer::TableRequest;", "import TableRequest from its floor"),
+        ("watch/hub.rs", "use crate::dealer::*;", "import * from its floor"),
+        ("attic/mod.rs", "", "attic has no floor in src/dealer"),
+    ];
+    for (path, text, what) in plants {
+        found(&format!("src/dealer/{path}"), text, what);
+    }
+}
+
+#[test]
+fn a_method_call_that_does_not_lead_down_is_found() {
+    let play =
+        ("src/dealer/command/hands.rs".to_owned(), "impl Dealer {\n    pub async fn play(&self) {}\n}".to_owned());
+    let plants = [
+        ("query/hands.rs", "impl Dealer {\n    fn f(&self) { self.play() }\n}", Some("2: query may not call play")),
+        ("watch/hub.rs", "fn f(dealer: &Dealer) { dealer.play() }", Some("1: watch may not call play")),
+        ("view/show.rs", "impl State {\n}", Some("1: only state may add methods to State")),
+        ("jobs/clock.rs", "impl Dealer {\n    fn f(&self) { self.play() }\n}", None),
+        ("watch/hub.rs", "impl Hub {\n    fn f(&self) { self.play() }\n}", None),
+    ];
+    for (path, text, what) in plants {
+        let all = method_breaches(&[play.clone(), (format!("src/dealer/{path}"), text.to_owned())]);
+        assert!(what.map_or(all.is_empty(), |what| all.iter().any(|it| it.contains(what))), "{path}: {text}\n{all:?}");
     }
 }
 
@@ -89,6 +131,11 @@ fn what_only_looks_like_a_breach_is_let_alone() {
         ("src/store/sqlite.rs", "let text = \"SELECT seq FROM heads\";"),
         ("src/cli/mod.rs", "use crate::{dealer, grpc, store}; let text = \"Select a table, UPDATE it\";"),
         ("src/dealer/mod.rs", "use std::collections::HashMap; async fn f() { tokio::spawn(g()).await }"),
+        (
+            "src/dealer/jobs/clock.rs",
+            "use crate::dealer::{Dealer, state::State}; use super::tasks; use crate::store::A;",
+        ),
+        ("src/dealer/state/mod.rs", "pub(in crate::dealer) use super::limits; mod tests { use super::*; }"),
         ("tests/it/low.rs", "use razz_dealer::engine::Low;"),
         ("Cargo.lock", "a line may be as long as it likes"),
     ];

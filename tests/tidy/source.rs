@@ -103,6 +103,45 @@ impl Source {
         named
     }
 
+    /// All paths that begin with `crate` or `super`, from the crate's root, with groups expanded. `module` is the path
+    /// of the file's own module.
+    pub fn paths(&self, module: &[&str]) -> Vec<(usize, Vec<String>)> {
+        let (mut paths, mut braces) = (Vec::new(), Vec::new());
+        for at in 0..self.tokens.len() {
+            let before = |back: usize| at.checked_sub(back).map_or("", |at| self.token(at));
+            match self.token(at) {
+                "{" => braces.push((before(2) == "mod").then(|| before(1))),
+                "}" => drop(braces.pop()),
+                "crate" | "super" if self.token(at + 1) == "::" && (before(1) != "::" || before(2) == "self") => {
+                    let here = module.iter().chain(braces.iter().flatten()).map(ToString::to_string).collect();
+                    self.expand(at, here, &mut paths);
+                }
+                _ => {}
+            }
+        }
+        paths
+    }
+
+    /// Adds the paths of the tree that begins at `at`, and returns where it ends.
+    fn expand(&self, mut at: usize, mut path: Vec<String>, paths: &mut Vec<(usize, Vec<String>)>) -> usize {
+        match self.token(at) {
+            "{" => {
+                while ["{", ","].contains(&self.token(at)) && self.token(at + 1) != "}" {
+                    at = self.expand(at + 1, path.clone(), paths);
+                }
+                return at + if self.token(at) == "}" { 1 } else { 2 };
+            }
+            "crate" => path.clear(),
+            "super" => drop(path.pop()),
+            name => path.push(name.to_owned()),
+        }
+        if self.token(at + 1) == "::" {
+            return self.expand(at + 2, path, paths);
+        }
+        paths.push((self.tokens[at].0, path));
+        at + if self.token(at + 1) == "as" { 3 } else { 1 }
+    }
+
     /// The first line that uses a word. The word is an identifier, the start of identifiers followed by `*`, or a
     /// module of `std`.
     pub fn uses(&self, word: &str) -> Option<usize> {
