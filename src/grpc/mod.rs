@@ -19,5 +19,6 @@ pub use layers::limits::{Allowance, Allowances};
 pub use methods::ROLES;
 pub use net::memory::MAX_CONNECTION_BYTES;
 pub use net::tls::TlsFiles;
+pub(crate) use server::serve_calls;
 pub use server::{ConnectionSettings, Incoming, serve};
 pub use status::DOMAIN;

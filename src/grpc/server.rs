@@ -106,23 +106,31 @@ impl From<TcpListener> for Incoming {
 
 /// Serves the contract, health checks and reflection (v1 and v1alpha) on this listener until `stop` ends. Open calls
 /// are answered before the future ends.
+///
+/// It also runs [`Dealer::feed_watchers`], but starts no clock. For time-outs and automatic deals, run
+/// [`Dealer::run_clock`] beside it.
 pub fn serve(
     incoming: impl Into<Incoming>,
     dealer: Arc<Dealer>,
     stop: impl Future<Output = ()> + Send + 'static,
 ) -> BoxFuture<anyhow::Result<()>> {
     // The server has the same type for all callers. Otherwise each of them would compile the whole transport again.
-    boxed(incoming.into(), dealer, Box::pin(stop))
+    serve_with_feed(incoming.into(), dealer, Box::pin(stop))
 }
 
-fn boxed(incoming: Incoming, dealer: Arc<Dealer>, stop: BoxFuture<()>) -> BoxFuture<anyhow::Result<()>> {
-    Box::pin(serve_until(incoming, dealer, stop))
+fn serve_with_feed(incoming: Incoming, dealer: Arc<Dealer>, stop: BoxFuture<()>) -> BoxFuture<anyhow::Result<()>> {
+    Box::pin(async move {
+        tokio::select! {
+            served = serve_calls(incoming, Arc::clone(&dealer), stop) => served,
+            () = dealer.feed_watchers() => Ok(()),
+        }
+    })
 }
 
-async fn serve_until(incoming: Incoming, dealer: Arc<Dealer>, stop: BoxFuture<()>) -> anyhow::Result<()> {
+/// Like [`serve`], without any background work. Run `Dealer::run` beside it.
+pub(crate) async fn serve_calls(incoming: Incoming, dealer: Arc<Dealer>, stop: BoxFuture<()>) -> anyhow::Result<()> {
     let (reporter, health) = tonic_health::server::health_reporter();
     let routes = services::routes(&dealer, health)?;
-    let feeding = Arc::clone(&dealer).feed_watchers();
     let stop = services::health::report_until(stop, reporter, dealer);
     let (origins, callers) = (Arc::clone(&incoming.web_origins), Arc::clone(&incoming.callers));
     let limits = incoming.settings.allowances.map(|allowances| Arc::new(CallerLimits::new(allowances)));
@@ -139,7 +147,6 @@ async fn serve_until(incoming: Incoming, dealer: Arc<Dealer>, stop: BoxFuture<()
         .service(routes.prepare());
     tokio::select! {
         () = incoming.serve(Transport::new(service, is_web), stop) => Ok(()),
-        () = feeding => Ok(()),
         () = callers.keep_current() => Ok(()),
     }
 }

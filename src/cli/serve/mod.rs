@@ -2,27 +2,23 @@
 
 pub(super) mod checks;
 mod connections;
-mod gauges;
 pub(super) mod process;
 
 use std::sync::Arc;
-use std::time::Duration;
 
 use anyhow::Context;
 use tokio::net::TcpListener;
+use tokio::sync::oneshot;
 
 use super::args::{database, sealing};
 use super::exit::CLEAN;
 use super::signals::stop_signal;
 use crate::config::{DatabaseUrl, ServeConfig};
-use crate::dealer::{Dealer, Decks, IdleHands, Limits};
+use crate::dealer::{Dealer, Decks, Limits};
 use crate::grpc::{self, Incoming};
 use crate::telemetry::{self, Telemetry};
 use crate::world::World;
 use checks::Checked;
-
-/// How often the service looks for tables that no dealer has a timer for.
-const ROUND: Duration = Duration::from_secs(2);
 
 pub(super) fn telemetry_settings(config: &ServeConfig) -> telemetry::Settings {
     telemetry::Settings {
@@ -86,66 +82,17 @@ async fn serve(config: &ServeConfig, checked: Checked) -> anyhow::Result<u8> {
         DatabaseUrl::Postgres(_) => url.to_string(),
     };
     tracing::info!(%address, database, "serving");
-    let background = tokio::spawn(run_background_work(Arc::clone(&dealer)));
-    let clock = tokio::spawn(Arc::clone(&dealer).run_clock());
-    tokio::spawn(warn_about_missing_keys(Arc::clone(&dealer)));
-    let measuring = tokio::spawn(gauges::measure(Arc::clone(&dealer)));
+    let (closing, is_closing) = oneshot::channel();
+    let jobs = Arc::clone(&dealer).run(async move { _ = is_closing.await });
     let stop = async move {
         stop.await;
-        // Players cannot connect any more, so nobody is timed out here.
-        clock.abort();
+        _ = closing.send(());
     };
-    grpc::serve(incoming, dealer, stop).await?;
-    measuring.abort();
-    background.abort();
+    tokio::select! {
+        served = grpc::serve_calls(incoming, dealer, Box::pin(stop)) => served?,
+        () = jobs => {}
+    }
     store.close().await;
     tracing::info!("stopped");
     Ok(CLEAN)
-}
-
-/// Logs an error for each missing key that open hands need. The operator can add the key at the next start, or void the
-/// hands. The service can run without it. This may take a while, so it runs in the background.
-async fn warn_about_missing_keys(dealer: Arc<Dealer>) {
-    let needed = match dealer.store().keys_in_use().await {
-        Ok(needed) => needed,
-        Err(error) => return tracing::warn!(%error, "cannot check which keys the open hands need"),
-    };
-    for (key, hands) in needed {
-        if !dealer.has_key(&key) {
-            tracing::error!(
-                key = hex::encode(&key),
-                hands,
-                "open hands need a key that this dealer does not have: add the key, or void the hands"
-            );
-        }
-    }
-}
-
-/// Takes care of tables that no dealer has a timer for, and regularly maintains the store.
-async fn run_background_work(dealer: Arc<Dealer>) {
-    /// The number of rounds between two maintenances.
-    const MAINTENANCE: u32 = 15;
-    let (mut round, mut idle): (u32, _) = (0, IdleHands::default());
-    loop {
-        // Also at the start: after a long stop, there is no partition for this month.
-        if round == 0
-            && let Err(error) = dealer.store().maintain().await
-        {
-            tracing::warn!(%error, "the maintenance of the store failed");
-        }
-        round = (round + 1) % MAINTENANCE;
-        tokio::time::sleep(ROUND).await;
-        match dealer.settle_overdue(&mut idle).await {
-            Ok(done) => {
-                for (table, hand, error) in done.failed {
-                    telemetry::count_failed_settlement();
-                    tracing::error!(%table, hand, %error, "a finished hand cannot be settled");
-                }
-            }
-            Err(error) => tracing::warn!(%error, "cannot look for hands that must be settled"),
-        }
-        if let Err(error) = dealer.take_over_tables().await {
-            tracing::warn!(%error, "cannot look for tables where a hand must be dealt");
-        }
-    }
 }
