@@ -2,23 +2,22 @@
 
 use super::source::Source;
 
-/// The floors of each folder, from the bottom up. A module may use only lower floors, not its own. `Dealer` is the
-/// struct: what lies below it cannot name it, and so cannot call the methods that higher floors give it.
-pub const FLOORS: &[(&str, &[&[&str]])] = &[(
-    "src/dealer",
-    &[
-        &["turn"],
-        &["error"],
-        &["cancel"],
-        &["limits"],
-        &["state"],
-        &["view"],
-        &["Dealer"],
-        &["watch"],
-        &["command", "query"],
-        &["jobs"],
-    ],
-)];
+/// The floors of each folder, from the bottom up. A module may use only lower floors, not the other modules of its own.
+/// Names with a capital are items of the folder's `mod.rs`: what lies below `Dealer` cannot name it.
+#[rustfmt::skip]
+pub const FLOORS: &[(&str, &[&str])] = &[
+    ("src/dealer", &[
+        "turn", "error", "cancel", "limits", "state", "view", "Dealer", "watch", "command query", "jobs",
+    ]),
+    ("src/engine", &["values", "rules", "pots", "hand", "table view"]),
+    ("src/grpc", &["methods", "net", "convert", "status", "access", "layers", "services", "server", "echo"]),
+    ("src/cli", &[
+        "exit output signals bytes", "args", "admin audit lab play serve", "Cli Command", "help", "parse shell",
+    ]),
+    ("src/store/postgres", &[
+        "clock error settings values warnings", "link", "migrate notify read write", "PostgresStore", "deck_keys store",
+    ]),
+];
 
 /// The path of the module in a file or folder of `src/`.
 fn module(path: &str) -> Vec<&str> {
@@ -26,8 +25,8 @@ fn module(path: &str) -> Vec<&str> {
     path.strip_suffix("/mod").unwrap_or(path).split('/').skip(1).collect()
 }
 
-fn floor_of(floors: &[&[&str]], name: &str) -> Option<usize> {
-    floors.iter().position(|floor| floor.contains(&name))
+fn floor_of(floors: &[&str], name: &str) -> Option<usize> {
+    floors.iter().position(|floor| floor.split(' ').any(|part| part == name))
 }
 
 /// The module directly inside `folder` that a Rust file belongs to. `None` for the folder's own `mod.rs`.

@@ -127,7 +127,7 @@ fn what_only_looks_like_a_breach_is_let_alone() {
         ),
         ("src/fairness/order.rs", "pub(crate) fn f<'a>(c: &'a str) -> char { '\"' } pub(super) fn g() { h('\\'') }"),
         ("src/fairness/order.rs", "use super::seal::{self, open}; mod tests { use super::super::seal; }"),
-        ("src/engine/hand.rs", "pub(super) use super::card::Card; let text = \"f64\"; // HashMap, f32"),
+        ("src/engine/hand.rs", "pub(super) use super::values::Card; let text = \"f64\"; // HashMap, f32"),
         ("src/store/sqlite.rs", "let text = \"SELECT seq FROM heads\";"),
         ("src/cli/mod.rs", "use crate::{dealer, grpc, store}; let text = \"Select a table, UPDATE it\";"),
         ("src/dealer/mod.rs", "use std::collections::HashMap; async fn f() { tokio::spawn(g()).await }"),
