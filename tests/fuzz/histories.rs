@@ -1,3 +1,3 @@
 #![no_main]
 
-libfuzzer_sys::fuzz_target!(|data: &[u8]| razz_dealer_fuzz::fuzz::histories(data));
+libfuzzer_sys::fuzz_target!(|data: &[u8]| razz_dealer_fuzz::histories(data));

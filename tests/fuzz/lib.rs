@@ -1,9 +1,17 @@
-//! The parts of these tests that the fuzzers in `tests/fuzz` use.
+//! The fuzz targets, and the parts of the tests that they use.
 
-#![allow(unused, missing_docs, reason = "the fuzzers use only some of it")]
+#![allow(unused, reason = "the fuzzers use only some of it")]
 
-mod contract;
-pub mod fuzz;
-mod laws;
-mod low;
-mod pots;
+#[path = "../rules"]
+mod rules {
+    pub mod fuzz;
+    mod laws;
+    mod low;
+    mod pots;
+}
+
+#[path = "../service/fuzz/mod.rs"]
+mod service;
+
+pub use rules::fuzz::{commands, records};
+pub use service::{histories, requests};

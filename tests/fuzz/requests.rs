@@ -1,3 +1,3 @@
 #![no_main]
 
-libfuzzer_sys::fuzz_target!(|data: &[u8]| razz_dealer_fuzz::fuzz::requests(data));
+libfuzzer_sys::fuzz_target!(|data: &[u8]| razz_dealer_fuzz::requests(data));

@@ -1,46 +1,18 @@
-//! The integration tests, one binary: each module names the promises or rules that it tests.
+//! The tests that need no service and no async code: the rules of the game, records, shuffles, proofs and hand
+//! histories. They compute, so they are built with optimisation. `cargo test --test rules` runs them.
 
-mod audit;
-mod availability;
-mod contract;
-mod crash;
-mod database;
-mod deals;
-mod entropy;
 mod export;
-mod faults;
-mod fleet;
 mod fuzz;
 mod hands;
-mod history;
-mod house;
-mod identity;
-mod journal;
-mod keys;
 mod laws;
-mod leaks;
-mod load;
 mod low;
-mod many;
-mod network;
-mod outage;
 mod pots;
-mod process;
 mod proofs;
-mod races;
-mod readers;
-mod reconcile;
 mod record;
-mod records;
-mod recover;
-mod replay;
 mod rng_report;
-mod sealed;
-mod service;
 mod shuffle;
-mod store_contract;
-mod telemetry;
-mod temporary;
-mod terminal;
-mod watch;
-mod web;
+
+/// Runs `razz-dealer` to its end.
+fn run(args: &[&str]) -> support::command::Ended {
+    support::command::run_of(env!("CARGO_BIN_EXE_razz-dealer"), args)
+}

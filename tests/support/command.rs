@@ -22,9 +22,15 @@ pub struct Ended {
     pub err: String,
 }
 
+/// The path of `razz-dealer`. Cargo does not build it for the tests of another package, so a binary that is merely found
+/// in the target folder could be stale. `tests/run` builds it, and then sets the variable.
+pub fn program() -> String {
+    std::env::var("RAZZ_DEALER").expect("RAZZ_DEALER is not set: run the tests by tests/run, which builds the program")
+}
+
 /// The command with these arguments, and without environment variables that would configure it.
 pub fn command(args: &[&str]) -> Command {
-    command_of(env!("CARGO_BIN_EXE_razz-dealer"), args)
+    command_of(&program(), args)
 }
 
 /// The same for another build.
@@ -43,7 +49,12 @@ pub fn command_of(program: &str, args: &[&str]) -> Command {
 
 /// Runs a command that ends by itself.
 pub fn run(args: &[&str]) -> Ended {
-    Running::start(args).ended(PATIENCE)
+    run_of(&program(), args)
+}
+
+/// The same for another build.
+pub fn run_of(program: &str, args: &[&str]) -> Ended {
+    Running::spawn(command_of(program, args)).ended(PATIENCE)
 }
 
 /// A command that ends by itself. Dropped before that, it is killed.

@@ -7,7 +7,7 @@ use std::sync::Arc;
 
 use razz_dealer::store::postgres::{PostgresSettings, PostgresStore, migrate};
 use razz_dealer::world::World;
-use sqlx::{AssertSqlSafe, Connection, PgConnection};
+use sqlx::{AssertSqlSafe, Connection, Executor, PgConnection, SqliteConnection};
 use tokio::sync::OnceCell;
 
 /// The environment variable with the URL of the server's superuser. `tests/run` sets it.
@@ -227,7 +227,7 @@ impl Drop for Cluster {
 }
 
 fn tests_postgres(verb: &str, folders: &[&Path]) -> Command {
-    let mut command = Command::new(Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/postgres"));
+    let mut command = Command::new(crate::root().join("tests/postgres"));
     command.arg(verb).args(folders);
     command
 }
@@ -236,4 +236,24 @@ fn script(verb: &str, folders: &[&Path]) -> String {
     let ended = tests_postgres(verb, folders).output().expect("tests/postgres starts");
     assert!(ended.status.success(), "tests/postgres {verb}: {}", String::from_utf8_lossy(&ended.stderr));
     String::from_utf8(ended.stdout).expect("text").trim().to_owned()
+}
+
+/// Changes a SQLite file in plain SQL. Its owner can first take away all that would refuse the change.
+pub async fn tamper(path: &Path, changes: &str) {
+    let options = sqlx::sqlite::SqliteConnectOptions::new().filename(path).foreign_keys(false);
+    let options = options.synchronous(sqlx::sqlite::SqliteSynchronous::Off);
+    let mut connection = SqliteConnection::connect_with(&options).await.expect("the file");
+    let guards: Vec<(String, String)> = sqlx::query_as("SELECT name, sql FROM sqlite_schema WHERE type = 'trigger'")
+        .fetch_all(&mut connection)
+        .await
+        .expect("names");
+    for (guard, _) in &guards {
+        connection.execute(AssertSqlSafe(format!("DROP TRIGGER {guard}"))).await.expect("no guard");
+    }
+    let changes = format!("PRAGMA ignore_check_constraints = ON; {changes}");
+    connection.execute(AssertSqlSafe(changes)).await.expect("the change");
+    for (_, guard) in guards {
+        connection.execute(AssertSqlSafe(guard)).await.expect("the guard again");
+    }
+    connection.close().await.expect("closed");
 }

@@ -3,23 +3,22 @@
 
 use std::path::PathBuf;
 use std::sync::Arc;
+use std::time::Duration;
 
 use razz_dealer::audit::{self, Finding};
 use razz_dealer::client::Client;
-use razz_dealer::dealer::{Dealer, Decks};
-use razz_dealer::grpc;
+use razz_dealer::dealer::Dealer;
+use razz_dealer::grpc::Incoming;
 use razz_dealer::keyfile;
-use razz_dealer::lab::players;
 use razz_dealer::store::Store;
 use razz_dealer::store::postgres::{PostgresSettings, PostgresStore};
 use razz_dealer::world::World;
+use sqlx::{Connection, PgConnection};
 use tempfile::TempDir;
-use tokio::net::TcpListener;
-use tokio::sync::oneshot;
-use tokio::task::JoinHandle;
 
+use crate::command::{Serve, command, run};
 use crate::database::Database;
-use crate::process::command::{Serve, command, run};
+use crate::scene::{Scene, decks};
 
 /// A database, and the key file of its dealers.
 pub struct Fleet {
@@ -62,26 +61,19 @@ impl Fleet {
     }
 
     /// Starts a dealer inside the test. It deals the decks of this seed.
-    pub async fn member(&self, seed: u64) -> Member {
+    pub async fn member(&self, seed: u64) -> Scene {
         self.member_by(PostgresSettings::new(&self.database.dealer()), seed).await
     }
 
     /// Like [`Fleet::member`], with these settings for the store.
-    pub async fn member_by(&self, settings: PostgresSettings, seed: u64) -> Member {
+    pub async fn member_by(&self, settings: PostgresSettings, seed: u64) -> Scene {
         let store = Arc::new(PostgresStore::open(settings).await.expect("a store"));
         let key = keyfile::load(&self.path("razz.key")).expect("a key file").expect("a key");
-        let decks = Decks::Scripted(Arc::new(move |_, hand| Some(players::deck(seed, hand))));
-        let dealer = Arc::new(Dealer::new(Arc::clone(&store) as Arc<dyn Store>, World::system(), key, decks));
-        let listener = TcpListener::bind("127.0.0.1:0").await.expect("a port");
-        let addr = listener.local_addr().expect("a port");
-        let (stop, stopped) = oneshot::channel::<()>();
-        let until = async move { drop(stopped.await) };
-        let server = tokio::spawn(grpc::serve(listener, Arc::clone(&dealer), until));
-        let client = Client::connect(addr).await.expect("it listens");
-        Member { store, dealer, client, stop, server }
+        let dealer = Dealer::new(store.clone(), World::system(), key, decks(seed));
+        Scene::serve(store, Arc::new(dealer), Incoming::from).await
     }
 
-    pub async fn members(&self, count: usize, seed: u64) -> Vec<Member> {
+    pub async fn members(&self, count: usize, seed: u64) -> Vec<Scene> {
         let mut members = Vec::new();
         for _ in 0..count {
             members.push(self.member(seed).await);
@@ -104,31 +96,30 @@ impl Fleet {
     }
 }
 
-/// A dealer with its own store and its own server.
-pub struct Member {
-    pub store: Arc<PostgresStore>,
-    pub dealer: Arc<Dealer>,
-    pub client: Client,
-    stop: oneshot::Sender<()>,
-    server: JoinHandle<anyhow::Result<()>>,
-}
-
-impl Member {
-    pub async fn shut_down(self) {
-        drop(self.client);
-        // If the server has ended by itself, its result says why.
-        let _ = self.stop.send(());
-        self.server.await.expect("joined").expect("a clean end");
-        self.store.close().await;
-    }
-}
-
-pub fn clients(members: &[Member]) -> Vec<Client> {
+pub fn clients(members: &[Scene]) -> Vec<Client> {
     members.iter().map(|member| member.client.clone()).collect()
 }
 
-pub async fn shut_down(members: Vec<Member>) {
+pub async fn shut_down(members: Vec<Scene>) {
     for member in members {
-        member.shut_down().await;
+        member.stop().await;
     }
+}
+
+/// How often two sessions of this database have waited for each other. A session reports its counts when it ends, so
+/// all dealers must have ended.
+pub async fn deadlocks(fleet: &Fleet) -> i64 {
+    let mut conn = PgConnection::connect(&fleet.database.owner()).await.expect("the server");
+    let sql = "SELECT deadlocks, xact_commit FROM pg_stat_database WHERE datname = current_database()";
+    let mut counts = (0, 0);
+    for _ in 0..100 {
+        counts = sqlx::query_as::<_, (i64, i64)>(sql).fetch_one(&mut conn).await.expect("the counts");
+        if counts.1 > 200 {
+            break;
+        }
+        tokio::time::sleep(Duration::from_millis(100)).await;
+    }
+    assert!(counts.1 > 200, "the server has counted {counts:?}");
+    conn.close().await.expect("closed");
+    counts.0
 }

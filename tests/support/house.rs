@@ -3,8 +3,10 @@
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU32, Ordering};
 
+use razz_dealer::audit;
 use razz_dealer::dealer::{
-    Dealer, DealerError, Decks, HandAnswer, RequestContext, RequestId, TableAnswer, TableChanged, TableRequest,
+    Dealer, DealerError, Decks, HandAnswer, RequestContext, RequestId, TableAnswer, TableChanged, TablePlace,
+    TableRequest, TableWatch,
 };
 use razz_dealer::engine::{
     Action, Chips, HouseRules, PlayerId, Preset, Seat, Settings, Stakes, TableCommand, TableSettings, Viewer,
@@ -18,8 +20,10 @@ use razz_dealer::store::postgres::{PostgresSettings, PostgresStore};
 use razz_dealer::store::sqlite::SqliteStore;
 use razz_dealer::world::World;
 use tempfile::TempDir;
+use tokio::task::JoinHandle;
 
-use crate::database::Database;
+use crate::command::Serve;
+use crate::fleet::Fleet;
 
 pub const TABLE: TableId = TableId([3; 16]);
 
@@ -28,7 +32,7 @@ static ASKED: AtomicU32 = AtomicU32::new(0);
 /// The database of a test. It is kept until the test ends.
 pub enum Ground {
     File(TempDir),
-    Server(Database),
+    Server(Fleet),
 }
 
 impl Ground {
@@ -37,14 +41,14 @@ impl Ground {
     }
 
     pub async fn server() -> Ground {
-        Ground::Server(Database::fresh().await)
+        Ground::Server(Fleet::fresh().await)
     }
 
     /// Opens the store as a dealer does.
     pub async fn store(&self) -> Arc<dyn Store> {
         match self {
             Ground::File(folder) => Arc::new(SqliteStore::open(&folder.path().join("x.db")).await.expect("a store")),
-            Ground::Server(database) => database.store().await,
+            Ground::Server(fleet) => fleet.database.store().await,
         }
     }
 
@@ -52,10 +56,34 @@ impl Ground {
     pub async fn owner_store(&self) -> Arc<dyn Store> {
         match self {
             Ground::File(_) => self.store().await,
-            Ground::Server(database) => {
-                let settings = PostgresSettings::new(&database.owner());
+            Ground::Server(fleet) => {
+                let settings = PostgresSettings::new(&fleet.database.owner());
                 Arc::new(PostgresStore::open(settings).await.expect("a store"))
             }
+        }
+    }
+
+    /// Starts a service over this database, as a process.
+    pub fn serve(&self) -> Serve {
+        match self {
+            Ground::File(folder) => Serve::start(&folder.path().join("x.db")),
+            Ground::Server(fleet) => fleet.serve(),
+        }
+    }
+
+    /// Checks that all records and chips agree.
+    pub async fn reconcile(&self) {
+        let store = self.store().await;
+        let reconciled = audit::reconcile(&*store, None, &mut |_| {}).await.expect("reconciled");
+        assert_eq!(reconciled.findings, []);
+        store.close().await;
+    }
+
+    /// The URL with which the service connects.
+    pub fn dealer_url(&self) -> String {
+        match self {
+            Ground::File(_) => format!("sqlite:{}", self.url()),
+            Ground::Server(fleet) => fleet.database.dealer(),
         }
     }
 
@@ -63,7 +91,7 @@ impl Ground {
     pub fn url(&self) -> String {
         match self {
             Ground::File(folder) => folder.path().join("x.db").display().to_string(),
-            Ground::Server(database) => database.owner(),
+            Ground::Server(fleet) => fleet.database.owner(),
         }
     }
 }
@@ -142,6 +170,7 @@ pub struct House {
     pub store: Arc<dyn Store>,
     pub dealer: Arc<Dealer>,
     pub bots: Bots,
+    feeder: Option<JoinHandle<()>>,
 }
 
 impl House {
@@ -151,7 +180,7 @@ impl House {
 
     pub fn with(store: Arc<dyn Store>, keys: impl Into<SealingKeys>, decks: Decks) -> House {
         let dealer = Arc::new(Dealer::new(Arc::clone(&store), World::system(), keys, decks));
-        House { store, dealer, bots: Bots::new(7) }
+        House { store, dealer, bots: Bots::new(7), feeder: None }
     }
 
     /// The table, with players in seats 1 to `players`, 500 each.
@@ -244,7 +273,22 @@ impl House {
         records.iter().map(|stored| TableRecord::decode(&stored.record.bytes).expect("a record")).collect()
     }
 
+    /// Starts the task that feeds watchers, as a service does.
+    pub fn feeding(self) -> House {
+        House { feeder: Some(tokio::spawn(Arc::clone(&self.dealer).feed_watchers())), ..self }
+    }
+
+    /// Watches the table. Updates come only if the house is [`House::feeding`].
+    pub async fn watch(&self, viewer: &Viewer, from: Option<TablePlace>) -> TableWatch {
+        self.dealer.watch_table(TABLE, viewer, from).await.expect("a stream")
+    }
+
     pub async fn close(self) {
+        if let Some(feeder) = self.feeder {
+            feeder.abort();
+            // The task holds the dealer until it has ended.
+            let _ = feeder.await;
+        }
         drop(self.dealer);
         self.store.close().await;
     }

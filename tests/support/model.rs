@@ -22,7 +22,7 @@ use crate::house::AN_HOUR;
 
 /// A table with its latest hand and the wallets of its players, as the store should have them.
 #[derive(Clone)]
-pub struct Scene {
+pub struct Model {
     pub id: TableId,
     pub table: Table,
     pub tip: Tip,
@@ -34,7 +34,7 @@ pub struct Scene {
 }
 
 /// Makes a command with this request id.
-pub type Make = fn(&Scene, &str) -> Commit;
+pub type Make = fn(&Model, &str) -> Commit;
 
 /// The latest hand of a table.
 #[derive(Clone, Copy)]
@@ -87,41 +87,41 @@ pub fn transfer(wallet: &PlayedWallet, request: &RequestKey, amount: Chips, kind
     NewTransfer { previous: wallet.tip.hash, record, transfer, request: request.clone() }
 }
 
-impl Scene {
+impl Model {
     /// A table that is not created yet. Its number is at the start of its id, and in the ids of its players.
-    pub async fn new(store: &dyn Store, number: u16) -> Scene {
+    pub async fn new(store: &dyn Store, number: u16) -> Model {
         let mut id = [7; 16];
         id[..2].copy_from_slice(&number.to_be_bytes());
         let (epoch, _) = store.wallet(&player(HOUSE)).await.expect("a wallet");
         let (id, table) = (TableId(id), Table::new(settings(), Micros(World::system().now())));
         let key = SealingKey::new([1; 32]);
-        Scene { id, table, tip: Tip::default(), hand: None, wallets: BTreeMap::new(), key, epoch }
+        Model { id, table, tip: Tip::default(), hand: None, wallets: BTreeMap::new(), key, epoch }
     }
 
     /// A table with players in the first seats, who have brought these chips.
-    pub async fn seated(store: &dyn Store, number: u16, stacks: &[i64]) -> Scene {
-        let mut scene = Scene::new(store, number).await;
-        scene.commit(store, scene.create("create")).await.expect("created");
+    pub async fn seated(store: &dyn Store, number: u16, stacks: &[i64]) -> Model {
+        let mut model = Model::new(store, number).await;
+        model.commit(store, model.create("create")).await.expect("created");
         for (seat_number, &stack) in (1..).zip(stacks) {
-            scene.commit(store, scene.deposit(seat_number, "deposit", stack)).await.expect("deposited");
-            let take = scene.take_seat(seat_number, &format!("sit {seat_number}"), stack);
-            scene.commit(store, take).await.expect("seated");
+            model.commit(store, model.deposit(seat_number, "deposit", stack)).await.expect("deposited");
+            let take = model.take_seat(seat_number, &format!("sit {seat_number}"), stack);
+            model.commit(store, take).await.expect("seated");
         }
-        scene
+        model
     }
 
     /// Two players in an open hand.
-    pub async fn dealt(store: &dyn Store, number: u16) -> Scene {
-        let mut scene = Scene::seated(store, number, &[1_000, 1_000]).await;
-        scene.commit(store, scene.deal("deal")).await.expect("dealt");
-        scene
+    pub async fn dealt(store: &dyn Store, number: u16) -> Model {
+        let mut model = Model::seated(store, number, &[1_000, 1_000]).await;
+        model.commit(store, model.deal("deal")).await.expect("dealt");
+        model
     }
 
     /// Two players in a hand that is played out, but not settled.
-    pub async fn played(store: &dyn Store, number: u16) -> Scene {
-        let mut scene = Scene::dealt(store, number).await;
-        scene.play(store).await;
-        scene
+    pub async fn played(store: &dyn Store, number: u16) -> Model {
+        let mut model = Model::dealt(store, number).await;
+        model.play(store).await;
+        model
     }
 
     /// Plays the open hand until only the settlement is left.
@@ -132,7 +132,7 @@ impl Scene {
         }
     }
 
-    /// Commits a command. If the store accepts it, the scene moves on too.
+    /// Commits a command. If the store accepts it, the model moves on too.
     pub async fn commit(&mut self, store: &dyn Store, commit: Commit) -> Result<(), StoreError> {
         store.commit(self.epoch, commit.clone()).await?;
         self.take(&commit);

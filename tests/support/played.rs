@@ -9,7 +9,10 @@ use razz_dealer::history::{EndedHand, KnownCards, of_hand};
 use razz_dealer::lab::players::Dice;
 use razz_dealer::ledger::{HandId, TableId};
 
-use crate::laws::world;
+use crate::world;
+
+/// The seed of the random hands that are exported as PHH.
+pub const SEED: u64 = 1301;
 
 /// When the first hand begins: 17 December 2026, 14:05:03 in UTC.
 const START: i64 = 1_797_516_303_000_000;
@@ -144,4 +147,9 @@ pub fn recorded(recorded: &RecordedHand, usual: Preset) -> Played {
         Some(Command::Act { seat, action, to: None })
     };
     play(table, recorded.deck.clone(), 0, next).expect("a settled hand")
+}
+
+/// How many random hands the service plays again, or `PokerKit` reads. `RAZZ_EXPORT_HANDS` sets both.
+pub fn hands(usual: usize) -> usize {
+    std::env::var("RAZZ_EXPORT_HANDS").ok().and_then(|text| text.parse().ok()).unwrap_or(usual)
 }

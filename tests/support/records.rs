@@ -9,7 +9,7 @@ use razz_dealer::pb;
 use razz_dealer::record::{HandRecord, Micros, Origin, Seq, TableRecord, WalletRecord};
 use razz_dealer::store::{Store, TransferQuery, TransfersOf};
 
-use crate::process::request::{Done, Request, hand_id, player_id, table_id};
+use crate::sixes::{Done, Request, hand_id, player_id, table_id};
 
 /// A record: the request that led to it, and what happened.
 pub type Said = (Origin, Happened);

@@ -1,51 +1,73 @@
-//! A running service with a table of three, and short helpers to call it.
+//! The scene of a service test: a dealer that is served inside the test, a client, and short helpers to call it.
 
+use std::net::SocketAddr;
 use std::sync::Arc;
 
 use razz_dealer::client::{Client, view_of};
-use razz_dealer::dealer::Decks;
+use razz_dealer::dealer::{Dealer, Decks};
 use razz_dealer::engine::View;
-use razz_dealer::lab::embedded::Embedded;
+use razz_dealer::fairness::SealingKey;
+use razz_dealer::grpc::{self, Incoming};
 use razz_dealer::lab::players::{Bots, deck};
 use razz_dealer::pb;
 use razz_dealer::store::Store;
 use razz_dealer::world::World;
+use tokio::net::TcpListener;
+use tokio::sync::oneshot;
+use tokio::task::JoinHandle;
 use tonic::transport::Channel;
 
-use super::State;
-use super::requests::{
+use crate::house::Ground;
+use crate::requests::{
     AN_HOUR, TABLE, act, add_chips, create, deal, deposit, get_hand, get_table, player, settings, settle, take_seat,
     update,
 };
 
-fn world() -> World {
-    World::scripted(1_750_000_000_000_000, 1000, 11)
-}
-
-fn decks() -> Decks {
-    Decks::Scripted(Arc::new(|_, hand| Some(deck(11, hand))))
+/// The decks of this seed.
+pub fn decks(seed: u64) -> Decks {
+    Decks::Scripted(Arc::new(move |_, hand| Some(deck(seed, hand))))
 }
 
 pub struct Scene {
-    service: Embedded,
+    pub store: Arc<dyn Store>,
+    pub dealer: Arc<Dealer>,
+    /// It has no token.
     pub client: Client,
     pub bots: Bots,
+    address: SocketAddr,
+    stop: oneshot::Sender<()>,
+    server: JoinHandle<anyhow::Result<()>>,
 }
 
 impl Scene {
-    /// A service without tables. Its decks come from seed 11.
+    /// A service without tables, over SQLite. Its time is scripted, and its decks come from seed 11.
     pub async fn start() -> Scene {
-        Scene::of(Embedded::start(world(), decks()).await.expect("a service")).await
+        // The store keeps its files open, so it can use them after they are deleted.
+        let store = Ground::file().store().await;
+        Scene::over(store).await
     }
 
     /// The same service on this store.
     pub async fn over(store: Arc<dyn Store>) -> Scene {
-        Scene::of(Embedded::start_with_store(store, world(), decks()).await.expect("a service")).await
+        let world = World::scripted(1_750_000_000_000_000, 1000, 11);
+        let key = SealingKey::new(world.random().expect("scripted"));
+        let dealer = Dealer::new(Arc::clone(&store), world, key, decks(11));
+        Scene::serve(store, Arc::new(dealer), Incoming::from).await
     }
 
-    async fn of(service: Embedded) -> Scene {
-        let client = Client::connect(service.addr()).await.expect("a client");
-        Scene { service, client, bots: Bots::new(11) }
+    /// Serves any dealer on a free port. `incoming` says how connections are accepted.
+    pub async fn serve(
+        store: Arc<dyn Store>,
+        dealer: Arc<Dealer>,
+        incoming: impl FnOnce(TcpListener) -> Incoming,
+    ) -> Scene {
+        let listener = TcpListener::bind("127.0.0.1:0").await.expect("a port");
+        let address = listener.local_addr().expect("an address");
+        let (stop, stopped) = oneshot::channel();
+        let until = async move { drop(stopped.await) };
+        let server = tokio::spawn(grpc::serve(incoming(listener), Arc::clone(&dealer), until));
+        let client = Client::connect(address).await.expect("a client");
+        Scene { store, dealer, client, bots: Bots::new(11), address, stop, server }
     }
 
     /// A service with a table of three. Each player has 200 at the table and 300 in the wallet. If hands are not paid
@@ -79,13 +101,13 @@ impl Scene {
     }
 
     /// Where it listens.
-    pub fn address(&self) -> String {
-        self.service.addr().to_string()
+    pub fn address(&self) -> SocketAddr {
+        self.address
     }
 
     /// A separate connection, for calls that the client does not offer.
     pub async fn channel(&self) -> Channel {
-        let channel = Channel::from_shared(format!("http://{}", self.service.addr())).expect("an address");
+        let channel = Channel::from_shared(format!("http://{}", self.address)).expect("an address");
         channel.connect().await.expect("connected")
     }
 
@@ -184,9 +206,18 @@ impl Scene {
         }
     }
 
-    pub async fn stop(self) {
+    /// Stops the server, and leaves the store open.
+    pub async fn stop_server(self) -> Arc<dyn Store> {
         drop(self.client);
-        self.service.shut_down().await.expect("stopped");
+        // If the server has ended by itself, its result says why.
+        let _ = self.stop.send(());
+        self.server.await.expect("joined").expect("a clean end");
+        self.store
+    }
+
+    /// Stops the server and closes the store.
+    pub async fn stop(self) {
+        self.stop_server().await.close().await;
     }
 }
 
@@ -202,4 +233,11 @@ pub fn seat(hand: &pb::Hand, number: i32) -> &pb::HandPlayer {
 pub fn down_cards(player: &pb::HandPlayer) -> Vec<String> {
     let down = player.cards.iter().enumerate().filter(|(place, _)| [0, 1, 6].contains(place));
     down.map(|(_, card)| card.clone()).collect()
+}
+
+/// Everything that a refused request must not change. The table has its latest hand in it.
+#[derive(Debug, PartialEq)]
+pub struct State {
+    pub table: Option<pb::Table>,
+    pub balances: Vec<i64>,
 }

@@ -2,6 +2,7 @@
 
 use razz_dealer::client::{Client, view_of};
 use razz_dealer::engine::{Action, PlayerId, View};
+use razz_dealer::lab::players::Bots;
 use razz_dealer::ledger::{HandId, TableId};
 use razz_dealer::pb::{self, Coded};
 use tonic::Status;
@@ -211,5 +212,61 @@ impl Sixes {
     /// The latest hand as this player sees it. Empty: as everybody sees it.
     pub async fn hand(&self, client: &mut Client, as_player: &str) -> Result<pb::Hand, Status> {
         Ok(self.shown(client, as_player).await?.hand.expect("a hand"))
+    }
+}
+
+/// Sends a request that must succeed.
+pub async fn sent(client: &mut Client, request: &Request) -> Done {
+    request.send(client).await.unwrap_or_else(|status| panic!("{request:?}: {status:?}"))
+}
+
+/// Voids the latest hand.
+pub async fn void(client: &mut Client, table: &Sixes) -> pb::Hand {
+    let hand_id = table.hand(client, "").await.expect("a hand").hand_id;
+    let void = pb::VoidHandRequest { request_id: format!("void {hand_id}"), hand_id, reason: "a test".to_owned() };
+    client.dealer.void_hand(void).await.expect("voided").into_inner().hand.expect("a hand")
+}
+
+/// An answer without the time at which a hand is paid by itself. Each dealer computes it from the age of the last
+/// record, so it differs a little.
+pub fn undated(mut done: Done) -> Done {
+    let in_table = done.table.as_mut().and_then(|table| table.hand.as_mut());
+    for hand in done.hand.iter_mut().chain(in_table) {
+        hand.settle_time = None;
+    }
+    done
+}
+
+/// What a repeat of this request is answered: all that the first answer showed, as it is now, [`undated`].
+pub async fn present(client: &mut Client, request: &Request, first: &Done) -> Done {
+    let as_player = if let Request::Act(act) = request { act.as_player.clone() } else { String::new() };
+    if let Some(pb::Hand { hand_id, .. }) = &first.hand {
+        let get = pb::GetHandRequest { hand_id: hand_id.clone(), as_player };
+        return undated(Done::hand(client.dealer.get_hand(get).await.expect("a hand").into_inner().hand));
+    }
+    let mut wallet = None;
+    if let Some(pb::Wallet { player_id, .. }) = &first.wallet {
+        let get = pb::GetWalletRequest { player_id: player_id.clone() };
+        wallet = client.wallets.get_wallet(get).await.expect("a wallet").into_inner().wallet;
+    }
+    let Some(pb::Table { table_id, .. }) = &first.table else { return Done::wallet(wallet) };
+    let get = pb::GetTableRequest { table_id: table_id.clone(), as_player };
+    undated(Done::table(client.tables.get_table(get).await.expect("a table").into_inner().table, wallet))
+}
+
+/// Creates the table and seats all players, through one dealer.
+pub async fn seated(client: &mut Client, table: &mut Sixes) {
+    for request in table.set_up() {
+        sent(client, &request).await;
+    }
+}
+
+/// The next request at a table that plays one hand after another. It is chosen from the public view of the last answer.
+pub fn next(table: &mut Sixes, bots: &mut Bots, last: &Done) -> Request {
+    let hand = last.hand.as_ref().expect("a hand");
+    match bots.choose(&read(hand)) {
+        Some((_, action)) => table.act(hand, action, ""),
+        None if hand.status() == pb::HandStatus::PlayedOut => table.settle(hand),
+        None => table.deal(hand.hand_number + 1),
     }
 }

@@ -5,9 +5,8 @@ use std::collections::BTreeMap;
 use razz_dealer::engine::{PlayerId, Preset, Viewer};
 use razz_dealer::history::{phh, pokerstars};
 use razz_dealer::ledger::{HandId, results};
-
-use super::play::{randoms, recorded};
-use crate::replay::scene::{SHOWDOWN, changed};
+use support::phh::{SHOWDOWN, changed};
+use support::played::{randoms, recorded};
 
 /// `SHOWDOWN` as the second player sees it, with a raise and a rake.
 const EXPECTED: &str = "\
@@ -50,8 +49,6 @@ p1 collected $0.21 from pot
 Total pot $0.22 | Rake $0.01
 Seat 1: p1 showed [Ac 2c 3c 4c 5d Tc Js] and won ($0.21) with Lo: 5,4,3,2,A
 Seat 2: p2 mucked [9h 9s Kd Qd Jd Td 8d]
-
-
 
 ";
 

@@ -2,7 +2,7 @@
 
 use razz_dealer::engine::{Card, Chips, Hand, Seat, Showing, Viewer};
 
-use super::scene::Scene;
+use super::runner::Runner;
 
 /// The end of a hand, as far as its players can see it.
 #[derive(Clone, PartialEq, Eq, Debug)]
@@ -16,7 +16,7 @@ pub struct Ending {
     seen: Vec<(Seat, Seat, Vec<Card>)>,
 }
 
-impl Scene {
+impl Runner {
     pub fn ending(&self) -> Ending {
         let hand = self.hand();
         let players: Vec<Seat> = hand.players().map(|(seat, _)| seat).collect();

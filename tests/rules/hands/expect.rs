@@ -7,56 +7,56 @@ use razz_dealer::engine::{
 };
 
 use super::ending::mucked;
-use super::scene::Scene;
+use super::runner::Runner;
 use super::words::{Words, card, quoted};
 
 /// Compares one statement with the table.
-pub fn check(scene: &mut Scene, statement: &str) -> Result<(), String> {
+pub fn check(runner: &mut Runner, statement: &str) -> Result<(), String> {
     let mut words = Words::of(statement);
     let keyword = words.next().unwrap_or_default();
     let rest = statement.get(keyword.len()..).unwrap_or_default().trim();
-    let hand = scene.hand();
+    let hand = runner.hand();
     match keyword {
-        "legal" => legal(scene, rest),
+        "legal" => legal(runner, rest),
         "turn" => same(&words.seats()?, &hand.waits_for().into_iter().collect()),
         "street" => same(&rest, &street(hand.street())),
-        "board" => board(scene, rest),
+        "board" => board(runner, rest),
         "common-card" if rest == "none" => same(&None, &hand.common()),
         "common-card" => same(&Some(card(rest)?), &hand.common()),
-        "dealt" => dealt(scene, words),
-        "cards-dealt" => same(&words.number()?, &u64::try_from(scene.dealt()).expect("at most 52")),
-        "pots" => pots(scene, rest),
+        "dealt" => dealt(runner, words),
+        "cards-dealt" => same(&words.number()?, &u64::try_from(runner.dealt()).expect("at most 52")),
+        "pots" => pots(runner, rest),
         "anted" => same(
             &words.pairs()?,
-            &fresh(scene, |event| match event {
+            &fresh(runner, |event| match event {
                 Event::AntePosted { seat, amount } => Some((*seat, *amount)),
                 _ => None,
             }),
         ),
         "returned" => same(
             &words.pairs()?,
-            &fresh(scene, |event| match event {
+            &fresh(runner, |event| match event {
                 Event::ExcessReturned { seat, amount } => Some((*seat, *amount)),
                 _ => None,
             }),
         ),
-        "no-event" => scene.fresh.none(),
+        "no-event" => runner.fresh.none(),
         "shown" => same(&words.seats()?, &hand.shown().collect()),
         "mucked" => same(&words.seats()?, &mucked(hand)),
         "words" => {
             let low = hand.shown_low(words.seat()?).ok_or("the hand was not shown")?;
             same(&quoted(rest)?.to_owned(), &low_in_words(low))
         }
-        "award" => award(scene, rest),
+        "award" => award(runner, rest),
         "raked" => same(&words.chips()?, &hand.rake_taken()),
-        "table-rake" => same(&words.chips()?, &scene.table().chips().rake),
-        "stacks" => same(&words.pairs()?, &scene.stacks()),
-        "plays-at" => plays_at(scene, words),
-        "preset" => same(&rest, &scene.table().settings().rules.preset.name()),
-        "result" => same(&quoted(rest)?.to_owned(), &scene.view(&Viewer::Public).result_in_words()),
-        "outcome" => outcome(scene, rest),
-        "sees" => sees(scene, words),
-        "says" => same(&quoted(rest)?.to_owned(), &scene.said),
+        "table-rake" => same(&words.chips()?, &runner.table().chips().rake),
+        "stacks" => same(&words.pairs()?, &runner.stacks()),
+        "plays-at" => plays_at(runner, words),
+        "preset" => same(&rest, &runner.table().settings().rules.preset.name()),
+        "result" => same(&quoted(rest)?.to_owned(), &runner.view(&Viewer::Public).result_in_words()),
+        "outcome" => outcome(runner, rest),
+        "sees" => sees(runner, words),
+        "says" => same(&quoted(rest)?.to_owned(), &runner.said),
         _ => Err(format!("`{keyword}` is no statement")),
     }
 }
@@ -66,8 +66,8 @@ fn same<T: PartialEq + Debug>(said: &T, found: &T) -> Result<(), String> {
 }
 
 /// The events of one kind that the latest order caused.
-fn fresh<T>(scene: &Scene, pick: impl Fn(&Event) -> Option<T>) -> Vec<T> {
-    scene.fresh.of_hand().iter().filter_map(pick).collect()
+fn fresh<T>(runner: &Runner, pick: impl Fn(&Event) -> Option<T>) -> Vec<T> {
+    runner.fresh.of_hand().iter().filter_map(pick).collect()
 }
 
 fn street(street: Street) -> &'static str {
@@ -75,8 +75,8 @@ fn street(street: Street) -> &'static str {
 }
 
 /// `3: fold, call 2, complete 10`, or `none`.
-fn legal(scene: &Scene, rest: &str) -> Result<(), String> {
-    let found = scene.hand().legal();
+fn legal(runner: &Runner, rest: &str) -> Result<(), String> {
+    let found = runner.hand().legal();
     let offers: Vec<Offer> = found.offers().collect();
     let (seat, said) = match rest.split_once(':') {
         Some((seat, said)) => (Some(Words::of(seat).seat()?), said.split(',').map(offer).collect::<Result<_, _>>()?),
@@ -102,22 +102,22 @@ fn offer(text: &str) -> Result<Offer, String> {
 }
 
 /// `1: 7c 3c`, the door card first.
-fn board(scene: &Scene, rest: &str) -> Result<(), String> {
+fn board(runner: &Runner, rest: &str) -> Result<(), String> {
     let (seat, cards) = rest.split_once(':').ok_or("a colon is missing after the seat")?;
-    let player = scene.hand().player(Words::of(seat).seat()?).ok_or("the seat is not dealt in")?;
+    let player = runner.hand().player(Words::of(seat).seat()?).ok_or("the seat is not dealt in")?;
     let said = cards.split_whitespace().map(card).collect::<Result<Vec<Card>, _>>()?;
     same(&said, &player.board().collect())
 }
 
 /// The seats to which the latest order dealt cards, one by one. `common` is the common card.
-fn dealt(scene: &Scene, mut words: Words<'_>) -> Result<(), String> {
+fn dealt(runner: &Runner, mut words: Words<'_>) -> Result<(), String> {
     let mut said = Vec::new();
     while words.peek().is_some() {
         said.push(if words.takes("common") { None } else { Some(words.seat()?) });
     }
     same(
         &said,
-        &fresh(scene, |event| match event {
+        &fresh(runner, |event| match event {
             Event::CardDealt { seat, .. } => Some(Some(*seat)),
             Event::CommonCardDealt { .. } => Some(None),
             _ => None,
@@ -126,19 +126,19 @@ fn dealt(scene: &Scene, mut words: Words<'_>) -> Result<(), String> {
 }
 
 /// `48 [1 2 3] 14 [1 3]`, the main pot first, or `none`.
-fn pots(scene: &Scene, rest: &str) -> Result<(), String> {
+fn pots(runner: &Runner, rest: &str) -> Result<(), String> {
     let mut said = Vec::new();
     for pot in rest.split_terminator(']').filter(|_| rest != "none") {
         let (amount, seats) = pot.split_once('[').ok_or("a pot's seats are missing")?;
         said.push((Words::of(amount).chips()?, Words::of(seats).seats()?));
     }
-    let found = scene.hand().pots();
+    let found = runner.hand().pots();
     same(&said, &found.iter().map(|pot| (pot.amount, pot.seats.iter().collect())).collect())
 }
 
 /// `main 48 rake 2: 2 gets 24, 3 gets 22`, or `side 1 14: 1 gets 14`: the next award. The first one made is checked
 /// first.
-fn award(scene: &mut Scene, rest: &str) -> Result<(), String> {
+fn award(runner: &mut Runner, rest: &str) -> Result<(), String> {
     let (pot, gets) = rest.split_once(':').ok_or("a colon is missing after the pot")?;
     let mut words = Words::of(pot);
     let number = match words.next() {
@@ -157,16 +157,16 @@ fn award(scene: &mut Scene, rest: &str) -> Result<(), String> {
         shares.push((seat, words.chips()?));
         words.end()?;
     }
-    let awards = scene.hand().awards();
-    let found = awards.get(scene.awards_named).ok_or_else(|| format!("there are {} awards", awards.len()))?;
+    let awards = runner.hand().awards();
+    let found = awards.get(runner.awards_named).ok_or_else(|| format!("there are {} awards", awards.len()))?;
     let found = (u64::from(found.pot), found.amount, found.rake, found.shares.clone());
-    scene.awards_named += 1;
+    runner.awards_named += 1;
     same(&(number, amount, rake, shares), &found)
 }
 
 /// `ante 1 bring-in 2 bets 10 20`: the settings of the next hand.
-fn plays_at(scene: &Scene, mut words: Words<'_>) -> Result<(), String> {
-    let stakes = scene.table().settings().stakes;
+fn plays_at(runner: &Runner, mut words: Words<'_>) -> Result<(), String> {
+    let stakes = runner.table().settings().stakes;
     words.word("ante")?;
     same(&words.chips()?, &stakes.ante())?;
     words.word("bring-in")?;
@@ -178,8 +178,8 @@ fn plays_at(scene: &Scene, mut words: Words<'_>) -> Result<(), String> {
 }
 
 /// `playing`, `played-out`, `settled` or `voided "reason"`.
-fn outcome(scene: &Scene, rest: &str) -> Result<(), String> {
-    let found = match scene.view(&Viewer::Public).status {
+fn outcome(runner: &Runner, rest: &str) -> Result<(), String> {
+    let found = match runner.view(&Viewer::Public).status {
         Status::Settled => "settled".to_owned(),
         Status::Voided(reason) => format!("voided \"{reason}\""),
         Status::PlayedOut => "played-out".to_owned(),
@@ -190,11 +190,11 @@ fn outcome(scene: &Scene, rest: &str) -> Result<(), String> {
 
 /// `2 of 3: 4h 6h Qh`: the down cards of seat 3 that the player in seat 2 sees. The viewer may also be `public` or
 /// `stranger`. `nothing` means no cards, `sealed` that they come sealed to the viewer's key.
-fn sees(scene: &Scene, mut words: Words<'_>) -> Result<(), String> {
+fn sees(runner: &Runner, mut words: Words<'_>) -> Result<(), String> {
     let viewer = match words.peek() {
         Some("public") => Viewer::Public,
         Some("stranger") => Viewer::Player(PlayerId::new("stranger").expect("a player id")),
-        _ => Viewer::Player(scene.player_at(words.seat()?)),
+        _ => Viewer::Player(runner.player_at(words.seat()?)),
     };
     if !matches!(&viewer, Viewer::Player(player) if player.as_str() != "stranger") {
         words.next();
@@ -205,8 +205,8 @@ fn sees(scene: &Scene, mut words: Words<'_>) -> Result<(), String> {
     let sealed = words.takes("sealed");
     let said = if words.takes("nothing") { Vec::new() } else { words.cards()?.into_iter().flatten().collect() };
     words.end()?;
-    same(&sealed, &matches!(scene.hand().sight(&viewer, owner), Sight::Sealed(_)))?;
-    let view = scene.view(&viewer);
+    same(&sealed, &matches!(runner.hand().sight(&viewer, owner), Sight::Sealed(_)))?;
+    let view = runner.view(&viewer);
     let seat = view.seats.iter().find(|view| view.seat == owner).ok_or("the seat is not dealt in")?;
     same(&said, &seat.down)
 }

@@ -53,7 +53,7 @@ mod expect;
 mod order;
 mod refusal;
 mod rules;
-mod scene;
+mod runner;
 mod script;
 mod settings;
 mod stock;
@@ -63,7 +63,7 @@ mod words;
 use script::{Played, Script};
 
 fn all_scripts() -> Vec<Script> {
-    let folder = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/hands");
+    let folder = support::root().join("tests/hands");
     let entries = std::fs::read_dir(&folder).expect("tests/hands is there");
     let mut paths: Vec<_> = entries.map(|entry| entry.expect("its entries can be read").path()).collect();
     paths.sort();

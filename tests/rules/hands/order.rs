@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use razz_dealer::engine::{Action, CardKey, Chips, Command, PlayerId, Seat, TableCommand};
 
-use super::scene::Scene;
+use super::runner::Runner;
 use super::settings::settings;
 use super::words::{Words, quoted};
 
@@ -50,11 +50,11 @@ impl From<String> for NoOrder {
 }
 
 /// The orders of a statement: one for each seat that it names, or a single one if it names none.
-pub fn parse(scene: &Scene, text: &str) -> Result<Vec<Order>, NoOrder> {
+pub fn parse(runner: &Runner, text: &str) -> Result<Vec<Order>, NoOrder> {
     if text.starts_with(|first: char| first.is_ascii_digit()) {
         return Ok(actions(text)?);
     }
-    if let Some(settings) = settings(scene, text)? {
+    if let Some(settings) = settings(runner, text)? {
         return Ok(vec![Order::Table(TableCommand::ChangeSettings(settings))]);
     }
     let mut words = Words::of(text);
@@ -76,18 +76,18 @@ pub fn parse(scene: &Scene, text: &str) -> Result<Vec<Order>, NoOrder> {
             Order::End { hand: hand(&mut rest)?, command }
         }
         "add-chips" => {
-            let player = scene.player_at(words.seat()?);
+            let player = runner.player_at(words.seat()?);
             Order::Table(TableCommand::AddChips { player, chips: words.chips()? })
         }
-        "leave" => Order::Table(TableCommand::LeaveSeat { player: scene.player_at(words.seat()?), after_hand: false }),
+        "leave" => Order::Table(TableCommand::LeaveSeat { player: runner.player_at(words.seat()?), after_hand: false }),
         "leave-after" => {
-            Order::Table(TableCommand::LeaveSeat { player: scene.player_at(words.seat()?), after_hand: true })
+            Order::Table(TableCommand::LeaveSeat { player: runner.player_at(words.seat()?), after_hand: true })
         }
         "restart-clock" => Order::End { hand: None, command: Command::RestartClock },
-        "sit-out" => sit_out(scene, words.seat()?, true),
-        "sit-in" => sit_out(scene, words.seat()?, false),
+        "sit-out" => sit_out(runner, words.seat()?, true),
+        "sit-in" => sit_out(runner, words.seat()?, false),
         "card-key" => {
-            let player = scene.player_at(words.seat()?);
+            let player = runner.player_at(words.seat()?);
             Order::Table(TableCommand::SetCardKey { player, card_key: card_key(&mut words)? })
         }
         "collect-rake" => Order::Table(TableCommand::CollectRake),
@@ -104,8 +104,8 @@ fn hand(words: &mut Words<'_>) -> Result<Option<u64>, String> {
     Ok(hand)
 }
 
-fn sit_out(scene: &Scene, seat: Seat, sitting_out: bool) -> Order {
-    Order::Table(TableCommand::SetSittingOut { player: scene.player_at(seat), sitting_out })
+fn sit_out(runner: &Runner, seat: Seat, sitting_out: bool) -> Order {
+    Order::Table(TableCommand::SetSittingOut { player: runner.player_at(seat), sitting_out })
 }
 
 /// `7` stands for the key of 32 such bytes. `none` takes the key away.

@@ -46,7 +46,7 @@ impl Fresh {
 }
 
 /// The table and the state of the script.
-pub struct Scene {
+pub struct Runner {
     pub(super) table: Table,
     now: Micros,
     stock: Stock,
@@ -67,14 +67,14 @@ pub struct Scene {
     pub(super) still_open: bool,
 }
 
-impl Scene {
-    pub fn new(flip: Option<Flip>) -> Scene {
+impl Runner {
+    pub fn new(flip: Option<Flip>) -> Runner {
         let chips = |units| Chips::new(units).expect("a small amount");
         let stakes = Stakes::new(chips(1), chips(2), chips(10)).expect("valid stakes");
         // An hour: hands wait to be settled.
         let settings = Settings { settle_after_ms: 3_600_000, ..Settings::new(stakes, Preset::Pokerstars.rules()) };
         let now = Micros(1_750_000_000_000_000);
-        Scene {
+        Runner {
             table: Table::new(settings, now),
             now,
             stock: Stock::new(),

@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 
 use super::ending::Ending;
-use super::scene::{Flip, Scene};
+use super::runner::{Flip, Runner};
 
 /// A script.
 pub struct Script {
@@ -74,12 +74,12 @@ impl Script {
     fn run(&self, flip: Option<Flip>) -> Result<Played, String> {
         let value = flip.as_ref().map(|flip| flip.value.clone()).unwrap_or_default();
         let run = if value.is_empty() { String::new() } else { format!(" (under {value})") };
-        let mut scene = Scene::new(flip);
+        let mut runner = Runner::new(flip);
         for (line, statement) in &self.statements {
-            scene.run(statement).map_err(|problem| format!("{}:{line}: {problem}{run}", self.name))?;
+            runner.run(statement).map_err(|problem| format!("{}:{line}: {problem}{run}", self.name))?;
         }
-        scene.close().map_err(|problem| format!("{}:{}: {problem}{run}", self.name, self.end))?;
-        Ok(Played { value, ending: scene.ending(), refusals: scene.refusals })
+        runner.close().map_err(|problem| format!("{}:{}: {problem}{run}", self.name, self.end))?;
+        Ok(Played { value, ending: runner.ending(), refusals: runner.refusals })
     }
 }
 

@@ -4,12 +4,12 @@ use razz_dealer::engine::{HouseRules, Preset, Stakes, TableSettings};
 
 use super::order::NoOrder;
 use super::rules;
-use super::scene::Scene;
+use super::runner::Runner;
 use super::words::Words;
 
 /// The settings of the table after this statement. `None` if it is about something else.
-pub fn settings(scene: &Scene, text: &str) -> Result<Option<TableSettings>, NoOrder> {
-    let mut settings = scene.table().state().settings.clone();
+pub fn settings(runner: &Runner, text: &str) -> Result<Option<TableSettings>, NoOrder> {
+    let mut settings = runner.table().state().settings.clone();
     let mut words = Words::of(text);
     let hand = &mut settings.hand;
     match words.next().unwrap_or_default() {
@@ -22,7 +22,7 @@ pub fn settings(scene: &Scene, text: &str) -> Result<Option<TableSettings>, NoOr
             let rake = rules::rake(&mut words)?;
             hand.rules.rake = Some(rake.map_err(|error| NoOrder::Invalid(error.clone(), error))?);
         }
-        "stakes" => hand.stakes = stakes(scene, &mut words)?,
+        "stakes" => hand.stakes = stakes(runner, &mut words)?,
         "settle-at-once" => hand.settle_after_ms = 0,
         "open-decks" => hand.open_decks = true,
         "clock" => hand.clock.time_to_act_ms = millis(&mut words)?,
@@ -54,10 +54,10 @@ pub fn preset(words: &mut Words<'_>) -> Result<Preset, String> {
 }
 
 /// `ante 1 bring-in 2 small-bet 10`; an omitted amount is the preset's share of the small bet.
-fn stakes(scene: &Scene, words: &mut Words<'_>) -> Result<Stakes, NoOrder> {
+fn stakes(runner: &Runner, words: &mut Words<'_>) -> Result<Stakes, NoOrder> {
     let ante = if words.takes("ante") { Some(words.chips()?) } else { None };
     let bring_in = if words.takes("bring-in") { Some(words.chips()?) } else { None };
     words.word("small-bet")?;
-    Stakes::with_shares(Some(scene.shares()), ante, bring_in, words.chips()?)
+    Stakes::with_shares(Some(runner.shares()), ante, bring_in, words.chips()?)
         .map_err(|error| NoOrder::Invalid(format!("{error:?}"), error.to_string()))
 }

@@ -3,9 +3,9 @@
 use razz_dealer::engine::{Action, Chips, Event, Outcome, Seat, TableChips, TableCommand, Viewer};
 
 use super::order::Order;
-use super::scene::Scene;
+use super::runner::Runner;
 
-impl Scene {
+impl Runner {
     /// Before its end, a hand changes no chips of the table. At its end each player gets what the view shows.
     pub(super) fn only_an_ending_moves_chips(&self, before: &TableChips) -> Result<(), String> {
         let (hand, after) = (self.hand(), self.table.chips());

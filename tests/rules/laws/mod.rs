@@ -29,7 +29,6 @@ mod story;
 mod tally;
 mod views;
 mod walk;
-pub mod world;
 
 use std::sync::atomic::{AtomicU64, Ordering};
 

@@ -1,10 +1,10 @@
 //! Requests to the table during a hand. None of them changes the hand (R4), nor the chips of others.
 
 use razz_dealer::engine::{Rejection, Seat, TableCommand, TableEvent, View, Viewer};
+use support::world::{self, NOW, chips, player};
 
 use super::reference::units;
 use super::walk::{Game, Play};
-use super::world::{self, NOW, chips, player};
 
 /// Sends one random request to the table.
 pub fn around_the_hand(game: &mut Game, play: &mut Play) {

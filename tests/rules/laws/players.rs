@@ -8,8 +8,7 @@ use razz_dealer::engine::{
     Stakes, View, Viewer, decide,
 };
 use razz_dealer::lab::players::{self, Bots, Dice};
-
-use super::world::{chips, player};
+use support::world::{chips, player};
 
 fn opening(count: u64, stack: u64, rules: Preset) -> Arc<Opening> {
     let dealt_in =

@@ -4,10 +4,10 @@ use std::sync::Arc;
 
 use razz_dealer::engine::{Chips, Event, Hand, Opening, Table, TableEvent};
 use razz_dealer::lab::players::Dice;
+use support::world::NOW;
 
 use super::reference::{Next, Reference};
 use super::walk::{Play, event_of};
-use super::world::NOW;
 
 /// A replayed table takes over each hand at once, and then what happened during the hand. It ends as the table that was
 /// played at, with the same chips.

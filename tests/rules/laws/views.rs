@@ -4,10 +4,10 @@ use razz_dealer::engine::{
     Card, Deck, Event, Hand, Low, MuckedHands, Outcome, PlayerId, Seat, SeatView, View, Viewer, decide, low_in_words,
 };
 use razz_dealer::lab::players::Dice;
+use support::world::player;
 
 use super::reference::Chair;
 use super::walk::Play;
-use super::world::player;
 
 /// Checks that every view shows exactly the cards that its viewer may see. If `thorough`, the text of each view is
 /// searched for hidden cards too.

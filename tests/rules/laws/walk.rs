@@ -8,10 +8,10 @@ use razz_dealer::engine::{
     Rejection, Seat, Table, TableEvent, decide,
 };
 use razz_dealer::lab::players::Dice;
+use support::world::{self, Temper};
 
 use super::reference::{Next, Reference, units};
 use super::tally::Tally;
-use super::world::{self, Temper};
 use super::{grid, noise, replay, scale, story, views};
 
 /// The seed of all random tables.

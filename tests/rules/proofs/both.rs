@@ -16,7 +16,7 @@ use serde_json::json;
 use super::file::{Bound, hex};
 use super::tamper::{below, tamper};
 use super::{OF, clients, text, vectors, word};
-use crate::process::command::run;
+use crate::run;
 
 /// Runs the verifier in Python: its exit code, and all that it prints.
 fn python(args: &[&str]) -> (Option<i32>, String) {

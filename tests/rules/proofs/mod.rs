@@ -8,7 +8,7 @@ mod tamper;
 
 use std::collections::BTreeSet;
 use std::fs;
-use std::path::{Path, PathBuf};
+use std::path::PathBuf;
 
 use razz_dealer::cli::verify::{Verdict, judge};
 use razz_dealer::engine::{Card, Deck};
@@ -21,7 +21,7 @@ use file::{Bound, exactly, hex};
 const OF: HandRef = HandRef([7; 16]);
 
 fn clients() -> PathBuf {
-    Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/clients")
+    support::root().join("tests/clients")
 }
 
 fn vectors() -> Value {
@@ -204,7 +204,7 @@ fn no_leaf_is_met_twice() {
 #[test]
 fn every_tag_has_one_use() {
     let mut tags = Vec::new();
-    let mut folders = vec![Path::new(env!("CARGO_MANIFEST_DIR")).join("src")];
+    let mut folders = vec![support::root().join("src")];
     while let Some(folder) = folders.pop() {
         for entry in fs::read_dir(folder).expect("a folder") {
             let path = entry.expect("an entry").path();

@@ -6,7 +6,7 @@ use razz_dealer::lab::shuffles::{Law, cards, numbered_seed, svg};
 use razz_dealer::world::World;
 
 use super::{report, unshuffled};
-use crate::process::command::run;
+use crate::run;
 
 const SHUFFLES: &str = "100000";
 

@@ -5,12 +5,12 @@ use std::pin::Pin;
 use prost::Message;
 use razz_dealer::client::{Client, reason};
 use razz_dealer::pb;
+use support::requests::fresh;
+use support::scene::Scene;
 use tonic::Status;
 use tonic_types::StatusExt;
 
 use super::promise::{Promise, is_named_by};
-use super::requests::fresh;
-use super::scene::Scene;
 
 /// The whole answer as text, or the status.
 pub type Answer = Result<String, Status>;
@@ -31,9 +31,9 @@ macro_rules! change {
             request.request_id = id;
             let answer =
                 async move { client.$service.$rpc(request).await.map(|answer| format!("{:?}", answer.get_ref())) };
-            Box::pin(answer) as $crate::service::calls::Answering
+            Box::pin(answer) as $crate::api::calls::Answering
         };
-        $crate::service::calls::Call { name: stringify!($rpc), send: Box::new(send) }
+        $crate::api::calls::Call { name: stringify!($rpc), send: Box::new(send) }
     }};
 }
 pub(super) use change;
@@ -46,9 +46,9 @@ macro_rules! read {
             let request = request.clone();
             let answer =
                 async move { client.$service.$rpc(request).await.map(|answer| format!("{:?}", answer.get_ref())) };
-            Box::pin(answer) as $crate::service::calls::Answering
+            Box::pin(answer) as $crate::api::calls::Answering
         };
-        $crate::service::calls::Call { name: stringify!($rpc), send: Box::new(send) }
+        $crate::api::calls::Call { name: stringify!($rpc), send: Box::new(send) }
     }};
 }
 pub(super) use read;
@@ -72,7 +72,7 @@ pub struct Refusal {
 /// `refusal!("REASON" { "fact": value, ... }, "word", ...)`.
 macro_rules! refusal {
     ($reason:literal $({ $($name:literal: $value:expr),* })? $(, $words:expr)*) => {
-        $crate::service::calls::Refusal {
+        $crate::api::calls::Refusal {
             reason: $reason,
             facts: vec![$($(($name, $value.to_string())),*)?],
             fields: Vec::new(),

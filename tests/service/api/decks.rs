@@ -1,10 +1,10 @@
 //! Refusals about decks that are opened and proofs, a row each.
 
 use razz_dealer::pb;
+use support::requests::{card_proofs, close_table, open_deck, player};
+use support::scene::Scene;
 
 use super::calls::{change, check_all, refusal, wrong};
-use super::requests::{card_proofs, close_table, open_deck, player};
-use super::scene::Scene;
 
 #[tokio::test]
 async fn decks_and_proofs_out_of_place() {

@@ -1,14 +1,6 @@
-//! The API over a real socket: what every client finds there, what a repeated request does, and who sees which cards.
-//! What is refused, and how, is tested in `service`.
+//! What every client finds at the socket: health checks and reflection.
 
-pub mod raw;
-mod repeats;
-pub mod requests;
-pub mod scene;
-mod viewers;
-
-use razz_dealer::pb;
-use scene::Scene;
+use support::scene::Scene;
 use tonic_health::pb::health_client::HealthClient;
 use tonic_health::pb::{HealthCheckRequest, health_check_response::ServingStatus};
 
@@ -104,11 +96,4 @@ fn tokio_stream<T: Send + Unpin + 'static>(item: T) -> impl tonic::IntoStreaming
         }
     }
     Once(Some(item))
-}
-
-/// Everything that a refused request must not change. The table has its latest hand in it.
-#[derive(Debug, PartialEq)]
-pub struct State {
-    pub table: Option<pb::Table>,
-    pub balances: Vec<i64>,
 }

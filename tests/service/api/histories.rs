@@ -1,11 +1,11 @@
 //! Past hands: each history says the same as its hand, whoever looks, and the lists add up.
 
 use razz_dealer::pb::{self, GameEventType as Type};
+use support::requests::{OTHER, TABLE, create, player, settings, take_seat, void};
+use support::scene::{Scene, seat};
 
 use super::calls::{read, refusal, wrong};
 use super::money::raked;
-use super::requests::{OTHER, TABLE, create, player, settings, take_seat, void};
-use super::scene::{Scene, seat};
 
 async fn history(s: &mut Scene, hand_id: &str, as_player: &str) -> pb::GetHandHistoryResponse {
     let (hand_id, as_player) = (hand_id.to_owned(), as_player.to_owned());

@@ -2,13 +2,13 @@
 
 use razz_dealer::engine::Action;
 use razz_dealer::pb;
-
-use super::calls::{Call, change, check_all, read, refusal, wrong};
-use super::requests::{
+use support::requests::{
     OTHER, TABLE, act, add_chips, card_proofs, close_table, collect_rake, create, deal, deposit, get_hand, get_table,
     leave_seat, open_deck, set_card_key, settings, settle, sit_in, sit_out, take_seat, update, void, withdraw,
 };
-use super::scene::Scene;
+use support::scene::Scene;
+
+use super::calls::{Call, change, check_all, read, refusal, wrong};
 
 /// Every changing call that names a table.
 fn changing_table(id: &str) -> Vec<Call> {

@@ -7,13 +7,13 @@ use std::time::Duration;
 use razz_dealer::pb;
 use razz_dealer::store::Store;
 use razz_dealer::store::sqlite::SqliteStore;
+use support::database::Database;
+use support::faults::{Fault, Faulty};
+use support::requests::fresh;
+use support::scene::Scene;
 
 use super::calls::change;
 use super::repeats::{Calls, all_calls};
-use super::requests::fresh;
-use super::scene::Scene;
-use crate::database::Database;
-use crate::faults::{Fault, Faulty};
 
 /// An answer without ids, times and hashes, which are never the same twice.
 fn plain(answer: &str) -> String {

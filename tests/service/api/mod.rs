@@ -3,19 +3,21 @@
 
 pub mod calls;
 mod decks;
+mod discovery;
 mod histories;
 mod ids;
 mod lost;
 mod money;
 mod pages;
 mod promise;
+mod readers;
 mod reasons;
 mod refusals;
+mod repeat_answers;
 mod repeats;
 mod seats;
 mod settings;
 mod turns;
+mod viewers;
 mod views;
 mod wire;
-
-use super::contract::{raw, requests, scene};

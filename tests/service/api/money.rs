@@ -4,11 +4,11 @@ use std::sync::Arc;
 
 use razz_dealer::pb;
 use razz_dealer::store::postgres::{PostgresSettings, PostgresStore};
+use support::database::Database;
+use support::requests::{TABLE, collect_rake, deal, deposit, leave_seat, sit_in, sit_out, withdraw};
+use support::scene::Scene;
 
 use super::calls::{change, check_all, refusal};
-use super::requests::{TABLE, collect_rake, deal, deposit, leave_seat, sit_in, sit_out, withdraw};
-use super::scene::Scene;
-use crate::database::Database;
 
 fn seats(hand: &pb::Hand) -> Vec<i32> {
     hand.players.iter().map(|seat| seat.seat).collect()

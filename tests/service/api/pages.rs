@@ -4,11 +4,11 @@ use std::collections::BTreeSet;
 use std::time::Duration;
 
 use razz_dealer::pb;
+use support::requests::{TABLE, collect_rake, create, deposit, fresh, leave_seat, player, settings, take_seat};
+use support::scene::Scene;
 
 use super::calls::change;
 use super::money::raked;
-use super::requests::{TABLE, collect_rake, create, deposit, fresh, leave_seat, player, settings, take_seat};
-use super::scene::Scene;
 
 #[tokio::test]
 async fn every_table_is_listed_once() {

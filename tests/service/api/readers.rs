@@ -13,11 +13,10 @@ use razz_dealer::ledger::TableId;
 use razz_dealer::pb;
 use razz_dealer::store::{LobbyFilter, Store, StoreError};
 use razz_dealer::world::World;
+use support::faults::{Fault, Faulty};
+use support::house::{Ground, House, TABLE, act, chips, context, key, player, seat, settings, viewer};
+use support::on_both;
 use tokio::task::JoinSet;
-
-use crate::faults::{Fault, Faulty};
-use crate::house::{Ground, House, TABLE, act, chips, context, key, player, seat, settings, viewer};
-use crate::on_both;
 
 /// A house whose store can have this fault at a commit.
 async fn house(ground: &Ground, fault: Fault) -> (Arc<House>, Arc<Faulty>) {

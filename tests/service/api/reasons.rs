@@ -8,14 +8,14 @@ use razz_dealer::engine::Action;
 use razz_dealer::lab::embedded::Embedded;
 use razz_dealer::pb;
 use razz_dealer::world::World;
-
-use super::calls::{Call, Refusal, change, check_all, read, refusal, wrong};
-use super::promise;
-use super::requests::{
+use support::requests::{
     AN_HOUR, OTHER, TABLE, act, add_chips, close_table, create, deal, deposit, get_hand, get_table, leave_seat, player,
     settings, settle, sit_out, take_seat, void, withdraw,
 };
-use super::scene::{Scene, seat};
+use support::scene::{Scene, seat};
+
+use super::calls::{Call, Refusal, change, check_all, read, refusal, wrong};
+use super::promise;
 use super::wire;
 
 /// These need a stream, a fault of the database, an archive, a lost key or another role. They have tests of their own.

@@ -3,14 +3,14 @@
 
 use razz_dealer::engine::Action;
 use razz_dealer::pb;
-
-use super::calls::{change, check_all, refusal, wrong};
-use super::requests::{
+use support::house::Ground;
+use support::requests::{
     act, add_chips, close_table, deal, deposit, fresh, leave_seat, player, set_card_key, settings, settle, sit_in,
     sit_out, take_seat, update, void, withdraw,
 };
-use super::scene::Scene;
-use crate::house::Ground;
+use support::scene::Scene;
+
+use super::calls::{change, check_all, refusal, wrong};
 
 #[tokio::test]
 async fn a_hand_that_is_over() {
@@ -99,7 +99,7 @@ async fn seats_and_wallets() {
     s.stop().await;
 }
 
-crate::on_both!(the_most_that_a_wallet_and_a_table_hold);
+support::on_both!(the_most_that_a_wallet_and_a_table_hold);
 
 /// A wallet and a table can hold exactly 10^15 chips, but not one unit more.
 async fn the_most_that_a_wallet_and_a_table_hold(ground: &Ground) {

@@ -2,9 +2,8 @@
 
 use razz_dealer::client::reason;
 use razz_dealer::pb;
-
-use super::requests::{AN_HOUR, TABLE, add_chips, deal, deposit, player, sit_in, sit_out, take_seat, update, void};
-use super::scene::Scene;
+use support::requests::{AN_HOUR, TABLE, add_chips, deal, deposit, player, sit_in, sit_out, take_seat, update, void};
+use support::scene::Scene;
 
 #[tokio::test]
 async fn a_repeat_changes_nothing_and_gets_the_present_state() {

@@ -6,15 +6,15 @@ use std::sync::Arc;
 
 use razz_dealer::fairness::CardSecret;
 use razz_dealer::pb;
-
-use super::calls::{Call, change, read, refusal};
-use super::money::raked;
-use super::requests::{
+use support::faults::Faulty;
+use support::requests::{
     AN_HOUR, TABLE, add_chips, close_table, collect_rake, create, deal, deposit, fresh, get_hand, get_table,
     leave_seat, open_deck, player, set_card_key, settings, settle, sit_in, sit_out, take_seat, update, void, withdraw,
 };
-use super::scene::{Scene, down_cards};
-use crate::faults::Faulty;
+use support::scene::{Scene, down_cards};
+
+use super::calls::{Call, change, read, refusal};
+use super::money::raked;
 
 /// How many copies of each call are sent at once.
 const COPIES: usize = 8;

@@ -1,10 +1,10 @@
 //! Who may sit down where, and with how much.
 
 use razz_dealer::pb;
+use support::requests::{TABLE, add_chips, leave_seat, player, settings, take_seat, update};
+use support::scene::Scene;
 
 use super::calls::{change, check_all, refusal, wrong};
-use super::requests::{TABLE, add_chips, leave_seat, player, settings, take_seat, update};
-use super::scene::Scene;
 
 fn anywhere(number: i32, buy_in: i64) -> pb::TakeSeatRequest {
     pb::TakeSeatRequest { seat: 0, ..take_seat(number, buy_in) }

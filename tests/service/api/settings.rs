@@ -1,11 +1,11 @@
 //! The settings of a table: what is wrong is named field by field, and only what a mask names is changed.
 
 use razz_dealer::pb;
+use support::requests::{AN_HOUR, OTHER, STAKES, create, get_table, preset, settings, update};
+use support::scene::Scene;
 use tonic_types::StatusExt;
 
 use super::calls::{Call, Refusal, change, check_all, refusal, wrong};
-use super::requests::{AN_HOUR, OTHER, STAKES, create, get_table, preset, settings, update};
-use super::scene::Scene;
 
 type Change = fn(&mut pb::TableSettings);
 

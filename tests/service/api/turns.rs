@@ -2,10 +2,10 @@
 
 use razz_dealer::engine::Action;
 use razz_dealer::pb;
+use support::requests::{act, fresh, player};
+use support::scene::{Scene, seat};
 
 use super::calls::{change, check_all, refusal};
-use super::requests::{act, fresh, player};
-use super::scene::{Scene, seat};
 
 /// Players 1 to 3, and one who is not in the hand, try every action at every turn of a hand.
 #[tokio::test]

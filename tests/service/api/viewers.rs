@@ -4,9 +4,8 @@
 use razz_dealer::engine::Card;
 use razz_dealer::lab::players::deck;
 use razz_dealer::pb;
-
-use super::requests::{add_chips, player, void};
-use super::scene::{Scene, down_cards, seat};
+use support::requests::{add_chips, player, void};
+use support::scene::{Scene, down_cards, seat};
 
 /// The first two down cards of a seat, from the deck that the scene deals (R9). Three players are dealt in, so the
 /// cards are at positions seat - 1 and seat + 2.

@@ -4,9 +4,8 @@
 use razz_dealer::engine::Action;
 use razz_dealer::lab::players::deck;
 use razz_dealer::pb;
-
-use super::requests::{TABLE, act, get_table, leave_seat, player, take_seat};
-use super::scene::{Scene, down_cards, seat};
+use support::requests::{TABLE, act, get_table, leave_seat, player, take_seat};
+use support::scene::{Scene, down_cards, seat};
 
 /// Everybody, three players, and a player who is not in the hand.
 const VIEWERS: [Option<i32>; 5] = [None, Some(1), Some(2), Some(3), Some(4)];

@@ -12,15 +12,15 @@ use razz_dealer::pb;
 use razz_dealer::store::Store;
 use razz_dealer::store::sqlite::SqliteStore;
 use razz_dealer::world::World;
+use support::codec::Raw;
+use support::requests::{TABLE, create, deal, deposit, fresh, get_table, player, settings, take_seat};
+use support::scene::Scene;
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tonic::codegen::http::uri::PathAndQuery;
 use tonic::transport::Channel;
 use tonic::{Code, Status};
 
 use super::calls::{Answering, Call, Refusal, change, refusal};
-use super::raw::Raw;
-use super::requests::{TABLE, create, deal, deposit, fresh, get_table, player, settings, take_seat};
-use super::scene::Scene;
 
 const PATHS: [&str; 24] = [
     "DealerService/Deal",

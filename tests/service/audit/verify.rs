@@ -6,29 +6,8 @@ use razz_dealer::audit::{NotWhole, Whole, verify_table};
 use razz_dealer::ledger::TableId;
 use razz_dealer::store::Store;
 use razz_dealer::store::sqlite::SqliteStore;
-use sqlx::{AssertSqlSafe, Connection, Executor, SqliteConnection};
-
-use crate::store_contract::scene::Scene;
-
-/// Changes a file in plain SQL. Its owner can first take away all that would refuse the change.
-pub async fn tamper(path: &Path, changes: &str) {
-    let options = sqlx::sqlite::SqliteConnectOptions::new().filename(path).foreign_keys(false);
-    let options = options.synchronous(sqlx::sqlite::SqliteSynchronous::Off);
-    let mut connection = SqliteConnection::connect_with(&options).await.expect("the file");
-    let guards: Vec<(String, String)> = sqlx::query_as("SELECT name, sql FROM sqlite_schema WHERE type = 'trigger'")
-        .fetch_all(&mut connection)
-        .await
-        .expect("names");
-    for (guard, _) in &guards {
-        connection.execute(AssertSqlSafe(format!("DROP TRIGGER {guard}"))).await.expect("no guard");
-    }
-    let changes = format!("PRAGMA ignore_check_constraints = ON; {changes}");
-    connection.execute(AssertSqlSafe(changes)).await.expect("the change");
-    for (_, guard) in guards {
-        connection.execute(AssertSqlSafe(guard)).await.expect("the guard again");
-    }
-    connection.close().await.expect("closed");
-}
+use support::database::tamper;
+use support::model::Model;
 
 async fn verified(path: &Path, table: TableId) -> Result<Whole, NotWhole> {
     let store = SqliteStore::open(path).await.expect("a store");
@@ -42,11 +21,11 @@ async fn a_table_is_whole_until_something_is_changed() {
     let folder = tempfile::tempdir().expect("a folder");
     let path = folder.path().join("x.db");
     let store = SqliteStore::open(&path).await.expect("a store");
-    let mut scene = Scene::played(&store, 1).await;
-    scene.commit(&store, scene.settle("settle")).await.expect("settled");
+    let mut model = Model::played(&store, 1).await;
+    model.commit(&store, model.settle("settle")).await.expect("settled");
     store.close().await;
-    let (hash, table) = (scene.hand.expect("a hand").tip.hash, scene.id);
-    let records = scene.tip.seq.0 + scene.hand.expect("a hand").tip.seq.0;
+    let (hash, table) = (model.hand.expect("a hand").tip.hash, model.id);
+    let records = model.tip.seq.0 + model.hand.expect("a hand").tip.seq.0;
     let whole = Whole { records, hands: 1, hash };
     assert_eq!(verified(&path, table).await, Ok(whole));
 
@@ -57,7 +36,7 @@ async fn a_table_is_whole_until_something_is_changed() {
     tamper(&path, "UPDATE hand_records SET hash = zeroblob(32) WHERE seq = 2").await;
     let Err(NotWhole::Found(finding)) = verified(&path, table).await else { panic!("nothing was found") };
     assert_eq!(finding.seq().map(|seq| seq.0), Some(2), "{finding}");
-    assert_eq!(finding.hand(), scene.hand.map(|hand| hand.id), "{finding}");
+    assert_eq!(finding.hand(), model.hand.map(|hand| hand.id), "{finding}");
 }
 
 #[tokio::test]

@@ -6,8 +6,7 @@ use razz_dealer::dealer::{Dealer, DealerError, Decks, TableRequest};
 use razz_dealer::engine::{DeckOrigin, Event, TableCommand, Viewer};
 use razz_dealer::record::HandRecord;
 use razz_dealer::world::World;
-
-use crate::house::{Ground, TABLE, chips, context, key, player, seat, settings};
+use support::house::{Ground, TABLE, chips, context, key, player, seat, settings};
 
 #[tokio::test]
 async fn no_hand_without_entropy() {

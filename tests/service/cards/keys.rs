@@ -8,10 +8,10 @@ use razz_dealer::dealer::{DealerError, Decks, TableRequest};
 use razz_dealer::fairness::{SealingKeys, seal};
 use razz_dealer::pb;
 use razz_dealer::store::{SealedDeck, Store, StoreError, StoredDeck};
-
-use crate::house::{Ground, House, TABLE, act, context, key, settings, viewer};
-use crate::on_both;
-use crate::process::command::{Ended, Serve, command, run};
+use support::command::{Ended, Serve, command, run};
+use support::fleet::Fleet;
+use support::house::{Ground, House, TABLE, act, context, key, settings, viewer};
+use support::on_both;
 
 on_both!(
     a_hand_needs_its_own_key,
@@ -94,7 +94,7 @@ async fn rewrapped_decks_need_the_old_key_no_more(ground: &Ground) {
         &format!("4 decks were not changed, the first is that of table {TABLE} hand "),
     );
     let both = format!("{new}:{old}");
-    if let Ground::Server(database) = ground {
+    if let Ground::Server(Fleet { database, .. }) = ground {
         // The dealer's role may not change a deck.
         ended(&["rewrap", "--database", &database.dealer(), "--key-file", &both], 2, "permission denied");
     }
@@ -188,7 +188,7 @@ async fn a_retired_key_seals_nothing(ground: &Ground) {
     house.deal().await;
     house.close().await;
     // A service whose first key is retired does not start.
-    let url = if let Ground::Server(database) = ground { database.dealer() } else { url };
+    let url = if let Ground::Server(fleet) = ground { fleet.database.dealer() } else { url };
     let refused = run(&["serve", "--listen", "127.0.0.1:0", "--database", &url, "--key-file", &old]);
     assert_eq!(refused.code, Some(2), "{}", refused.err);
     assert!(refused.err.contains(&id) && refused.err.contains("was retired"), "{}", refused.err);
@@ -224,7 +224,7 @@ async fn a_service_lists_loaded_missing_and_retired_keys(ground: &Ground) {
     let mut expected = [4, 3, 2, 1].map(listed);
     expected[2..].sort_by(|one, other| one.key_id.cmp(&other.key_id));
 
-    let url = if let Ground::Server(database) = ground { database.dealer() } else { url };
+    let url = if let Ground::Server(fleet) = ground { fleet.database.dealer() } else { url };
     let args = ["serve", "--listen", "127.0.0.1:0", "--database", &url, "--key-file", &own, "--log-json"];
     let serve = Serve::spawn(command(&args));
     let mut client = serve.client().await;

@@ -2,7 +2,7 @@
 //! program that shares no code with this crate can open the same sealed texts.
 
 use std::fs;
-use std::path::{Path, PathBuf};
+use std::path::PathBuf;
 use std::process::Command;
 
 use base64::Engine;
@@ -14,18 +14,17 @@ use razz_dealer::fairness::{
 use razz_dealer::lab::players::deck;
 use razz_dealer::pb;
 use serde_json::{Value, json};
+use support::command::run;
+use support::requests::{OTHER, card_proofs, player, set_card_key};
+use support::scene::{Scene, down_cards, seat};
 use tonic::Code;
 use uuid::Uuid;
 use zeroize::Zeroizing;
 
-use crate::contract::requests::{OTHER, card_proofs, player, set_card_key};
-use crate::contract::scene::{Scene, down_cards, seat};
-use crate::process::command::run;
-
 const OF: HandRef = HandRef([7; 16]);
 
 fn clients() -> PathBuf {
-    Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/clients")
+    support::root().join("tests/clients")
 }
 
 fn python(args: &[&str]) -> (Option<i32>, String) {

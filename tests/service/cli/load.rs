@@ -5,8 +5,8 @@ use std::path::Path;
 use std::thread;
 use std::time::Duration;
 
-use crate::journal::{self, Records};
-use crate::process::command::{Running, Serve, command, run};
+use support::command::{Running, Serve, command, run};
+use support::journal::{self, Records};
 
 /// Runs `load`, which must end with exit code 0, and reads its report.
 fn report(args: &[&str]) -> serde_json::Value {

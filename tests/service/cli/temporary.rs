@@ -5,10 +5,9 @@ use std::path::Path;
 use std::thread;
 use std::time::Duration;
 
+use support::command::{Running, command};
+use support::phh::STOLEN;
 use tempfile::TempDir;
-
-use crate::process::command::{Running, command};
-use crate::replay::scene::STOLEN;
 
 /// The signals, and the exit code that each must lead to. Nothing can act on SIGKILL, so it has none.
 const SIGNALS: &[(&str, Option<i32>)] = &[("INT", Some(130)), ("TERM", Some(143)), ("KILL", None)];

@@ -5,15 +5,13 @@ use std::sync::{LazyLock, Mutex, PoisonError};
 use razz_dealer::client::reason;
 use razz_dealer::grpc::ROLES;
 use razz_dealer::pb;
+use support::codec::Raw;
+use support::requests::HAND;
+use support::scene::{Scene, State};
 use tokio::runtime::Runtime;
 use tonic::codegen::http::uri::PathAndQuery;
 use tonic::transport::Channel;
 use tonic::{Code, Request, Status};
-
-use super::super::contract::State;
-use super::super::contract::raw::Raw;
-use super::super::contract::requests::HAND;
-use super::super::contract::scene::Scene;
 
 /// A service with a table and a hand in play.
 struct Running {

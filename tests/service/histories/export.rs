@@ -10,11 +10,10 @@ use razz_dealer::lab::players::Bots;
 use razz_dealer::pb::{self, ExportFormat};
 use razz_dealer::store::{HandEnd, HandQuery};
 use razz_dealer::world::World;
-
-use crate::house::{Ground, House, chips, context, key, player, settings, viewer};
-use crate::on_both;
-use crate::process::command::run;
-use crate::process::request::{AT_ONCE, Sixes, read};
+use support::command::run;
+use support::house::{Ground, House, chips, context, key, player, settings, viewer};
+use support::on_both;
+use support::sixes::{AT_ONCE, Sixes, read};
 
 /// The numbers of all hands that an export tells.
 async fn told(house: &House, export: &mut Export) -> Vec<u64> {

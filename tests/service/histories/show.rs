@@ -3,18 +3,17 @@
 use razz_dealer::engine::{TableCommand, Viewer};
 use razz_dealer::lab::players::deck;
 use razz_dealer::pb;
-
-use crate::contract::requests::{TABLE, player};
-use crate::contract::scene::Scene;
-use crate::house::{self, Ground, House, settings};
-use crate::process::command::run;
+use support::command::run;
+use support::house::{self, Ground, House, settings};
+use support::requests::{TABLE, player};
+use support::scene::Scene;
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_hand_is_told_street_by_street() {
     let mut s = Scene::seated(pb::RulesPreset::Pokerstars, true).await;
     let hand = s.deal().await;
     let id = s.play_out(hand).await.hand_id;
-    let address = s.address();
+    let address = s.address().to_string();
     let shown =
         tokio::task::spawn_blocking(move || run(&["show", &id, "--connect", &address, "--as-player", &player(1)]));
     let shown = shown.await.expect("it ends");

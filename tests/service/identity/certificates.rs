@@ -4,7 +4,7 @@ use std::process::Command;
 
 use razz_dealer::identity::{Caller, Role};
 
-use super::scene::now;
+use super::guarded::now;
 
 /// A certificate for a day, with these alternative names.
 fn certificate(names: &str) -> Vec<u8> {

@@ -4,8 +4,7 @@ use std::fs;
 use std::os::unix::fs::PermissionsExt;
 
 use serde_json::Value;
-
-use crate::process::command::{Running, Serve, command, run};
+use support::command::{Running, Serve, command, run};
 
 #[test]
 fn an_operator_issues_tokens_and_serves_everybody_who_has_one() {

@@ -2,28 +2,26 @@
 
 use std::fs;
 use std::net::SocketAddr;
+use std::ops::Deref;
 use std::path::PathBuf;
 use std::sync::Arc;
 
 use razz_dealer::client::{Address, Client};
-use razz_dealer::dealer::{Dealer, Decks};
+use razz_dealer::dealer::Decks;
 use razz_dealer::engine::Micros;
 use razz_dealer::fairness::SealingKey;
-use razz_dealer::grpc::{self, Callers, Incoming};
+use razz_dealer::grpc::{Callers, Incoming};
 use razz_dealer::identity::{Caller, Role, SigningKey, TokenRules};
 use razz_dealer::pb;
-use razz_dealer::store::Store;
 use razz_dealer::store::sqlite::SqliteStore;
 use razz_dealer::world::World;
 use serde_json::json;
+use support::house::House;
+use support::scene::Scene;
 use tempfile::TempDir;
-use tokio::net::TcpListener;
-use tokio::sync::oneshot;
-use tokio::task::JoinHandle;
-use tonic::transport::Channel;
 use zeroize::Zeroizing;
 
-pub const TABLE: &str = "0198c0de-0000-7000-8000-0000000000aa";
+pub use support::requests::TABLE;
 
 /// What the tokens of the service must say.
 pub fn rules() -> TokenRules {
@@ -46,37 +44,31 @@ pub fn token(key: &SigningKey, roles: &[Role], name: &str, seconds: i64) -> Stri
     key.issue(&caller, &rules(), Micros(now())).expect("a token")
 }
 
-pub struct Scene {
-    pub folder: TempDir,
-    pub store: Arc<dyn Store>,
-    pub dealer: Arc<Dealer>,
-    address: SocketAddr,
-    stop: oneshot::Sender<()>,
-    server: JoinHandle<anyhow::Result<()>>,
+/// A scene whose service asks for tokens.
+pub struct Guarded {
+    scene: Scene,
+    folder: TempDir,
 }
 
-impl Scene {
+impl Deref for Guarded {
+    type Target = Scene;
+
+    fn deref(&self) -> &Scene {
+        &self.scene
+    }
+}
+
+impl Guarded {
     /// A service that knows the key 1.
-    pub async fn start() -> Scene {
+    pub async fn start() -> Guarded {
         let folder = tempfile::tempdir().expect("a folder");
-        let store: Arc<dyn Store> = Arc::new(SqliteStore::open(&folder.path().join("x.db")).await.expect("a store"));
-        let keys = SealingKey::new([5; 32]);
-        let dealer = Arc::new(Dealer::new(Arc::clone(&store), World::system(), keys, Decks::OsEntropy));
-        let listener = TcpListener::bind("127.0.0.1:0").await.expect("a port");
-        let address = listener.local_addr().expect("an address");
+        let store = Arc::new(SqliteStore::open(&folder.path().join("x.db")).await.expect("a store"));
+        let house = House::with(store, SealingKey::new([5; 32]), Decks::OsEntropy);
         let path = folder.path().join("keys.json");
         fs::write(&path, json!({ "keys": [key(1).public()] }).to_string()).expect("written");
         let callers = Callers::with_tokens(&path, rules(), World::system()).expect("keys");
-        let incoming = Incoming::from(listener).with_callers(callers);
-        let (stop, stopped) = oneshot::channel();
-        let server = tokio::spawn(grpc::serve(incoming, Arc::clone(&dealer), async {
-            let _ = stopped.await;
-        }));
-        Scene { folder, store, dealer, address, stop, server }
-    }
-
-    pub fn address(&self) -> SocketAddr {
-        self.address
+        let incoming = |listener| Incoming::from(listener).with_callers(callers);
+        Guarded { scene: Scene::serve(house.store, house.dealer, incoming).await, folder }
     }
 
     /// The key set that the service reads.
@@ -91,7 +83,7 @@ impl Scene {
 
     /// A client with this token.
     pub async fn client_with(&self, token: &str) -> Client {
-        self.client_at(self.address, token).await
+        self.client_at(self.address(), token).await
     }
 
     /// The same through a proxy.
@@ -100,15 +92,6 @@ impl Scene {
         let (_, path) = file.keep().expect("it stays");
         fs::write(&path, token).expect("written");
         Client::connect(Address::from(address).with_token(Some(path))).await.expect("a client")
-    }
-
-    /// A connection without a token.
-    pub async fn channel(&self) -> Channel {
-        Channel::from_shared(format!("http://{}", self.address))
-            .expect("an address")
-            .connect()
-            .await
-            .expect("connected")
     }
 
     /// Deals a hand to the players ann and bob, and returns it as everybody sees it.
@@ -137,8 +120,7 @@ impl Scene {
 
     /// Stops the service. Its files stay until the folder is dropped.
     pub async fn stop(self) -> TempDir {
-        self.stop.send(()).expect("it runs");
-        self.server.await.expect("it ended").expect("it stopped");
+        self.scene.stop_server().await;
         self.folder
     }
 }

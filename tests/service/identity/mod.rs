@@ -2,12 +2,10 @@
 
 mod certificates;
 mod commands;
+mod guarded;
 mod own;
 mod presence;
 mod requests;
 mod roles;
-mod scene;
 mod streams;
 mod tokens;
-
-use super::contract::raw;

@@ -4,10 +4,10 @@ use razz_dealer::client::{Client, reason};
 use razz_dealer::identity::Role;
 use razz_dealer::pb;
 
-use super::scene::{Scene, TABLE};
+use super::guarded::{Guarded, TABLE};
 
 /// Ann and bob play a hand to its end, because only then it is exported. Returns its id.
-async fn played(scene: &Scene) -> String {
+async fn played(scene: &Guarded) -> String {
     let mut hand = scene.deal().await;
     let mut lobby = scene.client(&[Role::Platform], "lobby").await;
     while let Some(turn) = hand.turn {
@@ -40,7 +40,7 @@ async fn found(client: &mut Client, filter: Option<pb::HandFilter>) -> (usize, i
 
 #[tokio::test]
 async fn a_player_sees_own_hands_only() {
-    let scene = Scene::start().await;
+    let scene = Guarded::start().await;
     let get = pb::GetHandHistoryRequest { hand_id: played(&scene).await, as_player: String::new() };
     let mut ann = scene.client(&[Role::Player], "ann").await;
     let mut cat = scene.client(&[Role::Player], "cat").await;
@@ -58,7 +58,7 @@ async fn a_player_sees_own_hands_only() {
 
 #[tokio::test]
 async fn a_player_sees_own_transfers_only() {
-    let scene = Scene::start().await;
+    let scene = Guarded::start().await;
     scene.deal().await;
     // Ann and bob each have a deposit and a buy-in.
     for (player, table, count) in [("ann", "", 2), ("ann", TABLE, 1), ("cat", "", 0), ("cat", TABLE, 0)] {

@@ -7,13 +7,13 @@ use razz_dealer::dealer::RequestContext;
 use razz_dealer::engine::{TableCommand, Viewer};
 use razz_dealer::identity::Role;
 use razz_dealer::pb;
+use support::house::{AN_HOUR, context, seat};
+use support::relay::Relay;
+use support::sixes::{millis, player_id, table_id};
 use tokio::time::timeout;
 use tonic::Streaming;
 
-use super::scene::{Scene, TABLE, key, token};
-use crate::house::{AN_HOUR, context, seat};
-use crate::outage::relay::Relay;
-use crate::process::request::{millis, player_id, table_id};
+use super::guarded::{Guarded, TABLE, key, token};
 
 type Updates = Streaming<pb::WatchTableResponse>;
 
@@ -41,7 +41,7 @@ async fn expect(updates: &mut Updates, expected: &[&str]) {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn r38_a_player_is_connected_while_they_watch() {
-    let scene = Scene::start().await;
+    let scene = Guarded::start().await;
     scene.deal().await;
     let mut platform = scene.client(&[Role::Platform], "lobby").await;
     let hour = millis(AN_HOUR);

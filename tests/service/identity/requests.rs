@@ -7,7 +7,7 @@ use razz_dealer::pb;
 use razz_dealer::record::{HandRecord, Seq, TableRecord};
 use uuid::Uuid;
 
-use super::scene::{Scene, TABLE};
+use super::guarded::{Guarded, TABLE};
 
 fn bytes(id: &str) -> [u8; 16] {
     Uuid::parse_str(id).expect("an id").into_bytes()
@@ -17,7 +17,7 @@ fn bytes(id: &str) -> [u8; 16] {
 /// has their own ids, also a player whose name is that of a platform.
 #[tokio::test]
 async fn request_ids_count_for_all_platforms_and_for_each_player() {
-    let scene = Scene::start().await;
+    let scene = Guarded::start().await;
     let hand = scene.deal().await;
     let turn = hand.turn.as_ref().expect("a turn");
     let act = pb::ActRequest {

@@ -8,12 +8,12 @@ use razz_dealer::client::reason;
 use razz_dealer::grpc::ROLES;
 use razz_dealer::identity::Role;
 use razz_dealer::pb;
+use support::codec::Raw;
 use tonic::Request;
 use tonic::codegen::http::uri::PathAndQuery;
 use tonic::transport::Channel;
 
-use super::raw::Raw;
-use super::scene::{Scene, TABLE, key, token};
+use super::guarded::{Guarded, TABLE, key, token};
 
 const PACKAGE: &str = "razz.dealer.v1";
 /// An id that no table and no hand has.
@@ -38,7 +38,7 @@ fn methods() -> BTreeMap<String, MessageDescriptor> {
 fn promised(name: &str) -> Vec<Role> {
     let (service, method) = name.split_once('/').expect("a service");
     let file = service.trim_end_matches("Service").to_lowercase();
-    let path = format!("{}/proto/razz/dealer/v1/{file}_service.proto", env!("CARGO_MANIFEST_DIR"));
+    let path = format!("{}/proto/razz/dealer/v1/{file}_service.proto", support::root().display());
     let text = std::fs::read_to_string(&path).expect(&path);
     let (before, _) = text.split_once(&format!("rpc {method}(")).expect("the method");
     let (_, callers) = before.rsplit_once("// Callers: ").expect("a comment");
@@ -119,7 +119,7 @@ fn is_allowed(name: &str, role: Role, names_player: bool, is_own: bool, is_platf
 /// exist, so nobody can find out which ones exist.
 #[tokio::test(flavor = "multi_thread")]
 async fn every_method_with_every_role_about_oneself_and_others() {
-    let scene = Scene::start().await;
+    let scene = Guarded::start().await;
     let hand = scene.deal().await.hand_id;
     let channel = scene.channel().await;
     let tokens = Role::ALL.map(|(role, word)| {
@@ -150,7 +150,7 @@ async fn every_method_with_every_role_about_oneself_and_others() {
 /// Nobody but an operator gets at the rake, and an operator gets at nothing else.
 #[tokio::test]
 async fn the_wallet_of_the_house_belongs_to_the_operator() {
-    let scene = Scene::start().await;
+    let scene = Guarded::start().await;
     scene.deal().await;
     for (role, player, expected) in [
         (Role::Cashier, "ann", ""),

@@ -7,16 +7,16 @@ use prost::bytes::{Buf, Bytes, BytesMut};
 use razz_dealer::client::reason;
 use razz_dealer::identity::Role;
 use razz_dealer::pb;
+use support::http2::{Raw, framed};
 
-use super::scene::{Scene, TABLE, key, token};
-use crate::network::raw::{Raw, framed};
+use super::guarded::{Guarded, TABLE, key, token};
 
 const WATCH: &str = "razz.dealer.v1.WatchService/WatchTable";
 
 /// The stream ends with the token. With a new one, it goes on where it has ended.
 #[tokio::test(flavor = "multi_thread")]
 async fn a_stream_ends_when_its_token_expires() {
-    let scene = Scene::start().await;
+    let scene = Guarded::start().await;
     scene.deal().await;
     let mut ask = pb::WatchTableRequest { table_id: TABLE.to_owned(), ..pb::WatchTableRequest::default() };
     let mut client = scene.client_with(&token(&key(1), &[Role::Player], "ann", 3)).await;
@@ -54,7 +54,7 @@ async fn a_stream_ends_when_its_token_expires() {
 /// Who reads slowly gets no more than others. Nothing that happens after the end of the token is sent.
 #[tokio::test(flavor = "multi_thread")]
 async fn a_stream_that_nobody_reads_ends_with_its_token_too() {
-    let scene = Scene::start().await;
+    let scene = Guarded::start().await;
     scene.deal().await;
     for window in [0, 20] {
         let mut raw = Raw::connect(scene.address(), window).await;
@@ -94,7 +94,7 @@ async fn a_stream_that_nobody_reads_ends_with_its_token_too() {
 /// Who takes long to ask gets no more than others.
 #[tokio::test(flavor = "multi_thread")]
 async fn the_time_of_a_token_runs_before_the_request_is_complete() {
-    let scene = Scene::start().await;
+    let scene = Guarded::start().await;
     scene.deal().await;
     let mut raw = Raw::connect(scene.address(), 100_000).await;
     let bearer = format!("Bearer {}", token(&key(1), &[Role::Player], "ann", 6));

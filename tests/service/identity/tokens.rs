@@ -15,7 +15,7 @@ use ring::{digest, hmac};
 use serde_json::{Value, json};
 use tonic::Status;
 
-use super::scene::{Scene, key, now, rules, token};
+use super::guarded::{Guarded, key, now, rules, token};
 
 fn base64(bytes: impl AsRef<[u8]>) -> String {
     URL_SAFE_NO_PAD.encode(bytes)
@@ -61,7 +61,7 @@ async fn info(client: &mut Client) -> Result<pb::GetServerInfoResponse, Status> 
 
 #[tokio::test]
 async fn wrong_tokens_are_refused() {
-    let scene = Scene::start().await;
+    let scene = Guarded::start().await;
     let seconds = now() / 1_000_000;
     let no_change = with("sub", "lobby");
     let public = URL_SAFE_NO_PAD.decode(key(1).public()["x"].as_str().expect("a key")).expect("bytes");
@@ -103,7 +103,7 @@ async fn wrong_tokens_are_refused() {
 
 #[tokio::test]
 async fn callers_learn_who_they_are() {
-    let scene = Scene::start().await;
+    let scene = Guarded::start().await;
     let told = info(&mut scene.client_with(&with("sub", "lobby")).await).await.expect("an answer");
     assert_eq!((&told.caller_name[..], &told.player_id[..]), ("lobby", ""));
     assert_eq!(told.caller_roles, [i32::from(pb::CallerRole::Platform)]);
@@ -117,7 +117,7 @@ async fn callers_learn_who_they_are() {
 /// A new key set is used without a restart. One that cannot be used changes nothing.
 #[tokio::test(flavor = "multi_thread")]
 async fn a_changed_key_set_is_read_again() {
-    let scene = Scene::start().await;
+    let scene = Guarded::start().await;
     let (mut old, token) = (scene.client(&[Role::Platform], "old").await, token(&key(2), &[Role::Platform], "new", 60));
     let mut new = scene.client_with(&token).await;
     info(&mut old).await.expect("the old key is known");

@@ -6,13 +6,12 @@ use std::time::Duration;
 use razz_dealer::client::{Client, follow, reason};
 use razz_dealer::pb;
 use razz_dealer::world::Stopwatch;
+use support::command::{Serve, command};
+use support::house::AN_HOUR;
+use support::http2::Raw;
+use support::sixes::{Request, Sixes};
 use tokio::task::{JoinHandle, JoinSet};
 use tokio::time::{sleep, timeout};
-
-use super::raw::Raw;
-use crate::house::AN_HOUR;
-use crate::process::command::{Serve, command};
-use crate::process::request::{Request, Sixes};
 
 const LONG_ENOUGH: Duration = Duration::from_secs(5);
 

@@ -11,12 +11,12 @@ use razz_dealer::client::Client;
 use razz_dealer::grpc::MAX_CONNECTION_BYTES;
 use razz_dealer::pb;
 use razz_dealer::world::Stopwatch;
+use support::command::Serve;
+use support::http2::{Call, Raw, Way, deaf, framed, silent_after};
 use tokio::task::JoinSet;
 use tokio::time::{sleep, timeout};
 
-use super::raw::{Call, Raw, Way, deaf, framed, silent_after};
 use super::{GET, LIST, page, resident, thousand_tables};
-use crate::process::command::Serve;
 
 /// The address of all attackers.
 pub const ATTACKER: IpAddr = IpAddr::V4(Ipv4Addr::new(127, 0, 0, 66));

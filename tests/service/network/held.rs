@@ -7,37 +7,37 @@ use prost::bytes::Bytes;
 use razz_dealer::client::Client;
 use razz_dealer::grpc::MAX_CONNECTION_BYTES;
 use razz_dealer::pb;
+use support::command::Serve;
+use support::http2::{Call, HELLO, Raw, Way, deaf, framed, silent_after};
 use tempfile::TempDir;
 use tokio::task::JoinSet;
 use tokio::time::{sleep, timeout};
 
 use super::attacks::ATTACKER;
 use super::certificates::Authority;
-use super::raw::{Call, HELLO, Raw, Way, deaf, framed, silent_after};
 use super::{GET, LIST, page, resident, thousand_tables};
-use crate::process::command::Serve;
 
 /// A service with a client, and the way for others.
-struct Scene {
+struct Served {
     serve: Serve,
     client: Client,
     way: Way,
     _folder: TempDir,
 }
 
-async fn plain() -> Scene {
+async fn plain() -> Served {
     let folder = tempfile::tempdir().expect("a folder");
     let serve = Serve::start(&folder.path().join("x.db"));
-    Scene { client: serve.client().await, way: serve.addr().into(), serve, _folder: folder }
+    Served { client: serve.client().await, way: serve.addr().into(), serve, _folder: folder }
 }
 
-async fn with_tls() -> Scene {
+async fn with_tls() -> Served {
     let folder = tempfile::tempdir().expect("a folder");
     let authority = Authority::new(folder.path(), "authority");
     let serve = super::tls::serve(folder.path(), &authority.sign("server", 2), &[]);
     let client = authority.client(serve.addr(), None).await.expect("it listens");
     let way = Way { tls: Some(authority.connector()), ..serve.addr().into() };
-    Scene { serve, client, way, _folder: folder }
+    Served { serve, client, way, _folder: folder }
 }
 
 /// Starts as many calls on a connection as the server accepts, and waits for its reaction. The server hangs up on
@@ -65,8 +65,8 @@ async fn greedy(way: Way, path: &str, bytes: Bytes, has_end: bool) {
     }
 }
 
-async fn a_connection_holds_little_memory_and_not_for_long(scene: Scene) {
-    let Scene { serve, mut client, way, .. } = scene;
+async fn a_connection_holds_little_memory_and_not_for_long(served: Served) {
+    let Served { serve, mut client, way, .. } = served;
     // Callers are told apart by their addresses. With the same address, our lists would queue behind the greedy ones.
     let way = Way { from: ATTACKER, ..way };
     thousand_tables(&client).await;
@@ -102,8 +102,8 @@ async fn a_connection_holds_little_memory_and_not_for_long(scene: Scene) {
     assert_eq!(serve.terminate(), Some(0));
 }
 
-async fn a_client_that_says_nothing_more_is_let_go(scene: Scene) {
-    let Scene { serve, mut client, way, .. } = scene;
+async fn a_client_that_says_nothing_more_is_let_go(served: Served) {
+    let Served { serve, mut client, way, .. } = served;
     let (nothing, half, no_pong, deaf) = tokio::join!(
         // No preface within 10 seconds.
         timeout(Duration::from_secs(15), silent_after(way.clone(), b"")),

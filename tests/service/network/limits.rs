@@ -6,17 +6,17 @@ use std::time::Duration;
 use prost::bytes::Bytes;
 use razz_dealer::client::{Client, reason};
 use razz_dealer::pb;
+use support::command::{Serve, command, run};
+use support::house::AN_HOUR;
+use support::http2::Raw;
+use support::sixes::Sixes;
 use tokio::io::AsyncReadExt;
 use tokio::net::{TcpSocket, TcpStream};
 use tokio::time::timeout;
 use tonic::{Code, Status};
 use tonic_types::StatusExt;
 
-use super::raw::Raw;
 use super::{GET, comes};
-use crate::house::AN_HOUR;
-use crate::process::command::{Serve, command, run};
-use crate::process::request::Sixes;
 
 fn serve(folder: &tempfile::TempDir, options: &[&str]) -> Serve {
     let url = format!("sqlite:{}", folder.path().join("x.db").display());

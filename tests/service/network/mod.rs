@@ -5,8 +5,8 @@ mod attacks;
 mod certificates;
 mod held;
 mod limits;
-pub mod raw;
 mod tls;
+mod web;
 
 use std::net::{Ipv4Addr, SocketAddr};
 use std::process::{Command, Stdio};
@@ -16,13 +16,12 @@ use prost::bytes::Bytes;
 use razz_dealer::client::Client;
 use razz_dealer::pb;
 use rustix::process::{Pid, Resource, Rlimit, prlimit};
+use support::command::{Serve, command, run};
+use support::http2::{Call, Raw, Way, silent_after};
+use support::sixes::{AT_ONCE, Sixes};
 use tokio::net::TcpStream;
 use tokio::task::JoinSet;
 use tokio::time::{sleep, timeout};
-
-use crate::process::command::{Serve, command, run};
-use crate::process::request::{AT_ONCE, Sixes};
-use raw::{Call, Raw, Way, silent_after};
 
 const LIST: &str = "razz.dealer.v1.TableService/ListTables";
 const GET: &str = "razz.dealer.v1.TableService/GetTable";

@@ -5,13 +5,13 @@ use std::time::Duration;
 
 use razz_dealer::client::Client;
 use razz_dealer::pb;
+use support::command::{Serve, command, run};
+use support::http2::silent_after;
 use tokio::task::JoinSet;
 use tokio::time::timeout;
 
 use super::certificates::{Authority, Pair};
 use super::comes;
-use super::raw::silent_after;
-use crate::process::command::{Serve, command, run};
 
 pub fn serve(folder: &Path, pair: &Pair, more: &[&str]) -> Serve {
     let url = format!("sqlite:{}", folder.join("x.db").display());

@@ -3,7 +3,7 @@
 use std::io::{Read, Write};
 use std::net::TcpStream;
 
-use crate::process::command::{Serve, command};
+use support::command::{Serve, command};
 
 const PAGE: &str = "https://poker.example";
 const WEB: &str = "application/grpc-web+proto";

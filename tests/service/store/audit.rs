@@ -8,20 +8,20 @@ use razz_dealer::record::Micros;
 use razz_dealer::replay::{PlayedHand, PlayedTable};
 use razz_dealer::store::{AuditedHand, Row, StoredRecord, Total};
 use razz_dealer::world::World;
+use support::model::{Model, key};
 use tokio::task::JoinSet;
 
-use super::scene::{Scene, key};
 use super::{Shared, pages};
 
 pub(super) async fn an_audit_reads_everything(store: Shared) {
     let begun = World::system().now();
-    let mut scene = Scene::played(&*store, 1).await;
-    let mut expected = vec![results(scene.table.hand())];
-    scene.commit(&*store, scene.settle("settle")).await.expect("settled");
-    scene.commit(&*store, scene.deal("deal 2")).await.expect("dealt");
-    scene.commit(&*store, scene.void("void")).await.expect("voided");
-    expected.push(results(scene.table.hand()));
-    scene.commit(&*store, scene.deal("deal 3")).await.expect("dealt");
+    let mut model = Model::played(&*store, 1).await;
+    let mut expected = vec![results(model.table.hand())];
+    model.commit(&*store, model.settle("settle")).await.expect("settled");
+    model.commit(&*store, model.deal("deal 2")).await.expect("dealt");
+    model.commit(&*store, model.void("void")).await.expect("voided");
+    expected.push(results(model.table.hand()));
+    model.commit(&*store, model.deal("deal 3")).await.expect("dealt");
     // The last hand is open.
     expected.push(Vec::new());
 
@@ -30,12 +30,12 @@ pub(super) async fn an_audit_reads_everything(store: Shared) {
         let records = pages(
             limit,
             |stored: &StoredRecord| stored.record.seq,
-            async |after, limit| store.table_records(scene.id, after.unwrap_or_default(), limit).await,
+            async |after, limit| store.table_records(model.id, after.unwrap_or_default(), limit).await,
         );
         let records = records.await;
-        let (mut table, _) = PlayedTable::begin(scene.id, &records[0].record).expect("the first record");
+        let (mut table, _) = PlayedTable::begin(model.id, &records[0].record).expect("the first record");
         records[1..].iter().for_each(|stored| drop(table.take(&stored.record).expect("the next record")));
-        assert_eq!((table.tip, table.table.state()), (scene.tip, scene.table.state()));
+        assert_eq!((table.tip, table.table.state()), (model.tip, model.table.state()));
         let requests: Vec<_> = records.iter().map(|stored| stored.request.clone().expect("a request")).collect();
         assert_eq!(requests, ["create", "sit 1", "sit 2"].map(key));
         assert!(records.iter().all(|stored| is_recent(stored.stored_at)));
@@ -43,7 +43,7 @@ pub(super) async fn an_audit_reads_everything(store: Shared) {
         let hands = pages(
             limit,
             |hand: &AuditedHand| hand.number,
-            async |after, limit| store.hands_of(scene.id, after.unwrap_or_default(), limit).await,
+            async |after, limit| store.hands_of(model.id, after.unwrap_or_default(), limit).await,
         );
         let hands = hands.await;
         assert_eq!(hands.iter().map(|hand| hand.results.clone()).collect::<Vec<_>>(), expected);
@@ -54,7 +54,7 @@ pub(super) async fn an_audit_reads_everything(store: Shared) {
             assert_eq!((hand.number, played.hand.number()), (number, number));
             assert!(hand.records.iter().all(|stored| is_recent(stored.stored_at) && stored.request.is_none()));
         }
-        assert_eq!(table.table.chips(), scene.table.chips());
+        assert_eq!(table.table.chips(), model.table.chips());
     }
     assert_eq!(store.strays(9).await, Ok(vec![]));
 }
@@ -62,8 +62,8 @@ pub(super) async fn an_audit_reads_everything(store: Shared) {
 pub(super) async fn wallets_are_listed_by_player(store: Shared) {
     let mut expected = Vec::new();
     for number in [12, 3, 1] {
-        let scene = Scene::seated(&*store, number, &[100, 100]).await;
-        expected.extend(scene.wallets.into_values());
+        let model = Model::seated(&*store, number, &[100, 100]).await;
+        expected.extend(model.wallets.into_values());
     }
     expected.sort_by(|one, other| one.player.cmp(&other.player));
     for limit in 1..=7 {
@@ -83,15 +83,15 @@ pub(super) async fn wallets_are_listed_by_player(store: Shared) {
 /// Ten thousand full wallets hold more than 2^63. To fill them takes long in a database on a server.
 pub(super) async fn large_sums_are_exact(store: Shared) {
     const WALLETS: u16 = 10_000;
-    let scene = Scene::new(&*store, 0).await;
+    let model = Model::new(&*store, 0).await;
     let mut callers = JoinSet::new();
     for first in 1..=100 {
-        let (store, mut scene) = (Arc::clone(&store), scene.clone());
+        let (store, mut model) = (Arc::clone(&store), model.clone());
         callers.spawn(async move {
             for number in (first..=WALLETS).step_by(100) {
                 // Another table has other players.
-                scene.id.0[..2].copy_from_slice(&number.to_be_bytes());
-                scene.commit(&*store, scene.deposit(1, "all", Chips::MAX.units())).await.expect("deposited");
+                model.id.0[..2].copy_from_slice(&number.to_be_bytes());
+                model.commit(&*store, model.deposit(1, "all", Chips::MAX.units())).await.expect("deposited");
             }
         });
     }

@@ -5,16 +5,16 @@ use std::sync::Arc;
 use razz_dealer::ledger::Seq;
 use razz_dealer::store::{Commit, StoreError, TransferQuery, TransfersOf};
 use razz_dealer::world::Stopwatch;
+use support::model::{Make, Model, chips};
 use tokio::task::JoinSet;
 
-use super::scene::{Make, Scene, chips};
 use super::{Shared, stands};
 
 /// Commits all of them at once. Returns the one that was accepted, and checks that each of the others got `lost`.
-async fn race(store: &Shared, scene: &Scene, commits: Vec<Commit>, lost: &[StoreError]) -> Commit {
+async fn race(store: &Shared, model: &Model, commits: Vec<Commit>, lost: &[StoreError]) -> Commit {
     let mut racers = JoinSet::new();
     for commit in commits {
-        let (store, epoch) = (Arc::clone(store), scene.epoch);
+        let (store, epoch) = (Arc::clone(store), model.epoch);
         racers.spawn(async move { (store.commit(epoch, commit.clone()).await, commit) });
     }
     let (won, others): (Vec<_>, Vec<_>) = racers.join_all().await.into_iter().partition(|(outcome, _)| outcome.is_ok());
@@ -27,82 +27,82 @@ async fn race(store: &Shared, scene: &Scene, commits: Vec<Commit>, lost: &[Store
 
 /// What races. The last two need an open hand.
 const RACES: [(&str, Make); 6] = [
-    ("change", |scene, id| scene.sit_out(1, id)),
-    ("deposit", |scene, id| scene.deposit(1, id, 1)),
-    ("buy-in", |scene, id| scene.add_chips(1, id, 1)),
-    ("deal", Scene::deal),
-    ("act", Scene::act),
-    ("end", Scene::void),
+    ("change", |model, id| model.sit_out(1, id)),
+    ("deposit", |model, id| model.deposit(1, id, 1)),
+    ("buy-in", |model, id| model.add_chips(1, id, 1)),
+    ("deal", Model::deal),
+    ("act", Model::act),
+    ("end", Model::void),
 ];
 
 pub(super) async fn one_of_many_commands_wins(store: Shared) {
     for (number, (what, make)) in (1..).zip(RACES) {
-        let mut scene = Scene::seated(&*store, number, &[100, 100]).await;
-        scene.commit(&*store, scene.deposit(1, "more", 100)).await.expect("deposited");
+        let mut model = Model::seated(&*store, number, &[100, 100]).await;
+        model.commit(&*store, model.deposit(1, "more", 100)).await.expect("deposited");
         if number > 4 {
-            scene.commit(&*store, scene.deal("deal first")).await.expect("dealt");
+            model.commit(&*store, model.deal("deal first")).await.expect("dealt");
         }
-        let commits = (0..16).map(|racer| make(&scene, &format!("{what} {racer}"))).collect();
-        let won = race(&store, &scene, commits, &[StoreError::Conflict]).await;
-        scene.take(&won);
-        stands(&*store, &scene).await;
+        let commits = (0..16).map(|racer| make(&model, &format!("{what} {racer}"))).collect();
+        let won = race(&store, &model, commits, &[StoreError::Conflict]).await;
+        model.take(&won);
+        stands(&*store, &model).await;
     }
     // Different commands for the same number.
-    let mut scene = Scene::dealt(&*store, 99).await;
-    let commits = (0..16).map(|racer| if racer % 2 == 0 { scene.act("a") } else { scene.void("v") }).collect();
-    let won = race(&store, &scene, commits, &[StoreError::Conflict]).await;
-    scene.take(&won);
-    stands(&*store, &scene).await;
+    let mut model = Model::dealt(&*store, 99).await;
+    let commits = (0..16).map(|racer| if racer % 2 == 0 { model.act("a") } else { model.void("v") }).collect();
+    let won = race(&store, &model, commits, &[StoreError::Conflict]).await;
+    model.take(&won);
+    stands(&*store, &model).await;
 }
 
 pub(super) async fn a_request_that_is_sent_twice_counts_once(store: Shared) {
-    let mut scene = Scene::seated(&*store, 1, &[100, 100]).await;
+    let mut model = Model::seated(&*store, 1, &[100, 100]).await;
     for round in 0..40 {
         let id = format!("round {round}");
         let commits = if round % 2 == 0 {
-            vec![scene.sit_out(1, &id), scene.sit_out(2, &id)]
+            vec![model.sit_out(1, &id), model.sit_out(2, &id)]
         } else {
-            vec![scene.deposit(1, &id, 1), scene.deposit(1, &id, 2)]
+            vec![model.deposit(1, &id, 1), model.deposit(1, &id, 2)]
         };
         let lost = [StoreError::Conflict, StoreError::DuplicateRequest];
-        let won = race(&store, &scene, commits, &lost).await;
-        scene.take(&won);
-        stands(&*store, &scene).await;
+        let won = race(&store, &model, commits, &lost).await;
+        model.take(&won);
+        stands(&*store, &model).await;
     }
 }
 
 /// Each table sends one command in each round, at the same time as all others. Most of them must be refused.
 pub(super) async fn a_refused_command_hurts_no_other(store: Shared) {
-    let mut scenes = Vec::new();
+    let mut models = Vec::new();
     for number in 0..35 {
-        scenes.push(Scene::dealt(&*store, number).await);
+        models.push(Model::dealt(&*store, number).await);
     }
     for round in 0..7 {
         let mut sent = JoinSet::new();
-        for (number, scene) in scenes.iter().enumerate() {
+        for (number, model) in models.iter().enumerate() {
             let id = format!("round {round}");
             let (commit, expected) = match (number + round) % 7 {
-                0 => (scene.act(&id), Ok(())),
-                1 => (scene.deposit(1, &id, 7), Ok(())),
-                2 => (scene.withdraw(1, &id, 5_000), Err(StoreError::BalanceTooLow)),
-                3 => (scene.add_chips(1, &id, 5_000), Err(StoreError::BalanceTooLow)),
-                4 => (scene.sit_out(1, "create"), Err(StoreError::DuplicateRequest)),
-                5 => (made_up(scene.void(&id)), Err(StoreError::Corrupt(String::new()))),
-                _ => (late(scene.act(&id)), Err(StoreError::Conflict)),
+                0 => (model.act(&id), Ok(())),
+                1 => (model.deposit(1, &id, 7), Ok(())),
+                2 => (model.withdraw(1, &id, 5_000), Err(StoreError::BalanceTooLow)),
+                3 => (model.add_chips(1, &id, 5_000), Err(StoreError::BalanceTooLow)),
+                4 => (model.sit_out(1, "create"), Err(StoreError::DuplicateRequest)),
+                5 => (made_up(model.void(&id)), Err(StoreError::Corrupt(String::new()))),
+                _ => (late(model.act(&id)), Err(StoreError::Conflict)),
             };
-            let (store, epoch) = (Arc::clone(&store), scene.epoch);
+            let (store, epoch) = (Arc::clone(&store), model.epoch);
             sent.spawn(async move { (number, store.commit(epoch, commit.clone()).await, commit, expected) });
         }
         for (number, outcome, commit, expected) in sent.join_all().await {
             let same = matches!((&outcome, &expected), (Err(StoreError::Corrupt(_)), Err(StoreError::Corrupt(_))));
             assert!(same || outcome == expected, "table {number} in round {round}: {outcome:?}, not {expected:?}");
             if outcome.is_ok() {
-                scenes[number].take(&commit);
+                models[number].take(&commit);
             }
         }
     }
-    for scene in &scenes {
-        stands(&*store, scene).await;
+    for model in &models {
+        stands(&*store, model).await;
     }
 }
 
@@ -122,20 +122,20 @@ fn late(mut commit: Commit) -> Commit {
 
 /// A buy-in that the wallet cannot pay fails after the table has been written to.
 pub(super) async fn what_is_not_committed_is_not_seen(store: Shared) {
-    let scene = Scene::seated(&*store, 1, &[100]).await;
+    let model = Model::seated(&*store, 1, &[100]).await;
     let writer = {
-        let (store, scene) = (Arc::clone(&store), scene.clone());
+        let (store, model) = (Arc::clone(&store), model.clone());
         tokio::spawn(async move {
             for round in 0..100 {
-                let commit = scene.add_chips(1, &format!("round {round}"), 5);
-                assert_eq!(store.commit(scene.epoch, commit).await, Err(StoreError::BalanceTooLow));
+                let commit = model.add_chips(1, &format!("round {round}"), 5);
+                assert_eq!(store.commit(model.epoch, commit).await, Err(StoreError::BalanceTooLow));
             }
         })
     };
     let mut reads = 0;
     while !writer.is_finished() || reads < 100 {
-        let table = store.table(scene.id).await.expect("a table").expect("the scene's table");
-        assert_eq!((table.record.tip(), table.chips), (scene.tip, *scene.table.chips()));
+        let table = store.table(model.id).await.expect("a table").expect("the model's table");
+        assert_eq!((table.record.tip(), table.chips), (model.tip, *model.table.chips()));
         reads += 1;
     }
     writer.await.expect("all were refused");
@@ -144,27 +144,27 @@ pub(super) async fn what_is_not_committed_is_not_seen(store: Shared) {
 /// Eight players buy in at one table, again and again, while somebody reads the transfers of the table page by page.
 pub(super) async fn no_transfer_is_skipped(store: Shared) {
     const ROUNDS: usize = 20;
-    let scene = Scene::seated(&*store, 1, &[100; 8]).await;
+    let model = Model::seated(&*store, 1, &[100; 8]).await;
     let mut writers = JoinSet::new();
     for seat in 1..=8 {
-        let (store, mut scene) = (Arc::clone(&store), scene.clone());
+        let (store, mut model) = (Arc::clone(&store), model.clone());
         writers.spawn(async move {
-            scene.commit(&*store, scene.deposit(seat, "more", 100)).await.expect("deposited");
+            model.commit(&*store, model.deposit(seat, "more", 100)).await.expect("deposited");
             for round in 0..ROUNDS {
-                while scene.commit(&*store, scene.add_chips(seat, &format!("{seat} {round}"), 1)).await.is_err() {
+                while model.commit(&*store, model.add_chips(seat, &format!("{seat} {round}"), 1)).await.is_err() {
                     // Somebody else was faster. Only the tip matters for the next attempt.
-                    scene.tip = store.table(scene.id).await.expect("a table").expect("the table").record.tip();
+                    model.tip = store.table(model.id).await.expect("a table").expect("the table").record.tip();
                 }
             }
         });
     }
-    let of_table = TransferQuery::all(TransfersOf::Table(scene.id));
+    let of_table = TransferQuery::all(TransfersOf::Table(model.id));
     let (mut after, mut seen) = (Seq(0), 0);
     while seen < 8 * (ROUNDS + 1) {
         let page = store.transfers(&of_table, Some(after), 3).await.expect("a page");
         for transfer in page {
             let (table, seq) = transfer.transfer.kind.table().expect("a table");
-            assert!(table == scene.id && seq > after, "{seq:?} after {after:?}");
+            assert!(table == model.id && seq > after, "{seq:?} after {after:?}");
             (after, seen) = (seq, seen + 1);
         }
     }
@@ -175,25 +175,25 @@ pub(super) async fn no_transfer_is_skipped(store: Shared) {
 
 /// Prints how fast that was.
 pub(super) async fn many_hands_are_played_at_once(store: Shared) {
-    let mut scenes = Vec::new();
+    let mut models = Vec::new();
     for number in 0..32 {
-        scenes.push(Scene::seated(&*store, number, &[500, 500]).await);
+        models.push(Model::seated(&*store, number, &[500, 500]).await);
     }
     let (begun, mut callers) = (Stopwatch::start(), JoinSet::new());
-    for mut scene in scenes {
+    for mut model in models {
         let store = Arc::clone(&store);
         callers.spawn(async move {
             for _ in 0..4 {
-                scene.commit(&*store, scene.deal("deal")).await.expect("dealt");
-                scene.play(&*store).await;
-                scene.commit(&*store, scene.settle("settle")).await.expect("settled");
+                model.commit(&*store, model.deal("deal")).await.expect("dealt");
+                model.play(&*store).await;
+                model.commit(&*store, model.settle("settle")).await.expect("settled");
             }
-            scene
+            model
         });
     }
-    let scenes = callers.join_all().await;
+    let models = callers.join_all().await;
     println!("32 tables with 4 hands each in {:?}", begun.elapsed());
-    for scene in &scenes {
-        stands(&*store, scene).await;
+    for model in &models {
+        stands(&*store, model).await;
     }
 }

@@ -2,36 +2,36 @@
 
 use razz_dealer::fairness::{SealingKey, SealingKeys};
 use razz_dealer::store::{SealedDeck, StoreError, StoredDeck};
+use support::model::Model;
 
-use super::scene::Scene;
 use super::{Shared, pages, refused};
 
 pub(super) async fn a_deck_comes_with_its_hand(store: Shared) {
-    let mut scenes = Vec::new();
+    let mut models = Vec::new();
     for number in 1..=3 {
-        scenes.push(Scene::dealt(&*store, number).await);
+        models.push(Model::dealt(&*store, number).await);
     }
-    let second = &mut scenes[1];
+    let second = &mut models[1];
     second.commit(&*store, second.void("void")).await.expect("voided");
     for limit in 1..=4 {
         let decks =
             pages(limit, |deck: &StoredDeck| deck.hand, async |after, limit| store.decks(after, limit).await).await;
         assert!(decks.is_sorted_by_key(|deck| deck.hand));
-        assert_eq!(decks.len(), scenes.len());
-        for (stored, scene) in decks.iter().zip(&scenes) {
-            let hand = scene.hand.expect("a hand").id;
-            assert_eq!((stored.hand, stored.table, stored.number), (hand, scene.id, 1));
-            assert_eq!(stored.in_use, scene.table.hand().is_open());
+        assert_eq!(decks.len(), models.len());
+        for (stored, model) in decks.iter().zip(&models) {
+            let hand = model.hand.expect("a hand").id;
+            assert_eq!((stored.hand, stored.table, stored.number), (hand, model.id, 1));
+            assert_eq!(stored.in_use, model.table.hand().is_open());
             assert_eq!(store.deck(hand).await, Ok(Some(stored.deck.clone())));
-            let keys = SealingKeys::from(scene.key.clone());
+            let keys = SealingKeys::from(model.key.clone());
             assert!(keys.open(hand.0, 1, &stored.deck.sealed).is_ok(), "it is the deck of this hand");
         }
     }
-    assert_eq!(store.keys_in_use().await, Ok(vec![(scenes[0].key.id().to_vec(), 2)]));
+    assert_eq!(store.keys_in_use().await, Ok(vec![(models[0].key.id().to_vec(), 2)]));
 }
 
 pub(super) async fn a_deck_can_be_sealed_with_another_key(store: Shared) {
-    let hand = Scene::dealt(&*store, 1).await.hand.expect("a hand").id;
+    let hand = Model::dealt(&*store, 1).await.hand.expect("a hand").id;
     let old = store.deck(hand).await.expect("an answer").expect("a deck");
     let new = SealedDeck { key_id: vec![2; 16], sealed: vec![3; 100] };
     store.reseal_deck(hand, &old, &new).await.expect("sealed with the new key");
@@ -43,8 +43,8 @@ pub(super) async fn a_deck_can_be_sealed_with_another_key(store: Shared) {
 }
 
 pub(super) async fn a_retired_key_seals_no_deck(store: Shared) {
-    let mut scene = Scene::dealt(&*store, 1).await;
-    let (hand, old_key) = (scene.hand.expect("a hand").id, scene.key.id().to_vec());
+    let mut model = Model::dealt(&*store, 1).await;
+    let (hand, old_key) = (model.hand.expect("a hand").id, model.key.id().to_vec());
     let old = store.deck(hand).await.expect("an answer").expect("a deck");
     let new_key = SealingKey::new([2; 32]);
     let new = SealedDeck { key_id: new_key.id().to_vec(), sealed: vec![3; 100] };
@@ -59,9 +59,9 @@ pub(super) async fn a_retired_key_seals_no_deck(store: Shared) {
     }
     assert_eq!(store.retire_key(&new.key_id).await, Err(StoreError::KeyNeeded));
 
-    scene.commit(&*store, scene.void("void")).await.expect("voided");
-    assert_eq!(refused(&*store, &scene, scene.deal("deal")).await, StoreError::KeyRetired);
+    model.commit(&*store, model.void("void")).await.expect("voided");
+    assert_eq!(refused(&*store, &model, model.deal("deal")).await, StoreError::KeyRetired);
     assert_eq!(store.reseal_deck(hand, &new, &old).await, Err(StoreError::KeyRetired));
-    scene.key = new_key;
-    scene.commit(&*store, scene.deal("deal")).await.expect("dealt with the new key");
+    model.key = new_key;
+    model.commit(&*store, model.deal("deal")).await.expect("dealt with the new key");
 }

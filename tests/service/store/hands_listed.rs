@@ -5,9 +5,9 @@ use std::time::Duration;
 use razz_dealer::engine::PlayerId;
 use razz_dealer::ledger::{HandId, TableId};
 use razz_dealer::store::{HandEnd, HandQuery, Store};
+use support::model::{Model, player};
 
 use super::lobby::sit;
-use super::scene::{Scene, player};
 use super::{Shared, pages};
 
 /// A hand, as lists should know it.
@@ -29,23 +29,23 @@ impl Known {
 }
 
 /// A table where these two play.
-async fn table(store: &dyn Store, number: u16, names: [&str; 2], from: Option<&mut Scene>) -> Scene {
-    let mut scene = Scene::new(store, number).await;
-    scene.wallets = from.map(|other| std::mem::take(&mut other.wallets)).unwrap_or_default();
-    scene.commit(store, scene.create("create")).await.expect("created");
+async fn table(store: &dyn Store, number: u16, names: [&str; 2], from: Option<&mut Model>) -> Model {
+    let mut model = Model::new(store, number).await;
+    model.wallets = from.map(|other| std::mem::take(&mut other.wallets)).unwrap_or_default();
+    model.commit(store, model.create("create")).await.expect("created");
     for (seat, name) in (1..).zip(names) {
-        sit(store, &mut scene, seat, name).await;
+        sit(store, &mut model, seat, name).await;
     }
-    scene
+    model
 }
 
 /// Deals the next hand.
-async fn deal(store: &dyn Store, scene: &mut Scene, names: [&str; 2]) -> Known {
+async fn deal(store: &dyn Store, model: &mut Model, names: [&str; 2]) -> Known {
     // Hands of the same millisecond are listed in any order.
     tokio::time::sleep(Duration::from_millis(2)).await;
-    let request = format!("deal {}", scene.table.next_number());
-    scene.commit(store, scene.deal(&request)).await.expect("dealt");
-    Known { id: scene.hand.expect("a hand").id, table: scene.id, players: names.map(player) }
+    let request = format!("deal {}", model.table.next_number());
+    model.commit(store, model.deal(&request)).await.expect("dealt");
+    Known { id: model.hand.expect("a hand").id, table: model.id, players: names.map(player) }
 }
 
 async fn all(store: &dyn Store, query: &HandQuery, limit: usize) -> Vec<HandId> {
@@ -107,10 +107,10 @@ pub(super) async fn hands_are_listed_by_time(store: Shared) {
 
 pub(super) async fn new_hands_do_not_disturb_the_pages(store: Shared) {
     let names = ["ann", "bob"];
-    let mut scene = table(&*store, 1, names, None).await;
+    let mut model = table(&*store, 1, names, None).await;
     for round in 0..6 {
-        deal(&*store, &mut scene, names).await;
-        scene.commit(&*store, scene.void(&format!("void {round}"))).await.expect("voided");
+        deal(&*store, &mut model, names).await;
+        model.commit(&*store, model.void(&format!("void {round}"))).await.expect("voided");
     }
     for query in [HandQuery::default(), HandQuery { player: Some(player("bob")), ..HandQuery::default() }] {
         for limit in [1, 2, 4] {
@@ -122,10 +122,10 @@ pub(super) async fn new_hands_do_not_disturb_the_pages(store: Shared) {
                     break;
                 }
                 seen.extend(page);
-                let new = deal(&*store, &mut scene, names).await;
+                let new = deal(&*store, &mut model, names).await;
                 let request = format!("void {:?}", new.id);
                 assert_eq!(store.hands(&query, None, 1).await, Ok(vec![new.id]), "the next time, it is the first one");
-                scene.commit(&*store, scene.void(&request)).await.expect("voided");
+                model.commit(&*store, model.void(&request)).await.expect("voided");
             }
             assert_eq!(seen, before, "in pages of {limit}");
         }

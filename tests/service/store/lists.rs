@@ -5,14 +5,14 @@ use std::time::Duration;
 use razz_dealer::engine::{Settings, TableCommand, TableSettings};
 use razz_dealer::ledger::TableId;
 use razz_dealer::store::{InPlay, OpenHand, Row};
+use support::model::{Model, settings};
 
-use super::scene::{Scene, settings};
 use super::{Shared, pages};
 
 pub(super) async fn tables_are_listed_by_id(store: Shared) {
     let mut ids = Vec::new();
     for number in [300, 5, 1, 7, 2] {
-        ids.push(Scene::seated(&*store, number, &[100]).await.id);
+        ids.push(Model::seated(&*store, number, &[100]).await.id);
     }
     ids.sort();
     for limit in 1..=6 {
@@ -31,23 +31,23 @@ pub(super) async fn tables_are_listed_by_id(store: Shared) {
 }
 
 pub(super) async fn open_hands_are_found(store: Shared) {
-    let mut scenes = Vec::new();
+    let mut models = Vec::new();
     for number in [4, 1, 3, 2] {
-        scenes.push(Scene::dealt(&*store, number).await);
+        models.push(Model::dealt(&*store, number).await);
     }
-    let mut over = scenes.remove(0);
+    let mut over = models.remove(0);
     over.commit(&*store, over.void("void")).await.expect("voided");
-    let first = &mut scenes[0];
+    let first = &mut models[0];
     first.commit(&*store, first.act("act")).await.expect("acted");
-    scenes.sort_by_key(|scene| scene.id);
+    models.sort_by_key(|model| model.id);
     assert_eq!(store.in_play().await, Ok(InPlay { hands: 3, chips: 6_000 }));
     for limit in 1..=4 {
         let open =
             pages(limit, |open: &OpenHand| open.table, async |after, limit| store.open_hands(after, limit).await).await;
-        assert_eq!(open.len(), scenes.len(), "in pages of {limit}");
-        for (open, scene) in open.iter().zip(&scenes) {
-            let hand = scene.hand.expect("a hand");
-            assert_eq!((open.table, open.hand, open.number, open.seq), (scene.id, hand.id, 1, hand.tip.seq));
+        assert_eq!(open.len(), models.len(), "in pages of {limit}");
+        for (open, model) in open.iter().zip(&models) {
+            let hand = model.hand.expect("a hand");
+            assert_eq!((open.table, open.hand, open.number, open.seq), (model.id, hand.id, 1, hand.tip.seq));
             assert!(open.idle < Duration::from_mins(1), "{:?}", open.idle);
         }
     }
@@ -60,12 +60,12 @@ pub(super) async fn overdue_hands_are_found(store: Shared) {
     let mut overdue = Vec::new();
     // How long a hand may wait for its settlement, in milliseconds. 0: for ever.
     for (number, settle_after_ms) in [(1, 0), (2, 1), (3, 3_600_000), (4, 1)] {
-        let mut scene = Scene::seated(&*store, number, &[100, 100]).await;
+        let mut model = Model::seated(&*store, number, &[100, 100]).await;
         let rules = TableCommand::ChangeSettings(Settings { settle_after_ms, ..settings() }.into());
-        scene.commit(&*store, scene.change("rules", &rules)).await.expect("changed");
-        scene.commit(&*store, scene.deal("deal")).await.expect("dealt");
+        model.commit(&*store, model.change("rules", &rules)).await.expect("changed");
+        model.commit(&*store, model.deal("deal")).await.expect("dealt");
         if settle_after_ms == 1 {
-            overdue.push(scene.id);
+            overdue.push(model.id);
         }
     }
     tokio::time::sleep(Duration::from_millis(20)).await;
@@ -83,22 +83,22 @@ pub(super) async fn idle_tables_are_found(store: Shared) {
     let cases =
         [(true, true, false), (true, false, false), (false, false, true), (false, true, true), (false, false, false)];
     for (number, (leaves, closed, deals)) in (1..).zip(cases) {
-        let mut scene = Scene::seated(&*store, number, &[100, 100]).await;
+        let mut model = Model::seated(&*store, number, &[100, 100]).await;
         let deal_after_ms = deals.then_some(0);
         let alone = TableCommand::ChangeSettings(TableSettings { deal_after_ms, ..settings().into() });
-        scene.commit(&*store, scene.change("alone", &alone)).await.expect("changed");
-        scene.commit(&*store, scene.deal("deal")).await.expect("dealt");
+        model.commit(&*store, model.change("alone", &alone)).await.expect("changed");
+        model.commit(&*store, model.deal("deal")).await.expect("dealt");
         if leaves {
-            let leave = TableCommand::LeaveSeat { player: scene.player(1), after_hand: true };
-            scene.commit(&*store, scene.change("leave", &leave)).await.expect("it leaves after the hand");
+            let leave = TableCommand::LeaveSeat { player: model.player(1), after_hand: true };
+            model.commit(&*store, model.change("leave", &leave)).await.expect("it leaves after the hand");
         }
-        scene.commit(&*store, scene.void("void")).await.expect("voided");
+        model.commit(&*store, model.void("void")).await.expect("voided");
         if closed {
-            scene.commit(&*store, scene.change("close", &TableCommand::Close)).await.expect("closed");
+            model.commit(&*store, model.change("close", &TableCommand::Close)).await.expect("closed");
         }
         let early = store.idle_tables(None, 10).await.expect("a list");
-        assert!(!early.contains(&scene.id), "its dealer may still be there");
-        idle.extend((leaves || deals && !closed).then_some(scene.id));
+        assert!(!early.contains(&model.id), "its dealer may still be there");
+        idle.extend((leaves || deals && !closed).then_some(model.id));
     }
     tokio::time::sleep(Duration::from_millis(2_100)).await;
     for limit in 1..=4 {

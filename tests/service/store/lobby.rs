@@ -9,9 +9,9 @@ use razz_dealer::ledger::{TableId, TransferKind};
 use razz_dealer::record::Micros;
 use razz_dealer::replay::{PlayedTable, PlayedWallet};
 use razz_dealer::store::{Commit, ListedTable, LobbyFilter, Row, Store};
+use support::model::{Model, chips, key, player, seat, settings, transfer};
 use tokio::task::JoinSet;
 
-use super::scene::{Scene, chips, key, player, seat, settings, transfer};
 use super::{Shared, pages};
 
 type Listed = Row<(Micros, TableId), ListedTable>;
@@ -39,24 +39,24 @@ const TABLES: [Known; 7] = [
 impl Known {
     /// Creates it. The players bring their wallets from table to table.
     async fn create(&self, store: &dyn Store, wallets: &mut BTreeMap<PlayerId, PlayedWallet>) {
-        let mut scene = Scene::new(store, self.number).await;
-        scene.wallets = std::mem::take(wallets);
-        scene.commit(store, scene.create("create")).await.expect("created");
+        let mut model = Model::new(store, self.number).await;
+        model.wallets = std::mem::take(wallets);
+        model.commit(store, model.create("create")).await.expect("created");
         let stakes = Stakes::new(chips(2), chips(3), chips(self.small_bet)).expect("stakes");
         let settings = TableSettings { seat_count: self.seat_count, ..Settings { stakes, ..settings() }.into() };
-        let change = scene.change("settings", &TableCommand::ChangeSettings(settings));
-        scene.commit(store, change).await.expect("changed");
+        let change = model.change("settings", &TableCommand::ChangeSettings(settings));
+        model.commit(store, change).await.expect("changed");
         // Somebody who has left is not there any more.
-        sit(store, &mut scene, 1, "guest").await;
+        sit(store, &mut model, 1, "guest").await;
         let leave = TableCommand::LeaveSeat { player: player("guest"), after_hand: false };
-        scene.commit(store, scene.change("leave", &leave)).await.expect("left");
+        model.commit(store, model.change("leave", &leave)).await.expect("left");
         for (number, name) in (1..).zip(self.players) {
-            sit(store, &mut scene, number, name).await;
+            sit(store, &mut model, number, name).await;
         }
         if self.closed {
-            scene.commit(store, scene.change("close", &TableCommand::Close)).await.expect("closed");
+            model.commit(store, model.change("close", &TableCommand::Close)).await.expect("closed");
         }
-        *wallets = scene.wallets;
+        *wallets = model.wallets;
     }
 
     fn matches(&self, filter: &LobbyFilter) -> bool {
@@ -69,13 +69,13 @@ impl Known {
     }
 }
 
-pub(super) async fn sit(store: &dyn Store, scene: &mut Scene, number: u8, name: &str) {
+pub(super) async fn sit(store: &dyn Store, model: &mut Model, number: u8, name: &str) {
     let (player, amount) = (player(name), chips(100));
-    let request = key(&format!("for table {}", scene.id));
-    let deposit = transfer(&scene.wallet(&player), &request, amount, TransferKind::Deposit);
-    scene.commit(store, Commit::Transfer(Box::new(deposit))).await.expect("deposited");
+    let request = key(&format!("for table {}", model.id));
+    let deposit = transfer(&model.wallet(&player), &request, amount, TransferKind::Deposit);
+    model.commit(store, Commit::Transfer(Box::new(deposit))).await.expect("deposited");
     let take = TableCommand::TakeSeat { seat: Some(seat(number)), player, chips: amount };
-    scene.commit(store, scene.change(name, &take)).await.expect("seated");
+    model.commit(store, model.change(name, &take)).await.expect("seated");
 }
 
 async fn lobby(store: &dyn Store, filter: &LobbyFilter, limit: usize) -> Vec<Listed> {
@@ -135,7 +135,7 @@ pub(super) async fn new_tables_do_not_disturb_the_pages(store: Shared) {
     let mut created = JoinSet::new();
     for number in 1..=12 {
         let store = Arc::clone(&store);
-        created.spawn(async move { Scene::seated(&*store, number, &[]).await });
+        created.spawn(async move { Model::seated(&*store, number, &[]).await });
     }
     created.join_all().await;
     let open = LobbyFilter::default();
@@ -151,7 +151,7 @@ pub(super) async fn new_tables_do_not_disturb_the_pages(store: Shared) {
             }
             seen.extend(page);
             tokio::time::sleep(Duration::from_millis(2)).await;
-            Scene::seated(&*store, number, &[]).await;
+            Model::seated(&*store, number, &[]).await;
             number += 1;
         }
         assert_eq!(seen, before, "in pages of {limit}");

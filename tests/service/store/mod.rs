@@ -13,7 +13,6 @@ mod pooled;
 mod postgres;
 mod postgres_owner;
 mod requests;
-pub mod scene;
 mod sqlite;
 mod streams;
 mod transfers;
@@ -21,8 +20,7 @@ mod transfers;
 use std::sync::Arc;
 
 use razz_dealer::store::{Commit, Store, StoreError};
-
-use scene::Scene;
+use support::model::Model;
 
 type Shared = Arc<dyn Store>;
 
@@ -104,24 +102,24 @@ async fn pages<T, K>(
     }
 }
 
-/// Checks that the store has the table, its latest hand and its wallets exactly as the scene has them.
-async fn stands(store: &dyn Store, scene: &Scene) {
-    let table = store.table(scene.id).await.expect("a table").expect("the scene's table");
-    assert_eq!((table.record.tip(), table.chips, table.latest), (scene.tip, *scene.table.chips(), scene.latest()));
+/// Checks that the store has the table, its latest hand and its wallets exactly as the model has them.
+async fn stands(store: &dyn Store, model: &Model) {
+    let table = store.table(model.id).await.expect("a table").expect("the model's table");
+    assert_eq!((table.record.tip(), table.chips, table.latest), (model.tip, *model.table.chips(), model.latest()));
     assert_eq!(table.chips.total().units(), table.bank);
-    if let Some(hand) = &scene.hand {
+    if let Some(hand) = &model.hand {
         let records = store.hand(hand.id).await.expect("a hand").records;
         assert_eq!(records.last().expect("a record").tip(), hand.tip);
     }
-    for (player, wallet) in &scene.wallets {
+    for (player, wallet) in &model.wallets {
         let (_, stored) = store.wallet(player).await.expect("a wallet");
         assert_eq!((stored.tip, stored.balance), (wallet.tip, wallet.balance.units()), "{player}");
     }
 }
 
 /// Commits a command that must be refused, and checks that nothing has changed.
-async fn refused(store: &dyn Store, scene: &Scene, commit: Commit) -> StoreError {
-    let refusal = store.commit(scene.epoch, commit).await.expect_err("a command that must be refused");
-    stands(store, scene).await;
+async fn refused(store: &dyn Store, model: &Model, commit: Commit) -> StoreError {
+    let refusal = store.commit(model.epoch, commit).await.expect_err("a command that must be refused");
+    stands(store, model).await;
     refusal
 }

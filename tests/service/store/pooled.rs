@@ -3,10 +3,10 @@
 use std::sync::Arc;
 
 use razz_dealer::store::postgres::PostgresStore;
+use support::database::Database;
+use support::pooler::Pooler;
 
 use super::Shared;
-use crate::database::Database;
-use crate::outage::pooler::Pooler;
 
 pub(super) async fn fresh() -> (Shared, (Database, Pooler)) {
     let (database, pooler) = (Database::fresh().await, Pooler::start());

@@ -6,9 +6,9 @@ use razz_dealer::engine::PlayerId;
 use razz_dealer::store::Store;
 use razz_dealer::store::postgres::{PostgresSettings, PostgresStore};
 use sqlx::{Connection as _, PgConnection};
+use support::database::Database;
 
 use super::Shared;
-use crate::database::Database;
 
 /// A store in a new database.
 pub(super) async fn fresh() -> (Shared, Database) {

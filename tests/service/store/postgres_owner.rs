@@ -3,9 +3,9 @@
 use std::sync::Arc;
 
 use razz_dealer::store::postgres::{PostgresSettings, PostgresStore};
+use support::database::{Database, run};
 
 use super::Shared;
-use crate::database::{Database, run};
 
 pub(super) async fn fresh() -> (Shared, Database) {
     let database = Database::fresh().await;

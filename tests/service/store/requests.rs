@@ -1,8 +1,8 @@
 //! A repeated request is not carried out again, and no other request is taken for a repeated one.
 
 use razz_dealer::store::{Commit, RequestKey, StoreError};
+use support::model::{Model, key};
 
-use super::scene::{Scene, key};
 use super::{Shared, refused};
 
 /// The same command, as if another caller had sent it.
@@ -17,24 +17,24 @@ fn of_another_caller(mut commit: Commit) -> Commit {
 }
 
 pub(super) async fn a_request_counts_once_where_it_was_made(store: Shared) {
-    let mut scene = Scene::seated(&*store, 1, &[100, 100]).await;
-    scene.commit(&*store, scene.sit_out(1, "a")).await.expect("a new id");
-    assert_eq!(refused(&*store, &scene, scene.sit_out(2, "a")).await, StoreError::DuplicateRequest);
-    scene.commit(&*store, of_another_caller(scene.sit_out(2, "a"))).await.expect("another caller may use it");
+    let mut model = Model::seated(&*store, 1, &[100, 100]).await;
+    model.commit(&*store, model.sit_out(1, "a")).await.expect("a new id");
+    assert_eq!(refused(&*store, &model, model.sit_out(2, "a")).await, StoreError::DuplicateRequest);
+    model.commit(&*store, of_another_caller(model.sit_out(2, "a"))).await.expect("another caller may use it");
 
-    scene.commit(&*store, scene.deposit(1, "a", 10)).await.expect("a wallet has ids of its own");
-    for again in [scene.deposit(1, "a", 10), scene.withdraw(1, "a", 10)] {
-        assert_eq!(refused(&*store, &scene, again).await, StoreError::DuplicateRequest);
+    model.commit(&*store, model.deposit(1, "a", 10)).await.expect("a wallet has ids of its own");
+    for again in [model.deposit(1, "a", 10), model.withdraw(1, "a", 10)] {
+        assert_eq!(refused(&*store, &model, again).await, StoreError::DuplicateRequest);
     }
-    scene.commit(&*store, of_another_caller(scene.deposit(1, "a", 10))).await.expect("another caller may use it");
-    scene.commit(&*store, scene.deposit(2, "a", 10)).await.expect("for another wallet too");
+    model.commit(&*store, of_another_caller(model.deposit(1, "a", 10))).await.expect("another caller may use it");
+    model.commit(&*store, model.deposit(2, "a", 10)).await.expect("for another wallet too");
 
     // A player who leaves gets chips, but the request was made to the table.
-    scene.commit(&*store, scene.leave(1, "b")).await.expect("left");
-    assert_eq!(refused(&*store, &scene, scene.leave(2, "b")).await, StoreError::DuplicateRequest);
-    scene.commit(&*store, scene.deposit(1, "b", 10)).await.expect("a new id for this wallet");
+    model.commit(&*store, model.leave(1, "b")).await.expect("left");
+    assert_eq!(refused(&*store, &model, model.leave(2, "b")).await, StoreError::DuplicateRequest);
+    model.commit(&*store, model.deposit(1, "b", 10)).await.expect("a new id for this wallet");
 
-    let mut other = Scene::seated(&*store, 2, &[100]).await;
+    let mut other = Model::seated(&*store, 2, &[100]).await;
     other.commit(&*store, other.sit_out(1, "a")).await.expect("another table has ids of its own");
 }
 
@@ -42,22 +42,22 @@ pub(super) async fn a_request_counts_once_where_it_was_made(store: Shared) {
 const ALIKE: [&str; 2] = ["192bcbf060880e5f", "117e5e12683a8da2"];
 
 pub(super) async fn ids_are_compared_in_full(store: Shared) {
-    let mut scene = Scene::seated(&*store, 1, &[100]).await;
-    let player = scene.player(1);
+    let mut model = Model::seated(&*store, 1, &[100]).await;
+    let player = model.player(1);
     for id in ALIKE.into_iter().chain(["A", "a", "a ", "é", "e\u{301}"]) {
-        assert_eq!(store.table_request(scene.id, &key(id)).await, Ok(None), "{id:?}");
+        assert_eq!(store.table_request(model.id, &key(id)).await, Ok(None), "{id:?}");
         assert_eq!(store.wallet_request(&player, &key(id)).await, Ok(None), "{id:?}");
-        scene.commit(&*store, scene.sit_out(1, id)).await.unwrap_or_else(|error| panic!("{id:?}: {error}"));
-        scene.commit(&*store, scene.deposit(1, id, 1)).await.unwrap_or_else(|error| panic!("{id:?}: {error}"));
-        let found = store.table_request(scene.id, &key(id)).await.expect("an answer").expect("the record");
-        assert_eq!(found.tip(), scene.tip, "{id:?}");
+        model.commit(&*store, model.sit_out(1, id)).await.unwrap_or_else(|error| panic!("{id:?}: {error}"));
+        model.commit(&*store, model.deposit(1, id, 1)).await.unwrap_or_else(|error| panic!("{id:?}: {error}"));
+        let found = store.table_request(model.id, &key(id)).await.expect("an answer").expect("the record");
+        assert_eq!(found.tip(), model.tip, "{id:?}");
         let found = store.wallet_request(&player, &key(id)).await.expect("an answer").expect("the record");
-        assert_eq!(found.tip(), scene.wallets[&player].tip, "{id:?}");
+        assert_eq!(found.tip(), model.wallets[&player].tip, "{id:?}");
         let of_another = RequestKey { actor: "another".to_owned(), id: id.to_owned() };
-        assert_eq!(store.table_request(scene.id, &of_another).await, Ok(None), "{id:?}");
+        assert_eq!(store.table_request(model.id, &of_another).await, Ok(None), "{id:?}");
         assert_eq!(store.wallet_request(&player, &of_another).await, Ok(None), "{id:?}");
     }
     // The deposit that the player sat down with is no request to the table, and the seat none to the wallet.
-    assert_eq!(store.table_request(scene.id, &key("deposit")).await, Ok(None));
+    assert_eq!(store.table_request(model.id, &key("deposit")).await, Ok(None));
     assert_eq!(store.wallet_request(&player, &key("sit 1")).await, Ok(None));
 }

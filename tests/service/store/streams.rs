@@ -6,8 +6,8 @@ use razz_dealer::ledger::{HandId, TableId};
 use razz_dealer::record::Tip;
 use razz_dealer::replay::{HandCards, PlayedHand, PlayedTable};
 use razz_dealer::store::{Commit, InPlay, LobbyFilter, StoreError, StoredHand, TransferQuery, TransfersOf};
+use support::model::{Make, Model, key, player};
 
-use super::scene::{Make, Scene, key, player};
 use super::{Shared, refused, stands};
 
 pub(super) async fn an_empty_store_has_nothing(store: Shared) {
@@ -30,100 +30,100 @@ pub(super) async fn an_empty_store_has_nothing(store: Shared) {
 }
 
 pub(super) async fn what_was_committed_is_found(store: Shared) {
-    let mut scene = Scene::played(&*store, 1).await;
-    scene.commit(&*store, scene.settle("settle")).await.expect("settled");
-    stands(&*store, &scene).await;
-    let hand = scene.hand.expect("a hand");
+    let mut model = Model::played(&*store, 1).await;
+    model.commit(&*store, model.settle("settle")).await.expect("settled");
+    stands(&*store, &model).await;
+    let hand = model.hand.expect("a hand");
 
-    let table = store.table(scene.id).await.expect("a table").expect("the table");
-    let record = PlayedTable::read(scene.id, &table.record, table.previous).expect("the next record after `previous`");
-    assert_eq!(record.state, *scene.table.state());
+    let table = store.table(model.id).await.expect("a table").expect("the table");
+    let record = PlayedTable::read(model.id, &table.record, table.previous).expect("the next record after `previous`");
+    assert_eq!(record.state, *model.table.state());
     assert!(
         table
             .players
             .iter()
-            .all(|(seat, player)| scene.table.state().seats[seat].as_ref().map(|it| &it.player) == player.as_ref())
+            .all(|(seat, player)| model.table.state().seats[seat].as_ref().map(|it| &it.player) == player.as_ref())
     );
-    assert_eq!((table.id, table.hands, table.epoch), (scene.id, 1, scene.epoch));
-    let position = store.position(scene.id, Some(hand.id)).await.expect("a position").expect("the table's");
-    assert_eq!((position.epoch, position.table, position.latest), (scene.epoch, scene.tip, scene.latest()));
+    assert_eq!((table.id, table.hands, table.epoch), (model.id, 1, model.epoch));
+    let position = store.position(model.id, Some(hand.id)).await.expect("a position").expect("the table's");
+    assert_eq!((position.epoch, position.table, position.latest), (model.epoch, model.tip, model.latest()));
     assert_eq!(position.hand, hand.tip);
 
     let stored = store.hand(hand.id).await.expect("a hand");
     assert!(stored.idle < Duration::from_mins(1), "{:?}", stored.idle);
     let played = PlayedHand::replay(hand.id, &stored.records).expect("one chain from the first record on");
-    assert_eq!(played.hand.outcome(), scene.table.hand().outcome());
+    assert_eq!(played.hand.outcome(), model.table.hand().outcome());
     let proof = HandCards::of(hand.id, &stored.records).expect("cards").proof().expect("a proof");
     assert!(!proof.cards.is_empty());
-    assert_eq!(store.hand_id(scene.id, 1).await, Ok(Some(hand.id)));
+    assert_eq!(store.hand_id(model.id, 1).await, Ok(Some(hand.id)));
     for other in [0, 2, u64::MAX] {
-        assert_eq!(store.hand_id(scene.id, other).await, Ok(None), "hand {other}");
+        assert_eq!(store.hand_id(model.id, other).await, Ok(None), "hand {other}");
     }
-    assert_eq!(store.table_request(scene.id, &key("sit 2")).await, Ok(Some(table.record)));
+    assert_eq!(store.table_request(model.id, &key("sit 2")).await, Ok(Some(table.record)));
 }
 
-const SIT_OUT: Make = |scene, id| scene.sit_out(1, id);
-const DEPOSIT: Make = |scene, id| scene.deposit(1, id, 5);
-const ADD_CHIPS: Make = |scene, id| scene.add_chips(1, id, 5);
+const SIT_OUT: Make = |model, id| model.sit_out(1, id);
+const DEPOSIT: Make = |model, id| model.deposit(1, id, 5);
+const ADD_CHIPS: Make = |model, id| model.add_chips(1, id, 5);
 
 /// Commands that were decided before another one was committed. The first nine are made before a hand begins, the
 /// others during a hand.
 const LATE: [(&str, Make, &str, Make); 15] = [
-    ("a deal", Scene::deal, "a change", SIT_OUT),
-    ("a deal", Scene::deal, "the same deal", Scene::deal),
+    ("a deal", Model::deal, "a change", SIT_OUT),
+    ("a deal", Model::deal, "the same deal", Model::deal),
     ("a change", SIT_OUT, "another change", SIT_OUT),
-    ("a change", SIT_OUT, "a deal", Scene::deal),
+    ("a change", SIT_OUT, "a deal", Model::deal),
     ("a deposit", DEPOSIT, "another deposit", DEPOSIT),
     ("a deposit", DEPOSIT, "a buy-in", ADD_CHIPS),
     ("a buy-in", ADD_CHIPS, "a deposit", DEPOSIT),
-    ("a buy-in", ADD_CHIPS, "a deal", Scene::deal),
-    ("a second creation", |scene, id| Scene { tip: Tip::default(), ..scene.clone() }.create(id), "a change", SIT_OUT),
-    ("a change", SIT_OUT, "the end of the hand", Scene::void),
-    ("an action", Scene::act, "another action", Scene::act),
-    ("an action", Scene::act, "the end of the hand", Scene::void),
-    ("an end", Scene::void, "an action", Scene::act),
-    ("an end", Scene::void, "another end", Scene::void),
-    ("an end with a free number", skip, "another end", Scene::void),
+    ("a buy-in", ADD_CHIPS, "a deal", Model::deal),
+    ("a second creation", |model, id| Model { tip: Tip::default(), ..model.clone() }.create(id), "a change", SIT_OUT),
+    ("a change", SIT_OUT, "the end of the hand", Model::void),
+    ("an action", Model::act, "another action", Model::act),
+    ("an action", Model::act, "the end of the hand", Model::void),
+    ("an end", Model::void, "an action", Model::act),
+    ("an end", Model::void, "another end", Model::void),
+    ("an end with a free number", skip, "another end", Model::void),
 ];
 
 /// An end that skips a record.
-fn skip(scene: &Scene, id: &str) -> Commit {
-    let Commit::End(mut end) = scene.void(id) else { panic!("not an end") };
+fn skip(model: &Model, id: &str) -> Commit {
+    let Commit::End(mut end) = model.void(id) else { panic!("not an end") };
     end.record.seq = end.record.seq.next();
     Commit::End(end)
 }
 
 pub(super) async fn a_late_command_is_a_conflict(store: Shared) {
     for (number, (what, late, other, first)) in (1..).zip(LATE) {
-        let mut scene = Scene::seated(&*store, number, &[1_000, 1_000]).await;
-        scene.commit(&*store, scene.deposit(1, "more", 100)).await.expect("deposited");
+        let mut model = Model::seated(&*store, number, &[1_000, 1_000]).await;
+        model.commit(&*store, model.deposit(1, "more", 100)).await.expect("deposited");
         if number > 9 {
-            scene.commit(&*store, scene.deal("deal")).await.expect("dealt");
+            model.commit(&*store, model.deal("deal")).await.expect("dealt");
         }
-        let late = late(&scene, "late");
-        scene.commit(&*store, first(&scene, "first")).await.expect("committed");
-        assert_eq!(refused(&*store, &scene, late).await, StoreError::Conflict, "{what} after {other}");
-        scene.commit(&*store, scene.sit_out(2, "next")).await.expect("the table goes on");
+        let late = late(&model, "late");
+        model.commit(&*store, first(&model, "first")).await.expect("committed");
+        assert_eq!(refused(&*store, &model, late).await, StoreError::Conflict, "{what} after {other}");
+        model.commit(&*store, model.sit_out(2, "next")).await.expect("the table goes on");
     }
 }
 
 pub(super) async fn a_table_can_change_during_a_hand(store: Shared) {
-    let mut scene = Scene::played(&*store, 1).await;
-    let end = scene.settle("settle");
-    scene.commit(&*store, scene.deposit(1, "more", 5)).await.expect("deposited");
-    scene.commit(&*store, scene.add_chips(1, "add", 5)).await.expect("added");
-    scene.commit(&*store, end).await.expect("settled, although it was decided before");
-    stands(&*store, &scene).await;
-    scene.commit(&*store, scene.deal("deal again")).await.expect("dealt");
+    let mut model = Model::played(&*store, 1).await;
+    let end = model.settle("settle");
+    model.commit(&*store, model.deposit(1, "more", 5)).await.expect("deposited");
+    model.commit(&*store, model.add_chips(1, "add", 5)).await.expect("added");
+    model.commit(&*store, end).await.expect("settled, although it was decided before");
+    stands(&*store, &model).await;
+    model.commit(&*store, model.deal("deal again")).await.expect("dealt");
 }
 
 pub(super) async fn a_hand_without_decisions_is_one_command(store: Shared) {
     // The antes take everything.
-    let mut scene = Scene::seated(&*store, 1, &[1, 1]).await;
-    let Commit::Deal(deal) = scene.deal("deal") else { panic!("not a deal") };
+    let mut model = Model::seated(&*store, 1, &[1, 1]).await;
+    let Commit::Deal(deal) = model.deal("deal") else { panic!("not a deal") };
     assert!(deal.end.is_some(), "nobody can act");
-    scene.commit(&*store, Commit::Deal(deal)).await.expect("dealt and settled");
-    stands(&*store, &scene).await;
-    assert_eq!(store.hand(scene.hand.expect("a hand").id).await.expect("a hand").records.len(), 2);
+    model.commit(&*store, Commit::Deal(deal)).await.expect("dealt and settled");
+    stands(&*store, &model).await;
+    assert_eq!(store.hand(model.hand.expect("a hand").id).await.expect("a hand").records.len(), 2);
     assert_eq!(store.in_play().await, Ok(InPlay::default()));
 }

@@ -6,30 +6,30 @@ use razz_dealer::engine::TableCommand;
 use razz_dealer::ledger::{Seq, Transfer, TransferKind};
 use razz_dealer::record::Micros;
 use razz_dealer::store::{Commit, Store, StoredTransfer, TransferQuery, TransfersOf};
+use support::model::{Model, chips, seat};
 
-use super::scene::{Scene, chips, seat};
 use super::{Shared, pages};
 
 /// Commits a command a little later than the one before. `SQLite` tells times in milliseconds.
-async fn later(store: &dyn Store, scene: &mut Scene, make: impl Fn(&Scene) -> Commit) {
+async fn later(store: &dyn Store, model: &mut Model, make: impl Fn(&Model) -> Commit) {
     tokio::time::sleep(Duration::from_millis(2)).await;
-    scene.commit(store, make(scene)).await.expect("committed");
+    model.commit(store, make(model)).await.expect("committed");
 }
 
 /// A player moves chips to two tables, where somebody else sits too. Returns each list, oldest first.
 async fn moved(store: &dyn Store) -> Vec<(TransfersOf, Vec<Transfer>)> {
-    let mut first = Scene::seated(store, 1, &[100, 50]).await;
+    let mut first = Model::seated(store, 1, &[100, 50]).await;
     let player = first.player(1);
-    later(store, &mut first, |scene| scene.deposit(1, "in", 29)).await;
-    later(store, &mut first, |scene| scene.add_chips(1, "add", 9)).await;
-    later(store, &mut first, |scene| scene.sit_out(2, "no chip moves")).await;
-    let mut second = Scene::seated(store, 2, &[70]).await;
+    later(store, &mut first, |model| model.deposit(1, "in", 29)).await;
+    later(store, &mut first, |model| model.add_chips(1, "add", 9)).await;
+    later(store, &mut first, |model| model.sit_out(2, "no chip moves")).await;
+    let mut second = Model::seated(store, 2, &[70]).await;
     second.wallets.insert(player.clone(), first.wallet(&player));
     let sit = TableCommand::TakeSeat { seat: Some(seat(5)), player: player.clone(), chips: chips(20) };
-    later(store, &mut second, |scene| scene.change("sit", &sit)).await;
+    later(store, &mut second, |model| model.change("sit", &sit)).await;
     first.wallets.insert(player.clone(), second.wallet(&player));
-    later(store, &mut first, |scene| scene.leave(1, "leave")).await;
-    later(store, &mut first, |scene| scene.withdraw(1, "withdraw", 4)).await;
+    later(store, &mut first, |model| model.leave(1, "leave")).await;
+    later(store, &mut first, |model| model.withdraw(1, "withdraw", 4)).await;
 
     let of = |player, units, kind| Transfer { player, chips: chips(units), kind };
     let of_player = |units, kind| of(player.clone(), units, kind);
@@ -98,14 +98,14 @@ pub(super) async fn transfers_are_found_by_their_times(store: Shared) {
 }
 
 pub(super) async fn new_transfers_do_not_disturb_the_pages(store: Shared) {
-    let mut scene = Scene::seated(&*store, 1, &[100, 100]).await;
-    scene.commit(&*store, scene.deposit(1, "more", 100)).await.expect("deposited");
-    let player = scene.player(1);
-    let at_table = TransfersOf::Wallet { player: player.clone(), table: Some(scene.id) };
-    for (round, of) in [TransfersOf::wallet(player), TransfersOf::Table(scene.id), at_table].into_iter().enumerate() {
+    let mut model = Model::seated(&*store, 1, &[100, 100]).await;
+    model.commit(&*store, model.deposit(1, "more", 100)).await.expect("deposited");
+    let player = model.player(1);
+    let at_table = TransfersOf::Wallet { player: player.clone(), table: Some(model.id) };
+    for (round, of) in [TransfersOf::wallet(player), TransfersOf::Table(model.id), at_table].into_iter().enumerate() {
         for number in 0..5 {
-            let add = scene.add_chips(1, &format!("{round} {number}"), 1);
-            scene.commit(&*store, add).await.expect("added");
+            let add = model.add_chips(1, &format!("{round} {number}"), 1);
+            model.commit(&*store, add).await.expect("added");
         }
         let query = TransferQuery { oldest_first: false, ..TransferQuery::all(of) };
         let before = list(&*store, &query, 50).await;
@@ -113,8 +113,8 @@ pub(super) async fn new_transfers_do_not_disturb_the_pages(store: Shared) {
         while seen.len() < before.len() {
             let after = seen.last().map(|last| query.of.position(last));
             seen.extend(store.transfers(&query, after, 2).await.expect("a page"));
-            let add = scene.add_chips(1, &format!("{round} after {}", seen.len()), 1);
-            scene.commit(&*store, add).await.expect("added");
+            let add = model.add_chips(1, &format!("{round} after {}", seen.len()), 1);
+            model.commit(&*store, add).await.expect("added");
         }
         assert_eq!(seen, before, "{query:?}");
     }

@@ -6,9 +6,9 @@ use std::time::Duration;
 
 use razz_dealer::client::Client;
 use serde_json::Value;
+use support::command::{command, run};
 
 use super::{dealt, play_out};
-use crate::process::command::{command, run};
 
 /// All log lines of a service with this filter, after one hand was played.
 async fn played(filter: &str) -> Vec<Value> {

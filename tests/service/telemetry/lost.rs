@@ -3,10 +3,10 @@
 use std::time::Duration;
 
 use razz_dealer::world::World;
+use support::command::Serve;
 use tokio::net::TcpListener;
 
 use super::{dealt, free, play_out, serve};
-use crate::process::command::Serve;
 
 /// The time limit for a call and for the end of the process. It leaves room for a busy machine.
 const CALL: Duration = Duration::from_secs(2);

@@ -3,7 +3,6 @@
 mod lines;
 mod lost;
 mod prometheus;
-pub mod receiver;
 mod tls;
 mod trace;
 
@@ -13,9 +12,8 @@ use std::process::Command;
 
 use razz_dealer::client::Client;
 use razz_dealer::lab::players::Bots;
-
-use crate::process::command::command;
-use crate::process::request::{AT_ONCE, Sixes, read};
+use support::command::command;
+use support::sixes::{AT_ONCE, Sixes, read};
 
 /// `serve` on this database. It sends its telemetry to this collector without delay.
 fn serve(database: &Path, collector: SocketAddr) -> Command {

@@ -6,6 +6,8 @@ use std::time::Duration;
 use prost::Message;
 use razz_dealer::client::Client;
 use razz_dealer::pb;
+use support::command::{Serve, command};
+use support::http2::Raw;
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::net::TcpStream;
 use tonic::codegen::http::uri::PathAndQuery;
@@ -15,8 +17,6 @@ use tonic_health::pb::health_client::HealthClient;
 use tonic_prost::ProstCodec;
 
 use super::{dealt, free, play_out};
-use crate::network::raw::Raw;
-use crate::process::command::{Serve, command};
 
 const NAMES: [&str; 14] = [
     "rpc_server_call_duration_seconds_bucket",

@@ -3,11 +3,11 @@
 use std::path::Path;
 use std::process::Command;
 
+use support::collector::Received;
+use support::command::Serve;
 use tonic::transport::{Identity, Server, ServerTlsConfig};
 
-use super::receiver::Received;
 use super::serve;
-use crate::process::command::Serve;
 
 /// A certificate for 127.0.0.1 that nobody has signed but itself.
 fn certificate(folder: &Path, name: &str) -> Identity {

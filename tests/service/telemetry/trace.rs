@@ -7,11 +7,11 @@ use razz_dealer::engine::Action;
 use razz_dealer::record::HandRecord;
 use razz_dealer::store::Store;
 use razz_dealer::store::sqlite::SqliteStore;
+use support::collector::{Received, text, told};
+use support::command::Serve;
+use support::sixes::{Request, Sixes, read};
 
-use super::receiver::{Received, text, told};
 use super::{dealt, play_out, serve};
-use crate::process::command::Serve;
-use crate::process::request::{Request, Sixes, read};
 
 const TRACE: &str = "0af7651916cd43dd8448eb211c80319c";
 const SPAN: &str = "b7ad6b7169203331";

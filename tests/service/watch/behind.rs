@@ -7,90 +7,88 @@ use std::time::Duration;
 use razz_dealer::dealer::{DealerError, Decks, TablePlace};
 use razz_dealer::engine::{Settings, TableCommand, Viewer};
 use razz_dealer::ledger::TableId;
+use support::faults::{Fault, Faulty};
+use support::house::{AN_HOUR, Ground, House, TABLE, act, chips, context, key, player, seat, settings, viewer};
 use tokio::time::timeout;
-
-use super::scene::Scene;
-use crate::faults::{Fault, Faulty};
-use crate::house::{AN_HOUR, Ground, House, TABLE, act, chips, context, key, player, seat, settings, viewer};
 
 const MINUTE: i64 = 60_000_000;
 
 /// Two players at a table that is delayed by an hour. The test moves the clock of the database.
-async fn scene(ground: &Ground) -> (Scene, Arc<Faulty>) {
+async fn delayed(ground: &Ground) -> (House, Arc<Faulty>) {
     let store = Arc::new(Faulty::new(ground.store().await, Fault::Waits, 0));
     let house = House::with(store.clone(), key(1), Decks::OsEntropy);
     house.sit(Settings { spectator_delay_ms: AN_HOUR, ..settings() }, 2).await;
-    (Scene::of(house), store)
+    (house.feeding(), store)
 }
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_new_player_does_not_wait_behind_a_full_queue() {
     let ground = Ground::server().await;
-    let (scene, _) = scene(&ground).await;
-    let mut watch = scene.watch(&viewer(3), None).await;
+    let (house, _) = delayed(&ground).await;
+    let mut watch = house.watch(&viewer(3), None).await;
     let seated =
         tokio::spawn(
             async move { while watch.next().await.expect("an update").table.state.seats[seat(3)].is_none() {} },
         );
     for number in 0..300 {
         let toggle = TableCommand::SetSittingOut { player: player(1), sitting_out: number % 2 == 0 };
-        scene.house.change(toggle).await.expect("sits out or in");
+        house.change(toggle).await.expect("sits out or in");
     }
-    scene.house.dealer.deposit(player(3), chips(500), &context()).await.expect("a deposit");
+    house.dealer.deposit(player(3), chips(500), &context()).await.expect("a deposit");
     let take = TableCommand::TakeSeat { seat: Some(seat(3)), player: player(3), chips: chips(500) };
-    scene.house.change(take).await.expect("a seat");
+    house.change(take).await.expect("a seat");
     timeout(Duration::from_secs(30), seated).await.expect("players have no delay").expect("joined");
-    scene.close().await;
+    house.close().await;
 }
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_change_of_seats_does_not_show_who_has_won() {
     let ground = Ground::server().await;
-    let (mut scene, _) = scene(&ground).await;
-    scene.house.whole_hand().await;
-    scene.house.change(TableCommand::LeaveSeat { player: player(1), after_hand: false }).await.expect("leaves");
+    let (mut house, _) = delayed(&ground).await;
+    house.whole_hand().await;
+    house.change(TableCommand::LeaveSeat { player: player(1), after_hand: false }).await.expect("leaves");
     let take = TableCommand::TakeSeat { seat: Some(seat(5)), player: player(1), chips: chips(1_000) };
-    scene.house.change(take).await.expect("another seat");
-    let table = scene.house.dealer.table(TABLE, &viewer(9)).await.expect("the table");
+    house.change(take).await.expect("another seat");
+    let table = house.dealer.table(TABLE, &viewer(9)).await.expect("the table");
     assert_eq!(table.chips[seat(5)], chips(500));
-    scene.close().await;
+    house.close().await;
 }
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_spectator_who_resumes_within_a_hand_still_sees_it() {
     let ground = Ground::server().await;
-    let (mut scene, store) = scene(&ground).await;
-    let dealt = scene.house.deal().await;
+    let (mut house, store) = delayed(&ground).await;
+    let dealt = house.deal().await;
     store.ahead.store(61 * MINUTE, Ordering::Relaxed);
-    let seen = scene.watch(&viewer(9), None).await.next().await.expect("the deal");
-    let (seat, action) = scene.house.bots.choose(&dealt.view).expect("a turn");
-    scene.house.play(act(&dealt, seat, action)).await.expect("an action");
-    let of_player = scene.watch(&viewer(1), None).await.next().await.expect("the action").place;
+    let seen = house.watch(&viewer(9), None).await.next().await.expect("the deal");
+    let (seat, action) = house.bots.choose(&dealt.view).expect("a turn");
+    house.play(act(&dealt, seat, action)).await.expect("an action");
+    let of_player = house.watch(&viewer(1), None).await.next().await.expect("the action").place;
 
-    let mut own = scene.watch(&viewer(9), Some(seen.place)).await;
-    let mut borrowed = scene.watch(&viewer(9), Some(of_player)).await;
+    let mut own = house.watch(&viewer(9), Some(seen.place)).await;
+    let mut borrowed = house.watch(&viewer(9), Some(of_player)).await;
     let (own, borrowed) = tokio::try_join!(own.next(), borrowed.next()).expect("heartbeats");
     assert_eq!(own.table.hand.as_ref().map(|hand| hand.tip), Some(dealt.tip));
     assert_eq!((&own.table.chips, own.table.next_hand), (&seen.table.chips, seen.table.next_hand));
     assert!(borrowed.table.hand.is_none(), "a player's resume token shows nothing early");
-    scene.close().await;
+    house.close().await;
 }
 
 #[tokio::test(flavor = "multi_thread")]
 async fn hidden_hands_are_not_read_again_for_each_update() {
     const HANDS: i64 = 30;
     let ground = Ground::server().await;
-    let (mut scene, store) = scene(&ground).await;
+    let (mut house, store) = delayed(&ground).await;
     let mut played = Vec::new();
     for number in 0..HANDS {
         store.ahead.store(number * MINUTE, Ordering::Relaxed);
         for player in [player(1), player(2)] {
-            scene.house.change(TableCommand::AddChips { player, chips: chips(100) }).await.expect("enough chips");
+            house.change(TableCommand::AddChips { player, chips: chips(100) }).await.expect("enough chips");
         }
-        played.push(scene.house.whole_hand().await.tip);
+        played.push(house.whole_hand().await.tip);
     }
     store.hands.store(0, Ordering::Relaxed);
-    let mut watch = scene.watch(&Viewer::Public, None).await;
+    let mut watch = house.watch(&Viewer::Public, None).await;
     watch.next().await.expect("the table before the first hand");
     for (number, tip) in (0..).zip(played) {
         store.ahead.store((61 + number) * MINUTE, Ordering::Relaxed);
@@ -98,15 +96,15 @@ async fn hidden_hands_are_not_read_again_for_each_update() {
     }
     let reads = store.hands.load(Ordering::Relaxed);
     assert!(reads <= 8 * HANDS.unsigned_abs(), "{reads} reads for {HANDS} hands");
-    scene.close().await;
+    house.close().await;
 }
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_forged_resume_token_does_not_show_the_hand_of_another_table() {
     let ground = Ground::server().await;
-    let (scene, _) = scene(&ground).await;
-    let hidden = scene.house.deal().await;
-    let (dealer, own) = (&scene.house.dealer, TableId([4; 16]));
+    let (house, _) = delayed(&ground).await;
+    let hidden = house.deal().await;
+    let (dealer, own) = (&house.dealer, TableId([4; 16]));
     dealer.create_table(own, settings().into(), &context()).await.expect("a table");
     dealer.deposit(player(3), chips(500), &context()).await.expect("a deposit");
     let take = TableCommand::TakeSeat { seat: None, player: player(3), chips: chips(500) };
@@ -115,21 +113,21 @@ async fn a_forged_resume_token_does_not_show_the_hand_of_another_table() {
     let forged = TablePlace { hand: Some(hidden.id), ..TablePlace::default() };
     let shown = dealer.watch_table(own, &viewer(3), Some(forged)).await.expect("a stream").next().await;
     assert!(matches!(shown, Err(DealerError::PlaceUnknown)), "{shown:?}");
-    scene.close().await;
+    house.close().await;
 }
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_spectator_who_sits_down_sees_the_hand_of_each_event() {
     let ground = Ground::server().await;
-    let (scene, _) = scene(&ground).await;
-    let mut watch = scene.watch(&viewer(3), None).await;
+    let (house, _) = delayed(&ground).await;
+    let mut watch = house.watch(&viewer(3), None).await;
     watch.next().await.expect("the table");
-    let dealt = scene.house.deal().await;
-    scene.house.dealer.deposit(player(3), chips(500), &context()).await.expect("a deposit");
+    let dealt = house.deal().await;
+    house.dealer.deposit(player(3), chips(500), &context()).await.expect("a deposit");
     let take = TableCommand::TakeSeat { seat: None, player: player(3), chips: chips(500) };
-    scene.house.change(take).await.expect("a seat");
+    house.change(take).await.expect("a seat");
     let update = watch.next().await.expect("the deal");
     assert_eq!(update.table.hand.as_ref().map(|hand| hand.tip), Some(dealt.tip));
     drop(watch);
-    scene.close().await;
+    house.close().await;
 }

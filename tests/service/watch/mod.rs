@@ -5,20 +5,21 @@ mod behind;
 mod busy;
 mod news;
 mod resume;
-mod scene;
 mod soak;
 mod spectators;
 mod streams;
 mod stuck;
 
-use razz_dealer::dealer::{DealerError, TablePlace};
+use std::sync::Arc;
+use std::time::Duration;
+
+use razz_dealer::dealer::{DealerError, TablePlace, TableUpdate, TableWatch};
 use razz_dealer::engine::{Seat, TableCommand, Viewer};
+use razz_dealer::history::{GameEvent, KnownCards};
 use razz_dealer::ledger::TableId;
+use support::house::{Ground, House, player, settings, viewer};
 
-use crate::house::{Ground, player, viewer};
-use scene::{Scene, texts};
-
-crate::on_both! {
+support::on_both! {
     a_table_is_told_as_it_happens,
     a_player_sees_own_cards_and_nobody_elses,
     a_hand_is_told_to_its_end,
@@ -26,37 +27,59 @@ crate::on_both! {
     a_place_that_is_not_in_the_record_is_refused,
 }
 
+/// How long a stream may be silent before it has told everything. A dealer tells at once what it does itself.
+const SILENCE: Duration = Duration::from_millis(300);
+
+/// A table with players, whose dealer feeds its watchers.
+async fn seated(ground: &Ground, players: u8) -> House {
+    House::seated(ground, settings(), players).await.feeding()
+}
+
+/// All updates until nothing happens any more.
+async fn hear(watch: &mut TableWatch) -> Vec<Arc<TableUpdate>> {
+    let mut heard = Vec::new();
+    while let Ok(update) = tokio::time::timeout(SILENCE, watch.next()).await {
+        heard.push(update.expect("an update"));
+    }
+    heard
+}
+
+/// The events in words, without down cards: afterwards more of them are known.
+fn texts(events: &[GameEvent]) -> Vec<String> {
+    events.iter().map(|event| event.text(&KnownCards::default())).collect()
+}
+
 /// The story that a watcher hears is the same as the one that is read from the record afterwards.
 async fn a_table_is_told_as_it_happens(ground: &Ground) {
-    let mut scene = Scene::start(ground, 3).await;
-    let mut watch = scene.watch(&Viewer::Public, None).await;
+    let mut house = seated(ground, 3).await;
+    let mut watch = house.watch(&Viewer::Public, None).await;
     let first = watch.next().await.expect("the table");
     assert!(first.events.is_empty() && first.table.hand.is_none());
-    let hand = scene.house.whole_hand().await;
-    scene.house.change(TableCommand::SetSittingOut { player: player(1), sitting_out: true }).await.expect("sits out");
-    let told = scene.hear(&mut watch).await;
+    let hand = house.whole_hand().await;
+    house.change(TableCommand::SetSittingOut { player: player(1), sitting_out: true }).await.expect("sits out");
+    let told = hear(&mut watch).await;
     let (mut heard, mut seqs) = (Vec::new(), Vec::new());
     for update in &told {
         heard.extend(texts(&update.events));
         seqs.extend(update.table.hand.as_ref().filter(|_| !update.events.is_empty()).map(|hand| hand.tip.seq.0));
     }
-    let story = scene.house.dealer.hand_history(hand.id, &Viewer::Public).await.expect("a history");
+    let story = house.dealer.hand_history(hand.id, &Viewer::Public).await.expect("a history");
     let of_hand: Vec<String> = texts(&story.events);
     assert_eq!(heard[..of_hand.len()], of_hand);
     assert!(heard.last().expect("an event").contains("sits out"), "{heard:?}");
     assert!(seqs.is_sorted(), "a table never goes back: {seqs:?}");
-    scene.close().await;
+    house.close().await;
 }
 
 async fn a_player_sees_own_cards_and_nobody_elses(ground: &Ground) {
-    let scene = Scene::start(ground, 2).await;
+    let house = seated(ground, 2).await;
     let mut watches = Vec::new();
     for viewer in [Viewer::Public, viewer(1), viewer(2)] {
-        watches.push(scene.watch(&viewer, None).await);
+        watches.push(house.watch(&viewer, None).await);
     }
-    scene.house.deal().await;
+    house.deal().await;
     for (index, watch) in watches.iter_mut().enumerate() {
-        let dealt = scene.hear(watch).await.pop().expect("the deal");
+        let dealt = hear(watch).await.pop().expect("the deal");
         for event in &dealt.events {
             let Some((of, _)) = &event.about else { continue };
             let hidden = event.cards(&dealt.known).iter().filter(|card| card.is_none()).count();
@@ -65,57 +88,57 @@ async fn a_player_sees_own_cards_and_nobody_elses(ground: &Ground) {
             assert_eq!(hidden, expected, "watcher {index}: {}", event.text(&dealt.known));
         }
     }
-    scene.close().await;
+    house.close().await;
 }
 
 async fn a_hand_is_told_to_its_end(ground: &Ground) {
-    let mut scene = Scene::start(ground, 3).await;
-    let hand = scene.house.deal().await;
-    let mut watch = scene.house.dealer.watch_hand(hand.id, &viewer(1), None).await.expect("a stream");
+    let mut house = seated(ground, 3).await;
+    let hand = house.deal().await;
+    let mut watch = house.dealer.watch_hand(hand.id, &viewer(1), None).await.expect("a stream");
     let first = watch.next().await.expect("an update").expect("the hand");
     assert_eq!((first.events.len(), first.hand.tip), (0, hand.tip));
-    let over = scene.house.play_out(hand.clone()).await;
-    scene.house.play(razz_dealer::dealer::TableRequest::Settle { hand: over.view.number }).await.expect("settled");
-    scene.house.deal().await;
+    let over = house.play_out(hand.clone()).await;
+    house.play(razz_dealer::dealer::TableRequest::Settle { hand: over.view.number }).await.expect("settled");
+    house.deal().await;
     let mut heard = Vec::new();
     while let Some(update) = watch.next().await.expect("an update") {
         assert_eq!(update.hand.id, hand.id);
         heard.extend(texts(&update.events));
     }
-    let story = scene.house.dealer.hand_history(hand.id, &viewer(1)).await.expect("a history");
+    let story = house.dealer.hand_history(hand.id, &viewer(1)).await.expect("a history");
     let all = texts(&story.events);
     assert!(all.ends_with(&heard) && heard.len() > 3, "{heard:?} is not the end of {all:?}");
-    scene.close().await;
+    house.close().await;
 }
 
 async fn a_past_hand_is_told_at_once(ground: &Ground) {
-    let mut scene = Scene::start(ground, 2).await;
-    let past = scene.house.whole_hand().await;
-    scene.house.whole_hand().await;
-    let mut watch = scene.house.dealer.watch_hand(past.id, &Viewer::Public, None).await.expect("a stream");
+    let mut house = seated(ground, 2).await;
+    let past = house.whole_hand().await;
+    house.whole_hand().await;
+    let mut watch = house.dealer.watch_hand(past.id, &Viewer::Public, None).await.expect("a stream");
     let only = watch.next().await.expect("an update").expect("the hand");
     assert_eq!((only.hand.id, only.hand.tip), (past.id, past.tip));
     assert!(watch.next().await.expect("the end").is_none());
-    scene.close().await;
+    house.close().await;
 }
 
 /// After a failover, the record may have lost what a watcher has seen. The watcher must not go on as if nothing had
 /// happened.
 async fn a_place_that_is_not_in_the_record_is_refused(ground: &Ground) {
-    let scene = Scene::start(ground, 2).await;
-    let mut watch = scene.watch(&Viewer::Public, None).await;
+    let house = seated(ground, 2).await;
+    let mut watch = house.watch(&Viewer::Public, None).await;
     let place = watch.next().await.expect("the table").place;
-    scene.house.change(TableCommand::SetSittingOut { player: player(1), sitting_out: true }).await.expect("sits out");
+    house.change(TableCommand::SetSittingOut { player: player(1), sitting_out: true }).await.expect("sits out");
     let mut forked = place;
     forked.table.hash.0[0] ^= 1;
     let mut ahead = place;
     ahead.table.seq.0 += 5;
     for wrong in [forked, ahead] {
-        let mut watch = scene.watch(&Viewer::Public, Some(wrong)).await;
+        let mut watch = house.watch(&Viewer::Public, Some(wrong)).await;
         let refused = watch.next().await.expect_err("a place that never was");
         assert!(matches!(refused, DealerError::PlaceUnknown), "{refused}");
     }
-    let nowhere = scene.house.dealer.watch_table(TableId([9; 16]), &Viewer::Public, Some(TablePlace::default())).await;
+    let nowhere = house.dealer.watch_table(TableId([9; 16]), &Viewer::Public, Some(TablePlace::default())).await;
     assert!(matches!(nowhere.err(), Some(DealerError::TableUnknown(_))));
-    scene.close().await;
+    house.close().await;
 }

@@ -6,11 +6,12 @@ use std::time::Duration;
 use razz_dealer::dealer::Decks;
 use razz_dealer::engine::{TableCommand, Viewer};
 use razz_dealer::store::postgres::{PostgresSettings, PostgresStore};
+use support::database::run;
+use support::fleet::Fleet;
+use support::house::{Ground, House, TABLE, key, player};
 use tokio::time::{sleep, timeout};
 
-use super::scene::Scene;
-use crate::database::run;
-use crate::house::{Ground, House, TABLE, key, player};
+use super::seated;
 
 /// Repeats a check until it passes.
 async fn until(what: &str, check: impl AsyncFn() -> bool) {
@@ -39,7 +40,7 @@ async fn a_new_dealer_announces_at_once_and_a_lost_listener_is_noticed() {
     };
     until("the new dealer announces", announced).await;
 
-    let Ground::Server(database) = &ground else { panic!("a server") };
+    let Ground::Server(Fleet { database, .. }) = &ground else { panic!("a server") };
     let end = "SELECT pg_terminate_backend(pid) FROM pg_stat_activity \
                WHERE datname = current_database() AND query LIKE 'LISTEN%'";
     run(&database.dealer(), end).await;
@@ -53,20 +54,20 @@ async fn a_new_dealer_announces_at_once_and_a_lost_listener_is_noticed() {
 #[tokio::test(flavor = "multi_thread")]
 async fn a_step_without_an_announcement_still_reaches_the_watchers() {
     let ground = Ground::server().await;
-    let Ground::Server(database) = &ground else { panic!("a server") };
-    let scene = Scene::start(&ground, 2).await;
+    let Ground::Server(Fleet { database, .. }) = &ground else { panic!("a server") };
+    let house = seated(&ground, 2).await;
     // A dealer behind a pooler announces nothing.
     let settings = PostgresSettings { pooler: true, ..PostgresSettings::new(&database.dealer()) };
     let silent = House::with(Arc::new(PostgresStore::open(settings).await.expect("a store")), key(1), Decks::OsEntropy);
-    let mut watch = scene.watch(&Viewer::Public, None).await;
+    let mut watch = house.watch(&Viewer::Public, None).await;
     watch.next().await.expect("the table");
-    until("announcements work", async || scene.house.store.gets_announcements()).await;
+    until("announcements work", async || house.store.gets_announcements()).await;
 
-    for (house, sitting_out) in [(&scene.house, true), (&silent, false), (&silent, true)] {
+    for (house, sitting_out) in [(&house, true), (&silent, false), (&silent, true)] {
         house.change(TableCommand::SetSittingOut { player: player(1), sitting_out }).await.expect("a change");
         let update = watch.next().await.expect("an update");
         assert_eq!(update.events.len(), 1, "a heartbeat came before the step");
     }
     silent.close().await;
-    scene.close().await;
+    house.close().await;
 }

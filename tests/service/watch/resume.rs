@@ -5,34 +5,34 @@ use std::time::Duration;
 
 use razz_dealer::dealer::{DealerError, TableUpdate};
 use razz_dealer::engine::{TableCommand, Viewer};
+use support::house::{Ground, House, key, player, settings, viewer};
 
-use super::scene::{Scene, texts};
-use crate::house::{Ground, House, key, player, settings, viewer};
+use super::{hear, seated, texts};
 
-crate::on_both! { every_place_leads_to_exactly_the_rest }
+support::on_both! { every_place_leads_to_exactly_the_rest }
 
 fn heard(updates: &[Arc<TableUpdate>]) -> Vec<String> {
     updates.iter().flat_map(|update| texts(&update.events)).collect()
 }
 
 async fn every_place_leads_to_exactly_the_rest(ground: &Ground) {
-    let mut scene = Scene::start(ground, 4).await;
-    let mut watch = scene.watch(&viewer(2), None).await;
+    let mut house = seated(ground, 4).await;
+    let mut watch = house.watch(&viewer(2), None).await;
     for round in 0..4 {
-        let hand = scene.house.deal().await;
+        let hand = house.deal().await;
         // Changes to the table come between the actions of a hand.
         let sitting_out = round % 2 == 0;
         let toggle = TableCommand::SetSittingOut { player: player(4), sitting_out };
-        scene.house.change(toggle).await.expect("sits out or in");
-        let over = scene.house.play_out(hand).await;
+        house.change(toggle).await.expect("sits out or in");
+        let over = house.play_out(hand).await;
         let settle = razz_dealer::dealer::TableRequest::Settle { hand: over.view.number };
-        scene.house.play(settle).await.expect("settled");
+        house.play(settle).await.expect("settled");
     }
-    let told = scene.hear(&mut watch).await;
+    let told = hear(&mut watch).await;
     assert!(told.len() > 40, "{} updates", told.len());
     for (index, update) in told.iter().enumerate() {
-        let mut again = scene.watch(&viewer(2), Some(update.place)).await;
-        let rest = scene.house.dealer.table(crate::house::TABLE, &Viewer::Public).await.expect("the table").tip;
+        let mut again = house.watch(&viewer(2), Some(update.place)).await;
+        let rest = house.dealer.table(support::house::TABLE, &Viewer::Public).await.expect("the table").tip;
         let mut missed = Vec::new();
         loop {
             let next = again.next().await.expect("an update");
@@ -49,19 +49,19 @@ async fn every_place_leads_to_exactly_the_rest(ground: &Ground) {
         expected.sort();
         assert_eq!(missed, expected, "after update {index}");
     }
-    scene.close().await;
+    house.close().await;
 }
 
 /// A table keeps 256 steps for a slow watcher.
 #[tokio::test(flavor = "multi_thread")]
 async fn a_watcher_who_reads_too_slowly_is_told_so_and_misses_nothing() {
     const STEPS: usize = 300;
-    let scene = Scene::start(&Ground::file(), 3).await;
-    let mut watch = scene.watch(&Viewer::Public, None).await;
+    let house = seated(&Ground::file(), 3).await;
+    let mut watch = house.watch(&Viewer::Public, None).await;
     let mut place = watch.next().await.expect("the table").place;
     for step in 0..STEPS {
         let toggle = TableCommand::SetSittingOut { player: player(1), sitting_out: step.is_multiple_of(2) };
-        scene.house.change(toggle).await.expect("sits out or in");
+        house.change(toggle).await.expect("sits out or in");
     }
     let refused = loop {
         match watch.next().await {
@@ -70,22 +70,22 @@ async fn a_watcher_who_reads_too_slowly_is_told_so_and_misses_nothing() {
         }
     };
     assert!(matches!(refused, DealerError::TooSlow), "{refused}");
-    let mut again = scene.watch(&Viewer::Public, Some(place)).await;
-    let missed = scene.hear(&mut again).await;
+    let mut again = house.watch(&Viewer::Public, Some(place)).await;
+    let missed = hear(&mut again).await;
     assert_eq!(heard(&missed).len(), STEPS);
-    scene.close().await;
+    house.close().await;
 }
 
 /// Proxies close connections on which nothing moves.
 #[tokio::test(flavor = "multi_thread")]
 async fn a_watcher_hears_from_a_silent_table_now_and_then() {
-    let scene = Scene::start(&Ground::file(), 2).await;
-    let mut watch = scene.watch(&Viewer::Public, None).await;
+    let house = seated(&Ground::file(), 2).await;
+    let mut watch = house.watch(&Viewer::Public, None).await;
     let first = watch.next().await.expect("the table");
     let again = tokio::time::timeout(Duration::from_secs(25), watch.next()).await;
     let again = again.expect("something within 25 seconds").expect("an update");
     assert_eq!((again.place, again.events.len()), (first.place, 0));
-    scene.close().await;
+    house.close().await;
 }
 
 /// Promise: no gap, nothing twice, whichever dealer plays and whichever is watched.
@@ -93,7 +93,7 @@ async fn a_watcher_hears_from_a_silent_table_now_and_then() {
 async fn a_watcher_of_one_dealer_sees_what_another_one_does() {
     let ground = Ground::server().await;
     let mut playing = House::seated(&ground, settings(), 3).await;
-    let watching = Scene::of(House::over(&ground, key(1)).await);
+    let watching = House::over(&ground, key(1)).await.feeding();
     let mut watch = watching.watch(&viewer(1), None).await;
     watch.next().await.expect("the table");
     let mut ids = Vec::new();

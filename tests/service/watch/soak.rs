@@ -1,7 +1,7 @@
 //! Many watchers of many tables, over two dealers. One of them is killed now and then, and watchers change to the other
 //! one whenever they like. Each must hear everything once and in order, with only the cards that they may see.
 //!
-//! The long form: `RAZZ_SOAK_TABLES=50 RAZZ_SOAK_WATCHERS=200 RAZZ_SOAK_SECONDS=120 tests/run --test it soak`.
+//! The long form: `RAZZ_SOAK_TABLES=50 RAZZ_SOAK_WATCHERS=200 RAZZ_SOAK_SECONDS=120 tests/run --test service soak`.
 
 use std::collections::BTreeMap;
 use std::net::{SocketAddr, TcpListener};
@@ -14,11 +14,10 @@ use razz_dealer::ledger::{Seq, TableId};
 use razz_dealer::pb::{self, GameEvent, GameEventType};
 use razz_dealer::record::TableRecord;
 use razz_dealer::store::Store;
+use support::command::{Serve, command};
+use support::fleet::Fleet;
 use tokio::sync::watch;
 use tokio::task::JoinSet;
-
-use crate::fleet::Fleet;
-use crate::process::command::{Serve, command};
 
 const VIEWERS: [&str; 3] = ["", "bot-ada", "bot-bela"];
 

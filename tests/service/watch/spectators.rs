@@ -4,13 +4,11 @@ use std::time::Duration;
 
 use razz_dealer::dealer::{DealerError, RequestContext, TableRequest};
 use razz_dealer::engine::{Settings, TableCommand, Viewer};
-
-use super::scene::Scene;
-use crate::house::{Ground, House, TABLE, act, chips, context, player, seat, settings, viewer};
+use support::house::{Ground, House, TABLE, act, chips, context, player, seat, settings, viewer};
 
 const DELAY: Duration = Duration::from_secs(3);
 
-crate::on_both! {
+support::on_both! {
     nothing_about_a_hand_is_told_early,
     an_action_is_not_answered_for_a_spectator,
     a_repeated_request_shows_a_former_player_nothing,
@@ -22,20 +20,20 @@ crate::on_both! {
     a_spectator_who_comes_back_is_not_later_than_others,
 }
 
-async fn scene(ground: &Ground, players: u8) -> Scene {
-    scene_with(ground, players, DELAY).await
+async fn delayed(ground: &Ground, players: u8) -> House {
+    delayed_by(ground, players, DELAY).await
 }
 
-async fn scene_with(ground: &Ground, players: u8, delay: Duration) -> Scene {
+async fn delayed_by(ground: &Ground, players: u8, delay: Duration) -> House {
     let spectator_delay_ms = u32::try_from(delay.as_millis()).expect("short");
     let delayed = Settings { spectator_delay_ms, ..settings() };
-    Scene::of(House::seated(ground, delayed, players).await)
+    House::seated(ground, delayed, players).await.feeding()
 }
 
 async fn nothing_about_a_hand_is_told_early(ground: &Ground) {
-    let mut scene = scene(ground, 2).await;
-    let (guest, dealer) = (viewer(9), scene.house.dealer.clone());
-    let hand = scene.house.whole_hand().await;
+    let mut house = delayed(ground, 2).await;
+    let (guest, dealer) = (viewer(9), house.dealer.clone());
+    let hand = house.whole_hand().await;
     let table = dealer.table(TABLE, &guest).await.expect("the table");
     assert!(table.hand.is_none(), "GetTable");
     assert_eq!((table.chips[seat(1)], table.chips[seat(2)]), (chips(500), chips(500)), "who has won");
@@ -48,82 +46,82 @@ async fn nothing_about_a_hand_is_told_early(ground: &Ground) {
     dealer.hand(hand.id, &viewer(1)).await.expect("players see it at once");
     tokio::time::sleep(DELAY).await;
     assert_eq!(dealer.hand(hand.id, &guest).await.expect("its time has come").tip, hand.tip);
-    scene.close().await;
+    house.close().await;
 }
 
 /// Somebody who has left could otherwise follow the next hand by leaving again and again.
 async fn a_repeated_request_shows_a_former_player_nothing(ground: &Ground) {
-    let mut scene = scene(ground, 3).await;
+    let mut house = delayed(ground, 3).await;
     let leave = TableCommand::LeaveSeat { player: player(3), after_hand: false };
     let own = RequestContext { actor: "player:p3".to_owned(), ..context() };
-    let dealer = scene.house.dealer.clone();
+    let dealer = house.dealer.clone();
     dealer.change_table(TABLE, leave.clone(), &own).await.expect("no hand is played");
-    let hand = scene.house.whole_hand().await;
+    let hand = house.whole_hand().await;
     let again = dealer.change_table(TABLE, leave.clone(), &own).await.expect("a repeat").table;
     assert!(again.hand.is_none(), "the hand of the others");
     assert_eq!((again.chips[seat(1)], again.chips[seat(2)]), (chips(500), chips(500)), "who has won");
     tokio::time::sleep(DELAY).await;
     let later = dealer.change_table(TABLE, leave, &own).await.expect("a repeat").table;
     assert_eq!(later.hand.expect("its time has come").tip, hand.tip);
-    scene.close().await;
+    house.close().await;
 }
 
 /// A platform can ask for the answer of any player.
 async fn an_action_is_not_answered_for_a_spectator(ground: &Ground) {
-    let mut scene = scene(ground, 2).await;
-    let hand = scene.house.deal().await;
-    let (seat, action) = scene.house.bots.choose(&hand.view).expect("a turn");
+    let mut house = delayed(ground, 2).await;
+    let hand = house.deal().await;
+    let (seat, action) = house.bots.choose(&hand.view).expect("a turn");
     let act = act(&hand, seat, action);
-    let dealer = &scene.house.dealer;
+    let dealer = &house.dealer;
     let refused = dealer.play(TABLE, &context(), &act, &viewer(9)).await.expect_err("a spectator");
     assert!(matches!(refused, DealerError::HandUnknown(_)), "{refused}");
-    assert_eq!(scene.house.table().await.hand.expect("the hand").tip, hand.tip, "nothing has changed");
+    assert_eq!(house.table().await.hand.expect("the hand").tip, hand.tip, "nothing has changed");
     dealer.play(TABLE, &context(), &act, &viewer(1)).await.expect("a player of the hand");
-    scene.close().await;
+    house.close().await;
 }
 
 async fn a_hand_keeps_the_delay_that_it_began_with(ground: &Ground) {
-    let mut scene = scene_with(ground, 2, Duration::from_mins(1)).await;
-    let (guest, dealer) = (viewer(9), scene.house.dealer.clone());
-    scene.house.whole_hand().await;
-    let hand = scene.house.deal().await;
-    let mut watch = scene.watch(&guest, None).await;
+    let mut house = delayed_by(ground, 2, Duration::from_mins(1)).await;
+    let (guest, dealer) = (viewer(9), house.dealer.clone());
+    house.whole_hand().await;
+    let hand = house.deal().await;
+    let mut watch = house.watch(&guest, None).await;
     assert!(watch.next().await.expect("the table").table.hand.is_none(), "WatchTable");
-    scene.house.change(TableCommand::ChangeSettings(settings().into())).await.expect("no delay any more");
+    house.change(TableCommand::ChangeSettings(settings().into())).await.expect("no delay any more");
     assert!(dealer.hand(hand.id, &guest).await.is_err(), "GetHand");
     let table = dealer.table(TABLE, &guest).await.expect("the table");
     assert!(table.hand.is_none(), "GetTable");
     assert_eq!((table.chips[seat(1)], table.chips[seat(2)]), (chips(500), chips(500)), "who has won the hand before");
     assert!(tokio::time::timeout(DELAY / 3, watch.next()).await.is_err(), "WatchTable");
-    scene.house.play_out(hand).await;
-    scene.house.play(TableRequest::Settle { hand: 2 }).await.expect("settled");
-    let next = scene.house.deal().await;
+    house.play_out(hand).await;
+    house.play(TableRequest::Settle { hand: 2 }).await.expect("settled");
+    let next = house.deal().await;
     dealer.hand(next.id, &guest).await.expect("the next hand has no delay");
-    scene.close().await;
+    house.close().await;
 }
 
 async fn who_takes_a_seat_waits_no_longer(ground: &Ground) {
-    let scene = scene(ground, 1).await;
-    let mut watch = scene.watch(&viewer(2), None).await;
+    let house = delayed(ground, 1).await;
+    let mut watch = house.watch(&viewer(2), None).await;
     let take = TableCommand::TakeSeat { seat: None, player: player(2), chips: chips(500) };
-    scene.house.dealer.deposit(player(2), chips(500), &context()).await.expect("a deposit");
-    scene.house.change(take).await.expect("a seat");
-    let dealt = scene.house.deal().await;
+    house.dealer.deposit(player(2), chips(500), &context()).await.expect("a deposit");
+    house.change(take).await.expect("a seat");
+    let dealt = house.deal().await;
     let told = tokio::time::timeout(DELAY / 2, async {
         while watch.next().await.expect("an update").table.hand.as_ref().is_none_or(|hand| hand.id != dealt.id) {}
     });
     told.await.expect("the player must act now");
-    scene.close().await;
+    house.close().await;
 }
 
 async fn a_spectator_begins_with_the_last_hand_that_is_not_kept_back(ground: &Ground) {
-    let mut scene = scene_with(ground, 2, Duration::ZERO).await;
-    let first = scene.house.whole_hand().await;
+    let mut house = delayed_by(ground, 2, Duration::ZERO).await;
+    let first = house.whole_hand().await;
     let delayed = Settings { spectator_delay_ms: 6_000, ..settings() };
-    scene.house.change(TableCommand::ChangeSettings(delayed.into())).await.expect("a delay");
-    let before = scene.house.table().await;
-    let second = scene.house.whole_hand().await;
-    let mut watches = [scene.watch(&Viewer::Public, None).await, scene.watch(&viewer(9), None).await];
+    house.change(TableCommand::ChangeSettings(delayed.into())).await.expect("a delay");
+    let before = house.table().await;
+    let second = house.whole_hand().await;
+    let mut watches = [house.watch(&Viewer::Public, None).await, house.watch(&viewer(9), None).await];
     for watch in &mut watches {
         let update = watch.next().await.expect("the table");
         let table = &update.table;
@@ -137,17 +135,17 @@ async fn a_spectator_begins_with_the_last_hand_that_is_not_kept_back(ground: &Gr
         assert!(!update.events.is_empty(), "all of it");
         assert_eq!(update.table.hand.as_ref().map(|hand| hand.tip), Some(second.tip));
     }
-    scene.close().await;
+    house.close().await;
 }
 
 /// A stream ends with the token of its caller, and tokens can expire sooner than the delay is over.
 async fn a_spectator_whose_stream_breaks_all_the_time_still_sees_the_table(ground: &Ground) {
-    let mut scene = scene(ground, 2).await;
+    let mut house = delayed(ground, 2).await;
     let (mut place, mut told) = (None, 0);
     let seen = tokio::time::timeout(60 * DELAY, async {
         while told == 0 {
-            scene.house.whole_hand().await;
-            let mut watch = scene.watch(&viewer(9), place).await;
+            house.whole_hand().await;
+            let mut watch = house.watch(&viewer(9), place).await;
             while let Ok(update) = tokio::time::timeout(DELAY / 4, watch.next()).await {
                 let update = update.expect("an update");
                 place = Some(update.place);
@@ -156,14 +154,14 @@ async fn a_spectator_whose_stream_breaks_all_the_time_still_sees_the_table(groun
         }
     });
     seen.await.expect("the first hand, while others are played");
-    scene.close().await;
+    house.close().await;
 }
 
 /// More happens before the delay is over than is kept in memory.
 async fn a_spectator_misses_nothing_of_a_busy_table(ground: &Ground) {
     const CHANGES: usize = 400;
-    let scene = scene(ground, 2).await;
-    let mut watch = scene.watch(&Viewer::Public, None).await;
+    let house = delayed(ground, 2).await;
+    let mut watch = house.watch(&Viewer::Public, None).await;
     watch.next().await.expect("the table");
     let listener = tokio::spawn(async move {
         let mut heard = 0;
@@ -174,27 +172,27 @@ async fn a_spectator_misses_nothing_of_a_busy_table(ground: &Ground) {
     });
     for number in 0..CHANGES {
         let toggle = TableCommand::SetSittingOut { player: player(1), sitting_out: number % 2 == 0 };
-        scene.house.change(toggle).await.expect("sits out or in");
+        house.change(toggle).await.expect("sits out or in");
     }
     let heard = tokio::time::timeout(Duration::from_mins(1), listener).await.expect("in time").expect("joined");
     assert_eq!(heard, CHANGES, "nothing comes twice");
-    scene.close().await;
+    house.close().await;
 }
 
 async fn a_spectator_who_comes_back_is_not_later_than_others(ground: &Ground) {
-    let scene = scene(ground, 2).await;
-    let mut watch = scene.watch(&Viewer::Public, None).await;
+    let house = delayed(ground, 2).await;
+    let mut watch = house.watch(&Viewer::Public, None).await;
     let place = watch.next().await.expect("the table").place;
     drop(watch);
     for number in 0..4 {
         let toggle = TableCommand::SetSittingOut { player: player(1), sitting_out: number % 2 == 0 };
-        scene.house.change(toggle).await.expect("sits out or in");
+        house.change(toggle).await.expect("sits out or in");
     }
-    let mut watch = scene.watch(&Viewer::Public, Some(place)).await;
+    let mut watch = house.watch(&Viewer::Public, Some(place)).await;
     let mut heard = 0;
     for number in 0..12 {
         let toggle = TableCommand::SetSittingOut { player: player(1), sitting_out: number % 2 == 0 };
-        scene.house.change(toggle).await.expect("sits out or in");
+        house.change(toggle).await.expect("sits out or in");
         tokio::time::sleep(DELAY / 10).await;
     }
     let told = tokio::time::timeout(2 * DELAY, async {
@@ -203,5 +201,5 @@ async fn a_spectator_who_comes_back_is_not_later_than_others(ground: &Ground) {
         }
     });
     told.await.expect("nothing comes later than the delay");
-    scene.close().await;
+    house.close().await;
 }

@@ -4,9 +4,8 @@ use std::time::Duration;
 
 use razz_dealer::client::reason;
 use razz_dealer::pb;
-
-use crate::process::command::Serve;
-use crate::process::request::{AT_ONCE, Sixes};
+use support::command::Serve;
+use support::sixes::{AT_ONCE, Sixes};
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_connection_full_of_streams_still_has_room_for_calls() {

@@ -3,8 +3,7 @@
 use std::time::Duration;
 
 use razz_dealer::engine::{Chips, TableCommand, TableSettings};
-
-use crate::house::{Ground, House, chips, context, player, settings};
+use support::house::{Ground, House, chips, context, player, settings};
 
 /// The wallet of a player who leaves is full, so the seat cannot be freed.
 #[tokio::test(flavor = "multi_thread")]

@@ -3,11 +3,11 @@
 use std::path::Path;
 
 use razz_dealer::pb;
+use support::command::{Ended, Serve, run};
+use support::database::tamper;
 use tonic::{Code, Status};
 
-use super::scene::{EMPTY, Played, TABLE};
-use crate::audit::tamper;
-use crate::process::command::{Ended, Serve, run};
+use super::played::{EMPTY, Played, TABLE};
 
 const DAMAGE: &str = "UPDATE wallets SET balance = balance - 5 WHERE player = 'p1-of-2'";
 const NOBODY: &str = "99999999-9999-9999-9999-999999999999";

@@ -5,7 +5,7 @@ use razz_dealer::audit::reconcile;
 use razz_dealer::store::sqlite::SqliteStore;
 use sqlx::{Connection, Executor, SqliteConnection};
 
-use super::scene::{EMPTY, Played, TABLE, are_expected, audited};
+use super::played::{EMPTY, Played, TABLE, are_expected, audited};
 
 /// A change in SQL, and the beginning of every finding that it leads to. `T` is the table, `H1` to `H4` are its hands.
 type Case = (&'static str, &'static [&'static str]);

@@ -8,10 +8,10 @@ use razz_dealer::engine::{Event, Opening, TableEvent};
 use razz_dealer::record::{HandRecord, HandStart, Hash, OpenDeck, Sealed, Seq, Stream, TableRecord, Tip, WalletRecord};
 use razz_dealer::store::sqlite::SqliteStore;
 use razz_dealer::store::{AuditReads, Store, TransferQuery, TransfersOf};
+use support::database::tamper;
+use support::model::{chips, player, seat};
 
-use super::scene::{Played, TABLE, are_expected, audited};
-use crate::audit::tamper;
-use crate::store_contract::scene::{chips, player, seat};
+use super::played::{Played, TABLE, are_expected, audited};
 
 /// A record to be forged. Those of hands come with the number of the hand.
 enum Record<'a> {

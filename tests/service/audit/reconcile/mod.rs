@@ -5,5 +5,5 @@ mod asked;
 mod damage;
 mod forged;
 mod moving;
+mod played;
 mod postgres;
-mod scene;

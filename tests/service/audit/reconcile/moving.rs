@@ -5,11 +5,10 @@ use std::sync::Arc;
 use razz_dealer::audit::reconcile;
 use razz_dealer::engine::TableCommand;
 use razz_dealer::store::Store;
+use support::house::Ground;
+use support::model::{Model, chips};
+use support::on_both;
 use tokio::task::JoinHandle;
-
-use crate::house::Ground;
-use crate::on_both;
-use crate::store_contract::scene::{Scene, chips};
 
 on_both!(what_moves_is_not_damaged);
 
@@ -18,15 +17,15 @@ const HANDS: u64 = 30;
 /// Plays hands. During every hand, chips are deposited and added.
 async fn play(store: Arc<dyn Store>, number: u16) {
     let store = &*store;
-    let mut scene = Scene::seated(store, number, &[10_000, 10_000, 10_000]).await;
+    let mut model = Model::seated(store, number, &[10_000, 10_000, 10_000]).await;
     for hand in 1..=HANDS {
-        scene.commit(store, scene.deal("deal")).await.expect("dealt");
-        scene.commit(store, scene.deposit(1, &format!("deposit {hand}"), 10)).await.expect("deposited");
-        let add = TableCommand::AddChips { player: scene.player(1), chips: chips(10) };
-        scene.commit(store, scene.change(&format!("add {hand}"), &add)).await.expect("added");
-        scene.play(store).await;
-        let end = if hand % 5 == 0 { scene.void("void") } else { scene.settle("settle") };
-        scene.commit(store, end).await.expect("ended");
+        model.commit(store, model.deal("deal")).await.expect("dealt");
+        model.commit(store, model.deposit(1, &format!("deposit {hand}"), 10)).await.expect("deposited");
+        let add = TableCommand::AddChips { player: model.player(1), chips: chips(10) };
+        model.commit(store, model.change(&format!("add {hand}"), &add)).await.expect("added");
+        model.play(store).await;
+        let end = if hand % 5 == 0 { model.void("void") } else { model.settle("settle") };
+        model.commit(store, end).await.expect("ended");
     }
 }
 

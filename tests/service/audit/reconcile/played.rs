@@ -7,11 +7,10 @@ use razz_dealer::engine::TableCommand;
 use razz_dealer::ledger::TableId;
 use razz_dealer::store::Store;
 use razz_dealer::store::sqlite::SqliteStore;
+use support::database::tamper;
+use support::model::{Model, chips};
 use tempfile::TempDir;
 use uuid::Uuid;
-
-use crate::audit::tamper;
-use crate::store_contract::scene::{Scene, chips};
 
 /// The table where the hands are played: two settled, one voided, one open.
 pub const TABLE: TableId = table(1);
@@ -78,27 +77,27 @@ impl Played {
 
 /// Moves chips in every way.
 pub async fn play(store: &dyn Store) -> Names {
-    let mut scene = Scene::seated(store, 1, &[500, 600, 700]).await;
+    let mut model = Model::seated(store, 1, &[500, 600, 700]).await;
     for hand in ["first", "second"] {
-        scene.commit(store, scene.deal(hand)).await.expect("dealt");
-        scene.play(store).await;
-        scene.commit(store, scene.settle("settle")).await.expect("settled");
+        model.commit(store, model.deal(hand)).await.expect("dealt");
+        model.play(store).await;
+        model.commit(store, model.settle("settle")).await.expect("settled");
     }
-    scene.commit(store, scene.deal("third")).await.expect("dealt");
-    scene.commit(store, scene.void("void")).await.expect("voided");
-    scene.commit(store, scene.change("rake", &TableCommand::CollectRake)).await.expect("collected");
-    scene.commit(store, scene.leave(3, "leave")).await.expect("left");
-    scene.commit(store, scene.withdraw(3, "withdraw", 50)).await.expect("withdrawn");
-    scene.commit(store, scene.deposit(1, "more", 100)).await.expect("deposited");
-    scene.commit(store, scene.deal("fourth")).await.expect("dealt");
-    scene.commit(store, scene.act("act")).await.expect("acted");
-    let add = TableCommand::AddChips { player: scene.player(1), chips: chips(60) };
-    scene.commit(store, scene.change("add", &add)).await.expect("added");
-    let mut other = Scene::new(store, 2).await;
+    model.commit(store, model.deal("third")).await.expect("dealt");
+    model.commit(store, model.void("void")).await.expect("voided");
+    model.commit(store, model.change("rake", &TableCommand::CollectRake)).await.expect("collected");
+    model.commit(store, model.leave(3, "leave")).await.expect("left");
+    model.commit(store, model.withdraw(3, "withdraw", 50)).await.expect("withdrawn");
+    model.commit(store, model.deposit(1, "more", 100)).await.expect("deposited");
+    model.commit(store, model.deal("fourth")).await.expect("dealt");
+    model.commit(store, model.act("act")).await.expect("acted");
+    let add = TableCommand::AddChips { player: model.player(1), chips: chips(60) };
+    model.commit(store, model.change("add", &add)).await.expect("added");
+    let mut other = Model::new(store, 2).await;
     other.commit(store, other.create("create")).await.expect("created");
     other.commit(store, other.deposit(1, "one", 70)).await.expect("deposited");
     other.commit(store, other.deposit(1, "two", 30)).await.expect("deposited");
-    assert_eq!((scene.id, other.id), (TABLE, EMPTY));
+    assert_eq!((model.id, other.id), (TABLE, EMPTY));
     let mut names = vec![("T".to_owned(), Uuid::from_bytes(TABLE.0))];
     for number in 1..=4 {
         let hand = store.hand_id(TABLE, number).await.expect("read").expect("a hand");

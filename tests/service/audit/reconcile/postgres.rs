@@ -4,9 +4,9 @@
 use razz_dealer::audit::reconcile;
 use razz_dealer::store::Store;
 use sqlx::{AssertSqlSafe, Connection, PgConnection};
+use support::database::{Database, url};
 
-use super::scene::{are_expected, play};
-use crate::database::{Database, url};
+use super::played::{are_expected, play};
 
 /// A change in SQL, and the beginning of every finding that it leads to. `T` is the table, `H1` to `H4` are its hands.
 const CASES: &[(&str, &[&str])] = &[

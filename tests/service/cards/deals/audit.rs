@@ -4,9 +4,8 @@ use razz_dealer::dealer::{DealerError, OpenedHand, RequestContext, TableRequest}
 use razz_dealer::engine::{Rejection, TableEvent};
 use razz_dealer::fairness::{DeckSecret, Seed, seal};
 use razz_dealer::store::SealedDeck;
-
-use crate::house::{Ground, House, TABLE, ask_as, context, key, settings};
-use crate::on_both;
+use support::house::{Ground, House, TABLE, ask_as, context, key, settings};
+use support::on_both;
 
 on_both!(a_deck_is_opened_on_the_record, a_deck_that_cannot_be_opened_is_not_recorded_as_opened);
 

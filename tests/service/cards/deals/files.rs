@@ -7,13 +7,12 @@ use std::process::Command;
 use razz_dealer::client::Client;
 use razz_dealer::engine::Action;
 use razz_dealer::pb;
-
-use crate::contract::requests::{OTHER, TABLE, act, create, deal, deposit, open_deck, player, settings, take_seat};
-use crate::process::command::{Serve, run};
+use support::command::{Serve, run};
+use support::requests::{OTHER, TABLE, act, create, deal, deposit, open_deck, player, settings, take_seat};
 
 /// What both verifiers say of every file in a folder: the first word.
 fn verdicts(folder: &Path, root: Option<&str>) -> Vec<(String, String)> {
-    let verifier = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/clients/python/verify_proof.py");
+    let verifier = support::root().join("tests/clients/python/verify_proof.py");
     let mut names: Vec<_> = fs::read_dir(folder).expect("lists").map(|entry| entry.expect("a file").path()).collect();
     names.sort();
     let mut found = Vec::new();

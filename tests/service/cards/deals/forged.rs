@@ -5,10 +5,9 @@ use razz_dealer::dealer::{DealerError, TableRequest};
 use razz_dealer::fairness::{DeckSecret, SealingKeys, Seed};
 use razz_dealer::ledger::HandId;
 use razz_dealer::store::SealedDeck;
-
-use crate::audit::tamper;
-use crate::house::{Ground, House, key, settings, viewer};
-use crate::on_both;
+use support::database::tamper;
+use support::house::{Ground, House, key, settings, viewer};
+use support::on_both;
 
 on_both!(a_deck_that_was_exchanged_is_never_a_wrong_card);
 

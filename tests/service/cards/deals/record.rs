@@ -10,9 +10,8 @@ use razz_dealer::engine::{Event, HouseRules, MuckedHands, PlayerId, Preset, Sett
 use razz_dealer::fairness::{HandRef, OpenedDeck, OpenedFrom, Root, Seed, order};
 use razz_dealer::record::{HandRecord, OpenDeck};
 use razz_dealer::replay::HandCards;
-
-use crate::house::{Ground, House, TABLE, key, settings, viewer, with_mucked};
-use crate::on_both;
+use support::house::{Ground, House, TABLE, key, settings, viewer, with_mucked};
+use support::on_both;
 
 on_both!(
     every_hand_proves_what_it_showed,
@@ -127,8 +126,8 @@ async fn a_deck_is_opened_to_all_where_the_table_says_so(ground: &Ground) {
     house.close().await;
     tokio::time::sleep(Duration::from_millis(10)).await;
     let folder = tempfile::tempdir().expect("a folder");
-    let file = crate::keys::key_file(&folder, "key", &[1]);
-    let told = crate::process::command::run(&["recover", "--database", &ground.url(), "--key-file", &file]);
+    let file = crate::cards::keys::key_file(&folder, "key", &[1]);
+    let told = support::command::run(&["recover", "--database", &ground.url(), "--key-file", &file]);
     assert_eq!(told.code, Some(0), "{}{}", told.out, told.err);
     let house = House::over(ground, key(9)).await;
     assert_eq!(open_decks(&house).await.len(), 2);

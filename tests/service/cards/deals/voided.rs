@@ -3,9 +3,8 @@
 
 use razz_dealer::dealer::{HandAnswer, TableRequest};
 use razz_dealer::engine::{SeatView, Showing, Status, Viewer};
-
-use crate::house::{Ground, House, TABLE, act, context, settings};
-use crate::on_both;
+use support::house::{Ground, House, TABLE, act, context, settings};
+use support::on_both;
 
 on_both!(a_repeat_does_not_bring_back_what_was_voided);
 

@@ -14,12 +14,12 @@ use razz_dealer::pb::record::{HandRecord, Origin, TableRecord, WalletRecord};
 use razz_dealer::store::Store;
 use razz_dealer::store::postgres::{PostgresSettings, PostgresStore};
 use razz_dealer::store::sqlite::SqliteStore;
+use support::requests::TABLE;
 
 use super::answers::{self, Answer, erase};
 use super::play::opens;
 use super::worlds::Played;
 use super::{Twins, dump, play, scan};
-use crate::contract::requests::TABLE;
 
 /// Everything that a run left behind.
 #[derive(Clone)]
@@ -115,7 +115,7 @@ pub fn leaks(twins: &Twins) -> Vec<String> {
     found.extend(databases(&one.dump, &other.dump));
     found.extend(logs(&one.log, &other.log));
     found.extend(logs(&one.told.join("lines"), &other.told.join("lines")));
-    let secrets = scan::Secrets::of(&twins.worlds, &twins.runs);
+    let secrets = scan::secrets(&twins.worlds, &twins.runs);
     for run in &twins.runs {
         found.extend(run.opened.iter().filter(|hand| !opens(**hand)).map(|hand| format!("record: the deck of {hand}")));
         found.extend(secrets.search(&run.log));

@@ -17,7 +17,8 @@ mod worlds;
 use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
 
-use crate::database::Cluster;
+use support::database::Cluster;
+
 use play::{CHILD, Plan};
 use worlds::Worlds;
 
@@ -48,7 +49,7 @@ fn child(folder: &Path, plan: &Plan) -> PathBuf {
     // Nothing that it tells a collector may be left out.
     command.env("OTEL_TRACES_SAMPLER", "always_on");
     command.env("OTEL_BSP_MAX_QUEUE_SIZE", "100000").env("OTEL_BLRP_MAX_QUEUE_SIZE", "100000");
-    command.args(["--exact", "leaks::play::one_run", "--ignored", "--nocapture"]).env(CHILD, folder);
+    command.args(["--exact", "cards::leaks::play::one_run", "--ignored", "--nocapture"]).env(CHILD, folder);
     let status = command.stdout(Stdio::null()).stderr(log).status().expect("it starts");
     if !folder.join("done").exists() {
         let log = String::from_utf8_lossy(&std::fs::read(folder.join("log")).expect("a log")).into_owned();

@@ -7,12 +7,12 @@ use std::path::Path;
 use prost::Message;
 use razz_dealer::engine::Deck;
 use razz_dealer::pb;
+use support::search::hex;
 
 use super::Twins;
 use super::answers::hand;
 use super::compare::{Run, leaks};
 use super::play::opens;
-use super::scan::hex;
 
 /// The name of a leak, the function that plants it in a run, and a part of the expected finding.
 type Plant = (&'static str, fn(&mut Run, &Deck), &'static str);

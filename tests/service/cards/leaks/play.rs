@@ -18,13 +18,13 @@ use razz_dealer::store::sqlite::SqliteStore;
 use razz_dealer::telemetry::{self, Telemetry};
 use razz_dealer::world::World;
 use serde_json::{Value, json};
+use support::collector::Received;
+use support::requests::{self, TABLE, player};
 use tonic::{Response, Status};
 use tonic_types::pb::ErrorInfo;
 
 use super::streams::Streams;
 use super::told;
-use crate::contract::requests::{self, TABLE, player};
-use crate::telemetry::receiver::Received;
 
 /// The environment variable that holds the folder of the run's plan.
 pub const CHILD: &str = "RAZZ_LEAK_RUN";

@@ -2,7 +2,6 @@
 //! comes out of public data alone; and no two hashes share a label.
 
 use std::collections::BTreeSet;
-use std::path::Path;
 
 use hkdf::Hkdf;
 use razz_dealer::engine::Card;
@@ -20,7 +19,7 @@ fn leaf(position: u8, salt: &[u8], card: Card) -> [u8; 32] {
 /// Every label and tag in the source of the shuffle.
 fn labels() -> Vec<String> {
     let mut found = Vec::new();
-    let mut folders = vec![Path::new(env!("CARGO_MANIFEST_DIR")).join("src/fairness")];
+    let mut folders = vec![support::root().join("src/fairness")];
     while let Some(folder) = folders.pop() {
         for entry in std::fs::read_dir(folder).expect("lists") {
             let path = entry.expect("a file").path();

@@ -2,10 +2,10 @@
 
 use razz_dealer::client::Client;
 use razz_dealer::pb;
+use support::requests::TABLE;
 use tonic::{Response, Streaming};
 
 use super::play::{Playing, viewers};
-use crate::contract::requests::TABLE;
 
 /// A stream of the table and a stream of its hand, each for another viewer.
 pub struct Streams {

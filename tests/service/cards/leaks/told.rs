@@ -8,8 +8,7 @@ use opentelemetry_proto::tonic::common::v1::KeyValue;
 use opentelemetry_proto::tonic::metrics::v1::metric::Data;
 use opentelemetry_proto::tonic::metrics::v1::{Metric, NumberDataPoint};
 use prost::Message;
-
-use crate::telemetry::receiver::{Received, text};
+use support::collector::{Received, text};
 
 pub fn write(received: &Received, folder: &Path) {
     std::fs::create_dir_all(folder).expect("a folder");

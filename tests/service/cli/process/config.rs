@@ -2,8 +2,9 @@
 
 use std::process::Command;
 
-use super::command::Running;
-use super::{command, ends_with, says};
+use support::command::{Running, command};
+
+use super::{ends_with, says};
 
 /// Runs the command in a folder with this file, and returns its exit code and its output.
 fn with_file(text: &str, args: &[&str], change: impl FnOnce(&mut Command)) -> (Option<i32>, String) {

@@ -1,10 +1,8 @@
 //! The command itself: its exit codes, its messages, its options, and how it stops.
 
-pub mod command;
 mod config;
 mod help;
 mod outside;
-pub mod request;
 
 use std::net::TcpListener;
 use std::os::unix::fs::PermissionsExt;
@@ -14,11 +12,9 @@ use razz_dealer::client::{Client, reason};
 use razz_dealer::pb;
 use sqlx::sqlite::SqliteConnectOptions;
 use sqlx::{ConnectOptions, Connection};
-
-use crate::house::AN_HOUR;
-use crate::many::void;
-use command::{Ended, Serve, command, run};
-use request::{Sixes, read};
+use support::command::{Ended, Serve, command, run};
+use support::house::AN_HOUR;
+use support::sixes::{Sixes, read, void};
 
 fn ends_with(args: &[&str], code: i32) -> Ended {
     let ended = run(args);
@@ -44,7 +40,9 @@ fn help_teaches_and_the_version_is_told() {
     let help = ends_with(&["serve", "--help"], 0).out;
     says(&help, &["RAZZ_LISTEN", "RAZZ_DATABASE", "RAZZ_KEY_FILE", "127.0.0.1:50051", "razz-dealer.db"]);
     let version = ends_with(&["--version"], 0).out;
-    assert_eq!(version, format!("razz-dealer {}\n", env!("CARGO_PKG_VERSION")));
+    let manifest = include_str!("../../../../Cargo.toml");
+    let expected = manifest.lines().find_map(|line| line.strip_prefix("version = ")).expect("a version");
+    assert_eq!(version, format!("razz-dealer {}\n", expected.trim_matches('"')));
 }
 
 #[test]

@@ -7,8 +7,8 @@ use std::process::Command;
 use std::time::Duration;
 
 use razz_dealer::config::DatabaseUrl;
+use support::command::{Running, Serve, command, run};
 
-use super::command::{Running, Serve, command, run};
 use super::{ends_with, says, url};
 
 #[test]
@@ -76,7 +76,7 @@ fn no_core_is_dumped() {
     let folder = tempfile::tempdir().expect("a folder");
     std::fs::set_permissions(folder.path(), PermissionsExt::from_mode(0o755)).expect("its mode");
     let (program, place) = (folder.path().join("razz-dealer"), folder.path().join("place"));
-    std::fs::copy(env!("CARGO_BIN_EXE_razz-dealer"), &program).expect("copied");
+    std::fs::copy(support::command::program(), &program).expect("copied");
     std::fs::create_dir(&place).expect("a folder");
     let mut serve = Command::new(&program);
     let like_others =

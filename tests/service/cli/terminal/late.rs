@@ -5,10 +5,10 @@ use std::process::Stdio;
 use std::time::Duration;
 
 use razz_dealer::pb;
+use support::command::{Running, command};
+use support::sixes::{AT_ONCE, Sixes};
 
 use super::{played, seconds, serve};
-use crate::process::command::{Running, command};
-use crate::process::request::{AT_ONCE, Sixes};
 
 /// Promise 3 must not keep the bots from playing. And `watch` ends when nobody reads what it prints.
 #[tokio::test]

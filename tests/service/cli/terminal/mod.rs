@@ -9,9 +9,8 @@ use razz_dealer::cli::watch::draw::{Scene, draw};
 use razz_dealer::client::Client;
 use razz_dealer::lab::bots::step::{Step, next_step};
 use razz_dealer::pb::{self, ActionType, HandPlayerStatus, HandStatus};
-
-use crate::process::command::{Running, Serve, command, run};
-use crate::process::request::{AT_ONCE, Sixes};
+use support::command::{Running, Serve, command, run};
+use support::sixes::{AT_ONCE, Sixes};
 
 const PLAYERS: [&str; 2] = ["bot-ada", "bot-bela"];
 

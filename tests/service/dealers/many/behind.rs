@@ -3,13 +3,12 @@
 use razz_dealer::client::{Client, fact, reason};
 use razz_dealer::lab::players::Bots;
 use razz_dealer::pb;
+use support::fleet::{Fleet, clients, shut_down};
+use support::house::AN_HOUR;
+use support::sixes::{Request, Sixes, next, seated, sent, void};
 use tonic::Status;
 
-use super::{next, seated, sent, void};
-use crate::fleet::{Fleet, clients, shut_down};
-use crate::house::AN_HOUR;
-use crate::process::request::{Request, Sixes};
-use crate::service::calls::turn;
+use crate::api::calls::turn;
 
 fn refused<T: std::fmt::Debug>(answer: Result<T, Status>, expected: &str) -> Status {
     let status = answer.expect_err(expected);

@@ -6,10 +6,8 @@ use prost_types::{FieldMask, Timestamp};
 use razz_dealer::client::Client;
 use razz_dealer::pb::{self, ActionType, GameEvent, GameEventType};
 use razz_dealer::world::World;
-
-use super::{seated, sent, void};
-use crate::fleet::Fleet;
-use crate::process::request::{AT_ONCE, Request, Sixes, millis};
+use support::fleet::Fleet;
+use support::sixes::{AT_ONCE, Request, Sixes, millis, seated, sent, void};
 
 /// In milliseconds.
 const HOUR: u32 = 3_600_000;

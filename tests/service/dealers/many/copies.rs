@@ -4,12 +4,10 @@
 use razz_dealer::client::{Client, reason};
 use razz_dealer::lab::players::Bots;
 use razz_dealer::store::Store;
-
-use super::{next, present, seated, sent, undated, void};
-use crate::fleet::{Fleet, clients, shut_down};
-use crate::house::AN_HOUR;
-use crate::process::request::{Done, Request, Sixes, player_id};
-use crate::records::{Said, of_named, of_table_and_hands, of_wallet};
+use support::fleet::{Fleet, clients, shut_down};
+use support::house::AN_HOUR;
+use support::records::{Said, of_named, of_table_and_hands, of_wallet};
+use support::sixes::{Done, Request, Sixes, next, player_id, present, seated, sent, undated, void};
 
 const COPIES: usize = 50;
 

@@ -11,9 +11,8 @@ use razz_dealer::ledger::TableId;
 use razz_dealer::store::Store;
 use razz_dealer::store::sqlite::SqliteStore;
 use razz_dealer::world::World;
-
-use crate::database::Database;
-use crate::house::act;
+use support::database::Database;
+use support::house::act;
 
 const TABLE: TableId = TableId([7; 16]);
 const ACTS: u32 = 250;

@@ -8,10 +8,9 @@ use razz_dealer::dealer::{Decks, Presence, TableRequest};
 use razz_dealer::engine::{Clock, Settings, TableCommand, TableSettings, Viewer};
 use razz_dealer::ledger::TableId;
 use sqlx::{Connection, PgConnection};
+use support::faults::{Fault, Faulty};
+use support::house::{AN_HOUR, Ground, House, TABLE, chips, context, key, player, settings};
 use tokio::time::{sleep, timeout};
-
-use crate::faults::{Fault, Faulty};
-use crate::house::{AN_HOUR, Ground, House, TABLE, chips, context, key, player, settings};
 
 async fn seated(ground: &Ground, settings: impl Into<TableSettings>, players: u8) -> (House, Arc<Faulty>) {
     let store = Arc::new(Faulty::new(ground.store().await, Fault::Waits, 0));

@@ -12,12 +12,10 @@ use razz_dealer::ledger::TableId;
 use razz_dealer::store::StoreError;
 use razz_dealer::world::World;
 use sqlx::{AssertSqlSafe, Connection, PgConnection};
+use support::fleet::{Fleet, clients, deadlocks, shut_down};
+use support::house::{AN_HOUR, act};
+use support::sixes::{Request, Sixes, read, seated, sent, void};
 use tokio::task::JoinSet;
-
-use super::{deadlocks, seated, sent, void};
-use crate::fleet::{Fleet, clients, shut_down};
-use crate::house::{AN_HOUR, act};
-use crate::process::request::{Request, Sixes, read};
 
 const DEALERS: usize = 4;
 const WORKERS: u64 = 24;

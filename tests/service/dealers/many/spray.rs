@@ -7,11 +7,10 @@ use razz_dealer::client::Client;
 use razz_dealer::lab::players::{Bots, Dice};
 use razz_dealer::ledger::HOUSE;
 use razz_dealer::pb;
-
-use crate::fleet::{Fleet, clients, shut_down};
-use crate::house::AN_HOUR;
-use crate::process::request::{Done, PLAYERS, Request, Sixes, player_id, read};
-use crate::records::{Said, comparable, of_table_and_hands, of_wallet};
+use support::fleet::{Fleet, clients, shut_down};
+use support::house::AN_HOUR;
+use support::records::{Said, comparable, of_table_and_hands, of_wallet};
+use support::sixes::{Done, PLAYERS, Request, Sixes, player_id, read};
 
 const HANDS: i32 = 4;
 

@@ -4,11 +4,10 @@ use std::sync::Arc;
 
 use razz_dealer::engine::Viewer;
 use razz_dealer::lab::players::Bots;
+use support::fleet::{Fleet, deadlocks, shut_down};
 use tokio::task::JoinSet;
 
 use super::{Answers, act, deal, next, seated, settled_at_once, table};
-use crate::fleet::{Fleet, shut_down};
-use crate::many::deadlocks;
 
 const DEALERS: usize = 3;
 const TABLES: u8 = 40;

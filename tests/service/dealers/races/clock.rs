@@ -8,11 +8,11 @@ use razz_dealer::dealer::{Dealer, Decks, IdleHands};
 use razz_dealer::engine::{Settings, Status, Viewer};
 use razz_dealer::lab::players::Bots;
 use razz_dealer::store::Store;
+use support::database::Database;
+use support::faults::{Fault, Faulty};
+use support::house::{House, context, key, settings};
 
 use super::{deal, next, seated, table};
-use crate::database::Database;
-use crate::faults::{Fault, Faulty};
-use crate::house::{House, context, key, settings};
 
 const HOUR: i64 = 3_600_000_000;
 

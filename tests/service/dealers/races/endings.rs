@@ -8,13 +8,12 @@ use razz_dealer::dealer::{Dealer, DealerError, Decks, TableRequest};
 use razz_dealer::engine::{Rejection, TableCommand, Viewer};
 use razz_dealer::lab::players::{Bots, Dice};
 use razz_dealer::store::{Store, StoreError};
+use support::faults::{Fault, Faulty};
+use support::fleet::{Fleet, deadlocks, shut_down};
+use support::house::{House, chips, context, key, settings};
 use tokio::task::JoinSet;
 
 use super::{Answers, deal, next, player, seated, settled_at_once, table};
-use crate::faults::{Fault, Faulty};
-use crate::fleet::{Fleet, shut_down};
-use crate::house::{House, chips, context, key, settings};
-use crate::many::deadlocks;
 
 const TABLES: u8 = 6;
 const HANDS: u64 = 8;

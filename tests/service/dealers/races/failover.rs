@@ -10,10 +10,10 @@ use razz_dealer::audit;
 use razz_dealer::dealer::{Dealer, DealerError, Decks, HandAnswer, RequestContext, TableRequest};
 use razz_dealer::engine::{Action, TableCommand, Viewer};
 use razz_dealer::store::Store;
+use support::database::{Cluster, Database};
+use support::house::{self, House, chips, context, key, settings};
 
 use super::{deal, player, seated, table};
-use crate::database::{Cluster, Database};
-use crate::house::{self, House, chips, context, key, settings};
 
 /// What the dealer is asked for after the failover. Each has a table of its own.
 const ACT: u8 = 1;

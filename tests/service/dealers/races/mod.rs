@@ -17,9 +17,8 @@ use razz_dealer::engine::{Event, PlayerId, Settings, TableCommand, Viewer};
 use razz_dealer::lab::players::Bots;
 use razz_dealer::ledger::TableId;
 use razz_dealer::store::Store;
-
-use crate::house::{self, chips, context, seat, settings};
-use crate::records::{Happened, of_table_and_hands};
+use support::house::{self, chips, context, seat, settings};
+use support::records::{Happened, of_table_and_hands};
 
 fn table(number: u8) -> TableId {
     TableId([number; 16])

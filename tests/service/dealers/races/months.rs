@@ -9,12 +9,12 @@ use razz_dealer::engine::Viewer;
 use razz_dealer::lab::players::Bots;
 use razz_dealer::store::{Store, StoreError};
 use sqlx::{Connection, PgConnection};
+use support::database::{Database, run};
+use support::faults::{Fault, Faulty};
+use support::house::{House, context, key, settings};
 use tokio::task::JoinSet;
 
 use super::{deal, next, seated, table};
-use crate::database::{Database, run};
-use crate::faults::{Fault, Faulty};
-use crate::house::{House, context, key, settings};
 
 /// How many tables do the same thing.
 const TABLES: u8 = 8;

@@ -6,9 +6,8 @@ use std::time::Duration;
 use razz_dealer::dealer::TableRequest;
 use razz_dealer::store::StoreError;
 use sqlx::{AssertSqlSafe, Connection, PgConnection};
-
-use crate::database::run;
-use crate::house::{Ground, House, key, settings};
+use support::database::run;
+use support::house::{Ground, House, key, settings};
 
 /// The search for decks that need the key can take an hour. Here it waits for last month's decks, which another session
 /// has locked. Meanwhile hands are dealt and ended as ever.

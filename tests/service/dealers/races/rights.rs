@@ -2,11 +2,9 @@
 //! `razz_dealer`, and not of `razz_cashier`: it can neither make a chip, nor change or remove a record.
 
 use sqlx::{AssertSqlSafe, Connection, PgConnection};
-
-use crate::database::url;
-use crate::fleet::{Fleet, shut_down};
-use crate::many::{next, seated, sent};
-use crate::process::request::{AT_ONCE, Sixes};
+use support::database::url;
+use support::fleet::{Fleet, shut_down};
+use support::sixes::{AT_ONCE, Sixes, next, seated, sent};
 
 /// Everything that must stay as it is: all chips, and all records.
 const STATE: &str = "\
@@ -123,7 +121,7 @@ async fn without_the_cashiers_role_no_chip_is_made_and_no_record_is_changed() {
     while done.hand.as_ref().is_some_and(|hand| hand.hand_number < 3) {
         done = sent(&mut client, &next(&mut table, &mut bots, &done)).await;
     }
-    let server = url(&crate::database::Database::server(), None, fleet.database.name());
+    let server = url(&support::database::Database::server(), None, fleet.database.name());
     let mut conn = PgConnection::connect(&server).await.expect("a connection");
     // Like a login of that role, and without its password.
     sqlx::raw_sql("SET SESSION AUTHORIZATION razz_dealer").execute(&mut conn).await.expect("set");

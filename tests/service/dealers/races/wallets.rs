@@ -4,11 +4,11 @@ use razz_dealer::dealer::{Dealer, DealerError, Decks};
 use razz_dealer::engine::{PlayerId, TableCommand};
 use razz_dealer::ledger::TableId;
 use sha2::{Digest, Sha256};
+use support::database::Database;
+use support::fleet::{Fleet, shut_down};
+use support::house::{House, chips, context, key, player, seat, settings};
 
 use super::table;
-use crate::database::Database;
-use crate::fleet::{Fleet, shut_down};
-use crate::house::{House, chips, context, key, player, seat, settings};
 
 /// How the last chips of the wallet are spent.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]

@@ -5,11 +5,11 @@ use std::path::Path;
 use std::time::Duration;
 
 use razz_dealer::world::World;
+use support::command::{Ended, Running, Serve};
+use support::database::run;
+use support::journal::{self, Records};
 
 use super::{Pair, host, records};
-use crate::database::run;
-use crate::journal::{self, Records};
-use crate::process::command::{Ended, Running, Serve};
 
 const TABLES: &str = "8";
 

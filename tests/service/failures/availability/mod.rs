@@ -9,11 +9,10 @@ mod upgrade;
 use razz_dealer::client::Client;
 use razz_dealer::world::World;
 use sqlx::{Connection, PgConnection};
+use support::database::{Cluster, url};
+use support::fleet::Fleet;
+use support::sixes::{Done, Request};
 use tonic::Code;
-
-use crate::database::{Cluster, url};
-use crate::fleet::Fleet;
-use crate::process::request::{Done, Request};
 
 /// A primary and its standby. The fleet comes first, because its database must be dropped before the servers.
 struct Pair {

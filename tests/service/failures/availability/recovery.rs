@@ -6,13 +6,12 @@ use razz_dealer::client::Client;
 use razz_dealer::lab::players::Bots;
 use razz_dealer::world::Stopwatch;
 use sqlx::{AssertSqlSafe, Connection, PgConnection};
+use support::database::Cluster;
+use support::fleet::Fleet;
+use support::house::AN_HOUR;
+use support::sixes::{Done, Sixes, next, seated, sent};
 
 use super::records;
-use crate::database::Cluster;
-use crate::fleet::Fleet;
-use crate::house::AN_HOUR;
-use crate::many::{next, seated, sent};
-use crate::process::request::{Done, Sixes};
 
 /// One value from the server, as text.
 async fn asked(url: &str, sql: &str) -> String {
@@ -56,7 +55,7 @@ async fn a_database_goes_back_to_a_moment_and_play_goes_on_from_there() {
     play(&mut client, &mut table, &mut bots, then.clone(), 40).await;
     assert!(records(&fleet.database.owner()).await > expected, "there is something to go back from");
     drop(client);
-    member.shut_down().await;
+    member.stop().await;
     let last = asked(cluster.url(), "pg_walfile_name(pg_switch_wal())").await;
     until(cluster.url(), &format!("SELECT last_archived_wal >= '{last}' FROM pg_stat_archiver")).await;
 
@@ -74,7 +73,7 @@ async fn a_database_goes_back_to_a_moment_and_play_goes_on_from_there() {
     assert_eq!(now.hand.as_ref().map(|hand| hand.seq), then.hand.as_ref().map(|hand| hand.seq));
     play(&mut client, &mut table, &mut bots, Done::hand(now.hand), 40).await;
     drop(client);
-    member.shut_down().await;
+    member.stop().await;
     fleet.reconcile().await;
     // The database must be dropped before its server.
     drop(fleet);

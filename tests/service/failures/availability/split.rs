@@ -6,13 +6,12 @@ use razz_dealer::client::reason;
 use razz_dealer::lab::players::Bots;
 use razz_dealer::world::Stopwatch;
 use sqlx::{Connection, PgConnection};
+use support::database::run;
+use support::house::AN_HOUR;
+use support::sixes::{Sixes, next, seated, sent};
 use tonic::Code;
 
 use super::{Pair, patient};
-use crate::database::run;
-use crate::house::AN_HOUR;
-use crate::many::{next, seated, sent};
-use crate::process::request::Sixes;
 
 /// Cancels every commit that waits for a standby, again and again.
 async fn cancel_waits(server: String) {
@@ -47,7 +46,7 @@ async fn a_commit_that_no_standby_has_is_not_acknowledged() {
     assert_eq!(patient(&mut client, &act).await.0.seq, dealt.seq + 1, "done once");
     patient(&mut client, &rebuy).await;
     drop(client);
-    member.shut_down().await;
+    member.stop().await;
     pair.fleet.reconcile().await;
 }
 

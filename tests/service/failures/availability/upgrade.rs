@@ -9,16 +9,15 @@ use razz_dealer::pb::record as pb;
 use razz_dealer::record::{FORMAT, Sealed, Stream};
 use razz_dealer::store::Store;
 use sqlx::{Connection, PgConnection};
+use support::command::{self, Running};
+use support::database::run;
+use support::fleet::Fleet;
+use support::house::AN_HOUR;
+use support::journal::{self, Records};
+use support::sixes::{Sixes, seated, sent};
 use tonic::Code;
 
 use super::records;
-use crate::database::run;
-use crate::fleet::Fleet;
-use crate::house::AN_HOUR;
-use crate::journal::{self, Records};
-use crate::many::{seated, sent};
-use crate::process::command::{self, Running};
-use crate::process::request::Sixes;
 
 /// What the next version's migration does: it adds a column, and notes its version.
 const NEXT: &str = "\
@@ -105,5 +104,5 @@ async fn an_old_dealer_leaves_a_table_with_a_newer_record_to_others() {
     assert_eq!(records(&fleet.database.owner()).await, before, "nothing was done");
     sent(&mut client, &tables[1].deal(1)).await;
     drop(client);
-    member.shut_down().await;
+    member.stop().await;
 }

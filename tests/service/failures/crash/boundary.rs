@@ -12,14 +12,14 @@ use razz_dealer::engine::{Action, Award, Chips, Seat, Status, TableChips, View};
 use razz_dealer::lab::players;
 use razz_dealer::pb;
 use razz_dealer::store::Store;
+use support::database::Database;
+use support::faults::Fault;
+use support::house::AN_HOUR;
+use support::records::{Happened, of_table_and_hands, of_wallet};
+use support::sixes::{Request, Sixes, player_id, read};
 use tokio::runtime::Runtime;
 
 use super::life::{Life, Place};
-use crate::database::Database;
-use crate::faults::Fault;
-use crate::house::AN_HOUR;
-use crate::process::request::{Request, Sixes, player_id, read};
-use crate::records::{Happened, of_table_and_hands, of_wallet};
 
 /// The stacks of the players in the first seats. The other seats stay empty.
 const STACKS: [i64; 4] = [15, 40, 90, 300];

@@ -9,14 +9,14 @@ use razz_dealer::lab::embedded::Embedded;
 use razz_dealer::lab::players::{self, Bots};
 use razz_dealer::pb;
 use razz_dealer::world::World;
+use support::faults::Fault;
+use support::house::AN_HOUR;
+use support::records::{Said, of_table_and_hands};
+use support::sixes::{Request, Sixes, read};
 use tokio::runtime::Runtime;
 
 use super::choose;
 use super::life::{Life, Place};
-use crate::faults::Fault;
-use crate::house::AN_HOUR;
-use crate::process::request::{Request, Sixes, read};
-use crate::records::{Said, of_table_and_hands};
 
 const SEEDS: [u64; 3] = [3, 4, 8];
 const HANDS: i32 = 2;

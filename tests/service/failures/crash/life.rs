@@ -13,10 +13,9 @@ use razz_dealer::store::postgres::{PostgresSettings, PostgresStore};
 use razz_dealer::store::sqlite::SqliteStore;
 use razz_dealer::store::{Store, StoreError};
 use razz_dealer::world::World;
+use support::faults::{Fault, Faulty};
 use tokio::net::TcpListener;
 use tokio::runtime::Runtime;
-
-use crate::faults::{Fault, Faulty};
 
 /// Where the records are kept between two lives.
 #[derive(Clone)]

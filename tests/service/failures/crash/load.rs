@@ -15,13 +15,11 @@ use razz_dealer::ledger::TableId;
 use razz_dealer::pb;
 use razz_dealer::store::sqlite::SqliteStore;
 use razz_dealer::store::{Position, Store};
+use support::command::Serve;
+use support::house::AN_HOUR;
+use support::journal::{self, Records};
+use support::sixes::{AT_ONCE, Done, Request, Sixes, present, read, sent, undated};
 use tokio::task::JoinHandle;
-
-use crate::house::AN_HOUR;
-use crate::journal::{self, Records};
-use crate::many::{present, sent, undated};
-use crate::process::command::Serve;
-use crate::process::request::{AT_ONCE, Done, Request, Sixes, read};
 
 const TABLES: u8 = 8;
 const KILLS: u64 = 10;

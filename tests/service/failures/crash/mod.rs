@@ -22,12 +22,10 @@ use razz_dealer::store::Store;
 use razz_dealer::store::sqlite::SqliteStore;
 use razz_dealer::world::World;
 use razz_dealer::{audit, keyfile, pb};
-
-use crate::house::AN_HOUR;
-use crate::many::{present, sent, undated};
-use crate::process::command::Serve;
-use crate::process::request::{Done, PLAYERS, Request, Sixes, read};
-use crate::records::{Said, comparable, comparable_hand, of_table_and_hands};
+use support::command::Serve;
+use support::house::AN_HOUR;
+use support::records::{Said, comparable, comparable_hand, of_table_and_hands};
+use support::sixes::{Done, PLAYERS, Request, Sixes, present, read, sent, undated};
 
 /// A request and its answer.
 type Journal = Vec<(Request, Done)>;

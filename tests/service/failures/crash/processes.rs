@@ -10,11 +10,10 @@ use razz_dealer::lab::players::Dice;
 use razz_dealer::store::Store;
 use razz_dealer::store::sqlite::SqliteStore;
 use razz_dealer::world::World;
+use support::command::{Ended, Running, Serve, command, run};
+use support::database::{Cluster, Database};
+use support::journal::{self, Records};
 use tempfile::TempDir;
-
-use crate::database::{Cluster, Database};
-use crate::journal::{self, Records};
-use crate::process::command::{Ended, Running, Serve, command, run};
 
 const TABLES: u64 = 8;
 /// How many hands each table plays in a round.

@@ -8,15 +8,14 @@ use std::time::Duration;
 
 use razz_dealer::client::{Client, reason};
 use razz_dealer::lab::players::{Bots, Dice};
+use support::command::run;
+use support::database::Cluster;
+use support::house::AN_HOUR;
+use support::sixes::{Done, Request, Sixes, next};
 use tokio::task::JoinSet;
 use tonic::Code;
 
 use super::processes::{Base, House, told};
-use crate::database::Cluster;
-use crate::house::AN_HOUR;
-use crate::many::next;
-use crate::process::command::run;
-use crate::process::request::{Done, Request, Sixes};
 
 pub const TABLES: u8 = 16;
 

@@ -8,16 +8,15 @@ use std::time::Duration;
 
 use razz_dealer::client::reason;
 use razz_dealer::pb;
+use support::command::{Running, Serve, command, command_of};
+use support::fleet::Fleet;
+use support::house::AN_HOUR;
+use support::sixes::{Request, Sixes, seated, sent};
 use tokio::task::{JoinSet, block_in_place};
 use tokio::time::sleep;
 
 use super::processes::free;
 use super::restart::{Caller, TABLES};
-use crate::fleet::Fleet;
-use crate::house::AN_HOUR;
-use crate::many::{seated, sent};
-use crate::process::command::{Running, Serve, command, command_of};
-use crate::process::request::{Request, Sixes};
 
 /// How long the tables play between two steps of the upgrade.
 const PLAY: Duration = Duration::from_secs(2);

@@ -3,7 +3,6 @@
 
 pub mod pooler;
 mod ready;
-pub mod relay;
 mod set_up;
 mod stalled;
 mod tls;
@@ -17,14 +16,12 @@ use razz_dealer::pb;
 use razz_dealer::store::Store;
 use razz_dealer::world::World;
 use sqlx::{AssertSqlSafe, Connection, PgConnection};
+use support::command::Serve;
+use support::fleet::Fleet;
+use support::house::AN_HOUR;
+use support::relay::{Relay, server_of};
+use support::sixes::{Done, Request, Sixes, next, player_id, seated, sent, void};
 use tonic::{Code, Status};
-
-use crate::fleet::Fleet;
-use crate::house::AN_HOUR;
-use crate::many::{next, seated, sent, void};
-use crate::process::command::Serve;
-use crate::process::request::{Done, Request, Sixes, player_id};
-use relay::{Relay, server_of};
 
 /// Short limits, so that the tests do not take long: `timeout` is for a statement, `wait` is for a connection.
 const PATIENCE: [&str; 4] = ["--database-timeout-ms", "400", "--database-wait-ms", "500"];

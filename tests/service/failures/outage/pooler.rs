@@ -1,53 +1,14 @@
 //! The service behind pgbouncer in transaction mode, where each transaction may run in another server session.
 
-use std::path::Path;
-use std::process::Command;
-
 use razz_dealer::lab::players::Bots;
 use razz_dealer::store::Store;
-use razz_dealer::store::postgres::{PostgresSettings, PostgresStore};
+use razz_dealer::store::postgres::PostgresStore;
 use sqlx::{Connection, PgConnection};
-use tempfile::TempDir;
-
-use crate::database::{Database, run, url};
-use crate::fleet::{Fleet, clients, shut_down};
-use crate::house::AN_HOUR;
-use crate::many::{next, seated, sent};
-use crate::process::request::{AT_ONCE, Request, Sixes};
-
-/// A pgbouncer for one test, in front of the tests' Postgres server.
-pub struct Pooler {
-    folder: TempDir,
-    url: String,
-}
-
-/// Runs `tests/postgres` with these arguments and returns its output.
-pub fn script(args: &[&str]) -> String {
-    let script = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/postgres");
-    let ended = Command::new(script).args(args).output().expect("the script");
-    assert!(ended.status.success(), "{args:?}: {}", String::from_utf8_lossy(&ended.stderr));
-    String::from_utf8(ended.stdout).expect("text").trim().to_owned()
-}
-
-impl Pooler {
-    pub fn start() -> Pooler {
-        let folder = tempfile::tempdir().expect("a folder");
-        let url = script(&["pooler", &folder.path().display().to_string(), &Database::server()]);
-        Pooler { folder, url }
-    }
-
-    /// The settings with which a dealer reaches the database through the pooler.
-    pub fn settings(&self, database: &Database) -> PostgresSettings {
-        let url = url(&self.url, Some("dealer"), database.name());
-        PostgresSettings { pooler: true, ..PostgresSettings::new(&url) }
-    }
-}
-
-impl Drop for Pooler {
-    fn drop(&mut self) {
-        script(&["stop", &self.folder.path().display().to_string()]);
-    }
-}
+use support::database::{Database, run};
+use support::fleet::{Fleet, clients, shut_down};
+use support::house::AN_HOUR;
+use support::pooler::Pooler;
+use support::sixes::{AT_ONCE, Request, Sixes, next, seated, sent};
 
 #[tokio::test(flavor = "multi_thread")]
 async fn two_dealers_play_through_a_pooler() {

@@ -2,10 +2,10 @@
 
 use std::time::Duration;
 
+use support::command;
 use tokio::task::block_in_place;
 
 use super::Scene;
-use crate::process::command;
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_dealer_without_its_database_is_alive_but_not_ready() {

@@ -1,9 +1,9 @@
 //! A database that can be reached, but is not set up for the service. The error must say what is wrong, and the exit
 //! code must say that trying again does not help.
 
-use crate::database::{Database, run, url};
-use crate::outage::pooler::Pooler;
-use crate::process::command;
+use support::command;
+use support::database::{Database, run, url};
+use support::pooler::Pooler;
 
 #[tokio::test(flavor = "multi_thread")]
 async fn what_an_operator_must_fix_is_no_outage() {

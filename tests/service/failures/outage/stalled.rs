@@ -4,13 +4,11 @@
 use std::time::Duration;
 
 use razz_dealer::store::postgres::PostgresSettings;
-
-use super::pooler::Pooler;
-use super::relay::{Relay, server_of};
-use crate::fleet::{Fleet, shut_down};
-use crate::house::AN_HOUR;
-use crate::many::{seated, sent};
-use crate::process::request::Sixes;
+use support::fleet::{Fleet, shut_down};
+use support::house::AN_HOUR;
+use support::pooler::Pooler;
+use support::relay::{Relay, server_of};
+use support::sixes::{Sixes, seated, sent};
 
 /// The other dealer gets its answer within this time. That is less than the limit of a statement, which is 5 seconds.
 const SOON: Duration = Duration::from_secs(4);

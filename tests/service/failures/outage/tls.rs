@@ -3,9 +3,8 @@
 
 use razz_dealer::store::StoreError;
 use razz_dealer::store::postgres::{PostgresSettings, PostgresStore, migrate};
+use support::pooler::script;
 use tempfile::TempDir;
-
-use super::pooler::script;
 
 /// A Postgres server for one test. It accepts only connections with TLS.
 struct Cluster {

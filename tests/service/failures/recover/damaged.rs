@@ -7,11 +7,11 @@ use razz_dealer::dealer::{Decks, IdleHands, TableRequest};
 use razz_dealer::engine::{Action, Settings, TableCommand, Viewer};
 use razz_dealer::ledger::TableId;
 use razz_dealer::store::sqlite::SqliteStore;
+use support::command::run;
+use support::database::tamper;
+use support::house::{House, act, chips, context, key, player, seat, settings};
 
-use crate::audit::tamper;
-use crate::house::{House, act, chips, context, key, player, seat, settings};
-use crate::process::command::run;
-use crate::recover::scene::position;
+use super::table::position;
 
 /// More tables than a dealer reads in one query.
 const DAMAGED: u8 = 101;

@@ -4,16 +4,21 @@
 
 mod damaged;
 mod own;
-mod scene;
+mod table;
 
 use std::time::Duration;
 
 use razz_dealer::pb;
+use support::command::{Ended, run};
+use support::house::{AN_HOUR, Ground};
+use support::sixes::{next, sent};
 
-use crate::house::AN_HOUR;
-use crate::many::{next, sent};
-use crate::process::command::{Ended, run};
-use scene::{Place, Table, settlements};
+use table::{Table, positions, settlements};
+
+/// Runs `razz-dealer recover` to its end.
+fn recover(ground: &Ground, more: &[&str]) -> Ended {
+    run(&[&["recover", "--database", &ground.dealer_url()], more].concat())
+}
 
 fn says(ended: &Ended, parts: &[&str]) {
     assert_eq!(ended.code, Some(0), "{}{}", ended.out, ended.err);
@@ -23,8 +28,8 @@ fn says(ended: &Ended, parts: &[&str]) {
 }
 
 /// A killed service leaves a hand that waits for a player, a hand that waits to be settled, and a table without a hand.
-async fn open_hands_wait(place: Place) {
-    let serve = place.serve();
+async fn open_hands_wait(ground: &Ground) {
+    let serve = ground.serve();
     let mut client = serve.client().await;
     let mut tables = [1, 2, 3].map(|number| Table::new(number, AN_HOUR));
     for table in &mut tables {
@@ -37,20 +42,20 @@ async fn open_hands_wait(place: Place) {
     let shown = [0, 1].map(|number: usize| tables[number].latest().clone());
     serve.kill();
 
-    let before = place.positions(&tables).await;
+    let before = positions(ground, &tables).await;
     let told = |number: usize, words: &str| {
         format!("{}  table {} hand 1: {words}", shown[number].hand_id, tables[number].sixes.id)
     };
     let waits = told(0, &format!("waits for seat {}\n", shown[0].turn.as_ref().expect("somebody's turn").seat));
     let later = told(1, "played out: due for settlement in 35");
     let counts = "1 wait for a player, 1 are played out and wait for Settle, 0 are due\n0 settled";
-    let dry = place.recover(&["--dry-run"]);
+    let dry = recover(ground, &["--dry-run"]);
     says(&dry, &[&waits, &later, counts, "0 settled (dry run)\n"]);
     assert!(!dry.out.contains(&tables[2].sixes.id), "a table without a hand is not listed: {}", dry.out);
-    says(&place.recover(&[]), &[&waits, &later, counts]);
-    assert_eq!(place.positions(&tables).await, before, "no hand is settled before it is due");
+    says(&recover(ground, &[]), &[&waits, &later, counts]);
+    assert_eq!(positions(ground, &tables).await, before, "no hand is settled before it is due");
 
-    let serve = place.serve();
+    let serve = ground.serve();
     let mut client = serve.client().await;
     tokio::time::sleep(Duration::from_millis(1_500)).await;
     for (table, shown) in tables.iter().zip(&shown) {
@@ -66,18 +71,18 @@ async fn open_hands_wait(place: Place) {
         table.settle(&mut client).await;
     }
     assert_eq!(serve.terminate(), Some(0));
-    says(&place.recover(&["--dry-run"]), &["0 wait for a player, 0 are played out", "0 are due"]);
+    says(&recover(ground, &["--dry-run"]), &["0 wait for a player, 0 are played out", "0 are due"]);
     for table in &tables[..2] {
-        let settled = settlements(&*place.store().await, table.id()).await;
+        let settled = settlements(&*ground.store().await, table.id()).await;
         assert_eq!(settled, [("platform".to_owned(), table.settled.clone())]);
     }
-    place.reconcile().await;
+    ground.reconcile().await;
 }
 
 /// The `recover` command settles a hand of a killed service: once, and not before it is due.
-async fn the_command_settles_what_is_due(place: Place) {
+async fn the_command_settles_what_is_due(ground: &Ground) {
     const AFTER: u32 = 8_000;
-    let serve = place.serve();
+    let serve = ground.serve();
     let mut client = serve.client().await;
     let mut tables = [Table::new(1, AFTER), Table::new(2, AN_HOUR)];
     for table in &mut tables {
@@ -85,35 +90,35 @@ async fn the_command_settles_what_is_due(place: Place) {
         table.play_out(&mut client).await;
     }
     serve.kill();
-    let before = place.positions(&tables).await;
-    says(&place.recover(&[]), &["played out: due for settlement in", "0 settled\n"]);
-    assert_eq!(place.positions(&tables).await, before, "no hand is settled before it is due");
+    let before = positions(ground, &tables).await;
+    says(&recover(ground, &[]), &["played out: due for settlement in", "0 settled\n"]);
+    assert_eq!(positions(ground, &tables).await, before, "no hand is settled before it is due");
     tokio::time::sleep(Duration::from_millis(u64::from(AFTER))).await;
-    says(&place.recover(&["--dry-run"]), &["played out: due for settlement", "1 are due", "dry run"]);
-    assert_eq!(place.positions(&tables).await, before, "a dry run changes nothing");
-    says(&place.recover(&[]), &["1 are due", "1 settled\n"]);
-    says(&place.recover(&[]), &["0 are due", "0 settled\n"]);
-    let store = place.store().await;
+    says(&recover(ground, &["--dry-run"]), &["played out: due for settlement", "1 are due", "dry run"]);
+    assert_eq!(positions(ground, &tables).await, before, "a dry run changes nothing");
+    says(&recover(ground, &[]), &["1 are due", "1 settled\n"]);
+    says(&recover(ground, &[]), &["0 are due", "0 settled\n"]);
+    let store = ground.store().await;
     let own = ("dealer".to_owned(), "settle".to_owned());
     assert_eq!(settlements(&*store, tables[0].id()).await, [own]);
     assert_eq!(settlements(&*store, tables[1].id()).await, [], "this hand has an hour");
     store.close().await;
-    place.reconcile().await;
+    ground.reconcile().await;
     // A Settle call for the settled hand still succeeds, and the table plays on.
-    let serve = place.serve();
+    let serve = ground.serve();
     let mut client = serve.client().await;
     let [table, _] = &mut tables;
     table.settle(&mut client).await;
     table.play_out(&mut client).await;
     assert_eq!(table.latest().hand_number, 2);
     assert_eq!(serve.terminate(), Some(0));
-    place.reconcile().await;
+    ground.reconcile().await;
 }
 
 /// The service is killed with one hand in the middle of play and one hand played out. Voiding them gives every chip
 /// back. The command and the call do the same, and only the first one counts.
-async fn a_voided_hand_gives_every_chip_back(place: Place) {
-    let serve = place.serve();
+async fn a_voided_hand_gives_every_chip_back(ground: &Ground) {
+    let serve = ground.serve();
     let mut client = serve.client().await;
     let mut tables = [Table::new(1, AN_HOUR), Table::new(2, AN_HOUR)];
     let mut fronts = Vec::new();
@@ -128,7 +133,7 @@ async fn a_voided_hand_gives_every_chip_back(place: Place) {
     }
     tables[1].play_out(&mut client).await;
     serve.kill();
-    let serve = place.serve();
+    let serve = ground.serve();
     let mut client = serve.client().await;
     for (table, front) in tables.iter_mut().zip(&fronts) {
         let (hand_id, reason) = (table.latest().hand_id.clone(), "again".to_owned());
@@ -143,29 +148,7 @@ async fn a_voided_hand_gives_every_chip_back(place: Place) {
         table.play_out(&mut client).await;
     }
     assert_eq!(serve.terminate(), Some(0));
-    place.reconcile().await;
+    ground.reconcile().await;
 }
 
-/// Makes two tests from each function: one over SQLite and one over Postgres.
-macro_rules! over_both {
-    ($($promise:ident),+ $(,)?) => {
-        mod over_sqlite {
-            $(
-                #[tokio::test(flavor = "multi_thread")]
-                async fn $promise() {
-                    super::$promise(super::Place::file()).await;
-                }
-            )+
-        }
-        mod over_postgres {
-            $(
-                #[tokio::test(flavor = "multi_thread")]
-                async fn $promise() {
-                    super::$promise(super::Place::server().await).await;
-                }
-            )+
-        }
-    };
-}
-
-over_both! { open_hands_wait, the_command_settles_what_is_due, a_voided_hand_gives_every_chip_back }
+support::on_both! { open_hands_wait, the_command_settles_what_is_due, a_voided_hand_gives_every_chip_back }

@@ -6,24 +6,24 @@ use razz_dealer::dealer::IdleHands;
 use razz_dealer::engine::Viewer;
 use razz_dealer::pb;
 use razz_dealer::store::{Position, Store};
+use support::fleet::{Fleet, clients, shut_down};
+use support::house::AN_HOUR;
+use support::scene::Scene;
+use support::sixes::{Request, millis, sent};
 
-use super::scene::{Table, position, settlements};
-use crate::fleet::{Fleet, Member, clients, shut_down};
-use crate::house::AN_HOUR;
-use crate::many::sent;
-use crate::process::request::{Request, millis};
+use super::table::{Table, position, settlements};
 
 /// Who settles a hand that nobody has settled, and under which request id.
 fn by_dealer() -> (String, String) {
     ("dealer".to_owned(), "settle".to_owned())
 }
 
-async fn stands(members: &[Member], table: &Table) -> Position {
+async fn stands(members: &[Scene], table: &Table) -> Position {
     position(&*members[0].store, table.id()).await
 }
 
 /// Lets the dealer look for overdue hands once. Returns how many it has settled.
-async fn settle_overdue(member: &Member) -> u32 {
+async fn settle_overdue(member: &Scene) -> u32 {
     let round = member.dealer.settle_overdue(&mut IdleHands::default()).await.expect("looked at");
     assert!(round.failed.is_empty(), "{:?}", round.failed);
     round.settled
@@ -111,7 +111,7 @@ fn update(table: &Table, settle_after_ms: u32, id: &str) -> Request {
 }
 
 /// When the latest hand is settled without a request.
-async fn deadline(member: &Member, table: &Table) -> Option<i64> {
+async fn deadline(member: &Scene, table: &Table) -> Option<i64> {
     let hand = member.dealer.table(table.id(), &Viewer::Public).await.expect("a table").hand.expect("a hand");
     hand.settles_at.map(|due| due.0)
 }

@@ -1,84 +1,14 @@
-//! Both kinds of database, and tables whose hands are not settled at once when they end.
+//! Tables whose hands are not settled at once when they end.
 
-use std::sync::Arc;
-
-use razz_dealer::audit;
 use razz_dealer::client::Client;
 use razz_dealer::engine::Event;
 use razz_dealer::lab::players::Bots;
 use razz_dealer::ledger::TableId;
 use razz_dealer::pb;
 use razz_dealer::record::HandRecord;
-use razz_dealer::store::sqlite::SqliteStore;
 use razz_dealer::store::{Position, Store};
-use tempfile::TempDir;
-
-use crate::fleet::Fleet;
-use crate::many::{next, seated, sent};
-use crate::process::command::{Ended, Serve, run};
-use crate::process::request::{Done, Request, Sixes};
-
-/// The database of a test: a SQLite file or a Postgres server.
-pub enum Place {
-    File(TempDir),
-    Server(Fleet),
-}
-
-impl Place {
-    pub fn file() -> Place {
-        Place::File(tempfile::tempdir().expect("a folder"))
-    }
-
-    pub async fn server() -> Place {
-        Place::Server(Fleet::fresh().await)
-    }
-
-    fn url(&self) -> String {
-        match self {
-            Place::File(folder) => format!("sqlite:{}", folder.path().join("recover.db").display()),
-            Place::Server(fleet) => fleet.database.dealer(),
-        }
-    }
-
-    pub fn serve(&self) -> Serve {
-        match self {
-            Place::File(folder) => Serve::start(&folder.path().join("recover.db")),
-            Place::Server(fleet) => fleet.serve(),
-        }
-    }
-
-    /// Runs `razz-dealer recover` to its end.
-    pub fn recover(&self, more: &[&str]) -> Ended {
-        run(&[&["recover", "--database", &self.url()], more].concat())
-    }
-
-    pub async fn store(&self) -> Arc<dyn Store> {
-        match self {
-            Place::File(folder) => {
-                Arc::new(SqliteStore::open(&folder.path().join("recover.db")).await.expect("no service holds the file"))
-            }
-            Place::Server(fleet) => fleet.database.store().await,
-        }
-    }
-
-    /// Where each of the tables stands.
-    pub async fn positions(&self, tables: &[Table]) -> Vec<Position> {
-        let store = self.store().await;
-        let mut positions = Vec::new();
-        for table in tables {
-            positions.push(position(&*store, table.id()).await);
-        }
-        store.close().await;
-        positions
-    }
-
-    pub async fn reconcile(&self) {
-        let store = self.store().await;
-        let reconciled = audit::reconcile(&*store, None, &mut |_| {}).await.expect("reconciled");
-        assert_eq!(reconciled.findings, []);
-        store.close().await;
-    }
-}
+use support::house::Ground;
+use support::sixes::{Done, Request, Sixes, next, seated, sent};
 
 /// A table of six players. Its hands are settled on request, or when their time is up.
 pub struct Table {
@@ -145,6 +75,17 @@ impl Table {
 pub async fn position(store: &dyn Store, table: TableId) -> Position {
     let stored = store.table(table).await.expect("read").expect("a table");
     store.position(table, stored.latest.map(|latest| latest.id)).await.expect("read").expect("a table")
+}
+
+/// Where each of the tables stands.
+pub async fn positions(ground: &Ground, tables: &[Table]) -> Vec<Position> {
+    let store = ground.store().await;
+    let mut positions = Vec::new();
+    for table in tables {
+        positions.push(position(&*store, table.id()).await);
+    }
+    store.close().await;
+    positions
 }
 
 /// For each settled hand of the table, who settled it and the request id.

@@ -3,7 +3,9 @@
 
 use std::fmt::Write;
 
-use super::scene::{Files, SHOWDOWN, STOLEN, changed, replay};
+use support::phh::{SHOWDOWN, STOLEN, changed};
+
+use super::run::{Files, replay};
 
 /// Changes in the `STOLEN` hand: the old text, the new text, and the start of the expected message.
 const STOLEN_CHANGED: &[(&str, &str, &str)] = &[

@@ -3,8 +3,9 @@
 use std::fmt::Write;
 
 use razz_dealer::history::phh;
+use support::phh::{STOLEN, changed};
 
-use super::scene::{Files, STOLEN, changed, replay};
+use super::run::{Files, replay};
 
 /// The byte order mark that some Windows programs put at the start of a text.
 const BOM: &str = "\u{feff}";

@@ -3,9 +3,11 @@
 
 mod bad;
 mod files;
-pub mod scene;
+pub mod run;
 
-use scene::{Files, SHOWDOWN, STOLEN, TABLED, changed, eight_players, replay};
+use support::phh::{SHOWDOWN, STOLEN, TABLED, changed, eight_players};
+
+use run::{Files, replay};
 
 #[test]
 fn hands_that_end_as_recorded_are_ok() {

@@ -10,9 +10,9 @@ use razz_dealer::store::sqlite::SqliteStore;
 use razz_dealer::store::{AuditReads, LobbyFilter, Store, StoreError};
 use sqlx::sqlite::{SqliteConnectOptions, SqliteConnection};
 use sqlx::{AssertSqlSafe, ConnectOptions, Connection};
+use support::model::Model;
 use tempfile::TempDir;
 
-use super::scene::Scene;
 use super::{Shared, stands};
 
 /// A new store, and the folder that it is in.
@@ -48,23 +48,23 @@ async fn run(conn: &mut SqliteConnection, sql: &str) -> Result<(), String> {
 }
 
 /// A closed database with one settled hand and an open one.
-async fn filled(path: &Path) -> Scene {
+async fn filled(path: &Path) -> Model {
     let store = open(path).await;
-    let mut scene = Scene::played(&store, 1).await;
-    scene.commit(&store, scene.settle("settle")).await.expect("settled");
-    scene.commit(&store, scene.deposit(1, "more", 100)).await.expect("deposited");
-    scene.commit(&store, scene.deal("deal again")).await.expect("dealt");
+    let mut model = Model::played(&store, 1).await;
+    model.commit(&store, model.settle("settle")).await.expect("settled");
+    model.commit(&store, model.deposit(1, "more", 100)).await.expect("deposited");
+    model.commit(&store, model.deal("deal again")).await.expect("dealt");
     store.close().await;
-    scene
+    model
 }
 
 #[tokio::test]
 async fn a_file_that_is_opened_again_has_everything() {
     let (_folder, path) = place();
-    let mut scene = filled(&path).await;
+    let mut model = filled(&path).await;
     let store = SqliteStore::open_existing(&path).await.expect("a store");
-    stands(&store, &scene).await;
-    scene.commit(&store, scene.act("act")).await.expect("the hand goes on");
+    stands(&store, &model).await;
+    model.commit(&store, model.act("act")).await.expect("the hand goes on");
 }
 
 #[tokio::test(flavor = "multi_thread")]
@@ -77,7 +77,7 @@ async fn large_sums_are_exact() {
 async fn only_the_owner_can_read_the_files() {
     let (folder, path) = place();
     let store = open(&path).await;
-    Scene::dealt(&store, 1).await;
+    Model::dealt(&store, 1).await;
     for file in std::fs::read_dir(folder.path()).expect("the folder") {
         let file = file.expect("a file");
         let mode = file.metadata().expect("its rights").permissions().mode();
@@ -95,7 +95,7 @@ async fn one_process_holds_the_file() {
         let read = run(&mut reader, "SELECT * FROM tables").await;
         assert!(read.clone().is_err_and(|error| error.contains("locked")), "{read:?}");
     }
-    Scene::dealt(&store, 1).await;
+    Model::dealt(&store, 1).await;
     store.close().await;
     open(&path).await;
 }
@@ -104,12 +104,12 @@ async fn one_process_holds_the_file() {
 async fn a_closed_store_is_unreachable() {
     let (_folder, path) = place();
     let store = open(&path).await;
-    let scene = Scene::dealt(&store, 1).await;
+    let model = Model::dealt(&store, 1).await;
     store.close().await;
     let unreachable =
         |error: Option<StoreError>| assert!(matches!(error, Some(StoreError::Unreachable(_))), "{error:?}");
-    unreachable(store.commit(scene.epoch, scene.act("act")).await.err());
-    unreachable(store.table(scene.id).await.err());
+    unreachable(store.commit(model.epoch, model.act("act")).await.err());
+    unreachable(store.table(model.id).await.err());
     unreachable(store.total().await.err());
     store.close().await;
 }
@@ -162,10 +162,10 @@ async fn other_files_are_refused() {
 #[tokio::test]
 async fn damage_is_found_and_hides_nothing_else() {
     let (_folder, path) = place();
-    let scene = filled(&path).await;
+    let model = filled(&path).await;
     let store = open(&path).await;
-    let other = Scene::dealt(&store, 2).await;
-    let hand = store.hand_id(scene.id, 1).await.expect("an answer").expect("the settled hand");
+    let other = Model::dealt(&store, 2).await;
+    let hand = store.hand_id(model.id, 1).await.expect("an answer").expect("the settled hand");
     store.close().await;
     let mut conn = plain(&path).await;
     let damage = "DROP TRIGGER hands_are_kept; DROP TRIGGER table_records_are_kept; DROP TRIGGER wallets_are_kept; \
@@ -180,7 +180,7 @@ async fn damage_is_found_and_hides_nothing_else() {
     let strays: Vec<String> = strays.iter().map(|stray| format!("{}: no {}", stray.what, stray.missing)).collect();
     let records = format!("records of hand {hand}: no hand");
     assert_eq!(strays, [&*records, &records.replace("records", "results"), "transfers of p1-of-1: no wallet"]);
-    assert!(matches!(store.table(scene.id).await, Err(StoreError::Corrupt(_))));
+    assert!(matches!(store.table(model.id).await, Err(StoreError::Corrupt(_))));
     let tables = store.tables(None, 9).await.expect("both tables");
     assert!(tables[0].row.is_err() && tables[1].row.is_ok(), "{tables:?}");
     // The damaged table is the older one. Its key leads to the next page all the same.

@@ -91,7 +91,7 @@ const DAMAGE: &[(&str, &str)] = &[
 #[tokio::test]
 async fn no_slip_damages_the_database() {
     let (_folder, path) = place();
-    let scene = filled(&path).await;
+    let model = filled(&path).await;
     let mut conn = plain(&path).await;
     for &(sql, rule) in DAMAGE {
         match run(&mut conn, sql).await {
@@ -101,6 +101,6 @@ async fn no_slip_damages_the_database() {
     }
     conn.close().await.expect("closed");
     let store = open(&path).await;
-    stands(&store, &scene).await;
+    stands(&store, &model).await;
     assert_eq!(store.strays(9).await, Ok(vec![]));
 }

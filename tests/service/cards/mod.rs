@@ -1,0 +1,7 @@
+//! Promises 3 and 4: hidden cards stay hidden, and every deal can be proved.
+
+mod deals;
+mod entropy;
+mod keys;
+mod leaks;
+mod sealed;

@@ -1,0 +1,4 @@
+//! Several dealers over one Postgres database.
+
+mod many;
+mod races;

@@ -1,0 +1,6 @@
+//! Dealers that are killed, and databases that are slow, unreachable or replaced.
+
+mod availability;
+mod crash;
+mod outage;
+mod recover;

@@ -1,0 +1,6 @@
+//! Hand histories: shown, exported and replayed.
+
+mod export;
+mod phh;
+mod replay;
+mod show;

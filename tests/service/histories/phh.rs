@@ -1,0 +1,74 @@
+//! Hands that are written as PHH can be replayed by the service, and end as they did.
+
+use std::fmt::Write;
+
+use razz_dealer::engine::Preset;
+use razz_dealer::history::EndedHand;
+use razz_dealer::history::phh::{self, RecordedHand};
+use razz_dealer::lab::playback::{Service, play};
+use support::phh::{SHOWDOWN, STOLEN, TABLED, eight_players, read};
+use support::played::{SEED, hands, randoms, recorded};
+
+/// Replays an exported hand through the real service. Returns what is different.
+async fn difference(service: &mut Service, ended: &EndedHand) -> Option<String> {
+    let text = phh::write(ended).expect("it was settled");
+    let difference = match read(&text) {
+        Ok(hand) => match play(service, &hand).await {
+            Ok(replayed) if replayed.compared => replayed.difference,
+            Ok(_) => Some("nothing was compared".to_owned()),
+            Err(error) => Some(format!("{error:?}")),
+        },
+        Err(error) => Some(error),
+    };
+    difference.map(|difference| format!("{difference} in\n{text}\n"))
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn random_hands_survive_a_replay() {
+    // The preset is for hands that name no rules. All of these do.
+    let mut service = Service::start(Preset::Romanian).await.expect("a service");
+    let (mut replayed, count) = (0, hands(100));
+    for played in randoms(SEED, true, count) {
+        assert_eq!(difference(&mut service, &played.ended).await, None);
+        replayed += 1;
+    }
+    assert_eq!(replayed, count);
+    service.shut_down().await.expect("no failure");
+}
+
+/// `RAZZ_RECORDED_HANDS` names folders with more `.phh` files, with colons between them. Their exports are written to
+/// `target/tmp/recorded.phhs`, for `PokerKit`.
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn recorded_hands_survive_an_export() {
+    let mut texts = [STOLEN, SHOWDOWN, TABLED].map(str::to_owned).to_vec();
+    texts.push(eight_players("d db Qh"));
+    let (built_in, mut exports) = (texts.len(), String::new());
+    let folders = std::env::var_os("RAZZ_RECORDED_HANDS").unwrap_or_default();
+    for folder in std::env::split_paths(&folders).filter(|folder| !folder.as_os_str().is_empty()) {
+        let files = std::fs::read_dir(folder).expect("a folder").map(|entry| entry.expect("an entry").path());
+        let files = files.filter(|path| path.extension().is_some_and(|end| end == "phh"));
+        texts.extend(files.map(|path| std::fs::read_to_string(path).expect("a file")));
+    }
+    let mut service = Service::start(Preset::Romanian).await.expect("a service");
+    for (index, text) in texts.into_iter().enumerate() {
+        let hand = read(&text).expect("a hand");
+        let played = recorded(&hand, Preset::Pokerstars);
+        let stacks: Vec<i64> = played.ended.hand.stacks().iter().map(|(_, stack)| stack.units()).collect();
+        assert_eq!(Some(&stacks), hand.expected.stacks.as_ref(), "{text}");
+        assert_eq!(difference(&mut service, &played.ended).await, None);
+        let written = phh::write(&played.ended).expect("it was settled");
+        if index >= built_in {
+            // These hands all have the same id, so it cannot be their name in the file.
+            writeln!(exports, "[{index}]\n{written}").expect("a text");
+        }
+        let again = read(&written).expect("a hand");
+        // The deck is compared as far as it was dealt: the rest is not in a file.
+        let cards = |hand: &RecordedHand| {
+            let dealt = played.ended.hand.players().map(|(_, player)| player.down().count() + player.board().count());
+            hand.deck.order()[..dealt.sum()].to_vec()
+        };
+        assert_eq!(cards(&again), cards(&hand), "{text}");
+    }
+    std::fs::write(concat!(env!("CARGO_TARGET_TMPDIR"), "/recorded.phhs"), exports).expect("written");
+    service.shut_down().await.expect("no failure");
+}

@@ -1,0 +1,18 @@
+//! The tests of the running service, by subject. They use real sockets, databases and processes, so most of their time
+//! is spent waiting. They are built without optimisation: put code that computes much into `tests/support`.
+//!
+//! Run them with `tests/run --test service`, which builds `razz-dealer` and starts a Postgres server.
+
+mod api;
+mod audit;
+mod cards;
+mod cli;
+mod dealers;
+mod failures;
+mod fuzz;
+mod histories;
+mod identity;
+mod network;
+mod store;
+mod telemetry;
+mod watch;
