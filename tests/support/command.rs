@@ -22,8 +22,8 @@ pub struct Ended {
     pub err: String,
 }
 
-/// The path of `razz-dealer`. Cargo does not build it for the tests of another package, so a binary that is merely found
-/// in the target folder could be stale. `tests/run` builds it, and then sets the variable.
+/// The path of `razz-dealer`. Cargo does not build it for the tests of another package, so a binary that is merely
+/// found in the target folder could be stale. `tests/run` builds it, and then sets the variable.
 pub fn program() -> String {
     std::env::var("RAZZ_DEALER").expect("RAZZ_DEALER is not set: run the tests by tests/run, which builds the program")
 }

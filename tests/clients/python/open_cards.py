@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Opens cards that were sealed to a player's key, as specified in ../fairness.md. Needs only the standard
+"""Opens cards that were sealed to a player's key, as specified in docs/audit/proof-formats.md. Needs only the standard
 library and verify_proof.py beside it.
 
 Exit codes: 0 opened, 1 not (the first word says why), 2 something cannot be read.

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Verifies proofs of a deal offline, as specified in ../fairness.md. Needs only the standard library.
+"""Verifies proofs of a deal offline, as specified in docs/audit/proof-formats.md. Needs only the standard library.
 
 Exit codes: 0 it holds, 1 it does not (the first word says why), 2 it cannot be read.
 """
@@ -362,7 +362,7 @@ def try_vectors(vectors):
 
 
 def main():
-    parser = argparse.ArgumentParser(description="Verify a proof of cards, as specified in fairness.md.")
+    parser = argparse.ArgumentParser(description="Verify a proof of cards, as specified in proof-formats.md.")
     what = parser.add_mutually_exclusive_group(required=True)
     what.add_argument("--proof", metavar="FILE", help="the proof to verify")
     what.add_argument("--vectors", metavar="FILE", help="the vectors to try this verifier on")

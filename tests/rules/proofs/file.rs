@@ -1,4 +1,4 @@
-//! Writes proof files, as `tests/clients/fairness.md` lays them down.
+//! Writes proof files, as `docs/audit/proof-formats.md` lays them down.
 
 use razz_dealer::engine::Deck;
 use razz_dealer::fairness::{CardProof, Commitment, HandRef, Multiproof, Revealed, SaltsKey, Seed, order};

@@ -1,4 +1,4 @@
-//! Promise 4: the deal can be proved. The commitment is the one that `tests/clients/fairness.md` lays down, every
+//! Promise 4: the deal can be proved. The commitment is the one that `docs/audit/proof-formats.md` lays down, every
 //! proof of it holds, a changed one is refused by name, and an independent verifier in Python says the same of each.
 
 mod both;
@@ -22,6 +22,10 @@ const OF: HandRef = HandRef([7; 16]);
 
 fn clients() -> PathBuf {
     support::root().join("tests/clients")
+}
+
+fn specification() -> String {
+    fs::read_to_string(support::root().join("docs/audit/proof-formats.md")).expect("the specification")
 }
 
 fn vectors() -> Value {
@@ -110,7 +114,7 @@ fn every_vector_is_judged_by_its_name() {
         assert_eq!(word(&vector["proof"]), text(vector, "expect"), "{}", vector["name"]);
         met.insert(text(vector, "expect"));
     }
-    let spec = fs::read_to_string(clients().join("fairness.md")).expect("the specification");
+    let spec = specification();
     // The sealed cards have names and vectors of their own.
     let (_, spec) = spec.split_once("## Write your own verifier").expect("the specification");
     let (begin, rest) = spec.split_once("### Cards sealed to a player").expect("the section");
@@ -223,7 +227,7 @@ fn every_tag_has_one_use() {
     for pair in tags.windows(2) {
         assert!(!pair[1].starts_with(&pair[0]), "{pair:?}");
     }
-    let spec = fs::read_to_string(clients().join("fairness.md")).expect("the specification");
+    let spec = specification();
     for tag in ["card", "padding", "node", "order", "salts"] {
         let tag = format!("{tag}.v1");
         assert!(tags.contains(&tag) && spec.contains(&format!("\"razz.{tag}\"")), "{tag}");
