@@ -56,7 +56,6 @@ impl InFlight {
         // Usually nobody watches, and nothing is decoded.
         let change = hub.is_watched(after.id).then(|| Change::of_commit(before, &after, &commit)).flatten();
         state.store.commit(before.epoch, commit).await?;
-        *is_committed = true;
         if ends_hand(before, &after) {
             report_finished_hand(&after);
         }
@@ -67,6 +66,7 @@ impl InFlight {
         }
         state.timers.renew(before, &after);
         hub.publish(after.id, change);
+        *is_committed = true;
         Ok(())
     }
 }

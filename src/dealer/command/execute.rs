@@ -68,7 +68,7 @@ struct Command<'a> {
 /// `Ok(None)` means that the cached table was stale. The next attempt has the current one.
 type Attempt = Result<Option<Done>, DealerError>;
 
-/// The usual way: decide on the cached table and commit, without a read. The rare ways are boxed, because they would
+/// The fast path: decide on the cached table and commit, without a read. The slow paths are boxed, because they would
 /// make the future of every command larger.
 impl Command<'_> {
     async fn attempt(&self) -> Attempt {
@@ -126,7 +126,7 @@ impl Command<'_> {
     }
 }
 
-/// The rare ways. Each first compares the cached table with the store: another dealer may have changed the table, or a
+/// The slow paths. Each first compares the cached table with the store: another dealer may have changed the table, or a
 /// failover may have lost its last records.
 impl Command<'_> {
     async fn is_stale(&self, cached: &Arc<CachedTable>) -> Result<bool, DealerError> {

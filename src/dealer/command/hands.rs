@@ -13,9 +13,9 @@ use crate::engine::{Outcome, Rejection, TableCommand, Viewer};
 use crate::ledger::TableId;
 
 impl Dealer {
-    /// Executes a request to a hand: a deal, an action and all that the dealer does until the next one, a
-    /// settlement, a voiding. If the hand is so already, or this request was executed before, nothing changes. The
-    /// answer always shows the hand as it is now.
+    /// Executes a request to a hand: a deal, an action with all that follows from it, a settlement or a void. Nothing
+    /// changes if the hand is already in that state, or if this request was executed before. The answer always shows
+    /// the hand as it is now.
     ///
     /// # Errors
     /// If the rules refuse it, the caller has seen an older state of the hand, or there is no entropy.

@@ -23,5 +23,5 @@ pub(super) use execute::execute;
 pub(super) use locks::WalletLocks;
 pub use request::{SettingsUpdate, TableRequest};
 
-/// How often a command is decided again after another dealer was faster. Then the caller is asked to retry.
+/// How many times a command is decided again after another dealer was faster. Then the caller is asked to retry.
 const MAX_ATTEMPTS: u32 = 16;

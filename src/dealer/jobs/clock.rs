@@ -45,7 +45,7 @@ impl Dealer {
         }
     }
 
-    /// Does once what is due now, and says at how many tables. For those who keep the time themselves.
+    /// Does once what is due now, and says at how many tables. For callers that drive the clock.
     pub async fn do_due(&self) -> usize {
         let now = self.tick();
         let due: Vec<_> = std::iter::from_fn(|| self.state.timers.take_due(now)).collect();

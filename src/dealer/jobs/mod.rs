@@ -22,7 +22,7 @@ impl Dealer {
     /// cannot connect any more then, so nobody may be timed out.
     ///
     /// # Panics
-    /// If a job panics.
+    /// If the loop of a job panics. The work for a single table runs in a task of its own.
     pub(crate) async fn run(self: Arc<Dealer>, closing: impl Future<Output = ()> + Send + 'static) {
         let mut jobs = JoinSet::new();
         let clock = Arc::clone(&self).run_clock();

@@ -27,7 +27,7 @@ const GRACE: Duration = Duration::from_secs(1);
 /// How many reports run at a time. Thousands of streams can break at once, and must not use up the connection pool.
 const MAX_REPORTS: usize = 2;
 
-/// How often the dealer tries to record a change.
+/// How many times the dealer tries to record a change.
 const ATTEMPTS: u32 = 5;
 /// How many records are searched for the one that has disconnected a player.
 const SEARCH: u32 = 100;

@@ -37,7 +37,7 @@ pub(crate) struct Slot {
 #[derive(Debug, Default)]
 struct Snapshot {
     latest: Option<Arc<CachedTable>>,
-    /// How often the slot was invalidated.
+    /// How many times the slot was invalidated.
     generation: u64,
     /// How many checks have begun.
     checks: u64,

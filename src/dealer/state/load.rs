@@ -15,7 +15,7 @@ use crate::replay::{PlayedHand, PlayedTable};
 use crate::store::{LatestHand, StoredHand, StoredTable};
 use crate::telemetry;
 
-/// How often a table is read again if its hand ended between two reads. Each time, it must be another hand.
+/// How many times a table is read if its hand ends between two reads. Each time, it must be another hand.
 const MAX_READS: u32 = 10;
 
 impl State {

@@ -23,7 +23,7 @@ pub(crate) struct Timer {
     /// The state that the timer was set for. If another dealer has played on since, that dealer has the timer. `None`:
     /// check in any case.
     pub cursor: Option<TablePlace>,
-    /// How often the dealer has failed at this table.
+    /// How many times the dealer has failed at this table.
     failures: u32,
     /// The last poll of the queue before this timer was set. That can be after `at`.
     set_at: Micros,

@@ -1,4 +1,4 @@
-//! What one viewer may see of a hand or a table, and when. Every answer and every update is made here.
+//! What one viewer may see of a hand or a table, and when. Answers and updates get their cards only from here.
 
 mod answer;
 pub(super) mod delay;
