@@ -1,0 +1,116 @@
+"""Checks a binary against releases, then checks that each test fails on a planted break: check.py BINARY [FOLDER...]"""
+
+import hashlib
+import json
+import sys
+import tempfile
+import traceback
+from concurrent.futures import ThreadPoolExecutor
+from functools import partial
+from pathlib import Path
+
+from plants import PLANTS, planted
+from probes import PROBES
+from sandbox import STORES, Sandbox
+
+HERE = Path(__file__).parent
+# The last commit with the schema from before the first release. Its folder has its migrations.
+UNRELEASED = HERE / "603530c"
+
+
+def differences(frozen, found, path=""):
+    """Where a JSON value differs from the frozen one. An object may have new members."""
+    if isinstance(frozen, dict) and isinstance(found, dict):
+        for name, value in frozen.items():
+            if name in found:
+                yield from differences(value, found[name], f"{path}.{name}")
+            else:
+                yield f"{path}.{name} is missing"
+    elif isinstance(frozen, list) and isinstance(found, list) and len(frozen) == len(found):
+        for at, pair in enumerate(zip(frozen, found, strict=True)):
+            yield from differences(*pair, f"{path}[{at}]")
+    elif type(frozen) is not type(found) or frozen != found:
+        yield f"{path} was {frozen!r:.300}, and is {found!r:.300}"
+
+
+def same_answers(name, binary, release):
+    lines = (release / f"{name}.jsonl").read_text().splitlines()
+    questions, frozen = zip(*map(json.loads, lines), strict=True)
+    store, _, probe = name.rpartition("/")
+    with Sandbox(binary, release, store or "sqlite") as sandbox:
+        answers = list(PROBES[probe](sandbox, questions))
+    found = [
+        f"{question}: {difference}"
+        for question, old, new in zip(questions, frozen, answers, strict=True)
+        for difference in differences(old, new, "answer")
+    ]
+    assert not found, "\n".join(found[:20])
+
+
+def refused(store, binary, folder):
+    """A database from before the first release is refused, and the message names the commit that reads it."""
+    with Sandbox(binary, folder, store) as sandbox:
+        blob, literal = ("BLOB", "x'{}'") if store == "sqlite" else ("BYTEA", r"'\x{}'")
+        sandbox.execute(
+            "CREATE TABLE _sqlx_migrations (version BIGINT PRIMARY KEY, description TEXT NOT NULL,"
+            " installed_on TIMESTAMP NOT NULL DEFAULT CURRENT_TIMESTAMP, success BOOLEAN NOT NULL,"
+            f" checksum {blob} NOT NULL, execution_time BIGINT NOT NULL)"
+        )
+        for version, file in enumerate(sorted(folder.glob(f"{store}/*.sql")), 1):
+            checksum = literal.format(hashlib.sha384(file.read_bytes()).hexdigest())
+            sandbox.execute(file.read_text())
+            sandbox.execute(
+                f"INSERT INTO _sqlx_migrations VALUES ({version}, '', CURRENT_TIMESTAMP, true, {checksum}, 0)"
+            )
+        commands = ["serve --listen 127.0.0.1:0", "reconcile", *(["migrate"] if store == "postgres" else [])]
+        for command in commands:
+            ended = sandbox.run(f"{command} --database {{database}}")
+            says_so = "before release 0.1.0" in ended.stderr and "603530c reads it" in ended.stderr
+            assert ended.returncode == 2 and says_so, f"`{command}` ended with {ended.returncode}: {ended.stderr}"
+
+
+def tests_of(folder):
+    """The tests of a folder, by name."""
+    if folder == UNRELEASED:
+        return {f"{store}/refused": partial(refused, store) for store in STORES}
+    names = sorted(str(file.relative_to(folder).with_suffix("")) for file in folder.rglob("*.jsonl"))
+    assert names, f"{folder} is not the folder of a release"
+    return {name: partial(same_answers, name) for name in names}
+
+
+def must_fail(expected, test, binary, folder):
+    try:
+        test(binary, folder)
+    except AssertionError as error:
+        assert expected in str(error), f"the test failed, but did not say {expected!r}"
+    else:
+        raise AssertionError("the test passed")
+
+
+def all_jobs(binary, releases, scratch):
+    for folder in [*releases, UNRELEASED]:
+        for name, test in tests_of(folder).items():
+            yield f"{folder.name}/{name}", partial(test, binary, folder)
+            # All releases share the code of the tests, so one is enough to show that they can fail.
+            if folder in (releases[0], UNRELEASED):
+                plant, expected = PLANTS[name.rpartition("/")[2]]
+                broken = planted(plant, name, binary, folder, scratch / name)
+                yield f"{folder.name}/{name} finds a planted break", partial(must_fail, expected, test, *broken)
+
+
+def main(binary, *folders):
+    releases = [Path(folder) for folder in folders] or sorted(file.parent for file in HERE.glob("*/contract.binpb"))
+    assert releases, "there is no release"
+    with tempfile.TemporaryDirectory() as scratch, ThreadPoolExecutor(6) as pool:
+        # Write all wrappers first. A process that starts meanwhile would hold one open, and then it cannot run.
+        jobs = dict(all_jobs(binary, releases, Path(scratch)))
+        futures = {name: pool.submit(job) for name, job in jobs.items()}
+    failures = {name: error for name, future in futures.items() if (error := future.exception())}
+    for name, error in failures.items():
+        print(f"FAILED: {name}\n{''.join(traceback.format_exception(error))}")
+    print(f"compat: {len(jobs) - len(failures)} passed, {len(failures)} failed")
+    return 1 if failures else 0
+
+
+if __name__ == "__main__":
+    sys.exit(main(*sys.argv[1:]))

@@ -1,0 +1,113 @@
+"""A temporary folder and database in which the binary under test runs."""
+
+import gzip
+import hashlib
+import os
+import re
+import shlex
+import shutil
+import sqlite3
+import subprocess
+import tempfile
+import uuid
+from contextlib import ExitStack, closing
+from pathlib import Path
+from urllib.parse import urlsplit
+
+import psycopg
+
+STORES = ("sqlite", "postgres")
+# Public test values. They protect nothing.
+DECK_KEY = bytes([1] * 32)
+CARD_SECRET = bytes([2] * 32)
+# The X25519 public key of CARD_SECRET.
+CARD_KEY = "zo060cy2M+x7cMF4FKXHbs0CloUFDTRHRboFhw5YfVk="
+
+
+def key_line(key):
+    key_id = hashlib.sha256(b"razz.key-id.v1" + key).digest()[:16]
+    return f"razz-dealer-key v1 {key_id.hex()} {key.hex()}\n"
+
+
+class Sandbox(ExitStack):
+    """Starts with an empty database. `release` is the folder with the frozen files."""
+
+    def __init__(self, binary, release, store):
+        super().__init__()
+        self.binary, self.release, self.store = Path(binary).resolve(), Path(release).resolve(), store
+        self.folder = Path(self.enter_context(tempfile.TemporaryDirectory()))
+        self.environment = {"PATH": os.environ["PATH"]}
+        self.write("card.key", CARD_SECRET.hex())
+        self.write("deck.key", key_line(DECK_KEY))
+        if store == "sqlite":
+            self.database = "sqlite:razz.db"
+            self.write("razz.db.key", key_line(DECK_KEY))
+        else:
+            self.database = self.create_postgres_database()
+            self.environment["RAZZ_KEYS"] = key_line(DECK_KEY)
+
+    def create_postgres_database(self):
+        server, name = os.environ["RAZZ_TEST_POSTGRES_URL"], f"compat_{uuid.uuid4().hex}"
+        admin = self.enter_context(psycopg.connect(server, autocommit=True))
+        # Roles belong to the cluster, so a dump does not have them.
+        for role in ("razz_dealer", "razz_cashier"):
+            admin.execute(
+                f"DO $$ BEGIN CREATE ROLE {role}; EXCEPTION WHEN duplicate_object OR unique_violation THEN NULL; END $$"
+            )
+        admin.execute(f"CREATE DATABASE {name}")
+        self.callback(admin.execute, f"DROP DATABASE {name} WITH (FORCE)")
+        return urlsplit(server)._replace(path=name).geturl()
+
+    def write(self, name, text):
+        (self.folder / name).write_text(text)
+        (self.folder / name).chmod(0o600)
+
+    def run(self, command):
+        """Runs a command line of the binary. It may name {database} and {release}."""
+        words = [word.format(database=self.database, release=self.release) for word in shlex.split(command)]
+        return subprocess.run(
+            [self.binary, *words], cwd=self.folder, env=self.environment, capture_output=True, text=True, timeout=60
+        )
+
+    def succeed(self, command):
+        ended = self.run(command)
+        assert ended.returncode == 0, f"`{command}` ended with {ended.returncode}: {ended.stdout}{ended.stderr}"
+        return ended.stdout
+
+    def execute(self, sql):
+        if self.store == "sqlite":
+            with closing(sqlite3.connect(self.folder / "razz.db")) as connection:
+                connection.executescript(sql)
+        else:
+            with psycopg.connect(self.database) as connection:
+                connection.execute(sql)
+
+    def migrate(self):
+        # SQLite is migrated whenever it is opened.
+        if self.store == "postgres":
+            self.succeed("migrate --database {database}")
+
+    @property
+    def frozen_database(self):
+        return self.release / self.store / ("database.db.gz" if self.store == "sqlite" else "database.sql.gz")
+
+    def restore(self):
+        """Loads the database of the release, and upgrades it as an operator would."""
+        content = gzip.decompress(self.frozen_database.read_bytes())
+        if self.store == "sqlite":
+            (self.folder / "razz.db").write_bytes(content)
+        else:
+            self.execute(content.decode())
+        self.migrate()
+
+    def dump(self):
+        if self.store == "sqlite":
+            self.execute("PRAGMA wal_checkpoint(TRUNCATE)")
+            content = (self.folder / "razz.db").read_bytes()
+        else:
+            assert shutil.which("pg_dump"), "pg_dump is not installed"
+            sql = subprocess.check_output(["pg_dump", "--inserts", "--no-owner", self.database])
+            # Commands of psql, and a setting that Postgres 15 does not have.
+            content = re.sub(rb"(?m)^(\\(un)?restrict |SET transaction_timeout ).*\n", b"", sql)
+        self.frozen_database.parent.mkdir(exist_ok=True)
+        self.frozen_database.write_bytes(gzip.compress(content, mtime=0))
