@@ -13,7 +13,9 @@ PACKAGE = "razz/dealer/v1"
 class GeneratedPackage(BuildHookInterface):
     def initialize(self, version: str, build_data: dict) -> None:
         self.folder = TemporaryDirectory()
-        out, protos = Path(self.folder.name), sorted(Path(self.root, PACKAGE).glob("*.proto"))
+        out = Path(self.folder.name)
+        # Stray copies, such as `._hand.proto` or `hand copy.proto`, are no part of the API.
+        protos = sorted(file for file in Path(self.root, PACKAGE).glob("*.proto") if file.stem.isidentifier())
         plugins = [f"--{plugin}_out={out}" for plugin in ("python", "grpc_python", "mypy", "mypy_grpc")]
         standard = Path(grpc_tools.__file__).with_name("_proto")
         if protoc.main(["protoc", f"-I{self.root}", f"-I{standard}", *plugins, *map(str, protos)]) != 0:
