@@ -50,6 +50,8 @@ Total pot $0.22 | Rake $0.01
 Seat 1: p1 showed [Ac 2c 3c 4c 5d Tc Js] and won ($0.21) with Lo: 5,4,3,2,A
 Seat 2: p2 mucked [9h 9s Kd Qd Jd Td 8d]
 
+
+
 ";
 
 #[test]
