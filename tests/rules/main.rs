@@ -12,7 +12,11 @@ mod record;
 mod rng_report;
 mod shuffle;
 
-/// Runs `razz-dealer` to its end.
-fn run(args: &[&str]) -> support::command::Ended {
-    support::command::run_of(env!("CARGO_BIN_EXE_razz-dealer"), args)
+use std::time::Duration;
+
+use support::command::{Ended, Running, command_of};
+
+/// Runs `razz-dealer` to its end. That can take long, because these tests run at a low priority beside the others.
+fn run(args: &[&str]) -> Ended {
+    Running::spawn(command_of(env!("CARGO_BIN_EXE_razz-dealer"), args)).ended(Duration::from_mins(10))
 }

@@ -49,12 +49,7 @@ pub fn command_of(program: &str, args: &[&str]) -> Command {
 
 /// Runs a command that ends by itself.
 pub fn run(args: &[&str]) -> Ended {
-    run_of(&program(), args)
-}
-
-/// The same for another build.
-pub fn run_of(program: &str, args: &[&str]) -> Ended {
-    Running::spawn(command_of(program, args)).ended(PATIENCE)
+    Running::start(args).ended(PATIENCE)
 }
 
 /// A command that ends by itself. Dropped before that, it is killed.

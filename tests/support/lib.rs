@@ -24,6 +24,7 @@ pub mod fuzz;
 pub mod house;
 pub mod http2;
 pub mod journal;
+pub mod logs;
 pub mod model;
 pub mod phh;
 pub mod played;

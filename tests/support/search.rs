@@ -73,6 +73,12 @@ fn short(start: u64) -> u16 {
     u16::try_from((start.wrapping_mul(0x9e37_79b9_7f4a_7c15)) >> 48).expect("sixteen bits")
 }
 
+/// Bytes as hexadecimal digits. It is not generic, so it is optimised even where a service test calls it.
 pub fn hex(bytes: &[u8]) -> String {
-    bytes.iter().map(|byte| format!("{byte:02x}")).collect::<Vec<_>>().concat()
+    hex::encode(bytes)
+}
+
+/// The reverse of [`hex()`].
+pub fn bytes(digits: &str) -> Vec<u8> {
+    hex::decode(digits).expect("hexadecimal digits")
 }

@@ -24,14 +24,15 @@ fn opening(count: u64, stack: u64, rules: Preset) -> Arc<Opening> {
     })
 }
 
-/// Tests R3 in a million hands of eight players. All are all-in from the ante, so every hand is dealt to the last card.
+/// Tests R3 in hands of eight players. All are all-in from the ante, so every hand is dealt to the last card.
+/// `RAZZ_DEALT_HANDS` says how many: `tests/run --long` deals a million.
 #[test]
-fn r3_no_card_comes_twice_in_a_million_hands_of_eight() {
-    const HANDS: u64 = 1_000_000;
+fn r3_no_card_comes_twice_in_many_hands_of_eight() {
+    let hands = std::env::var("RAZZ_DEALT_HANDS").map_or(100_000, |hands| hands.parse().expect("a number of hands"));
     let threads = std::thread::available_parallelism().map_or(2, usize::from) as u64;
     let deal = Command::Deal(opening(8, 1, Preset::Wsop));
     let some =
-        |from: u64| (from..HANDS).step_by(usize::try_from(threads).expect("few")).for_each(|n| dealt_once(&deal, n));
+        |from: u64| (from..hands).step_by(usize::try_from(threads).expect("few")).for_each(|n| dealt_once(&deal, n));
     std::thread::scope(|scope| {
         (0..threads).for_each(|from| {
             scope.spawn(move || some(from));

@@ -3,6 +3,7 @@
 
 mod both;
 mod file;
+mod published;
 mod spelled;
 mod tamper;
 

@@ -1,7 +1,5 @@
 //! Reads everything that a run left behind, and finds the differences between two runs that are not allowed.
 
-use std::collections::BTreeMap;
-use std::io::{BufRead, BufReader};
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::time::Duration;
@@ -14,7 +12,9 @@ use razz_dealer::pb::record::{HandRecord, Origin, TableRecord, WalletRecord};
 use razz_dealer::store::Store;
 use razz_dealer::store::postgres::{PostgresSettings, PostgresStore};
 use razz_dealer::store::sqlite::SqliteStore;
+use support::logs;
 use support::requests::TABLE;
+use support::search::bytes;
 
 use super::answers::{self, Answer, erase};
 use super::play::opens;
@@ -37,10 +37,6 @@ pub struct Run {
     pub opened: Vec<i32>,
     /// The events of each hand.
     hands: Vec<Vec<razz_dealer::engine::Event>>,
-}
-
-pub fn bytes(text: &str) -> Vec<u8> {
-    (0..text.len()).step_by(2).map(|at| u8::from_str_radix(&text[at..at + 2], 16).expect("digits")).collect()
 }
 
 impl Run {
@@ -113,8 +109,8 @@ pub fn leaks(twins: &Twins) -> Vec<String> {
     assert!(one.answers.len() > 100 && one.dump["hand_records"].len() > 50, "too little was played");
     let mut found = answers::leaks(&one.answers, &other.answers);
     found.extend(databases(&one.dump, &other.dump));
-    found.extend(logs(&one.log, &other.log));
-    found.extend(logs(&one.told.join("lines"), &other.told.join("lines")));
+    found.extend(logs::differences(&one.log, &other.log));
+    found.extend(logs::differences(&one.told.join("lines"), &other.told.join("lines")));
     let secrets = scan::secrets(&twins.worlds, &twins.runs);
     for run in &twins.runs {
         found.extend(run.opened.iter().filter(|hand| !opens(**hand)).map(|hand| format!("record: the deck of {hand}")));
@@ -221,54 +217,4 @@ fn blank_record(table: &str, value: &[u8], of_server: bool) -> String {
         }
     };
     format!("{} bytes {told}", value.len())
-}
-
-/// The crates whose log lines must be the same in both runs: our own and the database driver. The transport crates log
-/// frames, whose order and number vary, so their lines are only searched for secrets.
-const OURS: [&str; 2] = [" razz_dealer", " sqlx"];
-
-fn logs(one: &Path, other: &Path) -> Vec<String> {
-    let (mut one, other) = (lines(one), lines(other));
-    for (line, count) in other {
-        let left = one.entry(line.clone()).or_default();
-        *left -= count;
-        if *left == 0 {
-            one.remove(&line);
-        }
-    }
-    let differing = one.into_iter().filter(|(_, count)| *count != 0);
-    differing.map(|(line, count)| format!("log, {count} times more: {line}")).take(5).collect()
-}
-
-fn lines(log: &Path) -> BTreeMap<String, i64> {
-    let mut found = BTreeMap::new();
-    for line in BufReader::new(std::fs::File::open(log).expect("a log")).lines() {
-        let line = line.expect("a line");
-        if OURS.iter().any(|ours| line.contains(ours)) && !is_health_check(&line) {
-            *found.entry(timeless(&line)).or_default() += 1;
-        }
-    }
-    found
-}
-
-/// The service asks each second whether the database answers, for a table that does not exist. How often it does so
-/// depends on the time.
-fn is_health_check(line: &str) -> bool {
-    line.contains("-- Where a table stands") && line.contains("rows_returned=0")
-}
-
-/// On a busy machine, any statement can be logged as slow. Each of these stands for the usual text, in the log and in
-/// what the collector was told.
-const SLOW: [(&str, &str); 2] = [
-    (" WARN sqlx::query: slow statement: execution time exceeded alert threshold", "DEBUG sqlx::query:"),
-    ("WARN razz_dealer slow statement: execution time exceeded alert threshold", "DEBUG razz_dealer None"),
-];
-
-/// A log line without its time, durations and local addresses.
-fn timeless(line: &str) -> String {
-    let line = SLOW.iter().fold(line.to_owned(), |line, (slow, usual)| line.replace(slow, usual));
-    let words = line.split(' ').skip(1);
-    let is_time = |word: &str| ["elapsed", "micros", "slow_threshold"].iter().any(|name| word.starts_with(name));
-    let kept = words.filter(|word| !is_time(word) && !word.contains("127.0.0.1:"));
-    kept.collect::<Vec<_>>().join(" ")
 }

@@ -8,7 +8,6 @@ mod compare;
 mod dump;
 mod plants;
 mod play;
-mod published;
 mod scan;
 mod streams;
 mod told;
@@ -28,7 +27,7 @@ const ALL: &str = "trace,sqlx=trace,h2=trace,hyper=trace,hyper_util=trace,tower=
 const OWN: &str = "trace,sqlx=trace";
 
 /// The number of hands and the log filter of a short and a long comparison. `RAZZ_LEAK_HANDS` sets the number of hands
-/// of the long one.
+/// of the long one: `tests/run --long` plays 150.
 fn pairs(usual: [u64; 2]) -> [(u64, &'static str); 2] {
     let many = std::env::var("RAZZ_LEAK_HANDS").ok().and_then(|text| text.parse().ok()).unwrap_or(usual[1]);
     [(usual[0], ALL), (many, OWN)]
@@ -104,7 +103,7 @@ fn nothing_leaks(twins: &Twins, (hands, log): (u64, &str)) {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn nothing_hidden_shows_over_sqlite() {
-    for (what, seed) in pairs([20, 150]).into_iter().zip(5..) {
+    for (what, seed) in pairs([20, 40]).into_iter().zip(5..) {
         nothing_leaks(&Twins::over_sqlite(what, seed).await, what);
     }
 }
@@ -117,7 +116,7 @@ async fn each_planted_leak_is_found() {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn nothing_hidden_shows_over_postgres() {
-    for (what, seed) in pairs([10, 100]).into_iter().zip(8..) {
+    for (what, seed) in pairs([10, 40]).into_iter().zip(8..) {
         let cluster = Cluster::start();
         let databases = tokio::sync::Mutex::new(Vec::new());
         let url = async |_: &Path| {

@@ -7,7 +7,7 @@ use std::path::Path;
 use prost::Message;
 use razz_dealer::engine::Deck;
 use razz_dealer::pb;
-use support::search::hex;
+use support::search::{bytes, hex};
 
 use super::Twins;
 use super::answers::hand;
@@ -221,7 +221,7 @@ fn longer_record(run: &mut Run, _: &Deck) {
     let row = rows.iter_mut().find(|row| row.contains("bytes=X'")).expect("a record");
     let start = row.find("bytes=X'").expect("it was found") + "bytes=X'".len();
     let stop = start + row[start..].find('\'').expect("it ends");
-    let mut record = pb::record::HandRecord::decode(&super::compare::bytes(&row[start..stop])[..]).expect("a record");
+    let mut record = pb::record::HandRecord::decode(&bytes(&row[start..stop])[..]).expect("a record");
     record.salts.push(1);
     row.replace_range(start..stop, &hex(&record.encode_to_vec()));
 }

@@ -20,6 +20,7 @@ use razz_dealer::world::World;
 use serde_json::{Value, json};
 use support::collector::Received;
 use support::requests::{self, TABLE, player};
+use support::search::hex;
 use tonic::{Response, Status};
 use tonic_types::pb::ErrorInfo;
 
@@ -84,10 +85,6 @@ pub struct Playing {
     with_streams: bool,
     /// Each answer with its name and its bytes.
     answers: Vec<Value>,
-}
-
-fn hex(bytes: &[u8]) -> String {
-    bytes.iter().map(|byte| format!("{byte:02x}")).collect::<Vec<_>>().concat()
 }
 
 /// Everything that an error contains. The facts are a map, so their order on the wire has no meaning.
