@@ -27,8 +27,8 @@ use fleet::Fleet;
 /// How many records a run makes. Then the next one begins, with the next seed.
 const RUN: u64 = 20_000;
 
-/// How many records all runs make.
-const ACTIONS: u64 = 1_000_000;
+/// How many records all runs make. `tests/run --long` makes a million.
+const ACTIONS: u64 = 250_000;
 
 const TABLES: u8 = 4;
 

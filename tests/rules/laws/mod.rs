@@ -1,4 +1,5 @@
-//! The laws, over seeded random hands: 100,000 of them, or as many as `RAZZ_LAW_HANDS` says.
+//! The laws, over seeded random hands: 40,000 of them, or as many as `RAZZ_LAW_HANDS` says. `tests/run --long` plays
+//! 100,000.
 //!
 //! Each hand is played at a table, next to a second implementation of the rulebook ([`reference`]), which predicts
 //! every event. The laws for every hand:
@@ -35,12 +36,15 @@ use std::sync::atomic::{AtomicU64, Ordering};
 use tally::Tally;
 pub use walk::{Game, chips_in_play};
 
+/// So many hands are enough to meet each rare case a hundred times.
+const HANDS: u64 = 40_000;
+
 /// One in this many worlds gets the thorough checks.
 const THOROUGH: u64 = 10;
 
 #[test]
 fn laws_hold_over_random_hands() {
-    let wanted = std::env::var("RAZZ_LAW_HANDS").map_or(100_000, |hands| hands.parse().expect("a number of hands"));
+    let wanted = std::env::var("RAZZ_LAW_HANDS").map_or(HANDS, |hands| hands.parse().expect("a number of hands"));
     let (world, hands) = (AtomicU64::new(0), AtomicU64::new(0));
     let work = || {
         let mut tally = Tally::default();
@@ -62,5 +66,5 @@ fn laws_hold_over_random_hands() {
     });
     println!("{tally:?}");
     assert!(tally.hands >= wanted);
-    assert!(wanted < 100_000 || tally.rarest() >= 100, "something occurred too rarely to prove anything: {tally:?}");
+    assert!(wanted < HANDS || tally.rarest() >= 100, "something occurred too rarely to prove anything: {tally:?}");
 }
