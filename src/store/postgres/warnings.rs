@@ -19,7 +19,9 @@ use tracing::{Dispatch, Event, Level, Metadata, Subscriber, dispatcher};
 /// Where the driver logs what a server says beside its answers.
 const TARGET: &str = "sqlx::postgres::notice";
 
-static CATCHER: LazyLock<Dispatch> = LazyLock::new(|| Dispatch::new(Catcher));
+/// The second one only has to exist. If a process has a single dispatcher, `tracing` asks only the thread's default
+/// whether a log line is wanted, and caches the answer. One warning outside [`with_warning`] would hide all later ones.
+static CATCHERS: LazyLock<[Dispatch; 2]> = LazyLock::new(|| [Dispatch::new(Catcher), Dispatch::new(Catcher)]);
 
 thread_local! {
     /// What was caught while a future was polled.
@@ -32,7 +34,7 @@ pub(super) async fn with_warning<T>(
 ) -> Result<(T, Option<String>), sqlx::Error> {
     let (mut work, mut warning) = (pin!(work), None);
     let done = poll_fn(|context| {
-        let polled = dispatcher::with_default(&CATCHER, || work.as_mut().poll(context));
+        let polled = dispatcher::with_default(&CATCHERS[0], || work.as_mut().poll(context));
         warning = CAUGHT.take().or(warning.take());
         polled
     });
@@ -81,5 +83,22 @@ impl Visit for Message {
         if field.name() == "message" {
             CAUGHT.set(Some(format!("{value:?}")));
         }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[tokio::test]
+    async fn a_warning_outside_a_commit_does_not_hide_later_ones() {
+        let warn = || tracing::warn!(target: TARGET, "not replicated");
+        assert_eq!(with_warning(async { Ok(()) }).await.expect("done").1, None);
+        warn();
+        let warned = with_warning(async {
+            warn();
+            Ok(())
+        });
+        assert_eq!(warned.await.expect("done").1.as_deref(), Some("not replicated"));
     }
 }
