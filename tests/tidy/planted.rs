@@ -108,7 +108,7 @@ fn a_word_out_of_place_is_found() {
 #[test]
 fn a_file_out_of_bounds_is_found() {
     found("src/main.rs", &"\n".repeat(61), "61 lines, at most 60");
-    found("tests/it/low.rs", &"\n".repeat(401), "401 lines, at most 400");
+    found("tests/rules/low.rs", &"\n".repeat(401), "401 lines, at most 400");
     found("proto/razz/dealer/v1/types.proto", &"\n".repeat(401), "401 lines, at most 400");
     found(".ci/run", &"x".repeat(121), "121 characters, at most 120");
     found("src/cli/mod.rs", &format!("#![allow(clippy::{WORLD_LINT})]"), "only src/world.rs may read a clock");
@@ -136,7 +136,7 @@ fn what_only_looks_like_a_breach_is_let_alone() {
             "use crate::dealer::{Dealer, state::State}; use super::tasks; use crate::store::A;",
         ),
         ("src/dealer/state/mod.rs", "pub(in crate::dealer) use super::limits; mod tests { use super::*; }"),
-        ("tests/it/low.rs", "use razz_dealer::engine::Low;"),
+        ("tests/rules/low.rs", "use razz_dealer::engine::Low;"),
         ("Cargo.lock", "a line may be as long as it likes"),
     ];
     for (path, text) in innocent {

@@ -1,5 +1,5 @@
 //! The scripted hands of `tests/hands`. Each script can be read aloud, and its header names the rules that it proves.
-//! Only the engine plays them. Every number in them was worked out by hand from the rulebook.
+//! Only the engine plays them. Every number in them was worked out by hand from `docs/rules.md`.
 //!
 //! Each line has one statement. A line that begins with `#` is a comment. The first line is the header,
 //! `# R19 R21: what the hand proves`. One line `# By hand: ...` has the arithmetic.
@@ -139,7 +139,7 @@ fn every_disputed_rule_makes_a_hand_end_otherwise() {
     assert!(wanted.is_empty(), "no script ends differently under these values: {wanted:?}");
 }
 
-/// Section 9 of the rulebook: the presets in order, and the value of each field in each of them.
+/// The presets in the order of `docs/rules.md`, and the value of each field in each of them.
 const PRESETS: [&str; 5] = ["full_tilt", "pokerstars", "club", "romanian", "wsop"];
 const FIELDS: [(&str, [&str; 5]); 11] = [
     ("suit_order", ["spades_highest", "spades_highest", "spades_highest", "clubs_highest", "spades_highest"]),
@@ -161,7 +161,7 @@ const FIELDS: [(&str, [&str; 5]); 11] = [
     ("open_all_in_hands", ["yes", "no", "no", "yes", "yes"]),
     (
         "mucked_hands",
-        // Under `romanian` all hands are shown, so the rulebook names no value. The engine has that of `pokerstars`.
+        // Under `romanian` all hands are shown, so this value does not matter. The engine has that of `pokerstars`.
         [
             "players_of_the_hand",
             "players_of_the_hand",

@@ -1,4 +1,4 @@
-//! House rules in the words of the rulebook's section 9, for the statements `rule`, `rake` and `flip`.
+//! House rules by the names of their fields, for the statements `rule`, `rake` and `flip`.
 
 use razz_dealer::engine::{
     Chips, FirstToShow, HeadsUpCap, HouseRules, LosingHands, MuckedHands, OddChip, Rake, SuitOrder,

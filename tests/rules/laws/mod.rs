@@ -1,7 +1,7 @@
 //! The laws, over seeded random hands: 40,000 of them, or as many as `RAZZ_LAW_HANDS` says. `tests/run --long` plays
 //! 100,000.
 //!
-//! Each hand is played at a table, next to a second implementation of the rulebook ([`reference`]), which predicts
+//! Each hand is played at a table, next to a second implementation of the rules ([`reference`]), which predicts
 //! every event. The laws for every hand:
 //! - No event makes or loses a chip.
 //! - The legal actions are those that the reference offers, and only legal actions are accepted.

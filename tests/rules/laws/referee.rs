@@ -158,7 +158,7 @@ impl Reference {
         has_more && opponents && below_cap && reopened
     }
 
-    /// The name of an increase (rulebook, section 9).
+    /// The name of an increase (R19).
     fn name_of(&self, to: i64, levels: &Levels) -> Action {
         let full = 2 * (to - levels.full) >= self.bet();
         match (levels.highest, full) {

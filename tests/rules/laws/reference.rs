@@ -1,4 +1,4 @@
-//! A second implementation of the rulebook. It works out what must come next in a hand from the events so far. It uses
+//! A second implementation of the rules. It works out what must come next in a hand from the events so far. It uses
 //! plain lists, and it knows the whole deck. It is slow, and it calls none of the engine's rules.
 
 use std::collections::VecDeque;

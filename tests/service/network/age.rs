@@ -29,7 +29,7 @@ async fn calls(mut client: Client) -> [u32; 2] {
     [answered, unsent]
 }
 
-/// Sends a change. If the connection closes just then, it is repeated once, as the README says.
+/// Sends a change. If the connection closes just then, it is repeated once, as the manual says.
 async fn send(client: &mut Client, request: &Request) {
     if let Err(status) = request.send(client).await {
         assert!(reason(&status).is_empty(), "{status:?}");

@@ -1,5 +1,5 @@
 //! A rolling restart: two dealers over one database are stopped with SIGTERM and started again, one after the other. No
-//! call fails for callers who repeat calls as the README says. `RAZZ_RESTARTS` sets how often.
+//! call fails for callers who repeat calls as the manual says. `RAZZ_RESTARTS` sets how often.
 
 use std::net::SocketAddr;
 use std::sync::Arc;
