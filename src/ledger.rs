@@ -2,8 +2,9 @@
 //! when a hand is settled (promise 2).
 
 use std::fmt;
+use std::sync::Arc;
 
-use crate::engine::{Chips, Hand, Micros, Outcome, PlayerId, Seat, TableEvent};
+use crate::engine::{Chips, Currency, Hand, Micros, Outcome, PlayerId, Seat, TableEvent};
 
 /// The id of a table: a UUID, chosen by the caller.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
@@ -74,6 +75,10 @@ pub struct Transfer {
     pub chips: Chips,
     /// Where they come from or go to.
     pub kind: TransferKind,
+    /// The currency of the wallet, and of the table on the other side.
+    pub currency: Currency,
+    /// What a deposit or withdrawal is for, in the caller's words.
+    pub reference: Option<Arc<str>>,
 }
 
 /// The other side of a transfer. `seq` is the record of the table that is made together with the transfer.
@@ -136,6 +141,18 @@ impl TransferKind {
 }
 
 impl Transfer {
+    /// A transfer of the wallet with this key, without a reference.
+    #[doc(hidden)]
+    pub fn of_wallet(key: &PlayerId, chips: Chips, kind: TransferKind) -> Transfer {
+        Transfer { player: key.owner(), chips, kind, currency: key.currency(), reference: None }
+    }
+
+    /// The key of the wallet.
+    #[doc(hidden)]
+    pub fn wallet(&self) -> PlayerId {
+        self.player.wallet_key(&self.currency)
+    }
+
     /// What the wallet gains, in minor units. Below zero if it loses chips.
     pub const fn gain(&self) -> i64 {
         if self.kind.is_gain() { self.chips.units() } else { -self.chips.units() }
@@ -149,7 +166,8 @@ impl Transfer {
 
 impl fmt::Display for Transfer {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let Transfer { player, chips, kind } = self;
+        let Transfer { player, chips, kind, currency, .. } = self;
+        let chips = if currency.is_default() { chips.to_string() } else { format!("{chips} {currency}") };
         match kind {
             TransferKind::Deposit => write!(f, "{chips} from outside to {player}"),
             TransferKind::Withdrawal => write!(f, "{chips} from {player} to the outside"),
@@ -161,13 +179,19 @@ impl fmt::Display for Transfer {
     }
 }
 
-/// What an event of a table moves into a wallet or out of it. `seq` is the record of the event.
+/// What an event of a table in the default currency moves into a wallet or out of it. `seq` is the record of the event.
 pub fn transfer_of(table: TableId, seq: Seq, event: &TableEvent) -> Option<Transfer> {
+    transfer_in(&Currency::default(), table, seq, event)
+}
+
+/// As [`transfer_of`], at a table in this currency.
+#[doc(hidden)]
+pub fn transfer_in(currency: &Currency, table: TableId, seq: Seq, event: &TableEvent) -> Option<Transfer> {
     let (player, chips, kind) = match event {
-        TableEvent::SeatTaken { seat, player, chips } | TableEvent::ChipsAdded { seat, player, chips } => {
+        TableEvent::SeatTaken { seat, player, chips, .. } | TableEvent::ChipsAdded { seat, player, chips } => {
             (player.clone(), *chips, TransferKind::BuyIn { table, seq, seat: *seat })
         }
-        TableEvent::SeatLeft { seat, player, chips } => {
+        TableEvent::SeatLeft { seat, player, chips, .. } => {
             (player.clone(), *chips, TransferKind::CashOut { table, seq, seat: *seat })
         }
         TableEvent::RakeCollected { chips } => (PlayerId::new(HOUSE)?, *chips, TransferKind::Rake { table, seq }),
@@ -180,9 +204,12 @@ pub fn transfer_of(table: TableId, seq: Seq, event: &TableEvent) -> Option<Trans
         | TableEvent::ConnectionChanged { .. }
         | TableEvent::CardKeySet { .. }
         | TableEvent::DeckOpened { .. }
+        | TableEvent::LeavesAfterPlay { .. }
+        | TableEvent::RanOutOfChips { .. }
+        | TableEvent::ClosesAfterHand
         | TableEvent::TableClosed => return None,
     };
-    (!chips.is_zero()).then_some(Transfer { player, chips, kind })
+    (!chips.is_zero()).then(|| Transfer { player, chips, kind, currency: currency.clone(), reference: None })
 }
 
 /// What a hand meant for one player. Over all players of a hand, `won + rake - put_in` adds up to zero.

@@ -9,7 +9,7 @@ use super::{Finding, Place};
 use crate::engine::{PlayerId, Seat};
 use crate::evidence::{Leaf, Subject};
 use crate::fairness::Root;
-use crate::ledger::{HandId, PlayerResult, TableId, Transfer, transfer_of};
+use crate::ledger::{HandId, PlayerResult, TableId, Transfer, transfer_in};
 use crate::record::{HandRecord, Hash, Seq, Stream, Tip};
 use crate::replay::{PlayedHand, PlayedTable};
 use crate::store::{
@@ -159,7 +159,7 @@ impl Audit<'_> {
             Ok((table, record)) => {
                 let at = at.record(sealed.seq);
                 self.compare_origin(&at, &record.origin, stored);
-                let expected = transfer_of(replay.id, sealed.seq, &record.event);
+                let expected = transfer_in(&record.state.settings.currency, replay.id, sealed.seq, &record.event);
                 self.compare(&at, "its transfer", &in_words(moved), &in_words(&expected));
                 replay.table = Some(table);
             }

@@ -2,7 +2,7 @@
 //!
 //! [`Table::deal`], [`Table::play`] and [`Table::decide`] turn a request into events, or refuse it. Only
 //! [`Table::apply`], [`Table::apply_to_hand`] and [`Hand::apply`] change anything, in play and in replay.
-//! [`Hand::legal`] says which actions are legal. [`View`] is what one viewer may see. R1 to R41 are the rules in
+//! [`Hand::legal`] says which actions are legal. [`View`] is what one viewer may see. R1 to R45 are the rules in
 //! `docs/rules.md`.
 //!
 //! Each of these modules uses only those before it: `values`, `rules`, `pots`, `hand`, and then `table` and `view`.
@@ -27,16 +27,25 @@ pub use rules::{
     FirstToShow, HeadsUpCap, HouseRules, LosingHands, MuckedHands, OddChip, Preset, RULES_REVISION, Rake, RulesError,
     SuitOrder,
 };
+pub(crate) use table::chores::Chore;
 pub use table::clock::TurnTime;
 pub(crate) use table::decide::Asker;
+#[doc(hidden)]
+pub use table::event::LeaveCause;
 pub use table::event::{TableCommand, TableEvent};
 pub use table::occupant::Occupant;
 pub use table::settings::{Departure, TableSettings, TableState};
+#[doc(hidden)]
+pub use table::tournament::{CurrentLevel, Level, Tournament, TournamentError};
 pub use table::{Table, TableChips};
 pub use values::card::{Card, CardSet, Deck, NotACard, Rank, Suit};
 pub use values::chips::Chips;
+#[doc(hidden)]
+pub use values::currency::Currency;
 pub use values::low::{Low, LowClass};
 pub use values::player_id::PlayerId;
+#[doc(hidden)]
+pub use values::player_name::PlayerName;
 pub use values::seat::{PerSeat, Seat, SeatSet};
 pub(crate) use values::time::Now;
 pub use values::time::{Clock, Micros, TimeUsed};

@@ -307,18 +307,22 @@ pub fn of_table(record: &TableRecord) -> Option<GameEvent> {
     let player = |seat: Seat| Some((seat, record.state.seats[seat].as_ref()?.player.clone()));
     let (about, what) = match &record.event {
         TableEvent::SettingsChanged(_) => (None, What::SettingsChanged),
-        TableEvent::SeatTaken { seat, player, chips } => (Some((*seat, player.clone())), What::SeatTaken(*chips)),
+        TableEvent::SeatTaken { seat, player, chips, .. } => (Some((*seat, player.clone())), What::SeatTaken(*chips)),
         TableEvent::ChipsAdded { seat, player, chips } => (Some((*seat, player.clone())), What::ChipsAdded(*chips)),
-        TableEvent::SeatLeft { seat, player, chips } => (Some((*seat, player.clone())), What::SeatLeft(*chips)),
+        TableEvent::SeatLeft { seat, player, chips, .. } => (Some((*seat, player.clone())), What::SeatLeft(*chips)),
         TableEvent::SatOut { seat, sitting_out: false } => (player(*seat), What::SatIn),
         TableEvent::SatOut { seat, .. } | TableEvent::FoundAbsent { seat, .. } => (player(*seat), What::SatOut),
-        TableEvent::LeavesAfterHand { seat } | TableEvent::Removed { seat } => (player(*seat), What::LeavesAfterHand),
+        TableEvent::LeavesAfterHand { seat }
+        | TableEvent::Removed { seat }
+        | TableEvent::LeavesAfterPlay { seat, .. } => (player(*seat), What::LeavesAfterHand),
         TableEvent::ConnectionChanged { seat, connected } => {
             (player(*seat), What::ConnectionChanged { connected: *connected })
         }
         TableEvent::DeckOpened { hand, quiet: false, .. } => (None, What::DeckOpened(*hand)),
         TableEvent::TableClosed => (None, What::TableClosed),
         TableEvent::TableCreated
+        | TableEvent::RanOutOfChips { .. }
+        | TableEvent::ClosesAfterHand
         | TableEvent::CardKeySet { .. }
         | TableEvent::RakeCollected { .. }
         | TableEvent::DeckOpened { quiet: true, .. } => return None,

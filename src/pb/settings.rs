@@ -1,7 +1,7 @@
 //! Stakes and settings as messages.
 
-use super::{Coded, HouseRules, Rake, RakeCap, Stakes, TableSettings};
-use crate::engine::{self, Chips};
+use super::{Coded, HouseRules, Level, Rake, RakeCap, Stakes, TableSettings, Tournament};
+use crate::engine::{self, Chips, Micros};
 
 /// Stakes as a message.
 pub const fn stakes(stakes: &engine::Stakes) -> Stakes {
@@ -14,11 +14,6 @@ pub const fn stakes(stakes: &engine::Stakes) -> Stakes {
 
 /// Settings as a message. Every field that means something is set.
 pub fn table_settings(settings: &engine::TableSettings) -> TableSettings {
-    let exactly = |millis: u32| prost_types::Duration {
-        seconds: i64::from(millis / 1000),
-        nanos: i32::try_from(millis % 1000 * 1_000_000).unwrap_or_default(),
-    };
-    let duration = |millis: u32| (millis > 0).then(|| exactly(millis));
     TableSettings {
         display_name: settings.display_name.to_string(),
         stakes: Some(stakes(&settings.hand.stakes)),
@@ -35,7 +30,37 @@ pub fn table_settings(settings: &engine::TableSettings) -> TableSettings {
         reconnect_time: duration(settings.hand.clock.reconnect_ms),
         deal_after: settings.deal_after_ms.map(exactly),
         spectator_delay: duration(settings.hand.spectator_delay_ms),
+        currency: settings.currency.to_string(),
+        tournament: settings.tournament.as_deref().map(tournament),
+        sit_out_limit: duration(settings.sit_out_limit_ms),
     }
+}
+
+fn tournament(tournament: &engine::Tournament) -> Tournament {
+    let level = |level: &engine::Level| Level {
+        stakes: level.stakes.as_ref().map(stakes),
+        duration: duration(level.length_ms),
+    };
+    Tournament {
+        start_time: Some(timestamp(tournament.start())),
+        levels: tournament.levels().iter().map(level).collect(),
+    }
+}
+
+/// A time as a message.
+pub(crate) fn timestamp(Micros(at): Micros) -> prost_types::Timestamp {
+    let nanos = i32::try_from(at.rem_euclid(1_000_000) * 1000).unwrap_or_default();
+    prost_types::Timestamp { seconds: at.div_euclid(1_000_000), nanos }
+}
+
+fn exactly(millis: u32) -> prost_types::Duration {
+    let nanos = i32::try_from(millis % 1000 * 1_000_000).unwrap_or_default();
+    prost_types::Duration { seconds: i64::from(millis / 1000), nanos }
+}
+
+/// Absent for 0.
+fn duration(millis: u32) -> Option<prost_types::Duration> {
+    (millis > 0).then(|| exactly(millis))
 }
 
 /// House rules as a message.

@@ -5,8 +5,8 @@ use prost::Message;
 use super::enums::Coded;
 use super::{HandRecord, HandStart, OpenDeck, Origin, TableRecord, WalletRecord, format};
 use crate::engine::{
-    Award, Card, CardKey, Chips, DealtIn, Departure, Event, HouseRules, Occupant, Opening, PlayerId, Rake, Seat,
-    Settings, TableEvent, TableSettings, TableState, TimeUsed,
+    Award, Card, CardKey, Chips, DealtIn, Departure, Event, HouseRules, LeaveCause, Level, Occupant, Opening, PlayerId,
+    PlayerName, Rake, Seat, Settings, Stakes, TableEvent, TableSettings, TableState, TimeUsed, Tournament,
 };
 use crate::ledger::{Seq, TableId, Transfer, TransferKind};
 use crate::pb::record as pb;
@@ -45,7 +45,7 @@ impl WalletRecord {
     /// The bytes to store.
     pub fn encode(&self) -> Vec<u8> {
         let message = pb::WalletRecord {
-            format: format::OF_WALLET,
+            format: format::of_wallet(self),
             origin: Some(origin(&self.origin)),
             transfer: Some(transfer(&self.transfer)),
             balance: self.balance.units(),
@@ -99,8 +99,9 @@ fn table_event(event: &TableEvent) -> pb::table_event::Kind {
         TableEvent::ChipsAdded { seat, chips, .. } => {
             Kind::ChipsAdded(pb::ChipsAdded { seat: number(*seat), chips: chips.units() })
         }
-        TableEvent::SeatLeft { seat, player, chips } => {
-            Kind::SeatLeft(pb::SeatLeft { seat: number(*seat), player_id: id(player), chips: chips.units() })
+        TableEvent::SeatLeft { seat, player, chips, cause } => {
+            let cause = leave_cause(*cause);
+            Kind::SeatLeft(pb::SeatLeft { seat: number(*seat), player_id: id(player), chips: chips.units(), cause })
         }
         TableEvent::SatOut { seat, sitting_out } => {
             Kind::SatOut(pb::SatOut { seat: number(*seat), sitting_out: *sitting_out })
@@ -120,6 +121,23 @@ fn table_event(event: &TableEvent) -> pb::table_event::Kind {
             Kind::DeckOpened(pb::DeckOpened { hand_number: *hand, auditor, reason, quiet: *quiet })
         }
         TableEvent::TableClosed => Kind::TableClosed(pb::TableClosed {}),
+        TableEvent::LeavesAfterPlay { seat, removed } => {
+            Kind::LeavesAfterPlay(pb::LeavesAfterPlay { seat: number(*seat), removed: *removed })
+        }
+        TableEvent::RanOutOfChips { seat } => Kind::RanOutOfChips(pb::RanOutOfChips { seat: number(*seat) }),
+        TableEvent::ClosesAfterHand => Kind::ClosesAfterHand(pb::ClosesAfterHand {}),
+    }
+}
+
+fn leave_cause(cause: LeaveCause) -> Option<pb::seat_left::Cause> {
+    use pb::seat_left::Cause;
+    match cause {
+        LeaveCause::Asked => None,
+        LeaveCause::Idle => Some(Cause::Idle(pb::Idle {})),
+        LeaveCause::Closed => Some(Cause::Closing(pb::Closing {})),
+        LeaveCause::Eliminated { hand, stack } => {
+            Some(Cause::Eliminated(pb::Eliminated { hand_number: hand, starting_stack: stack.units() }))
+        }
     }
 }
 
@@ -137,6 +155,10 @@ fn table_state(state: &TableState) -> pb::TableState {
             disconnected: occupant.disconnected,
             reconnected_at_us: occupant.reconnected_at.0,
             absent_in: occupant.absent_in,
+            display_name: name(occupant.name.as_ref()),
+            plays_on: occupant.plays_on,
+            sat_out_at_us: occupant.sat_out_at.map(|at| at.0),
+            ran_out_at_us: occupant.ran_out_at.map(|at| at.0),
         })
     };
     let departure =
@@ -145,6 +167,7 @@ fn table_state(state: &TableState) -> pb::TableState {
         settings: Some(table_settings(&state.settings)),
         occupants: state.seats.iter().filter_map(occupant).collect(),
         closed: state.closed,
+        closing: state.closing,
         created_at_us: state.created_at.0,
         departures: state.departures.iter().map(departure).collect(),
     }
@@ -159,7 +182,15 @@ fn table_settings(table: &TableSettings) -> pb::TableSettings {
         return_window_ms: table.return_window_ms,
         hand: Some(settings(&table.hand)),
         deal_after_ms: table.deal_after_ms,
+        currency: table.currency.to_string(),
+        tournament: table.tournament.as_deref().map(tournament),
+        sit_out_limit_ms: table.sit_out_limit_ms,
     }
+}
+
+fn tournament(tournament: &Tournament) -> pb::Tournament {
+    let level = |level: &Level| pb::Level { stakes: level.stakes.as_ref().map(stakes), length_ms: level.length_ms };
+    pb::Tournament { start_us: tournament.start().0, levels: tournament.levels().iter().map(level).collect() }
 }
 
 fn transfer(transfer: &Transfer) -> pb::Transfer {
@@ -173,7 +204,13 @@ fn transfer(transfer: &Transfer) -> pb::Transfer {
         TransferKind::CashOut { table, seq, seat } => Kind::CashOut(at_table(table, seq, number(seat))),
         TransferKind::Rake { table, seq } => Kind::Rake(at_table(table, seq, 0)),
     };
-    pb::Transfer { player_id: id(&transfer.player), chips: transfer.chips.units(), kind: Some(kind) }
+    pb::Transfer {
+        player_id: id(&transfer.player),
+        chips: transfer.chips.units(),
+        kind: Some(kind),
+        currency: transfer.currency.to_string(),
+        reference: transfer.reference.as_deref().unwrap_or_default().to_owned(),
+    }
 }
 
 fn hand_event(event: &Event) -> Kind {
@@ -227,6 +264,7 @@ fn hand_opened(opening: &Opening) -> pb::HandOpened {
         player_id: id(&dealt.player),
         stack: dealt.stack.units(),
         card_key: key(dealt.card_key.as_ref()),
+        display_name: name(dealt.name.as_ref()),
     };
     let time_used = |&(seat, used): &(Seat, TimeUsed)| pb::TimeUsed {
         seat: number(seat),
@@ -241,6 +279,8 @@ fn hand_opened(opening: &Opening) -> pb::HandOpened {
         deck_origin: opening.bond.origin.code(),
         root: opening.bond.root.to_vec(),
         time_used: opening.time_used.iter().map(time_used).collect(),
+        currency: opening.currency.to_string(),
+        level: opening.level.unwrap_or(0),
     }
 }
 
@@ -254,14 +294,17 @@ fn pot_awarded(award: &Award) -> pb::PotAwarded {
     }
 }
 
+fn stakes(stakes: &Stakes) -> pb::Stakes {
+    pb::Stakes {
+        small_bet: stakes.small_bet().units(),
+        ante: stakes.ante().units(),
+        bring_in: stakes.bring_in().units(),
+    }
+}
+
 fn settings(settings: &Settings) -> pb::Settings {
-    let stakes = &settings.stakes;
     pb::Settings {
-        stakes: Some(pb::Stakes {
-            small_bet: stakes.small_bet().units(),
-            ante: stakes.ante().units(),
-            bring_in: stakes.bring_in().units(),
-        }),
+        stakes: Some(stakes(&settings.stakes)),
         rules: Some(house_rules(&settings.rules)),
         settle_after_ms: settings.settle_after_ms,
         open_decks: settings.open_decks,
@@ -310,6 +353,10 @@ fn shown_card(position: u8, card: Card) -> pb::ShownCard {
 
 fn key(key: Option<&CardKey>) -> Vec<u8> {
     key.map(|key| key.bytes().to_vec()).unwrap_or_default()
+}
+
+fn name(name: Option<&PlayerName>) -> String {
+    name.map(|name| name.as_str().to_owned()).unwrap_or_default()
 }
 
 fn number(seat: Seat) -> i32 {

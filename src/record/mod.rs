@@ -17,9 +17,10 @@ pub use crate::engine::Micros;
 pub use crate::ledger::Seq;
 
 pub use decode::{Fault, RecordError};
+pub(crate) use format::needs_format_4;
 
 /// The newest record format. Each record has the oldest format that can hold it.
-pub const FORMAT: u32 = 3;
+pub const FORMAT: u32 = 4;
 
 /// A stream. Each has one chain of records.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
@@ -28,7 +29,7 @@ pub enum Stream {
     Hand(HandId),
     /// A table. Players who sit down or leave and new settings add records, but hands do not.
     Table(TableId),
-    /// The wallet of a player. Each record is a transfer.
+    /// A wallet, by its key: in the default currency, that is the id of its player. Each record is a transfer.
     Wallet(PlayerId),
 }
 
@@ -37,7 +38,8 @@ impl std::fmt::Display for Stream {
         match self {
             Stream::Hand(hand) => write!(f, "hand {hand}"),
             Stream::Table(table) => write!(f, "table {table}"),
-            Stream::Wallet(player) => write!(f, "wallet of {player}"),
+            Stream::Wallet(key) if key.currency().is_default() => write!(f, "wallet of {key}"),
+            Stream::Wallet(key) => write!(f, "wallet of {} in {}", key.owner(), key.currency()),
         }
     }
 }
@@ -199,7 +201,7 @@ pub fn chain(previous: Hash, stream: &Stream, seq: Seq, bytes: &[u8]) -> Hash {
         Stream::Table(table) => (b'T', &table.0[..]),
         Stream::Wallet(player) => (b'W', player.as_str().as_bytes()),
     };
-    // No id has more than 64 bytes.
+    // No id has more than 105 bytes.
     let length = u8::try_from(id.len()).unwrap_or(u8::MAX);
     let sha = Sha256::new()
         .chain_update(b"razz.record.v1")

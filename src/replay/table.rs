@@ -63,6 +63,9 @@ impl PlayedTable {
         if (played.start.table, played.start.table_tip) != (self.id, self.tip) {
             return Err(Wrong::new(first, &"it does not begin with the latest record of its table"));
         }
+        if played.hand.opening().level != self.table.level_number(played.log.began_at) {
+            return Err(Wrong::new(first, &"it is not played at the level that held when it was dealt (R43)"));
+        }
         self.table.take_hand(played.hand.clone()).map_err(|why| Wrong::new(first, &why))
     }
 }

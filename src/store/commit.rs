@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 
 use super::{LatestHand, SealedDeck};
-use crate::engine::{PerSeat, PlayerId};
+use crate::engine::{Currency, PerSeat, PlayerId};
 use crate::ledger::{HandId, PlayerResult, TableId, Transfer};
 use crate::record::{Hash, Sealed, Stream};
 
@@ -90,10 +90,14 @@ pub struct TableChange {
     pub closed: bool,
     /// The pause after which a dealer deals the next hand without a request, in milliseconds. 0: it does not.
     pub deal_after_ms: Option<u32>,
-    /// Whether a player leaves when the hand is over.
+    /// Whether the dealer must let somebody go: after the hand, or when their `sit_out_limit` ends.
     pub leaving: bool,
     /// The chips that moved.
     pub transfer: Option<NewTransfer>,
+    /// The currency of the table. It never changes.
+    pub currency: Currency,
+    /// Whether the dealer must do something about a player whom a hand leaves without chips.
+    pub frees_seats: bool,
 }
 
 /// A transfer. It is refused if the wallet has changed.
@@ -121,7 +125,7 @@ pub struct RequestKey {
 impl Commit {
     /// Its records, each with its stream.
     pub fn records(&self) -> Vec<(Stream, &Sealed)> {
-        let transfer = |transfer: &NewTransfer| Stream::Wallet(transfer.transfer.player.clone());
+        let transfer = |transfer: &NewTransfer| Stream::Wallet(transfer.transfer.wallet());
         match self {
             Commit::Act(act) => vec![(Stream::Hand(act.hand), &act.record)],
             Commit::Deal(deal) => {

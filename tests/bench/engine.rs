@@ -29,6 +29,7 @@ fn opening() -> Arc<Opening> {
         player: PlayerId::new(&format!("player-{seat}")).expect("an id"),
         stack: chips(2000),
         card_key: None,
+        name: None,
     };
     let stakes = Stakes::new(chips(2), chips(3), chips(10)).expect("as R7 has it");
     Arc::new(Opening {
@@ -38,6 +39,8 @@ fn opening() -> Arc<Opening> {
         dealt_in: Seat::all().filter(|seat| seat.number() <= PLAYERS).map(dealt_in).collect(),
         time_used: Vec::new(),
         bond: DeckBond { origin: DeckOrigin::Scripted, root: [0; 32] },
+        currency: razz_dealer::engine::Currency::default(),
+        level: None,
     })
 }
 

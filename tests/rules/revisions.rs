@@ -22,11 +22,20 @@ fn settings() -> Settings {
 fn opening(rules_revision: u32, number: u64, stacks: &[(u8, u64)]) -> Arc<Opening> {
     let dealt_in = |&(seat, stack): &(u8, u64)| {
         let seat = Seat::new(seat).expect("a seat");
-        DealtIn { seat, player: player(seat), stack: chips(stack), card_key: None }
+        DealtIn { seat, player: player(seat), stack: chips(stack), card_key: None, name: None }
     };
     let (dealt_in, bond) =
         (stacks.iter().map(dealt_in).collect(), DeckBond { origin: DeckOrigin::OsEntropy, root: [0; 32] });
-    Arc::new(Opening { number, rules_revision, settings: settings(), dealt_in, time_used: Vec::new(), bond })
+    Arc::new(Opening {
+        number,
+        rules_revision,
+        settings: settings(),
+        dealt_in,
+        time_used: Vec::new(),
+        bond,
+        currency: razz_dealer::engine::Currency::default(),
+        level: None,
+    })
 }
 
 fn run(hand: &mut Hand, deck: &Deck, command: &Command) {

@@ -80,7 +80,7 @@ pub fn settings() -> Settings {
 
 /// The next transfer of a wallet. It may be one that the wallet cannot pay.
 pub fn transfer(wallet: &PlayedWallet, request: &RequestKey, amount: Chips, kind: TransferKind) -> NewTransfer {
-    let transfer = Transfer { player: wallet.player.clone(), chips: amount, kind };
+    let transfer = Transfer::of_wallet(&wallet.player, amount, kind);
     let balance = transfer.balance_after(wallet.balance).unwrap_or(Chips::ZERO);
     let bytes = WalletRecord { origin: origin(request), transfer: transfer.clone(), balance }.encode();
     let record = Sealed::next(&Stream::Wallet(wallet.player.clone()), wallet.tip, bytes);
@@ -238,14 +238,16 @@ impl Model {
             TableEvent::SeatTaken { seat, player, chips, .. } | TableEvent::ChipsAdded { seat, player, chips } => {
                 Some((player, chips, TransferKind::BuyIn { table, seq, seat }))
             }
-            TableEvent::SeatLeft { seat, player, chips } => {
+            TableEvent::SeatLeft { seat, player, chips, .. } => {
                 Some((player, chips, TransferKind::CashOut { table, seq, seat }))
             }
             TableEvent::RakeCollected { chips } => Some((player(HOUSE), chips, TransferKind::Rake { table, seq })),
             _ => None,
         };
         let moved = moved.filter(|(_, chips, _)| !chips.is_zero());
-        let transfer = moved.map(|(player, chips, kind)| transfer(&self.wallet(&player), &request, chips, kind));
+        let transfer = moved.map(|(player, chips, kind)| {
+            transfer(&self.wallet(&player.wallet_key(&state.settings.currency)), &request, chips, kind)
+        });
         let players = PerSeat::from_fn(|seat| state.seats[seat].as_ref().map(|occupant| occupant.player.clone()));
         let small_bet = state.settings.hand.stakes.small_bet().units();
         let (previous, latest, closed) = (self.tip.hash, self.latest(), state.closed);
@@ -260,8 +262,10 @@ impl Model {
             seat_count: state.settings.seat_count,
             closed,
             deal_after_ms: state.settings.deal_after_ms,
-            leaving: state.seats.iter().any(|(_, player)| player.as_ref().is_some_and(|player| player.leaving)),
+            leaving: state.has_leavers(),
             transfer,
+            currency: state.settings.currency.clone(),
+            frees_seats: state.frees_seats(),
         }))
     }
 

@@ -55,13 +55,20 @@ pub fn get_table(table_id: &str) -> pb::GetTableRequest {
 }
 
 pub fn close_table() -> pb::CloseTableRequest {
-    pb::CloseTableRequest { table_id: TABLE.to_owned(), request_id: fresh() }
+    pb::CloseTableRequest { table_id: TABLE.to_owned(), request_id: fresh(), ..pb::CloseTableRequest::default() }
 }
 
 /// A player sits down in the seat with the same number.
 pub fn take_seat(number: i32, buy_in: i64) -> pb::TakeSeatRequest {
     let (table_id, player_id) = (TABLE.to_owned(), player(number));
-    pb::TakeSeatRequest { table_id, player_id, buy_in, seat: number, request_id: fresh() }
+    pb::TakeSeatRequest {
+        table_id,
+        player_id,
+        buy_in,
+        seat: number,
+        request_id: fresh(),
+        ..pb::TakeSeatRequest::default()
+    }
 }
 
 pub fn add_chips(number: i32, amount: i64) -> pb::AddChipsRequest {
@@ -74,6 +81,7 @@ pub fn leave_seat(number: i32) -> pb::LeaveSeatRequest {
         player_id: player(number),
         request_id: fresh(),
         after_hand: false,
+        ..pb::LeaveSeatRequest::default()
     }
 }
 

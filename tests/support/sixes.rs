@@ -165,7 +165,8 @@ impl Sixes {
             let request_id = self.request_id();
             let deposit = pb::DepositRequest { player_id: player_id.clone(), amount: 2 * buy_in, request_id };
             let (table_id, seat, request_id) = (self.id.clone(), i32::from(seat), self.request_id());
-            let sit = pb::TakeSeatRequest { table_id, player_id, buy_in, seat, request_id };
+            let sit =
+                pb::TakeSeatRequest { table_id, player_id, buy_in, seat, request_id, ..pb::TakeSeatRequest::default() };
             requests.extend([Request::Deposit(deposit), Request::Sit(sit)]);
         }
         requests
@@ -200,7 +201,13 @@ impl Sixes {
 
     pub fn leave(&mut self, seat: u8) -> Request {
         let (table_id, player_id, request_id) = (self.id.clone(), self.player(seat), self.request_id());
-        Request::Leave(pb::LeaveSeatRequest { table_id, player_id, request_id, after_hand: false })
+        Request::Leave(pb::LeaveSeatRequest {
+            table_id,
+            player_id,
+            request_id,
+            after_hand: false,
+            ..pb::LeaveSeatRequest::default()
+        })
     }
 
     /// The table as this player sees it. Empty: as everybody sees it.

@@ -8,7 +8,7 @@ use crate::dealer::error::DealerError;
 use crate::dealer::state::{CachedTable, Chance, HandAt, NextDeck, Queued, State};
 use crate::dealer::view::show;
 use crate::engine::{Asker, Command, Event, TableCommand, TableEvent};
-use crate::record::{Micros, Seq};
+use crate::record::{Micros, Seq, needs_format_4};
 
 /// The effect of a command.
 pub(super) enum Effect {
@@ -36,7 +36,7 @@ pub(super) async fn decide(
             table.ready_to_deal(*hand)?;
             let revision = Box::pin(state.rules_revision()).await?;
             let next = state.next_deck(cached.id, *hand)?;
-            Some(Effect::Deal(table.deal_by(revision, *hand, &next.deck.deck, next.bond)?, Box::new(next)))
+            Some(Effect::Deal(table.deal_by(revision, next.at, *hand, &next.deck.deck, next.bond)?, Box::new(next)))
         }
         TableRequest::Act { hand, player, action, expected_seq } => {
             let latest = to_act(cached, *hand)?;
@@ -70,9 +70,12 @@ pub(super) async fn decide(
         }
         TableRequest::Update(update) => {
             let settings = (update.apply)(&table.state().settings).map_err(DealerError::Invalid)?;
-            table.decide(&TableCommand::ChangeSettings(settings), state.now())?.map(Effect::Table)
+            let command = TableCommand::ChangeSettings(settings);
+            check_upgrade(state, &command).await?;
+            table.decide(&command, state.now())?.map(Effect::Table)
         }
         TableRequest::Table(command) => {
+            check_upgrade(state, command).await?;
             let event = table.decide_for(asker(state, context, command).await?, command, state.present())?;
             if let Some(TableEvent::DeckOpened { hand, quiet, .. }) = &event {
                 if *quiet && !Box::pin(state.allows_quiet_openings()).await? {
@@ -86,12 +89,28 @@ pub(super) async fn decide(
     })
 }
 
+/// Refuses a command whose record an older dealer could not read, while there may be such dealers.
+async fn check_upgrade(state: &State, command: &TableCommand) -> Result<(), DealerError> {
+    let feature = match command {
+        TableCommand::ChangeSettings(settings) => needs_format_4(settings),
+        TableCommand::TakeSeatAs { .. } => Some("a player's display_name"),
+        TableCommand::LeaveAfterPlay { .. } => Some("play_on"),
+        TableCommand::CloseAfterHand => Some("CloseTable with after_hand"),
+        _ => None,
+    };
+    match feature {
+        Some(feature) => Box::pin(state.require_format_4(feature)).await,
+        None => Ok(()),
+    }
+}
+
 /// Who gives a command, as far as the rules care.
 async fn asker(state: &State, context: &RequestContext, command: &TableCommand) -> Result<Asker, DealerError> {
     if context.player().is_some() {
         return Ok(Asker::Player);
     }
-    let removes = matches!(command, TableCommand::LeaveSeat { after_hand: true, .. });
+    let removes =
+        matches!(command, TableCommand::LeaveSeat { after_hand: true, .. } | TableCommand::LeaveAfterPlay { .. });
     Ok(if removes && Box::pin(state.rules_revision()).await? >= 2 { Asker::Platform } else { Asker::Anybody })
 }
 

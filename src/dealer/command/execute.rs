@@ -130,8 +130,9 @@ impl Command<'_> {
             Effect::Table(event) => match transfer(cached, &event) {
                 None => (prepare_table(cached, context, origin, event, None)?, None),
                 Some(transfer) => {
-                    let guard = Box::pin(dealer.wallet_locks.lock(&transfer.player)).await?;
-                    let (_, wallet) = state.store.wallet(&transfer.player).await?;
+                    let key = transfer.wallet();
+                    let guard = Box::pin(dealer.wallet_locks.lock(&key)).await?;
+                    let (_, wallet) = state.store.wallet(&key).await?;
                     // The wait for the wallet can take seconds.
                     let origin = Origin { at: state.now(), ..origin };
                     (prepare_table(cached, context, origin, event, Some((transfer, &wallet)))?, Some(guard))

@@ -1,5 +1,6 @@
 //! Commands to a hand.
 
+use super::chores::execute_after_eliminations;
 use super::context::RequestContext;
 use super::execute::{Done, execute};
 use super::in_time::deferred_settlement;
@@ -51,7 +52,10 @@ impl Dealer {
         context: &RequestContext,
         request: &TableRequest,
     ) -> Result<Done, DealerError> {
-        let done = execute(self, table, context, request).await?;
+        let done = match request {
+            TableRequest::Deal { .. } => Box::pin(execute_after_eliminations(self, table, context, request)).await?,
+            _ => execute(self, table, context, request).await?,
+        };
         let is_action = |&hand: &u64| matches!(request, TableRequest::Act { .. }) && request.hand() == Some(hand);
         let Some(hand) = deferred_settlement(&done.table).filter(is_action) else { return Ok(done) };
         let (context, settle) = (RequestContext::of_settlement(), TableRequest::Settle { hand });

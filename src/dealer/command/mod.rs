@@ -3,6 +3,7 @@
 //! `hands`, `tables`, `wallets` and `decks` have the public calls. `execute` takes a `request` to a table through
 //! `decide`, `prepare` and `commit`. `repeat` recognises a request that was executed before.
 
+mod chores;
 mod commit;
 mod context;
 mod decide;
@@ -19,6 +20,7 @@ mod request;
 mod tables;
 mod wallets;
 
+pub(super) use chores::chore_request;
 pub(super) use context::DEALER;
 pub use context::{PLAYER, REQUEST_ID_MAX_BYTES, RequestContext, RequestId};
 pub(crate) use decks::DeckRequest;

@@ -6,7 +6,7 @@ use crate::dealer::error::DealerError;
 use crate::dealer::state::{CachedHand, CachedTable, NextDeck, State};
 use crate::engine::{Event, PlayerId, Settings, TableEvent};
 use crate::fairness::DeckSecret;
-use crate::ledger::{HandId, Transfer, results, transfer_of};
+use crate::ledger::{HandId, Transfer, results, transfer_in};
 use crate::record::{HandRecord, HandStart, Origin, Sealed, Stream, TableRecord, WalletRecord};
 use crate::store::{Act, Commit, Deal, End, LatestHand, NewTransfer, StoredWallet, TableChange};
 
@@ -142,8 +142,10 @@ pub(super) fn table_change(
         seat_count: next.table.state().settings.seat_count,
         closed: next.table.is_closed(),
         deal_after_ms: next.table.state().settings.deal_after_ms,
-        leaving: next.table.occupants().any(|(_, occupant)| occupant.leaving),
+        leaving: next.table.state().has_leavers(),
         transfer,
+        currency: next.table.state().settings.currency.clone(),
+        frees_seats: next.table.state().frees_seats(),
     }
 }
 
@@ -167,7 +169,7 @@ fn end_hand(next: &mut CachedTable, hand: HandId, record: Sealed) -> End {
 
 /// The chips that an event of a table moves from or to a wallet.
 pub(super) fn transfer(cached: &CachedTable, event: &TableEvent) -> Option<Transfer> {
-    transfer_of(cached.id, cached.tip.seq.next(), event)
+    transfer_in(&cached.table.state().settings.currency, cached.id, cached.tip.seq.next(), event)
 }
 
 /// A transfer with its record.

@@ -164,5 +164,12 @@ fn table_hash(command: &TableCommand) -> RequestHash {
             request_hash("OpenDeckQuietly", &[&hand.to_be_bytes(), auditor.as_bytes(), reason.as_bytes()])
         }
         TableCommand::Close => request_hash("CloseTable", &[]),
+        TableCommand::TakeSeatAs { seat, player, chips, name } => {
+            let (seat, name) = ([seat.map_or(0, Seat::number)], name.as_str().as_bytes());
+            request_hash("TakeSeat", &[&seat, player.as_str().as_bytes(), &chips_bytes(chips), name])
+        }
+        TableCommand::LeaveAfterPlay { player } => request_hash("LeaveAfterPlay", &[player.as_str().as_bytes()]),
+        TableCommand::NoteNoChips { seat } => request_hash("NoteNoChips", &[&[seat.number()]]),
+        TableCommand::CloseAfterHand => request_hash("CloseAfterHand", &[]),
     }
 }

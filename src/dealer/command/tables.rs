@@ -1,5 +1,6 @@
 //! Commands that create and change tables.
 
+use super::chores::do_chores;
 use super::context::{RequestContext, request_hash};
 use super::execute::execute;
 use super::prepare::table_change;
@@ -12,7 +13,7 @@ use crate::dealer::state::CachedTable;
 use crate::dealer::view::{TableAnswer, TableChanged, delay, show};
 use crate::engine::{Table, TableCommand, TableEvent, TableSettings, Viewer};
 use crate::ledger::TableId;
-use crate::record::{Sealed, Stream, TableRecord, Tip};
+use crate::record::{Sealed, Stream, TableRecord, Tip, needs_format_4};
 use crate::store::{Commit, StoreError};
 use crate::telemetry;
 
@@ -30,6 +31,9 @@ impl Dealer {
         let _permit = self.state.permits.command()?;
         let hash = request_hash("CreateTable", &[&settings_bytes(&settings)]);
         telemetry::describe_call(|call| call.table = Some(id.0));
+        if let Some(feature) = needs_format_4(&settings) {
+            self.state.require_format_4(feature).await?;
+        }
         let slot = self.state.cache.slot(id);
         let _guard = lock(&slot.writer).await?;
         let now = self.state.now();
@@ -40,7 +44,7 @@ impl Dealer {
         let change = table_change(&new, &new, sealed, context, None);
         (new.tip, new.public_tip) = (change.record.tip(), change.record.tip());
         match self.state.store.commit(new.epoch, Commit::Table(Box::new(change))).await {
-            Ok(()) => Ok(TableAnswer::of(&new, None)),
+            Ok(()) => Ok(TableAnswer::of(&new, None, now)),
             Err(StoreError::Conflict | StoreError::DuplicateRequest) => {
                 let repeat = repeat::find(&self.state, Scope::NewTable(id), context, hash).await?;
                 let repeat = repeat.ok_or(DealerError::TableExists(id))?;
@@ -84,7 +88,13 @@ impl Dealer {
         request: &TableRequest,
         context: &RequestContext,
     ) -> Result<TableChanged, DealerError> {
-        let done = execute(self, table, context, request).await?;
+        let mut done = execute(self, table, context, request).await?;
+        // If no hand is open, the caller expects the table to be closed when the call returns.
+        if matches!(request, TableRequest::Table(TableCommand::CloseAfterHand | TableCommand::Close))
+            && done.table.table.state().closing
+        {
+            done.table = Box::pin(do_chores(self, done.table)).await;
+        }
         // A player who has left may still repeat a request, and must wait for the hand like all spectators.
         let spectator = context.player().filter(|player| delay::waits_in_calls(&done.table, player));
         let viewer = spectator.unwrap_or(Viewer::Public);

@@ -25,7 +25,7 @@ impl Dealer {
         context: &RequestContext,
     ) -> Result<WalletAnswer, DealerError> {
         let hash = request_hash("Deposit", &[player.as_str().as_bytes(), &chips.units().to_be_bytes()]);
-        self.transfer(&Transfer { player, chips, kind: TransferKind::Deposit }, context, hash).await
+        self.transfer(&Transfer::of_wallet(&player, chips, TransferKind::Deposit), context, hash).await
     }
 
     /// Takes chips out of a player's wallet.
@@ -39,7 +39,7 @@ impl Dealer {
         context: &RequestContext,
     ) -> Result<WalletAnswer, DealerError> {
         let hash = request_hash("Withdraw", &[player.as_str().as_bytes(), &chips.units().to_be_bytes()]);
-        self.transfer(&Transfer { player, chips, kind: TransferKind::Withdrawal }, context, hash).await
+        self.transfer(&Transfer::of_wallet(&player, chips, TransferKind::Withdrawal), context, hash).await
     }
 
     async fn transfer(
@@ -48,7 +48,7 @@ impl Dealer {
         context: &RequestContext,
         hash: RequestHash,
     ) -> Result<WalletAnswer, DealerError> {
-        let (state, player) = (&*self.state, &transfer.player);
+        let (state, player) = (&*self.state, &transfer.wallet());
         let _permit = state.permits.command()?;
         let _guard = self.wallet_locks.lock(player).await?;
         for _ in 0..MAX_ATTEMPTS {

@@ -93,15 +93,15 @@ impl Dealer {
         for duty in cached.duties() {
             // Do not wait for a lock again for each seat. That would delay actions and time-outs. The hand still gets
             // its turn, because the lock may be only on the wallet of a player who leaves.
-            if failure.as_ref().is_some_and(is_locked) && matches!(duty.task, Task::SitOut(_) | Task::FreeSeat(_)) {
+            if failure.as_ref().is_some_and(is_locked) && matches!(duty.task, Task::Chore(_)) {
                 continue;
             }
             let now = state.now();
-            if !cached.is_due(duty.at, now) {
+            if let Some(until) = cached.waits_until(duty, now) {
                 // What has failed is retried then, at the latest. If the table has changed meanwhile, it has a timer.
-                let at = duty.at.min(Micros(now.0.saturating_add(RECHECK)));
+                let at = until.min(Micros(now.0.saturating_add(RECHECK)));
                 state.timers.set_if_none(table, at, failure.is_none().then_some(cursor));
-                break;
+                continue;
             }
             match perform(self, &cached, duty.task, timer.queued).await {
                 Ok(Outcome::Done | Outcome::Obsolete) => return Ok(()),

@@ -1,10 +1,9 @@
 //! Turns a task that is due into a command, and executes it. The clock and the takeover both use this.
 
 use crate::dealer::Dealer;
-use crate::dealer::command::{RequestContext, TableRequest, execute};
+use crate::dealer::command::{RequestContext, TableRequest, chore_request, execute};
 use crate::dealer::error::DealerError;
 use crate::dealer::state::{CachedTable, Chance, Queued, Task};
-use crate::engine::TableCommand;
 use crate::telemetry::{self, Expiry};
 
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -47,12 +46,8 @@ pub(super) async fn perform(
 
 /// The request for a task, under an id that no other task at this table or hand ever has.
 fn request(cached: &CachedTable, task: Task, restarts_clock: bool) -> Option<(RequestContext, TableRequest)> {
-    let to_table = |verb: &str, command| {
-        (RequestContext::of_dealer(&format!("{verb} {}", cached.tip.seq.0)), TableRequest::Table(command))
-    };
     Some(match task {
-        Task::SitOut(seat) => to_table("sit out", TableCommand::SitOutAbsent { seat }),
-        Task::FreeSeat(seat) => to_table("free seat", TableCommand::FreeSeat { seat }),
+        Task::Chore(chore) => chore_request(cached, chore),
         Task::Settle(hand) => (RequestContext::of_settlement(), TableRequest::Settle { hand }),
         Task::Deal => (RequestContext::of_dealer("deal"), TableRequest::Deal { hand: cached.table.next_number() }),
         Task::ActForAbsent | Task::TimeOut => {

@@ -6,7 +6,7 @@ use super::State;
 use super::fair_time::MAX_LAG;
 use super::table::CachedTable;
 use crate::dealer::turn::TurnClock;
-use crate::engine::{Event, Seat, TurnTime};
+use crate::engine::{Chore, Event, TurnTime};
 use crate::record::Micros;
 
 /// Something that the dealer must do.
@@ -19,10 +19,8 @@ pub(crate) struct Duty {
 
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(crate) enum Task {
-    /// Sit out a player who has missed two turns in a row.
-    SitOut(Seat),
-    /// Free the seat of a player who leaves.
-    FreeSeat(Seat),
+    /// Change the table itself.
+    Chore(Chore),
     /// Act for a player who is not there any more.
     ActForAbsent,
     /// Act for the player to act: their time is up.
@@ -39,17 +37,34 @@ const AT_ONCE: Micros = Micros(0);
 impl CachedTable {
     /// The next thing that the dealer must do here without a request.
     pub fn duty(&self) -> Option<Duty> {
-        self.duties().next()
+        self.unsorted_duties().min_by_key(|duty| duty.at)
     }
 
     /// Everything that the dealer must do here without a request, the most urgent first. If one thing fails, the others
     /// must not wait for it.
-    pub fn duties(&self) -> impl Iterator<Item = Duty> + '_ {
-        let table = &self.table;
-        let absent = table.occupants().filter(|(seat, _)| table.must_sit_out(*seat));
-        let leaving = table.occupants().filter(|(seat, occupant)| occupant.leaving && !table.is_dealt_in(*seat));
-        let tasks = absent.map(|(seat, _)| Task::SitOut(seat)).chain(leaving.map(|(seat, _)| Task::FreeSeat(seat)));
-        tasks.map(|task| Duty { at: AT_ONCE, task }).chain(self.duty_of_hand())
+    pub fn duties(&self) -> Vec<Duty> {
+        let mut duties: Vec<Duty> = self.unsorted_duties().collect();
+        duties.sort_by_key(|duty| duty.at);
+        duties
+    }
+
+    /// Of those that are due at the same time, the chores come first: they decide who plays the next hand.
+    fn unsorted_duties(&self) -> impl Iterator<Item = Duty> + '_ {
+        let chores =
+            self.table.chores().map(|(at, chore)| Duty { at: at.unwrap_or(AT_ONCE), task: Task::Chore(chore) });
+        chores.chain(self.duty_of_hand())
+    }
+
+    /// Until when a duty must wait. `None` if it is due.
+    pub fn waits_until(&self, duty: Duty, now: Micros) -> Option<Micros> {
+        match duty.task {
+            // Nobody loses a seat early because the clock was set back.
+            Task::Chore(_) => (duty.at > now).then_some(duty.at),
+            _ if !self.is_due(duty.at, now) => Some(duty.at),
+            // A break may have begun since the deal was due (R43).
+            Task::Deal => Some(self.table.next_play(now)).filter(|at| *at > now),
+            _ => None,
+        }
     }
 
     /// What the dealer must do for the latest hand, or the next one.
@@ -74,10 +89,10 @@ impl CachedTable {
 
     /// The pause counts from the end of the latest hand. If there are enough players only later, nobody waits again.
     fn next_deal(&self) -> Option<Duty> {
-        let pause = i64::from(self.table.state().settings.deal_after_ms?) * 1000;
+        let pause = i64::from(self.table.pause_ms()?) * 1000;
         self.table.ready_to_deal(self.table.next_number()).ok()?;
         let at = self.latest.as_ref().map_or(AT_ONCE, |latest| Micros(latest.moved_at.0.saturating_add(pause)));
-        Some(Duty { at, task: Task::Deal })
+        Some(Duty { at: self.table.next_play(at), task: Task::Deal })
     }
 
     /// Whether the players of the latest hand have to act in time.

@@ -10,6 +10,8 @@ use crate::engine::RULES_REVISION;
 const SCHEMA_OF_REVISION_2: i64 = 2;
 /// The first schema whose dealers know quiet openings of decks.
 const SCHEMA_OF_QUIET_OPENINGS: i64 = 6;
+/// The first schema whose dealers know record format 4: currencies, tournament tables and names.
+const SCHEMA_OF_FORMAT_4: i64 = 7;
 
 #[derive(Debug, Default)]
 pub(super) struct Upgrade {
@@ -26,6 +28,13 @@ impl State {
     /// Whether decks can be opened quietly. An older dealer cannot read such a record.
     pub async fn allows_quiet_openings(&self) -> Result<bool, DealerError> {
         self.all_dealers_know(SCHEMA_OF_QUIET_OPENINGS).await
+    }
+
+    /// Refuses a feature that needs record format 4, until all dealers know it. An older one would take the chips of
+    /// any currency for cash.
+    pub async fn require_format_4(&self, feature: &'static str) -> Result<(), DealerError> {
+        let is_known = self.all_dealers_know(SCHEMA_OF_FORMAT_4).await?;
+        if is_known { Ok(()) } else { Err(DealerError::UpgradeNotFinished(feature)) }
     }
 
     /// Until they do, each call asks the store. So `migrate --finish` takes effect at every dealer at once.

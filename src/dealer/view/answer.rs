@@ -2,7 +2,9 @@
 
 use crate::dealer::state::{CachedTable, HandAt};
 use crate::dealer::turn::TurnClock;
-use crate::engine::{Chips, Deck, DeckBond, Hand, PerSeat, PlayerId, Seat, TableEvent, TableState, View, Viewer};
+use crate::engine::{
+    Chips, CurrentLevel, Deck, DeckBond, Hand, PerSeat, PlayerId, Seat, TableEvent, TableState, View, Viewer,
+};
 use crate::fairness::DeckSecret;
 use crate::ledger::{HandId, TableId};
 use crate::record::{Micros, Tip};
@@ -46,6 +48,8 @@ pub struct TableAnswer {
     pub hand: Option<HandAnswer>,
     /// The number of the next hand.
     pub next_hand: u64,
+    /// The level that holds now, at a tournament table.
+    pub level: Option<CurrentLevel>,
 }
 
 /// What a change to a table has done.
@@ -95,7 +99,7 @@ impl HandAnswer {
 }
 
 impl TableAnswer {
-    pub(crate) fn of(cached: &CachedTable, hand: Option<HandAnswer>) -> TableAnswer {
+    pub(crate) fn of(cached: &CachedTable, hand: Option<HandAnswer>, now: Micros) -> TableAnswer {
         let table = &cached.table;
         TableAnswer {
             id: cached.id,
@@ -104,6 +108,7 @@ impl TableAnswer {
             chips: PerSeat::from_fn(|seat| table.chips_in_front(seat)),
             hand,
             next_hand: table.next_number(),
+            level: table.state().settings.tournament.as_ref().map(|tournament| tournament.level_at(now)),
         }
     }
 }

@@ -29,6 +29,9 @@ impl Hand {
         let (name, left) = (event.name(), self.bank_left_ms(*seat));
         // Without a clock, only players who leave are timed out. To leave a losing hand unshown is no sign of absence.
         let is_missed = clock.is_on() && (due != Due::Choice(*seat) || self.opening().rules_revision < 2);
+        // At a tournament table the dealer acts for those who sit out (R42). That must not count when they are back.
+        let is_missed =
+            is_missed && !(self.opening().level.is_some() && matches!(event, Event::TimedOut { away: true, .. }));
         let Some(player) = self.player_mut(*seat).filter(|_| due.waits_for() == Some(*seat)) else {
             return Some(Err(Impossible::NotDue { event: name, due }));
         };

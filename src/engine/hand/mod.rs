@@ -152,6 +152,8 @@ static UNOPENED: std::sync::LazyLock<Opening> = std::sync::LazyLock::new(|| Open
     dealt_in: Vec::new(),
     time_used: Vec::new(),
     bond: opening::DeckBond { origin: opening::DeckOrigin::OsEntropy, root: [0; 32] },
+    currency: super::values::currency::Currency::default(),
+    level: None,
 });
 
 impl Hand {

@@ -5,7 +5,9 @@ use std::sync::Arc;
 use super::super::rules::HouseRules;
 use super::super::rules::stakes::Stakes;
 use super::super::values::chips::Chips;
+use super::super::values::currency::Currency;
 use super::super::values::player_id::PlayerId;
+use super::super::values::player_name::PlayerName;
 use super::super::values::seat::Seat;
 use super::super::values::time::{Clock, TimeUsed};
 
@@ -62,6 +64,8 @@ pub struct DealtIn {
     pub stack: Chips,
     /// The key that its player wants cards sealed to.
     pub card_key: Option<CardKey>,
+    /// The name that its player sat down with.
+    pub name: Option<PlayerName>,
 }
 
 /// What a hand is played by.
@@ -104,4 +108,8 @@ pub struct Opening {
     pub time_used: Vec<(Seat, TimeUsed)>,
     /// Where the deck came from, and what binds it.
     pub bond: DeckBond,
+    /// The currency of the chips.
+    pub currency: Currency,
+    /// The level of the tournament, from 1 (R43). `None` at a cash table.
+    pub level: Option<u32>,
 }

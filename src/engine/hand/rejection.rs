@@ -4,6 +4,7 @@ use std::fmt;
 
 use super::super::values::chips::Chips;
 use super::super::values::seat::Seat;
+use super::super::values::time::Micros;
 use super::betting::{Legal, Offer};
 use super::event::Action;
 
@@ -180,6 +181,27 @@ pub enum Rejection {
     /// The player asks to sit in, after the platform has removed them.
     #[error("the platform has removed the player from this table, and only the platform can take that back")]
     Removed,
+    /// A player asks to leave a tournament table (R45).
+    #[error("only the platform can take a player away from a tournament table; the player can sit out")]
+    StaysInTournament,
+    /// No hand is dealt before the start of a tournament, or in a break (R43).
+    #[error("the tournament has not started, or has a break: no hand is dealt until it resumes")]
+    TournamentPaused {
+        /// When a hand can be dealt.
+        until: Micros,
+    },
+    /// No hand is dealt before those who went out in the last one have lost their seats (R44).
+    #[error("seat {seat} went out in the last hand, and is being freed: repeat the call")]
+    EliminationPending {
+        /// The seat without chips.
+        seat: Seat,
+    },
+    /// A setting is fixed when the table is created.
+    #[error("the {setting} of a table is fixed when it is created")]
+    SettingFixed {
+        /// Its name.
+        setting: &'static str,
+    },
 }
 
 fn buy_in(min: Chips, max: Option<Chips>) -> String {

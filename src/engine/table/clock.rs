@@ -47,12 +47,13 @@ impl Table {
         is_new && self.has_missed_turns(seat)
     }
 
-    /// Whether the dealer acts for this player at once (R38): they leave, or have missed two turns in a row and are not
-    /// back. Who only sits out plays their hand to its end.
+    /// Whether the dealer acts for this player at once (R38): they leave without playing on, or have missed two turns
+    /// in a row and are not back. Who only sits out plays their hand to its end, except at a tournament table (R42).
     pub fn is_absent(&self, seat: Seat) -> bool {
         let Some(occupant) = &self.state.seats[seat] else { return false };
         let is_back = !self.must_sit_out(seat) && !occupant.sitting_out;
-        occupant.leaving || self.has_missed_turns(seat) && !is_back
+        let sits_out = occupant.sitting_out && self.is_tournament();
+        occupant.leaving && !occupant.plays_on || sits_out || self.has_missed_turns(seat) && !is_back
     }
 
     /// How long the player to act may think, if the turn began at this time. `None` if there is no clock, or nobody has

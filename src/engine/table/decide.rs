@@ -5,10 +5,13 @@ use std::sync::Arc;
 use super::super::hand::rejection::Rejection;
 use super::super::values::chips::Chips;
 use super::super::values::player_id::PlayerId;
+use super::super::values::player_name::PlayerName;
 use super::super::values::seat::Seat;
 use super::super::values::time::{Micros, Now};
 use super::Table;
-use super::event::{TableCommand, TableEvent};
+use super::chores::Chore;
+use super::event::{LeaveCause, TableCommand, TableEvent};
+use super::settings::TableSettings;
 
 /// Who gives a command.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -19,6 +22,15 @@ pub(crate) enum Asker {
     Platform,
     /// Anybody, as in revision 1 of the rules, which does not tell the two apart.
     Anybody,
+}
+
+/// What happens if a player who leaves is dealt into the open hand.
+#[derive(Clone, Copy)]
+enum IfDealtIn {
+    Refuse,
+    /// The dealer acts for them (R38).
+    Fold,
+    PlayOn,
 }
 
 impl Table {
@@ -38,35 +50,27 @@ impl Table {
         command: &TableCommand,
         now: Now,
     ) -> Result<Option<TableEvent>, Rejection> {
-        if self.state.closed && command.begins_something() {
+        if self.state.closed && command.begins_something() || self.state.closing && command.needs_next_hand() {
             return Err(Rejection::TableClosed);
         }
         let seat_of = |player: &PlayerId| self.seat_of(player).ok_or(Rejection::NotSeated);
         Ok(Some(match command {
-            TableCommand::ChangeSettings(settings) => {
-                let last = self.occupants().map(|(seat, _)| seat).last();
-                if let Some(seat) = last.filter(|seat| seat.number() > settings.seat_count) {
-                    return Err(Rejection::SeatInUse { seat });
-                }
-                TableEvent::SettingsChanged(settings.clone())
+            TableCommand::ChangeSettings(settings) => self.change_settings(settings)?,
+            TableCommand::TakeSeat { seat, player, chips } => self.take_seat(*seat, player, *chips, None, now)?,
+            TableCommand::TakeSeatAs { seat, player, chips, name } => {
+                self.take_seat(*seat, player, *chips, Some(name), now)?
             }
-            TableCommand::TakeSeat { seat, player, chips } => self.take_seat(*seat, player, *chips, now)?,
-            TableCommand::AddChips { player, chips } => {
-                let seat = seat_of(player)?;
-                check_buy_in(self.chips_at_most(seat) + *chips, Chips::ZERO, self.state.settings.max_buy_in)?;
-                TableEvent::ChipsAdded { seat, player: player.clone(), chips: *chips }
-            }
+            TableCommand::AddChips { player, chips } => self.add_chips(seat_of(player)?, player, *chips)?,
             TableCommand::LeaveSeat { player, after_hand } => {
-                let seat = seat_of(player)?;
-                match (*after_hand && self.is_dealt_in(seat), asker) {
-                    (true, Asker::Platform) => TableEvent::Removed { seat },
-                    (true, Asker::Player | Asker::Anybody) => TableEvent::LeavesAfterHand { seat },
-                    (false, _) => self.leave(seat, player)?,
-                }
+                self.leave(asker, player, if *after_hand { IfDealtIn::Fold } else { IfDealtIn::Refuse })?
             }
+            TableCommand::LeaveAfterPlay { player } => self.leave(asker, player, IfDealtIn::PlayOn)?,
             TableCommand::FreeSeat { seat } => {
-                let leaves = self.state.seats[*seat].as_ref().filter(|it| it.leaving && !self.is_dealt_in(*seat));
-                return leaves.map(|occupant| self.leave(*seat, &occupant.player)).transpose();
+                let leaves = self.state.seats[*seat].as_ref().zip(self.must_leave(*seat, now.at));
+                return Ok(leaves.map(|(occupant, cause)| self.seat_left(*seat, &occupant.player, cause)));
+            }
+            TableCommand::NoteNoChips { seat } => {
+                return Ok(self.has_run_out(*seat).then_some(TableEvent::RanOutOfChips { seat: *seat }));
             }
             TableCommand::SitOutAbsent { seat } => {
                 return Ok(self
@@ -98,12 +102,40 @@ impl Table {
                 let quiet = matches!(command, TableCommand::OpenDeckQuietly { .. });
                 TableEvent::DeckOpened { hand: *hand, auditor: Arc::clone(auditor), reason: Arc::clone(reason), quiet }
             }
-            TableCommand::Close if self.hand.is_open() => {
-                return Err(Rejection::HandOpen { hand: self.hands });
+            TableCommand::Close => return self.close(),
+            TableCommand::CloseAfterHand => {
+                let is_done = self.state.closed && self.occupants().next().is_none() && self.chips.rake.is_zero();
+                return Ok((!self.state.closing && !is_done).then_some(TableEvent::ClosesAfterHand));
             }
-            TableCommand::Close if self.state.closed => return Ok(None),
-            TableCommand::Close => TableEvent::TableClosed,
         }))
+    }
+
+    fn close(&self) -> Result<Option<TableEvent>, Rejection> {
+        if self.hand.is_open() {
+            return Err(Rejection::HandOpen { hand: self.hands });
+        }
+        let closes = if self.state.closing { self.last_chore() == Some(Chore::Close) } else { !self.state.closed };
+        Ok(closes.then_some(TableEvent::TableClosed))
+    }
+
+    fn change_settings(&self, settings: &TableSettings) -> Result<TableEvent, Rejection> {
+        if let Some(setting) = self.state.settings.fixed_against(settings) {
+            return Err(Rejection::SettingFixed { setting });
+        }
+        let last = self.occupants().map(|(seat, _)| seat).last();
+        if let Some(seat) = last.filter(|seat| seat.number() > settings.seat_count) {
+            return Err(Rejection::SeatInUse { seat });
+        }
+        Ok(TableEvent::SettingsChanged(settings.clone()))
+    }
+
+    fn add_chips(&self, seat: Seat, player: &PlayerId, chips: Chips) -> Result<TableEvent, Rejection> {
+        // The seat was lost when the hand was paid (R44), however long the dealer takes to record that.
+        if self.elimination(seat).is_some() {
+            return Err(Rejection::NotSeated);
+        }
+        check_buy_in(self.chips_at_most(seat) + chips, Chips::ZERO, self.state.settings.max_buy_in)?;
+        Ok(TableEvent::ChipsAdded { seat, player: player.clone(), chips })
     }
 
     fn take_seat(
@@ -111,6 +143,7 @@ impl Table {
         seat: Option<Seat>,
         player: &PlayerId,
         chips: Chips,
+        name: Option<&PlayerName>,
         now: Now,
     ) -> Result<TableEvent, Rejection> {
         let seat_count = self.state.settings.seat_count;
@@ -127,7 +160,7 @@ impl Table {
         let seat = seat.ok_or(Rejection::TableFull { seat_count })?;
         let (min, max) = self.state.buy_in(player, now);
         check_buy_in(chips, min, max)?;
-        Ok(TableEvent::SeatTaken { seat, player: player.clone(), chips })
+        Ok(TableEvent::SeatTaken { seat, player: player.clone(), chips, name: name.cloned() })
     }
 
     /// Whether the table has had this hand.
@@ -136,11 +169,28 @@ impl Table {
         if (1..=latest).contains(&hand) { Ok(()) } else { Err(Rejection::HandUnknown { hand, latest }) }
     }
 
-    fn leave(&self, seat: Seat, player: &PlayerId) -> Result<TableEvent, Rejection> {
-        if self.is_dealt_in(seat) {
-            return Err(Rejection::StillDealtIn { seat, hand: self.hands });
+    fn leave(&self, asker: Asker, player: &PlayerId, if_dealt_in: IfDealtIn) -> Result<TableEvent, Rejection> {
+        let seat = self.seat_of(player).ok_or(Rejection::NotSeated)?;
+        if self.is_tournament() && asker == Asker::Player {
+            return Err(Rejection::StaysInTournament);
         }
-        Ok(TableEvent::SeatLeft { seat, player: player.clone(), chips: self.chips.seats[seat] })
+        if !self.is_dealt_in(seat) {
+            return Ok(self.seat_left(seat, player, self.elimination(seat).unwrap_or(LeaveCause::Asked)));
+        }
+        // The platform has decided how this player leaves.
+        let is_bound =
+            asker == Asker::Player && self.state.seats[seat].as_ref().is_some_and(|it| it.removed && !it.plays_on);
+        match (if_dealt_in, asker) {
+            (IfDealtIn::Refuse, _) => Err(Rejection::StillDealtIn { seat, hand: self.hands }),
+            (IfDealtIn::Fold, Asker::Platform) => Ok(TableEvent::Removed { seat }),
+            (IfDealtIn::Fold, Asker::Player | Asker::Anybody) => Ok(TableEvent::LeavesAfterHand { seat }),
+            (IfDealtIn::PlayOn, _) if is_bound => Err(Rejection::Removed),
+            (IfDealtIn::PlayOn, _) => Ok(TableEvent::LeavesAfterPlay { seat, removed: asker == Asker::Platform }),
+        }
+    }
+
+    fn seat_left(&self, seat: Seat, player: &PlayerId, cause: LeaveCause) -> TableEvent {
+        TableEvent::SeatLeft { seat, player: player.clone(), chips: self.chips.seats[seat], cause }
     }
 }
 

@@ -5,6 +5,7 @@ use std::sync::Arc;
 use super::super::hand::opening::CardKey;
 use super::super::values::chips::Chips;
 use super::super::values::player_id::PlayerId;
+use super::super::values::player_name::PlayerName;
 use super::super::values::seat::Seat;
 use super::settings::TableSettings;
 
@@ -36,7 +37,7 @@ pub enum TableCommand {
         /// If the player is dealt in, leave when the hand is over. Until then the dealer acts for them (R38).
         after_hand: bool,
     },
-    /// The dealer frees the seat of a player who leaves after the hand.
+    /// The dealer frees a seat, if its player leaves, is eliminated (R44) or is idle for too long, or the table closes.
     FreeSeat {
         /// Which.
         seat: Seat,
@@ -89,14 +90,59 @@ pub enum TableCommand {
         /// Why.
         reason: Arc<str>,
     },
+    /// As [`TableCommand::TakeSeat`], under a name.
+    TakeSeatAs {
+        /// Where. `None` for the lowest free seat.
+        seat: Option<Seat>,
+        /// Who.
+        player: PlayerId,
+        /// How much, at least 1.
+        chips: Chips,
+        /// What people call the player.
+        name: PlayerName,
+    },
+    /// Leave with all chips in front. A player who is dealt in first plays the hand to its end (R45).
+    LeaveAfterPlay {
+        /// Who.
+        player: PlayerId,
+    },
+    /// The dealer starts the `sit_out_limit` of a player who has no chips.
+    NoteNoChips {
+        /// Which seat.
+        seat: Seat,
+    },
+    /// No more hands and players. When the open hand is over, all chips go to the wallets and the table closes.
+    CloseAfterHand,
+}
+
+/// Why a player left a table.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub enum LeaveCause {
+    /// The player or the platform asked for it.
+    Asked,
+    /// The player sat out or had no chips for too long.
+    Idle,
+    /// The table closes.
+    Closed,
+    /// The player lost their last chip at a tournament table (R44).
+    Eliminated {
+        /// In which hand.
+        hand: u64,
+        /// The stack with which they began it.
+        stack: Chips,
+    },
 }
 
 impl TableCommand {
     /// Whether it is for a table that goes on. Where it is closed one can still leave and look back.
     pub(super) const fn begins_something(&self) -> bool {
-        use TableCommand::{AddChips, ChangeSettings, SetSittingOut, TakeSeat};
-        let sits_in = matches!(self, SetSittingOut { sitting_out: false, .. });
-        sits_in || matches!(self, ChangeSettings(_) | TakeSeat { .. } | AddChips { .. })
+        self.needs_next_hand() || matches!(self, TableCommand::SetSittingOut { sitting_out: false, .. })
+    }
+
+    /// Whether it is pointless if no more hand is dealt.
+    pub(super) const fn needs_next_hand(&self) -> bool {
+        use TableCommand::{AddChips, ChangeSettings, TakeSeat, TakeSeatAs};
+        matches!(self, ChangeSettings(_) | TakeSeat { .. } | TakeSeatAs { .. } | AddChips { .. })
     }
 }
 
@@ -115,6 +161,8 @@ pub enum TableEvent {
         player: PlayerId,
         /// With how much, from the wallet.
         chips: Chips,
+        /// Under which name.
+        name: Option<PlayerName>,
     },
     /// A player brought more chips.
     ChipsAdded {
@@ -133,6 +181,8 @@ pub enum TableEvent {
         player: PlayerId,
         /// With how much, to the wallet; maybe nothing.
         chips: Chips,
+        /// Why.
+        cause: LeaveCause,
     },
     /// A player asked not to be dealt in, or to be dealt in again.
     SatOut {
@@ -190,6 +240,20 @@ pub enum TableEvent {
     },
     /// No more hands and players.
     TableClosed,
+    /// A player plays the hand to its end, and then leaves (R45).
+    LeavesAfterPlay {
+        /// Where.
+        seat: Seat,
+        /// The platform has asked for it. The player cannot take it back.
+        removed: bool,
+    },
+    /// A player has no chips. The `sit_out_limit` runs from now.
+    RanOutOfChips {
+        /// Where.
+        seat: Seat,
+    },
+    /// No more hands and players. [`TableEvent::TableClosed`] follows when all chips are in the wallets.
+    ClosesAfterHand,
 }
 
 impl TableEvent {
@@ -215,6 +279,9 @@ impl TableEvent {
             TableEvent::RakeCollected { .. } => "RakeCollected",
             TableEvent::DeckOpened { .. } => "DeckOpened",
             TableEvent::TableClosed => "TableClosed",
+            TableEvent::LeavesAfterPlay { .. } => "LeavesAfterPlay",
+            TableEvent::RanOutOfChips { .. } => "RanOutOfChips",
+            TableEvent::ClosesAfterHand => "ClosesAfterHand",
         }
     }
 }

@@ -1,20 +1,20 @@
 //! A table between and around its hands: who sits where with how much, at which stakes and rules (R1, R2, R4).
 
+pub(super) mod chores;
 pub(super) mod clock;
+mod deal;
 pub(super) mod decide;
 pub(super) mod event;
 pub(super) mod occupant;
 pub(super) mod settings;
-
-use std::sync::Arc;
+pub(super) mod tournament;
 
 use super::hand::apply::Impossible;
 use super::hand::decide::{Refused, decide, decide_without_deck};
 use super::hand::event::{Command, Event};
-use super::hand::opening::{DealtIn, DeckBond, Opening, Settings};
+use super::hand::opening::Settings;
 use super::hand::rejection::Rejection;
 use super::hand::{Hand, Outcome};
-use super::rules::RULES_REVISION;
 use super::values::card::Deck;
 use super::values::chips::Chips;
 use super::values::player_id::PlayerId;
@@ -93,6 +93,11 @@ impl Table {
         self.state.closed
     }
 
+    /// Whether R42 to R45 apply.
+    const fn is_tournament(&self) -> bool {
+        self.state.settings.tournament.is_some()
+    }
+
     /// The occupied seats, in seat order.
     pub fn occupants(&self) -> impl Iterator<Item = (Seat, &Occupant)> {
         self.state.seats.iter().filter_map(|(seat, occupant)| Some((seat, occupant.as_ref()?)))
@@ -123,78 +128,6 @@ impl Table {
         let won = self.hand.awards().iter().flat_map(|award| &award.shares).filter(|share| share.0 == seat);
         let won = if self.hand.is_open() { won.map(|share| share.1).sum() } else { Chips::ZERO };
         self.chips.seats[seat].max(self.chips_in_front(seat) + won)
-    }
-
-    /// The seats that are dealt into the next hand: all with chips whose players want to play (R1).
-    fn ready(&self) -> impl Iterator<Item = (Seat, &Occupant)> {
-        self.occupants().filter(|(seat, _)| self.wants_to_play(*seat) && !self.chips.seats[*seat].is_zero())
-    }
-
-    /// Whether the player here neither sits out nor leaves.
-    fn wants_to_play(&self, seat: Seat) -> bool {
-        let stays = |occupant: &Occupant| !occupant.sitting_out && !occupant.leaving;
-        self.state.seats[seat].as_ref().is_some_and(stays) && !self.must_sit_out(seat)
-    }
-
-    /// The opening of the next hand.
-    fn next_opening(&self, bond: DeckBond, rules_revision: u32) -> Opening {
-        let dealt_in = |(seat, occupant): (Seat, &Occupant)| DealtIn {
-            seat,
-            player: occupant.player.clone(),
-            stack: self.chips.seats[seat],
-            card_key: occupant.card_key.clone(),
-        };
-        Opening {
-            number: self.next_number(),
-            rules_revision,
-            settings: self.state.settings.hand,
-            dealt_in: self.ready().map(dealt_in).collect(),
-            time_used: self.next_time_used(),
-            bond,
-        }
-    }
-
-    /// Whether the hand with this number can be dealt now.
-    ///
-    /// # Errors
-    /// [`Rejection`] if it is not the next hand, the table is closed, a hand is open, or fewer than two seats are ready
-    /// (R1).
-    pub fn ready_to_deal(&self, number: u64) -> Result<(), Rejection> {
-        let next = self.next_number();
-        if number < next {
-            return Err(Rejection::AlreadyDealt { hand: number });
-        }
-        if self.state.closed {
-            return Err(Rejection::TableClosed);
-        }
-        if self.hand.is_open() {
-            return Err(Rejection::HandOpen { hand: self.hands });
-        }
-        if number > next {
-            return Err(Rejection::HandNumberWrong { hand: number, next });
-        }
-        let ready = self.ready().count();
-        if ready < 2 { Err(Rejection::TooFewStacks { ready: u32::from(ready == 1) }) } else { Ok(()) }
-    }
-
-    /// Opens the next hand and deals third street.
-    ///
-    /// # Errors
-    /// As [`Table::ready_to_deal`].
-    pub fn deal(&self, number: u64, deck: &Deck, bond: DeckBond) -> Result<Vec<Event>, Refused> {
-        self.deal_by(RULES_REVISION, number, deck, bond)
-    }
-
-    /// As [`Table::deal`], by this revision of the rules.
-    pub(crate) fn deal_by(
-        &self,
-        revision: u32,
-        number: u64,
-        deck: &Deck,
-        bond: DeckBond,
-    ) -> Result<Vec<Event>, Refused> {
-        self.ready_to_deal(number)?;
-        decide(&Hand::default(), deck, &Command::Deal(Arc::new(self.next_opening(bond, revision))))
     }
 
     /// Decides a command to the hand with this number, which must be the latest.
@@ -238,30 +171,39 @@ impl Table {
         match event {
             // A table begins with its creation: see Table::new.
             TableEvent::TableCreated => return Err(impossible("TableCreated")),
-            TableEvent::SettingsChanged(settings) => self.state.settings = settings.clone(),
-            TableEvent::SeatTaken { seat, player, chips } => {
+            TableEvent::SettingsChanged(settings) => {
+                if self.state.settings.fixed_against(settings).is_some() {
+                    return Err(impossible("SettingsChanged"));
+                }
+                self.state.settings = settings.clone();
+            }
+            TableEvent::SeatTaken { seat, player, chips, name } => {
                 if self.state.seats[*seat].is_some() || self.seat_of(player).is_some() {
                     return Err(impossible("SeatTaken"));
                 }
-                self.state.seats[*seat] = Some(Occupant::new(player.clone(), self.next_number()));
+                self.state.seats[*seat] =
+                    Some(Occupant { name: name.clone(), ..Occupant::new(player.clone(), self.next_number()) });
                 self.state.forget(player, at);
                 self.chips.seats[*seat] = *chips;
             }
             TableEvent::ChipsAdded { seat, player, chips } => {
-                if self.seat_of(player) != Some(*seat) {
-                    return Err(impossible("ChipsAdded"));
-                }
+                let occupant = self.state.seats[*seat].as_mut().filter(|occupant| occupant.player == *player);
+                occupant.ok_or(impossible("ChipsAdded"))?.apply(event, at);
                 self.chips.seats[*seat] += *chips;
             }
-            TableEvent::SeatLeft { seat, player, chips } => {
-                if self.seat_of(player) != Some(*seat) || self.is_dealt_in(*seat) || self.chips.seats[*seat] != *chips {
+            TableEvent::SeatLeft { seat, player, chips, cause } => {
+                let can_leave = self.seat_of(player) == Some(*seat) && !self.is_dealt_in(*seat);
+                if !can_leave || self.chips.seats[*seat] != *chips || !self.is_cause(*seat, *cause) {
                     return Err(impossible("SeatLeft"));
                 }
                 self.state.seats[*seat] = None;
                 self.state.remember(player, *chips, at);
                 self.chips.seats[*seat] = Chips::ZERO;
             }
+            TableEvent::RanOutOfChips { seat } if !self.has_run_out(*seat) => return Err(impossible("RanOutOfChips")),
             TableEvent::SatOut { seat, .. }
+            | TableEvent::LeavesAfterPlay { seat, .. }
+            | TableEvent::RanOutOfChips { seat }
             | TableEvent::FoundAbsent { seat, .. }
             | TableEvent::LeavesAfterHand { seat }
             | TableEvent::Removed { seat }
@@ -281,7 +223,14 @@ impl Table {
                     return Err(impossible("DeckOpened"));
                 }
             }
-            TableEvent::TableClosed => self.state.closed = true,
+            TableEvent::ClosesAfterHand => self.state.closing = true,
+            TableEvent::TableClosed => (self.state.closed, self.state.closing) = (true, false),
+        }
+        let has_limit = self.state.settings.sit_out_limit_ms > 0;
+        for seat in Seat::all() {
+            if let Some(occupant) = &mut self.state.seats[seat] {
+                occupant.track_idleness(has_limit, at);
+            }
         }
         Ok(())
     }
@@ -312,21 +261,6 @@ impl Table {
         if self.hand.outcome() == Some(&Outcome::Settled) {
             self.pay();
         }
-        Ok(())
-    }
-
-    /// Checks the opening of the next hand, and counts it.
-    fn begin(&mut self, opening: &Opening) -> Result<(), Impossible> {
-        // The revision is that of the engine that played the hand. All else must be what this table would open now.
-        let mut next = self.next_opening(opening.bond, opening.rules_revision);
-        if self.hand.number() != self.hands {
-            // Only the latest hand knows it, and that is archived.
-            next.time_used.clone_from(&opening.time_used);
-        }
-        if self.hand.is_open() || next != *opening {
-            return Err(Impossible::Table { event: "HandOpened" });
-        }
-        self.hands = opening.number;
         Ok(())
     }
 

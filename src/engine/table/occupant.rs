@@ -2,6 +2,7 @@
 
 use super::super::hand::opening::CardKey;
 use super::super::values::player_id::PlayerId;
+use super::super::values::player_name::PlayerName;
 use super::super::values::time::Micros;
 use super::event::TableEvent;
 
@@ -27,6 +28,14 @@ pub struct Occupant {
     pub reconnected_at: Micros,
     /// The latest hand in which the player was sat out, because they missed two turns in a row. 0: none.
     pub absent_in: u64,
+    /// The name that the player sat down with.
+    pub name: Option<PlayerName>,
+    /// The player is leaving, but plays the hand to its end.
+    pub plays_on: bool,
+    /// Since when the player sits out. Only while the table has a `sit_out_limit`.
+    pub sat_out_at: Option<Micros>,
+    /// Since when the player has no chips. Only while the table has a `sit_out_limit`.
+    pub ran_out_at: Option<Micros>,
 }
 
 impl Occupant {
@@ -42,10 +51,25 @@ impl Occupant {
             disconnected: false,
             reconnected_at: Micros(0),
             absent_in: 0,
+            name: None,
+            plays_on: false,
+            sat_out_at: None,
+            ran_out_at: None,
         }
     }
 
-    /// Applies an event that is about this player and moves no chips.
+    /// Since when the `sit_out_limit` runs for this player.
+    pub(crate) fn idle_since(&self) -> Option<Micros> {
+        self.sat_out_at.into_iter().chain(self.ran_out_at).min()
+    }
+
+    /// Starts or stops the `sit_out_limit` after a change of the table. To sit out again does not restart it.
+    pub(super) fn track_idleness(&mut self, has_limit: bool, at: Micros) {
+        self.sat_out_at = (has_limit && self.sitting_out).then(|| self.sat_out_at.unwrap_or(at));
+        self.ran_out_at = self.ran_out_at.filter(|_| has_limit);
+    }
+
+    /// Applies an event that is about this player. The table moves the chips.
     pub(in super::super) fn apply(&mut self, event: &TableEvent, at: Micros) {
         match event {
             TableEvent::SatOut { sitting_out, .. } => {
@@ -53,13 +77,20 @@ impl Occupant {
                 // Who wants to play does not leave any more.
                 self.leaving &= *sitting_out;
                 self.removed &= *sitting_out;
+                self.plays_on &= *sitting_out;
             }
             TableEvent::FoundAbsent { hand, .. } => {
                 self.sitting_out = true;
                 self.absent_in = *hand;
             }
-            TableEvent::LeavesAfterHand { .. } => self.leaving = true,
-            TableEvent::Removed { .. } => (self.leaving, self.removed) = (true, true),
+            TableEvent::LeavesAfterHand { .. } => (self.leaving, self.plays_on) = (true, false),
+            TableEvent::Removed { .. } => (self.leaving, self.removed, self.plays_on) = (true, true, false),
+            TableEvent::LeavesAfterPlay { removed, .. } => {
+                (self.leaving, self.plays_on) = (true, true);
+                self.removed |= *removed;
+            }
+            TableEvent::RanOutOfChips { .. } => self.ran_out_at = Some(at),
+            TableEvent::ChipsAdded { .. } => self.ran_out_at = None,
             TableEvent::ConnectionChanged { connected, .. } => {
                 if self.disconnected && *connected {
                     self.reconnected_at = at;

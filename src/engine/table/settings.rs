@@ -4,10 +4,12 @@ use std::sync::Arc;
 
 use super::super::hand::opening::Settings;
 use super::super::values::chips::Chips;
+use super::super::values::currency::Currency;
 use super::super::values::player_id::PlayerId;
 use super::super::values::seat::{PerSeat, Seat};
 use super::super::values::time::{Micros, Now};
 use super::occupant::Occupant;
+use super::tournament::Tournament;
 
 /// The settings of a table. Changes apply from the next hand on.
 #[derive(Clone, PartialEq, Eq, Debug)]
@@ -25,8 +27,24 @@ pub struct TableSettings {
     pub return_window_ms: u32,
     /// The pause after a hand before the dealer deals the next one, in milliseconds. `None`: it waits for Deal.
     pub deal_after_ms: Option<u32>,
-    /// What each hand is played by.
+    /// What each hand is played by. At a tournament table, the level replaces the stakes (R43).
     pub hand: Settings,
+    /// The currency of all chips at the table. It never changes.
+    pub currency: Currency,
+    /// The schedule, at a tournament table (R42 to R45). A table never becomes one, or stops being one.
+    pub tournament: Option<Arc<Tournament>>,
+    /// A player who has sat out or had no chips for so long loses the seat. In milliseconds, 0 for never.
+    pub sit_out_limit_ms: u32,
+}
+
+impl TableSettings {
+    /// The setting that `new` would change although it is fixed.
+    pub(super) fn fixed_against(&self, new: &TableSettings) -> Option<&'static str> {
+        if new.currency != self.currency {
+            return Some("currency");
+        }
+        (new.tournament.is_some() != self.tournament.is_some()).then_some("tournament")
+    }
 }
 
 impl From<Settings> for TableSettings {
@@ -41,6 +59,9 @@ impl From<Settings> for TableSettings {
             return_window_ms: 0,
             deal_after_ms: None,
             hand,
+            currency: Currency::default(),
+            tournament: None,
+            sit_out_limit_ms: 0,
         }
     }
 }
@@ -73,12 +94,35 @@ pub struct TableState {
     pub closed: bool,
     /// When the table was created.
     pub created_at: Micros,
+    /// The table closes when the hand is over and all chips are in the wallets.
+    pub closing: bool,
 }
 
 impl TableState {
     /// A table where nobody sits yet.
     pub fn new(settings: TableSettings, created_at: Micros) -> TableState {
-        TableState { settings, seats: PerSeat::default(), departures: Vec::new(), closed: false, created_at }
+        TableState {
+            settings,
+            seats: PerSeat::default(),
+            departures: Vec::new(),
+            closed: false,
+            created_at,
+            closing: false,
+        }
+    }
+
+    /// Whether the dealer must let somebody go, now or later. Stores keep this, so that no crash loses the duty.
+    #[doc(hidden)]
+    pub fn has_leavers(&self) -> bool {
+        let mut occupants = self.seats.iter().filter_map(|(_, occupant)| occupant.as_ref());
+        self.closing || occupants.any(|occupant| occupant.leaving || occupant.idle_since().is_some())
+    }
+
+    /// Whether the dealer must do something about a player without chips. Stores keep this too: the end of a hand
+    /// writes no record of the table.
+    #[doc(hidden)]
+    pub const fn frees_seats(&self) -> bool {
+        self.settings.tournament.is_some() || self.settings.sit_out_limit_ms > 0
     }
 
     /// The least and the most that this player may sit down with. The maximum never keeps anybody from coming back.

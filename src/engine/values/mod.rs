@@ -2,9 +2,11 @@
 
 pub(super) mod card;
 pub(super) mod chips;
+pub(super) mod currency;
 pub(super) mod held;
 pub(super) mod low;
 pub(super) mod player_id;
+pub(super) mod player_name;
 pub(super) mod seat;
 pub(super) mod time;
 pub(super) mod words;

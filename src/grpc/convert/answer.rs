@@ -2,9 +2,10 @@
 
 use super::hand::hand;
 use crate::dealer::{DealerError, TableAnswer, WalletAnswer};
-use crate::engine::{Chips, Micros, Occupant, Seat, TableState};
+use crate::engine::{Chips, CurrentLevel, LeaveCause, Micros, Occupant, PlayerName, Seat, TableState};
 use crate::ledger::{Seq, TableId, TransferKind};
 use crate::pb;
+pub(super) use crate::pb::timestamp;
 use crate::record::WalletRecord;
 use crate::store::StoredTransfer;
 
@@ -21,9 +22,18 @@ pub(super) fn int(number: u64) -> i32 {
     i32::try_from(number).unwrap_or(i32::MAX)
 }
 
-pub(super) fn timestamp(Micros(at): Micros) -> prost_types::Timestamp {
-    let nanos = i32::try_from(at.rem_euclid(1_000_000) * 1000).unwrap_or_default();
-    prost_types::Timestamp { seconds: at.div_euclid(1_000_000), nanos }
+pub(super) const fn leave_reason(cause: LeaveCause) -> pb::LeaveReason {
+    match cause {
+        LeaveCause::Asked => pb::LeaveReason::Requested,
+        LeaveCause::Idle => pb::LeaveReason::SitOutLimit,
+        LeaveCause::Closed => pb::LeaveReason::TableClosed,
+        LeaveCause::Eliminated { .. } => pb::LeaveReason::Eliminated,
+    }
+}
+
+/// Empty for none.
+pub(super) fn display_name(name: Option<&PlayerName>) -> String {
+    name.map(|name| name.as_str().to_owned()).unwrap_or_default()
 }
 
 pub fn table(answer: &TableAnswer) -> pb::Table {
@@ -36,6 +46,8 @@ pub fn table(answer: &TableAnswer) -> pb::Table {
         leaving: occupant.leaving,
         disconnected: occupant.disconnected,
         card_key: occupant.card_key.as_ref().map(|key| key.bytes().to_vec()).unwrap_or_default(),
+        display_name: display_name(occupant.name.as_ref()),
+        plays_on: occupant.plays_on,
     };
     let players = state.seats.iter().filter_map(|(seat, occupant)| Some(player(seat, occupant.as_ref()?)));
     pb::Table {
@@ -48,6 +60,17 @@ pub fn table(answer: &TableAnswer) -> pb::Table {
         seq: int(answer.tip.seq.0),
         record_hash: answer.tip.hash.0.to_vec(),
         create_time: Some(timestamp(state.created_at)),
+        level: answer.level.map(level),
+        closing: state.closing,
+    }
+}
+
+fn level(level: CurrentLevel) -> pb::CurrentLevel {
+    pb::CurrentLevel {
+        number: int(level.number.into()),
+        stakes: level.stakes.as_ref().map(pb::stakes),
+        is_break: level.number > 0 && level.stakes.is_none(),
+        next_level_time: level.ends_at.map(timestamp),
     }
 }
 

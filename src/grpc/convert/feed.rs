@@ -1,10 +1,10 @@
 //! The entries of the log as messages.
 
-use super::answer::{chips, int, number, timestamp, transfer_of};
+use super::answer::{chips, display_name, int, leave_reason, number, timestamp, transfer_of};
 use super::history::hand_summary;
 use super::resume::{log_cursor, resume_log_token};
 use crate::dealer::ListedHand;
-use crate::engine::{Chips, Seat, TableEvent};
+use crate::engine::{Chips, LeaveCause, Seat, TableEvent};
 use crate::evidence::{Head, Subject};
 use crate::ledger::{Seq, TableId};
 use crate::pb::log_entry::Kind;
@@ -65,13 +65,21 @@ fn table_change(table: TableId, seq: Seq, record: &TableRecord, is_auditor: bool
         seat: seat.map_or(0, number),
         chips: chips(moved),
         request_id: origin.request_id.clone(),
+        currency: state.settings.currency.to_string(),
         ..pb::TableChange::default()
     };
     match event {
         TableEvent::TableCreated | TableEvent::SettingsChanged(_) => {
             change.settings = Some(pb::table_settings(&state.settings));
         }
-        TableEvent::SeatLeft { player, .. } => change.player_id = player.to_string(),
+        TableEvent::SeatTaken { name, .. } => change.display_name = display_name(name.as_ref()),
+        TableEvent::SeatLeft { player, cause, .. } => {
+            (change.player_id, change.leave_reason) = (player.to_string(), leave_reason(*cause).into());
+            if let LeaveCause::Eliminated { hand, stack } = *cause {
+                (change.hand_number, change.starting_stack) = (int(hand), chips(stack));
+            }
+        }
+        TableEvent::LeavesAfterPlay { .. } => change.plays_on = true,
         TableEvent::FoundAbsent { hand, .. } => change.hand_number = int(*hand),
         TableEvent::DeckOpened { hand, auditor, reason, quiet } if is_auditor => {
             (change.hand_number, change.quiet) = (int(*hand), *quiet);
@@ -97,13 +105,19 @@ const fn outline(event: &TableEvent) -> (Type, Option<Seat>, Chips) {
         TableEvent::SatOut { seat, sitting_out: true } => (Type::SatOut, Some(seat), none),
         TableEvent::SatOut { seat, sitting_out: false } => (Type::SatIn, Some(seat), none),
         TableEvent::FoundAbsent { seat, .. } => (Type::FoundAbsent, Some(seat), none),
-        TableEvent::LeavesAfterHand { seat } => (Type::LeavesAfterHand, Some(seat), none),
-        TableEvent::Removed { seat } => (Type::Removed, Some(seat), none),
+        TableEvent::LeavesAfterHand { seat } | TableEvent::LeavesAfterPlay { seat, removed: false } => {
+            (Type::LeavesAfterHand, Some(seat), none)
+        }
+        TableEvent::Removed { seat } | TableEvent::LeavesAfterPlay { seat, removed: true } => {
+            (Type::Removed, Some(seat), none)
+        }
         TableEvent::ConnectionChanged { seat, connected: false } => (Type::Disconnected, Some(seat), none),
         TableEvent::ConnectionChanged { seat, connected: true } => (Type::Reconnected, Some(seat), none),
         TableEvent::CardKeySet { seat, .. } => (Type::CardKeySet, Some(seat), none),
         TableEvent::RakeCollected { chips } => (Type::RakeCollected, None, chips),
         TableEvent::DeckOpened { .. } => (Type::DeckOpened, None, none),
+        TableEvent::RanOutOfChips { seat } => (Type::RanOutOfChips, Some(seat), none),
+        TableEvent::ClosesAfterHand => (Type::ClosesAfterHand, None, none),
         TableEvent::TableClosed => (Type::Closed, None, none),
     }
 }

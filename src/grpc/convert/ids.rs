@@ -6,7 +6,7 @@ use tonic::codegen::http::HeaderMap;
 
 use super::fields::{BadRequest, wrong};
 use crate::dealer::RequestId;
-use crate::engine::{Action, CardKey, Chips, PlayerId, Seat, Viewer};
+use crate::engine::{Action, CardKey, Chips, Currency, PlayerId, PlayerName, Seat, Viewer};
 use crate::fairness::usable;
 use crate::ledger::{HOUSE, HandId, TableId};
 use crate::pb::{ActionType, Coded};
@@ -46,6 +46,19 @@ pub fn hand_id(text: &str) -> Result<HandId, BadRequest> {
 
 pub fn player_id(field: &str, text: &str) -> Result<PlayerId, BadRequest> {
     PlayerId::new(text).ok_or_else(|| wrong(field, "1 to 64 printable ASCII characters without spaces"))
+}
+
+/// The default currency if the text is empty.
+pub fn currency(field: &str, text: &str) -> Result<Currency, BadRequest> {
+    Currency::new(text).ok_or_else(|| wrong(field, Currency::EXPECTED))
+}
+
+/// `None` if the text is empty.
+pub fn player_name(text: &str) -> Result<Option<PlayerName>, BadRequest> {
+    if text.is_empty() {
+        return Ok(None);
+    }
+    PlayerName::new(text).map(Some).ok_or_else(|| wrong("display_name", PlayerName::EXPECTED))
 }
 
 /// Somebody who can sit at a table. The house cannot.

@@ -18,6 +18,7 @@ mod proofs;
 mod resume;
 mod server;
 mod settings;
+mod tournament;
 mod update;
 
 pub(super) use answer::{table, table_summary, transfer, wallet};
@@ -34,8 +35,8 @@ pub(super) use hand::{hand, turn};
 pub use history::hand_history;
 pub(super) use history::{hand_filter, hand_page, hand_summary, hand_token};
 pub(super) use ids::{
-    action, card_key, chips, connected, hand_id, hand_number, name, player_id, reason, request_id, seat, seated_player,
-    seq, table_id, trace_parent, viewer,
+    action, card_key, chips, connected, hand_id, hand_number, name, player_id, player_name, reason, request_id, seat,
+    seated_player, seq, table_id, trace_parent, viewer,
 };
 pub(super) use openings::{deck_openings, hand_records, opening_filter, opening_page, record_page};
 pub(super) use pages::{

@@ -2,7 +2,8 @@
 
 use super::clock::{Times, times};
 use super::fields::{All, BadRequest, wrong};
-use super::ids::chips;
+use super::ids::{chips, currency};
+use super::tournament::game;
 use crate::engine::{Chips, HouseRules, Preset, Rake, Seat, Settings, Stakes, StakesError, TableSettings};
 use crate::pb::{self, Coded};
 
@@ -22,18 +23,23 @@ pub fn settings(given: Option<&pb::TableSettings>) -> Result<TableSettings, BadR
     let read = (
         display_name(&given.display_name),
         seat_count(given.seat_count),
-        chips("settings.min_buy_in", given.min_buy_in, 0),
-        chips("settings.max_buy_in", given.max_buy_in, 0),
-        duration("settings.return_window", given.return_window),
+        (chips("settings.min_buy_in", given.min_buy_in, 0), chips("settings.max_buy_in", given.max_buy_in, 0)).all(),
+        (
+            duration("settings.return_window", given.return_window),
+            duration("settings.sit_out_limit", given.sit_out_limit),
+        )
+            .all(),
         duration("settings.settle_after", given.settle_after),
         times(given),
-        stakes(given.stakes.as_ref(), usual),
-        rake(given.rake.as_ref()),
+        game(given, usual),
+        if given.tournament.is_some() && given.rake.is_none() { Ok(None) } else { rake(given.rake.as_ref()) },
         preset,
         rules(given.rules.as_ref().unwrap_or(&pb::HouseRules::default()), usual),
+        currency("settings.currency", &given.currency),
     );
-    let (display_name, seat_count, min, max, return_window_ms, settle_after_ms, times, stakes, rake, _, rules) =
+    let (display_name, seat_count, (min, max), limits, settle_after_ms, times, game, rake, _, rules, currency) =
         read.all()?;
+    let ((return_window_ms, sit_out_limit_ms), (stakes, tournament)) = (limits, game);
     let Times { clock, deal_after: deal_after_ms, spectator_delay: spectator_delay_ms } = times;
     let (min_buy_in, max_buy_in) = (min.max(Chips::ONE), Some(max).filter(|max| !max.is_zero()));
     if max_buy_in.is_some_and(|max| max < min_buy_in) {
@@ -51,6 +57,9 @@ pub fn settings(given: Option<&pb::TableSettings>) -> Result<TableSettings, BadR
         return_window_ms,
         deal_after_ms,
         hand: Settings { stakes, rules, settle_after_ms, open_decks, clock, spectator_delay_ms },
+        currency,
+        tournament,
+        sit_out_limit_ms,
     })
 }
 
@@ -85,23 +94,26 @@ fn preset(rules: Option<&pb::HouseRules>) -> Result<Preset, BadRequest> {
     coded("settings.rules.preset", rules.preset, None)
 }
 
-fn stakes(given: Option<&pb::Stakes>, preset: Preset) -> Result<Stakes, BadRequest> {
-    let given = given.ok_or_else(|| wrong("settings.stakes", "stakes with at least small_bet"))?;
+/// `path` is the field of the request that has them.
+pub(super) fn stakes(path: &str, given: Option<&pb::Stakes>, preset: Preset) -> Result<Stakes, BadRequest> {
+    let given = given.ok_or_else(|| wrong(path, "stakes with at least small_bet"))?;
+    let [of_small_bet, of_ante, of_bring_in] =
+        &["small_bet", "ante", "bring_in"].map(|field| format!("{path}.{field}"));
     // Some presets have no usual share of the small bet.
     let required = |field: &str, is_missing: bool, chips| {
         if is_missing { Err(wrong(field, "an amount, because these house rules have no usual one")) } else { chips }
     };
     let (small_bet, ante, bring_in) = (
-        chips("settings.stakes.small_bet", given.small_bet, 2),
+        chips(of_small_bet, given.small_bet, 2),
         required(
-            "settings.stakes.ante",
+            of_ante,
             given.ante.is_none() && preset.ante_divisor().is_none(),
-            given.ante.map(|ante| chips("settings.stakes.ante", ante, 0)).transpose(),
+            given.ante.map(|ante| chips(of_ante, ante, 0)).transpose(),
         ),
         required(
-            "settings.stakes.bring_in",
+            of_bring_in,
             given.bring_in == 0 && preset.bring_in_divisor().is_none(),
-            chips("settings.stakes.bring_in", given.bring_in, 0).map(|chips| Some(chips).filter(|it| !it.is_zero())),
+            chips(of_bring_in, given.bring_in, 0).map(|chips| Some(chips).filter(|it| !it.is_zero())),
         ),
     )
         .all()?;
@@ -109,10 +121,10 @@ fn stakes(given: Option<&pb::Stakes>, preset: Preset) -> Result<Stakes, BadReque
         let (field, least) = match error {
             StakesError::SmallBet(_) => {
                 let most = Chips::MAX.units() / 2;
-                return wrong("settings.stakes.small_bet", format!("from 2 to {most}"));
+                return wrong(of_small_bet, format!("from 2 to {most}"));
             }
-            StakesError::BringIn { .. } | StakesError::BringInMissing => ("settings.stakes.bring_in", 1),
-            StakesError::Ante { .. } | StakesError::AnteMissing => ("settings.stakes.ante", 0),
+            StakesError::BringIn { .. } | StakesError::BringInMissing => (of_bring_in, 1),
+            StakesError::Ante { .. } | StakesError::AnteMissing => (of_ante, 0),
         };
         wrong(field, format!("at least {least}, and less than small_bet, {small_bet}"))
     })

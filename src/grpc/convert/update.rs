@@ -6,6 +6,7 @@ use prost::Message;
 
 use super::fields::{BadRequest, wrong};
 use super::settings::settings;
+use super::tournament::no_stakes;
 use crate::dealer::SettingsUpdate;
 use crate::pb;
 
@@ -37,6 +38,20 @@ pub fn update(request: &pb::UpdateTableRequest) -> Result<SettingsUpdate, BadReq
         for path in &paths {
             replace(&mut after, &new, path);
         }
+        if after.currency != now.currency.as_str() {
+            return Err(wrong("settings.currency", "the currency that the table was created with: it never changes"));
+        }
+        if after.tournament.is_some() != now.tournament.is_some() {
+            let expected = "the same kind of table: a cash table never becomes a tournament table, nor the reverse";
+            return Err(wrong("settings.tournament", expected));
+        }
+        if now.tournament.is_some() {
+            if paths.iter().any(|path| path.split('.').next() == Some("stakes")) {
+                return Err(no_stakes());
+            }
+            // They are those of the first level, which may have changed.
+            after.stakes = None;
+        }
         settings(Some(&after))
     };
     Ok(SettingsUpdate { bytes, apply: Arc::new(apply) })
@@ -57,6 +72,14 @@ fn replace(now: &mut pb::TableSettings, new: &pb::TableSettings, path: &str) -> 
         Some(("rules", field)) => {
             return replace_rule(now.rules.get_or_insert_default(), &new.rules.unwrap_or_default(), field);
         }
+        Some(("tournament", field)) => {
+            let (now, new) = (now.tournament.get_or_insert_default(), new.tournament.clone().unwrap_or_default());
+            match field {
+                "start_time" => now.start_time = new.start_time,
+                "levels" => now.levels = new.levels,
+                _ => return false,
+            }
+        }
         Some(_) => return false,
         None => match path {
             "display_name" => now.display_name.clone_from(&new.display_name),
@@ -74,6 +97,9 @@ fn replace(now: &mut pb::TableSettings, new: &pb::TableSettings, path: &str) -> 
             "deal_after" => now.deal_after = new.deal_after,
             "spectator_delay" => now.spectator_delay = new.spectator_delay,
             "open_decks" => now.open_decks = new.open_decks,
+            "currency" => now.currency.clone_from(&new.currency),
+            "tournament" => now.tournament.clone_from(&new.tournament),
+            "sit_out_limit" => now.sit_out_limit = new.sit_out_limit,
             _ => return false,
         },
     }

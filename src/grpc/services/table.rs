@@ -28,8 +28,10 @@ impl Tables {
         to_the_end(async move { dealer.change_table(table, command, &context).await }).await
     }
 
-    async fn wallet(&self, player: &PlayerId) -> Result<Option<pb::Wallet>, DealerError> {
-        Ok(Some(convert::wallet(&wallet_after(&self.0, player).await?)))
+    /// The player's wallet in the currency of the table.
+    async fn wallet(&self, player: &PlayerId, at: &TableChanged) -> Result<Option<pb::Wallet>, DealerError> {
+        let key = player.wallet_key(&at.table.state.settings.currency);
+        Ok(Some(convert::wallet(&wallet_after(&self.0, &key).await?)))
     }
 }
 
@@ -105,7 +107,8 @@ impl TableService for Tables {
     ) -> Result<Response<pb::CloseTableResponse>, Status> {
         let (requester, request) = access::open(request)?;
         let (context, table) = (requester.context(&request.request_id), convert::table_id(&request.table_id)).all()?;
-        let closed = self.change(table, TableCommand::Close, context).await;
+        let command = if request.after_hand { TableCommand::CloseAfterHand } else { TableCommand::Close };
+        let closed = self.change(table, command, context).await;
         if let Err(DealerError::Rejected { why: Rejection::HandOpen { hand: number }, hand, .. }) = closed
             && self.0.table(table, &Viewer::Public).await.is_ok_and(|it| it.state.settings.deal_after_ms.is_some())
         {
@@ -117,19 +120,23 @@ impl TableService for Tables {
 
     async fn take_seat(&self, request: Request<pb::TakeSeatRequest>) -> Result<Response<pb::TakeSeatResponse>, Status> {
         let (requester, request) = access::open(request)?;
-        let ((context, table, player), seat, chips) = (
+        let ((context, table, player), seat, chips, name) = (
             of_seat(&request.request_id, &requester, &request.table_id, &request.player_id),
             convert::seat(request.seat),
             convert::chips("buy_in", request.buy_in, 1),
+            convert::player_name(&request.display_name),
         )
             .all()?;
-        let command = TableCommand::TakeSeat { seat, player: player.clone(), chips };
+        let command = match name {
+            Some(name) => TableCommand::TakeSeatAs { seat, player: player.clone(), chips, name },
+            None => TableCommand::TakeSeat { seat, player: player.clone(), chips },
+        };
         let taken = self.change(table, command, context).await?;
         let seat = match taken.event {
             Some(TableEvent::SeatTaken { seat, .. }) => i32::from(seat.number()),
             _ => 0,
         };
-        let (table, wallet) = (Some(convert::table(&taken.table)), self.wallet(&player).await?);
+        let (table, wallet) = (Some(convert::table(&taken.table)), self.wallet(&player, &taken).await?);
         Ok(Response::new(pb::TakeSeatResponse { table, wallet, seat }))
     }
 
@@ -142,7 +149,7 @@ impl TableService for Tables {
             .all()?;
         let added = self.change(table, TableCommand::AddChips { player: player.clone(), chips }, context).await;
         let added = added.map_err(|error| rejection::of_add_chips(error, chips))?;
-        let (table, wallet) = (Some(convert::table(&added.table)), self.wallet(&player).await?);
+        let (table, wallet) = (Some(convert::table(&added.table)), self.wallet(&player, &added).await?);
         Ok(Response::new(pb::AddChipsResponse { table, wallet }))
     }
 
@@ -152,14 +159,17 @@ impl TableService for Tables {
     ) -> Result<Response<pb::LeaveSeatResponse>, Status> {
         let (requester, request) = access::open(request)?;
         let (context, table, player) = of_seat(&request.request_id, &requester, &request.table_id, &request.player_id)?;
-        let left = self
-            .change(table, TableCommand::LeaveSeat { player: player.clone(), after_hand: request.after_hand }, context)
-            .await?;
+        let command = if request.play_on {
+            TableCommand::LeaveAfterPlay { player: player.clone() }
+        } else {
+            TableCommand::LeaveSeat { player: player.clone(), after_hand: request.after_hand }
+        };
+        let left = self.change(table, command, context).await?;
         let amount = match left.event {
             Some(TableEvent::SeatLeft { chips, .. }) => chips.units(),
             _ => 0,
         };
-        let (table, wallet) = (Some(convert::table(&left.table)), self.wallet(&player).await?);
+        let (table, wallet) = (Some(convert::table(&left.table)), self.wallet(&player, &left).await?);
         Ok(Response::new(pb::LeaveSeatResponse { table, wallet, amount }))
     }
 

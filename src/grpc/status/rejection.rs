@@ -6,7 +6,7 @@ use super::{Parts, wrong_fields};
 use crate::dealer::{DealerError, InvalidFields};
 use crate::engine::{Chips, Rejection};
 use crate::ledger::HandId;
-use crate::pb::ErrorReason;
+use crate::pb::{self, ErrorReason};
 
 /// `hand` is the hand that the refusal is about.
 pub(super) fn parts(why: &Rejection, hand: Option<HandId>) -> Parts {
@@ -29,7 +29,14 @@ pub(super) fn parts(why: &Rejection, hand: Option<HandId>) -> Parts {
         }
         Rejection::AlreadySeated { seat } => refused(ErrorReason::AlreadySeated).fact("seat", seat),
         Rejection::NotSeated => refused(ErrorReason::NotSeated),
-        Rejection::Removed => Parts::new(Code::PermissionDenied, ErrorReason::NotAllowed),
+        Rejection::Removed | Rejection::StaysInTournament => {
+            Parts::new(Code::PermissionDenied, ErrorReason::NotAllowed)
+        }
+        Rejection::TournamentPaused { until } => {
+            refused(ErrorReason::TournamentPaused).fact("resumeTime", &pb::timestamp(*until))
+        }
+        Rejection::EliminationPending { .. } => Parts::new(Code::Unavailable, ErrorReason::Conflict),
+        Rejection::SettingFixed { setting } => field(&format!("settings.{setting}"), "what the table was created with"),
         Rejection::StillDealtIn { .. } => of_hand(refused(ErrorReason::StillInHand)),
         Rejection::HandOpen { .. } => of_hand(refused(ErrorReason::HandInProgress)),
         Rejection::TooFewStacks { .. } => refused(ErrorReason::NotEnoughPlayers),
@@ -66,8 +73,8 @@ pub(in crate::grpc) fn of_add_chips(error: DealerError, amount: Chips) -> Status
 /// The refusal of `CloseTable` at a table with `deal_after`. To wait for the end of the hand does not help there.
 pub(in crate::grpc) fn of_closing_while_dealing(number: u64, hand: Option<HandId>) -> Status {
     parts(&Rejection::HandOpen { hand: number }, hand).into_status(format!(
-        "hand {number} is still open, and this table deals by itself: clear deal_after with UpdateTable, \
-         and close the table when the hand has ended"
+        "hand {number} is still open, and this table deals by itself: set after_hand, or clear deal_after with \
+         UpdateTable and close the table when the hand has ended"
     ))
 }
 

@@ -117,7 +117,13 @@ impl TableBots {
         for player in self.players {
             let (table_id, request_id) = (self.plan.table_id.clone(), self.calls.request_id());
             let player_id = (*player).to_owned();
-            let leave = pb::LeaveSeatRequest { table_id, player_id, request_id, after_hand: true };
+            let leave = pb::LeaveSeatRequest {
+                table_id,
+                player_id,
+                request_id,
+                after_hand: true,
+                ..pb::LeaveSeatRequest::default()
+            };
             passed(self.calls.send(&Request::LeaveSeat(leave)).await)?;
         }
         Ok(())
@@ -146,7 +152,14 @@ impl TableBots {
         let request = match step {
             Step::Sit(player) => {
                 let player_id = player.to_owned();
-                let sit = pb::TakeSeatRequest { table_id, player_id, request_id, buy_in: 0, seat: 0 };
+                let sit = pb::TakeSeatRequest {
+                    table_id,
+                    player_id,
+                    request_id,
+                    buy_in: 0,
+                    seat: 0,
+                    ..pb::TakeSeatRequest::default()
+                };
                 let sit = |buy_in| Request::TakeSeat(pb::TakeSeatRequest { buy_in, ..sit.clone() });
                 return passed(self.calls.buy(player, buy_in, sit).await);
             }

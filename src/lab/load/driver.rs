@@ -273,7 +273,14 @@ impl Driver {
         for seat in 1..=PLAYERS {
             self.deposit(seat);
             let (table_id, player_id, request_id) = (self.table_id.clone(), self.player(seat), self.request_id());
-            let sit = pb::TakeSeatRequest { table_id, player_id, buy_in: BUY_IN, seat, request_id };
+            let sit = pb::TakeSeatRequest {
+                table_id,
+                player_id,
+                buy_in: BUY_IN,
+                seat,
+                request_id,
+                ..pb::TakeSeatRequest::default()
+            };
             self.queue.push_back(Request::TakeSeat(sit));
         }
     }

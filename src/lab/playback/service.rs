@@ -121,7 +121,14 @@ impl Table<'_> {
         let deposit = pb::DepositRequest { player_id: player_id.clone(), amount: chips, request_id };
         self.client.wallets.deposit(deposit).await?;
         let (table_id, seat, request_id) = (self.id.clone(), i32::from(seat.number()), self.request_id());
-        let sit = pb::TakeSeatRequest { table_id, player_id, buy_in: chips, seat, request_id };
+        let sit = pb::TakeSeatRequest {
+            table_id,
+            player_id,
+            buy_in: chips,
+            seat,
+            request_id,
+            ..pb::TakeSeatRequest::default()
+        };
         self.client.tables.take_seat(sit).await?;
         Ok(())
     }

@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use super::settings::settings;
-use super::{Read, bytes_32, chips, coded, each, fault, given, key, player, seat};
+use super::{Read, bytes_32, chips, coded, currency, each, fault, given, key, name, player, seat};
 use crate::engine::{Award, Card, Chips, DealtIn, DeckBond, Event, Opening, RULES_REVISION, Seat, TimeUsed};
 use crate::pb::record as pb;
 use crate::pb::record::hand_event::Kind;
@@ -93,6 +93,7 @@ fn opening(opened: &pb::HandOpened) -> Read<Opening> {
             player: player("player_id", &dealt.player_id)?,
             stack: chips("stack", dealt.stack)?,
             card_key: key("card_key", &dealt.card_key)?,
+            name: name("display_name", &dealt.display_name)?,
         })
     };
     let time_used = |used: &pb::TimeUsed| {
@@ -109,6 +110,8 @@ fn opening(opened: &pb::HandOpened) -> Read<Opening> {
         dealt_in: each("hand_opened.dealt_in", &opened.dealt_in, dealt_in)?,
         time_used: each("hand_opened.time_used", &opened.time_used, time_used)?,
         bond: bond(opened)?,
+        currency: currency("hand_opened.currency", &opened.currency)?,
+        level: (opened.level > 0).then_some(opened.level),
     })
 }
 

@@ -12,7 +12,7 @@ use prost::Message;
 
 use super::enums::Coded;
 use super::{FORMAT, HandRecord, HandStart, Hash, Micros, Origin, TableRecord, Tip, WalletRecord, format};
-use crate::engine::{CardKey, Chips, Event, PlayerId, Seat};
+use crate::engine::{CardKey, Chips, Currency, Event, PlayerId, PlayerName, Seat};
 use crate::ledger::{Seq, TableId};
 use crate::pb::record as pb;
 
@@ -106,7 +106,7 @@ impl WalletRecord {
         decode(
             bytes,
             |message: &pb::WalletRecord| message.format,
-            |_| format::OF_WALLET,
+            format::of_wallet,
             |message| {
                 let transfer = wallet::transfer(given("transfer", message.transfer.as_ref())?)?;
                 Ok(WalletRecord {
@@ -205,6 +205,18 @@ fn seat(field: &'static str, number: i32) -> Read<Seat> {
 
 fn player(field: &'static str, text: &str) -> Read<PlayerId> {
     PlayerId::new(text).ok_or_else(|| fault(field, "1 to 64 printable ASCII characters without spaces"))
+}
+
+fn name(field: &'static str, text: &str) -> Read<Option<PlayerName>> {
+    if text.is_empty() {
+        Ok(None)
+    } else {
+        PlayerName::new(text).map(Some).ok_or_else(|| fault(field, PlayerName::EXPECTED))
+    }
+}
+
+fn currency(field: &'static str, text: &str) -> Read<Currency> {
+    Currency::new(text).ok_or_else(|| fault(field, Currency::EXPECTED))
 }
 
 fn table_id(field: &'static str, bytes: &[u8]) -> Read<TableId> {

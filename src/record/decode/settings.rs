@@ -1,7 +1,9 @@
 //! The settings of a table.
 
-use super::{Fault, Read, chips, coded, fault, given};
-use crate::engine::{Chips, Clock, HouseRules, Rake, Seat, Settings, Stakes, TableSettings};
+use std::sync::Arc;
+
+use super::{Fault, Read, chips, coded, currency, fault, given};
+use crate::engine::{Chips, Clock, HouseRules, Level, Micros, Rake, Seat, Settings, Stakes, TableSettings, Tournament};
 use crate::pb::record as pb;
 
 /// The settings in this field.
@@ -20,7 +22,19 @@ pub(super) fn table_settings(table: &pb::TableSettings) -> Read<TableSettings> {
         return_window_ms: table.return_window_ms,
         deal_after_ms: table.deal_after_ms,
         hand: settings("state.settings.hand", given("state.settings.hand", table.hand.as_ref())?)?,
+        currency: currency("state.settings.currency", &table.currency)?,
+        tournament: table.tournament.as_ref().map(tournament).transpose()?,
+        sit_out_limit_ms: table.sit_out_limit_ms,
     })
+}
+
+fn tournament(tournament: &pb::Tournament) -> Read<Arc<Tournament>> {
+    let level = |level: &pb::Level| {
+        Ok(Level { stakes: level.stakes.as_ref().map(stakes).transpose()?, length_ms: level.length_ms })
+    };
+    let levels: Read<Vec<Level>> = tournament.levels.iter().map(level).collect();
+    let valid = levels.ok().and_then(|levels| Tournament::new(Micros(tournament.start_us), levels).ok());
+    valid.map(Arc::new).ok_or_else(|| fault("state.settings.tournament.levels", "levels that R43 allows"))
 }
 
 fn read(settings: &pb::Settings) -> Read<Settings> {

@@ -1,8 +1,8 @@
 //! The events of a table, and the table after them.
 
 use super::settings::table_settings;
-use super::{Read, chips, fault, given, key, player, seat};
-use crate::engine::{Departure, Micros, Occupant, PerSeat, Seat, TableEvent, TableState};
+use super::{Read, chips, fault, given, key, name, player, seat};
+use crate::engine::{Departure, LeaveCause, Micros, Occupant, PerSeat, Seat, TableEvent, TableState};
 use crate::pb::record as pb;
 use crate::pb::record::table_event::Kind;
 
@@ -16,8 +16,8 @@ pub(super) fn event(kind: &Kind, state: &TableState) -> Read<TableEvent> {
         Kind::SettingsChanged(pb::SettingsChanged {}) => TableEvent::SettingsChanged(state.settings.clone()),
         Kind::SeatTaken(taken) => {
             let seat = seat("seat_taken.seat", taken.seat)?;
-            let player = occupant("seat_taken.seat", seat)?.player.clone();
-            TableEvent::SeatTaken { seat, player, chips: chips("seat_taken.chips", taken.chips)? }
+            let Occupant { player, name, .. } = occupant("seat_taken.seat", seat)?.clone();
+            TableEvent::SeatTaken { seat, player, name, chips: chips("seat_taken.chips", taken.chips)? }
         }
         Kind::ChipsAdded(added) => {
             let seat = seat("chips_added.seat", added.seat)?;
@@ -28,6 +28,7 @@ pub(super) fn event(kind: &Kind, state: &TableState) -> Read<TableEvent> {
             seat: seat("seat_left.seat", left.seat)?,
             player: player("seat_left.player_id", &left.player_id)?,
             chips: chips("seat_left.chips", left.chips)?,
+            cause: leave_cause(left.cause)?,
         },
         Kind::SatOut(sat) => TableEvent::SatOut { seat: seat("sat_out.seat", sat.seat)?, sitting_out: sat.sitting_out },
         Kind::FoundAbsent(found) => {
@@ -59,6 +60,24 @@ pub(super) fn event(kind: &Kind, state: &TableState) -> Read<TableEvent> {
             quiet: opened.quiet,
         },
         Kind::TableClosed(pb::TableClosed {}) => TableEvent::TableClosed,
+        Kind::LeavesAfterPlay(leaves) => {
+            TableEvent::LeavesAfterPlay { seat: seat("leaves_after_play.seat", leaves.seat)?, removed: leaves.removed }
+        }
+        Kind::RanOutOfChips(out) => TableEvent::RanOutOfChips { seat: seat("ran_out_of_chips.seat", out.seat)? },
+        Kind::ClosesAfterHand(pb::ClosesAfterHand {}) => TableEvent::ClosesAfterHand,
+    })
+}
+
+fn leave_cause(cause: Option<pb::seat_left::Cause>) -> Read<LeaveCause> {
+    use pb::seat_left::Cause;
+    Ok(match cause {
+        None => LeaveCause::Asked,
+        Some(Cause::Idle(pb::Idle {})) => LeaveCause::Idle,
+        Some(Cause::Closing(pb::Closing {})) => LeaveCause::Closed,
+        Some(Cause::Eliminated(out)) => {
+            let stack = chips("seat_left.eliminated.starting_stack", out.starting_stack)?;
+            LeaveCause::Eliminated { hand: out.hand_number, stack }
+        }
     })
 }
 
@@ -81,6 +100,10 @@ pub(super) fn state(state: &pb::TableState) -> Read<TableState> {
             disconnected: occupant.disconnected,
             reconnected_at: Micros(occupant.reconnected_at_us),
             absent_in: occupant.absent_in,
+            name: name("state.occupants.display_name", &occupant.display_name)?,
+            plays_on: occupant.plays_on,
+            sat_out_at: occupant.sat_out_at_us.map(Micros),
+            ran_out_at: occupant.ran_out_at_us.map(Micros),
         });
     }
     let departure = |left: &pb::Departure| {
@@ -95,6 +118,7 @@ pub(super) fn state(state: &pb::TableState) -> Read<TableState> {
         seats,
         departures: state.departures.iter().map(departure).collect::<Read<_>>()?,
         closed: state.closed,
+        closing: state.closing,
         created_at: Micros(state.created_at_us),
     })
 }

@@ -1,6 +1,6 @@
 //! Transfers of wallets.
 
-use super::{Read, chips, fault, given, player, seat, table_id};
+use super::{Read, chips, currency, fault, given, player, seat, table_id};
 use crate::ledger::{Seq, Transfer, TransferKind};
 use crate::pb::record as pb;
 use crate::pb::record::transfer::Kind;
@@ -11,7 +11,13 @@ pub(super) fn transfer(transfer: &pb::Transfer) -> Read<Transfer> {
         return Err(fault("transfer.chips", "at least 1"));
     }
     let kind = kind(given("transfer.kind", transfer.kind.as_ref())?)?;
-    Ok(Transfer { player: player("transfer.player_id", &transfer.player_id)?, chips: moved, kind })
+    Ok(Transfer {
+        player: player("transfer.player_id", &transfer.player_id)?,
+        chips: moved,
+        kind,
+        currency: currency("transfer.currency", &transfer.currency)?,
+        reference: (!transfer.reference.is_empty()).then(|| transfer.reference.as_str().into()),
+    })
 }
 
 fn kind(kind: &Kind) -> Read<TransferKind> {

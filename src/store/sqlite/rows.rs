@@ -59,7 +59,7 @@ impl FromRow<'_, SqliteRow> for StoredTransfer {
             (Some((table, seq)), Some(Some(seat))) => TransferKind::BuyIn { table, seq, seat },
             _ => return Err(damaged("a transfer has half of another side")),
         };
-        let transfer = Transfer { player: row.try_get("player")?, chips, kind };
+        let transfer = Transfer::of_wallet(&row.try_get("player")?, chips, kind);
         Ok(StoredTransfer { stored: StoredRecord::from_row(row)?, transfer })
     }
 }

@@ -13,7 +13,7 @@ macro_rules! rejections {
             match rejection {
                 $(Rejection::$name { .. } => stringify!($name),)+
                 // A script has no callers, so none can meet it. The service tests do.
-                Rejection::Removed => "Removed",
+                Rejection::Removed | Rejection::StaysInTournament | Rejection::TournamentPaused { .. } | Rejection::EliminationPending { .. } | Rejection::SettingFixed { .. } => "Removed",
             }
         }
     };

@@ -11,8 +11,13 @@ use razz_dealer::lab::players::{self, Bots, Dice};
 use support::world::{chips, player};
 
 fn opening(count: u64, stack: u64, rules: Preset) -> Arc<Opening> {
-    let dealt_in =
-        |seat: Seat| razz_dealer::engine::DealtIn { seat, player: player(seat), stack: chips(stack), card_key: None };
+    let dealt_in = |seat: Seat| razz_dealer::engine::DealtIn {
+        seat,
+        player: player(seat),
+        stack: chips(stack),
+        card_key: None,
+        name: None,
+    };
     let stakes = Stakes::new(chips(1), chips(2), chips(10)).expect("as R7 has it");
     Arc::new(Opening {
         number: 1,
@@ -21,6 +26,8 @@ fn opening(count: u64, stack: u64, rules: Preset) -> Arc<Opening> {
         dealt_in: Seat::all().filter(|seat| u64::from(seat.number()) <= count).map(dealt_in).collect(),
         time_used: Vec::new(),
         bond: DeckBond { origin: DeckOrigin::Scripted, root: [0; 32] },
+        currency: razz_dealer::engine::Currency::default(),
+        level: None,
     })
 }
 

@@ -122,6 +122,7 @@ pub fn opening() -> HandRecord {
         player: player(name),
         stack: chips(stack),
         card_key: key.map(CardKey::new),
+        name: None,
     };
     let opening = Opening {
         number: 7,
@@ -130,6 +131,8 @@ pub fn opening() -> HandRecord {
         dealt_in: vec![dealt_in(1, "alice", 500, Some([9; 32])), dealt_in(3, "bob", 20, None)],
         time_used: Vec::new(),
         bond: DeckBond { origin: DeckOrigin::OsEntropy, root: [0x5a; 32] },
+        currency: razz_dealer::engine::Currency::default(),
+        level: None,
     };
     let table_tip = Tip { seq: Seq(258), hash: Hash([0x11; 32]) };
     HandRecord {
@@ -170,8 +173,20 @@ pub fn departure() -> TableRecord {
     let departures = vec![left("cid", chips(20), 1_699_999_999_000_000), left("bob", chips(500), origin().at.0)];
     TableRecord {
         origin: origin(),
-        event: TableEvent::SeatLeft { seat: seat(3), player: player("bob"), chips: chips(500) },
-        state: TableState { settings, seats, departures, closed: true, created_at: Micros(1_600_000_000_000_000) },
+        event: TableEvent::SeatLeft {
+            seat: seat(3),
+            player: player("bob"),
+            chips: chips(500),
+            cause: razz_dealer::engine::LeaveCause::Asked,
+        },
+        state: TableState {
+            settings,
+            seats,
+            departures,
+            closed: true,
+            closing: false,
+            created_at: Micros(1_600_000_000_000_000),
+        },
     }
 }
 
@@ -180,7 +195,7 @@ pub fn buy_in() -> WalletRecord {
     let trace = "00-0af7-b7ad-01".into();
     WalletRecord {
         origin: Origin { at: Micros(-5), actor: "dealer".into(), trace, ..origin() },
-        transfer: Transfer { player: player("lucja-7"), chips: chips(500), kind },
+        transfer: Transfer::of_wallet(&player("lucja-7"), chips(500), kind),
         balance: razz_dealer::engine::Chips::MAX,
     }
 }

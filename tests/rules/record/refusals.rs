@@ -85,7 +85,7 @@ fn a_field_of_a_hand_out_of_its_range_is_named() {
     let dealt = |seat, position, card| event(Kind::CardDealt(pb::CardDealt { seat, position, card }));
     let raised = |to| event(Kind::Raised(pb::Wager { seat: 2, to, all_in: false }));
     let shown = pb::HandShown { seat: 2, cards: vec![pb::ShownCard { position: 0, card: None }] };
-    let unnamed = pb::DealtIn { seat: 1, player_id: "a\nb".to_owned(), stack: 1, card_key: Vec::new() };
+    let unnamed = pb::DealtIn { seat: 1, player_id: "a\nb".to_owned(), stack: 1, ..pb::DealtIn::default() };
     all_contain(&[
         (action(|message| message.origin = None), "origin must be set"),
         (
@@ -141,7 +141,9 @@ fn the_start_of_a_hand_is_in_its_first_record() {
 fn a_field_of_a_table_out_of_its_range_is_named() {
     use table_event::Kind::{ChipsAdded, SeatLeft, SeatTaken};
     let occupied = "must be a seat that is occupied in the state";
-    let left = |player_id: &str| SeatLeft(pb::SeatLeft { seat: 3, player_id: player_id.to_owned(), chips: 1 });
+    let left = |player_id: &str| {
+        SeatLeft(pb::SeatLeft { seat: 3, player_id: player_id.to_owned(), chips: 1, ..pb::SeatLeft::default() })
+    };
     let second = |seat| {
         occupants(|all| {
             let another = pb::Occupant { seat, ..all[0].clone() };

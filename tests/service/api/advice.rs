@@ -20,7 +20,11 @@ async fn a_table_that_deals_by_itself_is_closed_in_two_steps() {
     let deal_after = Some(prost_types::Duration::default());
     let mut s = three_at(pb::TableSettings { deal_after, ..settings(pb::RulesPreset::Pokerstars) }).await;
     let hand = s.deal().await;
-    let close = pb::CloseTableRequest { table_id: TABLE.to_owned(), request_id: "close".to_owned() };
+    let close = pb::CloseTableRequest {
+        table_id: TABLE.to_owned(),
+        request_id: "close".to_owned(),
+        ..pb::CloseTableRequest::default()
+    };
     let refused = s.client.tables.close_table(close.clone()).await.expect_err("a hand is open");
     assert_eq!(reason(&refused), "HAND_IN_PROGRESS");
     assert!(refused.message().contains("clear deal_after with UpdateTable"), "{refused:?}");

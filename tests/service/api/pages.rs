@@ -51,7 +51,8 @@ async fn the_filters_of_the_lobby() {
         let sit = pb::TakeSeatRequest { table_id: ids[1].clone(), ..take_seat(number, 50) };
         s.client.tables.take_seat(sit).await.expect("a seat");
     }
-    let close = pb::CloseTableRequest { table_id: ids[2].clone(), request_id: fresh() };
+    let close =
+        pb::CloseTableRequest { table_id: ids[2].clone(), request_id: fresh(), ..pb::CloseTableRequest::default() };
     s.client.tables.close_table(close).await.expect("closed");
     let list = pb::ListTablesRequest::default;
     let rows: [(pb::ListTablesRequest, &[&str]); 7] = [

@@ -112,7 +112,14 @@ impl Guarded {
             let deposit = pb::DepositRequest { player_id, amount: 1000, request_id };
             platform.wallets.deposit(deposit).await.expect("chips");
             let (player_id, request_id, table_id) = (player.to_owned(), player.to_owned(), TABLE.to_owned());
-            let seat = pb::TakeSeatRequest { table_id, player_id, buy_in: 500, seat: 0, request_id };
+            let seat = pb::TakeSeatRequest {
+                table_id,
+                player_id,
+                buy_in: 500,
+                seat: 0,
+                request_id,
+                ..pb::TakeSeatRequest::default()
+            };
             platform.tables.take_seat(seat).await.expect("a seat");
         }
         let deal = pb::DealRequest { table_id: TABLE.to_owned(), hand_number: 1, request_id: "deal".to_owned() };

@@ -31,7 +31,7 @@ async fn moved(store: &dyn Store) -> Vec<(TransfersOf, Vec<Transfer>)> {
     later(store, &mut first, |model| model.leave(1, "leave")).await;
     later(store, &mut first, |model| model.withdraw(1, "withdraw", 4)).await;
 
-    let of = |player, units, kind| Transfer { player, chips: chips(units), kind };
+    let of = |player, units, kind| Transfer::of_wallet(&player, chips(units), kind);
     let of_player = |units, kind| of(player.clone(), units, kind);
     let (table, other) = (first.id, second.id);
     // The first record has created the table.

@@ -107,7 +107,15 @@ async fn who_leaves_after_the_hand_is_folded_and_gone_when_it_is_over() {
         fold(&mut room).await;
         room.wait(0).await;
         let (seat, left) = (Seat::new(second).expect("a seat"), razz_dealer::engine::Chips::new(999).expect("chips"));
-        assert_eq!(room.done_by_dealer(), [TableEvent::SeatLeft { seat, player: player(second), chips: left }]);
+        assert_eq!(
+            room.done_by_dealer(),
+            [TableEvent::SeatLeft {
+                seat,
+                player: player(second),
+                chips: left,
+                cause: razz_dealer::engine::LeaveCause::Asked
+            }]
+        );
         assert_eq!(room.wallet(second), 999, "all but the ante");
         assert_eq!(room.deal().await.view.seats.len(), 2, "{first} and {third} play on");
     }

@@ -88,7 +88,7 @@ impl Books {
                 What::Hand { table, seed, calls } => books.play(table_id(*table), *seed, *calls, &origin),
                 What::Deposit(player, amount) => {
                     let kind = if *amount > 0 { TransferKind::Deposit } else { TransferKind::Withdrawal };
-                    books.pay(Transfer { player: player.clone(), chips: chips(amount.abs()), kind }, &origin)
+                    books.pay(Transfer::of_wallet(player, chips(amount.abs()), kind), &origin)
                 }
             }?;
         }

@@ -89,7 +89,14 @@ impl Demo {
             let deposit = pb::DepositRequest { player_id: player_id.clone(), amount: DEPOSIT, request_id };
             self.client.wallets.deposit(deposit).await?;
             let (table_id, request_id) = (TABLE.to_owned(), self.request_id());
-            let sit = pb::TakeSeatRequest { table_id, player_id, buy_in: chips, seat, request_id };
+            let sit = pb::TakeSeatRequest {
+                table_id,
+                player_id,
+                buy_in: chips,
+                seat,
+                request_id,
+                ..pb::TakeSeatRequest::default()
+            };
             self.client.tables.take_seat(sit).await?;
             say!("  Seat {seat}: {name} sits down with {chips}.");
         }

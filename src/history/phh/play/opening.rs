@@ -27,7 +27,13 @@ pub(super) fn of(parsed: &ParsedHand, preset: Preset) -> Result<Arc<Opening>, St
     let mut dealt_in = Vec::with_capacity(hand.players.len());
     for (number, player) in (1..).zip(&hand.players) {
         let id = PlayerId::new(&format!("p{number}")).ok_or("a player has no valid id")?;
-        dealt_in.push(DealtIn { seat: player.seat, player: id, stack: chips(player.stack, unit)?, card_key: None });
+        dealt_in.push(DealtIn {
+            seat: player.seat,
+            player: id,
+            stack: chips(player.stack, unit)?,
+            card_key: None,
+            name: None,
+        });
     }
     dealt_in.sort_by_key(|dealt| dealt.seat);
     Ok(Arc::new(Opening {
@@ -37,6 +43,8 @@ pub(super) fn of(parsed: &ParsedHand, preset: Preset) -> Result<Arc<Opening>, St
         dealt_in,
         time_used: Vec::new(),
         bond: DeckBond { origin: DeckOrigin::Scripted, root: [0; 32] },
+        currency: crate::engine::Currency::default(),
+        level: None,
     }))
 }
 

@@ -115,6 +115,6 @@ impl TransferRow {
                 }
             }
         };
-        Ok(Transfer { player: player(&self.player)?, chips: chips(self.amount.abs())?, kind })
+        Ok(Transfer::of_wallet(&player(&self.player)?, chips(self.amount.abs())?, kind))
     }
 }

@@ -316,7 +316,11 @@ async fn bots_say_why_they_cannot_play() {
     while sixes.shown(&mut client, "").await.expect("the table").players.len() < 8 {
         tokio::time::sleep(Duration::from_millis(20)).await;
     }
-    let close = pb::CloseTableRequest { table_id: sixes.id.clone(), request_id: "close".to_owned() };
+    let close = pb::CloseTableRequest {
+        table_id: sixes.id.clone(),
+        request_id: "close".to_owned(),
+        ..pb::CloseTableRequest::default()
+    };
     client.tables.close_table(close).await.expect("closed");
     let ended = bots.ended(Duration::from_secs(20));
     assert!(

@@ -35,6 +35,7 @@ fn leave(table: &Sixes, seat: u8, id: &str) -> pb::LeaveSeatRequest {
         player_id: table.player(seat),
         request_id: id.to_owned(),
         after_hand: false,
+        ..pb::LeaveSeatRequest::default()
     }
 }
 
@@ -107,6 +108,7 @@ async fn no_refusal_comes_from_old_memory() {
         player_id: table.player(player),
         buy_in: 5,
         request_id: id.to_owned(),
+        ..pb::TakeSeatRequest::default()
     };
     behind.tables.take_seat(sit(6, 5, "sit-5")).await.expect("the seat is free");
     refused(ahead.tables.take_seat(sit(6, 6, "sit-6")).await, "SEAT_TAKEN");

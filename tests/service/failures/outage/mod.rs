@@ -298,6 +298,7 @@ async fn a_statement_that_takes_too_long_does_nothing() {
         player_id: scene.table.player(1),
         request_id: "leave".to_owned(),
         after_hand: false,
+        ..pb::LeaveSeatRequest::default()
     };
     void(&mut scene.client, &scene.table).await;
     scene.client.tables.leave_seat(leave).await.expect("left");
@@ -312,6 +313,7 @@ async fn a_statement_that_takes_too_long_does_nothing() {
         player_id: scene.table.player(1),
         buy_in: 50,
         request_id: "sit".to_owned(),
+        ..pb::TakeSeatRequest::default()
     });
     scene.fails(&sit, "DATABASE_UNAVAILABLE").await;
     assert_eq!(scene.records().await, before);

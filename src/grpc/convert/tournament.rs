@@ -1,0 +1,77 @@
+//! The settings of a tournament table: its schedule, and what it cannot have (R43, R45).
+
+use std::sync::Arc;
+
+use super::fields::{All, BadRequest, wrong};
+use super::settings::{duration, stakes};
+use crate::engine::{Level, Micros, Preset, Stakes, Tournament, TournamentError};
+use crate::pb;
+
+const LEVELS: &str = "settings.tournament.levels";
+/// The end of the year 9999, in seconds since 1970.
+const LAST_SECOND: i64 = 253_402_300_799;
+
+/// What a table is played for: its stakes, and the schedule that replaces them at a tournament table.
+pub(super) fn game(given: &pb::TableSettings, preset: Preset) -> Result<(Stakes, Option<Arc<Tournament>>), BadRequest> {
+    let Some(schedule) = &given.tournament else {
+        return Ok((stakes("settings.stakes", given.stakes.as_ref(), preset)?, None));
+    };
+    let (tournament, ()) = (tournament(schedule, preset), fits_tournament(given)).all()?;
+    let first = tournament.first_stakes();
+    // Answers have these stakes, so the settings of one table can be used for the next.
+    if given.stakes.is_some() && stakes("settings.stakes", given.stakes.as_ref(), preset).ok() != Some(first) {
+        return Err(no_stakes());
+    }
+    Ok((first, Some(Arc::new(tournament))))
+}
+
+pub(super) fn no_stakes() -> BadRequest {
+    wrong("settings.stakes", "nothing at a tournament table: its stakes are those of tournament.levels")
+}
+
+fn fits_tournament(given: &pb::TableSettings) -> Result<(), BadRequest> {
+    let is_set = |time: Option<prost_types::Duration>| time.is_some_and(|time| (time.seconds, time.nanos) != (0, 0));
+    let nothing = "nothing at a tournament table";
+    let checks = [
+        ("currency", given.currency.is_empty(), "a currency for the chips of this tournament, such as \"cup-17\""),
+        ("time_to_act", !is_set(given.time_to_act), "a time: a tournament table cannot wait for ever"),
+        ("rake", given.rake.as_ref().is_some_and(|rake| !rake.none), "{none: true} at a tournament table (R45)"),
+        // Answers have a minimum of 1.
+        ("min_buy_in", given.min_buy_in > 1, nothing),
+        ("max_buy_in", given.max_buy_in > 0, nothing),
+        ("return_window", is_set(given.return_window), nothing),
+        ("sit_out_limit", is_set(given.sit_out_limit), nothing),
+    ];
+    let failed = checks.into_iter().filter(|(_, is_wrong, _)| *is_wrong);
+    let fields: Vec<_> =
+        failed.map(|(field, _, expected)| (format!("settings.{field}"), expected.to_owned())).collect();
+    if fields.is_empty() { Ok(()) } else { Err(BadRequest { fields }) }
+}
+
+fn tournament(given: &pb::Tournament, preset: Preset) -> Result<Tournament, BadRequest> {
+    // Only the first level that is wrong is named. A long answer would not fit into the headers of an error.
+    let levels = given.levels.iter().take(Tournament::MAX_LEVELS + 1).enumerate();
+    let levels = levels.map(|(index, given)| level(&format!("{LEVELS}[{index}]"), given, preset)).collect();
+    let (start, levels): (Micros, Vec<Level>) = (start(given.start_time), levels).all()?;
+    Tournament::new(start, levels).map_err(|error| {
+        let field = match error {
+            TournamentError::Count => LEVELS.to_owned(),
+            TournamentError::NoLength(index) => format!("{LEVELS}[{index}].duration"),
+            TournamentError::NoAnte(index) => format!("{LEVELS}[{index}].stakes.ante"),
+            TournamentError::EndsInBreak(index) => format!("{LEVELS}[{index}].stakes"),
+        };
+        wrong(&field, error.to_string())
+    })
+}
+
+fn level(field: &str, given: &pb::Level, preset: Preset) -> Result<Level, BadRequest> {
+    let stakes = given.stakes.as_ref().map(|given| stakes(&format!("{field}.stakes"), Some(given), preset)).transpose();
+    let (stakes, length_ms) = (stakes, duration(&format!("{field}.duration"), given.duration)).all()?;
+    Ok(Level { stakes, length_ms })
+}
+
+fn start(given: Option<prost_types::Timestamp>) -> Result<Micros, BadRequest> {
+    let valid = given.filter(|at| (1..=LAST_SECOND).contains(&at.seconds) && (0..1_000_000_000).contains(&at.nanos));
+    let at = valid.ok_or_else(|| wrong("settings.tournament.start_time", "a time between the years 1970 and 9999"))?;
+    Ok(Micros(at.seconds * 1_000_000 + i64::from(at.nanos / 1000)))
+}
