@@ -59,6 +59,8 @@ def describe(file: Evidence, hand: Hand, play: Play) -> list[str]:
         lines.append("The hand was voided, and paid nothing.")
     else:
         lines += [f"Seat {seat} won {play.won_by(seat)}." for seat in play.live if play.won_by(seat)]
+    if hand.opened.currency:
+        lines.append(f"The chips are in the currency {hand.opened.currency.decode()}.")
     viewer = hand.dealt_in(file.player_id)
     if file.sealed_cards and viewer and len(play.cards_of(viewer.seat)) < len(play.positions_of(viewer.seat)):
         lines.append("Not checked: the sealed cards. They need their secret key (--card-key) and their paths.")

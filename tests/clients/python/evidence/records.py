@@ -9,7 +9,11 @@ from verify_proof import CARDS, Refused, Unreadable, check, sha256
 from .protobuf import Malformed, Message, decode, encode, validate
 from .schema import ANY_RECORD, HAND_RECORD
 
-NEWEST_FORMAT = 3
+NEWEST_FORMAT = 4
+
+# Characters that a display name must not have, and those of which it must not consist alone.
+CONTROL = re.compile(r"[\x00-\x1f\x7f-\x9f\u2028-\u202e\u2066-\u2069]")
+INVISIBLE = re.compile(r"[\s\xad\u061c\u115f\u1160\u200b-\u200f\u2060-\u2064\u2800\u3164\ufe00-\ufe0f\ufeff\uffa0]+")
 
 
 class Event(NamedTuple):
@@ -82,12 +86,24 @@ def is_ascending(numbers: list[int]) -> bool:
     return numbers == sorted(set(numbers))
 
 
+def is_name_or_empty(text: str) -> bool:
+    return len(text) <= 40 and text == text.strip() and not CONTROL.search(text) and not INVISIBLE.fullmatch(text)
+
+
+def oldest_format_of(opened: Message) -> int:
+    if opened.currency or opened.level or any(one.display_name for one in opened.dealt_in):
+        return 4
+    return 2 if opened.rules_revision == 2 else 1
+
+
 def validate_opening(opened: Message) -> None:
     stakes, rake = opened.settings.stakes, opened.settings.rules.rake
     seats = [one.seat for one in opened.dealt_in]
     faults = {
         "it does not deal in 2 to 8 seats in order": len(seats) < 2 or not is_ascending(seats),
         "a player's id is not printable": any(not re.fullmatch(b"[!-~]+", one.player_id) for one in opened.dealt_in),
+        "a display name is not valid": not all(is_name_or_empty(one.display_name.decode()) for one in opened.dealt_in),
+        "the currency is not valid": not re.fullmatch(b"[a-z0-9_-]*", opened.currency),
         "the stakes are not valid (R7)": not 0 < stakes.bring_in < stakes.small_bet or stakes.ante >= stakes.small_bet,
         "the rake is not 1 to its step": rake and not 1 <= rake.amount <= rake.step,
         "the caps of the rake are not in order": rake and not is_ascending([cap.players for cap in rake.caps]),
@@ -103,7 +119,7 @@ def read_record(seq: int, stored: bytes) -> Message:
     openings = [body for kind, body in events_of(record) if kind == "hand_opened"]
     for opened in openings:
         validate_opening(opened)
-    oldest_format = 2 if any(opened.rules_revision == 2 for opened in openings) else 1
+    oldest_format = max(map(oldest_format_of, openings), default=1)
     script = record.deck and record.deck.script
     faults = {
         "it is not in the canonical encoding": encode(HAND_RECORD, record) != stored,

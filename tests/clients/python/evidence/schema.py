@@ -56,6 +56,7 @@ DEALT_IN: Schema = OF_SEAT | {
     2: Field("player_id", Bytes(range(1, 65), is_text=True)),
     3: Field("stack", Number(range(1, 10**15 + 1))),
     4: Field("card_key", HASH_OR_EMPTY),
+    5: Field("display_name", TEXT),
 }
 HAND_OPENED: Schema = {
     1: Field("number", Number(range(1, 2**64))),
@@ -65,6 +66,8 @@ HAND_OPENED: Schema = {
     5: Field("deck_origin", ENUM_OF_2),
     6: Field("root", HASH),
     7: Field("time_used", OF_SEAT | {2: Field("bank_ms", UINT32), 3: Field("missed_turns", UINT32)}, REPEATED),
+    8: Field("currency", Bytes(range(41), is_text=True)),
+    9: Field("level", UINT32),
 }
 POT_AWARDED: Schema = {
     1: Field("pot", Number(range(8))),
@@ -115,7 +118,7 @@ HAND_START: Schema = {
     4: Field("previous_hand_hash", HASH_OR_EMPTY),
 }
 # What every format of a record has.
-ANY_RECORD: Schema = {1: Field("format", Number(range(1, 3)))}
+ANY_RECORD: Schema = {1: Field("format", Number(range(1, 5)))}
 HAND_RECORD: Schema = ANY_RECORD | {
     2: Field("origin", ORIGIN, REQUIRED),
     3: Field("events", HAND_EVENT, REPEATED),
