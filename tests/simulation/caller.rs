@@ -5,15 +5,16 @@ use std::rc::Rc;
 
 use razz_dealer::dealer::{DealerError, HandAnswer, RequestContext, RequestId, TableRequest};
 use razz_dealer::engine::{
-    Chips, Clock, PlayerId, Preset, Rake, Rejection, Seat, Settings, Stakes, Status, TableCommand, Viewer,
+    Chips, Micros, PlayerId, PlayerName, Rejection, Seat, Status, TableCommand, TableSettings, Viewer,
 };
 use razz_dealer::lab::players::Dice;
 use razz_dealer::ledger::TableId;
 use razz_dealer::store::RequestKey;
 
 use crate::fleet::{Fleet, may_pass};
+use crate::tables::{Kind, chips, schedule};
 
-/// What a platform asks for.
+/// What a platform asks for. A deposit or withdrawal names the key of its wallet.
 #[derive(Clone, Debug)]
 enum Step {
     Hand(TableRequest),
@@ -28,7 +29,7 @@ type Answer = Result<Option<HandAnswer>, DealerError>;
 pub struct Caller {
     fleet: Rc<Fleet>,
     table: TableId,
-    settings: Settings,
+    pub settings: TableSettings,
     players: Vec<(Seat, PlayerId)>,
     dice: Dice,
     hand: Option<HandAnswer>,
@@ -39,44 +40,21 @@ pub struct Caller {
     pub deposited: i64,
 }
 
-fn chips(units: u64) -> Chips {
-    Chips::new(i64::try_from(units).expect("few chips")).expect("chips")
-}
-
 fn context(id: &str) -> RequestContext {
     let request_id = RequestId::new(id).expect("an id");
     RequestContext { request_id, actor: "platform".to_owned(), caller: String::new(), trace: String::new(), hand: None }
 }
 
-fn settings(dice: &mut Dice) -> Settings {
-    let preset = dice.pick(&[Preset::Pokerstars, Preset::FullTilt, Preset::Club, Preset::Wsop, Preset::Romanian]);
-    let mut rules = preset.expect("a preset").rules();
-    rules.rake = Rake::new(Chips::ONE, chips(20), [None; 7], true).ok();
-    Settings {
-        stakes: Stakes::new(chips(1), chips(2), chips(10)).expect("stakes"),
-        rules,
-        settle_after_ms: if dice.chance(70) { 0 } else { 5 },
-        open_decks: dice.chance(20),
-        // A turn takes a few milliseconds, so some players are late.
-        clock: if dice.chance(50) {
-            Clock::default()
-        } else {
-            Clock { time_to_act_ms: 5, time_bank_ms: 20, reconnect_ms: 2 }
-        },
-        spectator_delay_ms: 0,
-    }
-}
-
 impl Caller {
-    pub fn new(fleet: &Rc<Fleet>, seed: u64, number: u8) -> Caller {
+    pub fn new(fleet: &Rc<Fleet>, seed: u64, number: u8, kind: Kind) -> Caller {
         let mut dice = Dice::new(seed, 10 + u64::from(number));
         let count = 2 + dice.below(7);
-        let player = |seat: Seat| PlayerId::new(&format!("t{number}p{seat}")).expect("an id");
-        let players = Seat::all().take(usize::try_from(count).expect("few")).map(|seat| (seat, player(seat)));
+        let now = Micros(fleet.store.data().clock);
+        let players = Seat::all().take(usize::try_from(count).expect("few")).map(|seat| (seat, kind.player(seat)));
         Caller {
             fleet: Rc::clone(fleet),
             table: TableId([number; 16]),
-            settings: settings(&mut dice),
+            settings: kind.settings(&mut dice, now),
             players: players.collect(),
             dice,
             hand: None,
@@ -90,9 +68,9 @@ impl Caller {
     pub async fn play(&mut self, records: u64) {
         self.create().await;
         for (seat, player) in self.players.clone() {
-            self.carry_out(Step::Deposit(player.clone(), chips(1_000))).await.expect("a deposit");
+            self.carry_out(Step::Deposit(self.wallet(&player), chips(1_000))).await.expect("a deposit");
             let chips = chips(100 + 50 * u64::from(seat.number()));
-            let sit = TableCommand::TakeSeat { seat: Some(seat), player, chips };
+            let sit = self.take_seat(Some(seat), player, chips);
             self.carry_out(Step::Table(sit)).await.expect("a free seat");
         }
         while self.fleet.store.data().records < records {
@@ -103,15 +81,45 @@ impl Caller {
                 _ => self.go_on().await,
             }
         }
+        if self.dice.chance(50) {
+            self.close().await;
+        }
+    }
+
+    /// Has the table close after the hand, and plays that hand to its end.
+    async fn close(&mut self) {
+        self.carry_out(Step::Table(TableCommand::CloseAfterHand)).await.expect("an open table");
+        self.look().await;
+        while self.hand.as_ref().is_some_and(|hand| matches!(hand.view.status, Status::Playing | Status::PlayedOut)) {
+            self.go_on().await;
+        }
+    }
+
+    fn wallet(&self, player: &PlayerId) -> PlayerId {
+        player.wallet_key(&self.settings.currency)
+    }
+
+    /// Some players give a name, and all of them the same.
+    fn take_seat(&mut self, seat: Option<Seat>, player: PlayerId, chips: Chips) -> TableCommand {
+        match PlayerName::new("Jürgen").filter(|_| self.dice.chance(30)) {
+            Some(name) => TableCommand::TakeSeatAs { seat, player, chips, name },
+            None => TableCommand::TakeSeat { seat, player, chips },
+        }
+    }
+
+    /// Begins the levels anew.
+    fn reschedule(&self) -> Step {
+        let tournament = Some(schedule(Micros(self.fleet.store.data().clock)));
+        Step::Table(TableCommand::ChangeSettings(TableSettings { tournament, ..self.settings.clone() }))
     }
 
     async fn create(&mut self) {
         let context = context("create");
         loop {
-            let (table, settings, context) = (self.table, self.settings, context.clone());
+            let (table, settings, context) = (self.table, self.settings.clone(), context.clone());
             let number = self.dice.below(8);
             let ask = async |dealer: std::sync::Arc<razz_dealer::dealer::Dealer>| {
-                dealer.create_table(table, settings.into(), &context).await
+                dealer.create_table(table, settings, &context).await
             };
             match self.fleet.ask(number, ask).await {
                 Some(Ok(_)) => return,
@@ -123,7 +131,7 @@ impl Caller {
 
     fn next_id(&mut self) -> String {
         self.requests += 1;
-        format!("{}-{}", self.table.0[0], self.requests)
+        self.requests.to_string()
     }
 
     /// The next thing that the table needs.
@@ -144,7 +152,13 @@ impl Caller {
         match self.carry_out(Step::Hand(step)).await {
             Ok(_) => {}
             Err(DealerError::Rejected { why: Rejection::TooFewStacks { .. }, .. }) => self.refill().await,
-            // The dealer has acted for a player whose time was up.
+            // The clock was set back by an hour.
+            Err(DealerError::Rejected { why: Rejection::TournamentPaused { until }, .. })
+                if until.0 > self.fleet.store.data().clock + 1_000_000 =>
+            {
+                self.carry_out(self.reschedule()).await.expect("new levels");
+            }
+            // The dealer has acted for a player whose time was up, or a tournament has a break.
             Err(DealerError::HandChanged { .. } | DealerError::Rejected { .. }) if self.is_timed() => self.look().await,
             Err(error) => panic!("table {}: {error:?}", self.table),
         }
@@ -152,7 +166,7 @@ impl Caller {
 
     /// Whether the dealer acts for players at this table. At the others, nobody leaves during a hand.
     fn is_timed(&self) -> bool {
-        self.settings.clock.is_on()
+        self.settings.hand.clock.is_on()
     }
 
     /// Looks at the table until a dealer answers.
@@ -190,16 +204,21 @@ impl Caller {
     /// Gives every player a seat and chips again.
     async fn refill(&mut self) {
         for (_, player) in self.players.clone() {
-            self.carry_out(Step::Deposit(player.clone(), chips(200))).await.expect("a deposit");
+            self.carry_out(Step::Deposit(self.wallet(&player), chips(200))).await.expect("a deposit");
             let add = TableCommand::AddChips { player: player.clone(), chips: chips(200) };
             if let Err(DealerError::Rejected { why: Rejection::NotSeated, .. }) = self.carry_out(Step::Table(add)).await
             {
-                let sit = TableCommand::TakeSeat { seat: None, player: player.clone(), chips: chips(200) };
+                if self.settings.tournament.is_some() {
+                    // The dealer may not have recorded the elimination yet.
+                    let leave = TableCommand::LeaveSeat { player: player.clone(), after_hand: false };
+                    let _ = self.carry_out(Step::Table(leave)).await;
+                }
+                let sit = self.take_seat(None, player.clone(), chips(200));
                 self.carry_out(Step::Table(sit)).await.expect("a free seat");
             }
             let play = TableCommand::SetSittingOut { player, sitting_out: false };
             let plays = self.carry_out(Step::Table(play)).await;
-            // A player who wanted to leave after the hand may be gone by now.
+            // A player who was leaving, idle or eliminated may be gone by now.
             assert!(matches!(plays, Ok(_) | Err(DealerError::Rejected { why: Rejection::NotSeated, .. })), "{plays:?}");
         }
     }
@@ -210,9 +229,9 @@ impl Caller {
         let (seat, player) =
             self.players[usize::try_from(self.dice.below(self.players.len() as u64)).expect("few")].clone();
         let amount = chips(1 + self.dice.below(300));
-        let step = match self.dice.below(10) {
-            0 => Step::Deposit(player, amount),
-            1 => Step::Withdraw(player, amount),
+        let step = match self.dice.below(12) {
+            0 => Step::Deposit(self.wallet(&player), amount),
+            1 => Step::Withdraw(self.wallet(&player), amount),
             2 | 3 => Step::Table(TableCommand::AddChips { player, chips: amount }),
             4 => Step::Table(TableCommand::LeaveSeat { player, after_hand: self.is_timed() }),
             5 => Step::Table(TableCommand::TakeSeat {
@@ -223,6 +242,8 @@ impl Caller {
             6 => Step::Table(TableCommand::CollectRake),
             7 => Step::Table(TableCommand::SetSittingOut { player, sitting_out: self.dice.chance(30) }),
             8 => Step::Table(TableCommand::SetConnected { player, connected: self.dice.chance(50) }),
+            9 if self.is_timed() => Step::Table(TableCommand::LeaveAfterPlay { player }),
+            10 if self.settings.tournament.is_some() => self.reschedule(),
             _ => Step::Hand(TableRequest::Void { hand: latest.max(1), reason: "a test".into() }),
         };
         match self.carry_out(step).await {

@@ -166,6 +166,16 @@ impl Fleet {
         tokio::select! { biased; () = signed => {}, () = steps => {} }
     }
 
+    /// All dealers are gone. A new one finds what they have left undone at the tables, and nothing fails any more.
+    pub async fn take_over(&self) {
+        let world = World::scripted(0, 1, Dice::new(self.seed, 99).below(u64::MAX));
+        let store = Arc::clone(&self.store);
+        let dealer = Dealer::new(store, world, SealingKey::new([1; 32]), Decks::OsEntropy);
+        self.store.data().clock += 3_000_000;
+        dealer.take_over_tables().await.expect("a search");
+        while dealer.do_due().await > 0 {}
+    }
+
     /// Settles the hands that nobody settles, through one of the dealers.
     pub async fn settle(&self, number: u64) {
         let settled = self.ask(number, async |dealer| dealer.settle_overdue(&mut IdleHands::default()).await).await;

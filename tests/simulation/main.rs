@@ -1,7 +1,8 @@
 //! A simulation of several dealers over one store. A seed decides who runs next and what goes wrong: a call is refused,
 //! an answer is lost after the commit, a read is answered late, a dealer is killed, the database restarts, its clock
-//! jumps, a request is repeated. After each step, no chip is made or lost (promise 2). Each acknowledged request is
-//! carried out exactly once. At the end, an audit finds nothing wrong, and the signed log is whole (promise 5).
+//! jumps, a request is repeated. After each step, the chips of each currency add up (promise 2). Each acknowledged
+//! request is carried out exactly once. At the end, an audit finds nothing wrong, the signed log is whole (promise 5),
+//! and the tournament table has kept R42 to R45.
 //!
 //! `RAZZ_SIMULATION_SEED` is the first seed. `RAZZ_SIMULATION_ACTIONS` says how many records the dealers make in all
 //! runs together: with 1, there is one run.
@@ -12,9 +13,13 @@ mod fleet;
 mod log;
 mod memory;
 mod scheduler;
+mod seats;
+mod tables;
 mod toggles;
 
+use std::collections::{BTreeMap, BTreeSet};
 use std::rc::Rc;
+use std::sync::Mutex;
 use std::sync::atomic::{AtomicU64, Ordering};
 
 use razz_dealer::audit;
@@ -24,6 +29,7 @@ use tokio::task::{JoinSet, LocalSet};
 
 use caller::Caller;
 use fleet::{Fleet, STEP};
+use tables::TABLES;
 
 /// How many records a run makes. Then the next one begins, with the next seed.
 const RUN: u64 = 20_000;
@@ -34,8 +40,6 @@ const ACTIONS: u64 = 250_000;
 /// The steps between two turns of the log.
 const LOG_STEPS: u64 = 400;
 
-const TABLES: u8 = 4;
-
 /// How often nobody may have anything to do before the simulation is stuck.
 const PATIENCE: u32 = 10_000;
 
@@ -44,8 +48,8 @@ fn number(name: &str) -> Option<u64> {
     Some(text.parse().unwrap_or_else(|_| panic!("{name} is {text:?}, and must be a number")))
 }
 
-/// Plays one run. Returns how many records there are, and a hash over all of them.
-fn run(seed: u64, records: u64) -> (u64, Hash) {
+/// Plays one run. Returns how many records there are, a hash over all of them, and the rare cases in them.
+fn run(seed: u64, records: u64) -> (u64, Hash, BTreeSet<&'static str>) {
     // With real timers, a slow machine would take another way through the run.
     let runtime =
         tokio::runtime::Builder::new_current_thread().enable_time().start_paused(true).build().expect("a runtime");
@@ -55,11 +59,11 @@ fn run(seed: u64, records: u64) -> (u64, Hash) {
         let fleet = Rc::new(Fleet::new(seed, dealers));
         fleet.sign_log().await;
         let mut callers = JoinSet::new();
-        for table in 1..=TABLES {
-            let mut caller = Caller::new(&fleet, seed, table);
+        for (table, kind) in (1..).zip(TABLES) {
+            let mut caller = Caller::new(&fleet, seed, table, kind);
             callers.spawn_local(async move {
                 caller.play(records).await;
-                caller.deposited
+                (caller.settings.currency, caller.deposited)
             });
         }
         let mut clocks = JoinSet::new();
@@ -72,12 +76,13 @@ fn run(seed: u64, records: u64) -> (u64, Hash) {
             let fleet = Rc::clone(&fleet);
             clocks.spawn_local(async move { fleet.keep_log(number).await });
         }
-        let (mut deposited, mut idle, mut steps) = (0, 0, 0_u64);
+        let (mut deposited, mut idle, mut steps) = (BTreeMap::new(), 0, 0_u64);
         while !callers.is_empty() {
             // Everybody who can goes on, until they wait for the store.
             tokio::time::advance(STEP).await;
             while let Some(ended) = callers.try_join_next() {
-                deposited += ended.unwrap_or_else(|error| std::panic::resume_unwind(error.into_panic()));
+                let (currency, chips) = ended.unwrap_or_else(|error| std::panic::resume_unwind(error.into_panic()));
+                *deposited.entry(currency).or_default() += chips;
             }
             if let Some(Err(error)) = clocks.try_join_next() {
                 std::panic::resume_unwind(error.into_panic());
@@ -94,6 +99,8 @@ fn run(seed: u64, records: u64) -> (u64, Hash) {
             }
         }
         clocks.shutdown().await;
+        fleet.take_over().await;
+        let met = seats::check(&fleet.store.data());
         fleet.sign_log().await;
         log::check(&fleet.store.data());
         assert_eq!(fleet.store.data().deposited, deposited, "each deposit and withdrawal was carried out once");
@@ -103,7 +110,7 @@ fn run(seed: u64, records: u64) -> (u64, Hash) {
         let findings: Vec<_> = findings.iter().filter(|finding| !finding.contains("its time is")).collect();
         assert!(findings.is_empty(), "{findings:#?}");
         let hash = fingerprint(&fleet);
-        (fleet.store.data().records, hash)
+        (fleet.store.data().records, hash, met)
     })
 }
 
@@ -139,22 +146,26 @@ fn many_dealers_play_as_one_whatever_goes_wrong() {
     let actions = number("RAZZ_SIMULATION_ACTIONS").unwrap_or(ACTIONS);
     let first = number("RAZZ_SIMULATION_SEED").unwrap_or(1);
     let (next, done) = (AtomicU64::new(first), AtomicU64::new(0));
+    let met = Mutex::new(BTreeSet::new());
     std::thread::scope(|scope| {
         for _ in 0..std::thread::available_parallelism().map_or(1, usize::from) {
             scope.spawn(|| {
                 while done.load(Ordering::Relaxed) < actions {
                     let seed = next.fetch_add(1, Ordering::Relaxed);
                     let played = std::panic::catch_unwind(|| run(seed, RUN));
-                    let (records, _) = played.unwrap_or_else(|failure| {
+                    let (records, _, cases) = played.unwrap_or_else(|failure| {
                         eprintln!("RAZZ_SIMULATION_SEED={seed} RAZZ_SIMULATION_ACTIONS=1 repeats this failure");
                         std::panic::resume_unwind(failure)
                     });
+                    met.lock().expect("no panic under this lock").extend(cases);
                     done.fetch_add(records, Ordering::Relaxed);
                 }
             });
         }
     });
-    println!("{} records in {} runs", done.into_inner(), next.into_inner() - first);
+    let met = met.into_inner().expect("no panic under this lock");
+    println!("{} records in {} runs, with {met:?}", done.into_inner(), next.into_inner() - first);
+    assert!(actions < ACTIONS || met == seats::CASES.into(), "only these cases were met: {met:?}");
 }
 
 #[test]

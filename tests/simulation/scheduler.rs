@@ -198,6 +198,10 @@ impl Store for Connected {
         .await
     }
 
+    async fn oldest_dealer(&self) -> Result<i64, StoreError> {
+        self.read(self.store.oldest_dealer()).await
+    }
+
     fn log(&self) -> Option<&dyn LogStore> {
         Some(self)
     }

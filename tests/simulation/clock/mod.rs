@@ -4,6 +4,7 @@
 mod alone;
 mod backlog;
 mod fair;
+mod no_chips;
 mod room;
 
 use razz_dealer::dealer::DealerError;

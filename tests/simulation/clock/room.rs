@@ -92,7 +92,8 @@ impl Room {
 
     pub async fn sit(&mut self, seat: u8) {
         let context = self.context();
-        self.dealer(0).deposit(player(seat), chips(1_000), &context).await.expect("a deposit");
+        let wallet = player(seat).wallet_key(&self.store.data().tables[&self.table].currency);
+        self.dealer(0).deposit(wallet, chips(1_000), &context).await.expect("a deposit");
         self.change(TableCommand::TakeSeat { seat: Seat::new(seat), player: player(seat), chips: chips(1_000) }).await;
     }
 

@@ -3,13 +3,13 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use razz_dealer::engine::{Chips, Event, PerSeat, PlayerId, TableChips};
+use razz_dealer::engine::{Chips, Currency, Event, Occupant, PerSeat, PlayerId, TableChips, TableEvent};
 use razz_dealer::evidence::Subject;
 use razz_dealer::ledger::{HandId, PlayerResult, Seq, TableId, TransferKind};
 use razz_dealer::record::{HandRecord, Hash, Micros, Sealed, Stream, TableRecord, Tip};
 use razz_dealer::store::{
     Act, Commit, Deal, End, Epoch, LatestHand, NewTransfer, RequestKey, SealedDeck, StoreError, StoredRecord,
-    StoredTransfer, TableChange,
+    StoredTransfer, TableChange, Total,
 };
 use tokio::sync::Notify;
 
@@ -30,6 +30,8 @@ pub struct TableRow {
     pub is_closed: bool,
     pub deal_after_ms: Option<u32>,
     pub leaving: bool,
+    pub currency: Currency,
+    pub frees_seats: bool,
 }
 
 /// A hand.
@@ -45,6 +47,7 @@ pub struct HandRow {
 /// A wallet.
 #[derive(Default)]
 pub struct WalletRow {
+    pub currency: Currency,
     pub tip: Tip,
     pub balance: i64,
     pub records: Vec<StoredTransfer>,
@@ -63,12 +66,13 @@ pub struct Data {
     pub numbers: BTreeMap<(TableId, u64), HandId>,
     /// The hands that are over, in the order in which they have ended.
     pub ended: Vec<HandId>,
+    /// By their keys.
     pub wallets: BTreeMap<PlayerId, WalletRow>,
     /// The keys that decks were sealed with before, and whether they are retired.
     pub old_keys: BTreeMap<Vec<u8>, bool>,
     pub log: LogRows,
     /// Deposits less withdrawals.
-    pub deposited: i64,
+    pub deposited: BTreeMap<Currency, i64>,
     /// How many records there are.
     pub records: u64,
     /// How many records were read by dealers.
@@ -109,7 +113,11 @@ impl Data {
         }
         self.records += commit.records().len() as u64;
         if !matches!(commit, Commit::Act(_)) {
-            assert_eq!(self.chips(), self.deposited, "chips were made or lost: {commit:?}");
+            let tables = self.tables.values().map(|table| &table.currency);
+            for currency in self.deposited.keys().chain(tables).collect::<BTreeSet<_>>() {
+                let Total { deposited, in_wallets, at_tables } = self.total(currency);
+                assert_eq!(in_wallets + at_tables, deposited, "chips of {currency:?} were made or lost: {commit:?}");
+            }
         }
         Ok(())
     }
@@ -146,9 +154,18 @@ impl Data {
         });
         let Some(seat) = timed_out else { return };
         let row = &self.hands[&hand];
-        let table = self.tables[&row.table].records.last().expect("a table has a record");
-        let state = TableRecord::decode(&table.record.bytes).expect("a record can be read").state;
-        let is_absent = state.seats[seat].as_ref().is_none_or(|it| it.leaving || it.absent_in == row.number);
+        let mut is_absent = false;
+        for stored in self.tables[&row.table].records.iter().rev().take(2) {
+            let TableRecord { event, state, .. } = TableRecord::decode(&stored.record.bytes).expect("a record");
+            let sits_out = |it: &Occupant| it.sitting_out && state.settings.tournament.is_some();
+            let is_away = |it: &Occupant| it.leaving && !it.plays_on || it.absent_in == row.number || sits_out(it);
+            is_absent |= state.seats[seat].as_ref().is_none_or(is_away);
+            // A player can come back between the dealer's decision and its commit.
+            match event {
+                TableEvent::SatOut { seat: at, .. } | TableEvent::LeavesAfterPlay { seat: at, .. } if at == seat => {}
+                _ => break,
+            }
+        }
         let first = of(&row.records[0].record);
         let Some(Event::HandOpened(opening)) = first.events.first() else { panic!("a hand opens") };
         let took = now.origin.at.0 - of(&row.records.last().expect("a record").record).origin.at.0;
@@ -233,7 +250,11 @@ impl Data {
         }
         let stream = Stream::Table(change.table);
         assert!(change.record.follows(&stream, tip), "record {} of {stream} breaks its chain", change.record.seq.0);
+        assert!(is_new || table.currency == change.currency, "the currency of {stream} changes");
+        let mut seated = change.players.iter().filter_map(|(_, player)| player.as_ref());
+        assert!(seated.all(|player| player.owner() == *player), "the key of a wallet takes a seat at {stream}");
         if let Some(moved) = &change.transfer {
+            assert_eq!(moved.transfer.wallet().currency(), change.currency, "chips cross currencies at {stream}");
             if table.bank - moved.transfer.gain() > Chips::MAX.units() {
                 return Err(StoreError::ChipLimit);
             }
@@ -246,12 +267,13 @@ impl Data {
         table.players.clone_from(&change.players);
         (table.small_bet, table.seat_count, table.is_closed) = (change.small_bet, change.seat_count, change.closed);
         (table.deal_after_ms, table.leaving) = (change.deal_after_ms, change.leaving);
+        (table.currency, table.frees_seats) = (change.currency.clone(), change.frees_seats);
         change.transfer.iter().for_each(|moved| self.transfer(moved));
         Ok(())
     }
 
     fn check_transfer(&self, moved: &NewTransfer) -> Done {
-        let wallet = self.wallets.get(&moved.transfer.player);
+        let wallet = self.wallets.get(&moved.transfer.wallet());
         let (tip, balance) = wallet.map_or((Tip::default(), 0), |wallet| (wallet.tip, wallet.balance));
         let is_outside = moved.transfer.kind.table().is_none();
         let same = |at: &StoredTransfer| {
@@ -263,7 +285,7 @@ impl Data {
         if tip.hash != moved.previous || moved.record.seq != tip.seq.next() {
             return Err(StoreError::Conflict);
         }
-        let stream = Stream::Wallet(moved.transfer.player.clone());
+        let stream = Stream::Wallet(moved.transfer.wallet());
         assert!(moved.record.follows(&stream, tip), "record {} of the {stream} breaks its chain", moved.record.seq.0);
         match balance + moved.transfer.gain() {
             ..0 => Err(StoreError::BalanceTooLow),
@@ -275,14 +297,15 @@ impl Data {
     fn transfer(&mut self, moved: &NewTransfer) {
         let stored = self.stored(&moved.record, Some(&moved.request));
         let gain = moved.transfer.gain();
-        let subject = Subject::Wallet { player: moved.transfer.player.clone(), seq: moved.record.seq };
+        let subject = Subject::Wallet { player: moved.transfer.wallet(), seq: moved.record.seq };
         self.log.enqueue(subject, moved.record.hash);
-        let wallet = self.wallets.entry(moved.transfer.player.clone()).or_default();
+        let wallet = self.wallets.entry(moved.transfer.wallet()).or_default();
+        wallet.currency = moved.transfer.currency.clone();
         wallet.balance += gain;
         wallet.tip = moved.record.tip();
         wallet.records.push(StoredTransfer { stored, transfer: moved.transfer.clone() });
         let Some((id, _)) = moved.transfer.kind.table() else {
-            self.deposited += gain;
+            *self.deposited.entry(moved.transfer.currency.clone()).or_default() += gain;
             return;
         };
         let table = self.tables.get_mut(&id).expect("chips move at a table that exists");
@@ -294,10 +317,15 @@ impl Data {
         *chips = Chips::new(chips.units() - gain).expect("nobody takes more than there is");
     }
 
-    /// All chips, wherever they are.
-    pub fn chips(&self) -> i64 {
-        let wallets: i64 = self.wallets.values().map(|wallet| wallet.balance).sum();
-        wallets + self.tables.values().map(|table| table.chips.total().units()).sum::<i64>()
+    /// The chips of one currency.
+    pub fn total(&self, currency: &Currency) -> Total {
+        let wallets = self.wallets.values().filter(|wallet| wallet.currency == *currency);
+        let tables = self.tables.values().filter(|table| table.currency == *currency);
+        Total {
+            deposited: self.deposited.get(currency).map_or(0, |chips| i128::from(*chips)),
+            in_wallets: wallets.map(|wallet| i128::from(wallet.balance)).sum(),
+            at_tables: tables.map(|table| i128::from(table.chips.total().units())).sum(),
+        }
     }
 
     /// The keys that decks are sealed with.

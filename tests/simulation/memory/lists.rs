@@ -45,7 +45,7 @@ pub fn transfers(data: &Data, query: &TransferQuery, after: Option<Seq>, limit: 
         let at = stored.transfer.kind.table().map(|(table, _)| table);
         let is_asked = match &query.of {
             TransfersOf::Wallet { player, table } => {
-                stored.transfer.player == *player && table.is_none_or(|table| at == Some(table))
+                stored.transfer.wallet() == *player && table.is_none_or(|table| at == Some(table))
             }
             TransfersOf::Table(table) => at == Some(*table),
         };

@@ -177,13 +177,15 @@ impl Store for MemoryStore {
         let data = self.data();
         data.check_reachable()?;
         let is_idle = |table: &TableRow| {
-            let is_between = !table.latest.is_some_and(|latest| latest.is_open) && table.deal_after_ms.is_some();
+            let is_between = !table.latest.is_some_and(|latest| latest.is_open);
+            let has_run_out = table.players.iter().any(|(seat, it)| it.is_some() && table.chips.seats[seat].is_zero());
+            let is_seat_due = table.leaving || !table.is_closed && table.frees_seats && is_between && has_run_out;
             let stacks = table.chips.seats.iter().filter(|(_, chips)| !chips.is_zero()).count();
             let hand = table.latest.and_then(|latest| data.hands.get(&latest.id));
             let records = table.records.last().into_iter().chain(hand.and_then(|hand| hand.records.last()));
             let last = records.map(|stored| stored.stored_at.0).max().unwrap_or(0);
-            let pause = 2_000_000 + if table.leaving { 0 } else { i64::from(table.deal_after_ms.unwrap_or(0)) * 1000 };
-            (table.leaving || !table.is_closed && is_between && stacks >= 2)
+            let pause = 2_000_000 + if is_seat_due { 0 } else { i64::from(table.deal_after_ms.unwrap_or(0)) * 1000 };
+            (is_seat_due || !table.is_closed && is_between && table.deal_after_ms.is_some() && stacks >= 2)
                 && !(0..=pause).contains(&(data.clock - last))
         };
         let rows = data.tables.iter().filter(|(id, table)| Some(**id) > after && is_idle(table));
@@ -195,7 +197,10 @@ impl Store for MemoryStore {
         let open = data.tables.values().filter(|table| table.latest.is_some_and(|latest| latest.is_open));
         let chips =
             |table: &TableRow| table.chips.seats.iter().map(|(_, chips)| chips.units().unsigned_abs()).sum::<u64>();
-        Ok(open.fold(InPlay::default(), |sum, table| InPlay { hands: sum.hands + 1, chips: sum.chips + chips(table) }))
+        Ok(open.fold(InPlay::default(), |sum, table| InPlay {
+            hands: sum.hands + 1,
+            chips: sum.chips + if table.currency.is_default() { chips(table) } else { 0 },
+        }))
     }
 
     async fn deck(&self, hand: HandId) -> Result<Option<SealedDeck>, StoreError> {

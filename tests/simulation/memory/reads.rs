@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 
 use async_trait::async_trait;
+use razz_dealer::engine::Currency;
 use razz_dealer::ledger::{HandId, Seq, TableId};
 use razz_dealer::store::{
     AuditReads, AuditedHand, DeckKeys, HandEnd, HandLists, HandQuery, RecordsOf, Row, SealedDeck, StoreError,
@@ -44,10 +45,7 @@ impl AuditReads for MemoryStore {
     }
 
     async fn total(&self) -> Result<Total, StoreError> {
-        let data = self.data();
-        let in_wallets = data.wallets.values().map(|wallet| i128::from(wallet.balance)).sum();
-        let deposited = i128::from(data.deposited);
-        Ok(Total { deposited, in_wallets, at_tables: i128::from(data.chips()) - in_wallets })
+        Ok(self.data().total(&Currency::default()))
     }
 }
 

@@ -1,0 +1,31 @@
+//! The end of a hand writes no record of its table. Other dealers must still find a player who is left without chips.
+
+use std::sync::Arc;
+
+use razz_dealer::engine::{Currency, LeaveCause, Level, Micros, Stakes, TableEvent, TableSettings, Tournament};
+
+use super::room::{Room, chips, settings};
+
+#[tokio::test]
+async fn r44_a_seat_without_chips_is_freed_although_its_dealer_is_gone() {
+    // Both players are all-in for the ante, so the deal also ends the hand.
+    let stakes = Stakes::new(chips(1_000), chips(1_000), chips(2_000)).expect("stakes");
+    let schedule = Tournament::new(Micros(0), vec![Level { stakes: Some(stakes), length_ms: 0 }]).expect("a schedule");
+    let mut all_in = settings();
+    all_in.hand.stakes = stakes;
+    all_in.hand.rules.open_all_in_hands = true;
+    let currency = Currency::new("cup").expect("a currency");
+    let tournament = TableSettings { currency, tournament: Some(Arc::new(schedule)), ..all_in.clone() };
+    for (settings, causes) in [
+        (tournament, vec![LeaveCause::Eliminated { hand: 1, stack: chips(1_000) }]),
+        (TableSettings { sit_out_limit_ms: 5_000, ..all_in.clone() }, vec![LeaveCause::Idle]),
+        (all_in, Vec::new()),
+    ] {
+        let mut room = Room::new(settings, 2, 2).await;
+        assert!(room.deal().await.ended_at.is_some());
+        room.dealers[0] = None;
+        room.wait(10_000).await;
+        let cause = |event| if let TableEvent::SeatLeft { cause, .. } = event { Some(cause) } else { None };
+        assert_eq!(room.done_by_dealer().into_iter().filter_map(cause).collect::<Vec<_>>(), causes);
+    }
+}

@@ -1,0 +1,71 @@
+//! The tables of a run: two cash tables in the default currency, one for play money, and one of a tournament.
+
+use std::sync::Arc;
+
+use razz_dealer::engine::{
+    Chips, Clock, Currency, Level, Micros, PlayerId, Preset, Rake, Seat, Settings, Stakes, TableSettings, Tournament,
+};
+use razz_dealer::lab::players::Dice;
+
+/// What tells a table from the others.
+#[derive(Clone, Copy)]
+pub struct Kind {
+    currency: &'static str,
+    /// Its players. The same ones play in all currencies, and their requests have the same ids there.
+    group: &'static str,
+    is_tournament: bool,
+}
+
+pub const TABLES: [Kind; 4] = [
+    Kind { currency: "", group: "a", is_tournament: false },
+    Kind { currency: "", group: "b", is_tournament: false },
+    Kind { currency: "play", group: "a", is_tournament: false },
+    Kind { currency: "cup", group: "a", is_tournament: true },
+];
+
+pub fn chips(units: u64) -> Chips {
+    Chips::new(i64::try_from(units).expect("few chips")).expect("chips")
+}
+
+impl Kind {
+    pub fn player(self, seat: Seat) -> PlayerId {
+        PlayerId::new(&format!("{}{seat}", self.group)).expect("an id")
+    }
+
+    pub fn settings(self, dice: &mut Dice, now: Micros) -> TableSettings {
+        let preset = dice.pick(&[Preset::Pokerstars, Preset::FullTilt, Preset::Club, Preset::Wsop, Preset::Romanian]);
+        let mut rules = preset.expect("a preset").rules();
+        rules.rake = Rake::new(Chips::ONE, chips(20), [None; 7], true).ok().filter(|_| !self.is_tournament);
+        let is_timed = self.is_tournament || dice.chance(50);
+        let hand = Settings {
+            stakes: stakes(1),
+            rules,
+            settle_after_ms: if dice.chance(70) { 0 } else { 5 },
+            open_decks: dice.chance(20),
+            // A turn takes a few milliseconds, so some players are late.
+            clock: if is_timed {
+                Clock { time_to_act_ms: 5, time_bank_ms: 20, reconnect_ms: 2 }
+            } else {
+                Clock::default()
+            },
+            spectator_delay_ms: 0,
+        };
+        let table = TableSettings { currency: Currency::new(self.currency).expect("a currency"), ..hand.into() };
+        if self.is_tournament {
+            TableSettings { tournament: Some(schedule(now)), deal_after_ms: dice.chance(50).then_some(2), ..table }
+        } else {
+            TableSettings { sit_out_limit_ms: if is_timed && dice.chance(70) { 50 } else { 0 }, ..table }
+        }
+    }
+}
+
+fn stakes(ante: u64) -> Stakes {
+    Stakes::new(chips(ante), chips(2 * ante), chips(10 * ante)).expect("stakes")
+}
+
+/// A schedule that starts soon. A level lasts for a few hands, and the last one soon takes a player's chips.
+pub fn schedule(now: Micros) -> Arc<Tournament> {
+    let levels = [(Some(1), 100), (Some(2), 100), (None, 50), (Some(3), 100), (Some(5), 0)];
+    let levels = levels.map(|(ante, length_ms)| Level { stakes: ante.map(stakes), length_ms });
+    Arc::new(Tournament::new(Micros(now.0 + 30_000), levels.to_vec()).expect("a schedule"))
+}
