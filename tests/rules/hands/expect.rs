@@ -3,11 +3,12 @@
 use std::fmt::Debug;
 
 use razz_dealer::engine::{
-    Action, Card, Chips, Event, Offer, PlayerId, Seat, Sight, Status, Street, Viewer, low_in_words,
+    Action, Card, Chips, Event, LeaveCause, Offer, PlayerId, Seat, Sight, Status, Street, TableEvent, Viewer,
+    low_in_words,
 };
 
 use super::ending::mucked;
-use super::runner::Runner;
+use super::runner::{Fresh, Runner};
 use super::words::{Words, card, quoted};
 
 /// Compares one statement with the table.
@@ -56,6 +57,9 @@ pub fn check(runner: &mut Runner, statement: &str) -> Result<(), String> {
         "result" => same(&quoted(rest)?.to_owned(), &runner.view(&Viewer::Public).result_in_words()),
         "outcome" => outcome(runner, rest),
         "sees" => sees(runner, words),
+        "level" => same(&Some(words.number()?), &hand.opening().level.map(u64::from)),
+        "absent" => same(&words.seats()?, &Seat::all().filter(|seat| runner.table().is_absent(*seat)).collect()),
+        "left" => left(runner, rest),
         "says" => same(&quoted(rest)?.to_owned(), &runner.said),
         _ => Err(format!("`{keyword}` is no statement")),
     }
@@ -175,6 +179,19 @@ fn plays_at(runner: &Runner, mut words: Words<'_>) -> Result<(), String> {
     same(&words.chips()?, &stakes.small_bet())?;
     same(&words.chips()?, &stakes.big_bet())?;
     words.end()
+}
+
+/// `asked with 50`, `idle with 50`, `closed with 50` or `eliminated in hand 1 from 4`.
+fn left(runner: &Runner, rest: &str) -> Result<(), String> {
+    let event = if let Fresh::Table(event) = &runner.fresh { event.as_deref() } else { None };
+    let Some(TableEvent::SeatLeft { chips, cause, .. }) = event else { return Err("nobody has left".to_owned()) };
+    let found = match cause {
+        LeaveCause::Asked => format!("asked with {chips}"),
+        LeaveCause::Idle => format!("idle with {chips}"),
+        LeaveCause::Closed => format!("closed with {chips}"),
+        LeaveCause::Eliminated { hand, stack } => format!("eliminated in hand {hand} from {stack}"),
+    };
+    same(&rest, &found.as_str())
 }
 
 /// `playing`, `played-out`, `settled` or `voided "reason"`.

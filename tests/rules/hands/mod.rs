@@ -8,6 +8,9 @@
 //! - `rules PRESET`, `rule FIELD VALUE`, `stakes ante 1 bring-in 2 small-bet 10` (an omitted amount is the preset's
 //!   share), `rake 1 per 20 cap 3 for 2 none-on-third`, `settle-at-once`, `open-decks`, `clock 15` (seconds to act).
 //! - `seat-count 6`, `buy-in 50 to 200` (or `buy-in 50`: no maximum), `return-window 60` (seconds) hold at once.
+//!   So does `sit-out-limit 60`.
+//! - `currency cup`, `levels in 60: ante 1 bring-in 2 small-bet 10 for 600, break for 300, ante 2 ...`: a tournament
+//!   that starts 60 seconds after the script. `create SETTING`: the table is created anew, with this setting.
 //! - `flip FIELD VALUE VALUE...`: plays the whole script once under each value of this rule. `flip shares PRESET...`
 //!   does the same for the preset that gives omitted stakes.
 //! - `under VALUE: STATEMENT`: the statement counts only in the run with this value.
@@ -18,7 +21,8 @@
 //!   `cards 1 Ac 2c` and `common 4c` state other cards. `seat any stack 50 player bob`: the lowest free seat.
 //! - `add-chips 1 50`, `leave 1`, `leave-after 1` (the hand), `sit-out 1`, `sit-in 1`, `close`. `card-key 1 7`: a key
 //!   of 32 such bytes, or `none`.
-//!   `wait 60`: so many seconds go by.
+//!   `wait 60`: so many seconds go by. `move 1`: the player leaves, but plays the hand to its end. `disconnect 1`,
+//!   `close-after-hand`. The dealer's own orders are `free-seat 1` and `note-no-chips 1`.
 //! - `deal`, `deal hand 2`, `settle`, `settle hand 1`, `void "reason"`: without a number, the next or the latest hand
 //!   is meant. `collect-rake`: the rake of the table goes to the house.
 //! - `3: raise 26 all-in`, `1 2 3: check`: the actions of players. `all-in` must be written if and only if the action
@@ -38,6 +42,9 @@
 //!   `plays-at ante 1 bring-in 2 bets 10 20` (the next hand), `sees 2 of 3: 4h 6h Qh` (the down cards of seat 3 that
 //!   the player in seat 2 sees; the viewer may also be `public` or `stranger`, and the cards `nothing` or `sealed`).
 //! - `preset club` (of the next hand), `result "Seat 1 wins 6."` (what everybody is told).
+//! - `level 2` (of the latest hand), `absent 1 3` (the dealer acts for them at once).
+//! - `left asked with 50`, `left eliminated in hand 1 from 4`: the latest order freed a seat. Other causes are `idle`
+//!   and `closed`.
 //! - `still-open`: the script ends with its hand open. Without this statement, that is an error.
 //!
 //! After every event the chips are counted. No card may be dealt twice, or out of the order of the deck.
@@ -95,7 +102,7 @@ fn every_script_ends_as_written() {
 #[test]
 fn every_rule_has_a_script() {
     let named: BTreeSet<u8> = all_scripts().into_iter().flat_map(|script| script.rules).collect();
-    let missing: Vec<u8> = (1..=41).filter(|rule| !named.contains(rule)).collect();
+    let missing: Vec<u8> = (1..=45).filter(|rule| !named.contains(rule)).collect();
     assert!(missing.is_empty(), "no script has these rules in its header: {missing:?}");
 }
 

@@ -83,6 +83,13 @@ pub fn parse(runner: &Runner, text: &str) -> Result<Vec<Order>, NoOrder> {
         "leave-after" => {
             Order::Table(TableCommand::LeaveSeat { player: runner.player_at(words.seat()?), after_hand: true })
         }
+        "move" => Order::Table(TableCommand::LeaveAfterPlay { player: runner.player_at(words.seat()?) }),
+        "disconnect" => {
+            Order::Table(TableCommand::SetConnected { player: runner.player_at(words.seat()?), connected: false })
+        }
+        "free-seat" => Order::Table(TableCommand::FreeSeat { seat: words.seat()? }),
+        "note-no-chips" => Order::Table(TableCommand::NoteNoChips { seat: words.seat()? }),
+        "close-after-hand" => Order::Table(TableCommand::CloseAfterHand),
         "restart-clock" => Order::End { hand: None, command: Command::RestartClock },
         "sit-out" => sit_out(runner, words.seat()?, true),
         "sit-in" => sit_out(runner, words.seat()?, false),

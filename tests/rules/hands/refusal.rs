@@ -2,6 +2,8 @@
 
 use razz_dealer::engine::{Legal, Rejection};
 
+use super::runner::START;
+
 macro_rules! rejections {
     ($($name:ident),+ $(,)?) => {
         /// Every variant, in order of precedence.
@@ -12,8 +14,9 @@ macro_rules! rejections {
         pub fn name(rejection: &Rejection) -> &'static str {
             match rejection {
                 $(Rejection::$name { .. } => stringify!($name),)+
-                // A script has no callers, so none can meet it. The service tests do.
-                Rejection::Removed | Rejection::StaysInTournament | Rejection::TournamentPaused { .. } | Rejection::EliminationPending { .. } | Rejection::SettingFixed { .. } => "Removed",
+                // A script has no callers, so none can meet these. The service tests do.
+                Rejection::Removed => "Removed",
+                Rejection::StaysInTournament => "StaysInTournament",
             }
         }
     };
@@ -28,11 +31,14 @@ rejections!(
     TableFull,
     NotSeated,
     BuyInOutOfRange,
+    SettingFixed,
     SeatInUse,
     StillDealtIn,
     HandOpen,
     HandNumberWrong,
     TooFewStacks,
+    EliminationPending,
+    TournamentPaused,
     HandUnknown,
     HandVoided,
     HandSettled,
@@ -49,6 +55,9 @@ rejections!(
 
 /// As a script writes it: `CapReached { max_raises: 3, legal: [fold, call 40] }`.
 pub fn in_script(rejection: &Rejection) -> String {
+    if let Rejection::TournamentPaused { until } = rejection {
+        return format!("TournamentPaused {{ until: second {} }}", (until.0 - START.0) / 1_000_000);
+    }
     let plain = format!("{rejection:?}");
     let plain = match legal(rejection) {
         Some(legal) => plain.replace(&format!("{legal:?}"), &format!("[{legal}]")),

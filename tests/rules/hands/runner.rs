@@ -9,10 +9,13 @@ use razz_dealer::engine::{
 };
 
 use super::order::{self, NoOrder, Order, usual_player};
-use super::settings::preset;
+use super::settings::{preset, settings};
 use super::stock::Stock;
 use super::words::{Words, card};
 use super::{expect, refusal, rules};
+
+/// When each script begins.
+pub const START: Micros = Micros(1_750_000_000_000_000);
 
 /// One value of a rule, which holds under every preset that a script names. The field `shares` stands for the preset
 /// that gives omitted stakes.
@@ -73,10 +76,9 @@ impl Runner {
         let stakes = Stakes::new(chips(1), chips(2), chips(10)).expect("valid stakes");
         // An hour: hands wait to be settled.
         let settings = Settings { settle_after_ms: 3_600_000, ..Settings::new(stakes, Preset::Pokerstars.rules()) };
-        let now = Micros(1_750_000_000_000_000);
         Runner {
-            table: Table::new(settings, now),
-            now,
+            table: Table::new(settings, START),
+            now: START,
             stock: Stock::new(),
             preset: Preset::Pokerstars,
             flip,
@@ -134,6 +136,9 @@ impl Runner {
         if let Some(rest) = statement.strip_prefix("refused ") {
             return self.refused(rest);
         }
+        if let Some(rest) = statement.strip_prefix("create ") {
+            return self.create(rest);
+        }
         match order::parse(self, statement) {
             Ok(orders) => {
                 orders.iter().try_for_each(|order| self.follow(order))?;
@@ -142,6 +147,20 @@ impl Runner {
             Err(NoOrder::Invalid(_, words) | NoOrder::Unreadable(words)) => Err(words),
             Err(NoOrder::Other) => self.run_other(statement),
         }
+    }
+
+    /// Begins with a new table, for a setting that cannot change later.
+    fn create(&mut self, setting: &str) -> Result<(), String> {
+        if self.table.occupants().next().is_some() || self.table.next_number() > 1 {
+            return Err("`create` must come before the first player".to_owned());
+        }
+        let settings = match settings(self, setting) {
+            Ok(Some(settings)) => settings,
+            Err(NoOrder::Invalid(_, words) | NoOrder::Unreadable(words)) => return Err(words),
+            Ok(None) | Err(NoOrder::Other) => return Err(format!("`{setting}` is no setting")),
+        };
+        self.table = Table::new(settings, self.now);
+        Ok(())
     }
 
     fn run_other(&mut self, statement: &str) -> Result<(), String> {
@@ -233,7 +252,7 @@ impl Runner {
             Order::Table(command) => return Ok(Fresh::Table(self.table.decide(command, self.now)?.map(Box::new))),
             Order::Deal { hand } => {
                 let bond = DeckBond { origin: DeckOrigin::Scripted, root: [0; 32] };
-                self.table.deal(hand.unwrap_or_else(|| self.table.next_number()), &deck, bond)
+                self.table.deal_at(self.now, hand.unwrap_or_else(|| self.table.next_number()), &deck, bond)
             }
             Order::Act { seat, action, to, .. } => play(Command::Act { seat: *seat, action: *action, to: *to }),
             Order::TimeOut { .. } => play(Command::TimeOut),

@@ -1,10 +1,12 @@
 //! Parses the statements of a script that change the settings of the table.
 
-use razz_dealer::engine::{HouseRules, Preset, Stakes, TableSettings};
+use std::sync::Arc;
+
+use razz_dealer::engine::{Currency, HouseRules, Level, Micros, Preset, Stakes, TableSettings, Tournament};
 
 use super::order::NoOrder;
 use super::rules;
-use super::runner::Runner;
+use super::runner::{Runner, START};
 use super::words::Words;
 
 /// The settings of the table after this statement. `None` if it is about something else.
@@ -36,10 +38,32 @@ pub fn settings(runner: &Runner, text: &str) -> Result<Option<TableSettings>, No
         "return-window" => {
             settings.return_window_ms = millis(&mut words)?;
         }
+        "sit-out-limit" => settings.sit_out_limit_ms = millis(&mut words)?,
+        "currency" => {
+            let name = words.next().unwrap_or_default();
+            settings.currency = Currency::new(name).ok_or_else(|| format!("`{name}` is no currency"))?;
+        }
+        "levels" => return Ok(Some(TableSettings { tournament: Some(tournament(runner, text)?), ..settings })),
         _ => return Ok(None),
     }
     words.end()?;
     Ok(Some(settings))
+}
+
+/// `levels in 60: ante 1 bring-in 2 small-bet 10 for 600, break for 300, ante 2 bring-in 4 small-bet 20`.
+fn tournament(runner: &Runner, text: &str) -> Result<Arc<Tournament>, NoOrder> {
+    let parts = text.strip_prefix("levels in ").and_then(|rest| rest.split_once(':'));
+    let (delay, levels) = parts.ok_or_else(|| "`in`, the seconds until the start, or a colon is missing".to_owned())?;
+    let start = Micros(START.0 + i64::from(millis(&mut Words::of(delay))?) * 1000);
+    let level = |text| {
+        let mut words = Words::of(text);
+        let stakes = if words.takes("break") { None } else { Some(stakes(runner, &mut words)?) };
+        let length_ms = if words.takes("for") { millis(&mut words)? } else { 0 };
+        words.end()?;
+        Ok(Level { stakes, length_ms })
+    };
+    let tournament = Tournament::new(start, levels.split(',').map(level).collect::<Result<_, NoOrder>>()?);
+    tournament.map(Arc::new).map_err(|error| NoOrder::Invalid(format!("{error:?}"), error.to_string()))
 }
 
 /// Reads a number of seconds.

@@ -9,6 +9,7 @@
 //! - Pots, rake, awards and winners are those of the reference.
 //! - After every event, a replay of the log gives the same hand, which decides the same.
 //! - Hidden cards decide nothing.
+//! - Chips come from a wallet in the table's currency, and go to one. A tournament table keeps R42 to R45.
 //!
 //! More checks in every tenth world:
 //! - Every seat and action is tried at every decision, with several amounts.
@@ -28,6 +29,7 @@ mod scale;
 mod showdown;
 mod story;
 mod tally;
+mod tournament;
 mod views;
 mod walk;
 

@@ -1,10 +1,22 @@
 //! Requests to the table during a hand. None of them changes the hand (R4), nor the chips of others.
 
-use razz_dealer::engine::{Rejection, Seat, TableCommand, TableEvent, View, Viewer};
+use razz_dealer::engine::{Rejection, Seat, TableCommand, TableEvent, TableSettings, View, Viewer};
+use razz_dealer::ledger::HOUSE;
 use support::world::{self, NOW, chips, player};
 
 use super::reference::units;
+use super::tournament;
 use super::walk::{Game, Play};
+
+/// Other stakes and rules, or other levels.
+fn settings(game: &mut Game) -> TableSettings {
+    let mut settings = TableSettings { hand: world::settings(&mut game.dice), ..game.table.state().settings.clone() };
+    if settings.tournament.is_some() {
+        settings.tournament = Some(tournament::schedule(&mut game.dice));
+        settings.hand.rules.rake = None;
+    }
+    settings
+}
 
 /// Sends one random request to the table.
 pub fn around_the_hand(game: &mut Game, play: &mut Play) {
@@ -16,7 +28,7 @@ pub fn around_the_hand(game: &mut Game, play: &mut Play) {
         0 => TableCommand::AddChips { player: who, chips: chips(amount) },
         1 => TableCommand::TakeSeat { seat: Some(seat), player: who, chips: chips(amount) },
         2 => TableCommand::LeaveSeat { player: who, after_hand: false },
-        3 => TableCommand::ChangeSettings(world::settings(&mut game.dice).into()),
+        3 => TableCommand::ChangeSettings(settings(game)),
         4 => TableCommand::CollectRake,
         _ => TableCommand::SetSittingOut { player: who, sitting_out: game.dice.chance(30) },
     };
@@ -26,13 +38,17 @@ pub fn around_the_hand(game: &mut Game, play: &mut Play) {
         Ok(Some(event)) => {
             match (&command, &event) {
                 (TableCommand::AddChips { .. } | TableCommand::TakeSeat { .. }, _) => {
-                    game.held[seat] += i64::try_from(amount).expect("small");
+                    let amount = i64::try_from(amount).expect("small");
+                    game.assert_transfer(&event, player(seat).as_str(), -amount);
+                    game.held[seat] += amount;
                 }
                 (_, TableEvent::SeatLeft { chips, .. }) => {
                     assert!(!game.table.is_dealt_in(seat), "left while dealt in");
+                    game.assert_transfer(&event, player(seat).as_str(), game.held[seat]);
                     assert_eq!(units(*chips), std::mem::take(&mut game.held[seat]), "left with other chips");
                 }
                 (_, TableEvent::RakeCollected { chips }) => {
+                    game.assert_transfer(&event, HOUSE, game.rake);
                     assert_eq!(units(*chips), std::mem::take(&mut game.rake), "another rake was collected");
                 }
                 _ => {}

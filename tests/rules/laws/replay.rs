@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use razz_dealer::engine::{Chips, Event, Hand, Opening, Table, TableEvent};
+use razz_dealer::engine::{Chips, Currency, Event, Hand, Opening, PlayerName, Table, TableEvent};
 use razz_dealer::lab::players::Dice;
 use support::world::NOW;
 
@@ -33,12 +33,15 @@ pub fn a_whole_hand_is_taken_over(play: &Play, table: &Table) {
 
 /// Openings that the table would not have made.
 fn other_openings(opening: &Opening) -> Vec<Opening> {
-    let changes: [fn(&mut Opening); 6] = [
+    let changes: [fn(&mut Opening); 9] = [
         |opening| opening.number += 1,
         |opening| opening.number -= 1,
         |opening| opening.settings.settle_after_ms += 1,
         |opening| opening.dealt_in[0].stack += Chips::ONE,
         |opening| opening.dealt_in[1].player = opening.dealt_in[0].player.clone(),
+        |opening| opening.currency = Currency::new("other").expect("a currency"),
+        |opening| opening.level = opening.level.xor(Some(1)),
+        |opening| opening.dealt_in[0].name = PlayerName::new("Big C"),
         |opening| drop(opening.dealt_in.pop()),
     ];
     let other = |change: fn(&mut Opening)| {

@@ -28,6 +28,8 @@ pub fn the_unit_decides_nothing(play: &Play) {
         for (event, small) in decide(&hand, &play.deck, &command).expect("the same is legal").iter().zip(small) {
             match (event, small) {
                 (Event::HandOpened(_), _) | (Event::HandSettled { .. }, Event::HandSettled { .. }) => {}
+                // Only the table knows who is away.
+                (Event::TimedOut { seat, .. }, Event::TimedOut { seat: same, .. }) => assert_eq!(seat, same),
                 (Event::PotAwarded(large), Event::PotAwarded(small)) => {
                     assert_eq!((large.pot, large.amount), (small.pot, small.amount.times(unit)));
                     assert!(large.shares.iter().map(|share| share.0).eq(small.shares.iter().map(|share| share.0)));

@@ -25,6 +25,8 @@ pub struct Tally {
     pub raked: u64,
     pub short_posts: u64,
     pub folds_of_the_opener: u64,
+    pub acts_for_absent: u64,
+    pub double_eliminations: u64,
 }
 
 impl Tally {
@@ -48,6 +50,11 @@ impl Tally {
                     | Event::TimedOut { .. }
             )
         });
+        let is_tournament = play.before.state().settings.tournament.is_some();
+        let out = match play.log.last() {
+            Some(Event::HandSettled { stacks, .. }) => stacks.iter().filter(|(_, stack)| stack.is_zero()).count(),
+            _ => 0,
+        };
         let decisions = u64::try_from(decisions).expect("a count");
         Tally {
             hands: 1,
@@ -68,6 +75,8 @@ impl Tally {
             raked: u64::from(awards.iter().any(|award| !award.rake.is_zero())),
             short_posts: u64::from(short),
             folds_of_the_opener: u64::from(matches!(first_act, Some(Event::Folded { .. }))),
+            acts_for_absent: count(|event| matches!(event, Event::TimedOut { away: true, .. })),
+            double_eliminations: u64::from(is_tournament && out > 1),
         }
     }
 
@@ -92,6 +101,8 @@ impl Tally {
             raked: self.raked + other.raked,
             short_posts: self.short_posts + other.short_posts,
             folds_of_the_opener: self.folds_of_the_opener + other.folds_of_the_opener,
+            acts_for_absent: self.acts_for_absent + other.acts_for_absent,
+            double_eliminations: self.double_eliminations + other.double_eliminations,
         }
     }
 
@@ -113,6 +124,8 @@ impl Tally {
             self.raked,
             self.short_posts,
             self.folds_of_the_opener,
+            self.acts_for_absent,
+            self.double_eliminations,
         ];
         all.into_iter().min().unwrap_or_default()
     }

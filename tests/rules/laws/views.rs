@@ -90,7 +90,11 @@ pub fn hidden_cards_decide_nothing(play: &Play, dice: &mut Dice) {
                 assert!(reveals(event), "{event:?}");
                 return;
             }
-            assert_eq!(*event, play.log[begin + offset]);
+            match (event, &play.log[begin + offset]) {
+                // Only the table knows who is away.
+                (Event::TimedOut { seat, .. }, Event::TimedOut { seat: same, .. }) => assert_eq!(seat, same),
+                (event, played) => assert_eq!(event, played),
+            }
             hand.apply(event).expect("what was decided");
         }
     }

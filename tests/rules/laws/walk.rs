@@ -4,7 +4,7 @@ use std::collections::VecDeque;
 use std::sync::Arc;
 
 use razz_dealer::engine::{
-    Action, Chips, Command, Deck, DeckBond, DeckOrigin, Due, Event, Hand, HeadsUpCap, Offer, Outcome, PerSeat,
+    Action, Chips, Command, Deck, DeckBond, DeckOrigin, Due, Event, Hand, HeadsUpCap, Micros, Offer, Outcome, PerSeat,
     Rejection, Seat, Table, TableEvent, decide,
 };
 use razz_dealer::lab::players::Dice;
@@ -12,7 +12,7 @@ use support::world::{self, Temper};
 
 use super::reference::{Next, Reference, units};
 use super::tally::Tally;
-use super::{grid, noise, replay, scale, story, views};
+use super::{grid, noise, replay, scale, story, tournament, views};
 
 /// The seed of all random tables.
 const SEED: u64 = 20_260_101;
@@ -26,7 +26,10 @@ pub struct Game {
     pub held: PerSeat<i64>,
     /// The rake that the table must hold.
     pub rake: i64,
-    index: u64,
+    /// The number of its world.
+    pub(super) index: u64,
+    /// The time of the latest deal. Only a tournament table looks at it.
+    pub(super) now: Micros,
 }
 
 /// One hand in play.
@@ -97,10 +100,10 @@ impl Game {
 
     /// A table that these dice decide about, with the decks of this number.
     pub fn with(mut dice: Dice, index: u64) -> Game {
-        let table = world::table(&mut dice);
+        let table = tournament::table(&mut dice, index);
         let temper = world::temper(&mut dice);
         let held = PerSeat::from_fn(|seat| units(table.chips().seats[seat]));
-        Game { dice, table, temper, held, rake: 0, index }
+        Game { dice, table, temper, held, rake: 0, index, now: world::NOW }
     }
 
     /// Plays one hand. Returns `None` if fewer than two players have chips left. `thorough` turns on all checks.
@@ -112,8 +115,10 @@ impl Game {
             return None;
         }
         let bond = DeckBond { origin: DeckOrigin::Scripted, root: [0; 32] };
-        let events = self.table.deal(number, &deck, bond).expect("two stacks are ready");
+        self.await_deal(&deck, bond);
+        let events = self.table.deal_at(self.now, number, &deck, bond).expect("two stacks are ready");
         let Some(Event::HandOpened(opening)) = events.first() else { panic!("{events:?}") };
+        self.assert_opening(opening);
         let mut play = Play {
             reference: Reference::new(opening),
             deck,
@@ -125,6 +130,7 @@ impl Game {
         };
         let opened = Event::HandOpened(Arc::clone(opening));
         self.feed(&mut play, &Command::Deal(Arc::clone(opening)), events, VecDeque::from([opened]));
+        self.move_somebody(&mut play);
         let most = most_decisions(&play.reference);
         let mut decisions = 0;
         while let Next::Player(seat, offers) = self.reach_decision(&mut play, thorough) {
@@ -141,6 +147,7 @@ impl Game {
             scale::the_unit_decides_nothing(&play);
         }
         views::hidden_cards_decide_nothing(&play, &mut self.dice);
+        self.free_seats(&play);
         Some(Tally::of(&play, decisions))
     }
 
@@ -163,11 +170,13 @@ impl Game {
             return self.void(play);
         }
         let find = |action: Action| offers.iter().copied().find(|offer| offer.action == action);
-        if self.dice.below(1000) < self.temper.time_outs {
+        let away = self.is_away(seat);
+        assert_eq!(self.table.is_absent(seat), away, "R42 and R45 for seat {seat}");
+        if away || self.dice.below(1000) < self.temper.time_outs {
             // R38
             let mild = [Action::Check, Action::BringIn, Action::Fold, Action::Muck].into_iter().find_map(find);
             let acted = event_of(seat, mild.expect("something mild"), &play.reference, &play.deck);
-            let expected = VecDeque::from([Event::TimedOut { seat, away: false }, acted]);
+            let expected = VecDeque::from([Event::TimedOut { seat, away }, acted]);
             return self.command(play, &Command::TimeOut, expected);
         }
         let increase = [Action::Complete, Action::Bet, Action::Raise].into_iter().find_map(find);
@@ -217,7 +226,11 @@ impl Game {
     fn feed(&mut self, play: &mut Play, command: &Command, events: Vec<Event>, mut expected: VecDeque<Event>) {
         play.commands.push((command.clone(), play.log.len()));
         // The replayed hand decides the same, so a restart can continue from the log at any point (R40).
-        let replayed = decide(&play.replica, &play.deck, command).expect("as the table did");
+        let mut replayed = decide(&play.replica, &play.deck, command).expect("as the table did");
+        // A hand does not know who is away.
+        if let Some(Event::TimedOut { seat, away }) = replayed.first_mut() {
+            *away = self.is_away(*seat);
+        }
         assert_eq!(replayed, events, "a replayed hand decides otherwise");
         for event in events {
             let due = expected.pop_front().map_or_else(|| play.reference.next(&play.deck), Next::Dealer);

@@ -2,6 +2,7 @@
 //! bound to all before it.
 
 mod chain;
+mod formats;
 pub mod golden;
 mod lives;
 mod refusals;
@@ -75,7 +76,7 @@ fn names(record: &Record) -> Vec<&'static str> {
 }
 
 /// The events of a hand and of a table, and the transfers.
-const EVENTS: usize = 21 + 13 + 5;
+const EVENTS: usize = 21 + 16 + 5;
 
 /// The kinds that the bytes name.
 fn written(record: &Record) -> Vec<String> {
@@ -99,7 +100,7 @@ fn written(record: &Record) -> Vec<String> {
 #[test]
 fn every_event_is_read_back_as_it_was_written() {
     let mut seen = BTreeSet::new();
-    for record in (0..200).flat_map(life).chain(wallet()) {
+    for record in (0..200).flat_map(life).chain(wallet()).chain(formats::of_format_4()) {
         assert_eq!(record.read(&record.encode()).as_ref(), Ok(&record));
         let (names, written) = (names(&record), written(&record));
         assert_eq!(names.len(), written.len());
@@ -132,7 +133,7 @@ fn a_down_card_leaves_no_trace_in_the_bytes() {
 
 #[test]
 fn changed_bytes_are_never_taken_for_the_same_record() {
-    for record in golden().chain(wallet()).chain(life(3).into_iter().step_by(7)) {
+    for record in golden().chain(wallet()).chain(formats::of_format_4()).chain(life(3).into_iter().step_by(7)) {
         let bytes = record.encode();
         for place in 0..bytes.len() {
             assert_ne!(record.read(&bytes[..place]).as_ref(), Ok(&record), "cut at {place}");

@@ -1,0 +1,152 @@
+//! Tables in other currencies, and the laws of tournament tables (R42 to R45).
+
+use std::sync::Arc;
+
+use razz_dealer::engine::{
+    Currency, Deck, DeckBond, Hand, LeaveCause, Level, Micros, Opening, Rejection, Seat, Stakes, Table, TableCommand,
+    TableEvent, Tournament,
+};
+use razz_dealer::lab::players::Dice;
+use razz_dealer::ledger::{Seq, TableId, transfer_in};
+use support::world::{self, NOW, chips, player};
+
+use super::reference::units;
+use super::walk::{Game, Play};
+
+const MILLISECOND: i64 = 1000;
+
+/// Of seven worlds, one plays for play money, and one is a tournament.
+fn currency(world: u64) -> &'static str {
+    match world % 7 {
+        1 => "play",
+        3 => "cup",
+        _ => "",
+    }
+}
+
+/// A new table, with the currency and the schedule of its world.
+pub fn table(dice: &mut Dice, world: u64) -> Table {
+    let table = world::table(dice);
+    let mut state = table.state().clone();
+    state.settings.currency = Currency::new(currency(world)).expect("a currency");
+    if currency(world) == "cup" {
+        state.settings.hand.rules.rake = None;
+        state.settings.tournament = Some(schedule(dice));
+    }
+    Table::restore(state, *table.chips(), 0, Hand::default())
+}
+
+/// Levels of a few milliseconds, so that many deals fall on the first or last microsecond of one.
+pub fn schedule(dice: &mut Dice) -> Arc<Tournament> {
+    let count = 1 + dice.below(6);
+    let level = |number| {
+        let stakes = world::settings(dice).stakes;
+        let stakes = Stakes::new(stakes.ante().max(chips(1)), stakes.bring_in(), stakes.small_bet()).expect("stakes");
+        let length_ms = 1 + u32::from(dice.chance(50));
+        Level { stakes: (number == count || dice.chance(70)).then_some(stakes), length_ms }
+    };
+    Arc::new(Tournament::new(Micros(NOW.0 + MILLISECOND), (1..=count).map(level).collect()).expect("a schedule"))
+}
+
+/// R43: the first level from this time on that is no break: when it can be played, its number and its stakes.
+fn next_level(tournament: &Tournament, now: Micros) -> (Micros, u32, Stakes) {
+    let mut begins = tournament.start().0;
+    for (number, level) in (1..).zip(tournament.levels()) {
+        let ends = begins + i64::from(level.length_ms) * MILLISECOND;
+        match level.stakes {
+            Some(stakes) if now.0 < ends || number as usize == tournament.levels().len() => {
+                return (Micros(begins.max(now.0)), number, stakes);
+            }
+            _ => begins = ends,
+        }
+    }
+    unreachable!("the last level is no break")
+}
+
+impl Game {
+    fn schedule(&self) -> Option<Arc<Tournament>> {
+        self.table.state().settings.tournament.clone()
+    }
+
+    /// Whether the dealer must act for this seat at once (R42). No table here has a clock, so nobody misses a turn.
+    pub(super) fn is_away(&self, seat: Seat) -> bool {
+        self.schedule().is_some() && self.table.state().seats[seat].as_ref().is_some_and(|it| it.sitting_out)
+    }
+
+    fn carry_out(&mut self, command: &TableCommand) -> Option<TableEvent> {
+        let event = self.table.decide(command, NOW).expect("accepted")?;
+        self.table.apply(&event, NOW).expect("what was decided");
+        Some(event)
+    }
+
+    /// Lets some players sit out and some time pass, and then waits for the end of a break.
+    pub(super) fn await_deal(&mut self, deck: &Deck, bond: DeckBond) {
+        let Some(tournament) = self.schedule() else { return };
+        for seat in Seat::all() {
+            if self.held[seat] > 0 && self.dice.chance(25) {
+                self.carry_out(&TableCommand::SetSittingOut { player: player(seat), sitting_out: true });
+            }
+        }
+        let passed = i64::try_from(self.dice.below(4)).expect("small") * MILLISECOND;
+        self.now = Micros((self.now.0 / MILLISECOND) * MILLISECOND + passed - i64::from(self.dice.chance(30)));
+        let (until, ..) = next_level(&tournament, self.now);
+        if until > self.now {
+            let refused = self.table.deal_at(self.now, self.table.next_number(), deck, bond);
+            assert_eq!(refused, Err(Rejection::TournamentPaused { until }.into()), "R43 at {:?}", self.now);
+            self.now = until;
+        }
+    }
+
+    /// Checks the currency of a new hand, who is dealt in (R42), and its level (R43).
+    pub(super) fn assert_opening(&self, opening: &Opening) {
+        assert_eq!(opening.currency.as_str(), currency(self.index));
+        let Some(tournament) = self.schedule() else { return assert_eq!(opening.level, None) };
+        let with_chips = Seat::all().filter(|seat| self.held[*seat] > 0);
+        assert!(with_chips.eq(opening.dealt_in.iter().map(|dealt| dealt.seat)), "R42: {opening:?}");
+        let (_, number, stakes) = next_level(&tournament, self.now);
+        assert_eq!((opening.level, opening.settings.stakes), (Some(number), stakes), "R43 at {:?}", self.now);
+    }
+
+    /// R45: now and then the platform moves a player. The hand goes on as if it had not.
+    pub(super) fn move_somebody(&mut self, play: &mut Play) {
+        if self.schedule().is_none() || !self.table.hand().is_open() || !self.dice.chance(30) {
+            return;
+        }
+        let seats: Vec<Seat> = play.reference.chairs.iter().map(|chair| chair.seat).collect();
+        let seat = self.dice.pick(&seats).expect("players");
+        let event = self.carry_out(&TableCommand::LeaveAfterPlay { player: player(seat) });
+        assert_eq!(event, Some(TableEvent::LeavesAfterPlay { seat, removed: false }));
+        assert_eq!(self.table.decide(&TableCommand::FreeSeat { seat }, NOW), Ok(None), "the hand is not over");
+        play.meanwhile.extend(event);
+    }
+
+    /// After a hand, the dealer frees the seats of those who are out (R44) or are moved (R45), and no other.
+    pub(super) fn free_seats(&mut self, play: &Play) {
+        let (hand, is_tournament) = (self.table.hand().number(), self.schedule().is_some());
+        for seat in Seat::all() {
+            let Some(occupant) = self.table.state().seats[seat].clone() else { continue };
+            let cause = if is_tournament && self.held[seat] == 0 {
+                assert!(self.table.ready_to_deal(hand + 1).is_err(), "R44: seat {seat} is not free yet");
+                let stack = chips(play.reference.chair(seat).brought.unsigned_abs());
+                Some(LeaveCause::Eliminated { hand, stack })
+            } else {
+                occupant.leaving.then_some(LeaveCause::Asked)
+            };
+            let chips = chips(self.held[seat].unsigned_abs());
+            let left = cause.map(|cause| TableEvent::SeatLeft { seat, player: occupant.player, chips, cause });
+            assert_eq!(self.carry_out(&TableCommand::FreeSeat { seat }), left);
+            if let Some(event) = left {
+                self.assert_transfer(&event, &player(seat).to_string(), self.held[seat]);
+                self.held[seat] = 0;
+            }
+        }
+        assert!(!is_tournament || units(self.table.chips().rake) == 0, "R45: there is no rake");
+    }
+
+    /// Chips that leave the table or come to it change one wallet: that of their owner, in the table's currency.
+    pub(super) fn assert_transfer(&self, event: &TableEvent, owner: &str, gain: i64) {
+        let moved = transfer_in(&self.table.state().settings.currency, TableId([1; 16]), Seq(1), event);
+        let key = format!("{owner} {}", currency(self.index)).trim_end().to_owned();
+        assert_eq!(moved.map(|moved| (moved.wallet().to_string(), moved.gain())), (gain != 0).then_some((key, gain)));
+    }
+}

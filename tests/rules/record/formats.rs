@@ -1,0 +1,148 @@
+//! Each field and event of format 4 is enough to make a record of that format, so that no older dealer misreads it.
+//! Without them, the golden records keep their bytes.
+
+use std::sync::Arc;
+
+use prost::Message;
+use razz_dealer::engine::{
+    Currency, Event, LeaveCause, Level, Micros, Occupant, Opening, PlayerName, Stakes, TableEvent, Tournament,
+};
+use razz_dealer::ledger::{Transfer, TransferKind};
+use razz_dealer::pb::record as pb;
+use razz_dealer::record::TableRecord;
+
+use super::lives::{chips, player, seat};
+use super::{Record, golden};
+
+fn cup() -> Currency {
+    Currency::new("cup_7-a").expect("a currency")
+}
+
+fn name() -> PlayerName {
+    PlayerName::new("Jürgen 山田").expect("a name")
+}
+
+fn tournament() -> Arc<Tournament> {
+    let stakes = |ante| Stakes::new(chips(ante), chips(3), chips(10)).ok();
+    let levels = [(stakes(1), u32::MAX), (None, 1), (stakes(2), 0)];
+    let levels = levels.map(|(stakes, length_ms)| Level { stakes, length_ms });
+    Arc::new(Tournament::new(Micros(-7), levels.to_vec()).expect("a schedule"))
+}
+
+fn opening(edit: fn(&mut Opening)) -> Record {
+    let mut record = golden::opening();
+    let Event::HandOpened(opening) = &mut record.events[0] else { panic!("no opening") };
+    edit(Arc::make_mut(opening));
+    Record::Hand(record)
+}
+
+fn table(edit: impl FnOnce(&mut TableRecord)) -> Record {
+    let mut record = golden::departure();
+    edit(&mut record);
+    Record::Table(Box::new(record))
+}
+
+fn occupant(edit: fn(&mut Occupant)) -> Record {
+    table(|record| edit(record.state.seats[seat(1)].as_mut().expect("a player")))
+}
+
+fn event(event: TableEvent) -> Record {
+    table(|record| record.event = event)
+}
+
+fn left(cause: LeaveCause) -> Record {
+    event(TableEvent::SeatLeft { seat: seat(3), player: player("bob"), chips: chips(0), cause })
+}
+
+fn transfer(edit: fn(&mut Transfer)) -> Record {
+    let mut record = golden::buy_in();
+    edit(&mut record.transfer);
+    Record::Wallet(record)
+}
+
+/// The golden records, each with one thing of format 4.
+pub fn of_format_4() -> Vec<Record> {
+    vec![
+        opening(|opening| opening.currency = cup()),
+        opening(|opening| opening.level = Some(1)),
+        opening(|opening| opening.dealt_in[1].name = Some(name())),
+        table(|record| record.state.settings.currency = cup()),
+        table(|record| record.state.settings.tournament = Some(tournament())),
+        table(|record| record.state.settings.sit_out_limit_ms = 1),
+        table(|record| record.state.closing = true),
+        table(|record| {
+            record.state.seats[seat(1)].as_mut().expect("a player").name = Some(name());
+            let (player, name) = (player("alice"), Some(name()));
+            record.event = TableEvent::SeatTaken { seat: seat(1), player, chips: chips(9), name };
+        }),
+        occupant(|occupant| occupant.name = Some(name())),
+        occupant(|occupant| (occupant.leaving, occupant.plays_on) = (true, true)),
+        // The time 0 is a time too.
+        occupant(|occupant| occupant.sat_out_at = Some(Micros(0))),
+        occupant(|occupant| occupant.ran_out_at = Some(Micros(0))),
+        event(TableEvent::LeavesAfterPlay { seat: seat(1), removed: false }),
+        event(TableEvent::LeavesAfterPlay { seat: seat(1), removed: true }),
+        event(TableEvent::RanOutOfChips { seat: seat(1) }),
+        event(TableEvent::ClosesAfterHand),
+        left(LeaveCause::Idle),
+        left(LeaveCause::Closed),
+        left(LeaveCause::Eliminated { hand: 7, stack: chips(20) }),
+        transfer(|transfer| transfer.currency = cup()),
+        transfer(|transfer| (transfer.kind, transfer.reference) = (TransferKind::Deposit, Some("hand 7".into()))),
+    ]
+}
+
+/// All kinds of records begin with their format: field 1, in one byte.
+fn format(bytes: &[u8]) -> u8 {
+    assert_eq!(bytes[0], 8);
+    bytes[1]
+}
+
+#[test]
+fn each_addition_is_written_in_format_4_and_refused_in_an_older_one() {
+    for record in of_format_4() {
+        let mut bytes = record.encode();
+        assert_eq!((format(&bytes), record.read(&bytes).as_ref()), (4, Ok(&record)));
+        for older in 1..4 {
+            bytes[1] = older;
+            assert!(record.read(&bytes).is_err(), "{record:?} is read in format {older}");
+        }
+    }
+}
+
+#[test]
+fn a_record_without_additions_is_never_in_format_4() {
+    for record in (0..10).flat_map(super::life).chain(super::wallet()).chain(super::golden()) {
+        let mut bytes = record.encode();
+        assert!(format(&bytes) < 4, "{record:?}");
+        bytes[1] = 4;
+        assert!(record.read(&bytes).is_err(), "{record:?} has a second encoding");
+    }
+}
+
+#[test]
+fn an_addition_out_of_its_range_is_named() {
+    fn settings(state: &mut pb::TableState) -> &mut pb::TableSettings {
+        state.settings.as_mut().expect("settings")
+    }
+    fn levels(state: &mut pb::TableState) -> &mut Vec<pb::Level> {
+        &mut settings(state).tournament.as_mut().expect("a schedule").levels
+    }
+    let refused = |edit: fn(&mut pb::TableState)| {
+        let bytes = table(|record| record.state.settings.tournament = Some(tournament())).encode();
+        let mut message = pb::TableRecord::decode(bytes.as_slice()).expect("a record");
+        edit(message.state.as_mut().expect("a state"));
+        TableRecord::decode(&message.encode_to_vec()).expect_err("a field is wrong").to_string()
+    };
+    for (said, field) in [
+        (refused(|state| settings(state).currency = "Cup".into()), "settings.currency"),
+        (refused(|state| levels(state).clear()), "tournament.levels"),
+        (refused(|state| levels(state).truncate(2)), "tournament.levels"),
+        (refused(|state| levels(state)[0].length_ms = 0), "tournament.levels"),
+        (refused(|state| state.occupants[0].display_name = "a\nb".into()), "occupants.display_name"),
+        // The key of a wallet in a seat would move chips across currencies.
+        (refused(|state| state.occupants[0].player_id = "ann cup".into()), "occupants.player_id"),
+    ] {
+        assert!(said.contains(&format!("{field} must be")), "said {said:?}, not {field:?}");
+    }
+}
