@@ -8,7 +8,7 @@ use std::path::{Path, PathBuf};
 const API: &str = "razz/dealer/v1";
 
 /// Unary calls that were added to a released service.
-const ADDED_CALLS: &[&str] = &["list_deck_openings", "get_hand_records"];
+const ADDED_CALLS: &[&str] = &["list_deck_openings", "get_hand_records", "list_wallets"];
 
 fn main() -> Result<(), Box<dyn Error>> {
     println!("cargo:rerun-if-changed=proto");

@@ -54,9 +54,9 @@ pub enum DealerError {
         turn: Option<Box<Turn>>,
     },
     /// The wallet does not hold enough.
-    #[error("{player} has {balance} chips in the wallet, but needs {needed}")]
+    #[error("{} has {balance} chips in the wallet{}, but needs {needed}", player.owner(), of_currency(player))]
     BalanceTooLow {
-        /// Whose wallet.
+        /// The key of the wallet.
         player: PlayerId,
         /// What it holds.
         balance: i64,
@@ -255,4 +255,10 @@ impl From<RecordError> for DealerError {
             other => DealerError::Corrupt(other.to_string()),
         }
     }
+}
+
+/// Names the currency of a wallet, unless that is the default.
+fn of_currency(key: &PlayerId) -> String {
+    let currency = key.currency();
+    if currency.is_default() { String::new() } else { format!(" for the currency {currency}") }
 }

@@ -4,7 +4,7 @@ use std::fmt;
 
 use crate::engine::PlayerId;
 use crate::ledger::{HandId, Seq, TableId};
-use crate::record::Hash;
+use crate::record::{Hash, Stream};
 
 /// What a leaf is about.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Debug)]
@@ -27,7 +27,7 @@ pub enum Subject {
     },
     /// A record of a wallet.
     Wallet {
-        /// Whose wallet.
+        /// The key of the wallet. In the default currency, that is the id of its player.
         player: PlayerId,
         /// The record.
         seq: Seq,
@@ -53,7 +53,7 @@ impl fmt::Display for Subject {
         match self {
             Subject::Hand { table, number, hand } => write!(f, "table {table} hand {number} ({hand})"),
             Subject::Table { table, seq } => write!(f, "table {table}, record {}", seq.0),
-            Subject::Wallet { player, seq } => write!(f, "wallet of {player}, record {}", seq.0),
+            Subject::Wallet { player, seq } => write!(f, "{}, record {}", Stream::Wallet(player.clone()), seq.0),
         }
     }
 }
@@ -105,7 +105,7 @@ impl Leaf {
             (b'E', hand) => Subject::Hand { table: TableId(uuid(id)?), number, hand: HandId(uuid(hand)?) },
             (b'T', []) => Subject::Table { table: TableId(uuid(id)?), seq: Seq(number) },
             (b'W', []) => {
-                let player = str::from_utf8(id).ok().and_then(PlayerId::new).ok_or(malformed)?;
+                let player = str::from_utf8(id).ok().and_then(PlayerId::from_wallet_key).ok_or(malformed)?;
                 Subject::Wallet { player, seq: Seq(number) }
             }
             (b'T' | b'W', _) => return Err(malformed),

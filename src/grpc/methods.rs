@@ -47,6 +47,7 @@ const METHODS: &[(&str, Kind, &[Role])] = &[
     ("WalletService/Deposit", Unary, &[Cashier]),
     ("WalletService/GetWallet", Read, EVERYBODY),
     ("WalletService/ListTransfers", List, EVERYBODY),
+    ("WalletService/ListWallets", List, EVERYBODY),
     // Only an operator may withdraw from the wallet of the house, and only a cashier from all others.
     ("WalletService/Withdraw", Unary, &[Cashier, Operator]),
     ("WatchService/WatchHand", Watch, READERS),

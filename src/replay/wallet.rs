@@ -2,12 +2,13 @@
 
 use super::{Wrong, check_chain};
 use crate::engine::{Chips, PlayerId};
+use crate::ledger::Transfer;
 use crate::record::{Sealed, Stream, Tip, WalletRecord};
 
 /// A wallet as its records leave it.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct PlayedWallet {
-    /// The player.
+    /// The key of the wallet. In the default currency, that is the id of its player.
     pub player: PlayerId,
     /// What it holds.
     pub balance: Chips,
@@ -29,8 +30,12 @@ impl PlayedWallet {
         let wrong = |what: &dyn std::fmt::Display| Wrong::new(sealed.seq, what);
         check_chain(sealed, &Stream::Wallet(self.player.clone()), self.tip)?;
         let record = WalletRecord::decode(&sealed.bytes).map_err(|why| wrong(&why))?;
-        if record.transfer.player != self.player {
-            return Err(wrong(&format!("it is a transfer of {}", record.transfer.player)));
+        let Transfer { player, currency, .. } = &record.transfer;
+        if *player != self.player.owner() {
+            return Err(wrong(&format!("it is a transfer of {player}")));
+        }
+        if *currency != self.player.currency() {
+            return Err(wrong(&format!("it is a transfer in another currency, {:?}", currency.as_str())));
         }
         let expected = record.transfer.balance_after(self.balance);
         let expected = expected.ok_or_else(|| wrong(&format!("the wallet held only {}", self.balance)))?;

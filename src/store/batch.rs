@@ -60,7 +60,7 @@ fn subject(commit: &Commit) -> Subject {
         Commit::Deal(deal) => Subject::Table(deal.table),
         Commit::End(end) => Subject::Table(end.table),
         Commit::Table(change) => Subject::Table(change.table),
-        Commit::Transfer(moved) => Subject::Wallet(moved.transfer.player.clone()),
+        Commit::Transfer(moved) => Subject::Wallet(moved.transfer.wallet()),
     }
 }
 

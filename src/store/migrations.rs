@@ -13,12 +13,16 @@ const POSTGRES: &[(i64, &str, &str)] = &[
     (4, "log_tables", include_str!("../../migrations/postgres/0004_log_tables.sql")),
     (5, "log_wallets", include_str!("../../migrations/postgres/0005_log_wallets.sql")),
     (6, "log_history", include_str!("../../migrations/postgres/0006_log_history.sql")),
+    (7, "currencies", include_str!("../../migrations/postgres/0007_currencies.sql")),
+    (8, "lobby_by_currency", include_str!("../../migrations/postgres/0008_lobby_by_currency.sql")),
+    (9, "wallet_lists", include_str!("../../migrations/postgres/0009_wallet_lists.sql")),
 ];
 
 const SQLITE: &[(i64, &str, &str)] = &[
     (1, "streams", include_str!("../../migrations/sqlite/0001_streams.sql")),
     (2, "rules_revision", include_str!("../../migrations/sqlite/0002_rules_revision.sql")),
     (6, "log", include_str!("../../migrations/sqlite/0006_log.sql")),
+    (9, "currencies", include_str!("../../migrations/sqlite/0009_currencies.sql")),
 ];
 
 /// Lines that begin like this are not run. They need CREATEROLE even if the role exists, so `migrate` creates the

@@ -13,6 +13,7 @@ mod lists;
 mod log;
 mod log_audit;
 mod migrations;
+mod wallet_lists;
 mod writable;
 
 pub mod postgres;
@@ -36,6 +37,8 @@ pub use lists::{ListedTable, LobbyFilter, TransferQuery, TransfersOf};
 pub use log::{Advance, LinkedRecord, LogStore, StoredLeaf, StoredLog};
 #[doc(hidden)]
 pub use log_audit::{KnownLeaf, LogAudit};
+#[doc(hidden)]
+pub use wallet_lists::{OwnerTransfers, TransferCursor, WalletFilter, WalletLists};
 pub(crate) use writable::Writable;
 
 /// The start of the database server that something was read from. After a restart or a failover, the server may have
@@ -165,7 +168,7 @@ pub trait Store: AuditReads + DeckKeys + HandLists {
     /// The hand with this number at a table.
     async fn hand_id(&self, table: TableId, number: u64) -> Result<Option<HandId>, StoreError>;
 
-    /// A wallet, and where it was read. A wallet that was never used is empty.
+    /// The wallet with this key, and where it was read. A wallet that was never used is empty.
     async fn wallet(&self, player: &PlayerId) -> Result<(Epoch, StoredWallet), StoreError>;
 
     /// The record that a request to a table has led to. Requests to a hand are found in the records of the hand.
@@ -202,8 +205,8 @@ pub trait Store: AuditReads + DeckKeys + HandLists {
     /// still wait for a player.
     async fn overdue_hands(&self, after: Option<TableId>, limit: u32) -> Result<Vec<OpenHand>, StoreError>;
 
-    /// The tables where a dealer must deal the next hand or let a player go, and for two seconds none has done it. In
-    /// the order of their ids.
+    /// The tables where a dealer must deal the next hand, let a player go or act on a seat without chips, and for two
+    /// seconds none has done it. In the order of their ids.
     async fn idle_tables(&self, after: Option<TableId>, limit: u32) -> Result<Vec<TableId>, StoreError>;
 
     /// How many hands are open, and the chips at their tables.
@@ -257,6 +260,12 @@ pub trait Store: AuditReads + DeckKeys + HandLists {
     /// The signed log of this database, if it has one.
     #[doc(hidden)]
     fn log(&self) -> Option<&dyn LogStore> {
+        None
+    }
+
+    /// The lists that cover several wallets, if this database has them.
+    #[doc(hidden)]
+    fn wallet_lists(&self) -> Option<&dyn WalletLists> {
         None
     }
 

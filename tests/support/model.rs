@@ -4,8 +4,8 @@
 use std::collections::BTreeMap;
 
 use razz_dealer::engine::{
-    Action, Chips, Command, DeckBond, DeckOrigin, Event, PerSeat, PlayerId, Preset, Rake, Seat, Settings, Stakes,
-    Table, TableCommand, TableEvent,
+    Action, Chips, Command, Currency, DeckBond, DeckOrigin, Event, PerSeat, PlayerId, Preset, Rake, Seat, Settings,
+    Stakes, Table, TableCommand, TableEvent, TableSettings,
 };
 use razz_dealer::fairness::{DeckSecret, HandRef, SealingKey, Seed, seal};
 use razz_dealer::ledger::{HOUSE, HandId, TableId, Transfer, TransferKind, results};
@@ -50,6 +50,10 @@ fn secret(number: u64) -> DeckSecret {
 
 pub fn player(id: &str) -> PlayerId {
     PlayerId::new(id).expect("a player id")
+}
+
+pub fn currency(name: &str) -> Currency {
+    Currency::new(name).expect("a currency")
 }
 
 pub fn chips(units: i64) -> Chips {
@@ -100,7 +104,13 @@ impl Model {
 
     /// A table with players in the first seats, who have brought these chips.
     pub async fn seated(store: &dyn Store, number: u16, stacks: &[i64]) -> Model {
+        Model::seated_in(store, number, Currency::default(), stacks).await
+    }
+
+    /// The same in any currency.
+    pub async fn seated_in(store: &dyn Store, number: u16, currency: Currency, stacks: &[i64]) -> Model {
         let mut model = Model::new(store, number).await;
+        model.table = Table::new(TableSettings { currency, ..settings().into() }, model.table.state().created_at);
         model.commit(store, model.create("create")).await.expect("created");
         for (seat_number, &stack) in (1..).zip(stacks) {
             model.commit(store, model.deposit(seat_number, "deposit", stack)).await.expect("deposited");
@@ -170,7 +180,7 @@ impl Model {
     }
 
     fn take_transfer(&mut self, new: &NewTransfer) {
-        let mut wallet = self.wallet(&new.transfer.player);
+        let mut wallet = self.wallet(&new.transfer.wallet());
         wallet.take(&new.record).expect("the next transfer");
         self.wallets.insert(wallet.player.clone(), wallet);
     }
@@ -180,17 +190,22 @@ impl Model {
         player(&format!("p{seat}-of-{}", u16::from_be_bytes([self.id.0[0], self.id.0[1]])))
     }
 
+    pub fn currency(&self) -> Currency {
+        self.table.state().settings.currency.clone()
+    }
+
+    /// The wallet with this key.
     pub fn wallet(&self, player: &PlayerId) -> PlayedWallet {
         self.wallets.get(player).cloned().unwrap_or_else(|| PlayedWallet::empty(player.clone()))
     }
 
     pub fn deposit(&self, seat: u8, request: &str, amount: i64) -> Commit {
-        let wallet = self.wallet(&self.player(seat));
+        let wallet = self.wallet(&self.player(seat).wallet_key(&self.currency()));
         Commit::Transfer(Box::new(transfer(&wallet, &key(request), chips(amount), TransferKind::Deposit)))
     }
 
     pub fn withdraw(&self, seat: u8, request: &str, amount: i64) -> Commit {
-        let wallet = self.wallet(&self.player(seat));
+        let wallet = self.wallet(&self.player(seat).wallet_key(&self.currency()));
         Commit::Transfer(Box::new(transfer(&wallet, &key(request), chips(amount), TransferKind::Withdrawal)))
     }
 

@@ -99,11 +99,11 @@ pub fn set_card_key(number: i32, card_key: &[u8]) -> pb::SetCardKeyRequest {
 }
 
 pub fn deposit(number: i32, amount: i64) -> pb::DepositRequest {
-    pb::DepositRequest { player_id: player(number), amount, request_id: fresh() }
+    pb::DepositRequest { player_id: player(number), amount, request_id: fresh(), ..Default::default() }
 }
 
 pub fn withdraw(number: i32, amount: i64) -> pb::WithdrawRequest {
-    pb::WithdrawRequest { player_id: player(number), amount, request_id: fresh() }
+    pb::WithdrawRequest { player_id: player(number), amount, request_id: fresh(), ..Default::default() }
 }
 
 pub fn collect_rake() -> pb::CollectRakeRequest {

@@ -158,7 +158,7 @@ impl Scene {
 
     /// What the wallet of this player holds.
     pub async fn balance(&mut self, player_id: &str) -> i64 {
-        let get = pb::GetWalletRequest { player_id: player_id.to_owned() };
+        let get = pb::GetWalletRequest { player_id: player_id.to_owned(), ..Default::default() };
         let answer = self.client.wallets.get_wallet(get).await.expect("a wallet");
         answer.into_inner().wallet.expect("a wallet").balance
     }

@@ -163,7 +163,12 @@ impl Sixes {
         for seat in 1..=PLAYERS {
             let (player_id, buy_in) = (self.player(seat), self.chips);
             let request_id = self.request_id();
-            let deposit = pb::DepositRequest { player_id: player_id.clone(), amount: 2 * buy_in, request_id };
+            let deposit = pb::DepositRequest {
+                player_id: player_id.clone(),
+                amount: 2 * buy_in,
+                request_id,
+                ..Default::default()
+            };
             let (table_id, seat, request_id) = (self.id.clone(), i32::from(seat), self.request_id());
             let sit =
                 pb::TakeSeatRequest { table_id, player_id, buy_in, seat, request_id, ..pb::TakeSeatRequest::default() };
@@ -253,7 +258,7 @@ pub async fn present(client: &mut Client, request: &Request, first: &Done) -> Do
     }
     let mut wallet = None;
     if let Some(pb::Wallet { player_id, .. }) = &first.wallet {
-        let get = pb::GetWalletRequest { player_id: player_id.clone() };
+        let get = pb::GetWalletRequest { player_id: player_id.clone(), ..Default::default() };
         wallet = client.wallets.get_wallet(get).await.expect("a wallet").into_inner().wallet;
     }
     let Some(pb::Table { table_id, .. }) = &first.table else { return Done::wallet(wallet) };

@@ -16,7 +16,7 @@ pub const FLOORS: &[(&str, &[&str])] = &[
     ]),
     ("src/store/postgres", &[
         "clock error settings values warnings", "link", "migrate notify read write", "PostgresStore",
-        "deck_keys log store",
+        "deck_keys log store wallet_lists",
     ]),
 ];
 

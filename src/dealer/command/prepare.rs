@@ -180,7 +180,8 @@ pub(super) fn new_transfer(
     origin: Origin,
 ) -> Result<NewTransfer, DealerError> {
     let before = crate::engine::Chips::new(wallet.balance);
-    let damaged = || DealerError::Corrupt(format!("the wallet of {} holds {}", wallet.player, wallet.balance));
+    let stream = Stream::Wallet(wallet.player.clone());
+    let damaged = || DealerError::Corrupt(format!("the {stream} holds {}", wallet.balance));
     let balance = transfer.balance_after(before.ok_or_else(damaged)?).ok_or_else(|| {
         if transfer.kind.is_gain() {
             return DealerError::ChipLimit;
@@ -189,7 +190,7 @@ pub(super) fn new_transfer(
         DealerError::BalanceTooLow { player, balance: wallet.balance, needed: transfer.chips }
     })?;
     let record = WalletRecord { origin, transfer, balance };
-    let sealed = Sealed::next(&Stream::Wallet(wallet.player.clone()), wallet.tip, record.encode());
+    let sealed = Sealed::next(&stream, wallet.tip, record.encode());
     let WalletRecord { transfer, .. } = record;
     Ok(NewTransfer { previous: wallet.tip.hash, record: sealed, transfer, request: context.key() })
 }

@@ -14,7 +14,7 @@ use crate::store::{Commit, StoreError};
 use crate::telemetry;
 
 impl Dealer {
-    /// Brings chips from outside into a player's wallet.
+    /// Brings chips from outside into the wallet with this key.
     ///
     /// # Errors
     /// [`DealerError::ChipLimit`] if the wallet would hold too many.
@@ -24,11 +24,10 @@ impl Dealer {
         chips: Chips,
         context: &RequestContext,
     ) -> Result<WalletAnswer, DealerError> {
-        let hash = request_hash("Deposit", &[player.as_str().as_bytes(), &chips.units().to_be_bytes()]);
-        self.transfer(&Transfer::of_wallet(&player, chips, TransferKind::Deposit), context, hash).await
+        self.pay(&Transfer::of_wallet(&player, chips, TransferKind::Deposit), context).await
     }
 
-    /// Takes chips out of a player's wallet.
+    /// Takes chips out of the wallet with this key.
     ///
     /// # Errors
     /// [`DealerError::BalanceTooLow`] if the wallet holds less.
@@ -38,18 +37,19 @@ impl Dealer {
         chips: Chips,
         context: &RequestContext,
     ) -> Result<WalletAnswer, DealerError> {
-        let hash = request_hash("Withdraw", &[player.as_str().as_bytes(), &chips.units().to_be_bytes()]);
-        self.transfer(&Transfer::of_wallet(&player, chips, TransferKind::Withdrawal), context, hash).await
+        self.pay(&Transfer::of_wallet(&player, chips, TransferKind::Withdrawal), context).await
     }
 
-    async fn transfer(
-        &self,
-        transfer: &Transfer,
-        context: &RequestContext,
-        hash: RequestHash,
-    ) -> Result<WalletAnswer, DealerError> {
-        let (state, player) = (&*self.state, &transfer.wallet());
+    /// Carries out a deposit or a withdrawal.
+    pub(crate) async fn pay(&self, transfer: &Transfer, context: &RequestContext) -> Result<WalletAnswer, DealerError> {
+        let (state, player, hash) = (&*self.state, &transfer.wallet(), payment_hash(transfer));
         let _permit = state.permits.command()?;
+        if !transfer.currency.is_default() {
+            state.require_format_4("a currency").await?;
+        }
+        if transfer.reference.is_some() {
+            state.require_format_4("a reference").await?;
+        }
         let _guard = self.wallet_locks.lock(player).await?;
         for _ in 0..MAX_ATTEMPTS {
             let (epoch, wallet) = state.store.wallet(player).await?;
@@ -78,4 +78,12 @@ impl Dealer {
         }
         Err(DealerError::Busy)
     }
+}
+
+/// Without a currency and a reference, this is the hash that older dealers have stored. So a retry still matches.
+fn payment_hash(transfer: &Transfer) -> RequestHash {
+    let (wallet, chips) = (transfer.wallet(), transfer.chips.units().to_be_bytes());
+    let mut fields = vec![wallet.as_str().as_bytes(), &chips];
+    fields.extend(transfer.reference.as_deref().map(str::as_bytes));
+    request_hash(if transfer.kind.is_gain() { "Deposit" } else { "Withdraw" }, &fields)
 }

@@ -1,20 +1,35 @@
-//! Balances and lists of transfers.
+//! Balances, and lists of wallets and transfers.
 
 use crate::dealer::Dealer;
 use crate::dealer::error::DealerError;
 use crate::dealer::view::WalletAnswer;
-use crate::engine::PlayerId;
-use crate::ledger::Seq;
-use crate::store::{StoredTransfer, TransferQuery};
+use crate::engine::{Currency, PlayerId};
+use crate::ledger::{Seq, TableId};
+use crate::store::{
+    OwnerTransfers, StoreError, StoredTransfer, TransferCursor, TransferQuery, TransfersOf, WalletFilter, WalletLists,
+};
 
 impl Dealer {
-    /// What a player's wallet holds. A wallet that was never used is empty.
+    /// What the wallet with this key holds. A wallet that was never used is empty.
     ///
     /// # Errors
     /// If the store fails.
     pub async fn wallet(&self, player: &PlayerId) -> Result<WalletAnswer, DealerError> {
         let _permit = self.state.permits.read().await?;
         Ok(self.state.store.wallet(player).await?.1.into())
+    }
+
+    /// A page of wallets, and the key after which the next page begins.
+    pub(crate) async fn wallets(
+        &self,
+        filter: &WalletFilter,
+        after: Option<&PlayerId>,
+        limit: u32,
+    ) -> Result<(Vec<WalletAnswer>, Option<PlayerId>), DealerError> {
+        let _permit = self.state.permits.read().await?;
+        let wallets = self.wallet_lists()?.list_wallets(filter, after, limit).await?;
+        let next = last_of_full_page(&wallets, limit).map(|last| last.player.clone());
+        Ok((wallets.into_iter().map(WalletAnswer::from).collect(), next))
     }
 
     /// A page of transfers.
@@ -29,9 +44,36 @@ impl Dealer {
     ) -> Result<TransferPage, DealerError> {
         let _permit = self.state.permits.read().await?;
         let transfers = self.state.store.transfers(query, after, limit).await?;
-        let last = transfers.last().filter(|_| transfers.len() >= limit as usize);
-        Ok(TransferPage { next: last.map(|last| query.of.position(last)), transfers })
+        Ok(TransferPage { next: last_of_full_page(&transfers, limit).map(|last| query.of.position(last)), transfers })
     }
+
+    /// A page of a player's transfers in all currencies, and the cursor after which the next page begins.
+    pub(crate) async fn transfers_of_owner(
+        &self,
+        query: &OwnerTransfers,
+        after: Option<&TransferCursor>,
+        limit: u32,
+    ) -> Result<(Vec<StoredTransfer>, Option<TransferCursor>), DealerError> {
+        let _permit = self.state.permits.read().await?;
+        let transfers = self.wallet_lists()?.transfers_of_owner(query, after, limit).await?;
+        let next = last_of_full_page(&transfers, limit).map(TransferCursor::of);
+        Ok((transfers, next))
+    }
+
+    /// The currency of all transfers at a table. `None` if it has none. This does not load the table, so it also works
+    /// if that is damaged.
+    pub(crate) async fn currency_of_transfers(&self, table: TableId) -> Result<Option<Currency>, DealerError> {
+        let mut first = self.transfers(&TransferQuery::all(TransfersOf::Table(table)), None, 1).await?;
+        Ok(first.transfers.pop().map(|first| first.transfer.currency))
+    }
+
+    fn wallet_lists(&self) -> Result<&dyn WalletLists, StoreError> {
+        self.state.store.wallet_lists().ok_or_else(|| StoreError::Unusable("the store cannot list wallets".to_owned()))
+    }
+}
+
+fn last_of_full_page<T>(page: &[T], limit: u32) -> Option<&T> {
+    page.last().filter(|_| page.len() >= limit as usize)
 }
 
 /// A page of transfers.

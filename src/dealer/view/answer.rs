@@ -116,7 +116,7 @@ impl TableAnswer {
 /// A wallet.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct WalletAnswer {
-    /// Whose.
+    /// Its key. In the default currency, that is the id of its player.
     pub player: PlayerId,
     /// What it holds.
     pub balance: i64,

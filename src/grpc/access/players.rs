@@ -136,6 +136,7 @@ fields! {
     ListHandsRequest { only_player: [filter.get_or_insert_default().player_id] }
     ListTablesRequest {}
     ListTransfersRequest { only_player: [player_id] }
+    ListWalletsRequest { only_player: [player_id] }
     OpenDeckRequest {}
     ReconcileRequest {}
     SetCardKeyRequest { player: [player_id] }

@@ -90,7 +90,8 @@ pub fn table_summary((table, state): &(TableId, TableState)) -> pb::TableSummary
 
 pub fn wallet(wallet: &WalletAnswer) -> pb::Wallet {
     pb::Wallet {
-        player_id: wallet.player.to_string(),
+        player_id: wallet.player.owner().to_string(),
+        currency: wallet.player.currency().to_string(),
         balance: wallet.balance,
         seq: int(wallet.tip.seq.0),
         record_hash: wallet.tip.hash.0.to_vec(),
@@ -114,6 +115,8 @@ pub(super) fn transfer_of(record: WalletRecord, seq: Seq, stored_at: Micros) -> 
         table_id: kind.table().map(|(table, _)| table.to_string()).unwrap_or_default(),
         seat: kind.seat().map_or(0, number),
         request_id: record.origin.request_id,
+        currency: record.transfer.currency.to_string(),
+        reference: record.transfer.reference.as_deref().unwrap_or_default().to_owned(),
     }
 }
 

@@ -138,7 +138,8 @@ fn unreadable(subject: Option<Subject>, fault: Fault) -> pb::UnreadableEntry {
             pb::UnreadableEntry { table_id: table.to_string(), number: int(seq.0), ..entry }
         }
         Some(Subject::Wallet { player, seq }) => {
-            pb::UnreadableEntry { player_id: player.to_string(), number: int(seq.0), ..entry }
+            let (player_id, currency) = (player.owner().to_string(), player.currency().to_string());
+            pb::UnreadableEntry { player_id, currency, number: int(seq.0), ..entry }
         }
         None => entry,
     }

@@ -99,7 +99,7 @@ pub fn action(code: i32) -> Result<Action, BadRequest> {
     })
 }
 
-fn text(field: &str, text: &str, most: usize) -> Result<Arc<str>, BadRequest> {
+pub(super) fn text(field: &str, text: &str, most: usize) -> Result<Arc<str>, BadRequest> {
     let fits = (1..=most).contains(&text.chars().count()) && !text.chars().any(char::is_control);
     if fits { Ok(text.into()) } else { Err(wrong(field, format!("1 to {most} characters without control characters"))) }
 }

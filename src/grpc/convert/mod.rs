@@ -20,6 +20,7 @@ mod server;
 mod settings;
 mod tournament;
 mod update;
+mod wallets;
 
 pub(super) use answer::{table, table_summary, transfer, wallet};
 pub(crate) use audit::{audit_findings, audit_summary};
@@ -39,11 +40,13 @@ pub(super) use ids::{
     seated_player, seq, table_id, trace_parent, viewer,
 };
 pub(super) use openings::{deck_openings, hand_records, opening_filter, opening_page, record_page};
-pub(super) use pages::{
-    lobby_filter, lobby_page, lobby_token, page_size, transfer_page, transfer_query, transfer_token,
-};
+pub(super) use pages::{lobby_filter, lobby_page, lobby_token, page_size, transfer_token};
 pub(super) use proofs::{card_proofs, opened_deck};
 pub(super) use resume::{hand_cursor, resume_hand_token, resume_table_token, table_cursor};
 pub(super) use server::{deck_keys, key_page, server_info};
 pub(super) use settings::settings;
 pub(super) use update::update;
+pub(super) use wallets::{
+    TransferList, deposit, transfer_cursor_token, transfer_list, wallet_filter, wallet_key, wallet_page, wallet_token,
+    withdrawal,
+};

@@ -5,42 +5,64 @@ use std::sync::Arc;
 use tonic::{Request, Response, Status};
 
 use super::pieces::each;
-use crate::dealer::{Dealer, DealerError, WalletAnswer, to_the_end};
+use crate::dealer::{Dealer, DealerError, RequestContext, WalletAnswer, to_the_end};
 use crate::engine::{PlayerId, TableCommand, TableEvent};
 use crate::grpc::access;
-use crate::grpc::convert::{self, All};
-use crate::ledger::HOUSE;
+use crate::grpc::convert::{self, All, TransferList};
+use crate::ledger::{HOUSE, Transfer};
 use crate::pb;
 use crate::pb::wallet_service_server::WalletService;
+use crate::store::{StoredTransfer, TransfersOf};
 
 pub(super) struct Wallets(pub Arc<Dealer>);
+
+impl Wallets {
+    async fn pay(&self, transfer: Transfer, context: RequestContext) -> Result<Option<pb::Wallet>, DealerError> {
+        let dealer = Arc::clone(&self.0);
+        let wallet = to_the_end(async move { dealer.pay(&transfer, &context).await }).await?;
+        Ok(Some(convert::wallet(&wallet)))
+    }
+
+    /// A page of transfers, and the token of the next one.
+    async fn transfers(
+        &self,
+        list: TransferList,
+        size: u32,
+    ) -> Result<(Vec<StoredTransfer>, Option<String>), DealerError> {
+        let (mut query, mut currency, after) = match list {
+            TransferList::InCurrency { query, currency, after } => (query, currency, after),
+            TransferList::OfOwner { query, after } => {
+                let (transfers, next) = self.0.transfers_of_owner(&query, after.as_ref(), size).await?;
+                return Ok((transfers, next.as_ref().map(convert::transfer_cursor_token)));
+            }
+        };
+        // A table implies its currency, and has no transfers in another one.
+        if let TransfersOf::Table(table) | TransfersOf::Wallet { table: Some(table), .. } = query.of {
+            match self.0.currency_of_transfers(table).await? {
+                Some(of_table) if currency.is_default() || currency == of_table => currency = of_table,
+                _ => return Ok((Vec::new(), None)),
+            }
+        }
+        if let TransfersOf::Wallet { player, .. } = &mut query.of {
+            *player = player.wallet_key(&currency);
+        }
+        let page = self.0.transfers(&query, after, size).await?;
+        Ok((page.transfers, page.next.map(convert::transfer_token)))
+    }
+}
 
 #[tonic::async_trait]
 impl WalletService for Wallets {
     async fn deposit(&self, request: Request<pb::DepositRequest>) -> Result<Response<pb::DepositResponse>, Status> {
         let (requester, request) = access::open(request)?;
-        let (context, player, amount) = (
-            requester.context(&request.request_id),
-            convert::player_id("player_id", &request.player_id),
-            convert::chips("amount", request.amount, 1),
-        )
-            .all()?;
-        let dealer = Arc::clone(&self.0);
-        let wallet = to_the_end(async move { dealer.deposit(player, amount, &context).await }).await?;
-        Ok(Response::new(pb::DepositResponse { wallet: Some(convert::wallet(&wallet)) }))
+        let (context, transfer) = (requester.context(&request.request_id), convert::deposit(&request)).all()?;
+        Ok(Response::new(pb::DepositResponse { wallet: self.pay(transfer, context).await? }))
     }
 
     async fn withdraw(&self, request: Request<pb::WithdrawRequest>) -> Result<Response<pb::WithdrawResponse>, Status> {
         let (requester, request) = access::open(request)?;
-        let (context, player, amount) = (
-            requester.context(&request.request_id),
-            convert::player_id("player_id", &request.player_id),
-            convert::chips("amount", request.amount, 1),
-        )
-            .all()?;
-        let dealer = Arc::clone(&self.0);
-        let wallet = to_the_end(async move { dealer.withdraw(player, amount, &context).await }).await?;
-        Ok(Response::new(pb::WithdrawResponse { wallet: Some(convert::wallet(&wallet)) }))
+        let (context, transfer) = (requester.context(&request.request_id), convert::withdrawal(&request)).all()?;
+        Ok(Response::new(pb::WithdrawResponse { wallet: self.pay(transfer, context).await? }))
     }
 
     async fn get_wallet(
@@ -48,9 +70,25 @@ impl WalletService for Wallets {
         request: Request<pb::GetWalletRequest>,
     ) -> Result<Response<pb::GetWalletResponse>, Status> {
         let (_, request) = access::open(request)?;
-        let player = convert::player_id("player_id", &request.player_id)?;
-        let wallet = self.0.wallet(&player).await?;
+        let wallet = self.0.wallet(&convert::wallet_key(&request)?).await?;
         Ok(Response::new(pb::GetWalletResponse { wallet: Some(convert::wallet(&wallet)) }))
+    }
+
+    async fn list_wallets(
+        &self,
+        request: Request<pb::ListWalletsRequest>,
+    ) -> Result<Response<pb::ListWalletsResponse>, Status> {
+        let (_, request) = access::open(request)?;
+        let (filter, after, size) = (
+            convert::wallet_filter(&request),
+            convert::wallet_page(&request.page_token),
+            convert::page_size(request.page_size),
+        )
+            .all()?;
+        let (wallets, next) = self.0.wallets(&filter, after.as_ref(), size).await?;
+        let wallets = each(&wallets, convert::wallet).await;
+        let next_page_token = next.as_ref().map(convert::wallet_token).unwrap_or_default();
+        Ok(Response::new(pb::ListWalletsResponse { wallets, next_page_token }))
     }
 
     async fn list_transfers(
@@ -58,16 +96,10 @@ impl WalletService for Wallets {
         request: Request<pb::ListTransfersRequest>,
     ) -> Result<Response<pb::ListTransfersResponse>, Status> {
         let (_, request) = access::open(request)?;
-        let (query, after, size) = (
-            convert::transfer_query(&request),
-            convert::transfer_page(&request.page_token),
-            convert::page_size(request.page_size),
-        )
-            .all()?;
-        let page = self.0.transfers(&query, after, size).await?;
-        let transfers = each(&page.transfers, convert::transfer).await.into_iter().collect::<Result<_, _>>()?;
-        let next_page_token = page.next.map(convert::transfer_token).unwrap_or_default();
-        Ok(Response::new(pb::ListTransfersResponse { transfers, next_page_token }))
+        let (list, size) = (convert::transfer_list(&request), convert::page_size(request.page_size)).all()?;
+        let (transfers, next) = self.transfers(list, size).await?;
+        let transfers = each(&transfers, convert::transfer).await.into_iter().collect::<Result<_, _>>()?;
+        Ok(Response::new(pb::ListTransfersResponse { transfers, next_page_token: next.unwrap_or_default() }))
     }
 
     async fn collect_rake(
@@ -83,7 +115,8 @@ impl WalletService for Wallets {
             Some(TableEvent::RakeCollected { chips }) => chips.units(),
             _ => 0,
         };
-        let wallet = match PlayerId::new(HOUSE) {
+        let currency = &collected.table.state.settings.currency;
+        let wallet = match PlayerId::new(HOUSE).map(|house| house.wallet_key(currency)) {
             Some(house) => Some(convert::wallet(&wallet_after(&self.0, &house).await?)),
             None => None,
         };
@@ -91,7 +124,7 @@ impl WalletService for Wallets {
     }
 }
 
-/// The wallet of a player after a command that has moved its chips.
+/// The wallet with this key, after a command that has moved its chips.
 pub(super) async fn wallet_after(dealer: &Dealer, player: &PlayerId) -> Result<WalletAnswer, DealerError> {
     dealer.wallet(player).await.map_err(DealerError::after_commit)
 }

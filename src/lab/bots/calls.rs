@@ -65,7 +65,8 @@ impl Calls {
             match (failed.reason.as_str(), failed.number("balance"), failed.number("min")) {
                 ("BALANCE_TOO_LOW", Some(balance), _) if balance < amount => {
                     let (player_id, request_id) = (player.to_owned(), self.request_id());
-                    let deposit = pb::DepositRequest { player_id, amount: amount - balance, request_id };
+                    let deposit =
+                        pb::DepositRequest { player_id, amount: amount - balance, request_id, ..Default::default() };
                     self.send(&Request::Deposit(deposit)).await?;
                 }
                 // Whoever comes back soon must bring what they left with.

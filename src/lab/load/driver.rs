@@ -299,7 +299,12 @@ impl Driver {
 
     fn deposit(&mut self, seat: i32) {
         let (player_id, request_id) = (self.player(seat), self.request_id());
-        self.queue.push_back(Request::Deposit(pb::DepositRequest { player_id, amount: BUY_IN, request_id }));
+        self.queue.push_back(Request::Deposit(pb::DepositRequest {
+            player_id,
+            amount: BUY_IN,
+            request_id,
+            ..Default::default()
+        }));
     }
 }
 

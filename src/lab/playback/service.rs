@@ -118,7 +118,8 @@ impl Table<'_> {
 
     async fn sit(&mut self, name: &str, seat: Seat, chips: i64) -> Result<(), CallError> {
         let (player_id, request_id) = (name.to_owned(), self.request_id());
-        let deposit = pb::DepositRequest { player_id: player_id.clone(), amount: chips, request_id };
+        let deposit =
+            pb::DepositRequest { player_id: player_id.clone(), amount: chips, request_id, ..Default::default() };
         self.client.wallets.deposit(deposit).await?;
         let (table_id, seat, request_id) = (self.id.clone(), i32::from(seat.number()), self.request_id());
         let sit = pb::TakeSeatRequest {

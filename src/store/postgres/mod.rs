@@ -4,8 +4,8 @@
 //! another role, which migrates it.
 //!
 //! Each floor uses only those before it: `clock`, `error`, `settings`, `values` and `warnings`; then `link`; then
-//! `migrate`, `notify`, `read` and `write`; then [`PostgresStore`], with its traits in `store`, `deck_keys`
-//! and `log`.
+//! `migrate`, `notify`, `read` and `write`; then [`PostgresStore`], with its traits in `store`, `deck_keys`,
+//! `log` and `wallet_lists`.
 
 mod clock;
 mod deck_keys;
@@ -18,6 +18,7 @@ mod read;
 mod settings;
 mod store;
 mod values;
+mod wallet_lists;
 mod warnings;
 mod write;
 

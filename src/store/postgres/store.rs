@@ -20,7 +20,7 @@ use crate::store::hand_lists::by_hand;
 use crate::store::{
     AuditReads, AuditedHand, Commit, Epoch, HandEnd, HandLists, HandQuery, InPlay, ListedTable, LobbyFilter, LogStore,
     OpenHand, Position, RecordsOf, RequestKey, Row, SealedDeck, SeenTable, Store, StoreError, StoredHand, StoredRecord,
-    StoredTable, StoredTransfer, StoredWallet, Stray, Total, TransferQuery, Writable,
+    StoredTable, StoredTransfer, StoredWallet, Stray, Total, TransferQuery, WalletLists, Writable,
 };
 
 /// How many months have partitions ahead of time.
@@ -156,6 +156,10 @@ impl Store for PostgresStore {
 
     async fn oldest_dealer(&self) -> Result<i64, StoreError> {
         Ok(self.pool.read(oldest_dealer).await?.pop().map_or(1, |(oldest,)| oldest))
+    }
+
+    fn wallet_lists(&self) -> Option<&dyn WalletLists> {
+        Some(self)
     }
 
     fn log(&self) -> Option<&dyn LogStore> {

@@ -41,6 +41,11 @@ pub(super) fn player(name: &str) -> Result<PlayerId, StoreError> {
     PlayerId::new(name).ok_or_else(|| StoreError::Corrupt(format!("the stored player id {name:?} is not valid")))
 }
 
+pub(super) fn wallet_key(key: &str) -> Result<PlayerId, StoreError> {
+    let invalid = || StoreError::Corrupt(format!("the stored key of a wallet {key:?} is not valid"));
+    PlayerId::from_wallet_key(key).ok_or_else(invalid)
+}
+
 pub(super) fn chips(units: i64) -> Result<Chips, StoreError> {
     Chips::new(units).ok_or_else(|| StoreError::Corrupt(format!("the stored amount of {units} chips is not valid")))
 }

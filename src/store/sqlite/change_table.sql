@@ -1,12 +1,12 @@
 -- Moves a table to its next record, or creates it with its first one. The record is stored already.
 INSERT INTO tables (
-    id, seq, hash, small_bet, seat_count, closed, deal_after, leaving,
+    id, seq, hash, small_bet, seat_count, closed, deal_after, leaving, currency, frees_seats,
     player1, player2, player3, player4, player5, player6, player7, player8
 )
-VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?)
+VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?)
 ON CONFLICT (id) DO UPDATE SET
     seq = excluded.seq, hash = excluded.hash,
     small_bet = excluded.small_bet, seat_count = excluded.seat_count, closed = excluded.closed,
-    deal_after = excluded.deal_after, leaving = excluded.leaving,
+    deal_after = excluded.deal_after, leaving = excluded.leaving, frees_seats = excluded.frees_seats,
     player1 = excluded.player1, player2 = excluded.player2, player3 = excluded.player3, player4 = excluded.player4,
     player5 = excluded.player5, player6 = excluded.player6, player7 = excluded.player7, player8 = excluded.player8

@@ -17,6 +17,7 @@ mod rows;
 mod strays;
 mod tables;
 mod types;
+mod wallet_lists;
 mod writable;
 mod writer;
 
@@ -33,7 +34,7 @@ use tokio::sync::{Mutex, mpsc};
 use super::batch::{QUEUE, Waiting, check, submit};
 use super::{
     Commit, Epoch, InPlay, ListedTable, LobbyFilter, LogStore, OpenHand, Position, RequestKey, Row, SealedDeck, Store,
-    StoreError, StoredHand, StoredTable, StoredTransfer, StoredWallet, TransferQuery,
+    StoreError, StoredHand, StoredTable, StoredTransfer, StoredWallet, TransferQuery, WalletLists,
 };
 use crate::engine::PlayerId;
 use crate::ledger::{HandId, TableId};
@@ -209,6 +210,10 @@ impl Store for SqliteStore {
             self.has_failed.store(true, Ordering::Relaxed);
         }
         outcome
+    }
+
+    fn wallet_lists(&self) -> Option<&dyn WalletLists> {
+        Some(self)
     }
 
     fn log(&self) -> Option<&dyn LogStore> {

@@ -27,6 +27,10 @@ fn damaged(what: &str) -> sqlx::Error {
     sqlx::Error::Decode(what.into())
 }
 
+fn wallet_key(row: &SqliteRow) -> Read<PlayerId> {
+    PlayerId::from_wallet_key(row.try_get("player")?).ok_or_else(|| damaged("the key of a wallet is not valid"))
+}
+
 impl FromRow<'_, SqliteRow> for Sealed {
     fn from_row(row: &SqliteRow) -> Read<Sealed> {
         Ok(Sealed { seq: row.try_get("seq")?, hash: row.try_get("hash")?, bytes: row.try_get("bytes")? })
@@ -59,7 +63,7 @@ impl FromRow<'_, SqliteRow> for StoredTransfer {
             (Some((table, seq)), Some(Some(seat))) => TransferKind::BuyIn { table, seq, seat },
             _ => return Err(damaged("a transfer has half of another side")),
         };
-        let transfer = Transfer::of_wallet(&row.try_get("player")?, chips, kind);
+        let transfer = Transfer::of_wallet(&wallet_key(row)?, chips, kind);
         Ok(StoredTransfer { stored: StoredRecord::from_row(row)?, transfer })
     }
 }
@@ -67,7 +71,7 @@ impl FromRow<'_, SqliteRow> for StoredTransfer {
 impl FromRow<'_, SqliteRow> for StoredWallet {
     fn from_row(row: &SqliteRow) -> Read<StoredWallet> {
         let tip = Tip { seq: row.try_get("seq")?, hash: row.try_get("hash")? };
-        Ok(StoredWallet { player: row.try_get("player")?, tip, balance: row.try_get("balance")? })
+        Ok(StoredWallet { player: wallet_key(row)?, tip, balance: row.try_get("balance")? })
     }
 }
 

@@ -26,7 +26,8 @@ pub(super) async fn change(conn: &mut SqliteConnection, change: &TableChange) ->
     }
     let query = sqlx::query(include_str!("change_table.sql")).bind(change.table).bind(change.record.seq);
     let query = query.bind(change.record.hash).bind(change.small_bet);
-    let mut query = query.bind(change.seat_count).bind(change.closed).bind(change.deal_after_ms).bind(change.leaving);
+    let query = query.bind(change.seat_count).bind(change.closed).bind(change.deal_after_ms).bind(change.leaving);
+    let mut query = query.bind(change.currency.as_str()).bind(change.frees_seats);
     for (_, player) in change.players.iter() {
         query = query.bind(player.as_ref().map(|player| player.as_str().to_owned()));
     }
@@ -55,7 +56,8 @@ async fn check_table(conn: &mut SqliteConnection, change: &TableChange) -> Resul
 
 /// Writes a transfer. The database moves the chips.
 pub(super) async fn transfer(conn: &mut SqliteConnection, new: &NewTransfer) -> Result<(), StoreError> {
-    let (player, kind) = (new.transfer.player.as_str(), &new.transfer.kind);
+    let wallet = new.transfer.wallet();
+    let (player, kind) = (wallet.as_str(), &new.transfer.kind);
     let (table, table_seq): (Option<TableId>, Option<Seq>) = kind.table().unzip();
     if table.is_none() {
         let sql = "SELECT EXISTS ( \

@@ -88,7 +88,7 @@ pub(super) fn record(stream: &Stream, record: &Sealed, stored_at: Micros) -> Res
         return Ok(Content::Table { table, seq, record: Box::new(TableRecord::decode(bytes)?) });
     }
     let record = Box::new(WalletRecord::decode(bytes)?);
-    if *stream != Stream::Wallet(record.transfer.player.clone()) {
+    if *stream != Stream::Wallet(record.transfer.wallet()) {
         return Err(Fault::Invalid.into());
     }
     Ok(Content::Transfer { seq, record, stored_at })

@@ -127,7 +127,7 @@ async fn players_that_are_none() {
             change!(fairness.set_card_key(of!(player_id: set_card_key(1, &[])))),
             change!(wallets.deposit(of!(player_id: deposit(1, 1)))),
             change!(wallets.withdraw(of!(player_id: withdraw(1, 1)))),
-            read!(wallets.get_wallet(pb::GetWalletRequest { player_id: name.clone() })),
+            read!(wallets.get_wallet(pb::GetWalletRequest { player_id: name.clone(), ..Default::default() })),
             read!(wallets.list_transfers(pb::ListTransfersRequest { player_id: name.clone(), ..Default::default() })),
             read!(tables.list_tables(pb::ListTablesRequest { player_id: name.clone(), ..Default::default() })),
         ];

@@ -22,4 +22,5 @@ mod settings;
 mod turns;
 mod viewers;
 mod views;
+mod wallets;
 mod wire;

@@ -61,7 +61,7 @@ fn hand_id(answer: &str) -> &str {
 impl Named {
     /// Takes the present state, as reads tell it, out of an answer. What is left is what the call itself did.
     async fn rest(&self, s: &Scene, name: &str, answer: &str) -> String {
-        let wallet = |player_id| read!(wallets.get_wallet(pb::GetWalletRequest { player_id }));
+        let wallet = |player_id| read!(wallets.get_wallet(pb::GetWalletRequest { player_id, ..Default::default() }));
         let table = || read!(tables.get_table(get_table(TABLE)));
         let reads = match self {
             Named::Table => vec![table()],

@@ -22,7 +22,7 @@ use tonic::{Code, Status};
 
 use super::calls::{Answering, Call, Refusal, change, refusal};
 
-const PATHS: [&str; 29] = [
+const PATHS: [&str; 30] = [
     "DealerService/Deal",
     "DealerService/Act",
     "DealerService/Settle",
@@ -50,13 +50,19 @@ const PATHS: [&str; 29] = [
     "WalletService/Deposit",
     "WalletService/Withdraw",
     "WalletService/GetWallet",
+    "WalletService/ListWallets",
     "WalletService/ListTransfers",
     "WalletService/CollectRake",
 ];
 
 /// Noise can be a valid request for these, because unknown fields are not an error.
-const WITHOUT_REQUIRED_FIELDS: [&str; 4] =
-    ["TableService/ListTables", "AuditService/ListDeckOpenings", "AuditService/Reconcile", "LogService/WatchLog"];
+const WITHOUT_REQUIRED_FIELDS: [&str; 5] = [
+    "WalletService/ListWallets",
+    "TableService/ListTables",
+    "AuditService/ListDeckOpenings",
+    "AuditService/Reconcile",
+    "LogService/WatchLog",
+];
 
 async fn send(channel: &Channel, path: &str, bytes: Vec<u8>) -> Result<Vec<u8>, Status> {
     let mut raw = tonic::client::Grpc::new(channel.clone());

@@ -109,7 +109,7 @@ impl Guarded {
         platform.tables.create_table(create).await.expect("a table");
         for player in ["ann", "bob"] {
             let (player_id, request_id) = (player.to_owned(), player.to_owned());
-            let deposit = pb::DepositRequest { player_id, amount: 1000, request_id };
+            let deposit = pb::DepositRequest { player_id, amount: 1000, request_id, ..Default::default() };
             platform.wallets.deposit(deposit).await.expect("chips");
             let (player_id, request_id, table_id) = (player.to_owned(), player.to_owned(), TABLE.to_owned());
             let seat = pb::TakeSeatRequest {

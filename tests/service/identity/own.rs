@@ -75,6 +75,20 @@ async fn a_player_sees_own_transfers_only() {
 }
 
 #[tokio::test]
+async fn a_player_sees_own_wallets_only() {
+    let scene = Guarded::start().await;
+    scene.deal().await;
+    for (player, all_currencies, count) in [("ann", false, 1), ("ann", true, 1), ("cat", true, 0)] {
+        let mut client = scene.client(&[Role::Player], player).await;
+        let list = pb::ListWalletsRequest { all_currencies, ..pb::ListWalletsRequest::default() };
+        let wallets = client.wallets.list_wallets(list).await.expect("a list").into_inner().wallets;
+        let owners: Vec<String> = wallets.into_iter().map(|wallet| wallet.player_id).collect();
+        assert_eq!(owners, vec![player; count]);
+    }
+    scene.stop().await;
+}
+
+#[tokio::test]
 async fn a_player_gets_evidence_of_own_hands_only() {
     let scene = Guarded::start().await;
     let hand = played(&scene).await;

@@ -36,8 +36,12 @@ async fn request_ids_count_for_all_platforms_and_for_each_player() {
     let again = player.dealer.act(act).await.expect("a repeat").into_inner().hand;
     assert_eq!(acted.expect("a hand").seq, again.expect("a hand").seq, "it is carried out once");
 
-    let deposit =
-        |name: &str| pb::DepositRequest { player_id: "cat".to_owned(), amount: 70, request_id: name.to_owned() };
+    let deposit = |name: &str| pb::DepositRequest {
+        player_id: "cat".to_owned(),
+        amount: 70,
+        request_id: name.to_owned(),
+        ..Default::default()
+    };
     for name in ["cashier-1", "cashier-2"] {
         let mut cashier = scene.client(&[Role::Cashier], name).await;
         let wallet = cashier.wallets.deposit(deposit("payment-1")).await.expect("a deposit").into_inner().wallet;

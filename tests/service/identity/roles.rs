@@ -162,7 +162,7 @@ async fn the_wallet_of_the_house_belongs_to_the_operator() {
     ] {
         let mut client = scene.client(&[role], "somebody").await;
         let (player_id, request_id) = (player.to_owned(), format!("{role:?}"));
-        let withdraw = pb::WithdrawRequest { player_id, amount: 10, request_id };
+        let withdraw = pb::WithdrawRequest { player_id, amount: 10, request_id, ..Default::default() };
         let refused = client.wallets.withdraw(withdraw).await.err().map(|status| reason(&status)).unwrap_or_default();
         assert_eq!(refused, expected, "{role:?} takes chips from {player}");
     }

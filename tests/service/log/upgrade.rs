@@ -12,10 +12,16 @@ use support::database::run;
 use support::house::{Ground, House, key, settings};
 use support::witness::{KEY, Logged};
 
-/// Goes back to schema 2.
+/// Goes back to schema 2. The dealer that plays meanwhile is of this build, and needs the later migrations. So they
+/// stay, and count as applied once the log is there.
 const WITHOUT_LOG: &str = "\
     DROP TABLE tlog_queue, tlog_leaves, tlog_hashes, tlog_head; \
     DROP FUNCTION razz_queue_leaf, razz_tlog_append, razz_leaf, razz_leaf_key CASCADE; \
+    CREATE TABLE later AS SELECT * FROM _sqlx_migrations WHERE version > 6; \
+    CREATE FUNCTION later() RETURNS trigger LANGUAGE plpgsql \
+        AS 'BEGIN INSERT INTO _sqlx_migrations TABLE later; RETURN NULL; END'; \
+    CREATE TRIGGER later AFTER INSERT ON _sqlx_migrations FOR EACH ROW WHEN (NEW.version = 6) \
+        EXECUTE FUNCTION later(); \
     DELETE FROM _sqlx_migrations WHERE version > 2";
 
 async fn version(conn: &mut PgConnection) -> i64 {

@@ -168,7 +168,7 @@ async fn times(clients: &[Client], length: Duration) -> [u128; 2] {
             while begun.elapsed() < length {
                 let (time, player_id) = (Stopwatch::start(), format!("player-{number}"));
                 let request_id = format!("{}-{}", begun.elapsed().as_micros(), times.len());
-                let deposit = pb::DepositRequest { player_id, amount: 1, request_id };
+                let deposit = pb::DepositRequest { player_id, amount: 1, request_id, ..Default::default() };
                 let answer = timeout(Duration::from_secs(10), client.wallets.deposit(deposit)).await;
                 answer.expect("others do not wait").expect("others are answered");
                 times.push(time.elapsed().as_micros());

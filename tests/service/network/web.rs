@@ -142,7 +142,8 @@ async fn text_mode_has_the_same_errors_and_limits() {
     let token = run(&["tokens", "issue", "--key", &path("key.pem"), "--role", "platform", "--name", "lobby"]).out;
     let bearer = format!("Bearer {}", token.trim());
     let (_folder, serve) = start(&["--grpc-web-origin", PAGE, "--token-keys", &path("keys.json")]);
-    let wallet_of = |length| STANDARD.encode(framed(&pb::GetWalletRequest { player_id: "a".repeat(length) }));
+    let wallet_of =
+        |length| STANDARD.encode(framed(&pb::GetWalletRequest { player_id: "a".repeat(length), ..Default::default() }));
     for (authorization, text, code, words) in [
         ("Bearer none", wallet_of(1), Code::Unauthenticated, "not a JWT"),
         (&bearer, "AAAA*AAA".to_owned(), Code::InvalidArgument, "not valid base64"),

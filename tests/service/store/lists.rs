@@ -4,8 +4,9 @@ use std::time::Duration;
 
 use razz_dealer::engine::{Settings, TableCommand, TableSettings};
 use razz_dealer::ledger::TableId;
-use razz_dealer::store::{InPlay, OpenHand, Row};
-use support::model::{Model, settings};
+use razz_dealer::store::{Commit, InPlay, OpenHand, Row};
+use support::house::AN_HOUR;
+use support::model::{Model, chips, settings};
 
 use super::{Shared, pages};
 
@@ -76,7 +77,7 @@ pub(super) async fn overdue_hands_are_found(store: Shared) {
     }
 }
 
-/// Where a dealer must let a player go or deal the next hand, and none has done it.
+/// Where a dealer must let a player go, deal the next hand or act on a seat without chips, and none has done it.
 pub(super) async fn idle_tables_are_found(store: Shared) {
     let mut idle = Vec::new();
     // Whether a player leaves, the table is closed, and its next hand is dealt at once.
@@ -99,6 +100,23 @@ pub(super) async fn idle_tables_are_found(store: Shared) {
         let early = store.idle_tables(None, 10).await.expect("a list");
         assert!(!early.contains(&model.id), "its dealer may still be there");
         idle.extend((leaves || deals && !closed).then_some(model.id));
+    }
+    // Whether the table frees seats, and whether the hand that takes all chips of a player has ended.
+    for (number, (frees_seats, has_ended)) in (6..).zip([(true, true), (true, false), (false, true)]) {
+        let mut model = Model::seated(&*store, number, &[20, 20]).await;
+        let (deal_after_ms, sit_out_limit_ms) = (Some(AN_HOUR), if frees_seats { AN_HOUR } else { 0 });
+        let slow = TableCommand::ChangeSettings(TableSettings { deal_after_ms, sit_out_limit_ms, ..settings().into() });
+        model.commit(&*store, model.change("slow", &slow)).await.expect("changed");
+        model.commit(&*store, model.deal("deal")).await.expect("dealt");
+        model.play(&*store).await;
+        if has_ended {
+            let Commit::End(mut end) = model.settle("settle") else { panic!("not an end") };
+            for (result, won) in end.results.iter_mut().zip([40, 0]) {
+                (result.put_in, result.won, result.rake) = (chips(20), chips(won), chips(0));
+            }
+            store.commit(model.epoch, Commit::End(end)).await.expect("settled");
+        }
+        idle.extend((frees_seats && has_ended).then_some(model.id));
     }
     tokio::time::sleep(Duration::from_millis(2_100)).await;
     for limit in 1..=4 {

@@ -4,6 +4,8 @@
 
 mod audit;
 mod concurrency;
+mod currencies;
+mod currency_rights;
 mod decks;
 mod hands_listed;
 mod lists;
@@ -60,6 +62,10 @@ mod over {
         money::no_wallet_or_table_holds_too_much,
         money::results_that_make_chips_are_refused,
         money::the_chips_of_a_seat_belong_to_its_player,
+        currencies::each_currency_adds_up_by_itself,
+        currencies::no_transfer_crosses_currencies,
+        currencies::wallets_are_listed_by_owner_and_by_currency,
+        currencies::the_transfers_of_an_owner_are_merged_by_time,
         decks::a_deck_comes_with_its_hand,
         lists::tables_are_listed_by_id,
         lists::open_hands_are_found,

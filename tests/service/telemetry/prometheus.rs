@@ -130,7 +130,7 @@ async fn a_call_counts_by_its_method_and_its_end() {
     let mut client: Client = serve.client().await;
     let channel = Channel::from_shared(format!("http://{}", serve.addr())).expect("a URI").connect().await;
     let channel = channel.expect("connected");
-    let deposit = pb::DepositRequest { player_id: "p".into(), amount: 5, request_id: "d".into() };
+    let deposit = pb::DepositRequest { player_id: "p".into(), amount: 5, request_id: "d".into(), ..Default::default() };
     client.wallets.deposit(deposit.clone()).await.expect("done");
     client.wallets.deposit(pb::DepositRequest { amount: 0, ..deposit }).await.expect_err("refused");
     for number in 0..3 {

@@ -86,7 +86,8 @@ impl Demo {
         story::table(&table);
         for (seat, (name, chips)) in (1..).zip(PLAYERS) {
             let (player_id, request_id) = (name.to_lowercase(), self.request_id());
-            let deposit = pb::DepositRequest { player_id: player_id.clone(), amount: DEPOSIT, request_id };
+            let deposit =
+                pb::DepositRequest { player_id: player_id.clone(), amount: DEPOSIT, request_id, ..Default::default() };
             self.client.wallets.deposit(deposit).await?;
             let (table_id, request_id) = (TABLE.to_owned(), self.request_id());
             let sit = pb::TakeSeatRequest {
@@ -145,7 +146,7 @@ impl Demo {
         say!("\nWhere the chips are");
         let mut sum = house;
         for (seat, (name, _)) in (1..).zip(PLAYERS) {
-            let get = pb::GetWalletRequest { player_id: name.to_lowercase() };
+            let get = pb::GetWalletRequest { player_id: name.to_lowercase(), ..Default::default() };
             let wallet = self.client.wallets.get_wallet(get).await?.into_inner().wallet.unwrap_or_default().balance;
             let stack = table.players.iter().find(|found| found.seat == seat).map_or(0, |found| found.chips);
             say!("  {name:<6}{wallet:>6} in the wallet{stack:>6} at the table");

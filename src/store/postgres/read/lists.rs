@@ -9,7 +9,7 @@ use crate::engine::Chips;
 use crate::ledger::{Seq, TableId, Transfer, TransferKind};
 use crate::record::Micros;
 use crate::store::postgres::link::pool::Rows;
-use crate::store::postgres::values::{chips, from_i32, player, sealed, stored_seat, to_i32, uuid};
+use crate::store::postgres::values::{chips, from_i32, sealed, stored_seat, to_i32, uuid, wallet_key};
 use crate::store::{
     ListedTable, LobbyFilter, RequestKey, Row, StoreError, StoredRecord, StoredTransfer, TransferQuery, TransfersOf,
 };
@@ -18,7 +18,7 @@ use crate::store::{
 const END_OF_TIME: i64 = 253_402_300_800_000_000;
 
 /// A time to compare with. Everything is stored between 1970 and the year 10000.
-fn time(at: Micros) -> i64 {
+pub(crate) fn time(at: Micros) -> i64 {
     at.0.clamp(0, END_OF_TIME)
 }
 
@@ -115,6 +115,6 @@ impl TransferRow {
                 }
             }
         };
-        Ok(Transfer::of_wallet(&player(&self.player)?, chips(self.amount.abs())?, kind))
+        Ok(Transfer::of_wallet(&wallet_key(&self.player)?, chips(self.amount.abs())?, kind))
     }
 }

@@ -90,7 +90,8 @@ async fn table(
     };
     let query = sqlx::query(lock).bind(uuid(change.table.0));
     let query = if is_new {
-        query.bind(&change.record.hash.0[..]).bind(change.small_bet).bind(seat_count)
+        let query = query.bind(&change.record.hash.0[..]).bind(change.small_bet).bind(seat_count);
+        query.bind(change.currency.as_str()).bind(change.frees_seats)
     } else {
         let latest = change.latest.as_ref();
         let (hand, is_open) = (latest.map(|hand| uuid(hand.id.0)), latest.is_some_and(|hand| hand.is_open));
@@ -112,7 +113,7 @@ async fn table(
         let query = query.bind(change.small_bet).bind(seat_count).bind(change.closed);
         let query =
             query.bind(change.deal_after_ms.map(|pause| i32::try_from(pause).unwrap_or(i32::MAX))).bind(change.leaving);
-        query.persistent(prepared).execute(&mut *conn).await?;
+        query.bind(change.frees_seats).persistent(prepared).execute(&mut *conn).await?;
     }
     let query = sqlx::query(include_str!("sql/table_record.sql"))
         .bind(uuid(change.table.0))
@@ -135,13 +136,13 @@ async fn transfer(
     moved: &NewTransfer,
     prepared: bool,
 ) -> Result<bool, sqlx::Error> {
-    let kind = moved.transfer.kind;
+    let (wallet, kind) = (moved.transfer.wallet(), moved.transfer.kind);
     let (table, seq) = kind.table().unzip();
     let seat = table.map(|_| kind.seat().map_or(0, |seat| i16::from(seat.number())));
     let query = sqlx::query(include_str!("sql/transfer.sql"))
         .bind(epoch.0)
         .bind(&moved.previous.0[..])
-        .bind(moved.transfer.player.as_str())
+        .bind(wallet.as_str())
         .bind(to_i32(moved.record.seq.0))
         .bind(&moved.request.actor)
         .bind(&moved.request.id)

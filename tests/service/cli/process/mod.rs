@@ -178,7 +178,12 @@ async fn told_to_stop_it_answers_first() {
         let deposit = |number: u32| {
             let mut client = client.clone();
             let request_id = format!("{signal}-{number}");
-            let asked = pb::DepositRequest { player_id: format!("p{}", number % 8), amount: 1, request_id };
+            let asked = pb::DepositRequest {
+                player_id: format!("p{}", number % 8),
+                amount: 1,
+                request_id,
+                ..Default::default()
+            };
             tokio::spawn(async move { client.wallets.deposit(asked).await })
         };
         let mut calls: Vec<_> = (0..400).map(deposit).collect();
@@ -204,7 +209,7 @@ async fn told_to_stop_it_answers_first() {
 async fn deposited(client: &mut Client) -> i64 {
     let mut sum = 0;
     for number in 0..8 {
-        let asked = pb::GetWalletRequest { player_id: format!("p{number}") };
+        let asked = pb::GetWalletRequest { player_id: format!("p{number}"), ..Default::default() };
         sum += client.wallets.get_wallet(asked).await.expect("an answer").into_inner().wallet.expect("it").balance;
     }
     sum

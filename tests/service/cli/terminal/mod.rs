@@ -371,7 +371,7 @@ async fn bots_and_watchers_go_on_after_a_crash() {
         let transfers = client.wallets.list_transfers(list).await.expect("transfers").into_inner().transfers;
         let deposits = transfers.iter().filter(|transfer| transfer.r#type() == pb::TransferType::Deposit);
         deposited += deposits.map(|deposit| deposit.amount).sum::<i64>();
-        let get = pb::GetWalletRequest { player_id };
+        let get = pb::GetWalletRequest { player_id, ..Default::default() };
         held += client.wallets.get_wallet(get).await.expect("a wallet").into_inner().wallet.expect("it").balance;
     }
     assert!(deposited > 0 && held == deposited, "{held} of {deposited}");

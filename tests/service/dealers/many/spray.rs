@@ -105,7 +105,7 @@ async fn play(fleet: &Fleet, dealers: usize, seed: u64) -> Evening {
     collect(&mut callers, &table, &mut evening).await;
     for player in (1..=PLAYERS).map(|seat| table.player(seat)).chain([HOUSE.to_owned()]) {
         evening.records.extend(of_wallet(store, &player_id(&player)).await);
-        let get = pb::GetWalletRequest { player_id: player.clone() };
+        let get = pb::GetWalletRequest { player_id: player.clone(), ..Default::default() };
         let wallet = callers.any().wallets.get_wallet(get).await.expect("an answer").into_inner().wallet;
         evening.balances.insert(player, wallet.expect("a wallet").balance);
     }

@@ -20,7 +20,7 @@ const OPTIONS: &str =
 const PROMISED: i64 = 8;
 
 fn deposit(player: &str) -> pb::DepositRequest {
-    pb::DepositRequest { player_id: player.to_owned(), amount: 7, request_id: "first".to_owned() }
+    pb::DepositRequest { player_id: player.to_owned(), amount: 7, request_id: "first".to_owned(), ..Default::default() }
 }
 
 /// Sends new deposits until it is aborted. None may be acknowledged.

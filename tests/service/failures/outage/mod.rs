@@ -68,7 +68,7 @@ impl Scene {
 
     fn deposit(&self, id: &str) -> Request {
         let (player_id, request_id) = (self.table.player(1), id.to_owned());
-        Request::Deposit(pb::DepositRequest { player_id, amount: 7, request_id })
+        Request::Deposit(pb::DepositRequest { player_id, amount: 7, request_id, ..Default::default() })
     }
 
     /// The number of records of the latest hand, of the table, and of the first player's wallet. They are read from the

@@ -1,6 +1,7 @@
 //! What only the `SQLite` store has: a file that one process holds, and rules that hold for everybody who opens it.
 
 mod rules;
+mod upgrade;
 
 use std::os::unix::fs::PermissionsExt;
 use std::path::{Path, PathBuf};
@@ -124,7 +125,7 @@ async fn a_newer_format_is_refused_and_left_alone() {
     run(&mut conn, newer).await.expect("written by a later version");
     conn.close().await.expect("closed");
     let before = std::fs::read(&path).expect("the file");
-    assert_eq!(refusal(&path).await, StoreError::NewerFormat { found: 9000, known: 6 });
+    assert_eq!(refusal(&path).await, StoreError::NewerFormat { found: 9000, known: 9 });
     assert!(before == std::fs::read(&path).expect("the file"), "the file was changed");
 }
 

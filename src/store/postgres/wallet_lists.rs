@@ -1,0 +1,88 @@
+//! Lists that cover several wallets. Each condition repeats the expression of its index in `0009_wallet_lists.sql`.
+
+use async_trait::async_trait;
+use sqlx::AssertSqlSafe;
+
+use super::PostgresStore;
+use super::link::pool::Rows;
+use super::read::lists::{TransferRow, time};
+use super::values::{tip, to_i32, wallet_key};
+use crate::engine::PlayerId;
+use crate::store::{
+    OwnerTransfers, StoreError, StoredTransfer, StoredWallet, TransferCursor, WalletFilter, WalletLists,
+};
+
+/// The wallets of player $1.
+const OF_OWNER: &str = "(player = $1 OR strpos(player, ' ') > 0 AND split_part(player, ' ', 1) = $1)";
+
+fn wallets(filter: &WalletFilter, after: Option<&PlayerId>, limit: u32) -> Rows<(String, i32, Vec<u8>, i64)> {
+    let (condition, value) = match filter {
+        WalletFilter::Key(key) => ("player = $1", key.as_str()),
+        WalletFilter::Owner(owner) => (OF_OWNER, owner.as_str()),
+        WalletFilter::Currency(currency) if currency.is_default() => ("strpos(player, ' ') = 0", ""),
+        WalletFilter::Currency(currency) => {
+            ("strpos(player, ' ') > 0 AND split_part(player, ' ', 2) = $1", currency.as_str())
+        }
+        WalletFilter::All => ("true", ""),
+    };
+    // With OFFSET, the planner first finds the few wallets of a player, and does not search all wallets in their order.
+    let fence = if matches!(filter, WalletFilter::Owner(_)) { "OFFSET 0" } else { "" };
+    let sql = format!(
+        "SELECT player, seq, hash, balance FROM (SELECT * FROM wallets WHERE {condition} {fence}) AS found \
+         WHERE player > $2 ORDER BY player LIMIT $3"
+    );
+    let after = after.map_or("", PlayerId::as_str).to_owned();
+    sqlx::query_as(AssertSqlSafe(sql)).bind(value.to_owned()).bind(after).bind(i64::from(limit))
+}
+
+/// Takes a page from each wallet, and merges them.
+fn transfers(query: &OwnerTransfers, after: Option<&TransferCursor>, limit: u32) -> Rows<TransferRow> {
+    let (follows, direction) = if query.oldest_first { (">", "ASC") } else { ("<", "DESC") };
+    let moment = |parameter: u8| format!("timestamptz 'epoch' + ${parameter} * interval '1 microsecond'");
+    let (from, until, cursor) = (moment(2), moment(3), moment(4));
+    let order = format!("ORDER BY stored_at {direction}, player {direction}, seq {direction} LIMIT $7");
+    let sql = format!(
+        "SELECT page.*, (extract(epoch FROM stored_at) * 1000000)::bigint AS at \
+         FROM (SELECT player AS key FROM wallets WHERE {OF_OWNER}) AS owned CROSS JOIN LATERAL ( \
+             SELECT player, seq, hash, bytes, stored_at, actor, request_id, amount, table_id, table_seq, seat \
+             FROM wallet_records \
+             WHERE player = key AND ($2 IS NULL OR stored_at >= {from}) AND ($3 IS NULL OR stored_at < {until}) \
+                 AND ($4 IS NULL OR stored_at {follows}= {cursor} \
+                     AND (stored_at, player, seq) {follows} ({cursor}, $5, $6)) \
+             {order} \
+         ) AS page {order}"
+    );
+    sqlx::query_as(AssertSqlSafe(sql))
+        .bind(query.owner.to_string())
+        .bind(query.from.map(time))
+        .bind(query.until.map(time))
+        .bind(after.map(|after| time(after.stored_at)))
+        .bind(after.map(|after| after.wallet.as_str().to_owned()))
+        .bind(after.map(|after| to_i32(after.seq.0)))
+        .bind(i64::from(limit))
+}
+
+#[async_trait]
+impl WalletLists for PostgresStore {
+    async fn list_wallets(
+        &self,
+        filter: &WalletFilter,
+        after: Option<&PlayerId>,
+        limit: u32,
+    ) -> Result<Vec<StoredWallet>, StoreError> {
+        let rows = self.pool.read(|| wallets(filter, after, limit)).await?;
+        let wallet = |(key, seq, hash, balance): (String, _, _, _)| {
+            Ok(StoredWallet { player: wallet_key(&key)?, tip: tip(seq, hash)?, balance })
+        };
+        rows.into_iter().map(wallet).collect()
+    }
+
+    async fn transfers_of_owner(
+        &self,
+        query: &OwnerTransfers,
+        after: Option<&TransferCursor>,
+        limit: u32,
+    ) -> Result<Vec<StoredTransfer>, StoreError> {
+        self.pool.read(|| transfers(query, after, limit)).await?.into_iter().map(TransferRow::stored).collect()
+    }
+}

@@ -1,0 +1,65 @@
+//! Lists that cover several wallets. `SQLite` chooses an index by the text of a statement.
+
+use async_trait::async_trait;
+use sqlx::{AssertSqlSafe, query_as};
+
+use super::SqliteStore;
+use crate::engine::PlayerId;
+use crate::record::Micros;
+use crate::store::{
+    OwnerTransfers, StoreError, StoredTransfer, StoredWallet, TransferCursor, WalletFilter, WalletLists,
+};
+
+/// The keys of the wallets of player ?1. A space sorts right before `!`, which is the lowest character of an id.
+const OF_OWNER: &str = "player >= ?1 AND player < ?1 || '!'";
+
+#[async_trait]
+impl WalletLists for SqliteStore {
+    async fn list_wallets(
+        &self,
+        filter: &WalletFilter,
+        after: Option<&PlayerId>,
+        limit: u32,
+    ) -> Result<Vec<StoredWallet>, StoreError> {
+        let (condition, value) = match filter {
+            WalletFilter::Key(key) => ("player = ?1", key.as_str()),
+            WalletFilter::Owner(owner) => (OF_OWNER, owner.as_str()),
+            WalletFilter::Currency(currency) if currency.is_default() => ("instr(player, ' ') = 0", ""),
+            WalletFilter::Currency(currency) => {
+                ("instr(player, ' ') > 0 AND substr(player, instr(player, ' ') + 1) = ?1", currency.as_str())
+            }
+            WalletFilter::All => ("true", ""),
+        };
+        let sql = format!("SELECT * FROM wallets WHERE {condition} AND player > ?2 ORDER BY player LIMIT ?3");
+        let query = query_as(AssertSqlSafe(sql)).bind(value).bind(after.map_or("", PlayerId::as_str));
+        self.read_list(query.bind(limit)).await
+    }
+
+    async fn transfers_of_owner(
+        &self,
+        query: &OwnerTransfers,
+        after: Option<&TransferCursor>,
+        limit: u32,
+    ) -> Result<Vec<StoredTransfer>, StoreError> {
+        let (follows, direction) = if query.oldest_first { (">", "ASC") } else { ("<", "DESC") };
+        let order = format!("ORDER BY stored_at {direction}, player {direction}, seq {direction}");
+        // The inner query reads only an index.
+        let sql = format!(
+            "SELECT * FROM wallet_records WHERE rowid IN ( \
+                 SELECT rowid FROM wallet_records \
+                 WHERE {OF_OWNER} AND stored_at >= ?2 AND stored_at < ?3 \
+                     AND (?4 IS NULL OR (stored_at, player, seq) {follows} (?4, ?5, ?6)) \
+                 {order} LIMIT ?7 \
+             ) {order}"
+        );
+        let rows = query_as(AssertSqlSafe(sql))
+            .bind(query.owner.as_str())
+            .bind(query.from.unwrap_or(Micros(0)))
+            .bind(query.until.unwrap_or(Micros(i64::MAX)))
+            .bind(after.map(|after| after.stored_at))
+            .bind(after.map(|after| after.wallet.as_str()))
+            .bind(after.map(|after| after.seq))
+            .bind(limit);
+        self.read_list(rows).await
+    }
+}

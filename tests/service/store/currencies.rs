@@ -1,0 +1,131 @@
+//! Chips of different currencies never mix.
+
+use razz_dealer::engine::{Currency, PlayerId, TableCommand};
+use razz_dealer::ledger::{HOUSE, TransferKind};
+use razz_dealer::replay::PlayedWallet;
+use razz_dealer::store::{
+    Commit, OwnerTransfers, Store, StoreError, StoredWallet, TransferCursor, TransferQuery, TransfersOf, WalletFilter,
+};
+use support::model::{Model, chips, currency, key, player, transfer};
+
+use super::{Shared, pages, refused, stands};
+
+fn wallet(key: &str) -> PlayerId {
+    PlayerId::from_wallet_key(key).expect("a key")
+}
+
+/// Deposits into the wallet with this key.
+async fn deposit(store: &dyn Store, wallet: &PlayerId, request: &str, amount: i64) {
+    let (epoch, StoredWallet { player, tip, balance }) = store.wallet(wallet).await.expect("a wallet");
+    let before = PlayedWallet { player, tip, balance: chips(balance) };
+    let new = transfer(&before, &key(request), chips(amount), TransferKind::Deposit);
+    store.commit(epoch, Commit::Transfer(Box::new(new))).await.expect("deposited");
+}
+
+async fn wallets(store: &dyn Store, filter: &WalletFilter, limit: usize) -> Vec<StoredWallet> {
+    let lists = store.wallet_lists().expect("lists");
+    let key = |wallet: &StoredWallet| wallet.player.clone();
+    pages(limit, key, async |after, limit| lists.list_wallets(filter, after.as_ref(), limit).await).await
+}
+
+pub(super) async fn each_currency_adds_up_by_itself(store: Shared) {
+    let (mut models, longest) = (Vec::new(), "z".repeat(40));
+    for (number, name) in (1..).zip(["", "cup", &longest]) {
+        let stack = 100 * i64::from(number);
+        let mut model = Model::seated_in(&*store, number, currency(name), &[stack, stack]).await;
+        model.commit(&*store, model.deal("deal")).await.expect("dealt");
+        model.play(&*store).await;
+        model.commit(&*store, model.settle("settle")).await.expect("settled");
+        let rake = model.table.chips().rake.units();
+        model.commit(&*store, model.change("rake", &TableCommand::CollectRake)).await.expect("collected");
+        model.commit(&*store, model.leave(1, "leave")).await.expect("left");
+        models.push((model, 2 * stack, rake));
+    }
+    for (model, deposited, rake) in models {
+        stands(&*store, &model).await;
+        let currency = model.currency();
+        let listed = wallets(&*store, &WalletFilter::Currency(currency.clone()), 9).await;
+        let in_wallets: i64 = listed.iter().map(|wallet| wallet.balance).sum();
+        assert_eq!(in_wallets + model.table.chips().total().units(), deposited, "{currency:?}");
+        let (_, house) = store.wallet(&player(HOUSE).wallet_key(&currency)).await.expect("a wallet");
+        assert!(rake > 0 && house.balance == rake, "{house:?} after a rake of {rake}");
+        let at_table = TransferQuery::all(TransfersOf::Table(model.id));
+        let listed = store.transfers(&at_table, None, 9).await.expect("transfers");
+        let sides: Vec<_> = listed.into_iter().map(|one| (one.transfer.player, one.transfer.currency)).collect();
+        let owners = [model.player(1), model.player(2), player(HOUSE), model.player(1)];
+        assert_eq!(sides, owners.map(|owner| (owner, currency.clone())));
+    }
+}
+
+pub(super) async fn no_transfer_crosses_currencies(store: Shared) {
+    for (number, (at_table, other)) in (1..).zip([("", "cup"), ("cup", ""), ("cup", "play")]) {
+        let mut model = Model::seated_in(&*store, number, currency(at_table), &[100, 100]).await;
+        model.commit(&*store, model.deal("deal")).await.expect("dealt");
+        model.play(&*store).await;
+        model.commit(&*store, model.settle("settle")).await.expect("settled");
+        deposit(&*store, &model.player(1).wallet_key(&currency(other)), "other", 50).await;
+        for commit in [model.add_chips(1, "a", 5), model.leave(1, "b"), model.change("c", &TableCommand::CollectRake)] {
+            let Commit::Table(mut change) = commit else { panic!("not a change") };
+            let moved = change.transfer.take().expect("chips");
+            let (_, found) = store.wallet(&moved.transfer.player.wallet_key(&currency(other))).await.expect("a wallet");
+            let found = PlayedWallet { player: found.player, tip: found.tip, balance: chips(found.balance) };
+            change.transfer = Some(transfer(&found, &moved.request, moved.transfer.chips, moved.transfer.kind));
+            // It does not help to claim the other currency for the table.
+            change.currency = currency(other);
+            let refusal = refused(&*store, &model, Commit::Table(change)).await;
+            assert!(matches!(&refusal, StoreError::Corrupt(why) if why.contains("currency")), "{refusal:?}");
+        }
+    }
+}
+
+pub(super) async fn wallets_are_listed_by_owner_and_by_currency(store: Shared) {
+    let longest = format!("{} {}", "p".repeat(64), "z".repeat(40));
+    let all = ["an cup", "ann", "ann cup", "ann cup-2", "ann!", "anna cup", "cup", &longest];
+    // A request id counts for one wallet.
+    for key in all {
+        deposit(&*store, &wallet(key), "first", 5).await;
+    }
+    let cases: [(WalletFilter, &[&str]); 8] = [
+        (WalletFilter::All, &all),
+        (WalletFilter::Owner(player("ann")), &["ann", "ann cup", "ann cup-2"]),
+        (WalletFilter::Owner(player("a%")), &[]),
+        (WalletFilter::Currency(Currency::default()), &["ann", "ann!", "cup"]),
+        (WalletFilter::Currency(currency("cup")), &["an cup", "ann cup", "anna cup"]),
+        (WalletFilter::Currency(currency("cu_")), &[]),
+        (WalletFilter::Key(wallet("ann cup")), &["ann cup"]),
+        (WalletFilter::Key(wallet("anna")), &[]),
+    ];
+    for (filter, expected) in cases {
+        for limit in [1, 3] {
+            let mut found: Vec<_> = wallets(&*store, &filter, limit).await.into_iter().map(|one| one.player).collect();
+            found.sort();
+            assert_eq!(found.iter().map(PlayerId::as_str).collect::<Vec<_>>(), expected, "{filter:?}");
+        }
+    }
+}
+
+pub(super) async fn the_transfers_of_an_owner_are_merged_by_time(store: Shared) {
+    for (amount, key) in (1..).zip(["ann play", "ann", "anna", "ann cup", "ann", "ann! cup", "ann play"]) {
+        deposit(&*store, &wallet(key), &amount.to_string(), amount).await;
+        // The clock of SQLite counts milliseconds.
+        tokio::time::sleep(std::time::Duration::from_millis(2)).await;
+    }
+    let lists = store.wallet_lists().expect("lists");
+    let all = OwnerTransfers { owner: player("ann"), from: None, until: None, oldest_first: true };
+    let listed = lists.transfers_of_owner(&all, None, 9).await.expect("transfers");
+    let time = |index: usize| Some(listed[index].stored.stored_at);
+    let cases: [(OwnerTransfers, &[i64]); 3] = [
+        (all.clone(), &[1, 2, 4, 5, 7]),
+        (OwnerTransfers { oldest_first: false, ..all.clone() }, &[7, 5, 4, 2, 1]),
+        (OwnerTransfers { from: time(1), until: time(4), ..all }, &[2, 4, 5]),
+    ];
+    for (query, expected) in cases {
+        for limit in 1..=3 {
+            let page = async |after: Option<TransferCursor>, limit| {
+                lists.transfers_of_owner(&query, after.as_ref(), limit).await
+            };
+            let found = pages(limit, TransferCursor::of, page).await;
+            assert_eq!(found.iter().map(|one| one.transfer.gain()).collect::<Vec<_>>(), expected, "{query:?}");
+        }
+    }
+}

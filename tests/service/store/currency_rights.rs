@@ -1,0 +1,108 @@
+//! No SQL moves a chip from one currency into another: not as `razz_dealer` in Postgres, and not by a slip in `SQLite`.
+
+use razz_dealer::store::Store;
+use sqlx::sqlite::SqliteConnectOptions;
+use sqlx::{AssertSqlSafe, ConnectOptions, Connection, PgConnection};
+use support::database::{Database, url};
+use support::house::Ground;
+use support::model::{Model, currency};
+
+/// Statements, and the words with which Postgres and `SQLite` refuse them. Empty words: they are accepted.
+///
+/// `transfer:` has the wallet, its next record, the amount, the seat and the table's currency. Each table has its first
+/// player in seat 1, and `{p3}` is the column of seat 3.
+const ATTEMPTS: &[(&str, &str, &str)] = &[
+    // The same statements within one currency.
+    ("transfer: 'p1-of-1', 3, 10, 1, ''", "", ""),
+    ("transfer: 'p1-of-2 cup', 3, 10, 1, 'cup'", "", ""),
+    ("UPDATE tables SET {p3} = 'p2-of-2' | transfer: 'p2-of-2 cup', 2, -10, 3, 'cup'", "", ""),
+    // Cash-outs, buy-ins and rake across currencies.
+    ("transfer: 'p1-of-1 cup', 1, 10, 1, ''", "another currency", "currency of the table"),
+    ("transfer: 'p1-of-2', 1, 10, 1, 'cup'", "another currency", "currency of the table"),
+    ("transfer: 'p1-of-2 play', 1, 10, 1, 'cup'", "another currency", "currency of the table"),
+    ("transfer: 'p1-of-1 ', 1, 10, 1, ''", "another currency", "currency of the table"),
+    ("transfer: 'house', 1, 10, 0, 'cup'", "another currency", "currency of the table"),
+    ("transfer: 'house cup', 1, 10, 0, ''", "another currency", "currency of the table"),
+    (
+        "UPDATE tables SET {p3} = 'p2-of-2' | transfer: 'p2-of-2 cup', 2, -10, 3, ''",
+        "another currency",
+        "currency of the table",
+    ),
+    // A seat that names a wallet in another currency.
+    (
+        "UPDATE tables SET {p3} = 'p2-of-2 cup' | transfer: 'p2-of-2 cup', 2, -10, 3, ''",
+        "seats_name_no_currency",
+        "currency of the table",
+    ),
+    // A table that changes its currency.
+    ("UPDATE tables SET currency = ''", "permission denied", "a table keeps its currency"),
+    (
+        "INSERT INTO tables (id, seq, hash, small_bet, seat_count, closed) SELECT id, 1, hash, 10, 8, false \
+         FROM tables WHERE true ON CONFLICT (id) DO UPDATE SET currency = ''",
+        "permission denied",
+        "a table begins with its first record",
+    ),
+];
+
+/// A table in the default currency, and one in "cup". There, the second player has chips but no seat.
+async fn fill(store: &dyn Store) {
+    Model::seated(store, 1, &[100]).await;
+    let mut cup = Model::seated_in(store, 2, currency("cup"), &[100]).await;
+    cup.commit(store, cup.deposit(2, "deposit", 50)).await.expect("deposited");
+    store.close().await;
+}
+
+fn script(attempt: &str, third_seat: &str) -> AssertSqlSafe<String> {
+    let statement = |part: &str| match part.strip_prefix("transfer: ").and_then(|values| values.rsplit_once(", ")) {
+        Some((values, currency)) => format!(
+            "INSERT INTO wallet_records (player, seq, amount, seat, table_id, table_seq, actor, request_id, hash, \
+             bytes) SELECT {values}, id, 9000, 'a test', 'a test', hash, hash FROM tables WHERE currency = {currency}"
+        ),
+        None => part.replace("{p3}", third_seat),
+    };
+    AssertSqlSafe(attempt.split(" | ").map(statement).collect::<Vec<_>>().join("; "))
+}
+
+fn check<T: std::fmt::Debug>(attempt: &str, outcome: &sqlx::Result<T>, words: &str) {
+    let is_expected = match outcome {
+        Ok(_) => words.is_empty(),
+        Err(error) => !words.is_empty() && error.to_string().contains(words),
+    };
+    assert!(is_expected, "{attempt}: {outcome:?}");
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn as_razz_dealer() {
+    let database = Database::fresh().await;
+    fill(&*database.store().await).await;
+    let mut conn = PgConnection::connect(&url(&Database::server(), None, database.name())).await.expect("a connection");
+    let by_owner = sqlx::raw_sql("UPDATE tables SET currency = ''").execute(&mut conn).await;
+    check("by the owner", &by_owner, "a table keeps its currency");
+    // Like a login of that role, and without its password.
+    sqlx::raw_sql("SET SESSION AUTHORIZATION razz_dealer").execute(&mut conn).await.expect("set");
+    let two_words = "INSERT INTO tables (id, seq, hash, small_bet, seat_count, closed, currency) \
+                     SELECT gen_random_uuid(), 1, hash, 10, 8, false, 'a cup' FROM tables";
+    let from_outside = "INSERT INTO wallet_records (player, seq, amount, actor, request_id, hash, bytes) \
+                        VALUES ('p2-of-2 play', 1, 10, 'a test', 'a test', sha256(''), '')";
+    let only_here = [(two_words, "currency_name", ""), (from_outside, "razz_cashier", "")];
+    for (attempt, words, _) in ATTEMPTS.iter().chain(&only_here) {
+        let mut transaction = conn.begin().await.expect("begun");
+        check(attempt, &sqlx::raw_sql(script(attempt, "p3")).execute(&mut *transaction).await, words);
+        transaction.rollback().await.expect("rolled back");
+    }
+    conn.close().await.expect("closed");
+}
+
+#[tokio::test]
+async fn in_a_file() {
+    let ground = Ground::file();
+    fill(&*ground.store().await).await;
+    let options = SqliteConnectOptions::new().filename(ground.url()).foreign_keys(false);
+    let mut conn = options.connect().await.expect("a connection");
+    for (attempt, _, words) in ATTEMPTS {
+        let mut transaction = conn.begin().await.expect("begun");
+        check(attempt, &sqlx::raw_sql(script(attempt, "player3")).execute(&mut *transaction).await, words);
+        transaction.rollback().await.expect("rolled back");
+    }
+    conn.close().await.expect("closed");
+}

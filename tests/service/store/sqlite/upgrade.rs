@@ -1,0 +1,63 @@
+//! A file of an older schema keeps its rows, its rules and its log, although the table of wallets is made again.
+
+use std::path::Path;
+
+use razz_dealer::audit::reconcile;
+use razz_dealer::store::Store;
+use sqlx::migrate::Migrator;
+use sqlx::{AssertSqlSafe, Connection, SqliteConnection};
+use support::model::{Model, currency};
+
+use super::{filled, open, place, plain, run, stands};
+
+async fn texts(conn: &mut SqliteConnection, sql: &str) -> Vec<String> {
+    sqlx::query_scalar(AssertSqlSafe(sql)).fetch_all(conn).await.expect(sql)
+}
+
+/// Writes a file of an older schema, with the rows of another file.
+async fn write_old(path: &Path, schema: i64, source: &Path) {
+    std::fs::write(path, "").expect("written");
+    let mut conn = plain(path).await;
+    let migrator = Migrator::new(support::root().join("migrations/sqlite")).await.expect("the migrations");
+    migrator.run_to(schema, &mut conn).await.expect("an older schema");
+    sqlx::query("ATTACH ? AS source").bind(source.to_str()).execute(&mut conn).await.expect("attached");
+    // The rows are copied as they are, so the triggers are taken away meanwhile.
+    let triggers = "FROM main.sqlite_schema WHERE type = 'trigger'";
+    let drops = texts(&mut conn, &format!("SELECT 'DROP TRIGGER main.' || name {triggers}")).await;
+    let creates = texts(&mut conn, &format!("SELECT sql {triggers}")).await;
+    let copies = "SELECT format('INSERT OR REPLACE INTO main.%s SELECT %s FROM source.%s', one.name, \
+                      (SELECT group_concat(name) FROM pragma_table_info(one.name, 'main')), one.name) \
+                  FROM main.sqlite_schema AS one WHERE type = 'table' AND name <> '_sqlx_migrations'";
+    let copies = texts(&mut conn, copies).await;
+    run(&mut conn, &[drops, copies, creates].concat().join(";\n")).await.expect("copied");
+    conn.close().await.expect("closed");
+}
+
+/// All wallets, all leaves, and the schema.
+async fn contents(path: &Path) -> Vec<String> {
+    let mut conn = plain(path).await;
+    let sql = "SELECT concat_ws(' ', player, seq, hex(hash), balance) FROM wallets \
+               UNION ALL SELECT hex(leaf) FROM tlog_leaves \
+               UNION ALL SELECT sql FROM sqlite_schema WHERE sql IS NOT NULL ORDER BY 1";
+    let contents = texts(&mut conn, sql).await;
+    conn.close().await.expect("closed");
+    contents
+}
+
+#[tokio::test]
+async fn an_older_file_keeps_everything_and_takes_currencies() {
+    let (folder, source) = place();
+    let model = filled(&source).await;
+    for schema in [1, 6] {
+        let path = folder.path().join(format!("{schema}.db"));
+        write_old(&path, schema, &source).await;
+        open(&path).await.close().await;
+        assert_eq!(contents(&path).await, contents(&source).await, "from schema {schema}");
+        let store = open(&path).await;
+        stands(&store, &model).await;
+        let mut model = model.clone();
+        model.commit(&store, model.withdraw(1, "out", 100)).await.expect("an old wallet goes on");
+        stands(&store, &Model::seated_in(&store, 2, currency("cup"), &[100]).await).await;
+        assert_eq!(reconcile(&store, None, &mut |_| {}).await.expect("reconciled").findings, []);
+    }
+}
