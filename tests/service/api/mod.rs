@@ -19,6 +19,7 @@ mod repeat_answers;
 mod repeats;
 mod seats;
 mod settings;
+mod tournaments;
 mod turns;
 mod viewers;
 mod views;

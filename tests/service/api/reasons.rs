@@ -18,9 +18,9 @@ use super::calls::{Call, Refusal, change, check_all, read, refusal, wrong};
 use super::promise;
 use super::wire;
 
-/// These need a stream, a fault of the database, an archive, a lost key, a signed log, an upgrade or another role. They
-/// have tests of their own.
-const ELSEWHERE: [&str; 20] = [
+/// These need a stream, a fault of the database, an archive, a lost key, a signed log, an upgrade, a tournament or
+/// another role. They have tests of their own.
+const ELSEWHERE: [&str; 21] = [
     "NOT_AUTHENTICATED",
     "NOT_ALLOWED",
     "RESUME_TOKEN_INVALID",
@@ -41,6 +41,7 @@ const ELSEWHERE: [&str; 20] = [
     "NOT_LOGGED_YET",
     "LOG_FORKED",
     "UPGRADE_NOT_FINISHED",
+    "TOURNAMENT_PAUSED",
 ];
 
 type Rows = Vec<(Call, Refusal)>;

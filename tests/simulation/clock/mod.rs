@@ -4,8 +4,10 @@
 mod alone;
 mod backlog;
 mod fair;
+mod idle;
 mod no_chips;
 mod room;
+mod tournament;
 
 use razz_dealer::dealer::DealerError;
 use razz_dealer::engine::{Action, Clock, TableCommand, TableEvent, TableSettings};
