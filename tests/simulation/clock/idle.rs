@@ -78,8 +78,9 @@ async fn a_player_without_chips_loses_the_seat_unless_they_add_some_whichever_de
             let context = room.context();
             room.dealer(0).deposit(player(2), chips(2), &context).await.expect("a deposit");
             room.change(TableCommand::TakeSeat { seat: Seat::new(2), player: player(2), chips: chips(1) }).await;
-            let hand = room.deal().await;
-            if hand.view.seats[1].stack.is_zero() {
+            room.deal().await;
+            play_out(&mut room).await;
+            if room.hand().await.view.seats[1].stack.is_zero() {
                 break;
             }
         }
@@ -110,7 +111,8 @@ async fn a_table_closes_after_the_hand_and_keeps_no_chip_whichever_dealer_lives(
         if dies {
             room.dealers.swap_remove(0);
         }
-        room.wait(5_000).await;
+        // The other dealer has looked at the table already, and looks again after ten seconds.
+        room.wait(if dies { 12_000 } else { 0 }).await;
         assert_eq!(freed(&room), [1, 2, 3].map(|seat| (seat, LeaveCause::Closed)));
         let rake = TableEvent::RakeCollected { chips: chips(1) };
         assert_eq!(room.done_by_dealer()[3..], [rake, TableEvent::TableClosed]);
