@@ -6,6 +6,8 @@
 use std::borrow::Cow;
 use std::fmt::Write;
 
+use unicode_width::UnicodeWidthStr;
+
 /// Whether a character can end a line, command a terminal, or reverse the text behind it.
 ///
 /// Joiners and the marks of direction are not among them: Persian, Hebrew and emoji need them.
@@ -23,6 +25,43 @@ pub(crate) fn for_terminal(text: &str) -> Cow<'_, str> {
 /// A whole line for a terminal, whose values may be escaped already. Backslashes stay, so it cannot be undone.
 pub(crate) fn for_message(line: &str) -> Cow<'_, str> {
     replace(line, |_, letter| is_unsafe(letter), braced)
+}
+
+/// How many columns a text takes in a terminal, once [`for_terminal`] has escaped it.
+pub(crate) fn columns(text: &str) -> usize {
+    for_terminal(text).width()
+}
+
+/// The longest start of a text that is at most this wide, by this measure.
+pub(crate) fn cut(text: &str, width: usize, measure: fn(&str) -> usize) -> &str {
+    if measure(text) <= width {
+        return text;
+    }
+    let starts = text.char_indices().map(|(end, _)| &text[..end]);
+    // A joiner at the end would join what follows.
+    starts.take_while(|start| measure(start) <= width).last().unwrap_or_default().trim_end_matches('\u{200d}')
+}
+
+/// A name that fills a column of this width: cut off or padded, and isolated. It is not escaped yet.
+pub(crate) fn cell(name: &str, width: usize) -> String {
+    pad(&isolate(cut(name, width, columns)), width)
+}
+
+/// Adds spaces until a text takes this many [`columns`].
+pub(crate) fn pad(text: &str, width: usize) -> String {
+    format!("{text}{}", " ".repeat(width.saturating_sub(columns(text))))
+}
+
+/// Puts a name with right-to-left letters between left-to-right marks. Otherwise a terminal would reverse the numbers
+/// and cards beside it, too.
+pub(crate) fn isolate(name: &str) -> Cow<'_, str> {
+    let is_right_to_left = |letter: char| {
+        matches!(
+            u32::from(letter),
+            0x590..=0x8ff | 0x200f | 0xfb1d..=0xfdff | 0xfe70..=0xfefe | 0x1_0800..=0x1_0fff | 0x1_e800..=0x1_efff
+        )
+    };
+    if name.contains(is_right_to_left) { format!("\u{200e}{name}\u{200e}").into() } else { name.into() }
 }
 
 /// A name in a line of a history. As [`for_terminal`], and also escapes each character for which `is_syntax` is true.
@@ -111,6 +150,22 @@ mod tests {
         ];
         for (written, expected) in cases {
             assert_eq!(written, expected);
+        }
+    }
+
+    #[test]
+    fn a_cell_has_its_width_in_any_script() {
+        let cases = [
+            ("ann", "ann  "),
+            ("Ju\u{308}rgen", "Ju\u{308}rge"),
+            ("李雷李", "李雷 "),
+            ("👩\u{200d}🚀a", "👩\u{200d}🚀a  "),
+            ("abcd👩\u{200d}🚀", "abcd "),
+            ("דן", "\u{200e}דן\u{200e}   "),
+            ("a\u{202e}b", "a    "),
+        ];
+        for (name, expected) in cases {
+            assert_eq!((cell(name, 5).as_str(), columns(expected)), (expected, 5));
         }
     }
 

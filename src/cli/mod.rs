@@ -16,6 +16,7 @@ mod exit;
 mod files;
 mod help;
 mod lab;
+mod named;
 mod output;
 mod parse;
 mod play;

@@ -2,7 +2,8 @@
 
 use crate::engine::pots::Pot;
 use crate::engine::{
-    Action, Award, Card, Chips, Legal, Offer, PlayerId, Seat, SeatView, Showing, Standing, Status, Street, View,
+    Action, Award, Card, Chips, Currency, Legal, Offer, PlayerId, PlayerName, Seat, SeatView, Showing, Standing,
+    Status, Street, View,
 };
 use crate::pb::{self, Coded, read_stakes};
 
@@ -15,6 +16,8 @@ pub fn view_of(hand: &pb::Hand) -> Option<View> {
     Some(View {
         number: u64::try_from(hand.hand_number).ok()?,
         stakes: read_stakes(hand.stakes.as_ref()?)?,
+        currency: if hand.currency.is_empty() { Currency::default() } else { Currency::new(&hand.currency)? },
+        level: u32::try_from(hand.tournament_level).ok().filter(|&level| level > 0),
         status: status(hand)?,
         street: Street::of_code(hand.street)?,
         shown_order: shown.collect(),
@@ -72,6 +75,7 @@ fn seat_view(player: &pb::HandPlayer) -> Option<SeatView> {
     Some(SeatView {
         seat: seat(player.seat)?,
         player: PlayerId::new(&player.player_id)?,
+        name: PlayerName::new(&player.display_name),
         brought: Chips::new(player.starting_stack)?,
         stack,
         wager: Chips::new(player.bet)?,

@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use super::{GameEvent, KnownCards};
+use super::{GameEvent, KnownCards, Named};
 use crate::engine::{Hand, Outcome, PlayerId, Seat, Viewer};
 use crate::ledger::{HandId, TableId};
 use crate::record::Micros;
@@ -44,5 +44,10 @@ impl EndedHand {
     /// The players and their seats, in seat order.
     pub fn players(&self) -> impl Iterator<Item = (Seat, &PlayerId)> + Clone {
         self.hand.opening().dealt_in.iter().map(|dealt| (dealt.seat, &dealt.player))
+    }
+
+    /// Their ids and display names, in seat order.
+    pub(crate) fn names(&self) -> impl Iterator<Item = Named<'_>> + Clone {
+        self.hand.opening().dealt_in.iter().map(Named::from)
     }
 }

@@ -3,12 +3,17 @@
 pub mod csv;
 mod ended;
 mod known;
+mod labels;
 pub mod phh;
 pub mod pokerstars;
 mod story;
+mod table;
 mod times;
 mod words;
 
 pub use ended::EndedHand;
 pub use known::KnownCards;
-pub use story::{CardDealt, GameEvent, Missing, PotPart, What, of_hand, of_records, of_table};
+pub(crate) use labels::Named;
+pub use story::{CardDealt, GameEvent, Missing, PotPart, What, of_hand, of_records};
+pub use table::of_table;
+pub(crate) use table::of_table_after;

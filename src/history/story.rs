@@ -1,10 +1,10 @@
 //! Turns records into events that people understand, for live updates and hand histories.
 
 use crate::engine::{
-    Action, Card, Chips, Due, Event, Hand, Impossible, Low, PlayerId, Seat, Stakes, Street, TableEvent,
+    Action, Card, Chips, Due, Event, Hand, Impossible, LeaveCause, Low, PlayerId, PlayerName, Seat, Stakes, Street,
 };
 use crate::ledger::{HandId, Seq};
-use crate::record::{HandRecord, Micros, Sealed, TableRecord};
+use crate::record::{HandRecord, Micros, Sealed};
 use crate::replay::{PlayedHand, Wrong};
 
 /// Something that happened in a hand or at a table. It is the same for every viewer: of a down card, it only has the
@@ -15,6 +15,8 @@ pub struct GameEvent {
     pub at: Micros,
     /// The seat and the player whom it is about.
     pub about: Option<(Seat, PlayerId)>,
+    /// That player's display name.
+    pub name: Option<PlayerName>,
     /// What.
     pub what: What,
 }
@@ -22,11 +24,13 @@ pub struct GameEvent {
 impl What {
     /// Whether it is a part of a hand, and not of the table.
     pub const fn is_in_hand(&self) -> bool {
-        use What::{ChipsAdded, DeckOpened, SatIn, SatOut, SeatLeft, SeatTaken, SettingsChanged, TableClosed};
-        !matches!(
-            self,
-            DeckOpened(_) | SeatTaken(_) | ChipsAdded(_) | SeatLeft(_) | SatOut | SatIn | SettingsChanged | TableClosed
-        )
+        use What::{
+            ChipsAdded, ClosesAfterHand, DeckOpened, RanOutOfChips, SatIn, SatOut, SeatLeft, SeatLost, SeatTaken,
+            SettingsChanged, TableClosed,
+        };
+        let is_about_seat =
+            matches!(self, SeatTaken(_) | ChipsAdded(_) | SeatLeft(_) | SeatLost(..) | SatOut | SatIn | RanOutOfChips);
+        !is_about_seat && !matches!(self, DeckOpened(_) | SettingsChanged | ClosesAfterHand | TableClosed)
     }
 }
 
@@ -55,7 +59,7 @@ pub enum PotPart {
 pub enum Missing {
     /// Their time was up.
     TimedOut,
-    /// They leave after this hand, or have missed two turns in a row.
+    /// They leave after this hand, have missed two turns in a row, or sit out at a tournament table.
     Away,
 }
 
@@ -132,6 +136,14 @@ pub enum What {
     SettingsChanged,
     /// The table was closed.
     TableClosed,
+    /// A player who did not ask for it left with these chips.
+    SeatLost(Chips, LeaveCause),
+    /// A player plays the hand to its end, and then leaves.
+    LeavesAfterPlay,
+    /// A player has no chips, and may lose the seat.
+    RanOutOfChips,
+    /// The table closes when the hand is over.
+    ClosesAfterHand,
 }
 
 /// What the events of one record did to a hand. `hand` is the hand before them, and then the hand after them.
@@ -189,8 +201,9 @@ struct Story {
 
 impl Story {
     fn add(&mut self, hand: &Hand, seat: Option<Seat>, what: What) {
-        let about = seat.and_then(|seat| Some((seat, hand.player_id(seat)?.clone())));
-        self.told.push(GameEvent { at: self.at, about, what });
+        let dealt = seat.and_then(|seat| hand.opening().dealt_in.iter().find(|dealt| dealt.seat == seat));
+        let (about, name) = dealt.map(|dealt| ((dealt.seat, dealt.player.clone()), dealt.name.clone())).unzip();
+        self.told.push(GameEvent { at: self.at, about, name: name.flatten(), what });
     }
 
     fn tell(&mut self, hand: &Hand, event: &Event, before: &Before) {
@@ -300,32 +313,4 @@ const fn seat_of(event: &Event) -> Option<Seat> {
         | Event::HandSettled { .. }
         | Event::HandVoided { .. } => None,
     }
-}
-
-/// What a record did to a table. `None` if it is of no interest to people at the table, or they must not learn of it.
-pub fn of_table(record: &TableRecord) -> Option<GameEvent> {
-    let player = |seat: Seat| Some((seat, record.state.seats[seat].as_ref()?.player.clone()));
-    let (about, what) = match &record.event {
-        TableEvent::SettingsChanged(_) => (None, What::SettingsChanged),
-        TableEvent::SeatTaken { seat, player, chips, .. } => (Some((*seat, player.clone())), What::SeatTaken(*chips)),
-        TableEvent::ChipsAdded { seat, player, chips } => (Some((*seat, player.clone())), What::ChipsAdded(*chips)),
-        TableEvent::SeatLeft { seat, player, chips, .. } => (Some((*seat, player.clone())), What::SeatLeft(*chips)),
-        TableEvent::SatOut { seat, sitting_out: false } => (player(*seat), What::SatIn),
-        TableEvent::SatOut { seat, .. } | TableEvent::FoundAbsent { seat, .. } => (player(*seat), What::SatOut),
-        TableEvent::LeavesAfterHand { seat }
-        | TableEvent::Removed { seat }
-        | TableEvent::LeavesAfterPlay { seat, .. } => (player(*seat), What::LeavesAfterHand),
-        TableEvent::ConnectionChanged { seat, connected } => {
-            (player(*seat), What::ConnectionChanged { connected: *connected })
-        }
-        TableEvent::DeckOpened { hand, quiet: false, .. } => (None, What::DeckOpened(*hand)),
-        TableEvent::TableClosed => (None, What::TableClosed),
-        TableEvent::TableCreated
-        | TableEvent::RanOutOfChips { .. }
-        | TableEvent::ClosesAfterHand
-        | TableEvent::CardKeySet { .. }
-        | TableEvent::RakeCollected { .. }
-        | TableEvent::DeckOpened { quiet: true, .. } => return None,
-    };
-    Some(GameEvent { at: record.origin.at, about, what })
 }

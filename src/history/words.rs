@@ -2,7 +2,7 @@
 
 use super::known::KnownCards;
 use super::story::{CardDealt, GameEvent, Missing, PotPart, What};
-use crate::engine::{Action, Card, Chips, low_in_words};
+use crate::engine::{Action, Card, Chips, LeaveCause, low_in_words};
 
 impl GameEvent {
     /// The cards that were dealt or shown. `None` for each card that the viewer may not see.
@@ -65,7 +65,11 @@ impl GameEvent {
             What::DeckOpened(hand) => format!("The deck of hand {hand} was opened for an audit"),
             What::SeatTaken(chips) => format!("sits down with {chips}"),
             What::ChipsAdded(chips) => format!("adds {chips}"),
-            What::SeatLeft(chips) => format!("leaves with {chips}"),
+            What::SeatLeft(chips) => left(*chips, LeaveCause::Asked),
+            What::SeatLost(chips, cause) => left(*chips, *cause),
+            What::LeavesAfterPlay => "will play this hand to its end, and then leave".to_owned(),
+            What::RanOutOfChips => "has no chips left".to_owned(),
+            What::ClosesAfterHand => "The table is closing: no new hand begins".to_owned(),
             What::SatOut => "sits out".to_owned(),
             What::SatIn => "is back".to_owned(),
             What::LeavesAfterHand => "will leave after this hand".to_owned(),
@@ -73,6 +77,18 @@ impl GameEvent {
             What::ConnectionChanged { connected: false } => "has disconnected".to_owned(),
             What::SettingsChanged => "The settings of the table have changed".to_owned(),
             What::TableClosed => "The table is closed".to_owned(),
+        }
+    }
+}
+
+fn left(chips: Chips, cause: LeaveCause) -> String {
+    match cause {
+        LeaveCause::Asked => format!("leaves with {chips}"),
+        LeaveCause::Idle if chips.is_zero() => "has had no chips for too long, and loses the seat".to_owned(),
+        LeaveCause::Idle => format!("has sat out for too long, and leaves with {chips}"),
+        LeaveCause::Closed => format!("leaves with {chips}, because the table closes"),
+        LeaveCause::Eliminated { hand, stack } => {
+            format!("is eliminated in hand {hand}, with a starting stack of {stack}")
         }
     }
 }

@@ -12,7 +12,8 @@ pub const FLOORS: &[(&str, &[&str])] = &[
     ("src/engine", &["values", "rules", "pots", "hand", "table view"]),
     ("src/grpc", &["methods", "net", "convert", "status", "access", "layers", "services", "server", "echo"]),
     ("src/cli", &[
-        "exit files output signals bytes", "args", "admin audit lab play serve", "Cli Command", "help", "parse shell",
+        "exit files named output signals bytes", "args", "admin audit lab play serve", "Cli Command", "help",
+        "parse shell",
     ]),
     ("src/store/postgres", &[
         "clock error settings values warnings", "link", "migrate notify read write", "PostgresStore",

@@ -4,8 +4,8 @@ use super::State;
 use super::cursor::TablePlace;
 use super::table::LoadedHand;
 use crate::dealer::error::DealerError;
-use crate::engine::Hand;
-use crate::history::{GameEvent, of_hand, of_table};
+use crate::engine::{Hand, TableEvent, TableState};
+use crate::history::{GameEvent, of_hand, of_table_after};
 use crate::ledger::{HandId, Seq, TableId};
 use crate::record::{HandStart, Micros, Sealed, TableRecord, Tip};
 use crate::replay::{PlayedHand, PlayedTable, Wrong};
@@ -50,6 +50,7 @@ impl State {
         wanted: impl Fn(Micros) -> bool,
     ) -> Result<(Tip, Vec<GameEvent>), DealerError> {
         let (mut tip, mut read, mut events) = (after, after, Vec::new());
+        let mut before = None;
         // A page with only quiet records does not move the cursor, so the next one is read too.
         while tip == after && read.seq < until {
             let page = self.store.table_records(table, read.seq, PAGE).await?;
@@ -65,14 +66,25 @@ impl State {
                 if !wanted(record.origin.at) {
                     return Ok((tip, events));
                 }
+                if before.is_none() && matches!(record.event, TableEvent::SeatLeft { .. }) {
+                    // Only the record before it has the player's name.
+                    before = self.state_at(table, read.seq).await?;
+                }
                 read = stored.record.tip();
                 if !record.event.is_quiet() {
                     tip = read;
-                    events.extend(of_table(&record));
+                    events.extend(of_table_after(before.as_ref(), &record));
                 }
+                before = Some(record.state);
             }
         }
         Ok((tip, events))
+    }
+
+    /// The seats and settings of a table after this record.
+    async fn state_at(&self, table: TableId, seq: Seq) -> Result<Option<TableState>, DealerError> {
+        let page = self.store.table_records(table, Seq(seq.0.saturating_sub(1)), 1).await?;
+        Ok(page.first().map(|stored| TableRecord::decode(&stored.record.bytes)).transpose()?.map(|record| record.state))
     }
 
     /// The last record of a table that is not quiet, up to this one.

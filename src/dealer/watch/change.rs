@@ -8,8 +8,8 @@ use parking_lot::Mutex;
 use crate::dealer::error::DealerError;
 use crate::dealer::state::{CachedTable, HandAt, LoadedHand, State, TablePlace, time_left};
 use crate::dealer::view::{TableAnswer, delay, show};
-use crate::engine::{Hand, Micros, Viewer};
-use crate::history::{GameEvent, KnownCards, of_hand, of_table};
+use crate::engine::{Hand, Micros, TableState, Viewer};
+use crate::history::{GameEvent, KnownCards, of_hand, of_table_after};
 use crate::record::{HandRecord, Stream, TableRecord};
 use crate::store::Commit;
 
@@ -59,7 +59,7 @@ impl Change {
     pub fn of_commit(before: &CachedTable, after: &Arc<CachedTable>, commit: &Commit) -> Option<Change> {
         let (from, to) = (TablePlace::public(before), TablePlace::public(after));
         let hand = if from.hands == to.hands { before.table.hand().clone() } else { Hand::default() };
-        let events = decode(hand, commit)
+        let events = decode(before.table.state(), hand, commit)
             .inspect_err(|error| tracing::error!(table = %after.id, %error, "a commit cannot be sent to watchers"));
         Some(Change::new(from, to, Arc::clone(after), None, events.ok()?))
     }
@@ -153,16 +153,20 @@ impl Change {
     }
 }
 
-/// The events of a commit. `hand` is the hand before them.
-fn decode(mut hand: Hand, commit: &Commit) -> Result<Vec<GameEvent>, DealerError> {
-    let mut events = Vec::new();
+/// The events of a commit. `table` and `hand` are as they were before them.
+fn decode(table: &TableState, mut hand: Hand, commit: &Commit) -> Result<Vec<GameEvent>, DealerError> {
+    let (mut events, mut latest) = (Vec::new(), None);
     for (stream, sealed) in commit.records() {
         match stream {
             Stream::Hand(_) => {
                 let record = HandRecord::decode(&sealed.bytes)?;
                 events.extend(of_hand(&mut hand, record.origin.at, &record.events).map_err(DealerError::Broken)?);
             }
-            Stream::Table(_) => events.extend(of_table(&TableRecord::decode(&sealed.bytes)?)),
+            Stream::Table(_) => {
+                let record = TableRecord::decode(&sealed.bytes)?;
+                events.extend(of_table_after(latest.as_ref().or(Some(table)), &record));
+                latest = Some(record.state);
+            }
             Stream::Wallet(_) => {}
         }
     }

@@ -5,14 +5,17 @@ pub(super) mod viewer;
 
 use super::hand::betting::Legal;
 use super::hand::event::{Award, Street};
+use super::hand::opening::DealtIn;
 use super::hand::player::{Player, Showing};
 use super::hand::{Due, Hand, Outcome};
 use super::pots::Pot;
 use super::rules::stakes::Stakes;
 use super::values::card::{Card, CardSet, Deck};
 use super::values::chips::Chips;
+use super::values::currency::Currency;
 use super::values::low::Low;
 use super::values::player_id::PlayerId;
+use super::values::player_name::PlayerName;
 use super::values::seat::Seat;
 use super::values::words::low_in_words;
 use viewer::{Sight, Viewer};
@@ -48,6 +51,8 @@ pub struct SeatView {
     pub seat: Seat,
     /// Who.
     pub player: PlayerId,
+    /// What people call them.
+    pub name: Option<PlayerName>,
     /// The stack at the start of the hand.
     pub brought: Chips,
     /// The stack now. Once the hand is played out, this includes what the player won. In a voided hand, it is the stack
@@ -78,6 +83,10 @@ pub struct View {
     pub number: u64,
     /// What it is played for.
     pub stakes: Stakes,
+    /// The currency of its chips.
+    pub currency: Currency,
+    /// Its level, from 1, if it is played at a tournament table.
+    pub level: Option<u32>,
     /// Its state.
     pub status: Status,
     /// The present street.
@@ -110,11 +119,13 @@ impl View {
         let stack = |seat: Seat, player: &Player| {
             stacks.iter().find(|stack| stack.0 == seat).map_or(player.stack, |stack| stack.1)
         };
-        let seat_view = |seat: Seat, id: &PlayerId, player: &Player| {
+        let seat_view = |dealt: &DealtIn, player: &Player| {
+            let seat = dealt.seat;
             let (board, down) = (player.board().collect::<Vec<_>>(), visible_down(hand, seat, player, viewer, deck));
             SeatView {
                 seat,
-                player: id.clone(),
+                player: dealt.player.clone(),
+                name: dealt.name.clone(),
                 brought: player.brought,
                 stack: stack(seat, player),
                 wager: player.wager,
@@ -129,12 +140,14 @@ impl View {
         };
         let dealt_in = hand.opening().dealt_in.iter();
         let seats: Vec<SeatView> =
-            dealt_in.filter_map(|dealt| Some(seat_view(dealt.seat, &dealt.player, hand.player(dealt.seat)?))).collect();
+            dealt_in.filter_map(|dealt| Some(seat_view(dealt, hand.player(dealt.seat)?))).collect();
         let is_secret =
             |seat: &SeatView| !seat.down.is_empty() && hand.sight(&Viewer::Public, seat.seat) == Sight::Nothing;
         View {
             number: hand.number(),
             stakes: *hand.stakes(),
+            currency: hand.opening().currency.clone(),
+            level: hand.opening().level,
             status: status(hand),
             street: hand.street(),
             confidential: seats.iter().any(is_secret),

@@ -1,8 +1,8 @@
 //! What happened, as a message. Cards that the viewer may not see are hidden.
 
-use super::answer::{chips, number, timestamp};
+use super::answer::{chips, display_name, int, leave_reason, number, timestamp};
 use super::hand::HIDDEN;
-use crate::engine::Card;
+use crate::engine::{Card, LeaveCause};
 use crate::history::{GameEvent, KnownCards, Missing, What};
 use crate::pb::{self, Coded, GameEventType as Type};
 
@@ -14,6 +14,7 @@ pub fn event(event: &GameEvent, known: &KnownCards) -> pb::GameEvent {
         text: event.text(known),
         time: Some(timestamp(event.at)),
         player_id: about.map(|(_, player)| player.to_string()).unwrap_or_default(),
+        display_name: display_name(event.name.as_ref()),
         seat: about.map_or(0, |(seat, _)| number(*seat)),
         cards: event.cards(known).into_iter().map(card).collect(),
         ..pb::GameEvent::default()
@@ -32,8 +33,16 @@ pub fn event(event: &GameEvent, known: &KnownCards) -> pb::GameEvent {
         | What::PotWon { chips: moved, .. }
         | What::HandSettled(moved)
         | What::SeatTaken(moved)
-        | What::ChipsAdded(moved)
-        | What::SeatLeft(moved) => message.chips = chips(*moved),
+        | What::ChipsAdded(moved) => message.chips = chips(*moved),
+        What::SeatLeft(moved) => {
+            (message.chips, message.leave_reason) = (chips(*moved), leave_reason(LeaveCause::Asked).into());
+        }
+        What::SeatLost(moved, cause) => {
+            (message.chips, message.leave_reason) = (chips(*moved), leave_reason(*cause).into());
+            if let LeaveCause::Eliminated { hand, stack } = *cause {
+                (message.hand_number, message.starting_stack) = (int(hand), chips(stack));
+            }
+        }
         _ => {}
     }
     message
@@ -56,12 +65,14 @@ const fn kind(what: &What) -> Type {
         What::DeckOpened(_) => Type::DeckOpened,
         What::SeatTaken(_) => Type::SeatTaken,
         What::ChipsAdded(_) => Type::ChipsAdded,
-        What::SeatLeft(_) => Type::SeatLeft,
+        What::SeatLeft(_) | What::SeatLost(..) => Type::SeatLeft,
         What::SatOut => Type::SatOut,
         What::SatIn => Type::SatIn,
-        What::LeavesAfterHand => Type::LeavesAfterHand,
+        What::LeavesAfterHand | What::LeavesAfterPlay => Type::LeavesAfterHand,
         What::ConnectionChanged { .. } => Type::ConnectionChanged,
         What::SettingsChanged => Type::SettingsChanged,
+        What::RanOutOfChips => Type::RanOutOfChips,
+        What::ClosesAfterHand => Type::ClosesAfterHand,
         What::TableClosed => Type::TableClosed,
     }
 }

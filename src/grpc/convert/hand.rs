@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use super::answer::{chips, int, number, timestamp};
+use super::answer::{chips, display_name, int, number, timestamp};
 use crate::dealer::{HandAnswer, Turn, TurnClock};
 use crate::engine::{Award, Card, Chips, Legal, Seat, SeatView, Showing, Standing, Status, View};
 use crate::pb::{self, Coded};
@@ -44,6 +44,8 @@ pub fn hand(answer: &HandAnswer) -> pb::Hand {
         void_reason,
         deck_root: view.deck_root.to_vec(),
         record_hash: answer.tip.hash.0.to_vec(),
+        currency: view.currency.as_str().to_owned(),
+        tournament_level: view.level.map_or(0, |level| int(level.into())),
     }
 }
 
@@ -84,6 +86,7 @@ fn player(answer: &HandAnswer, seat: &SeatView) -> pb::HandPlayer {
     pb::HandPlayer {
         seat: number(seat.seat),
         player_id: seat.player.to_string(),
+        display_name: display_name(seat.name.as_ref()),
         status: player_status(seat).into(),
         stack: chips(seat.stack),
         bet: chips(seat.wager),

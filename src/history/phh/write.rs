@@ -7,7 +7,8 @@ use toml_edit::{Array, Value};
 use super::rules;
 use crate::engine::{Action, Card, Hand, PerSeat, Seat};
 use crate::history::times::utc;
-use crate::history::{EndedHand, GameEvent, Missing, What};
+use crate::history::{EndedHand, GameEvent, Missing, Named, What};
+use crate::text::for_json;
 
 /// The fields of a hand: a whole `.phh` file. `None` if the hand was voided, because the format cannot say so.
 ///
@@ -23,6 +24,7 @@ pub fn write(ended: &EndedHand) -> Option<String> {
     let began = utc(ended.began_at);
     let (year, month, day, time) = (began.year(), began.month(), began.day(), began.strftime("%H:%M:%S"));
     let (actions, show_order) = Actions::of(ended);
+    let (ids, names) = (array(players.clone().map(|(_, player)| player.as_str())), display_names(ended));
     let mut text = format!(
         "variant = 'FR'\n\
          ante_trimming_status = true\n\
@@ -47,13 +49,24 @@ pub fn write(ended: &EndedHand) -> Option<String> {
         small_bet = stakes.small_bet(),
         big_bet = stakes.big_bet(),
         brought = array(hand.players().map(|(_, player)| player.brought.units())),
-        seats = array(players.clone().map(|(seat, _)| i64::from(seat.number()))),
-        names = array(players.map(|(_, player)| player.as_str())),
+        seats = array(players.map(|(seat, _)| i64::from(seat.number()))),
+        names = names.as_ref().unwrap_or(&ids),
         stacks = array(hand.stacks().into_iter().map(|(_, stack)| stack.units())),
     );
+    let opening = hand.opening();
+    // Writing to a string cannot fail.
+    if let Some(level) = opening.level {
+        let _ = writeln!(text, "level = {level}");
+    }
+    // The field `currency` is only for codes of ISO 4217.
+    if !opening.currency.is_default() {
+        let _ = writeln!(text, "_currency = '{}'", opening.currency.as_str());
+    }
+    if names.is_some() {
+        let _ = writeln!(text, "_player_ids = {ids}");
+    }
     text += &rules::write(hand);
     if !show_order.is_empty() {
-        // Writing to a string cannot fail.
         let _ = writeln!(text, "_show_order = '{show_order}'");
     }
     Some(text)
@@ -66,6 +79,14 @@ pub fn write_table(ended: &EndedHand) -> Option<String> {
 
 fn array<T: Into<Value>>(values: impl Iterator<Item = T>) -> String {
     values.collect::<Array>().to_string()
+}
+
+/// What the players are called, as an array. `None` if nobody has a display name.
+fn display_names(ended: &EndedHand) -> Option<String> {
+    ended.names().find_map(Named::name)?;
+    // A string of JSON is also one of TOML, and stays on its line.
+    let quoted = ended.names().map(|player| serde_json::Value::from(player.label(ended.names())).to_string());
+    Some(format!("[{}]", for_json(&quoted.collect::<Vec<_>>().join(", "))))
 }
 
 /// The name of a player in the actions, such as `p1`.

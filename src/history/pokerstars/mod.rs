@@ -1,17 +1,16 @@
 //! Writes hands as the text of `PokerStars`, which trackers read.
 //!
-//! The smallest chip is a cent. Trackers know `PokerStars` for dollars, and many leave out hands for play money.
-//!
-//! The ids of players are written as they are. They are printable ASCII without spaces, so none can pass for a phrase.
+//! A chip of the default currency is a cent. Trackers know `PokerStars` for dollars, and many leave out hands for play
+//! money. Other currencies are plain chips.
 
+mod head;
+mod names;
 mod summary;
-mod table_name;
 
 use std::fmt::Write;
 
-use super::times::new_york;
 use super::{EndedHand, GameEvent, Missing, PotPart, What};
-use crate::engine::{Action, Card, Chips, Low, LowClass, PerSeat, PlayerId, Rank, Seat, Street};
+use crate::engine::{Action, Card, Chips, Low, LowClass, PerSeat, Rank, Seat, Street};
 use crate::ledger::HandId;
 
 /// The hand as text, with the empty lines that end it. `None` if it was voided, because trackers would count it.
@@ -26,27 +25,20 @@ pub(crate) fn write_at_table(ended: &EndedHand, seat_count: u8) -> Option<String
     if ended.is_voided() {
         return None;
     }
-    let stakes = ended.hand.stakes();
-    let mut text = format!(
-        "PokerStars Hand #{number}:  Razz Limit ({small}/{big} USD) - {time} ET\nTable '{table}' {seat_count}-max\n",
-        number = hand_number(ended.id),
-        small = dollars(stakes.small_bet()),
-        big = dollars(stakes.big_bet()),
-        // The hour has no leading zero.
-        time = new_york(ended.began_at).strftime("%Y/%m/%d %-H:%M:%S"),
-        table = table_name::write(ended),
-    );
-    for (seat, player) in ended.players() {
+    let mut text = head::write(ended, seat_count);
+    let names = names::players(ended);
+    for (seat, _) in ended.players() {
+        let player = &names[seat];
         let brought = ended.hand.player(seat).map_or(Chips::ZERO, |player| player.brought);
         // Writing to a string cannot fail.
-        let _ = writeln!(text, "Seat {seat}: {player} ({} in chips)", dollars(brought));
+        let _ = writeln!(text, "Seat {seat}: {player} ({} in chips)", amount(ended, brought));
     }
-    let mut play = Play::new(ended, text);
+    let mut play = Play::new(ended, &names, text);
     for event in &ended.story {
         play.tell(event);
     }
     play.show_down();
-    Some(play.text + &play.won + &summary::write(ended, &play.ends) + "\n\n\n")
+    Some(play.text + &play.won + &summary::write(ended, &names, &play.ends) + "\n\n\n")
 }
 
 /// A number that trackers take for the hand's id. They expect it to fit into 63 bits, and the id of a hand has 128.
@@ -59,8 +51,11 @@ pub fn hand_number(hand: HandId) -> u64 {
     u64::try_from((millis << 21 | random) & u128::from(u64::MAX >> 1)).unwrap_or_default()
 }
 
-/// As in `$0.04`, and `$10` without cents.
-fn dollars(chips: Chips) -> String {
+/// As in `$0.04`, and `$10` without cents. In a currency other than the default, as in `1000`.
+fn amount(ended: &EndedHand, chips: Chips) -> String {
+    if !ended.hand.opening().currency.is_default() {
+        return chips.to_string();
+    }
     match (chips.units() / 100, chips.units() % 100) {
         (whole, 0) => format!("${whole}"),
         (whole, cents) => format!("${whole}.{cents:02}"),
@@ -100,6 +95,7 @@ struct End {
 /// The hand as far as it is written.
 struct Play<'a> {
     ended: &'a EndedHand,
+    names: &'a PerSeat<String>,
     text: String,
     /// Who has won what. This comes after the showdown.
     won: String,
@@ -114,9 +110,10 @@ struct Play<'a> {
 }
 
 impl<'a> Play<'a> {
-    fn new(ended: &'a EndedHand, text: String) -> Play<'a> {
+    fn new(ended: &'a EndedHand, names: &'a PerSeat<String>, text: String) -> Play<'a> {
         Play {
             ended,
+            names,
             text,
             won: String::new(),
             street: None,
@@ -138,11 +135,12 @@ impl<'a> Play<'a> {
             let common = common.map(|card| format!(" [{card}]")).unwrap_or_default();
             self.line(&format!("*** {} ***{common}", heading(street)));
         }
-        let Some((seat, player)) = &event.about else { return };
+        let Some((seat, _)) = &event.about else { return };
+        let player = &self.names[*seat];
         match &event.what {
             What::AntePaid { chips, all_in } => {
                 // What nobody matched goes back before the first card. Trackers only know that of bets.
-                let paid = dollars(chips.less(self.unmatched_ante(*seat)));
+                let paid = amount(self.ended, chips.less(self.unmatched_ante(*seat)));
                 self.line(&format!("{player}: posts the ante {paid}{}", all_in_words(*all_in)));
             }
             What::CardsDealt(_) => self.deal(*seat, player, event),
@@ -157,7 +155,7 @@ impl<'a> Play<'a> {
                 self.act(*seat, player, *action, [*chips, *total_bet], *all_in);
             }
             What::BetReturned(chips) if self.street.is_some() => {
-                self.line(&format!("Uncalled bet ({}) returned to {player}", dollars(*chips)));
+                self.line(&format!("Uncalled bet ({}) returned to {player}", amount(self.ended, *chips)));
             }
             What::HandShown(..) => self.shown.push((*seat, true)),
             What::PotWon { chips, pot, .. } => {
@@ -169,7 +167,7 @@ impl<'a> Play<'a> {
                     PotPart::Side(number) => format!("side pot-{number}"),
                 };
                 // Writing to a string cannot fail.
-                let _ = writeln!(self.won, "{player} collected {} from {pot}", dollars(*chips));
+                let _ = writeln!(self.won, "{player} collected {} from {pot}", amount(self.ended, *chips));
             }
             _ => {}
         }
@@ -183,7 +181,7 @@ impl<'a> Play<'a> {
     }
 
     /// Everybody sees the up cards. The viewer also sees their own down cards.
-    fn deal(&mut self, seat: Seat, player: &PlayerId, event: &GameEvent) {
+    fn deal(&mut self, seat: Seat, player: &str, event: &GameEvent) {
         let is_own = self.ended.own_seat() == Some(seat);
         let cards: Vec<Card> = match &event.what {
             _ if is_own => event.cards(&self.ended.known).into_iter().flatten().collect(),
@@ -202,9 +200,9 @@ impl<'a> Play<'a> {
         self.seen[seat].extend(cards);
     }
 
-    fn act(&mut self, seat: Seat, player: &PlayerId, action: Action, [chips, to]: [Chips; 2], all_in: bool) {
-        let raised_by = dollars(to.less(self.highest));
-        let (chips_in, total) = (dollars(chips), dollars(to));
+    fn act(&mut self, seat: Seat, player: &str, action: Action, [chips, to]: [Chips; 2], all_in: bool) {
+        let raised_by = amount(self.ended, to.less(self.highest));
+        let (chips_in, total) = (amount(self.ended, chips), amount(self.ended, to));
         let words = match action {
             Action::Fold => {
                 self.ends[seat].folded_on = self.street;
@@ -232,7 +230,7 @@ impl<'a> Play<'a> {
         self.line("*** SHOW DOWN ***");
         for (seat, is_shown) in std::mem::take(&mut self.shown) {
             let hand = &self.ended.hand;
-            let Some(player) = hand.player_id(seat) else { continue };
+            let player = &self.names[seat];
             if self.ends[seat].timed_out_at_showdown {
                 self.line(&timed_out(player));
             }
@@ -258,7 +256,7 @@ const fn heading(street: Street) -> &'static str {
     }
 }
 
-fn timed_out(player: &PlayerId) -> String {
+fn timed_out(player: &str) -> String {
     format!("{player} has timed out")
 }
 

@@ -2,35 +2,35 @@
 
 use std::fmt::Write;
 
-use super::{End, all_cards, dollars, low_in_letters, spelled};
+use super::{End, all_cards, amount, low_in_letters, spelled};
 use crate::engine::{Award, Chips, PerSeat, Player, Seat, Showing, Street};
 use crate::history::EndedHand;
 
 /// Writes the summary.
-pub fn write(ended: &EndedHand, ends: &PerSeat<End>) -> String {
+pub fn write(ended: &EndedHand, names: &PerSeat<String>, ends: &PerSeat<End>) -> String {
     let hand = &ended.hand;
-    let (pot, rake) = (dollars(hand.total_pot()), dollars(hand.rake_taken()));
-    let mut text = format!("*** SUMMARY ***\nTotal pot {pot}{} | Rake {rake}\n", pots(hand.awards()));
+    let (pot, rake) = (amount(ended, hand.total_pot()), amount(ended, hand.rake_taken()));
+    let mut text = format!("*** SUMMARY ***\nTotal pot {pot}{} | Rake {rake}\n", pots(ended));
     // Writing to a string cannot fail.
     if let Some(card) = hand.common() {
         let _ = writeln!(text, "Board [{card}]");
     }
-    for (seat, player) in ended.players() {
-        let _ = writeln!(text, "Seat {seat}: {player} {}", end_in_words(ended, seat, &ends[seat]));
+    for (seat, _) in ended.players() {
+        let _ = writeln!(text, "Seat {seat}: {} {}", names[seat], end_in_words(ended, seat, &ends[seat]));
     }
     text
 }
 
 /// The pots without their rake, if there are several. Together with the rake, they add up to the total.
-fn pots(awards: &[Award]) -> String {
-    let [sides @ .., main] = awards else { return String::new() };
+fn pots(ended: &EndedHand) -> String {
+    let [sides @ .., main] = ended.hand.awards() else { return String::new() };
     if sides.is_empty() {
         return String::new();
     }
-    let amount = |award: &Award| dollars(award.amount - award.rake);
+    let net = |award: &Award| amount(ended, award.amount - award.rake);
     let name = |award: &Award| if sides.len() == 1 { String::new() } else { format!("-{}", award.pot) };
-    let sides = sides.iter().rev().map(|award| format!(" Side pot{} {}.", name(award), amount(award)));
-    format!(" Main pot {}.{}", amount(main), sides.collect::<String>())
+    let sides = sides.iter().rev().map(|award| format!(" Side pot{} {}.", name(award), net(award)));
+    format!(" Main pot {}.{}", net(main), sides.collect::<String>())
 }
 
 fn end_in_words(ended: &EndedHand, seat: Seat, end: &End) -> String {
@@ -47,7 +47,7 @@ fn end_in_words(ended: &EndedHand, seat: Seat, end: &End) -> String {
     }
     let showing = ended.hand.player(seat).map(Player::showing);
     let cards = all_cards(ended, seat).map(|cards| spelled(&cards));
-    let won = dollars(end.won);
+    let won = amount(ended, end.won);
     match (showing, cards, ended.hand.shown_low(seat)) {
         // A side pot can be won without showing, and trackers read it only here.
         (Some(Showing::Mucked), ..) if end.won > Chips::ZERO => format!("collected ({won})"),

@@ -50,10 +50,12 @@ impl Calls {
         }
     }
 
-    /// Sends a request that brings this many chips to the table. If the wallet has too few, it first gets a deposit.
+    /// Sends a request that brings this many chips to the table. If the wallet in the table's currency has too few, it
+    /// first gets a deposit.
     pub async fn buy(
         &mut self,
         player: &str,
+        currency: &str,
         mut amount: i64,
         request: impl Fn(i64) -> Request,
     ) -> Result<Done, Failed> {
@@ -65,8 +67,13 @@ impl Calls {
             match (failed.reason.as_str(), failed.number("balance"), failed.number("min")) {
                 ("BALANCE_TOO_LOW", Some(balance), _) if balance < amount => {
                     let (player_id, request_id) = (player.to_owned(), self.request_id());
-                    let deposit =
-                        pb::DepositRequest { player_id, amount: amount - balance, request_id, ..Default::default() };
+                    let deposit = pb::DepositRequest {
+                        player_id,
+                        amount: amount - balance,
+                        currency: currency.to_owned(),
+                        request_id,
+                        ..Default::default()
+                    };
                     self.send(&Request::Deposit(deposit)).await?;
                 }
                 // Whoever comes back soon must bring what they left with.

@@ -15,6 +15,8 @@ use calls::Calls;
 use step::{Step, next_step};
 
 const NAMES: [&str; 8] = ["bot-ada", "bot-bela", "bot-chen", "bot-dora", "bot-emil", "bot-fay", "bot-gus", "bot-hana"];
+/// How often bots try to deal while a tournament has a break.
+const BREAK_POLL: Duration = Duration::from_secs(1);
 /// Refusals that only say that somebody else was faster. The next message about the table shows the new state.
 const TOO_LATE: [&str; 13] = [
     "ALREADY_SEATED",
@@ -103,7 +105,14 @@ impl TableBots {
                     () = &mut stop => return self.leave().await,
                     () = tokio::time::sleep(self.pause(&step, &table)) => {}
                 }
-                self.take(step, &table).await?;
+                match self.take(step, &table).await {
+                    // No update says that a break is over.
+                    Err(failed) if failed.reason == "TOURNAMENT_PAUSED" => tokio::select! {
+                        () = &mut stop => return self.leave().await,
+                        () = tokio::time::sleep(BREAK_POLL) => continue,
+                    },
+                    taken => taken?,
+                }
             }
             // A step changes the table. If it was refused because somebody was faster, then that has changed it.
             tokio::select! {
@@ -149,6 +158,7 @@ impl TableBots {
     async fn take(&mut self, step: Step, table: &pb::Table) -> Result<(), Failed> {
         let (table_id, request_id) = (self.plan.table_id.clone(), self.calls.request_id());
         let buy_in = self.plan.buy_in.unwrap_or_else(|| usual_buy_in(table));
+        let currency = table.settings.as_ref().map_or("", |settings| &settings.currency);
         let request = match step {
             Step::Sit(player) => {
                 let player_id = player.to_owned();
@@ -161,14 +171,14 @@ impl TableBots {
                     ..pb::TakeSeatRequest::default()
                 };
                 let sit = |buy_in| Request::TakeSeat(pb::TakeSeatRequest { buy_in, ..sit.clone() });
-                return passed(self.calls.buy(player, buy_in, sit).await);
+                return passed(self.calls.buy(player, currency, buy_in, sit).await);
             }
             Step::Refill(player, hand) => {
                 // One id for each hand: an old message about the table never brings chips twice.
                 let request_id = self.calls.request_id_of(&format!("{player}-{hand}"));
                 let add = pb::AddChipsRequest { table_id, player_id: player.to_owned(), amount: 0, request_id };
                 let add = |amount| Request::AddChips(pb::AddChipsRequest { amount, ..add.clone() });
-                return passed(self.calls.buy(player, buy_in, add).await);
+                return passed(self.calls.buy(player, currency, buy_in, add).await);
             }
             Step::Act(player, hand_id) => return passed(self.act(player, hand_id).await),
             Step::SitIn(player) => {

@@ -1,5 +1,6 @@
 //! Hand histories: shown, exported and replayed.
 
+mod events;
 mod export;
 mod phh;
 mod replay;

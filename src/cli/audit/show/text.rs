@@ -4,11 +4,12 @@ use std::collections::BTreeMap;
 use std::fmt::Write as _;
 
 use crate::engine::Street;
+use crate::history::Named;
 use crate::pb::{self, Coded, GameEventType as Type};
-use crate::text::for_terminal;
+use crate::text::{columns, for_terminal, isolate, pad};
 
-/// Longer names would break the columns. Then players are called by their seats.
-const LONGEST_NAME: usize = 16;
+/// Longer ids would break the columns. Then players without a display name are called by their seats.
+const LONGEST_ID: usize = 16;
 
 /// The players, and what they have in front and on the table at some moment.
 struct Table<'a> {
@@ -50,14 +51,27 @@ fn in_groups(cards: &[String]) -> String {
     [down, up, last].map(|group| group.join(" ")).join("  ").trim_end().to_owned()
 }
 
-fn write(hand: &pb::Hand, events: &[pb::GameEvent], deck: Option<&[String]>) -> String {
-    let is_short = hand.players.iter().all(|player| player.player_id.len() <= LONGEST_NAME);
+/// What the player of each seat is called during the play. The head has the ids.
+fn names(hand: &pb::Hand) -> BTreeMap<i32, String> {
+    let players = hand.players.iter().map(Named::from);
+    let is_short = players.clone().all(|player| player.name().is_some() || player.id.len() <= LONGEST_ID);
     let name = |player: &pb::HandPlayer| {
-        if is_short { player.player_id.clone() } else { format!("Seat {}", player.seat) }
+        let named = Named::from(player);
+        match named.name() {
+            None if is_short => player.player_id.clone(),
+            None => format!("Seat {}", player.seat),
+            // It must not pass for a seat either.
+            Some(name) if name.starts_with("Seat") || named.label(players.clone()) != name => named.isolated_with_id(),
+            Some(name) => isolate(name).into_owned(),
+        }
     };
-    let names: BTreeMap<i32, String> = hand.players.iter().map(|player| (player.seat, name(player))).collect();
+    hand.players.iter().map(|player| (player.seat, name(player))).collect()
+}
+
+fn write(hand: &pb::Hand, events: &[pb::GameEvent], deck: Option<&[String]>) -> String {
+    let names = names(hand);
     let mut table = Table {
-        width: names.values().map(String::len).max().unwrap_or_default(),
+        width: names.values().map(|name| columns(name)).max().unwrap_or_default(),
         names,
         stacks: hand.players.iter().map(|player| (player.seat, player.starting_stack)).collect(),
         cards: BTreeMap::new(),
@@ -106,9 +120,15 @@ impl Table<'_> {
         let began = hand.start_time.map(|time| time.to_string()).unwrap_or_default();
         let ante = stakes.ante.unwrap_or_default();
         self.line(&format!("Razz {small}/{big}, ante {ante}, bring-in {}. {began}", stakes.bring_in));
+        match (hand.currency.as_str(), hand.tournament_level) {
+            ("", _) => {}
+            (currency, 0) => self.line(&format!("Currency: {currency}")),
+            (currency, level) => self.line(&format!("Currency: {currency}. Tournament level {level}")),
+        }
         self.gap();
         for player in &hand.players {
-            self.line(&format!("  Seat {}: {} with {}", player.seat, player.player_id, player.starting_stack));
+            let name = Named::from(player).isolated_with_id();
+            self.line(&format!("  Seat {}: {name} with {}", player.seat, player.starting_stack));
         }
         self.gap();
     }
@@ -149,6 +169,10 @@ impl Table<'_> {
         self.line(&format!("  {:>3}:{:02}  {text}", after / 60, after % 60));
     }
 
+    fn padded_name(&self, seat: i32) -> String {
+        pad(self.names.get(&seat).map_or("", String::as_str), self.width)
+    }
+
     fn pay(&mut self, seat: i32, chips: i64) {
         *self.stacks.entry(seat).or_default() -= chips;
         self.pot += chips;
@@ -162,8 +186,7 @@ impl Table<'_> {
             let cards = in_groups(cards);
             let stack = self.stacks.get(&seat).copied().unwrap_or_default();
             let behind = if stack == 0 { "all-in".to_owned() } else { format!("{stack} behind") };
-            let (name, width) = (self.names.get(&seat).cloned().unwrap_or_default(), self.width);
-            self.line(&format!("  {name:<width$}  {cards:<23} {behind}"));
+            self.line(&format!("  {}  {cards:<23} {behind}", self.padded_name(seat)));
         }
         if !self.common.is_empty() {
             let common = format!("  The common card is everybody's seventh card: {}", self.common);
@@ -176,12 +199,13 @@ impl Table<'_> {
     fn all_cards(&mut self, deck: &[String]) {
         self.gap();
         self.line("ALL CARDS");
-        let width = self.hand.players.iter().map(|player| player.player_id.len()).max().unwrap_or_default();
+        let name = |player: &pb::HandPlayer| Named::from(player).isolated_with_id();
+        let width = self.hand.players.iter().map(|player| columns(&name(player))).max().unwrap_or_default();
         for player in &self.hand.players {
-            let (seat, name) = (player.seat, &player.player_id);
+            let (seat, name) = (player.seat, pad(&name(player), width));
             let cards = self.cards.get(&seat).map(|cards| in_groups(cards)).unwrap_or_default();
             let folded = if self.folded.contains(&seat) { "folded" } else { "" };
-            self.line(&format!("  Seat {seat}: {name:<width$}  {cards:<23} {folded}"));
+            self.line(&format!("  Seat {seat}: {name}  {cards:<23} {folded}"));
         }
         if !self.common.is_empty() {
             self.line(&format!("  Common card: {}", self.common));
@@ -204,16 +228,17 @@ impl Table<'_> {
         self.gap();
         self.line(end);
         if let Some(turn) = &hand.turn {
-            self.line(&format!("  It is {}'s turn.", turn.player_id));
+            let player = hand.players.iter().find(|player| player.seat == turn.seat);
+            let name = player.map_or_else(|| turn.player_id.clone(), |player| Named::from(player).isolated_with_id());
+            self.line(&format!("  It is {name}'s turn."));
         }
         if !matches!(hand.status(), pb::HandStatus::Settled | pb::HandStatus::PlayedOut) {
             return;
         }
-        let width = self.width;
         for player in &hand.players {
-            let name = self.names.get(&player.seat).cloned().unwrap_or_default();
+            let name = self.padded_name(player.seat);
             let gain = player.won - player.paid_in;
-            let mut line = format!("  {name:<width$}  paid {:>6}  won {:>6}  {gain:>+7}", player.paid_in, player.won);
+            let mut line = format!("  {name}  paid {:>6}  won {:>6}  {gain:>+7}", player.paid_in, player.won);
             if !player.best_hand.is_empty() {
                 let _ = write!(line, "  {}", player.best_hand);
             }

@@ -6,6 +6,7 @@ use crate::engine::{
     Card, Chips, DealtIn, DeckOrigin, Hand, HouseRules, Low, Outcome, Player, Seat, Showing, low_in_words,
 };
 use crate::evidence::{CheckedHand, Logged, SealedCards};
+use crate::history::Named;
 use crate::ledger::results;
 use crate::text::for_terminal;
 
@@ -13,14 +14,27 @@ use crate::text::for_terminal;
 pub(super) fn lines(checked: &CheckedHand, has_root: bool) -> Vec<String> {
     let mut lines = vec![own_cards(checked)];
     lines.extend(payments(&checked.hand));
-    let owner = checked.own_seat.and_then(|seat| checked.hand.player_id(seat));
-    lines.extend(owner.map(|player| format!("This is the file of {}.", for_terminal(player.as_str()))));
+    let owner = checked.hand.opening().dealt_in.iter().find(|dealt| Some(dealt.seat) == checked.own_seat);
+    lines.extend(owner.map(|dealt| format!("This is the file of {}.", name(dealt))));
     lines.extend(facts(checked));
+    lines.extend(currency(&checked.hand));
     lines.extend(checked.hand.opening().dealt_in.iter().filter_map(|dealt| seat_line(checked, dealt)));
     lines.extend(checked.hand.common().map(|card| format!("  Common card: {card}")));
     lines.push("Not proved:".to_owned());
     lines.extend(gaps(checked).into_iter().chain(limits(checked, has_root)).map(|line| format!("  - {line}")));
     lines
+}
+
+fn name(dealt: &DealtIn) -> String {
+    for_terminal(&Named::from(dealt).isolated_with_id()).into_owned()
+}
+
+/// `None` for the default currency.
+fn currency(hand: &Hand) -> Option<String> {
+    let opening = hand.opening();
+    let level = opening.level.map(|level| format!(", at level {level} of a tournament")).unwrap_or_default();
+    let currency = Some(&opening.currency).filter(|currency| !currency.is_default())?;
+    Some(format!("It was played in the currency {}{level}.", currency.as_str()))
 }
 
 fn cards(cards: impl IntoIterator<Item = Card>) -> String {
@@ -127,7 +141,7 @@ fn seat_line(checked: &CheckedHand, dealt: &DealtIn) -> Option<String> {
     let (_, stack) = hand.stacks().into_iter().find(|(at, _)| *at == seat)?;
     Some(format!(
         "  Seat {seat}, {}: down {}, up {}{timed_out}{end}; stack {} -> {stack}",
-        for_terminal(dealt.player.as_str()),
+        name(dealt),
         down.join(" "),
         cards(player.board()),
         dealt.stack

@@ -2,10 +2,13 @@
 
 use std::time::Duration;
 
-use super::seats::{button_names, name_width, seats};
+use super::level;
+use super::seats::{button_names, label, name_width, seats};
 use super::text::{Line, Style, wrap};
 use crate::engine::Street;
+use crate::history::Named;
 use crate::pb::{self, Coded};
+use crate::text::{columns, cut, isolate};
 
 /// All that a screen shows.
 pub struct Scene<'a> {
@@ -22,13 +25,14 @@ pub struct Scene<'a> {
 /// Draws the table for a terminal of this size.
 pub fn draw(scene: &Scene<'_>, width: usize, height: usize) -> Vec<Line> {
     let mut lines = vec![title(scene.table)];
+    lines.extend(level::in_words(scene.table).map(|words| Line::new(Style::Plain, &words)));
     let hand = scene.table.hand.as_ref();
     lines.extend(hand.map(pots));
     lines.push(Line::default());
     lines.extend(seats(scene.table, width));
     lines.push(Line::default());
     match hand {
-        Some(hand) => lines.extend(outcome(hand, scene.age, width)),
+        Some(hand) => lines.extend(outcome(scene.table, hand, scene.age, width)),
         None => lines.push(Line::new(Style::Faint, "No hand has been dealt yet.")),
     }
     if !scene.trouble.is_empty() {
@@ -50,13 +54,20 @@ pub fn draw(scene: &Scene<'_>, width: usize, height: usize) -> Vec<Line> {
 
 fn title(table: &pb::Table) -> Line {
     let settings = table.settings.clone().unwrap_or_default();
-    let stakes = settings.stakes.unwrap_or_default();
+    // There are no stakes in a break, or before a tournament starts.
+    let stakes = table.level.as_ref().map_or(Some(settings.stakes.unwrap_or_default()), |level| level.stakes);
+    let limit = stakes.map(|stakes| format!("{}/{} limit, ", stakes.small_bet, stakes.small_bet * 2));
+    let currency =
+        if settings.currency.is_empty() { String::new() } else { format!("currency {}, ", settings.currency) };
     let name = if settings.display_name.is_empty() { "Razz" } else { &settings.display_name };
-    let closed = if table.status() == pb::TableStatus::Closed { ", closed" } else { "" };
+    let closed = match table.status() {
+        pb::TableStatus::Closed => ", closed",
+        _ if table.closing => ", closing",
+        _ => "",
+    };
     let facts = format!(
-        "  {}/{} limit, {} of {} seats taken{closed}",
-        stakes.small_bet,
-        stakes.small_bet * 2,
+        "  {}{currency}{} of {} seats taken{closed}",
+        limit.unwrap_or_default(),
         table.players.len(),
         settings.seat_count
     );
@@ -82,9 +93,11 @@ fn pots(hand: &pb::Hand) -> Line {
 }
 
 /// Whose turn it is, or how the hand ended.
-fn outcome(hand: &pb::Hand, age: Duration, width: usize) -> Vec<Line> {
+fn outcome(table: &pb::Table, hand: &pb::Hand, age: Duration, width: usize) -> Vec<Line> {
     if let Some(turn) = &hand.turn {
-        let name: String = turn.player_id.chars().take(name_width(width)).collect();
+        let player = hand.players.iter().map(Named::from).find(|player| player.id == turn.player_id);
+        let name = player.map_or_else(|| turn.player_id.clone(), |player| label(table, player));
+        let name = isolate(cut(&name, name_width(width), columns));
         let button = |legal| (" ", Line::new(Style::Bold, &format!("[{}]", button_names(legal))));
         let clock = clock(turn, age).map(|clock| ("  ", clock));
         let mut lines = vec![Line::new(Style::Bold, &name).add(Style::Plain, ":")];

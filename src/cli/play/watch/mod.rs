@@ -1,9 +1,11 @@
 //! `razz-dealer watch`: shows a table of a running service, live.
 
 pub mod draw;
+mod level;
 mod screen;
 mod seats;
 pub mod text;
+mod words;
 
 use std::io::{ErrorKind, Write};
 use std::time::Duration;
@@ -18,8 +20,9 @@ use crate::cli::exit::CLEAN;
 use crate::cli::output::warn;
 use crate::client::{Address, Client, Failed, follow};
 use crate::pb;
+use crate::record::Micros;
 use crate::text::for_terminal;
-use crate::world::Stopwatch;
+use crate::world::{Stopwatch, World};
 use draw::{Scene, draw};
 use screen::Screen;
 use text::{Line, Style};
@@ -32,7 +35,7 @@ const EVENTS: usize = 200;
 /// Options of `watch`.
 #[derive(Clone, Debug, clap::Args)]
 pub struct WatchArgs {
-    /// The id of the table. The default is the newest open one.
+    /// The id of the table. The default is the newest open one. Tables of the default currency come first.
     #[arg(value_name = "TABLE")]
     table: Option<String>,
     /// Also show the down cards that this player may see.
@@ -65,23 +68,22 @@ pub(in crate::cli) async fn run(args: WatchArgs) -> anyhow::Result<u8> {
     }
 }
 
-/// As in `Seats: 1 ann, 4 bob`.
-fn who_sits_where(table: &pb::Table) -> String {
-    let seats: Vec<String> = table.players.iter().map(|seat| format!("{} {}", seat.seat, seat.player_id)).collect();
-    if seats.is_empty() { "Nobody sits at the table.".to_owned() } else { format!("Seats: {}", seats.join(", ")) }
-}
-
+/// The newest open table of the default currency, or else of any.
 async fn newest_table(client: &mut Client) -> anyhow::Result<String> {
-    let newest = pb::ListTablesRequest { page_size: 1, ..pb::ListTablesRequest::default() };
-    let tables = client.tables.list_tables(newest).await?.into_inner().tables;
-    let table = tables.into_iter().next().context("there is no open table: `razz-dealer bots` makes one")?;
-    Ok(table.table_id)
+    for all_currencies in [false, true] {
+        let newest = pb::ListTablesRequest { page_size: 1, all_currencies, ..pb::ListTablesRequest::default() };
+        if let Some(table) = client.tables.list_tables(newest).await?.into_inner().tables.pop() {
+            return Ok(table.table_id);
+        }
+    }
+    anyhow::bail!("there is no open table: `razz-dealer bots` makes one")
 }
 
 /// Draws the table on the screen, and again after each change.
 async fn show(mut updates: Updates, mut screen: Screen) -> anyhow::Result<u8> {
     let mut resized = signal(SignalKind::window_change())?;
     let mut suspended = signal(SignalKind::from_raw(SIGTSTP))?;
+    let world = World::system();
     let mut frames = tokio::time::interval(FRAME);
     let (mut latest, mut events, mut trouble) = (None, Vec::new(), String::new());
     loop {
@@ -89,7 +91,7 @@ async fn show(mut updates: Updates, mut screen: Screen) -> anyhow::Result<u8> {
             news = updates.recv() => match news {
                 Some(Ok(update)) => {
                     trouble.clear();
-                    events.extend(update.events.into_iter().map(|event| event.text));
+                    events.extend(update.events.iter().map(words::event));
                     events.drain(..events.len().saturating_sub(EVENTS));
                     latest = update.table.map(|table| (table, Stopwatch::start()));
                 }
@@ -102,8 +104,9 @@ async fn show(mut updates: Updates, mut screen: Screen) -> anyhow::Result<u8> {
             _ = suspended.recv() => screen.suspend()?,
         }
         let (width, height) = Screen::size();
-        let lines = match &latest {
+        let lines = match &mut latest {
             Some((table, received)) => {
+                level::advance(table, Micros(world.now()));
                 draw(&Scene { table, age: received.elapsed(), events: &events, trouble: &trouble }, width, height)
             }
             None if trouble.is_empty() => vec![Line::new(Style::Faint, "Waiting for the table.")],
@@ -113,18 +116,19 @@ async fn show(mut updates: Updates, mut screen: Screen) -> anyhow::Result<u8> {
     }
 }
 
-/// Prints a line for each event. Events name seats, so another line says who sits where, whenever that has changed.
+/// Prints a line for each event. Other lines give the currency, the level and the seats, whenever they have changed.
 /// Ends when nobody reads the output any more, as with `| head`.
 async fn print(mut updates: Updates) -> anyhow::Result<u8> {
-    let (mut before, mut output) = (None, std::io::stdout());
+    let (mut before, mut output) = (Vec::new(), std::io::stdout());
     while let Some(news) = updates.recv().await {
         match news {
             Ok(update) => {
-                let seats = update.table.as_ref().map(who_sits_where);
-                let news = seats.clone().filter(|_| seats != before).map(|seats| format!("{}\n", for_terminal(&seats)));
-                before = seats;
-                let events = update.events.iter().map(|event| (event.time.unwrap_or_default(), &event.text));
-                let lines = events.map(|(time, text)| format!("{time} {}\n", for_terminal(text)));
+                let facts = update.table.as_ref().map(words::facts).unwrap_or_default();
+                let news = facts.iter().filter(|fact| !before.contains(*fact));
+                let news: Vec<String> = news.map(|fact| format!("{}\n", for_terminal(fact))).collect();
+                before = facts;
+                let events = update.events.iter().map(|event| (event.time.unwrap_or_default(), words::event(event)));
+                let lines = events.map(|(time, text)| format!("{time} {}\n", for_terminal(&text)));
                 match output.write_all(news.into_iter().chain(lines).collect::<String>().as_bytes()) {
                     Err(error) if error.kind() == ErrorKind::BrokenPipe => return Ok(CLEAN),
                     written => written.context("the output cannot be written")?,

@@ -2,7 +2,9 @@
 
 use super::text::{Line, Style};
 use crate::engine::Action;
+use crate::history::Named;
 use crate::pb::{self, Coded};
+use crate::text::cell;
 
 /// How wide a line is without the name: seat, chips, bet and cards, and a short note.
 const OTHER_COLUMNS: usize = 68;
@@ -19,7 +21,7 @@ pub(super) fn name_width(width: usize) -> usize {
 #[derive(Default)]
 struct Row<'a> {
     number: i32,
-    name: &'a str,
+    name: String,
     /// At the table.
     seat: Option<&'a pb::TablePlayer>,
     /// In the hand.
@@ -41,20 +43,30 @@ pub(super) fn seats(table: &pb::Table, width: usize) -> Vec<Line> {
     std::iter::once(heading).chain(lines).collect()
 }
 
+/// What a player is called at this table.
+pub(super) fn label(table: &pb::Table, player: Named<'_>) -> String {
+    let dealt_in = table.hand.iter().flat_map(|hand| &hand.players).map(Named::from);
+    player.label(table.players.iter().map(Named::from).chain(dealt_in))
+}
+
 /// Everybody at the table, and whoever has left since the hand began.
 fn rows(table: &pb::Table) -> Vec<Row<'_>> {
     let dealt_in = table.hand.iter().flat_map(|hand| &hand.players);
     let in_hand = |seat: i32, id: &str| dealt_in.clone().find(|player| player.seat == seat && player.player_id == id);
     let seated = table.players.iter().map(|seat| Row {
         number: seat.seat,
-        name: &seat.player_id,
+        name: label(table, seat.into()),
         seat: Some(seat),
         player: in_hand(seat.seat, &seat.player_id),
     });
     let is_taken = |seat: i32| table.players.iter().any(|other| other.seat == seat);
     let gone = dealt_in.clone().filter(|player| !is_taken(player.seat));
-    let gone =
-        gone.map(|player| Row { number: player.seat, name: &player.player_id, seat: None, player: Some(player) });
+    let gone = gone.map(|player| Row {
+        number: player.seat,
+        name: label(table, player.into()),
+        seat: None,
+        player: Some(player),
+    });
     let mut rows: Vec<Row<'_>> = seated.chain(gone).collect();
     rows.sort_by_key(|row| row.number);
     rows
@@ -67,19 +79,18 @@ fn line(row: &Row<'_>, is_turn: bool, width: usize, hand: Option<&pb::Hand>) -> 
         (_, true) => Style::Faint,
         _ => Style::Plain,
     };
-    let name_width = name_width(width);
-    let name: String = row.name.chars().take(name_width).collect();
+    let name = cell(&row.name, name_width(width));
     let chips = row.seat.map(|seat| seat.chips.to_string()).unwrap_or_default();
     let bet = row.player.filter(|player| player.bet > 0).map(|player| player.bet.to_string()).unwrap_or_default();
     let mark = if is_turn { '>' } else { ' ' };
     let cards = row.player.map(|player| cards(&player.cards, folded));
     let line = if width < NARROW {
-        let line = Line::new(style, &format!("{mark}{} {name:<name_width$} ", row.number));
+        let line = Line::new(style, &format!("{mark}{} {name} ", row.number));
         let cards = cards.unwrap_or_default().pad(CARDS_WIDTH);
         let chips = row.seat.map(|seat| short(seat.chips)).unwrap_or_default();
         line.join(cards).add(style, &format!("{chips:>6} {bet:>5}  "))
     } else {
-        let line = Line::new(style, &format!("{mark} {:<4} {name:<name_width$} {chips:>7} {bet:>5}  ", row.number));
+        let line = Line::new(style, &format!("{mark} {:<4} {name} {chips:>7} {bet:>5}  ", row.number));
         cards.into_iter().fold(line, |line, cards| line.join(cards).add(Style::Plain, "  "))
     };
     let won = row.player.map_or(0, |player| player.won);

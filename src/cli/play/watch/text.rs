@@ -2,7 +2,9 @@
 
 use std::fmt::Write;
 
-use crate::text::for_terminal;
+use unicode_width::UnicodeWidthStr;
+
+use crate::text::{columns, cut, for_terminal};
 
 /// How a piece of text looks.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -60,7 +62,7 @@ impl Line {
     #[must_use]
     pub fn add(mut self, style: Style, text: &str) -> Line {
         let text = for_terminal(text).into_owned();
-        self.width += text.chars().count();
+        self.width += text.width();
         self.pieces.push((style, text));
         self
     }
@@ -80,7 +82,7 @@ impl Line {
         self.add(Style::Plain, &" ".repeat(missing))
     }
 
-    /// How many characters it has.
+    /// How many columns it takes.
     pub const fn width(&self) -> usize {
         self.width
     }
@@ -89,8 +91,9 @@ impl Line {
     pub fn render(&self, width: usize, colours: bool) -> String {
         let (mut rendered, mut room) = (String::new(), width);
         for (style, text) in &self.pieces {
-            let piece: String = text.chars().take(room).collect();
-            room -= piece.chars().count();
+            let piece = cut(text, room, UnicodeWidthStr::width);
+            // Half of a wide character leaves a column, which the next piece must not take.
+            room = room.saturating_sub(text.width());
             // Writing to a string cannot fail.
             let _ = match (colours, style) {
                 (false, _) | (_, Style::Plain) => write!(rendered, "{piece}"),
@@ -108,7 +111,7 @@ pub fn wrap(text: &str, width: usize) -> Vec<String> {
     let mut lines: Vec<String> = Vec::new();
     for word in text.split_whitespace() {
         match lines.last_mut() {
-            Some(line) if line.chars().count() + 1 + word.chars().count() <= width => line.extend([" ", word]),
+            Some(line) if columns(line) + 1 + columns(word) <= width => line.extend([" ", word]),
             _ => lines.push(word.to_owned()),
         }
     }

@@ -1,6 +1,7 @@
 //! `razz-dealer watch` and `razz-dealer bots`: how a table is drawn, and what bots do.
 
 mod late;
+mod names;
 
 use std::path::Path;
 use std::time::Duration;

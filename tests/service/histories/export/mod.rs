@@ -3,6 +3,7 @@
 mod damaged;
 mod interrupted;
 mod long;
+mod names;
 mod text;
 mod trackers;
 

@@ -2,7 +2,7 @@
 
 use std::fs;
 
-use razz_dealer::engine::{Event, Seat, Viewer};
+use razz_dealer::engine::{Currency, Event, PlayerName, Seat, Viewer};
 use razz_dealer::evidence::Evidence;
 use razz_dealer::fairness::{CardSecret, HandRef, hand_over};
 use serde_json::Value;
@@ -161,4 +161,16 @@ fn it_takes_several_files_and_folders() {
     for (args, code, says) in cases {
         desk.verify(&format!("{args} --verifier-key key"), code, says);
     }
+}
+
+#[test]
+fn it_names_the_players_and_the_currency() {
+    let (desk, (mut forged, [own, _])) = (Desk::new(), plain_hand());
+    let opening = forged.opening();
+    opening.currency = Currency::new("play").expect("a currency");
+    opening.dealt_in[0].name = PlayerName::new("Big C");
+    let named = format!("Big C ({})", opening.dealt_in[0].player);
+    desk.write("hand.json", &forged.json(&view_of(own)));
+    let says = [&format!("the file of {named}.\n"), &format!("Seat {own}, {named}: down"), "in the currency play.\n"];
+    desk.verify("hand.json --verifier-key key", 0, &says);
 }

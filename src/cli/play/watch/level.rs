@@ -1,0 +1,87 @@
+//! The level of a tournament table.
+
+use std::time::Duration;
+
+use jiff::Timestamp;
+
+use crate::pb;
+use crate::record::Micros;
+
+/// As in `Level 3. A break begins at 2027-01-31 20:15:00 UTC.` `None` at a cash table.
+pub(super) fn in_words(table: &pb::Table) -> Option<String> {
+    let level = table.level.as_ref()?;
+    let next_time = level.next_level_time.and_then(|time| Timestamp::from_second(time.seconds).ok());
+    let Some(next_time) = next_time else { return Some(format!("Level {}, the last one.", level.number)) };
+    let at = next_time.strftime("%Y-%m-%d %H:%M:%S UTC");
+    let next = match after(table, level) {
+        Some(next) if next.stakes.is_none() => "A break".to_owned(),
+        _ => format!("Level {}", level.number.saturating_add(1)),
+    };
+    Some(match level.number {
+        0 => format!("The tournament starts at {at}."),
+        _ if level.is_break => format!("Break. {next} begins at {at}."),
+        number => format!("Level {number}. {next} begins at {at}."),
+    })
+}
+
+/// Moves on to the level that holds at this time. The service sends no update when a level begins.
+pub(super) fn advance(table: &mut pb::Table, now: Micros) {
+    while let Some(next) = successor(table, now) {
+        table.level = Some(next);
+    }
+}
+
+/// The next level, if it has begun.
+fn successor(table: &pb::Table, now: Micros) -> Option<pb::CurrentLevel> {
+    let level = table.level.as_ref()?;
+    let start = level.next_level_time?;
+    let start = Timestamp::new(start.seconds, start.nanos).ok().filter(|start| start.as_microsecond() <= now.0)?;
+    let next = after(table, level)?;
+    let mut begun = pb::CurrentLevel {
+        number: level.number + 1,
+        stakes: next.stakes,
+        is_break: next.stakes.is_none(),
+        next_level_time: None,
+    };
+    // The last level never ends, whatever its duration.
+    if after(table, &begun).is_some() {
+        let end = start.checked_add(Duration::try_from(next.duration?).ok()?).ok()?;
+        begun.next_level_time =
+            Some(prost_types::Timestamp { seconds: end.as_second(), nanos: end.subsec_nanosecond() });
+    }
+    Some(begun)
+}
+
+/// The entry of the schedule after this level.
+fn after<'a>(table: &'a pb::Table, level: &pb::CurrentLevel) -> Option<&'a pb::Level> {
+    table.settings.as_ref()?.tournament.as_ref()?.levels.get(usize::try_from(level.number).ok()?)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_level_follows_the_time() {
+        let duration = Some(prost_types::Duration { seconds: 60, nanos: 0 });
+        let levels = [true, false, true].map(|plays| pb::Level { stakes: plays.then(pb::Stakes::default), duration });
+        let start_time = Some(prost_types::Timestamp { seconds: 600, nanos: 0 });
+        let tournament = Some(pb::Tournament { start_time, levels: levels.into() });
+        let before = pb::Table {
+            settings: Some(pb::TableSettings { tournament, ..pb::TableSettings::default() }),
+            level: Some(pb::CurrentLevel { next_level_time: start_time, ..pb::CurrentLevel::default() }),
+            ..pb::Table::default()
+        };
+        let cases = [
+            (599, "The tournament starts at 1970-01-01 00:10:00 UTC."),
+            (600, "Level 1. A break begins at 1970-01-01 00:11:00 UTC."),
+            (719, "Break. Level 3 begins at 1970-01-01 00:12:00 UTC."),
+            (9999, "Level 3, the last one."),
+        ];
+        for (second, expected) in cases {
+            let mut table = before.clone();
+            advance(&mut table, Micros(second * 1_000_000));
+            assert_eq!(in_words(&table).as_deref(), Some(expected));
+        }
+    }
+}

@@ -1,0 +1,70 @@
+//! What players are called where people read about them. Ids are unique, but display names are not.
+
+use crate::engine::{DealtIn, PlayerName};
+use crate::text::{columns, isolate};
+
+/// A player's id and display name. The name is empty if there is none.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct Named<'a> {
+    pub id: &'a str,
+    pub name: &'a str,
+}
+
+impl<'a> Named<'a> {
+    /// The display name, unless it adds nothing to the id.
+    pub fn name(self) -> Option<&'a str> {
+        Some(self.name).filter(|name| !name.is_empty() && *name != self.id)
+    }
+
+    /// As in `Big C (u17)`, or the id alone. An id has no spaces, so no two players have the same text.
+    pub fn with_id(self) -> String {
+        self.name().map_or_else(|| self.id.to_owned(), |name| format!("{name} ({})", self.id))
+    }
+
+    /// As [`Named::with_id`], for a terminal. It is not escaped yet.
+    pub fn isolated_with_id(self) -> String {
+        self.name().map_or_else(|| self.id.to_owned(), |name| format!("{} ({})", isolate(name), self.id))
+    }
+
+    /// The name alone if it cannot be taken for another of these players. Otherwise as [`Named::with_id`].
+    pub fn label<'b>(self, players: impl IntoIterator<Item = Named<'b>>) -> String {
+        let Some(name) = self.name() else { return self.id.to_owned() };
+        let own = visible(name);
+        let mut others = players.into_iter().filter(|other| other.id != self.id);
+        let is_alike = |other: Named<'_>| [other.id, other.name, &other.with_id()].map(visible).contains(&own);
+        if own.is_empty() || others.any(is_alike) { self.with_id() } else { name.to_owned() }
+    }
+}
+
+impl<'a> From<&'a DealtIn> for Named<'a> {
+    fn from(dealt: &'a DealtIn) -> Named<'a> {
+        Named { id: dealt.player.as_str(), name: dealt.name.as_ref().map_or("", PlayerName::as_str) }
+    }
+}
+
+/// A text without what is easily overlooked: case, spaces, and characters without a width.
+fn visible(text: &str) -> String {
+    let is_visible = |letter: &char| !letter.is_whitespace() && columns(letter.encode_utf8(&mut [0; 4])) > 0;
+    text.chars().filter(is_visible).flat_map(char::to_lowercase).collect()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_name_gets_its_id_if_it_could_be_somebody_else() {
+        let cases = [
+            (["", "", ""], ["a", "b", "c"]),
+            (["Jürgen", "Big C", "c"], ["Jürgen", "Big C", "c"]),
+            (["Ann", "Ann", "Bob"], ["Ann (a)", "Ann (b)", "Bob"]),
+            (["b", "", "A"], ["b (a)", "b", "A (c)"]),
+            (["Ann", "Ann", "Ann (a)"], ["Ann (a)", "Ann (b)", "Ann (a) (c)"]),
+            (["Ann", "an\u{200b}n", "\u{200b}"], ["Ann (a)", "an\u{200b}n (b)", "\u{200b} (c)"]),
+        ];
+        for (names, expected) in cases {
+            let players = [0, 1, 2].map(|index| Named { id: ["a", "b", "c"][index], name: names[index] });
+            assert_eq!(players.map(|player| player.label(players)), expected);
+        }
+    }
+}

@@ -1,0 +1,123 @@
+//! The names of the table and the players, which users choose.
+
+use crate::engine::PerSeat;
+use crate::history::{EndedHand, Named};
+use crate::text::for_history;
+
+/// Trackers search the whole text of a hand for these, not only the beginnings of lines. In a name, they would add a
+/// player, a bet or a street, or make the tracker drop the hand.
+const PHRASES: &[&str] = &[
+    "*** 3rd STREET",
+    "*** 4th STREET",
+    "*** 5th STREET",
+    "*** 6th STREET",
+    "*** RIVER ***",
+    "*** SHOW DOWN",
+    "*** SUMMARY",
+    "PokerStars Hand #",
+    "PokerStars Game #",
+    "Hand cancelled",
+    "in chips)",
+    "in chips,",
+    "is the button",
+    ": posts ",
+    ": brings",
+    ": bets",
+    ": calls",
+    ": checks",
+    ": folds",
+    ": raises",
+    ": shows [",
+    ": showed [",
+    ": mucks [",
+    ": mucked [",
+    "showed [",
+    "mucked [",
+    "Dealt to ",
+    "Uncalled bet (",
+    "collected $",
+    "collected (",
+    "cashed out the hand",
+    "Total pot ",
+    "STP added:",
+];
+
+/// Without a dollar sign, any number after this is a win.
+const PLAIN_WIN: &str = "collected ";
+
+/// A player's name stands before actions and cards, so it must not have these either.
+const IN_PLAYERS: &[&str] = &[": ", "[", PLAIN_WIN, "has timed out", "sits out", "wins ", "finished the tournament"];
+
+/// A player's name begins lines, so it must not begin as other lines do.
+const LINE_STARTS: &[&str] = &["Seat ", "Table ", "Board ", "***"];
+
+/// The name as it stands between apostrophes, so it cannot have one itself. A table without a name has its id.
+pub(super) fn table(ended: &EndedHand) -> String {
+    if ended.table_name.is_empty() {
+        return ended.table.to_string();
+    }
+    let is_plain = !ended.hand.opening().currency.is_default();
+    let is_phrase = |rest: &str| begins_with_any(rest, PHRASES) || (is_plain && begins_with(rest, PLAIN_WIN));
+    for_history(&ended.table_name, is_phrase).replace('\'', "’")
+}
+
+/// What the player of each seat is called.
+pub(super) fn players(ended: &EndedHand) -> PerSeat<String> {
+    let mut names = PerSeat::<String>::default();
+    for dealt in &ended.hand.opening().dealt_in {
+        names[dealt.seat] = player(dealt.into());
+    }
+    names
+}
+
+/// As in `Big C <u17>`. A name always comes with its id, because trackers add up all hands of the same name. It is not
+/// in parentheses, where trackers look for a position such as `(button)`.
+///
+/// Ids are written as they are. They are printable ASCII without spaces, so none can pass for a phrase.
+fn player(player: Named<'_>) -> String {
+    let Some(name) = player.name() else { return player.id.to_owned() };
+    // What stands around the name can complete a phrase: `Seat 1: ` before it, and a space after it.
+    let name = format!("{name} ");
+    let starts_badly = begins_with_any(&name, LINE_STARTS) || begins_with_any(&format!(": {name}"), PHRASES);
+    let is_phrase = |rest: &str| {
+        (starts_badly && rest.len() == name.len())
+            || begins_with_any(rest, PHRASES)
+            || begins_with_any(rest, IN_PLAYERS)
+    };
+    format!("{}<{}>", for_history(&name, is_phrase), player.id)
+}
+
+fn begins_with_any(text: &str, phrases: &[&str]) -> bool {
+    phrases.iter().any(|phrase| begins_with(text, phrase))
+}
+
+/// The patterns of trackers take any kind of space for a space.
+fn begins_with(text: &str, phrase: &str) -> bool {
+    let mut letters = text.chars().map(|letter| if letter.is_whitespace() { ' ' } else { letter });
+    phrase.chars().all(|letter| letters.next() == Some(letter))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_name_of_a_player_forges_nothing() {
+        let cases = [
+            ("", "u1"),
+            ("u1", "u1"),
+            ("O'Neil 李雷 :)", "O'Neil 李雷 :) <u1>"),
+            ("bob: folds", r"bob\u{3a} folds <u1>"),
+            ("bob:", r"bob\u{3a} <u1>"),
+            ("posts the ante 5", r"\u{70}osts the ante 5 <u1>"),
+            ("Seat 5: eve (9 in chips)", r"\u{53}eat 5\u{3a} eve (9 \u{69}n chips) <u1>"),
+            ("bob collected 500", r"bob \u{63}ollected 500 <u1>"),
+            ("bob [As Ks]", r"bob \u{5b}As Ks] <u1>"),
+            ("*** SUMMARY ***", r"\u{2a}** SUMMARY *** <u1>"),
+            ("a\u{2028}b", r"a\u{2028}b <u1>"),
+        ];
+        for (name, expected) in cases {
+            assert_eq!(player(Named { id: "u1", name }), expected);
+        }
+    }
+}

@@ -1,0 +1,46 @@
+//! Turns the records of a table into events.
+
+use super::story::{GameEvent, What};
+use crate::engine::{LeaveCause, TableEvent, TableState};
+use crate::record::TableRecord;
+
+/// What a record did to a table. `None` if it is of no interest to people at the table, or they must not learn of it.
+///
+/// A player who leaves has no display name here, because the record does not have it.
+pub fn of_table(record: &TableRecord) -> Option<GameEvent> {
+    of_table_after(None, record)
+}
+
+/// As [`of_table`]. The state before the record has the display name of a player who leaves.
+pub(crate) fn of_table_after(before: Option<&TableState>, record: &TableRecord) -> Option<GameEvent> {
+    let player = |seat| Some((seat, record.state.seats[seat].as_ref()?.player.clone()));
+    let (about, what) = match &record.event {
+        TableEvent::SettingsChanged(_) => (None, What::SettingsChanged),
+        TableEvent::SeatTaken { seat, player, chips, .. } => (Some((*seat, player.clone())), What::SeatTaken(*chips)),
+        TableEvent::ChipsAdded { seat, player, chips } => (Some((*seat, player.clone())), What::ChipsAdded(*chips)),
+        TableEvent::SeatLeft { seat, player, chips, cause } => {
+            let what =
+                if *cause == LeaveCause::Asked { What::SeatLeft(*chips) } else { What::SeatLost(*chips, *cause) };
+            (Some((*seat, player.clone())), what)
+        }
+        TableEvent::SatOut { seat, sitting_out: false } => (player(*seat), What::SatIn),
+        TableEvent::SatOut { seat, .. } | TableEvent::FoundAbsent { seat, .. } => (player(*seat), What::SatOut),
+        TableEvent::LeavesAfterHand { seat } | TableEvent::Removed { seat } => (player(*seat), What::LeavesAfterHand),
+        TableEvent::LeavesAfterPlay { seat, .. } => (player(*seat), What::LeavesAfterPlay),
+        TableEvent::RanOutOfChips { seat } => (player(*seat), What::RanOutOfChips),
+        TableEvent::ConnectionChanged { seat, connected } => {
+            (player(*seat), What::ConnectionChanged { connected: *connected })
+        }
+        TableEvent::DeckOpened { hand, quiet: false, .. } => (None, What::DeckOpened(*hand)),
+        TableEvent::ClosesAfterHand => (None, What::ClosesAfterHand),
+        TableEvent::TableClosed => (None, What::TableClosed),
+        TableEvent::TableCreated
+        | TableEvent::CardKeySet { .. }
+        | TableEvent::RakeCollected { .. }
+        | TableEvent::DeckOpened { quiet: true, .. } => return None,
+    };
+    let occupant = about
+        .as_ref()
+        .and_then(|(seat, _)| record.state.seats[*seat].as_ref().or_else(|| before?.seats[*seat].as_ref()));
+    Some(GameEvent { at: record.origin.at, about, name: occupant.and_then(|occupant| occupant.name.clone()), what })
+}

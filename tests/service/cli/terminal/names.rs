@@ -1,0 +1,71 @@
+//! Display names, currencies and levels in `watch` and `bots`.
+
+use std::time::Duration;
+
+use razz_dealer::engine::{Currency, TableSettings};
+use razz_dealer::pb;
+use support::command::{Running, command};
+use support::house::{Ground, House, TABLE, settings};
+
+use super::{drawn, same, scene, table};
+
+#[test]
+fn names_in_any_script_keep_the_columns() {
+    let mut table = table();
+    for (index, name) in ["李雷李雷李雷李雷", "דן 7", "Ju\u{308}rgen 👩\u{200d}🚀", "dan"].into_iter().enumerate()
+    {
+        name.clone_into(&mut table.players[index].display_name);
+        name.clone_into(&mut table.hand.as_mut().expect("a hand").players[index].display_name);
+    }
+    let expected = "  Seat Player          Chips   Bet  Cards
+> 1    李雷李雷李雷      380    20  ?? ??  4♥ 8♣ K♦
+  2    \u{200e}דן 7\u{200e}              400    40  A♠ 3♦  5♥ 7♣ 9♠         9-7-5-3-A
+  4    Ju\u{308}rgen 👩\u{200d}🚀           0    40  ?? ??  2♣ 6♦ T♦         all-in
+  5    dan (a-player 1000000        ?? ??  Q♥               folded
+  7    dan               500        waiting for the next hand
+
+李雷李雷李雷: [Fold] [Call 20] [Raise to 80]  12 s, then 30 s of time bank
+";
+    same(drawn(&scene(&table), 81, 24).split_once("\n\n").expect("a head").1, expected);
+}
+
+#[test]
+fn the_head_has_the_currency_and_the_level() {
+    let stakes = Some(pb::Stakes { small_bet: 100, ..pb::Stakes::default() });
+    let next_level_time = Some(prost_types::Timestamp { seconds: 60, nanos: 0 });
+    let level = pb::CurrentLevel { number: 2, stakes, is_break: false, next_level_time };
+    let pause = pb::CurrentLevel { stakes: None, is_break: true, ..level };
+    let cases = [
+        (None, true, "20/40 limit, currency cup, 5 of 8 seats taken, closing\nHand 12"),
+        (Some(level), false, "100/200 limit, currency cup, 5 of 8 seats taken\nLevel 2. Level 3 begins at 1970-01-01"),
+        (Some(pause), false, "currency cup, 5 of 8 seats taken\nBreak. Level 3 begins at 1970-01-01 00:01:00 UTC.\n"),
+    ];
+    for (level, closing, expected) in cases {
+        let mut table = pb::Table { level, closing, ..table() };
+        "cup".clone_into(&mut table.settings.as_mut().expect("settings").currency);
+        let text = drawn(&scene(&table), 100, 24);
+        assert!(text.starts_with(&format!("Friday night  {expected}")), "{text}");
+    }
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn bots_and_watchers_find_a_table_of_another_currency() {
+    let ground = Ground::file();
+    let currency = Currency::new("play").expect("a currency");
+    House::seated(&ground, TableSettings { currency, ..settings().into() }, 0).await.close().await;
+    let service = ground.serve();
+    let (address, folder) = (service.addr().to_string(), tempfile::tempdir().expect("a folder"));
+    let (mut watch, path) = (command(&["watch", "--connect", &address]), folder.path().join("output"));
+    watch.stdout(std::fs::File::create(&path).expect("a file"));
+    let mut watch = Running::spawn(watch);
+    let mut bots = Running::start(&["bots", &TABLE.to_string(), "--connect", &address, "--players", "1"]);
+    let output = || std::fs::read_to_string(&path).expect("text");
+    for _ in 0..3000 {
+        if output().contains("Seats: 1 bot-ada\n") {
+            break;
+        }
+        assert!(watch.is_running() && bots.is_running(), "{}", output());
+        tokio::time::sleep(Duration::from_millis(20)).await;
+    }
+    assert!(output().starts_with("Currency: play\n") && output().contains("1 bot-ada\n"), "{}", output());
+}

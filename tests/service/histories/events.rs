@@ -1,0 +1,65 @@
+//! The events of a table have words and names, live and after a resume.
+
+use razz_dealer::engine::{LeaveCause, Micros};
+use razz_dealer::history::{GameEvent, KnownCards, What};
+use razz_dealer::pb::{self, GameEventType as Type, LeaveReason};
+use support::house::{chips, player, seat};
+use support::requests::{TABLE, close_table, leave_seat, settings, take_seat};
+use support::scene::Scene;
+use tonic::Streaming;
+
+#[test]
+fn events_say_why_a_seat_is_lost() {
+    let out = LeaveCause::Eliminated { hand: 12, stack: chips(340) };
+    let cases = [
+        (What::SeatLeft(chips(5)), "leaves with 5"),
+        (What::SeatLost(chips(0), out), "is eliminated in hand 12, with a starting stack of 340"),
+        (What::SeatLost(chips(5), LeaveCause::Idle), "has sat out for too long, and leaves with 5"),
+        (What::SeatLost(chips(0), LeaveCause::Idle), "has had no chips for too long, and loses the seat"),
+        (What::SeatLost(chips(5), LeaveCause::Closed), "leaves with 5, because the table closes"),
+        (What::LeavesAfterPlay, "will play this hand to its end, and then leave"),
+        (What::RanOutOfChips, "has no chips left"),
+    ];
+    for (what, expected) in cases {
+        let event = GameEvent { at: Micros(0), about: Some((seat(3), player(3))), name: None, what };
+        assert_eq!(event.text(&KnownCards::default()), format!("Seat 3 {expected}"));
+    }
+}
+
+/// Reads a stream until the table is closed.
+async fn events(mut stream: Streaming<pb::WatchTableResponse>) -> Vec<pb::GameEvent> {
+    let mut events: Vec<pb::GameEvent> = Vec::new();
+    while !events.iter().any(|event| event.r#type() == Type::TableClosed) {
+        events.extend(stream.message().await.expect("an update").expect("no end").events);
+    }
+    events
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_player_who_leaves_is_named() {
+    let mut s = Scene::start().await;
+    s.create(settings(pb::RulesPreset::Pokerstars)).await;
+    for (number, name) in [(1, "Jürgen"), (2, "Big C")] {
+        s.deposit(number, 100).await;
+        let sit = pb::TakeSeatRequest { display_name: name.to_owned(), ..take_seat(number, 100) };
+        s.client.tables.take_seat(sit).await.expect("a seat");
+    }
+    let watch = pb::WatchTableRequest { table_id: TABLE.to_owned(), ..pb::WatchTableRequest::default() };
+    let mut live = s.client.watch.watch_table(watch.clone()).await.expect("a stream").into_inner();
+    let resume_token = live.message().await.expect("an update").expect("the table").resume_token;
+    s.client.tables.leave_seat(leave_seat(1)).await.expect("a free seat");
+    s.client.tables.close_table(pb::CloseTableRequest { after_hand: true, ..close_table() }).await.expect("closing");
+
+    let live = events(live).await;
+    let found: Vec<_> = live.iter().map(|it| (it.r#type(), it.display_name.as_str(), it.leave_reason())).collect();
+    let expected = [
+        (Type::SeatLeft, "Jürgen", LeaveReason::Requested),
+        (Type::ClosesAfterHand, "", LeaveReason::Unspecified),
+        (Type::SeatLeft, "Big C", LeaveReason::TableClosed),
+        (Type::TableClosed, "", LeaveReason::Unspecified),
+    ];
+    assert_eq!(found, expected);
+    let resumed = s.client.watch.watch_table(pb::WatchTableRequest { resume_token, ..watch }).await;
+    assert_eq!(events(resumed.expect("a stream").into_inner()).await, live);
+    s.stop().await;
+}

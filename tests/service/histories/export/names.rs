@@ -1,0 +1,101 @@
+//! Display names, currencies and levels, in each output that tells a hand.
+
+use std::sync::Arc;
+
+use razz_dealer::dealer::TableRequest;
+use razz_dealer::engine::{Currency, Level, Micros, PlayerName, TableCommand, TableSettings, Tournament};
+use serde_json::{Value, json};
+use support::command::run;
+use support::house::{AN_HOUR, Ground, House, chips, context, player, settings};
+
+use super::exported;
+
+/// Plays one hand. The players `p1`, `p2` and so on have these names. Returns the id of the hand.
+async fn play(ground: &Ground, settings: TableSettings, names: &[&str]) -> String {
+    let currency = settings.currency.clone();
+    let mut house = House::seated(ground, settings, 0).await;
+    for (number, name) in (1..).zip(names) {
+        let (seat, player, chips) = (None, player(number), chips(500));
+        house.dealer.deposit(player.wallet_key(&currency), chips, &context()).await.expect("a deposit");
+        let sit = match PlayerName::new(name) {
+            Some(name) => TableCommand::TakeSeatAs { seat, player, chips, name },
+            None => TableCommand::TakeSeat { seat, player, chips },
+        };
+        house.change(sit).await.expect("a seat");
+    }
+    let hand = house.deal().await;
+    house.play_out(hand).await;
+    let id = house.play(TableRequest::Settle { hand: 1 }).await.expect("a settlement").id;
+    house.close().await;
+    id.to_string()
+}
+
+#[track_caller]
+fn has(text: &str, parts: &[&str]) {
+    for part in parts {
+        assert!(text.contains(part), "{part:?} in\n{text}");
+    }
+}
+
+fn replays(phh: &str) {
+    let file = tempfile::Builder::new().suffix(".phhs").tempfile().expect("a file");
+    std::fs::write(&file, phh).expect("written");
+    let replayed = run(&["replay", &file.path().display().to_string()]);
+    assert!(replayed.code == Some(0) && replayed.out.contains(": ok\n"), "{}{}{phh}", replayed.out, replayed.err);
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn names_are_shown_and_tell_players_apart() {
+    let ground = Ground::file();
+    let names = ["Big C", "Big C", "p4", "", "李雷", "דן", "p4: folds", "'''\"] # \\"];
+    let id = play(&ground, settings().into(), &names).await;
+
+    let shown = run(&["show", &id, "--database", &ground.url()]).out;
+    has(&shown, &["Seat 1: Big C (p1) with 500", "Seat 4: p4 with 500", "Seat 6: \u{200e}דן\u{200e} (p6) with 500"]);
+    has(&shown, &["\n  Big C (p2)  paid", "\n  p4 (p3)     paid", "\n  p4          paid", "\n  李雷        paid"]);
+
+    let stars = exported(&ground, "pokerstars", &[]);
+    has(&stars, &["Seat 1: Big C <p1> ($5 in chips)", "\nBig C <p2>: posts the ante $0.01\np4 <p3>: posts"]);
+    has(&stars, &["\np4: posts the ante", "\np4\\u{3a} folds <p7>: posts", "\nDealt to 李雷 <p5> ["]);
+
+    let phh = exported(&ground, "phh", &[]);
+    let players =
+        r#"players = ["Big C (p1)", "Big C (p2)", "p4 (p3)", "p4", "李雷", "דן", "p4: folds", "'''\"] # \\"]"#;
+    has(&phh, &[players, r#"_player_ids = ["p1", "p2", "p3", "p4", "p5", "p6", "p7", "p8"]"#]);
+    replays(&phh);
+
+    let json: Value = serde_json::from_str(&exported(&ground, "json", &[])).expect("JSON");
+    let all = [&json["hand"]["players"], &json["events"]].into_iter().flat_map(|list| list.as_array().expect("a list"));
+    for (seat, about) in all.filter_map(|about| Some((about["seat"].as_u64()?, about))) {
+        let name = names[usize::try_from(seat - 1).expect("a seat")];
+        assert_eq!(about["displayName"].as_str().unwrap_or_default(), name, "{about}");
+        assert_eq!(about["playerId"], format!("p{seat}"));
+    }
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn another_currency_is_named_and_is_no_dollars() {
+    let level = Level { stakes: Some(settings().stakes), length_ms: 1000 };
+    let cup = Arc::new(Tournament::new(Micros(1_000_000), vec![level; 4]).expect("a schedule"));
+    let cases = [
+        (None, "Currency: cup\n", ":  Razz Limit (10/20) - ", "'UTC'\n_currency = 'cup'\n", Value::Null),
+        (Some(cup), "cup. Tournament level 4\n", ", Razz Limit - Level IV (10/20) - ", "\nlevel = 4\n_curr", json!(4)),
+    ];
+    for (tournament, in_show, in_stars, in_phh, level) in cases {
+        let ground = Ground::file();
+        let currency = Currency::new("cup").expect("a currency");
+        let mut settings = TableSettings { currency, tournament, ..settings().into() };
+        settings.hand.clock.time_to_act_ms = AN_HOUR;
+        let id = play(&ground, settings, &["", ""]).await;
+        has(&run(&["show", &id, "--database", &ground.url()]).out, &[in_show]);
+        let table = support::house::TABLE.to_string();
+        let [stars, phh, json] =
+            ["pokerstars", "phh", "json"].map(|format| exported(&ground, format, &["--table", &table]));
+        has(&stars, &[in_stars, "' 8-max (currency cup)\nSeat 1: p1 (500 in chips)\n", " | Rake 0\n"]);
+        assert!(!stars.contains('$') && !stars.contains("USD"), "{stars}");
+        has(&phh, &[in_phh]);
+        replays(&phh);
+        let json: Value = serde_json::from_str(&json).expect("JSON");
+        assert_eq!((&json["hand"]["currency"], &json["hand"]["tournamentLevel"]), (&json!("cup"), &level));
+    }
+}
