@@ -14,7 +14,7 @@ pub struct Place {
     pub table: Option<TableId>,
     /// The hand, and its number at the table.
     pub hand: Option<(HandId, u64)>,
-    /// The player whose wallet or seat it is.
+    /// The player whose seat it is, or the key of the wallet.
     pub player: Option<PlayerId>,
     /// The record, in the stream of the hand, else of the table, else of the wallet.
     pub seq: Option<Seq>,
@@ -48,7 +48,8 @@ impl fmt::Display for Place {
         match (self.table, self.hand, &self.player) {
             (Some(table), Some((hand, number)), _) => write!(f, "table {table} hand {number} ({hand})")?,
             (Some(table), ..) => write!(f, "table {table}")?,
-            (_, _, Some(player)) => write!(f, "wallet of {player}")?,
+            (_, _, Some(key)) if key.currency().is_default() => write!(f, "wallet of {key}")?,
+            (_, _, Some(key)) => write!(f, "wallet of {} in {}", key.owner(), key.currency().as_str())?,
             _ => f.write_str("database")?,
         }
         self.seq.map_or(Ok(()), |seq| write!(f, ", record {}", seq.0))
@@ -86,7 +87,7 @@ pub enum Finding {
         /// What the records make of it.
         expected: i64,
     },
-    /// The chips of everybody together are too many or too few.
+    /// The chips of everybody together are too many or too few, in the default currency.
     #[error(
         "wallets have {} chips and tables {}, but deposits minus withdrawals are {}",
         .0.in_wallets, .0.at_tables, .0.deposited
@@ -111,6 +112,14 @@ pub enum Finding {
     /// Something stored belongs to nothing.
     #[error("{}: the {} is missing", .0.what, .0.missing)]
     Stray(Stray),
+    /// As [`Finding::Total`], in another currency.
+    #[error("currency {currency}: {}", Finding::Total(*.total))]
+    CurrencyTotal {
+        /// Its name, as it is stored.
+        currency: String,
+        /// Its chips.
+        total: Total,
+    },
 }
 
 impl Finding {
@@ -120,7 +129,7 @@ impl Finding {
             Finding::Record { .. } => "record",
             Finding::Replay { .. } => "replay",
             Finding::Balance { .. } => "balance",
-            Finding::Total(_) => "total",
+            Finding::Total(_) | Finding::CurrencyTotal { .. } => "total",
             Finding::Deck { .. } => "deck",
             Finding::Time { .. } => "time",
             Finding::Stray(_) => "stray",
@@ -135,7 +144,7 @@ impl Finding {
             | Finding::Balance { at, .. }
             | Finding::Deck { at, .. }
             | Finding::Time { at, .. } => Some(at),
-            Finding::Total(_) | Finding::Stray(_) => None,
+            Finding::Total(_) | Finding::CurrencyTotal { .. } | Finding::Stray(_) => None,
         }
     }
 
@@ -154,7 +163,7 @@ impl Finding {
         self.place()?.hand.map(|(_, number)| number)
     }
 
-    /// The player whose wallet or seat it is about.
+    /// The player whose seat it is about, or the key of the wallet.
     pub fn player(&self) -> Option<&PlayerId> {
         self.place()?.player.as_ref()
     }

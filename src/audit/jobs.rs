@@ -11,7 +11,7 @@ use super::walk::Audit;
 use super::{Finding, Place};
 use crate::engine::PlayerId;
 use crate::ledger::TableId;
-use crate::record::Hash;
+use crate::record::{Hash, TableRecord};
 use crate::store::{Row, Store, StoreError, StoredTable, StoredWallet};
 
 /// How many strays of each kind are named.
@@ -44,7 +44,11 @@ impl Audit<'_> {
             row => {
                 let row = row.flatten();
                 self.untold.streams = row.as_ref().map_or(0, |row| row.hands).saturating_add(1);
-                self.report.records.chips = row.as_ref().map_or(0, |row| row.bank.into());
+                if let Some(row) = &row {
+                    let record = TableRecord::decode(&row.record.bytes).ok();
+                    let currency = record.map(|record| record.state.settings.currency).unwrap_or_default();
+                    self.report.add_chips(currency.as_str(), row.bank.into());
+                }
                 hash = self.table(id, row.as_ref()).await?;
             }
         }
@@ -127,14 +131,14 @@ impl Audit<'_> {
                 self.table(table.key, row.as_ref()).await.map(|_| ())
             }
             Job::Wallet(Row { key, row }) => {
-                let player = PlayerId::new(&key);
+                let player = PlayerId::from_wallet_key(&key);
                 let row = self.readable(&player.clone().map_or_else(Place::default, Place::wallet), row)?;
                 let Some(player) = player else { return Ok(()) };
                 self.wallet(player, row.as_ref()).await
             }
             Job::Envelopes => self.envelopes().await,
             Job::Strays => self.strays().await,
-            Job::Total => self.total().await,
+            Job::Total => self.totals().await,
             Job::Tree => self.tree().await,
             Job::Queue => self.queue().await,
         }
@@ -144,17 +148,6 @@ impl Audit<'_> {
         let strays = self.store.strays(STRAYS).await;
         for stray in self.readable(&Place::default(), strays)?.unwrap_or_default() {
             self.find(Finding::Stray(stray));
-        }
-        Ok(())
-    }
-
-    async fn total(&mut self) -> Result<(), StoreError> {
-        let total = self.store.total().await;
-        if let Some(total) = self.readable(&Place::default(), total)? {
-            self.report.records.chips = total.in_wallets + total.at_tables;
-            if self.report.records.chips != total.deposited {
-                self.find(Finding::Total(total));
-            }
         }
         Ok(())
     }

@@ -4,6 +4,7 @@
 //! Others may play meanwhile. The row of a table or wallet says where it stands at one moment. Its records are replayed
 //! up to that moment, and never change after it.
 
+mod currency;
 mod deck;
 mod finding;
 mod hand;
@@ -66,7 +67,8 @@ impl Progress {
 pub struct Reconciled {
     /// What was checked.
     pub progress: Progress,
-    /// All chips in wallets and at tables, in minor units. If only one table was checked, the chips at the table.
+    /// All chips of the default currency in wallets and at tables, in minor units. If only one table was checked, those
+    /// at the table.
     pub chips: i128,
     /// What is wrong. Empty if all is well.
     pub findings: Vec<Finding>,

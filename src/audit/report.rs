@@ -1,5 +1,6 @@
 //! What an audit is asked to check, and what it reports.
 
+use std::collections::BTreeMap;
 use std::fmt;
 
 use super::{Finding, Place, Reconciled};
@@ -27,6 +28,8 @@ pub struct Scope {
 pub struct Report {
     /// The records and the chips.
     pub records: Reconciled,
+    /// The chips of each currency but the default one, by its name.
+    pub currencies: BTreeMap<String, i128>,
     /// Where the log differs from the records, from itself, or from a checkpoint.
     pub log: Vec<LogFinding>,
     /// How far the checks reach.
@@ -73,9 +76,20 @@ pub enum Witness {
 }
 
 impl Report {
+    /// Counts chips of a currency.
+    pub(super) fn add_chips(&mut self, currency: &str, chips: i128) {
+        match currency {
+            "" => self.records.chips += chips,
+            other => *self.currencies.entry(other.to_owned()).or_default() += chips,
+        }
+    }
+
     /// Adds the report of another part of the audit, without its progress.
-    pub(super) fn merge(&mut self, Report { records, log, coverage }: Report) {
+    pub(super) fn merge(&mut self, Report { records, currencies, log, coverage }: Report) {
         self.records.chips += records.chips;
+        for (currency, chips) in currencies {
+            self.add_chips(&currency, chips);
+        }
         self.records.findings.extend(records.findings);
         self.log.extend(log);
         let sum = &mut self.coverage;

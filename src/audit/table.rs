@@ -6,7 +6,7 @@ use super::resume::{after_hand, after_record};
 use super::rows::{PAGE, Rows};
 use super::walk::{Audit, in_words};
 use super::{Finding, Place};
-use crate::engine::{PlayerId, Seat};
+use crate::engine::{Currency, PlayerId, Seat};
 use crate::evidence::{Leaf, Subject};
 use crate::fairness::Root;
 use crate::ledger::{HandId, PlayerResult, TableId, Transfer, transfer_in};
@@ -33,6 +33,8 @@ struct Replay<'a> {
     row: Option<&'a StoredTable>,
     /// `None` until a record could be read.
     table: Option<PlayedTable>,
+    /// That of the first record that could be read.
+    currency: Option<Currency>,
     /// The number of the latest hand.
     hands: u64,
     /// The latest hand, and the hash of its last record.
@@ -52,7 +54,7 @@ struct Replay<'a> {
 impl Replay<'_> {
     fn new(id: TableId, row: Option<&StoredTable>) -> Replay<'_> {
         let (table, latest, last_hand, since, open, unopened) = Default::default();
-        Replay { id, row, table, hands: 0, latest, last_hand, has_ended: false, since, open, unopened }
+        Replay { id, row, table, currency: None, hands: 0, latest, last_hand, has_ended: false, since, open, unopened }
     }
 }
 
@@ -111,6 +113,9 @@ impl Audit<'_> {
         if let Some(row) = row {
             self.compare_with_now(&mut replay, row, source).await?;
             self.compare_with_row(&replay, row);
+            if let (Some(played), Some(currency)) = (&replay.table, &replay.currency) {
+                self.compare_columns(id, currency, played.tip.seq, played.table.state()).await?;
+            }
         }
         self.untold.tables += 1;
         let table = replay.table.map_or(Hash::default(), |table| table.tip.hash);
@@ -159,7 +164,11 @@ impl Audit<'_> {
             Ok((table, record)) => {
                 let at = at.record(sealed.seq);
                 self.compare_origin(&at, &record.origin, stored);
-                let expected = transfer_in(&record.state.settings.currency, replay.id, sealed.seq, &record.event);
+                let named = &record.state.settings.currency;
+                let currency = replay.currency.get_or_insert_with(|| named.clone());
+                self.compare_currency(&at, "its currency", named.as_str(), currency);
+                // The words name the currency, which a stored transfer has from the key of its wallet.
+                let expected = transfer_in(currency, replay.id, sealed.seq, &record.event);
                 self.compare(&at, "its transfer", &in_words(moved), &in_words(&expected));
                 replay.table = Some(table);
             }

@@ -6,13 +6,14 @@ use super::walk::Audit;
 use super::{Finding, Place};
 use crate::engine::{Chips, PlayerId};
 use crate::evidence::{Leaf, Subject};
+use crate::ledger::Transfer;
 use crate::record::{Sealed, Seq, Stream};
 use crate::replay::PlayedWallet;
 use crate::store::{StoreError, StoredTransfer, StoredWallet, TransferQuery, TransfersOf};
 
 impl Audit<'_> {
-    /// Checks a wallet up to the moment at which its row was read. If the row cannot be read, everything is replayed,
-    /// and compared with nothing.
+    /// Checks the wallet with this key up to the moment at which its row was read. If the row cannot be read,
+    /// everything is replayed, and compared with nothing.
     pub(super) async fn wallet(&mut self, player: PlayerId, row: Option<&StoredWallet>) -> Result<(), StoreError> {
         let (store, at) = (self.store, Place::wallet(player.clone()));
         let all = TransferQuery::all(TransfersOf::wallet(player.clone()));
@@ -54,7 +55,9 @@ impl Audit<'_> {
             Ok(record) => {
                 let at = at.record(sealed.seq);
                 self.compare_origin(&at, &record.origin, &next.stored);
-                self.compare(&at, "the transfer in its row", &next.transfer, &record.transfer);
+                // The row has no column for the reference.
+                let copy = Transfer { reference: record.transfer.reference.clone(), ..next.transfer.clone() };
+                self.compare(&at, "the transfer in its row", &copy, &record.transfer);
             }
             Err(wrong) => {
                 self.wrong(at, &Stream::Wallet(wallet.player.clone()), wallet.tip, sealed, wrong);

@@ -41,7 +41,7 @@ pub use table::{Table, TableChips};
 pub use values::card::{Card, CardSet, Deck, NotACard, Rank, Suit};
 pub use values::chips::Chips;
 #[doc(hidden)]
-pub use values::currency::Currency;
+pub use values::currency::{Currencies, Currency};
 pub use values::low::{Low, LowClass};
 pub use values::player_id::PlayerId;
 #[doc(hidden)]

@@ -12,8 +12,22 @@ use crate::text::for_csv;
 pub const HEADER: &str = "hand_id,table_id,hand_number,start_time,end_time,status,small_bet,big_bet,ante,bring_in,\
                           total_pot,seat,player_id,paid_in,won,rake,net\r\n";
 
+/// The first line of a file of all currencies.
+pub(crate) fn header_with_currency() -> String {
+    format!("{},currency\r\n", HEADER.trim_end())
+}
+
 /// The lines of a hand. In a voided hand, nobody paid or won anything.
 pub fn write(ended: &EndedHand) -> String {
+    lines(ended, "")
+}
+
+/// As [`write()`], with the currency in a last column. It is empty for the default currency.
+pub(crate) fn write_with_currency(ended: &EndedHand) -> String {
+    lines(ended, &format!(",{}", for_csv(ended.hand.opening().currency.as_str())))
+}
+
+fn lines(ended: &EndedHand, last_column: &str) -> String {
     let EndedHand { id, table, hand, .. } = ended;
     let (number, start, end) = (hand.number(), rfc3339(ended.began_at), rfc3339(ended.ended_at));
     let status = if ended.is_voided() { "voided" } else { "settled" };
@@ -30,7 +44,7 @@ pub fn write(ended: &EndedHand) -> String {
         let _ = write!(
             text,
             "{id},{table},{number},{start},{end},{status},{small},{big},{ante},{bring_in},\
-             {pot},{seat},{player},{put_in},{won},{rake},{net}\r\n"
+             {pot},{seat},{player},{put_in},{won},{rake},{net}{last_column}\r\n"
         );
     }
     text

@@ -69,7 +69,7 @@ pub struct Stray {
     pub missing: &'static str,
 }
 
-/// All chips of a database, in minor units. `deposited` must be the sum of the others.
+/// All chips of one currency, in minor units. `deposited` must be the sum of the others.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
 pub struct Total {
     /// Deposits less withdrawals.
@@ -90,12 +90,12 @@ pub trait AuditReads: Send + Sync + 'static {
     /// results, or at the same moment.
     async fn hands_of(&self, table: TableId, after: u64, limit: u32) -> Result<Vec<AuditedHand>, StoreError>;
 
-    /// The wallets in the order of their players.
+    /// The wallets in the order of their keys.
     async fn wallets(&self, after: Option<&str>, limit: u32) -> Result<Vec<Row<String, StoredWallet>>, StoreError>;
 
     /// What belongs to no hand, table or wallet, at most `limit` of each kind.
     async fn strays(&self, limit: u32) -> Result<Vec<Stray>, StoreError>;
 
-    /// All chips, at one moment.
+    /// All chips of the default currency, at one moment.
     async fn total(&self) -> Result<Total, StoreError>;
 }

@@ -3,7 +3,7 @@
 use async_trait::async_trait;
 
 use super::StoreError;
-use crate::engine::PlayerId;
+use crate::engine::{Currencies, Currency, PlayerId};
 use crate::ledger::{HandId, TableId};
 use crate::record::{Micros, Sealed};
 
@@ -18,9 +18,22 @@ pub struct HandQuery {
     pub from: Option<Micros>,
     /// Only hands that began before this time.
     pub until: Option<Micros>,
+    /// Only hands in these currencies. With `table`, the default stands for the currency of that table.
+    pub currencies: Currencies,
 }
 
 impl HandQuery {
+    /// All hands, in all currencies.
+    pub(crate) fn everything() -> HandQuery {
+        HandQuery { currencies: Currencies::All, ..HandQuery::default() }
+    }
+
+    /// The currency that a hand must have. `None` if any will do.
+    #[doc(hidden)]
+    pub fn currency(&self) -> Option<&Currency> {
+        self.currencies.only().filter(|currency| self.table.is_none() || !currency.is_default())
+    }
+
     /// The ids that can match: the first one, and the one to stop before. The list goes on with older hands than
     /// `before`.
     pub fn ids(&self, before: Option<HandId>) -> (HandId, HandId) {

@@ -1,7 +1,7 @@
 //! What lists of tables and of transfers can be asked for.
 
 use super::StoredTransfer;
-use crate::engine::{Chips, PlayerId};
+use crate::engine::{Chips, Currencies, PlayerId};
 use crate::ledger::TableId;
 use crate::record::{Micros, Sealed, Seq, Tip};
 
@@ -18,6 +18,8 @@ pub struct LobbyFilter {
     pub player: Option<PlayerId>,
     /// Closed tables too.
     pub closed: bool,
+    /// Only tables in these currencies.
+    pub currencies: Currencies,
 }
 
 /// A table of the lobby. Its last record holds the settings and the players.

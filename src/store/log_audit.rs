@@ -1,11 +1,12 @@
-//! What an audit reads to compare the log with the records, and the decks with their commitments.
+//! What an audit reads to check the log, the decks and the currencies.
 
+use std::collections::BTreeMap;
 use std::ops::Range;
 
 use async_trait::async_trait;
 
-use super::{SealedDeck, StoreError, StoredLeaf};
-use crate::ledger::HandId;
+use super::{SealedDeck, StoreError, StoredLeaf, Total};
+use crate::ledger::{HandId, TableId};
 
 /// A leaf in the log or in its queue.
 #[derive(Clone, PartialEq, Eq, Debug)]
@@ -14,6 +15,25 @@ pub struct KnownLeaf {
     pub index: Option<u64>,
     /// See [`crate::evidence::Leaf`].
     pub bytes: Vec<u8>,
+}
+
+/// The columns of a table's row by which the database guards its currency, and dealers find their work.
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub struct TableColumns {
+    /// The number of the record that they are copied from.
+    pub seq: i64,
+    /// As it is stored, so it may not be a valid name.
+    pub currency: String,
+    /// See [`super::TableChange::leaving`].
+    pub leaving: bool,
+    /// See [`super::TableChange::frees_seats`].
+    pub frees_seats: bool,
+}
+
+impl From<(i64, String, bool, bool)> for TableColumns {
+    fn from((seq, currency, leaving, frees_seats): (i64, String, bool, bool)) -> TableColumns {
+        TableColumns { seq, currency, leaving, frees_seats }
+    }
 }
 
 /// The reads of an audit that has a log to check.
@@ -36,6 +56,12 @@ pub trait LogAudit: Send + Sync {
 
     /// The decks of these hands, in any order.
     async fn decks_of(&self, hands: &[HandId]) -> Result<Vec<(HandId, SealedDeck)>, StoreError>;
+
+    /// The chips of each currency, at one moment. The names are as they are stored.
+    async fn totals(&self) -> Result<BTreeMap<String, Total>, StoreError>;
+
+    /// `None` if there is no such table.
+    async fn table_columns(&self, table: TableId) -> Result<Option<TableColumns>, StoreError>;
 }
 
 pub(super) fn known_leaves(rows: Vec<(Option<i64>, Vec<u8>)>) -> Vec<KnownLeaf> {

@@ -153,7 +153,7 @@ pub(super) fn start(meter: &Meter) {
         ),
         hands: counter(metric::HANDS_FINISHED, "{hand}", "Hands that this dealer has settled or voided."),
         expired_clocks: counter(metric::CLOCKS_EXPIRED, "{clock}", "How often a player's time ran out."),
-        rake: counter(metric::RAKE, "{chip}", "Rake of the hands that this dealer has settled."),
+        rake: counter(metric::RAKE, "{chip}", "Rake in the default currency that this dealer has settled."),
         failed_settlements: counter(
             metric::SETTLEMENTS_FAILED,
             "{settlement}",
@@ -201,7 +201,7 @@ fn observe(meter: &Meter, gauges: &Arc<Mutex<Gauges>>) {
         let _ = gauge.with_callback(observe).build();
     };
     gauge(metric::HANDS_OPEN, "{hand}", "Open hands in the whole database.", |gauges| Some(gauges.in_play?.0));
-    let about = "Chips of the players at all tables with an open hand in the whole database.";
+    let about = "Chips in the default currency of the players at all tables with an open hand in the whole database.";
     gauge(metric::CHIPS_IN_PLAY, "{chip}", about, |gauges| Some(gauges.in_play?.1));
     gauge(metric::CACHE_SIZE, "By", "Memory of the cached tables.", |gauges| Some(gauges.cache_bytes));
     gauge(metric::CACHE_TABLES, "{table}", "Cached tables.", |gauges| Some(gauges.cache_tables));

@@ -21,7 +21,9 @@ pub(super) fn report_finished_hand(table: &CachedTable) {
         Some(Outcome::Voided(_)) => (Ending::Voided, 0),
         None => return,
     };
-    telemetry::count_hand(ending, u64::try_from(rake).unwrap_or_default());
+    // No sum crosses currencies. A label for each would add a series with every tournament.
+    let counted_rake = if hand.opening().currency.is_default() { rake.unsigned_abs() } else { 0 };
+    telemetry::count_hand(ending, counted_rake);
     tracing::info!(
         table = %table.id,
         hand = hand.number(),

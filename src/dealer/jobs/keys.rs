@@ -51,7 +51,7 @@ async fn check(dealer: &Dealer) -> Result<(), StoreError> {
 /// The keys of ended hands, and how many of their decks were seen.
 async fn keys_of_ended_hands(store: &dyn Store) -> Result<BTreeMap<Vec<u8>, u64>, StoreError> {
     let (mut keys, mut after) = (BTreeMap::new(), None);
-    let Some(newest) = store.hands(&HandQuery::default(), None, 1).await?.pop() else { return Ok(keys) };
+    let Some(newest) = store.hands(&HandQuery::everything(), None, 1).await?.pop() else { return Ok(keys) };
     for left in (1..=2 * PAGES).rev() {
         let decks = store.decks(after, PAGE).await?;
         let Some(last) = decks.last().map(|last| last.hand) else { break };

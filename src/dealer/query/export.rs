@@ -8,7 +8,7 @@ use std::time::Duration;
 use super::histories::HandHistory;
 use crate::dealer::Dealer;
 use crate::dealer::error::DealerError;
-use crate::engine::{Micros, Seat, Viewer};
+use crate::engine::{Currencies, Micros, Seat, Viewer};
 use crate::ledger::{HandId, TableId};
 use crate::record::{HandRecord, Sealed, Seq, Stream, TableRecord, Tip};
 use crate::store::{HandEnd, HandQuery, StoreError};
@@ -80,6 +80,11 @@ impl Export {
     /// The viewer.
     pub const fn viewer(&self) -> &Viewer {
         &self.viewer
+    }
+
+    /// The currencies that were asked for.
+    pub(crate) const fn currencies(&self) -> &Currencies {
+        &self.query.currencies
     }
 
     /// Where the next export can continue.
@@ -207,7 +212,7 @@ impl Dealer {
         if cursor == HandEnd::default() || self.may_be_archived(cursor.hand) {
             return Ok(());
         }
-        let query = HandQuery { from: Some(began), until: Some(Micros(began.0 + 1000)), ..HandQuery::default() };
+        let query = HandQuery { from: Some(began), until: Some(Micros(began.0 + 1000)), ..HandQuery::everything() };
         let found = self.state.store.ends(&query, cursor.number.saturating_sub(1), cursor.number, 1).await?;
         if found == [cursor] { Ok(()) } else { Err(DealerError::PlaceUnknown) }
     }

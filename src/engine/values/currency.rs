@@ -38,3 +38,28 @@ impl fmt::Display for Currency {
         f.write_str(self.as_str())
     }
 }
+
+/// The currencies that a list covers. By default, that is the default currency alone.
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub enum Currencies {
+    /// Only this one.
+    One(Currency),
+    /// All of them.
+    All,
+}
+
+impl Currencies {
+    /// The only currency. `None` for all.
+    pub const fn only(&self) -> Option<&Currency> {
+        match self {
+            Currencies::One(currency) => Some(currency),
+            Currencies::All => None,
+        }
+    }
+}
+
+impl Default for Currencies {
+    fn default() -> Currencies {
+        Currencies::One(Currency::default())
+    }
+}

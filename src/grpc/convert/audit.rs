@@ -32,9 +32,15 @@ pub fn audit_summary(report: &Report) -> pb::ReconcileSummary {
         table_count: count(tables),
         hand_count: count(hands),
         wallet_count: count(wallets),
-        total_chips: i64::try_from(report.records.chips).unwrap_or(i64::MAX),
+        total_chips: chips(report.records.chips),
         coverage: Some(coverage(&report.coverage)),
     }
+}
+
+/// The chips of each currency but the default one.
+pub fn currency_totals(report: &Report) -> Vec<pb::CurrencyTotal> {
+    let total = |(name, sum): (&String, &i128)| pb::CurrencyTotal { currency: name.clone(), total_chips: chips(*sum) };
+    report.currencies.iter().map(total).collect()
 }
 
 fn coverage(coverage: &Coverage) -> pb::ReconcileCoverage {
@@ -51,8 +57,13 @@ fn coverage(coverage: &Coverage) -> pb::ReconcileCoverage {
 
 /// The findings in the records, and then those in the log.
 pub fn audit_findings(report: &Report) -> Vec<pb::Finding> {
-    let of_records =
-        |found: &Finding| finding(finding_type(found), found.to_string(), found.place().unwrap_or(&Place::default()));
+    let of_records = |found: &Finding| {
+        let message = finding(finding_type(found), found.to_string(), found.place().unwrap_or(&Place::default()));
+        match found {
+            Finding::CurrencyTotal { currency, .. } => pb::Finding { currency: currency.clone(), ..message },
+            _ => message,
+        }
+    };
     let of_log = |found: &LogFinding| {
         let kind = match found.witness {
             Witness::Database => pb::FindingType::Log,
@@ -69,7 +80,8 @@ fn finding(kind: pb::FindingType, text: String, at: &Place) -> pb::Finding {
         text,
         table_id: at.table.map(|table| table.to_string()).unwrap_or_default(),
         hand_id: at.hand.map(|(hand, _)| hand.to_string()).unwrap_or_default(),
-        player_id: at.player.as_ref().map(ToString::to_string).unwrap_or_default(),
+        player_id: at.player.as_ref().map(|key| key.owner().to_string()).unwrap_or_default(),
+        currency: at.player.as_ref().map(|key| key.currency().as_str().to_owned()).unwrap_or_default(),
         seq: at.seq.map_or(0, |seq| i32::try_from(seq.0).unwrap_or(i32::MAX)),
         hand_number: at.hand.map_or(0, |(_, number)| count(number)),
     }
@@ -80,11 +92,15 @@ const fn finding_type(finding: &Finding) -> pb::FindingType {
         Finding::Record { .. } => pb::FindingType::Record,
         Finding::Replay { .. } => pb::FindingType::Replay,
         Finding::Balance { .. } => pb::FindingType::Balance,
-        Finding::Total(_) => pb::FindingType::Total,
+        Finding::Total(_) | Finding::CurrencyTotal { .. } => pb::FindingType::Total,
         Finding::Deck { .. } => pb::FindingType::Deck,
         Finding::Time { .. } => pb::FindingType::Time,
         Finding::Stray(_) => pb::FindingType::Stray,
     }
+}
+
+fn chips(sum: i128) -> i64 {
+    i64::try_from(sum).unwrap_or(i64::MAX)
 }
 
 fn count(number: u64) -> i64 {

@@ -10,7 +10,7 @@ use super::fields::{BadRequest, wrong};
 use super::hand_history;
 use super::pages::{token, token_bytes};
 use crate::dealer::{ExportedHand, HandHistory};
-use crate::engine::Viewer;
+use crate::engine::{Currencies, Viewer};
 use crate::history::{EndedHand, csv, phh, pokerstars};
 use crate::ledger::HandId;
 use crate::pb::{self, ExportFormat};
@@ -34,7 +34,7 @@ pub const fn head_of_format(format: ExportFormat) -> &'static str {
 /// a hand was voided, so they leave out such hands. A history does not say how many seats its table had: `PokerStars`
 /// text gets eight.
 pub fn hands_in_format(format: ExportFormat, viewer: &Viewer, hands: Vec<HandHistory>) -> Vec<String> {
-    hands.into_iter().filter_map(|history| format.write(viewer, history.into())).collect()
+    hands.into_iter().filter_map(|history| format.write(viewer, &Currencies::default(), history.into())).collect()
 }
 
 impl ExportFormat {
@@ -43,8 +43,16 @@ impl ExportFormat {
         matches!(self, ExportFormat::Pokerstars)
     }
 
-    /// The text of a hand. `None` if the format leaves it out.
-    pub(crate) fn write(self, viewer: &Viewer, hand: ExportedHand) -> Option<String> {
+    /// What a file of these currencies begins with.
+    pub(crate) fn head(self, currencies: &Currencies) -> String {
+        match (self, currencies) {
+            (ExportFormat::Csv, Currencies::All) => csv::header_with_currency(),
+            _ => head_of_format(self).to_owned(),
+        }
+    }
+
+    /// The text of a hand in a file of these currencies. `None` if the format leaves it out.
+    pub(crate) fn write(self, viewer: &Viewer, currencies: &Currencies, hand: ExportedHand) -> Option<String> {
         let ExportedHand { history, seat_count } = hand;
         match self {
             ExportFormat::Unspecified => None,
@@ -53,6 +61,9 @@ impl ExportFormat {
             }
             ExportFormat::Phh => phh::write_table(&ended_hand(history, viewer)?),
             ExportFormat::Pokerstars => pokerstars::write_at_table(&ended_hand(history, viewer)?, seat_count),
+            ExportFormat::Csv if *currencies == Currencies::All => {
+                Some(csv::write_with_currency(&ended_hand(history, viewer)?))
+            }
             ExportFormat::Csv => Some(csv::write(&ended_hand(history, viewer)?)),
         }
     }

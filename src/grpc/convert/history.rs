@@ -5,7 +5,7 @@ use super::event::event;
 use super::fields::{All, BadRequest};
 use super::hand::hand;
 use super::ids::{player_id, uuid};
-use super::pages::{given, micros, token, token_bytes};
+use super::pages::{currencies, given, micros, token, token_bytes};
 use crate::dealer::{HandHistory, ListedHand};
 use crate::ledger::{HandId, PlayerResult, TableId};
 use crate::pb;
@@ -14,14 +14,15 @@ use crate::store::HandQuery;
 pub fn hand_filter(filter: Option<&pb::HandFilter>) -> Result<HandQuery, BadRequest> {
     let Some(filter) = filter else { return Ok(HandQuery::default()) };
     let time = |field, time: Option<&prost_types::Timestamp>| time.map(|time| micros(field, time)).transpose();
-    let (player, table, from, until) = (
+    let (player, table, from, until, currencies) = (
         given(&filter.player_id, |text| player_id("filter.player_id", text)),
         given(&filter.table_id, |text| uuid("filter.table_id", text).map(TableId)),
         time("filter.start_time", filter.start_time.as_ref()),
         time("filter.end_time", filter.end_time.as_ref()),
+        currencies("filter.", &filter.currency, filter.all_currencies),
     )
         .all()?;
-    Ok(HandQuery { player, table, from, until })
+    Ok(HandQuery { player, table, from, until, currencies })
 }
 
 /// A page of hands begins after this hand.
@@ -41,9 +42,11 @@ pub fn hand_summary(listed: &ListedHand) -> pb::HandSummary {
         pb::HandStatus::Voided => (0, format!("The hand was voided: {}", hand.void_reason)),
         _ => (hand.total_pot, hand.result),
     };
+    let name_at = |seat| hand.players.iter().find(|player| player.seat == seat).map(|found| found.display_name.clone());
     let player = |result: &PlayerResult| pb::HandSummaryPlayer {
         seat: number(result.seat),
         player_id: result.player.to_string(),
+        display_name: name_at(number(result.seat)).unwrap_or_default(),
         paid_in: chips(result.put_in),
         won: chips(result.won),
         rake: chips(result.rake),
@@ -59,6 +62,7 @@ pub fn hand_summary(listed: &ListedHand) -> pb::HandSummary {
         total_pot,
         rake: hand.rake,
         result,
+        currency: hand.currency,
         players: listed.results.iter().map(player).collect(),
     }
 }

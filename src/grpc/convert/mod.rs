@@ -24,7 +24,7 @@ mod wallets;
 
 pub(super) use answer::{table, table_summary, transfer, wallet};
 pub(crate) use audit::{audit_findings, audit_summary};
-pub(super) use audit::{audit_request, progress};
+pub(super) use audit::{audit_request, currency_totals, progress};
 pub(super) use checkpoint::{checkpoint, old_size};
 pub(super) use event::event;
 pub(super) use export::{Cut, ExportCursor, Skipped, export_cursor, export_format, export_token};

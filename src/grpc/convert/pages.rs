@@ -1,9 +1,9 @@
 //! Filters and pages of lists. A page token says where in the record the next page begins.
 
 use super::fields::{All, BadRequest, wrong};
-use super::ids::{chips, player_id, table_id};
+use super::ids::{chips, currency, player_id, table_id};
 use crate::dealer::Place;
-use crate::engine::Micros;
+use crate::engine::{Currencies, Micros};
 use crate::ledger::{Seq, TableId};
 use crate::pb;
 use crate::store::{LobbyFilter, TransferQuery, TransfersOf};
@@ -25,16 +25,27 @@ pub(super) fn given<T>(text: &str, read: impl FnOnce(&str) -> Result<T, BadReque
     if text.is_empty() { Ok(None) } else { read(text).map(Some) }
 }
 
+/// The fields `currency` and `all_currencies` of a list. `prefix` is their path in the request.
+pub(super) fn currencies(prefix: &str, name: &str, all: bool) -> Result<Currencies, BadRequest> {
+    let field = format!("{prefix}currency");
+    match (all, name) {
+        (false, _) => currency(&field, name).map(Currencies::One),
+        (true, "") => Ok(Currencies::All),
+        (true, _) => Err(wrong(&field, format!("nothing if {prefix}all_currencies is set"))),
+    }
+}
+
 pub fn lobby_filter(request: &pb::ListTablesRequest) -> Result<LobbyFilter, BadRequest> {
     let bet = |field, units| if units == 0 { Ok(None) } else { chips(field, units, 1).map(Some) };
-    let (min_small_bet, max_small_bet, player) = (
+    let (min_small_bet, max_small_bet, player, currencies) = (
         bet("min_small_bet", request.min_small_bet),
         bet("max_small_bet", request.max_small_bet),
         given(&request.player_id, |text| player_id("player_id", text)),
+        currencies("", &request.currency, request.all_currencies),
     )
         .all()?;
     let (free_seat, closed) = (request.has_free_seat, request.include_closed);
-    Ok(LobbyFilter { free_seat, min_small_bet, max_small_bet, player, closed })
+    Ok(LobbyFilter { free_seat, min_small_bet, max_small_bet, player, closed, currencies })
 }
 
 pub fn transfer_query(request: &pb::ListTransfersRequest) -> Result<TransferQuery, BadRequest> {

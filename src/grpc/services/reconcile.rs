@@ -24,6 +24,9 @@ const WAITING: usize = 16;
 /// How many findings are in one message.
 const FINDINGS: usize = 100;
 
+/// How many totals of currencies are in one message. Each tournament has a currency.
+const TOTALS: usize = 10_000;
+
 /// Starts a reconciliation. It ends early if the caller disconnects.
 ///
 /// # Errors
@@ -53,6 +56,9 @@ async fn run(dealer: &Dealer, scope: &Scope, sender: &mpsc::Sender<Answer>) {
     };
     let (report, ended) = audit::check(dealer.store(), scope, &mut tell).await;
     let progress = convert::progress(&report.records.progress);
+    let totals = convert::currency_totals(&report);
+    let mut totals =
+        totals.chunks(TOTALS).map(|some| pb::ReconcileResponse { currency_totals: some.to_vec(), ..progress.clone() });
     let last = match (ended, scope.only) {
         (Err(error), _) => Err(DealerError::from(error).into()),
         // A table that the log knows was erased. That is a finding, and no mistake of the caller.
@@ -60,10 +66,16 @@ async fn run(dealer: &Dealer, scope: &Scope, sender: &mpsc::Sender<Answer>) {
             _ = sender.send(Err(DealerError::TableUnknown(table).into())).await;
             return;
         }
-        (Ok(_), _) => Ok(pb::ReconcileResponse { summary: Some(convert::audit_summary(&report)), ..progress.clone() }),
+        (Ok(_), _) => Ok(pb::ReconcileResponse {
+            summary: Some(convert::audit_summary(&report)),
+            ..totals.next_back().unwrap_or_else(|| progress.clone())
+        }),
     };
-    for findings in convert::audit_findings(&report).chunks(FINDINGS) {
-        if sender.send(Ok(pb::ReconcileResponse { findings: findings.to_vec(), ..progress.clone() })).await.is_err() {
+    let findings = convert::audit_findings(&report);
+    let findings =
+        findings.chunks(FINDINGS).map(|some| pb::ReconcileResponse { findings: some.to_vec(), ..progress.clone() });
+    for message in findings.chain(totals).collect::<Vec<_>>() {
+        if sender.send(Ok(message)).await.is_err() {
             return;
         }
     }

@@ -54,8 +54,17 @@ impl AuditReads for SqliteStore {
     }
 
     async fn total(&self) -> Result<Total, StoreError> {
-        let query = query_as(include_str!("total.sql"));
+        let query = query_as(concat!(include_str!("total.sql"), "HAVING currency = ''"));
         Ok(self.connection.lock().await.rows(query).await?.pop().unwrap_or_default())
+    }
+}
+
+/// A row of `total.sql`.
+pub(super) struct CurrencyTotal(pub String, pub Total);
+
+impl FromRow<'_, SqliteRow> for CurrencyTotal {
+    fn from_row(row: &SqliteRow) -> Result<CurrencyTotal, sqlx::Error> {
+        Ok(CurrencyTotal(row.try_get("currency")?, Total::from_row(row)?))
     }
 }
 

@@ -23,10 +23,18 @@ pub(super) fn lobby(
     limit: u32,
 ) -> Rows<Row<(Micros, TableId), ListedTable>> {
     let open = if filter.closed { "" } else { "AND NOT tables.closed" };
-    // Whoever sits at a table has bought in there.
-    let bought_in = "AND tables.id IN (SELECT table_id FROM wallet_records WHERE player = ?6 AND table_id IS NOT NULL)";
+    // Whoever sits at a table has bought in there. The range has the keys of all wallets of the player.
+    let bought_in = "AND tables.id IN (SELECT table_id FROM wallet_records \
+                     WHERE player >= ?6 AND player < ?6 || '!' AND table_id IS NOT NULL)";
     let bought_in = if filter.player.is_some() { bought_in } else { "" };
-    let sql = format!("{LOBBY} {open} {bought_in} ORDER BY tables.created_at DESC, tables.id DESC LIMIT ?7");
+    let in_currency = match filter.currencies.only() {
+        None => "",
+        // The index of currencies is partial, so SQLite uses it only if the text has its condition.
+        Some(currency) if !currency.is_default() => "AND tables.currency = ?8 AND tables.currency <> ''",
+        Some(_) => "AND tables.currency = ?8",
+    };
+    let sql =
+        format!("{LOBBY} {open} {bought_in} {in_currency} ORDER BY tables.created_at DESC, tables.id DESC LIMIT ?7");
     let (created_at, id) = before.unwrap_or((END_OF_TIME, TableId([u8::MAX; 16])));
     query_as(AssertSqlSafe(sql))
         .bind(created_at)
@@ -36,6 +44,7 @@ pub(super) fn lobby(
         .bind(filter.free_seat)
         .bind(filter.player.clone())
         .bind(limit)
+        .bind(filter.currencies.only().map(|currency| currency.as_str().to_owned()))
 }
 
 pub(super) fn transfers(query: &TransferQuery, after: Option<Seq>, limit: u32) -> Rows<StoredTransfer> {

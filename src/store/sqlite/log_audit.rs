@@ -1,5 +1,6 @@
-//! What an audit reads of the log and of the decks. There is no queue.
+//! What an audit reads of the log, the decks and the currencies. There is no queue.
 
+use std::collections::BTreeMap;
 use std::ops::Range;
 
 use async_trait::async_trait;
@@ -7,10 +8,11 @@ use serde_json::Value;
 use sqlx::query_as;
 
 use super::SqliteStore;
-use crate::ledger::HandId;
+use super::audit_reads::CurrencyTotal;
+use crate::ledger::{HandId, TableId};
 use crate::store::log::{bigint, leaves_of};
-use crate::store::log_audit::known_leaves;
-use crate::store::{KnownLeaf, LogAudit, SealedDeck, StoreError, StoredLeaf};
+use crate::store::log_audit::{TableColumns, known_leaves};
+use crate::store::{KnownLeaf, LogAudit, SealedDeck, StoreError, StoredLeaf, Total};
 
 /// The key is the expression of the index `tlog_keys`.
 const BY_KEY: &str = "SELECT n, leaf FROM ( \
@@ -45,5 +47,16 @@ impl LogAudit for SqliteStore {
         let asked = hands.iter().map(|hand| hex::encode(hand.0)).collect::<Value>().to_string();
         let rows = self.connection.lock().await.rows(query_as(sql).bind(asked)).await?;
         Ok(rows.into_iter().map(|(hand, key_id, sealed)| (hand, SealedDeck { key_id, sealed })).collect())
+    }
+
+    async fn totals(&self) -> Result<BTreeMap<String, Total>, StoreError> {
+        let rows = self.connection.lock().await.rows(query_as(include_str!("total.sql"))).await?;
+        Ok(rows.into_iter().map(|CurrencyTotal(currency, total)| (currency, total)).collect())
+    }
+
+    async fn table_columns(&self, table: TableId) -> Result<Option<TableColumns>, StoreError> {
+        let query = query_as("SELECT seq, currency, leaving, frees_seats FROM tables WHERE id = ?").bind(table);
+        let row: Option<(i64, String, bool, bool)> = self.connection.lock().await.rows(query).await?.pop();
+        Ok(row.map(TableColumns::from))
     }
 }

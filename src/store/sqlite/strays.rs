@@ -4,7 +4,6 @@ use sqlx::query_as;
 use tokio::sync::Mutex;
 
 use super::connection::Connection;
-use crate::engine::PlayerId;
 use crate::ledger::{HandId, TableId};
 use crate::store::{StoreError, Stray};
 
@@ -52,7 +51,7 @@ const OF_TABLES: [(&str, &str); 2] = [
     ),
 ];
 
-/// The players who have transfers but no wallet, at most `?1`.
+/// The keys that have transfers but no wallet, at most `?1`.
 const OF_WALLETS: &str = "SELECT DISTINCT player FROM wallet_records AS found \
                           WHERE NOT EXISTS (SELECT 1 FROM wallets WHERE wallets.player = found.player) LIMIT ?1";
 
@@ -69,9 +68,9 @@ pub(super) async fn find(connection: &Mutex<Connection>, limit: u32) -> Result<V
         let stray = |(table,)| Stray { what: format!("{what} of table {table}"), missing: "table" };
         strays.extend(tables.into_iter().map(stray));
     }
-    let players: Vec<(PlayerId,)> = connection.rows(query_as(OF_WALLETS).bind(limit)).await?;
-    let stray = |(player,)| Stray { what: format!("transfers of {player}"), missing: "wallet" };
-    strays.extend(players.into_iter().map(stray));
+    let keys: Vec<(String,)> = connection.rows(query_as(OF_WALLETS).bind(limit)).await?;
+    let stray = |(key,)| Stray { what: format!("transfers of {key}"), missing: "wallet" };
+    strays.extend(keys.into_iter().map(stray));
     Ok(strays)
 }
 

@@ -1,5 +1,6 @@
 //! Promise 5: damage to the record is found and named.
 
+mod currencies;
 mod proof_files;
 mod reconcile;
 mod verify;

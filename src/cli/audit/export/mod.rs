@@ -14,8 +14,8 @@ use crate::cli::output::warn;
 use crate::client::{self, Address};
 use crate::config::{DatabaseUrl, KeysConfig, PostgresConfig};
 use crate::dealer::Dealer;
-use crate::engine::{Micros, PlayerId, Viewer};
-use crate::grpc::{ended_hand, head_of_format};
+use crate::engine::{Currencies, Currency, Micros, PlayerId, Viewer};
+use crate::grpc::ended_hand;
 use crate::history::phh;
 use crate::ledger::TableId;
 use crate::pb::{self, ExportFormat};
@@ -37,6 +37,9 @@ fpdb-3 imports only the limits that it knows. These are the small bets, in chips
 
 Hands come in the order in which they ended. Those that are still played are left out. PHH and PokerStars text also
 leave out voided hands.
+
+An export has one currency: that of --currency or --table, or else the default one. With --all-currencies it has all of
+them, and CSV gets the last column `currency`. The other formats name any currency but the default one in each hand.
 
 The files show what the viewer may see, and `??` for other cards. Only --as-player and tables with `open_decks` need
 the keys of the database.
@@ -81,12 +84,27 @@ pub struct ExportArgs {
     /// Only hands that began before this time.
     #[arg(long, value_name = "TIME", value_parser = parse_time)]
     pub until: Option<Micros>,
+    /// Only hands in this currency. Without it: the currency of --table, or else the default one.
+    #[arg(long, value_name = "CURRENCY", value_parser = parse_currency)]
+    pub currency: Option<Currency>,
+    /// Hands in all currencies.
+    #[arg(long, conflicts_with = "currency")]
+    pub all_currencies: bool,
     /// The viewer. By default, the files show what everybody may see.
     #[arg(long, value_name = "PLAYER_ID", value_parser = parse_player)]
     pub as_player: Option<PlayerId>,
 }
 
 impl ExportArgs {
+    fn currencies(&self) -> Currencies {
+        if self.all_currencies { Currencies::All } else { Currencies::One(self.currency.clone().unwrap_or_default()) }
+    }
+
+    /// The currency that is asked for by its name, or an empty text.
+    fn currency_name(&self) -> &str {
+        self.currency.as_ref().map_or("", Currency::as_str)
+    }
+
     /// Whether each hand gets a file of its own.
     fn is_folder(&self) -> bool {
         self.format == Format::Phh && self.out.is_dir()
@@ -130,6 +148,10 @@ impl From<Format> for ExportFormat {
     }
 }
 
+fn parse_currency(text: &str) -> Result<Currency, String> {
+    Currency::new(text).ok_or_else(|| format!("expected {}", Currency::EXPECTED))
+}
+
 fn parse_time(text: &str) -> Result<Micros, String> {
     let expected = "expected a time such as 2026-12-17 or 2026-12-17T20:00:00Z";
     let time: prost_types::Timestamp = text.parse().map_err(|_| expected.to_owned())?;
@@ -153,18 +175,24 @@ pub async fn run(args: ExportArgs) -> anyhow::Result<u8> {
 async fn export(dealer: &Dealer, url: &DatabaseUrl, args: &ExportArgs) -> anyhow::Result<u8> {
     let (format, viewer) =
         (ExportFormat::from(args.format), args.as_player.clone().map_or(Viewer::Public, Viewer::Player));
-    let query = HandQuery { player: args.player.clone(), table: args.table, from: args.from, until: args.until };
+    let query = HandQuery {
+        player: args.player.clone(),
+        table: args.table,
+        from: args.from,
+        until: args.until,
+        currencies: args.currencies(),
+    };
     let mut export =
         dealer.begin_export(query, viewer.clone(), HandEnd::default()).with_tables(format.describes_table());
     let (mut output, mut counts) = (args.output()?, Counts::default());
-    output.append(head_of_format(format))?;
+    output.append(&format.head(export.currencies()))?;
     while let Some(hands) = dealer.export_batch(&mut export).await.with_context(|| format!("database {url}"))? {
         for (end, hand) in hands {
             let text = match hand {
                 Ok(hand) if matches!(output, Output::Folder { .. }) => {
                     ended_hand(hand.history, &viewer).as_ref().and_then(phh::write)
                 }
-                Ok(hand) => format.write(&viewer, hand),
+                Ok(hand) => format.write(&viewer, export.currencies(), hand),
                 Err(error) => {
                     warn(&format!("hand {} is left out: {error}", end.hand));
                     counts.damaged += 1;
@@ -197,6 +225,12 @@ async fn ask(args: &ExportArgs) -> anyhow::Result<u8> {
             Ok(Some(part)) => part,
             ended => break ended.err(),
         };
+        // An older service ignores the currency. Its hands would pass for those that were asked for.
+        anyhow::ensure!(
+            part.currency == args.currency_name(),
+            "the service at {} is too old to know currencies: upgrade it, or use --database",
+            args.connect
+        );
         if !output.append(&part.text)? {
             return Ok(CLEAN);
         }
@@ -213,7 +247,7 @@ async fn ask(args: &ExportArgs) -> anyhow::Result<u8> {
         warn(status.message());
     } else if is_empty {
         // An older service sends nothing if there are no hands.
-        output.append(head_of_format(args.format.into()))?;
+        output.append(&ExportFormat::from(args.format).head(&args.currencies()))?;
     }
     finish(output, counts, args)
 }
@@ -231,6 +265,8 @@ fn request(args: &ExportArgs) -> pb::ExportHandsRequest {
         table_id: text(args.table.as_ref().map(|id| id as &dyn ToString)),
         start_time: time(args.from),
         end_time: time(args.until),
+        currency: args.currency_name().to_owned(),
+        all_currencies: args.all_currencies,
     };
     pb::ExportHandsRequest {
         format: ExportFormat::from(args.format).into(),
@@ -260,7 +296,11 @@ fn finish(output: Output, counts: Counts, args: &ExportArgs) -> anyhow::Result<u
     if !matches!(output, Output::Stream(_)) {
         output.publish()?;
         let path = args.out.to_string_lossy();
-        say!("{written} {} in {}", if written == 1 { "hand" } else { "hands" }, for_terminal(&path));
+        let currency = match args.currency_name() {
+            "" => String::new(),
+            name => format!(" of the currency {name}"),
+        };
+        say!("{written} {}{currency} in {}", if written == 1 { "hand" } else { "hands" }, for_terminal(&path));
     }
     Ok(counts.exit_code())
 }

@@ -4,6 +4,7 @@ mod checkpoints;
 mod outcome;
 mod progress;
 
+use std::collections::BTreeMap;
 use std::path::PathBuf;
 
 use anyhow::Context;
@@ -57,9 +58,10 @@ Checks that:
 - the proofs of all revealed cards are valid,
 - the chips at each table and in each wallet match the records,
 - every buy-in and cash-out is recorded both at the table and in the wallet,
-- no chip was created or lost,
+- no chip was created or lost, or has changed its currency,
 - every ended hand, table record and transfer is in the log exactly once, and the log has nothing else.
 Each finding is printed on a line. The summary says what was not checked. Nothing is changed.
+The chips in the last line are those of the default currency. Each other currency has a line of its own.
 
 The owner of the database can rewrite the records and the log together. Only --checkpoint finds that.
 
@@ -211,12 +213,13 @@ async fn ask_service(address: &Address, options: &Options, kept: &[Kept]) -> any
     };
     let check_decks = request.check_decks;
     let mut client = options.access.connect(address).await?;
-    let (meter, mut findings) = (Meter::new(), Vec::new());
+    let (meter, mut findings, mut currencies) = (Meter::new(), Vec::new(), BTreeMap::new());
     let answers = async {
         let mut answers = client.audits.reconcile(request).await?.into_inner();
         while let Some(answer) = answers.message().await? {
             meter.set(answer.records_checked.unsigned_abs(), answer.records_total.unsigned_abs());
             findings.extend(answer.findings);
+            currencies.extend(answer.currency_totals.into_iter().map(|sum| (sum.currency, sum.total_chips.into())));
             if let Some(summary) = answer.summary {
                 return Ok(Some((summary, answer.records_checked.unsigned_abs())));
             }
@@ -226,7 +229,7 @@ async fn ask_service(address: &Address, options: &Options, kept: &[Kept]) -> any
     let ended = meter.show_during(answers).await.map_err(|status| client::explain_loss(status, address));
     outcome::print_findings(&findings, options.args.json);
     let (summary, records) = ended?.context("the service ended the check without a summary")?;
-    let outcome = Outcome { findings, summary, records, chips: summary.total_chips.into() };
+    let outcome = Outcome { findings, summary, records, chips: summary.total_chips.into(), currencies };
     let code = outcome.print_summary(&options.args, kept.len(), check_decks);
     // An older service ignores what it does not know. Exit code 0 would claim checks that nobody made.
     let compared = summary.coverage.map(|coverage| coverage.checkpoint_count);

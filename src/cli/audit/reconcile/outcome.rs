@@ -1,5 +1,7 @@
 //! Prints the result of a check. It works on the messages of the API, so a database and a service give the same output.
 
+use std::collections::BTreeMap;
+
 use serde_json::json;
 
 use super::ReconcileArgs;
@@ -15,6 +17,8 @@ pub(super) struct Outcome {
     pub records: u64,
     /// The message has only 64 bits for them.
     pub chips: i128,
+    /// The chips of each currency but the default one.
+    pub currencies: BTreeMap<String, i128>,
 }
 
 pub(super) fn print_findings(findings: &[pb::Finding], as_json: bool) {
@@ -29,7 +33,7 @@ pub(super) fn print_findings(findings: &[pb::Finding], as_json: bool) {
 
 fn finding_json(finding: &pb::Finding) -> serde_json::Value {
     let id = |id: &str| (!id.is_empty()).then(|| id.to_owned());
-    json!({
+    let mut object = json!({
         "type": finding.r#type().as_str_name().trim_start_matches("FINDING_TYPE_").to_lowercase(),
         "text": finding.text,
         "table": id(&finding.table_id),
@@ -37,13 +41,23 @@ fn finding_json(finding: &pb::Finding) -> serde_json::Value {
         "hand_number": (finding.hand_number != 0).then_some(finding.hand_number),
         "player": id(&finding.player_id),
         "seq": (finding.seq != 0).then_some(finding.seq),
-    })
+    });
+    if !finding.currency.is_empty() {
+        object["currency"] = json!(finding.currency);
+    }
+    object
 }
 
 impl Outcome {
     pub fn of(report: &Report) -> Outcome {
         let (findings, summary) = (grpc::audit_findings(report), grpc::audit_summary(report));
-        Outcome { findings, summary, records: report.records.progress.records, chips: report.records.chips }
+        Outcome {
+            findings,
+            summary,
+            records: report.records.progress.records,
+            chips: report.records.chips,
+            currencies: report.currencies.clone(),
+        }
     }
 
     /// Prints the summary, and returns the exit code. `checkpoints` and `has_keys` say what the check was given.
@@ -52,7 +66,7 @@ impl Outcome {
         let not_checked = self.not_checked(args.table.is_some(), checkpoints, has_keys);
         if args.json {
             let coverage = self.summary.coverage.unwrap_or_default();
-            let summary = json!({
+            let mut summary = json!({
                 "tables": table_count,
                 "hands": hand_count,
                 "wallets": wallet_count,
@@ -69,13 +83,19 @@ impl Outcome {
                 "decks_not_opened": hand_count - coverage.opened_deck_count,
                 "not_checked": not_checked,
             });
-            say!("{summary}");
+            for (currency, chips) in &self.currencies {
+                summary["currencies"][currency] = json!(i64::try_from(*chips).unwrap_or(i64::MAX));
+            }
+            say!("{}", for_json(&summary.to_string()));
         } else {
             for what in self.checked() {
                 say!("checked: {what}");
             }
             for what in not_checked {
                 say!("not checked: {what}");
+            }
+            for (currency, chips) in &self.currencies {
+                say!("currency {}: {chips} chips", for_terminal(currency));
             }
             // Programs read this line, and expect it last.
             let records = i64::try_from(self.records).unwrap_or(i64::MAX);

@@ -37,13 +37,13 @@ pub(in crate::grpc) fn start(dealer: &Arc<Dealer>, request: &pb::ExportHandsRequ
     )
         .all()?;
     let cursor = convert::export_cursor(filter.as_ref(), &request.resume_token).ok_or_else(wrong_export_token)?;
-    let head = if request.resume_token.is_empty() { convert::head_of_format(format) } else { "" };
+    let head = if request.resume_token.is_empty() { format.head(&query.currencies) } else { String::new() };
     let export = dealer.begin_export(query, viewer, cursor.after).with_tables(format.describes_table());
     let (sender, answers) = mpsc::channel(WAITING);
     let (dealer, caller) = (Arc::clone(dealer), Caller { filter, sender });
     tokio::spawn(async move {
         let ended = tokio::select! {
-            ended = contain(run(&dealer, export, format, Parts::new(head, cursor), &caller)) => ended,
+            ended = contain(run(&dealer, export, format, Parts::new(&head, cursor), &caller)) => ended,
             () = caller.sender.closed() => return,
         };
         // After a panic, the stream must not end as if it were complete.
@@ -64,7 +64,8 @@ impl Caller {
     async fn send(&self, parts: impl IntoIterator<Item = Part>) -> Result<(), Status> {
         for Part { text, hand_count, cursor } in parts {
             let resume_token = convert::export_token(self.filter.as_ref(), cursor);
-            let sent = self.sender.send(Ok(pb::ExportHandsResponse { text, hand_count, resume_token })).await;
+            let currency = self.filter.as_ref().map(|filter| filter.currency.clone()).unwrap_or_default();
+            let sent = self.sender.send(Ok(pb::ExportHandsResponse { text, hand_count, resume_token, currency })).await;
             sent.map_err(|_| Status::cancelled("the caller is gone"))?;
         }
         Ok(())
@@ -82,7 +83,7 @@ async fn run(
     while let Some(hands) = dealer.export_batch(&mut export).await? {
         for (end, hand) in hands {
             let full = match hand {
-                Ok(hand) => parts.add(end, format.write(export.viewer(), hand)),
+                Ok(hand) => parts.add(end, format.write(export.viewer(), export.currencies(), hand)),
                 Err(error) => {
                     tracing::error!(hand = %end.hand, %error, "a hand cannot be exported");
                     named.extend(Some(end.hand).filter(|_| named.len() < NAMED.0));

@@ -1,18 +1,19 @@
-//! What an audit reads of the log and of the decks.
+//! What an audit reads of the log, the decks and the currencies.
 
+use std::collections::BTreeMap;
 use std::ops::Range;
 
 use async_trait::async_trait;
 use sqlx::query_as;
 use sqlx::types::Uuid;
 
-use crate::ledger::HandId;
+use crate::ledger::{HandId, TableId};
 use crate::store::log::{bigint, leaves_of};
-use crate::store::log_audit::known_leaves;
+use crate::store::log_audit::{TableColumns, known_leaves};
 use crate::store::postgres::PostgresStore;
 use crate::store::postgres::read::audit;
 use crate::store::postgres::values::uuid;
-use crate::store::{KnownLeaf, LogAudit, SealedDeck, StoreError, StoredLeaf};
+use crate::store::{KnownLeaf, LogAudit, SealedDeck, StoreError, StoredLeaf, Total};
 
 const BY_KEY: &str = "SELECT n, leaf FROM tlog_leaves WHERE razz_leaf_key(leaf) >= $1 AND razz_leaf_key(leaf) < $2 \
                       ORDER BY razz_leaf_key(leaf) LIMIT $3";
@@ -52,5 +53,15 @@ impl LogAudit for PostgresStore {
         let ids: Vec<Uuid> = hands.iter().map(|hand| uuid(hand.0)).collect();
         let deck = |(hand, key_id, sealed): (Uuid, _, _)| (HandId(hand.into_bytes()), SealedDeck { key_id, sealed });
         Ok(self.pool.read(|| audit::decks_of(&ids)).await?.into_iter().map(deck).collect())
+    }
+
+    async fn totals(&self) -> Result<BTreeMap<String, Total>, StoreError> {
+        // It reads all deposits and withdrawals.
+        let rows = self.pool.read_slowly(audit::totals()).await?;
+        rows.into_iter().map(|row| Ok((row.0.clone(), audit::total_of(row)?))).collect()
+    }
+
+    async fn table_columns(&self, table: TableId) -> Result<Option<TableColumns>, StoreError> {
+        Ok(self.pool.read(|| audit::table_columns(table)).await?.pop().map(TableColumns::from))
     }
 }

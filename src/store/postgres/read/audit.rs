@@ -6,7 +6,7 @@ use super::row;
 use crate::ledger::{HandId, PlayerResult, Seq, TableId};
 use crate::record::Micros;
 use crate::store::postgres::link::pool::Rows;
-use crate::store::postgres::values::{chips, from_i32, player, sealed, stored_seat, tip, to_i32, uuid};
+use crate::store::postgres::values::{chips, from_i32, player, sealed, stored_seat, tip, to_i32, uuid, wallet_key};
 use crate::store::{AuditedHand, RequestKey, Row, StoreError, StoredRecord, StoredWallet, Total};
 
 /// A record of a table: its number, hash, bytes, time, actor and request id.
@@ -115,7 +115,7 @@ pub(crate) fn wallets(after: Option<&str>, limit: u32) -> Rows<(String, i32, Vec
 pub(crate) fn wallet_row((name, seq, hash, balance): (String, i32, Vec<u8>, i64)) -> Row<String, StoredWallet> {
     let wallet = || {
         let tip = tip(seq, hash)?;
-        Ok(StoredWallet { player: player(&name)?, tip, balance })
+        Ok(StoredWallet { player: wallet_key(&name)?, tip, balance })
     };
     let row = wallet();
     Row { key: name, row }
@@ -152,16 +152,23 @@ pub(crate) fn strays(sql: &'static str, after: Uuid) -> Rows<(Uuid, bool)> {
     sqlx::query_as(sql).bind(after).bind(STRAYS_PAGE)
 }
 
-/// Sums come as text, because they can be larger than any integer of the driver.
-pub(crate) fn total() -> Rows<(String, String, String)> {
-    sqlx::query_as(
-        "SELECT (SELECT coalesce(sum(amount), 0)::text FROM wallet_records WHERE table_id IS NULL), \
-             (SELECT coalesce(sum(balance), 0)::text FROM wallets), \
-             (SELECT coalesce(sum(s1 + s2 + s3 + s4 + s5 + s6 + s7 + s8 + rake), 0)::text FROM tables)",
-    )
+/// A currency and its three sums.
+pub(crate) type TotalRow = (String, String, String, String);
+
+pub(crate) fn totals() -> Rows<TotalRow> {
+    sqlx::query_as(include_str!("sql/totals.sql"))
 }
 
-pub(crate) fn total_of((deposited, in_wallets, at_tables): (String, String, String)) -> Result<Total, StoreError> {
-    let sum = |text: &str| text.parse().map_err(|_| StoreError::Corrupt(format!("a sum of chips is {text:?}")));
-    Ok(Total { deposited: sum(&deposited)?, in_wallets: sum(&in_wallets)?, at_tables: sum(&at_tables)? })
+/// The row of the default currency, if it has one.
+pub(crate) fn total() -> Rows<TotalRow> {
+    sqlx::query_as(concat!(include_str!("sql/totals.sql"), "HAVING currency = ''"))
+}
+
+pub(crate) fn total_of((_, deposited, in_wallets, at_tables): TotalRow) -> Result<Total, StoreError> {
+    let sum = |text: String| text.parse().map_err(|_| StoreError::Corrupt(format!("a sum of chips is {text:?}")));
+    Ok(Total { deposited: sum(deposited)?, in_wallets: sum(in_wallets)?, at_tables: sum(at_tables)? })
+}
+
+pub(crate) fn table_columns(table: TableId) -> Rows<(i64, String, bool, bool)> {
+    sqlx::query_as("SELECT seq::bigint, currency, leaving, frees_seats FROM tables WHERE id = $1").bind(uuid(table.0))
 }

@@ -4,8 +4,10 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::time::Duration;
 
+use sqlx::AssertSqlSafe;
 use sqlx::types::Uuid;
 
+use crate::engine::Currency;
 use crate::ledger::HandId;
 use crate::record::Micros;
 use crate::store::postgres::link::pool::{Pool, Rows};
@@ -77,26 +79,41 @@ fn spans((first, end): Ids, now: Option<Micros>) -> [Ids; 2] {
     [(middle, end), (first, middle)]
 }
 
+/// Adds the condition that the hand of the row `listed` has a currency, which is bound to `parameter`. It is part of
+/// the text, because Postgres makes a join only of a subquery that stands outside of any `OR`.
+fn in_currency(sql: &str, currency: Option<&Currency>, parameter: &str) -> AssertSqlSafe<String> {
+    let hands = "FROM hands JOIN tables ON id = table_id WHERE hands.hand >= $1 AND hands.hand < $2";
+    let condition = match currency {
+        None => String::new(),
+        // A lookup for each row keeps the order of the index. A hand that has lost its table is not hidden.
+        Some(currency) if currency.is_default() => {
+            format!("AND (SELECT currency <> '' {hands} AND hands.hand = listed.hand) IS NOT TRUE")
+        }
+        // The currency of a tournament has few tables, and then the planner starts from those.
+        Some(_) => format!("AND hand IN (SELECT hands.hand {hands} AND currency = {parameter})"),
+    };
+    AssertSqlSafe(sql.replace("/* in currency */", &condition))
+}
+
 fn hands(query: &HandQuery, (first, end): Ids, limit: u32) -> Rows<(Uuid,)> {
     let sql = match query.player {
         None => include_str!("sql/hands.sql"),
         Some(_) => include_str!("sql/hands_of_player.sql"),
     };
-    let rows = sqlx::query_as(sql)
+    let (player, currency) = (query.player.as_ref(), query.currency());
+    sqlx::query_as(in_currency(sql, currency, "$6"))
         .bind(uuid(first.0))
         .bind(uuid(end.0))
         .bind(i64::from(limit))
-        .bind(query.table.map(|table| uuid(table.0)));
-    match &query.player {
-        None => rows,
-        Some(player) => rows.bind(player.as_str().to_owned()),
-    }
+        .bind(query.table.map(|table| uuid(table.0)))
+        .bind(player.map(|player| player.as_str().to_owned()))
+        .bind(currency.map(|currency| currency.as_str().to_owned()))
 }
 
 pub(crate) fn ends(query: &HandQuery, numbers: [u64; 2], limit: u32) -> Rows<(i64, Uuid)> {
     let (first, end) = query.ids(None);
     let [after, until] = numbers.map(|number| i64::try_from(number).unwrap_or(i64::MAX));
-    sqlx::query_as(include_str!("sql/ended_hands.sql"))
+    sqlx::query_as(in_currency(include_str!("sql/ended_hands.sql"), query.currency(), "$8"))
         .bind(uuid(first.0))
         .bind(uuid(end.0))
         .bind(after)
@@ -104,4 +121,5 @@ pub(crate) fn ends(query: &HandQuery, numbers: [u64; 2], limit: u32) -> Rows<(i6
         .bind(i64::from(limit))
         .bind(query.player.as_ref().map(|player| player.as_str().to_owned()))
         .bind(query.table.map(|table| uuid(table.0)))
+        .bind(query.currency().map(|currency| currency.as_str().to_owned()))
 }

@@ -9,8 +9,14 @@ WHERE (created_at, id) < (timestamptz 'epoch' + $1 * interval '1 microsecond', $
     AND (NOT closed OR $3)
     AND ($4 IS NULL OR small_bet >= $4) AND ($5 IS NULL OR small_bet <= $5)
     AND (NOT $6 OR num_nonnulls(p1, p2, p3, p4, p5, p6, p7, p8) < seat_count)
+    AND ($9 IS NULL OR currency = $9)
     AND ($7 IS NULL OR $7 IN (p1, p2, p3, p4, p5, p6, p7, p8)
-        -- Whoever sits at a table has bought in there.
-        AND id = ANY (ARRAY(SELECT DISTINCT table_id FROM wallet_records WHERE player = $7 AND table_id IS NOT NULL)))
+        -- Whoever sits at a table has bought in there, from one of their wallets.
+        AND id = ANY (ARRAY(
+            SELECT DISTINCT table_id FROM wallet_records
+            WHERE table_id IS NOT NULL AND player = ANY ($7 || ARRAY(
+                SELECT player FROM wallets WHERE split_part(player, ' ', 1) = $7 AND strpos(player, ' ') > 0
+            ))
+        )))
 ORDER BY created_at DESC, id DESC
 LIMIT $8

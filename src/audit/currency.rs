@@ -1,0 +1,57 @@
+//! The checks that keep currencies apart. Each adds up by itself, and a table keeps the one that it was created with.
+
+use std::collections::BTreeMap;
+
+use super::walk::Audit;
+use super::{Finding, Place};
+use crate::engine::{Currency, TableState};
+use crate::ledger::TableId;
+use crate::record::Seq;
+use crate::store::StoreError;
+
+impl Audit<'_> {
+    /// Adds up each currency.
+    pub(super) async fn totals(&mut self) -> Result<(), StoreError> {
+        let totals = match self.reads {
+            Some(reads) => reads.totals().await,
+            None => self.store.total().await.map(|total| BTreeMap::from([(String::new(), total)])),
+        };
+        for (currency, total) in self.readable(&Place::default(), totals)?.unwrap_or_default() {
+            let chips = total.in_wallets + total.at_tables;
+            self.report.add_chips(&currency, chips);
+            if chips != total.deposited {
+                let is_default = currency.is_empty();
+                self.find(if is_default { Finding::Total(total) } else { Finding::CurrencyTotal { currency, total } });
+            }
+        }
+        Ok(())
+    }
+
+    /// Compares the name of a currency with that of a table's first record.
+    pub(super) fn compare_currency(&mut self, at: &Place, of: &str, found: &str, first: &Currency) {
+        let in_words = |name: &str| if name.is_empty() { "the default one".to_owned() } else { format!("{name:?}") };
+        if found != first.as_str() {
+            self.compare(at, of, &in_words(found), &in_words(first.as_str()));
+        }
+    }
+
+    /// Compares the columns of a table's row with its currency, and with its state after the record `seq`.
+    pub(super) async fn compare_columns(
+        &mut self,
+        table: TableId,
+        currency: &Currency,
+        seq: Seq,
+        state: &TableState,
+    ) -> Result<(), StoreError> {
+        let (Some(reads), at) = (self.reads, Place::table(table)) else { return Ok(()) };
+        let columns = reads.table_columns(table).await;
+        let Some(Some(columns)) = self.readable(&at, columns)? else { return Ok(()) };
+        self.compare_currency(&at, "the currency in its row", &columns.currency, currency);
+        // The table may have moved on since it was replayed.
+        if u64::try_from(columns.seq) == Ok(seq.0) {
+            self.compare(&at, "`leaving` in its row", &columns.leaving, &state.has_leavers());
+            self.compare(&at, "`frees_seats` in its row", &columns.frees_seats, &state.frees_seats());
+        }
+        Ok(())
+    }
+}

@@ -1,0 +1,154 @@
+//! Lists and exports cover one currency, unless the caller asks for all.
+
+use razz_dealer::client::Client;
+use razz_dealer::history::csv::HEADER;
+use razz_dealer::pb;
+use support::command::run;
+use support::house::Ground;
+use support::requests::player;
+use tonic::{Code, Status};
+
+use super::{CURRENCIES, fill, table_id};
+
+/// `currency`, `all_currencies`, the table that is asked for, and the tables that match.
+const CASES: [(&str, bool, Option<usize>, &[usize]); 10] = [
+    ("", false, None, &[0]),
+    ("play", false, None, &[1, 3]),
+    ("cup", false, None, &[2]),
+    ("unused", false, None, &[]),
+    ("", true, None, &[0, 1, 2, 3]),
+    ("", false, Some(1), &[1]),
+    ("play", false, Some(1), &[1]),
+    ("cup", false, Some(1), &[]),
+    ("cup", false, Some(0), &[]),
+    ("", true, Some(2), &[2]),
+];
+
+/// The ids of the tables, sorted. Each page has one.
+async fn tables(client: &mut Client, filter: &pb::HandFilter) -> Result<Vec<String>, Status> {
+    let pb::HandFilter { player_id, currency, all_currencies, .. } = filter.clone();
+    let mut list = pb::ListTablesRequest { player_id, currency, all_currencies, page_size: 1, ..Default::default() };
+    let mut ids = Vec::new();
+    loop {
+        let page = client.tables.list_tables(list.clone()).await?.into_inner();
+        ids.extend(page.tables.into_iter().map(|table| table.table_id));
+        if page.next_page_token.is_empty() {
+            ids.sort();
+            return Ok(ids);
+        }
+        list.page_token = page.next_page_token;
+    }
+}
+
+/// The table and the currency of each hand, sorted.
+async fn hands(client: &mut Client, filter: &pb::HandFilter) -> Result<Vec<(String, String)>, Status> {
+    let mut list = pb::ListHandsRequest { filter: Some(filter.clone()), page_size: 3, page_token: String::new() };
+    let mut hands = Vec::new();
+    loop {
+        let page = client.histories.list_hands(list.clone()).await?.into_inner();
+        for hand in page.hands {
+            let names: Vec<&str> = hand.players.iter().map(|player| player.display_name.as_str()).collect();
+            assert_eq!(names, ["Jürgen 1", "Jürgen 2"]);
+            hands.push((hand.table_id, hand.currency));
+        }
+        if page.next_page_token.is_empty() {
+            hands.sort();
+            return Ok(hands);
+        }
+        list.page_token = page.next_page_token;
+    }
+}
+
+/// The CSV after a resume token, and the last token.
+async fn export(client: &mut Client, filter: &pb::HandFilter, token: &str) -> Result<(String, String), Status> {
+    let request = pb::ExportHandsRequest {
+        format: pb::ExportFormat::Csv.into(),
+        filter: Some(filter.clone()),
+        resume_token: token.to_owned(),
+        ..Default::default()
+    };
+    let mut parts = client.histories.export_hands(request).await?.into_inner();
+    let (mut text, mut token) = (String::new(), String::new());
+    while let Some(part) = parts.message().await? {
+        assert_eq!(part.currency, filter.currency);
+        text.push_str(&part.text);
+        token = part.resume_token;
+    }
+    Ok((text, token))
+}
+
+/// The CSV must have the two players of the ended hand of each of these tables.
+fn check_csv(text: &str, all_currencies: bool, expected: &[usize]) {
+    let mut lines = text.lines();
+    let column = if all_currencies { ",currency" } else { "" };
+    assert_eq!(lines.next(), Some(format!("{}{column}", HEADER.trim_end()).as_str()));
+    let found: Vec<_> =
+        lines.map(|line| (line.split(',').nth(1).map(str::to_owned), line.split(',').nth(17))).collect();
+    let line = |&index: &usize| (Some(table_id(index)), all_currencies.then_some(CURRENCIES[index]));
+    assert_eq!(found, expected.iter().flat_map(|index| [line(index), line(index)]).collect::<Vec<_>>());
+}
+
+async fn check_filters(client: &mut Client) {
+    for (currency, all_currencies, table, expected) in CASES {
+        // Nobody has the id `player`, with which the others begin.
+        for (player_id, expected) in [(String::new(), expected), (player(1), expected), ("player".to_owned(), &[])] {
+            let (currency, asked) = (currency.to_owned(), table.map(table_id).unwrap_or_default());
+            let filter = pb::HandFilter { player_id, table_id: asked, currency, all_currencies, ..Default::default() };
+            if table.is_none() {
+                let ids: Vec<String> = expected.iter().copied().map(table_id).collect();
+                assert_eq!(tables(client, &filter).await.expect("tables"), ids, "{filter:?}");
+            }
+            let hand = |&index: &usize| (table_id(index), CURRENCIES[index].to_owned());
+            let both: Vec<_> = expected.iter().flat_map(|index| [hand(index), hand(index)]).collect();
+            assert_eq!(hands(client, &filter).await.expect("hands"), both, "{filter:?}");
+            let (text, token) = export(client, &filter, "").await.expect("an export");
+            check_csv(&text, all_currencies, expected);
+            assert_eq!(export(client, &filter, &token).await.expect("the rest").0, "", "{filter:?}");
+        }
+    }
+}
+
+async fn check_refusals(client: &mut Client) {
+    let filter = |currency: &str, all_currencies| pb::HandFilter {
+        currency: currency.into(),
+        all_currencies,
+        ..Default::default()
+    };
+    for (wrong, words) in [(filter("play", true), "all_currencies"), (filter("Play money", false), "currency")] {
+        let refusals = [
+            tables(client, &wrong).await.err(),
+            hands(client, &wrong).await.err(),
+            export(client, &wrong, "").await.err(),
+        ];
+        for status in refusals.map(|status| status.expect("a refusal")) {
+            assert!(status.code() == Code::InvalidArgument && status.message().contains(words), "{status}");
+        }
+    }
+    let (_, token) = export(client, &filter("", false), "").await.expect("an export");
+    export(client, &filter("play", false), &token).await.expect_err("the token is of another currency");
+}
+
+async fn a_list_has_one_currency(ground: &Ground) {
+    let serve = ground.serve();
+    let mut client = serve.client().await;
+    fill(&mut client).await;
+    check_filters(&mut client).await;
+    check_refusals(&mut client).await;
+
+    let csv = |source: [&str; 2], more: &[&str]| {
+        run(&[&["export", "--format", "csv", "--out", "-"], &source[..], more].concat())
+    };
+    let check_command = |source| {
+        check_csv(&csv(source, &[]).out, false, &[0]);
+        check_csv(&csv(source, &["--currency", "play"]).out, false, &[1, 3]);
+        check_csv(&csv(source, &["--all-currencies"]).out, true, &[0, 1, 2, 3]);
+        assert_eq!(csv(source, &["--currency", "play", "--all-currencies"]).code, Some(2));
+    };
+    let (address, url) = (serve.addr().to_string(), ground.dealer_url());
+    check_command(["--connect", &address]);
+    drop(client);
+    assert_eq!(serve.terminate(), Some(0));
+    check_command(["--database", &url]);
+}
+
+support::on_both!(a_list_has_one_currency);

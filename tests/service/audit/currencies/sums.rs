@@ -1,0 +1,89 @@
+//! `reconcile` adds up each currency by itself, and finds chips that have changed theirs.
+
+use razz_dealer::store::Total;
+use serde_json::{Value, json};
+use support::command::run;
+use support::database::{self, Database, tamper};
+use support::house::Ground;
+
+use super::{fill, table_id};
+
+/// A change by the owner, the change that undoes it, and what each finding contains, with ` & ` between the parts.
+const DAMAGE: [(&str, &str, &[&str]); 3] = [
+    (
+        // The sum over all currencies stays the same.
+        "UPDATE wallets SET balance = 301 WHERE player = 'player-1'; \
+         UPDATE wallets SET balance = 299 WHERE player = 'player-1 cup'",
+        "UPDATE wallets SET balance = 300 WHERE player IN ('player-1', 'player-1 cup')",
+        &[
+            r#""player":"player-1" & wallet of player-1: the balance is 301"#,
+            r#""player":"player-1" & "currency":"cup" & wallet of player-1 in cup: the balance is 299"#,
+            r#""type":"total" & "wallets have 601 chips and tables 400"#,
+            r#""type":"total" & "currency":"cup" & currency cup: wallets have 599 chips and tables 400"#,
+        ],
+    ),
+    (
+        "UPDATE tables SET currency = 'mug' WHERE currency = 'cup'",
+        "UPDATE tables SET currency = 'cup' WHERE currency = 'mug'",
+        &[
+            r#"the currency in its row is \"mug\", replay gives \"cup\""#,
+            "currency cup: wallets have 600 chips and tables 0,",
+            "currency mug: wallets have 0 chips and tables 400,",
+        ],
+    ),
+    (
+        "UPDATE tables SET frees_seats = NOT frees_seats, leaving = NOT leaving WHERE currency = 'cup'",
+        "UPDATE tables SET frees_seats = NOT frees_seats, leaving = NOT leaving WHERE currency = 'cup'",
+        &["`leaving` in its row is true", "`frees_seats` in its row is true"],
+    ),
+];
+
+/// Runs statements without the triggers that would refuse them.
+async fn change(ground: &Ground, sql: &str) {
+    match ground {
+        Ground::File(folder) => tamper(&folder.path().join("x.db"), sql).await,
+        Ground::Server(fleet) => {
+            let superuser = database::url(&Database::server(), None, fleet.database.name());
+            database::run(&superuser, &format!("SET session_replication_role = replica; {sql}")).await;
+        }
+    }
+}
+
+fn check_summaries(source: [&str; 2]) {
+    let reconcile = |more: &[&str]| run(&[&["reconcile"], &source[..], more].concat()).out;
+    let text = reconcile(&[]);
+    assert!(
+        text.contains("\ncurrency cup: 1000 chips\ncurrency play: 2000 chips\n4 tables, 8 hands, 6 wallets"),
+        "{text}"
+    );
+    assert!(text.ends_with(" 1000 chips: 0 findings\n"), "{text}");
+    let text = reconcile(&["--table", &table_id(2)]);
+    assert!(text.contains("\ncurrency cup: 400 chips\n1 table") && text.ends_with(" 0 chips: 0 findings\n"), "{text}");
+    let summary: Value = serde_json::from_str(&reconcile(&["--json"])).expect("one object");
+    assert_eq!((&summary["chips"], &summary["currencies"]), (&json!(1000), &json!({"cup": 1000, "play": 2000})));
+}
+
+async fn each_currency_adds_up(ground: &Ground) {
+    let serve = ground.serve();
+    fill(&mut serve.client().await).await;
+    check_summaries(["--connect", &serve.addr().to_string()]);
+    assert_eq!(serve.terminate(), Some(0));
+    let url = ground.dealer_url();
+    check_summaries(["--database", &url]);
+
+    let store = ground.store().await;
+    assert_eq!(store.total().await, Ok(Total { deposited: 1000, in_wallets: 600, at_tables: 400 }));
+    store.close().await;
+
+    for (damage, repair, expected) in DAMAGE {
+        change(ground, damage).await;
+        let ended = run(&["reconcile", "--database", &url, "--json"]);
+        assert_eq!((ended.code, ended.out.lines().count()), (Some(1), expected.len() + 1), "{}", ended.out);
+        for (line, parts) in ended.out.lines().zip(expected) {
+            assert!(parts.split(" & ").all(|part| line.contains(part)), "{parts} in {line}");
+        }
+        change(ground, repair).await;
+    }
+}
+
+support::on_both!(each_currency_adds_up);
