@@ -67,7 +67,7 @@ pub enum Rejection {
         seat: Seat,
     },
     /// Only a player who is not dealt in may leave.
-    #[error("seat {seat} is dealt into hand {hand}: leave after it is settled or voided, or set after_hand")]
+    #[error("seat {seat} is dealt into hand {hand}: leave after it is settled or voided, or set after_hand or play_on")]
     StillDealtIn {
         /// The player's seat.
         seat: Seat,

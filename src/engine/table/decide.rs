@@ -11,6 +11,7 @@ use super::super::values::time::{Micros, Now};
 use super::Table;
 use super::chores::Chore;
 use super::event::{LeaveCause, TableCommand, TableEvent};
+use super::occupant::Occupant;
 use super::settings::TableSettings;
 
 /// Who gives a command.
@@ -82,7 +83,7 @@ impl Table {
             }
             TableCommand::SetSittingOut { player, sitting_out } => {
                 let seat = seat_of(player)?;
-                let is_removed = self.state.seats[seat].as_ref().is_some_and(|occupant| occupant.removed);
+                let is_removed = self.state.seats[seat].as_ref().is_some_and(Occupant::is_barred);
                 if is_removed && !*sitting_out && asker == Asker::Player {
                     return Err(Rejection::Removed);
                 }
@@ -178,8 +179,7 @@ impl Table {
             return Ok(self.seat_left(seat, player, self.elimination(seat).unwrap_or(LeaveCause::Asked)));
         }
         // The platform has decided how this player leaves.
-        let is_bound =
-            asker == Asker::Player && self.state.seats[seat].as_ref().is_some_and(|it| it.removed && !it.plays_on);
+        let is_bound = asker == Asker::Player && self.state.seats[seat].as_ref().is_some_and(Occupant::is_barred);
         match (if_dealt_in, asker) {
             (IfDealtIn::Refuse, _) => Err(Rejection::StillDealtIn { seat, hand: self.hands }),
             (IfDealtIn::Fold, Asker::Platform) => Ok(TableEvent::Removed { seat }),

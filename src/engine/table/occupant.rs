@@ -58,6 +58,16 @@ impl Occupant {
         }
     }
 
+    /// Whether the platform moves the player after this hand. They can sit out and come back until then (R45).
+    pub(super) const fn is_moved(&self) -> bool {
+        self.removed && self.plays_on
+    }
+
+    /// Whether the platform has removed the player, and the dealer acts for them.
+    pub(super) const fn is_barred(&self) -> bool {
+        self.removed && !self.plays_on
+    }
+
     /// Since when the `sit_out_limit` runs for this player.
     pub(crate) fn idle_since(&self) -> Option<Micros> {
         self.sat_out_at.into_iter().chain(self.ran_out_at).min()
@@ -74,10 +84,10 @@ impl Occupant {
         match event {
             TableEvent::SatOut { sitting_out, .. } => {
                 self.sitting_out = *sitting_out;
-                // Who wants to play does not leave any more.
-                self.leaving &= *sitting_out;
-                self.removed &= *sitting_out;
-                self.plays_on &= *sitting_out;
+                // Who wants to play does not leave any more, unless they are being moved.
+                if !sitting_out && !self.is_moved() {
+                    (self.leaving, self.removed, self.plays_on) = (false, false, false);
+                }
             }
             TableEvent::FoundAbsent { hand, .. } => {
                 self.sitting_out = true;

@@ -85,6 +85,7 @@ pub fn table_summary((table, state): &(TableId, TableState)) -> pb::TableSummary
         status: status(state).into(),
         settings: Some(pb::table_settings(&state.settings)),
         player_ids: players.collect(),
+        closing: state.closing,
     }
 }
 

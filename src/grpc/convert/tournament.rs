@@ -72,6 +72,7 @@ fn level(field: &str, given: &pb::Level, preset: Preset) -> Result<Level, BadReq
 
 fn start(given: Option<prost_types::Timestamp>) -> Result<Micros, BadRequest> {
     let valid = given.filter(|at| (1..=LAST_SECOND).contains(&at.seconds) && (0..1_000_000_000).contains(&at.nanos));
-    let at = valid.ok_or_else(|| wrong("settings.tournament.start_time", "a time between the years 1970 and 9999"))?;
+    let at = valid
+        .ok_or_else(|| wrong("settings.tournament.start_time", "a start time, between the years 1970 and 9999"))?;
     Ok(Micros(at.seconds * 1_000_000 + i64::from(at.nanos / 1000)))
 }

@@ -110,7 +110,11 @@ impl TableService for Tables {
         let command = if request.after_hand { TableCommand::CloseAfterHand } else { TableCommand::Close };
         let closed = self.change(table, command, context).await;
         if let Err(DealerError::Rejected { why: Rejection::HandOpen { hand: number }, hand, .. }) = closed
-            && self.0.table(table, &Viewer::Public).await.is_ok_and(|it| it.state.settings.deal_after_ms.is_some())
+            && self
+                .0
+                .table(table, &Viewer::Public)
+                .await
+                .is_ok_and(|it| it.state.settings.deal_after_ms.is_some() && !it.state.closing)
         {
             return Err(rejection::of_closing_while_dealing(number, hand));
         }

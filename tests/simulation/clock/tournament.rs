@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use razz_dealer::dealer::{DealerError, TableAnswer, TableRequest};
+use razz_dealer::dealer::{DealerError, RequestContext, TableAnswer, TableRequest};
 use razz_dealer::engine::{
     Currency, LeaveCause, Level, Micros, Rejection, Seat, Stakes, TableCommand, TableEvent, TableSettings, Tournament,
     Viewer,
@@ -204,6 +204,11 @@ async fn r45_a_player_who_is_moved_plays_the_hand_to_its_end() {
     room.wait(10_000).await;
     let seat = room.hand().await.view.legal.seat.expect("somebody's turn");
     room.change(TableCommand::LeaveAfterPlay { player: player(seat.number()) }).await;
+    // To come back does not end the move.
+    sit_out(&mut room, seat.number(), true).await;
+    let context = RequestContext { actor: format!("player:{}", player(seat.number())), ..room.context() };
+    let sit_in = TableCommand::SetSittingOut { player: player(seat.number()), sitting_out: false };
+    room.dealer(0).change_table(room.table, sit_in, &context).await.expect("back");
     room.wait(14_000).await;
     assert_eq!(room.told(1), [""; 0], "nobody acts for them");
     play_out(&mut room).await;
