@@ -2,8 +2,8 @@
 
 use super::fields::{All, BadRequest, wrong};
 use super::ids::{chips, currency, player_id, text};
-use super::pages::{given, token, transfer_page, transfer_query};
-use crate::engine::{Currency, Micros, PlayerId};
+use super::pages::{currencies, given, token, transfer_page, transfer_query};
+use crate::engine::{Currencies, Currency, Micros, PlayerId};
 use crate::ledger::{Seq, Transfer, TransferKind};
 use crate::pb;
 use crate::store::{OwnerTransfers, TransferCursor, TransferQuery, TransfersOf, WalletFilter};
@@ -36,22 +36,13 @@ pub fn wallet_key(request: &pb::GetWalletRequest) -> Result<PlayerId, BadRequest
     Ok(player.wallet_key(&currency))
 }
 
-/// The currency that a list covers. `None` for all.
-fn covered(name: &str, all_currencies: bool) -> Result<Option<Currency>, BadRequest> {
-    match (all_currencies, name) {
-        (false, _) => currency("currency", name).map(Some),
-        (true, "") => Ok(None),
-        (true, _) => Err(wrong("currency", "nothing, because all_currencies is set")),
-    }
-}
-
 pub fn wallet_filter(request: &pb::ListWalletsRequest) -> Result<WalletFilter, BadRequest> {
     let owner = given(&request.player_id, |text| player_id("player_id", text));
-    Ok(match (owner, covered(&request.currency, request.all_currencies)).all()? {
-        (Some(owner), Some(currency)) => WalletFilter::Key(owner.wallet_key(&currency)),
-        (Some(owner), None) => WalletFilter::Owner(owner),
-        (None, Some(currency)) => WalletFilter::Currency(currency),
-        (None, None) => WalletFilter::All,
+    Ok(match (owner, currencies("", &request.currency, request.all_currencies)).all()? {
+        (Some(owner), Currencies::One(currency)) => WalletFilter::Key(owner.wallet_key(&currency)),
+        (Some(owner), Currencies::All) => WalletFilter::Owner(owner),
+        (None, Currencies::One(currency)) => WalletFilter::Currency(currency),
+        (None, Currencies::All) => WalletFilter::All,
     })
 }
 
@@ -64,7 +55,7 @@ pub enum TransferList {
 }
 
 pub fn transfer_list(request: &pb::ListTransfersRequest) -> Result<TransferList, BadRequest> {
-    let (query, currency) = (transfer_query(request), covered(&request.currency, request.all_currencies));
+    let (query, currency) = (transfer_query(request), currencies("", &request.currency, request.all_currencies));
     if request.all_currencies
         && let Ok(TransferQuery { of: TransfersOf::Wallet { player, table: None }, from, until, oldest_first }) = query
     {
@@ -72,7 +63,7 @@ pub fn transfer_list(request: &pb::ListTransfersRequest) -> Result<TransferList,
         return Ok(TransferList::OfOwner { query: OwnerTransfers { owner: player, from, until, oldest_first }, after });
     }
     let (query, currency, after) = (query, currency, transfer_page(&request.page_token)).all()?;
-    Ok(TransferList::InCurrency { query, currency: currency.unwrap_or_default(), after })
+    Ok(TransferList::InCurrency { query, currency: currency.only().cloned().unwrap_or_default(), after })
 }
 
 /// The token of a page that begins after the wallet with this key.
