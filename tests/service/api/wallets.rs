@@ -71,6 +71,7 @@ async fn each_call_uses_the_wallet_of_its_currency(ground: &Ground) {
         assert_eq!(outline(wallet), format!("{player_id}/{currency}/{balance}"));
     }
     s.stop().await;
+    ground.reconcile().await;
 }
 
 /// `*` stands for all currencies.
@@ -226,4 +227,5 @@ async fn what_older_dealers_do_not_know_waits_for_the_end_of_the_upgrade() {
         call.send(&s, &format!("later-{number}")).await.expect(call.name);
     }
     s.stop().await;
+    ground.reconcile().await;
 }

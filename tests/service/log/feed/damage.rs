@@ -8,12 +8,16 @@ use razz_dealer::pb::log_entry::Kind;
 use razz_dealer::pb::{self, UnreadableReason as Reason};
 use razz_dealer::record::{Hash, Seq, Stream, chain};
 use support::house::Ground;
-use support::requests::player;
+use support::requests::{deposit, player};
 use support::scene::Scene;
 
 use super::{Reader, all, append, blob, play, tamper, unknown_leaves};
 
-support::on_both!(damage_stays_in_its_own_entry, only_a_logged_record_can_be_too_new);
+support::on_both!(
+    damage_stays_in_its_own_entry,
+    only_a_logged_record_can_be_too_new,
+    entries_of_wallets_name_their_currency
+);
 
 /// The records of hand number `HAND`.
 const OF_HAND: &str = "hand = (SELECT hand FROM hands WHERE number = HAND)";
@@ -97,5 +101,29 @@ async fn only_a_logged_record_can_be_too_new(ground: &Ground) {
     let found: Vec<_> = entries.iter().map(unreadable).collect();
     assert_eq!(found, [&[changed("player-1"), changed("player-2")], &invalid[..]].concat());
     assert_eq!((end.code(), reason(&end).as_str()), (tonic::Code::Unavailable, "RECORD_TOO_NEW"));
+    scene.stop().await;
+}
+
+async fn entries_of_wallets_name_their_currency(ground: &Ground) {
+    let mut scene = Scene::over(ground.store().await).await;
+    // The longest key that a leaf can have.
+    let (owner, currency) = ("p".repeat(64), "z".repeat(40));
+    for reference in ["lost", "hand 7"] {
+        let (player_id, currency, reference) = (owner.clone(), currency.clone(), reference.to_owned());
+        let request = pb::DepositRequest { player_id, currency, reference, ..deposit(1, 5) };
+        scene.client.wallets.deposit(request).await.expect("a deposit");
+    }
+    all(&scene).await;
+    scene.stop().await;
+    tamper(ground, "DELETE FROM wallet_records WHERE seq = 1").await;
+
+    let scene = Scene::over(ground.store().await).await;
+    let entries = all(&scene).await;
+    let (Some(Kind::Unreadable(lost)), Some(Kind::Transfer(kept))) = (&entries[0].kind, &entries[1].kind) else {
+        panic!("{entries:?}")
+    };
+    assert_eq!((&lost.player_id, &lost.currency, lost.number), (&owner, &currency, 1));
+    assert_eq!((&kept.player_id, &kept.currency, kept.reference.as_str()), (&owner, &currency, "hand 7"));
+    assert!(entries[1].leaf.starts_with(format!("W\x69{owner} {currency}").as_bytes()));
     scene.stop().await;
 }

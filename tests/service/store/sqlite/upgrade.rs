@@ -2,6 +2,7 @@
 
 use std::path::Path;
 
+use razz_dealer::audit::reconcile;
 use razz_dealer::store::Store;
 use sqlx::migrate::Migrator;
 use sqlx::{AssertSqlSafe, Connection, SqliteConnection};
@@ -57,5 +58,6 @@ async fn an_older_file_keeps_everything_and_takes_currencies() {
         let mut model = model.clone();
         model.commit(&store, model.withdraw(1, "out", 100)).await.expect("an old wallet goes on");
         stands(&store, &Model::seated_in(&store, 2, currency("cup"), &[100]).await).await;
+        assert_eq!(reconcile(&store, None, &mut |_| {}).await.expect("reconciled").findings, []);
     }
 }
