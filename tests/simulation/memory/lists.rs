@@ -34,6 +34,7 @@ pub fn lobby(
 fn matches(filter: &LobbyFilter, table: &TableRow) -> bool {
     let players: Vec<_> = table.players.iter().filter_map(|(_, player)| player.as_ref()).collect();
     (filter.closed || !table.is_closed)
+        && filter.currencies.only().is_none_or(|currency| table.currency == *currency)
         && (!filter.free_seat || players.len() < usize::from(table.seat_count))
         && filter.min_small_bet.map(Chips::units).is_none_or(|least| table.small_bet >= least)
         && filter.max_small_bet.map(Chips::units).is_none_or(|most| table.small_bet <= most)
@@ -73,7 +74,9 @@ fn listed(data: &Data, query: &HandQuery, id: HandId, hand: &HandRow) -> bool {
         hand.results.iter().any(|result| result.player == *player)
             || is_open && data.tables[&hand.table].players.iter().any(sits)
     };
-    query.table.is_none_or(|table| hand.table == table) && query.player.as_ref().is_none_or(plays)
+    query.table.is_none_or(|table| hand.table == table)
+        && query.currency().is_none_or(|currency| data.tables[&hand.table].currency == *currency)
+        && query.player.as_ref().is_none_or(plays)
 }
 
 pub fn hands(data: &Data, query: &HandQuery, after: Option<HandId>, limit: u32) -> Vec<HandId> {
