@@ -143,7 +143,7 @@ pub struct OpenHand {
 pub struct InPlay {
     /// How many.
     pub hands: u64,
-    /// The chips of the players at their tables, in minor units.
+    /// The chips of the players at their tables, in minor units. Only the default currency counts.
     pub chips: u64,
 }
 

@@ -193,7 +193,8 @@ impl Store for SqliteStore {
     }
 
     async fn in_play(&self) -> Result<InPlay, StoreError> {
-        let query = query_as("SELECT count(*), coalesce(sum(bank - rake), 0) FROM tables WHERE hand_open");
+        let sql = "SELECT count(*), coalesce(sum(iif(currency = '', bank - rake, 0)), 0) FROM tables WHERE hand_open";
+        let query = query_as(sql);
         let row: Option<(u64, u64)> = self.connection.lock().await.rows(query).await?.pop();
         Ok(row.map_or_else(InPlay::default, |(hands, chips)| InPlay { hands, chips }))
     }

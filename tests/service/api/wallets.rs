@@ -1,5 +1,6 @@
 //! Wallets in several currencies, and references.
 
+use razz_dealer::audit::{Finding, reconcile};
 use razz_dealer::pb;
 use support::database::run;
 use support::house::Ground;
@@ -70,8 +71,7 @@ async fn each_call_uses_the_wallet_of_its_currency(ground: &Ground) {
         let wallet = s.client.wallets.get_wallet(get).await.expect("a wallet").into_inner().wallet;
         assert_eq!(outline(wallet), format!("{player_id}/{currency}/{balance}"));
     }
-    s.stop().await;
-    ground.reconcile().await;
+    stop_and_reconcile(s).await;
 }
 
 /// `*` stands for all currencies.
@@ -226,6 +226,14 @@ async fn what_older_dealers_do_not_know_waits_for_the_end_of_the_upgrade() {
     for (number, call) in calls().into_iter().enumerate() {
         call.send(&s, &format!("later-{number}")).await.expect(call.name);
     }
-    s.stop().await;
-    ground.reconcile().await;
+    stop_and_reconcile(s).await;
+}
+
+/// The clock of a scene is scripted, so only the times may differ from the database's.
+async fn stop_and_reconcile(s: Scene) {
+    let store = s.stop_server().await;
+    let mut findings = reconcile(&*store, None, &mut |_| {}).await.expect("reconciled").findings;
+    findings.retain(|finding| !matches!(finding, Finding::Time { .. }));
+    assert_eq!(findings, []);
+    store.close().await;
 }

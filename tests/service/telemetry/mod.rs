@@ -1,5 +1,6 @@
 //! Telemetry of the process: traces, metrics and logs for a collector, metrics for Prometheus, and log lines.
 
+mod currencies;
 mod lines;
 mod log;
 mod lost;

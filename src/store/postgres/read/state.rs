@@ -175,7 +175,7 @@ pub(crate) fn duration(micros: i64) -> Duration {
 
 pub(crate) fn in_play() -> Rows<(i64, i64)> {
     sqlx::query_as(
-        "SELECT count(*), coalesce(sum(s1 + s2 + s3 + s4 + s5 + s6 + s7 + s8), 0)::bigint \
+        "SELECT count(*), coalesce(sum(s1 + s2 + s3 + s4 + s5 + s6 + s7 + s8) FILTER (WHERE currency = ''), 0)::bigint \
          FROM tables WHERE hand_open AND NOT closed",
     )
 }
