@@ -59,7 +59,12 @@ pub fn around_the_hand(game: &mut Game, play: &mut Play) {
         Ok(None) => assert!(command == TableCommand::CollectRake && game.rake == 0, "{command:?} changes nothing"),
         Err(Rejection::SeatTaken { .. } | Rejection::AlreadySeated { .. }) => assert!(is_taken),
         Err(Rejection::StillDealtIn { .. }) => assert!(game.table.is_dealt_in(seat)),
-        Err(rejection) => assert!(rejection == Rejection::NotSeated && !is_taken, "{rejection:?}"),
+        Err(rejection) => {
+            // R44: the seat is lost when the hand is paid, and no chips can save it.
+            let is_out = game.table.state().settings.tournament.is_some() && game.table.chips().seats[seat].is_zero();
+            let is_too_late = is_out && matches!(command, TableCommand::AddChips { .. });
+            assert!(rejection == Rejection::NotSeated && (!is_taken || is_too_late), "{rejection:?}");
+        }
     }
     assert_eq!(before, View::of(game.table.hand(), &Viewer::Public, None));
 }
