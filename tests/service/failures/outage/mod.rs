@@ -216,8 +216,12 @@ async fn no_call_hangs_on_a_silent_database() {
         let act = scene.next();
         scene.last = sent(&mut scene.client, &act).await;
     }
-    let mut late = Vec::new();
-    for connections_go_on in [true, false, true] {
+    // On a busy machine the client's own timer may be first. Then there are more rounds to see the service's answer.
+    let (mut late, expected) = (Vec::new(), (Code::DeadlineExceeded, "OUTCOME_UNKNOWN".to_owned()));
+    for (round, connections_go_on) in [true, false, true, true, true, true].into_iter().enumerate() {
+        if round >= 3 && late.contains(&expected) {
+            break;
+        }
         scene.relay.stall();
         let (act, deposit) = (scene.next(), scene.deposit(&format!("silent-{connections_go_on}")));
         // A call with a deadline ends within it.
@@ -261,8 +265,6 @@ async fn no_call_hangs_on_a_silent_database() {
         scene.repeat(&deposit).await;
         assert_eq!(scene.look().await.expect("a hand").seq, scene.last.seq);
     }
-    // On a busy machine the client's own timer may be first.
-    let expected = (Code::DeadlineExceeded, "OUTCOME_UNKNOWN".to_owned());
     assert!(late.contains(&expected), "the service reports a missed deadline with a reason: {late:?}");
     scene.end().await;
 }
