@@ -6,4 +6,6 @@ pub mod embedded;
 pub mod load;
 pub mod playback;
 pub mod players;
+#[doc(hidden)]
+pub mod room;
 pub mod shuffles;

@@ -1,0 +1,130 @@
+//! A simulated card room on the pure engine: players of different skill, honest friends, and cheaters. It measures
+//! the report of suspicious pairs. The same [`Plan`] gives the same hands.
+
+mod odds;
+mod player;
+mod session;
+
+use chacha20::ChaCha8Rng;
+use rand::seq::SliceRandom;
+use rand::{RngExt, SeedableRng};
+
+use crate::engine::{Event, Hand};
+pub use player::{Cheat, Style, Turn};
+use session::{Guest, Session};
+
+/// How many hands the same players stay at a table.
+pub const SESSION_HANDS: usize = 50;
+const TABLE_SIZES: [usize; 12] = [2, 3, 4, 5, 6, 6, 7, 7, 8, 8, 8, 8];
+const SMALL_BETS: [i64; 3] = [20, 100, 1000];
+
+/// What two players are to each other.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub enum Bond {
+    /// They like to sit together, and play honestly.
+    Friends,
+    /// The same, but the first is very weak and the second very strong.
+    UnequalFriends,
+    /// The first dumps chips with [`Cheat::BuildAndFold`].
+    DumpByFolding,
+    /// The first dumps chips with [`Cheat::PayOff`].
+    DumpByCalling,
+    /// Both play [`Cheat::Spare`].
+    SoftPlay,
+}
+
+impl Bond {
+    /// What each of the two does in a hand in which they cheat.
+    pub const fn cheats(self) -> Option<[Cheat; 2]> {
+        match self {
+            Bond::Friends | Bond::UnequalFriends => None,
+            Bond::DumpByFolding => Some([Cheat::BuildAndFold, Cheat::Collect]),
+            Bond::DumpByCalling => Some([Cheat::PayOff, Cheat::Collect]),
+            Bond::SoftPlay => Some([Cheat::Spare; 2]),
+        }
+    }
+}
+
+/// A room to simulate.
+#[derive(Clone, Debug)]
+pub struct Plan {
+    /// Decides the styles, the seats and the cards.
+    pub seed: u64,
+    /// How many players there are.
+    pub players: usize,
+    /// How many hands are played.
+    pub hands: usize,
+    /// Pair `n` is the players `2n` and `2n + 1`.
+    pub pairs: Vec<Bond>,
+    /// How many hands each of these pairs shares, rounded down to whole sessions. Both also play apart.
+    pub shared_hands: usize,
+    /// The share of those hands in which cheaters take their chance, if they get one.
+    pub cheating: f64,
+}
+
+/// The id of the player with this number.
+pub fn player_id(number: usize) -> String {
+    format!("player-{number:03}")
+}
+
+/// What stays the same about a player.
+struct Regular {
+    style: Style,
+    /// The chance that they take a free seat at their usual stakes.
+    activity: f64,
+    small_bet: i64,
+}
+
+impl Plan {
+    /// Each settled hand with its events.
+    ///
+    /// # Panics
+    /// If the room has too few players or hands for its pairs.
+    pub fn play(&self) -> impl Iterator<Item = (Hand, Vec<Event>)> {
+        let (sessions, shared) = (self.hands.div_ceil(SESSION_HANDS), self.shared_hands / SESSION_HANDS);
+        assert!(self.players >= 3.max(2 * self.pairs.len()), "too few players");
+        assert!(sessions >= shared * self.pairs.len(), "too few hands");
+        let mut random = ChaCha8Rng::seed_from_u64(self.seed);
+        let regulars: Vec<Regular> = (0..self.players).map(|number| self.regular(number, &mut random)).collect();
+        let mut schedule: Vec<_> = (0..self.pairs.len()).flat_map(|pair| vec![Some(pair); shared]).collect();
+        schedule.resize(sessions, None);
+        schedule.shuffle(&mut random);
+        let session = move |pair| self.session(pair, &regulars, &mut random).take(SESSION_HANDS);
+        schedule.into_iter().flat_map(session).take(self.hands)
+    }
+
+    /// The bond between the players with these ids, in any order.
+    pub fn bond(&self, player: &str, other: &str) -> Option<Bond> {
+        let has = |number| [player, other].contains(&player_id(number).as_str());
+        (0..self.pairs.len()).find(|pair| has(2 * pair) && has(2 * pair + 1)).map(|pair| self.pairs[pair])
+    }
+
+    fn regular(&self, number: usize, random: &mut ChaCha8Rng) -> Regular {
+        let is_unequal = self.pairs.get(number / 2) == Some(&Bond::UnequalFriends);
+        let skill = if is_unequal { [0.0, 1.0][number % 2] } else { random.random() };
+        let small_bet = SMALL_BETS[random.random_range(0..SMALL_BETS.len())];
+        Regular { style: Style::random(skill, random), activity: random.random_range(0.15..1.0), small_bet }
+    }
+
+    /// Fills a table. No pair but this one sits together.
+    fn session(&self, pair: Option<usize>, regulars: &[Regular], random: &mut ChaCha8Rng) -> Session {
+        let size = TABLE_SIZES[random.random_range(0..TABLE_SIZES.len())].min(self.players - self.pairs.len());
+        let small_bet = SMALL_BETS[random.random_range(0..SMALL_BETS.len())];
+        let mut seated = pair.map_or_else(Vec::new, |pair| vec![2 * pair, 2 * pair + 1]);
+        while seated.len() < size {
+            let number = random.random_range(0..self.players);
+            let meets_partner = number / 2 < self.pairs.len() && seated.contains(&(number ^ 1));
+            let appeal = if regulars[number].small_bet == small_bet { 1.0 } else { 0.2 };
+            if !seated.contains(&number) && !meets_partner && random.random_bool(appeal * regulars[number].activity) {
+                seated.push(number);
+            }
+        }
+        seated.shuffle(random);
+        let guest = |number: usize| {
+            let cheats = pair.filter(|&pair| pair == number / 2).and_then(|pair| self.pairs[pair].cheats());
+            Guest::new(number, regulars[number].style.in_a_mood(random), cheats.map(|cheats| cheats[number % 2]))
+        };
+        let guests = seated.into_iter().map(guest).collect();
+        Session::new(guests, small_bet, self.cheating, ChaCha8Rng::from_rng(random))
+    }
+}

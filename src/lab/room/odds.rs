@@ -1,0 +1,47 @@
+//! A player's rough idea of who will win. It ignores suits and dead cards.
+
+use std::sync::LazyLock;
+
+use crate::engine::{CardSet, Street};
+
+const RANKS: u8 = 13;
+const RANK_SETS: usize = 1 << RANKS;
+/// Players expect an opponent's first two cards to be ten or lower.
+const PLAYABLE_RANKS: u8 = 10;
+
+/// The mean score at the showdown for each set of ranks. Lower is better.
+struct Scores {
+    /// If these are all of a player's cards.
+    known: Vec<f64>,
+    /// If the player also has two playable down cards.
+    guessed: Vec<f64>,
+}
+
+/// By the number of cards to come.
+static SCORES: LazyLock<Vec<Scores>> = LazyLock::new(|| {
+    let known = std::iter::successors(Some((0..RANK_SETS).map(score).collect::<Vec<_>>()), |s| Some(draw(s, RANKS)));
+    known.take(5).map(|known| Scores { guessed: draw(&draw(&known, PLAYABLE_RANKS), PLAYABLE_RANKS), known }).collect()
+});
+
+/// About the highest rank of the best five cards. A missing rank is worse than a king.
+fn score(ranks: usize) -> f64 {
+    let lowest = (0..RANKS).filter(|rank| ranks >> rank & 1 == 1).chain(RANKS..);
+    lowest.zip([0.0, 0.01, 0.04, 0.15, 0.9]).map(|(rank, weight)| f64::from(rank) * weight).sum()
+}
+
+/// The mean scores before a card of the lowest `ranks` ranks is drawn.
+fn draw(after: &[f64], ranks: u8) -> Vec<f64> {
+    let mean = |held: usize| {
+        let left = |rank: u8| if held >> rank & 1 == 1 { 3.0 } else { 4.0 };
+        (0..ranks).map(|rank| left(rank) * after[held | 1 << rank]).sum::<f64>() / (0..ranks).map(left).sum::<f64>()
+    };
+    (0..RANK_SETS).map(mean).collect()
+}
+
+/// The odds against beating an opponent with this board.
+pub(super) fn against(street: Street, own: CardSet, board: CardSet) -> f64 {
+    let to_come = Street::Seventh as usize - street as usize;
+    let own = SCORES[to_come].known[usize::from(own.ranks())];
+    let other = SCORES[to_come.max(1)].guessed[usize::from(board.ranks())];
+    ((own - other) / [1.0, 1.1, 1.3, 1.5, 1.6][to_come]).exp()
+}

@@ -1,0 +1,128 @@
+//! The hands that the same players play at one table.
+
+use std::sync::Arc;
+
+use chacha20::ChaCha8Rng;
+use rand::RngExt;
+use rand::seq::SliceRandom;
+
+use super::{Cheat, Style, Turn, player_id};
+use crate::engine::{
+    Card, CardSet, Chips, Command, Currency, DealtIn, Deck, DeckBond, DeckOrigin, Event, Hand, Opening, PlayerId,
+    Preset, RULES_REVISION, Rake, Seat, Settings, Stakes, decide,
+};
+
+/// The chance that a player misses a turn.
+const TIME_OUT: f64 = 0.002;
+
+/// A player at the table.
+pub(super) struct Guest {
+    id: PlayerId,
+    style: Style,
+    cheat: Option<Cheat>,
+    stack: Chips,
+}
+
+impl Guest {
+    pub fn new(number: usize, style: Style, cheat: Option<Cheat>) -> Guest {
+        Guest { id: PlayerId::new(&player_id(number)).expect("a valid id"), style, cheat, stack: Chips::ZERO }
+    }
+}
+
+/// Yields hands without end.
+pub(super) struct Session {
+    /// From seat 1. None or two of them cheat.
+    guests: Vec<Guest>,
+    settings: Settings,
+    cheating: f64,
+    hands: u64,
+    random: ChaCha8Rng,
+}
+
+impl Session {
+    pub fn new(guests: Vec<Guest>, small_bet: i64, cheating: f64, random: ChaCha8Rng) -> Session {
+        let percent = |share: i64| Chips::new(small_bet * share / 100).expect("a small amount");
+        let stakes = Stakes::new(percent(15), percent(30), percent(100)).expect("valid stakes");
+        let mut rules = Preset::Pokerstars.rules();
+        rules.rake = Some(Rake::new(percent(5), percent(100), [Some(percent(50)); 7], true).expect("a valid rake"));
+        Session { guests, settings: Settings::new(stakes, rules), cheating, hands: 0, random }
+    }
+
+    /// Lets short stacks buy in, and opens the next hand.
+    fn open(&mut self) -> Opening {
+        let small_bet = self.settings.stakes.small_bet();
+        for guest in self.guests.iter_mut().filter(|guest| guest.stack < small_bet.times(4)) {
+            guest.stack += small_bet.times(self.random.random_range(20..80));
+        }
+        self.hands += 1;
+        let dealt_in = |(seat, guest): (Seat, &Guest)| DealtIn {
+            seat,
+            player: guest.id.clone(),
+            stack: guest.stack,
+            card_key: None,
+            name: None,
+        };
+        Opening {
+            number: self.hands,
+            rules_revision: RULES_REVISION,
+            settings: self.settings,
+            dealt_in: Seat::all().zip(&self.guests).map(dealt_in).collect(),
+            time_used: Vec::new(),
+            bond: DeckBond { origin: DeckOrigin::Scripted, root: [0; 32] },
+            currency: Currency::default(),
+            level: None,
+        }
+    }
+
+    /// What the player to act does. `None` when the hand is over.
+    fn command(&mut self, hand: &Hand, deck: &Deck, cheats: bool) -> Option<Command> {
+        let seat = hand.waits_for()?;
+        if self.random.random_bool(TIME_OUT) {
+            return Some(Command::TimeOut);
+        }
+        let guest = |seat: Seat| &self.guests[usize::from(seat.number() - 1)];
+        let (turn, live) = (Turn::of_hand(hand, cards(hand, deck, seat))?, hand.live());
+        let opponents = || live.iter().filter(|&other| other != seat);
+        let mut style = guest(seat).style;
+        if live.len() == 2 {
+            style = style.against(guest(opponents().next()?).style);
+        }
+        let mut action = style.act(&turn, &mut self.random);
+        if let Some(cheat) = guest(seat).cheat.filter(|_| cheats)
+            && let Some(partner) = opponents().find(|&other| guest(other).cheat.is_some())
+        {
+            action = cheat.act(&turn, action, partner, cards(hand, deck, partner), &mut self.random);
+        }
+        Some(Command::Act { seat, action, to: None })
+    }
+}
+
+impl Iterator for Session {
+    type Item = (Hand, Vec<Event>);
+
+    fn next(&mut self) -> Option<Self::Item> {
+        let mut order: Vec<Card> = Card::all().collect();
+        order.shuffle(&mut self.random);
+        let deck = order.try_into().ok().and_then(Deck::new).expect("each card once");
+        let cheats = self.random.random::<f64>() < self.cheating;
+        let (mut hand, mut events) = (Hand::default(), Vec::with_capacity(80));
+        let mut next = Some(Command::Deal(Arc::new(self.open())));
+        while let Some(command) = next {
+            for event in decide(&hand, &deck, &command).expect("players choose legal actions") {
+                hand.apply(&event).expect("the engine accepts its own events");
+                events.push(event);
+            }
+            next = self.command(&hand, &deck, cheats);
+        }
+        for (guest, (_, stack)) in self.guests.iter_mut().zip(hand.stacks()) {
+            guest.stack = stack;
+        }
+        Some((hand, events))
+    }
+}
+
+/// All cards of a seat.
+fn cards(hand: &Hand, deck: &Deck, seat: Seat) -> CardSet {
+    let Some(player) = hand.player(seat) else { return CardSet::default() };
+    player.down().filter_map(|position| deck.card(position)).chain(player.board()).chain(hand.common()).collect()
+}
