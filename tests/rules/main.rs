@@ -12,6 +12,7 @@ mod record;
 mod revisions;
 mod rng_report;
 mod shuffle;
+mod suspicion;
 
 use std::time::Duration;
 

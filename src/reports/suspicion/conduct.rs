@@ -1,0 +1,51 @@
+//! The public course of a hand, one byte for each up card and action. It is stored, so a change of the encoding needs
+//! a new `reports::VERSION`. A change of the detector does not.
+
+use crate::engine::{Event, Hand, PerSeat};
+
+/// The low bits of a byte are the player's index in seat order. The others are a rank, or one of the codes below.
+const PLAYER_BITS: u8 = 3;
+/// A street after third begins. It has no player.
+pub(super) const STREET: u8 = 13;
+pub(super) const FOLD: u8 = 14;
+pub(super) const CHECK: u8 = 15;
+pub(super) const CALL: u8 = 16;
+/// A bet or a completion.
+pub(super) const BET: u8 = 17;
+pub(super) const RAISE: u8 = 18;
+/// The player's next action is the dealer's, and no decision.
+pub(super) const TIME_OUT: u8 = 19;
+
+/// Encodes the up cards and actions of a hand, up to the showdown.
+pub fn observe(hand: &Hand, events: &[Event]) -> Vec<u8> {
+    let mut indexes = PerSeat::<u8>::default();
+    for (index, (seat, _)) in (0..).zip(hand.players()) {
+        indexes[seat] = index;
+    }
+    let (mut conduct, mut was_dealing) = (Vec::with_capacity(64), false);
+    for event in events {
+        let is_dealing = matches!(event, Event::CardDealt { .. } | Event::CommonCardDealt { .. });
+        if is_dealing && !was_dealing && !conduct.is_empty() {
+            conduct.push(STREET << PLAYER_BITS);
+        }
+        was_dealing = is_dealing;
+        let (seat, code) = match *event {
+            Event::CardDealt { seat, card: Some(card), .. } => (seat, card.rank().index()),
+            Event::Folded { seat } => (seat, FOLD),
+            Event::Checked { seat } => (seat, CHECK),
+            Event::Called { seat, .. } => (seat, CALL),
+            Event::Completed { seat, .. } | Event::BetMade { seat, .. } => (seat, BET),
+            Event::Raised { seat, .. } => (seat, RAISE),
+            Event::TimedOut { seat, .. } => (seat, TIME_OUT),
+            Event::ShowOffered { .. } | Event::HandShown { .. } => break,
+            _ => continue,
+        };
+        conduct.push(code << PLAYER_BITS | indexes[seat]);
+    }
+    conduct
+}
+
+/// The player, always below 8, and the code of each byte.
+pub(super) fn read(conduct: &[u8]) -> impl Iterator<Item = (usize, u8)> {
+    conduct.iter().map(|byte| (usize::from(byte % (1 << PLAYER_BITS)), byte >> PLAYER_BITS))
+}

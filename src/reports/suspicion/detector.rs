@@ -1,0 +1,146 @@
+//! Collects the hands of a period, and then tests every pair.
+
+use std::cmp::Reverse;
+use std::collections::{BTreeMap, HashMap};
+
+use super::chance::real;
+use super::duel::Duel;
+use super::model::{Comparison, Model};
+use super::sign::Sign;
+use super::{Kind, Suspicion, SuspiciousPair, Verdict};
+use crate::engine::Seat;
+use crate::ledger::HandId;
+use crate::reports::facts::Facts;
+
+/// A pair with fewer duels is not tested.
+const FEWEST_DUELS: usize = 10;
+/// The highest [`Suspicion::chance`] that is reported.
+const HIGHEST_CHANCE: f64 = 0.05;
+const EXAMPLES: usize = 5;
+
+/// Takes the hands of a period in time order. It keeps 44 bytes for each duel, and 32 for each pair.
+#[derive(Default)]
+pub struct Detector {
+    hands: u64,
+    /// Players are numbered as they appear.
+    numbers: HashMap<String, u32>,
+    ids: Vec<String>,
+    /// The lower number first.
+    totals: HashMap<[u32; 2], Totals>,
+    duels: Vec<Duel>,
+}
+
+/// All hands of a pair.
+#[derive(Default)]
+struct Totals {
+    hands: u64,
+    /// The chips that each lost to the other.
+    lost: [i64; 2],
+}
+
+impl Detector {
+    /// Adds a hand. It is skipped unless it has 2 to 8 different players.
+    pub fn add(&mut self, hand: HandId, facts: &Facts) {
+        let Some(players) = self.players(facts) else { return };
+        self.hands += 1;
+        for (index, &one) in players.iter().enumerate() {
+            for &other in &players[..index] {
+                self.totals_of(one, other).hands += 1;
+            }
+        }
+        for flow in facts.flows() {
+            if let (Some(&from), Some(&to)) = (players.get(flow.from), players.get(flow.to)) {
+                let lost = &mut self.totals_of(from, to).lost[usize::from(from > to)];
+                *lost = lost.saturating_add(flow.chips);
+            }
+        }
+        self.duels.extend(Duel::of(hand, facts, &players));
+    }
+
+    fn totals_of(&mut self, one: u32, other: u32) -> &mut Totals {
+        self.totals.entry([one.min(other), one.max(other)]).or_default()
+    }
+
+    fn players(&mut self, facts: &Facts) -> Option<Vec<u32>> {
+        let mut players = Vec::with_capacity(Seat::COUNT);
+        for id in facts.players().take(Seat::COUNT + 1) {
+            players.push(self.number(id).filter(|number| !players.contains(number))?);
+        }
+        (2..=Seat::COUNT).contains(&players.len()).then_some(players)
+    }
+
+    fn number(&mut self, id: &str) -> Option<u32> {
+        if let Some(&number) = self.numbers.get(id) {
+            return Some(number);
+        }
+        let number = self.ids.len().try_into().ok()?;
+        self.numbers.insert(id.to_owned(), number);
+        self.ids.push(id.to_owned());
+        Some(number)
+    }
+
+    /// Tests the pairs. The same hands give the same verdict.
+    pub fn finish(mut self) -> Verdict {
+        self.duels.sort_unstable_by_key(|duel| (duel.pair(), duel.hand));
+        let all: Vec<&[Duel]> = self.duels.chunk_by(|one, next| one.pair() == next.pair()).collect();
+        let tested: Vec<&[Duel]> = all.iter().copied().filter(|duels| duels.len() >= FEWEST_DUELS).collect();
+        let tests = real(tested.len() * Sign::ALL.map(Sign::sides).iter().sum::<usize>());
+        let mut found = BTreeMap::<[u32; 2], Vec<Suspicion>>::new();
+        for sign in Sign::ALL {
+            let model = Model::fit(sign, &all, self.ids.len());
+            for (duels, side) in tested.iter().flat_map(|&duels| (0..sign.sides()).map(move |side| (duels, side))) {
+                // Two wild players lose big pots to each other in turn. That is no dumping.
+                if sign.kind() == Kind::ChipDumping && !self.is_loser(duels, side) {
+                    continue;
+                }
+                let Some(comparison) = model.compare(duels, side) else { continue };
+                // Bonferroni's correction holds even though the tests depend on each other.
+                let chance = comparison.chance * tests;
+                if chance <= HIGHEST_CHANCE {
+                    let suspicion = self.suspicion(sign, duels, side, &comparison, chance);
+                    found.entry(duels[0].pair()).or_default().push(suspicion);
+                }
+            }
+        }
+        let mut pairs: Vec<_> = found.into_iter().map(|(pair, suspicions)| self.pair(pair, suspicions)).collect();
+        pairs.sort_by(|one, other| one.suspicions[0].chance.total_cmp(&other.suspicions[0].chance));
+        Verdict { hands: self.hands, tested_pairs: tested.len() as u64, pairs }
+    }
+
+    /// Whether this side lost on balance, in chips or in small bets. With mixed stakes, the two can differ.
+    fn is_loser(&self, duels: &[Duel], side: usize) -> bool {
+        let chips = self.totals[&duels[0].pair()].lost;
+        let bets = |side: usize| duels.iter().map(|duel| u64::from(duel.sides[side].lost)).sum::<u64>();
+        chips[side] > chips[1 - side] || bets(side) > bets(1 - side)
+    }
+
+    fn suspicion(&self, sign: Sign, duels: &[Duel], side: usize, comparison: &Comparison, chance: f64) -> Suspicion {
+        let &Comparison { hits, trials, usual, .. } = comparison;
+        let ids = duels[0].pair().map(|number| &self.ids[number as usize]);
+        let value = real(hits) / real(trials);
+        let text = format!(
+            "{} in {hits} of {trials} heads-up pots ({:.0}%). Their play against others predicts {:.1}%.",
+            sign.words(ids[side], ids[1 - side]),
+            100.0 * value,
+            100.0 * usual,
+        );
+        let mut shown: Vec<&Duel> = duels.iter().filter(|duel| sign.shown(duel, side) == Some(true)).collect();
+        match sign.kind() {
+            Kind::ChipDumping => shown.sort_by_key(|duel| Reverse((duel.sides[side].lost, duel.hand))),
+            Kind::SoftPlay => shown.sort_by_key(|duel| (duel.street, Reverse(duel.hand))),
+        }
+        let examples = shown.iter().take(EXAMPLES).map(|duel| duel.hand).collect();
+        Suspicion { kind: sign.kind(), text, value, usual, hands: trials as u64, chance, examples }
+    }
+
+    fn pair(&self, pair: [u32; 2], mut suspicions: Vec<Suspicion>) -> SuspiciousPair {
+        suspicions.sort_by(|one, other| one.chance.total_cmp(&other.chance));
+        let strongest = suspicions.remove(0);
+        let other_kind = suspicions.into_iter().find(|suspicion| suspicion.kind != strongest.kind);
+        let Totals { hands, lost } = self.totals[&pair];
+        let loser = usize::from(lost[1] > lost[0]);
+        let [player, other] = [loser, 1 - loser].map(|side| self.ids[pair[side] as usize].clone());
+        let suspicions = std::iter::once(strongest).chain(other_kind).collect();
+        SuspiciousPair { player, other, hands, lost: lost[loser], won: lost[1 - loser], suspicions }
+    }
+}

@@ -1,0 +1,104 @@
+//! The part of a hand in which only two players are left. There it is clear whom an action is meant for.
+
+use super::conduct::{self, BET, CALL, CHECK, FOLD, RAISE, STREET, TIME_OUT};
+use crate::engine::{Seat, Street};
+use crate::ledger::HandId;
+use crate::reports::facts::Facts;
+
+/// Ace to eight are low cards.
+const LOW_RANKS: u8 = 8;
+/// How many values [`Duel::situation`] has.
+pub(super) const SITUATIONS: usize = 5 * 3 * 3;
+
+/// Two players began a street after third alone, or one raised the other when they were alone on third street.
+pub(super) struct Duel {
+    pub hand: HandId,
+    /// The lower player number first.
+    pub sides: [Side; 2],
+    /// The first street after third that they began alone. Third, if there was none.
+    pub street: Street,
+    /// 0 for two players dealt in, 1 for up to five, 2 for more.
+    table_size: u8,
+}
+
+/// What one player of a duel did.
+#[derive(Clone, Copy, Default)]
+pub(super) struct Side {
+    pub player: u32,
+    /// Whole small bets lost to the other one.
+    pub lost: u8,
+    /// Low cards on the board on [`Duel::street`].
+    low_cards: u8,
+    /// Calls and raises in the whole hand, with fewer low cards on the board than the other one.
+    pub chases: u8,
+    /// Bet or raised from [`Duel::street`] on.
+    pub bet: bool,
+    /// Raised when they were alone.
+    pub raised: bool,
+    pub folded: bool,
+}
+
+impl Duel {
+    /// The duel of a hand between the players with these numbers. `None` also if one of the two ran out of time.
+    pub fn of(hand: HandId, facts: &Facts, players: &[u32]) -> Option<Duel> {
+        let two = last_two(&facts.conduct, players.len())?;
+        let mut sides = two.map(|index| Side { player: players[index], ..Side::default() });
+        let street = follow(&facts.conduct, players.len(), two, &mut sides)?;
+        for flow in facts.flows().filter(|flow| two.contains(&flow.from) && two.contains(&flow.to)) {
+            let bets = flow.chips / facts.small_bet.max(1);
+            sides[usize::from(flow.from == two[1])].lost = bets.try_into().unwrap_or(u8::MAX);
+        }
+        sides.sort_by_key(|side| side.player);
+        Some(Duel { hand, sides, street, table_size: u8::from(players.len() > 2) + u8::from(players.len() > 5) })
+    }
+
+    pub fn pair(&self) -> [u32; 2] {
+        self.sides.map(|side| side.player)
+    }
+
+    /// How the duel began for one side: the street, the size of the table, and who had the better board.
+    pub fn situation(&self, side: usize) -> u8 {
+        let (own, other) = (self.sides[side].low_cards, self.sides[1 - side].low_cards);
+        (self.street as u8 * 3 + self.table_size) * 3 + u8::from(own >= other) + u8::from(own > other)
+    }
+}
+
+/// The indexes of the two who were left when all others had folded.
+fn last_two(conduct: &[u8], players: usize) -> Option<[usize; 2]> {
+    let mut folded = [false; Seat::COUNT];
+    for (index, _) in conduct::read(conduct).filter(|&(_, code)| code == FOLD).take(players.checked_sub(2)?) {
+        folded[index] = true;
+    }
+    let mut left = (0..players.min(Seat::COUNT)).filter(|&index| !folded[index]);
+    Some([left.next()?, left.next()?]).filter(|_| left.next().is_none())
+}
+
+/// Records the actions of the last two in `sides`. Returns [`Duel::street`], if they had a duel.
+fn follow(conduct: &[u8], mut live: usize, two: [usize; 2], sides: &mut [Side; 2]) -> Option<Street> {
+    let (mut street, mut began_alone, mut first) = (Street::Third, false, None);
+    let (mut ranks, mut low_cards) = ([0_u8; 2], [0_u8; 2]);
+    for (index, code) in conduct::read(conduct) {
+        match (code, two.iter().position(|&one| one == index)) {
+            (STREET, _) => (street, began_alone) = (street.next()?, live == 2),
+            (FOLD, None) => live = live.checked_sub(1)?,
+            (TIME_OUT, Some(_)) => return None,
+            (..LOW_RANKS, Some(own)) => {
+                low_cards[own] += u8::from(ranks[own] >> code & 1 == 0);
+                ranks[own] |= 1 << code;
+            }
+            (FOLD | CHECK | CALL | BET | RAISE, Some(own)) => {
+                if first.is_none() {
+                    [sides[0].low_cards, sides[1].low_cards] = low_cards;
+                    first = began_alone.then_some(street);
+                }
+                let (side, is_behind) = (&mut sides[own], low_cards[own] < low_cards[1 - own]);
+                side.chases = side.chases.saturating_add(u8::from(is_behind && matches!(code, CALL | RAISE)));
+                side.bet |= began_alone && matches!(code, BET | RAISE);
+                side.raised |= live == 2 && code == RAISE;
+                side.folded |= code == FOLD;
+            }
+            _ => {}
+        }
+    }
+    first.or_else(|| sides.iter().any(|side| side.raised).then_some(Street::Third))
+}

@@ -1,0 +1,160 @@
+//! How often honest players show a sign. It is a logistic regression: the odds are the product of three factors, for
+//! the situation, the player and the opponent.
+
+use super::chance::{self, probability, real};
+use super::duel::{Duel, SITUATIONS};
+use super::sign::Sign;
+
+/// The variance of the logarithm of a player's factor, before any hand is known.
+const PLAYER_VARIANCE: f64 = 1.0;
+/// The same for a situation, of which next to nothing is assumed.
+const SITUATION_VARIANCE: f64 = 25.0;
+/// Honest players have moods, and adapt to each other. So the log odds of a pair differ from the model with this
+/// variance. Without it, every pair would become suspicious after enough hands.
+const PAIR_VARIANCE: f64 = 0.06;
+/// No opponent counts as more duels than this. So one partner cannot define what is usual for a player.
+const MOST_DUELS: f64 = 100.0;
+const ROUNDS: usize = 5;
+
+/// The roles in which a trial has a factor.
+const SITUATION: usize = 0;
+const PLAYER: usize = 1;
+const OPPONENT: usize = 2;
+
+/// One side of one duel.
+#[derive(Clone, Copy)]
+struct Trial {
+    /// The index of its factor in each role.
+    keys: [u32; 3],
+    hit: bool,
+    weight: f64,
+}
+
+/// The trials of one side of a pair, from all its duels.
+fn trials(sign: Sign, duels: &[Duel], side: usize) -> impl Iterator<Item = Trial> {
+    let weight = 1.0 / (1.0 + real(duels.len()) / MOST_DUELS);
+    duels.iter().filter_map(move |duel| {
+        let keys = [duel.situation(side).into(), duel.sides[side].player, duel.sides[1 - side].player];
+        Some(Trial { keys, hit: sign.shown(duel, side)?, weight })
+    })
+}
+
+/// The sums for one step of Newton's method on one factor.
+#[derive(Clone, Copy, Default)]
+struct Fit {
+    excess: f64,
+    information: f64,
+}
+
+impl Fit {
+    fn add(&mut self, trial: Trial, odds: f64) {
+        let expected = probability(odds);
+        self.excess += trial.weight * (f64::from(trial.hit) - expected);
+        self.information += trial.weight * expected * (1.0 - expected);
+    }
+
+    fn variance(self, prior: f64) -> f64 {
+        1.0 / (self.information + 1.0 / prior)
+    }
+
+    /// The step is limited, because a full one can overshoot.
+    fn improve(self, factor: f64, prior: f64) -> f64 {
+        factor * ((self.excess - factor.ln() / prior) * self.variance(prior)).clamp(-1.0, 1.0).exp()
+    }
+}
+
+/// One side of a pair, compared with the model.
+pub(super) struct Comparison {
+    pub hits: usize,
+    pub trials: usize,
+    /// The expected share of hits.
+    pub usual: f64,
+    /// The chance of so many hits for this one pair, if it is honest.
+    pub chance: f64,
+}
+
+/// The model of one sign in one room.
+pub(super) struct Model<'a> {
+    sign: Sign,
+    factors: [Vec<f64>; 3],
+    /// For each player, the duels with each opponent.
+    duels: Vec<Vec<&'a [Duel]>>,
+    /// For each player, the number of all duels.
+    counts: Vec<usize>,
+}
+
+impl<'a> Model<'a> {
+    /// Fits the model to the duels of each pair.
+    pub fn fit(sign: Sign, pairs: &[&'a [Duel]], players: usize) -> Model<'a> {
+        let factors = [SITUATIONS, players, players].map(|count| vec![1.0; count]);
+        let mut model = Model { sign, factors, duels: vec![Vec::new(); players], counts: vec![0; players] };
+        let mut all = Vec::new();
+        for &duels in pairs {
+            for (side, player) in duels[0].pair().into_iter().enumerate() {
+                model.duels[player as usize].push(duels);
+                model.counts[player as usize] += duels.len();
+                all.extend(trials(sign, duels, side));
+            }
+        }
+        // Each situation starts at its odds in the whole room, so that a factor of 1 is an average player.
+        let mut seen = [[0.5; 2]; SITUATIONS];
+        for trial in &all {
+            seen[trial.keys[SITUATION] as usize][usize::from(trial.hit)] += trial.weight;
+        }
+        model.factors[SITUATION] = seen.map(|[misses, hits]| hits / misses).to_vec();
+        for role in [PLAYER, OPPONENT, SITUATION].repeat(ROUNDS) {
+            let mut fits = vec![Fit::default(); model.factors[role].len()];
+            for &trial in &all {
+                fits[trial.keys[role] as usize].add(trial, model.odds(trial));
+            }
+            let prior = if role == SITUATION { SITUATION_VARIANCE } else { PLAYER_VARIANCE };
+            for (factor, fit) in model.factors[role].iter_mut().zip(fits) {
+                *factor = fit.improve(*factor, prior);
+            }
+        }
+        model
+    }
+
+    fn odds(&self, trial: Trial) -> f64 {
+        self.factors.iter().zip(trial.keys).map(|(factors, key)| factors[key as usize]).product()
+    }
+
+    /// Compares one side of a pair with the play of both against others. `None` if it is plainly ordinary.
+    pub fn compare(&self, duels: &[Duel], side: usize) -> Option<Comparison> {
+        let (pair, own) = (duels[0].pair(), || trials(self.sign, duels, side));
+        let mut fit = Fit::default();
+        own().for_each(|trial| fit.add(Trial { weight: 1.0, ..trial }, self.odds(trial)));
+        // This only saves time. A pair with a large part of a player's duels has pulled the model towards itself.
+        let is_large = pair.iter().any(|&player| 10 * duels.len() > self.counts[player as usize]);
+        if fit.excess <= if is_large { 0.0 } else { 1.0 + 2.5 * fit.information.sqrt() } {
+            return None;
+        }
+        let (player, player_variance) = self.refit_without(pair, PLAYER, pair[side]);
+        let (opponent, opponent_variance) = self.refit_without(pair, OPPONENT, pair[1 - side]);
+        let odds: Vec<f64> = own().map(|trial| self.odds(trial) * player * opponent).collect();
+        let hits = own().filter(|trial| trial.hit).count();
+        Some(Comparison {
+            hits,
+            trials: odds.len(),
+            usual: odds.iter().copied().map(probability).sum::<f64>() / real(odds.len()),
+            chance: chance::at_least(hits, &odds, player_variance + opponent_variance + PAIR_VARIANCE),
+        })
+    }
+
+    /// Fits a player's factor again without this pair. Returns its ratio to the old one, and its log variance.
+    fn refit_without(&self, pair: [u32; 2], role: usize, player: u32) -> (f64, f64) {
+        let others = self.duels[player as usize].iter().filter(|duels| duels[0].pair() != pair);
+        let side = |duels: &[Duel]| usize::from((duels[0].sides[1].player == player) == (role == PLAYER));
+        let others: Vec<Trial> = others.flat_map(|duels| trials(self.sign, duels, side(duels))).collect();
+        let old = self.factors[role][player as usize];
+        let (mut ratio, mut fit) = (1.0, Fit::default());
+        for _ in 0..ROUNDS {
+            fit = Fit::default();
+            for &trial in &others {
+                fit.add(trial, self.odds(trial) * ratio);
+            }
+            ratio = fit.improve(old * ratio, PLAYER_VARIANCE) / old;
+        }
+        (ratio, fit.variance(PLAYER_VARIANCE))
+    }
+}

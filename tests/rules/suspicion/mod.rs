@@ -1,0 +1,107 @@
+//! Suspicious pairs, in simulated rooms.
+
+mod rooms;
+
+use prost::Message;
+use razz_dealer::engine::{Event, Hand, View, Viewer};
+use razz_dealer::lab::room::{Bond, Plan, Turn, player_id};
+use razz_dealer::reports::facts::Facts;
+use razz_dealer::reports::suspicion::{Kind, Verdict};
+use rooms::{CHEATERS, examine, facts, room, score};
+
+fn club(bond: Bond) -> Plan {
+    Plan { seed: 100, players: 12, hands: 1500, pairs: vec![bond], shared_hands: 500, cheating: 1.0 }
+}
+
+#[test]
+fn eight_of_ten_blatant_pairs_of_each_kind_are_found() {
+    let score = score([room(101, 1000, 1.0)]);
+    assert!(score.found.iter().all(|&found| found >= 8) && score.honest <= 1, "{score:?}");
+}
+
+#[test]
+fn an_honest_room_has_at_most_one_flag() {
+    let verdict = examine(facts(&room(102, 1000, 0.0)));
+    assert!(verdict.tested_pairs > 500 && verdict.pairs.len() <= 1, "{verdict:?}");
+}
+
+#[test]
+fn a_suspicion_has_its_numbers_and_hands() {
+    for (bond, kind) in CHEATERS {
+        let hands: Vec<Facts> = facts(&club(bond)).collect();
+        let verdict = examine(hands.clone());
+        assert_eq!(verdict, examine(hands.clone()));
+        let [pair] = &verdict.pairs[..] else { panic!("{verdict:?}") };
+        let moved = |hand: &Facts, from: &str, to: &str| -> i64 {
+            let ids: Vec<&str> = hand.players().collect();
+            hand.flows().filter(|flow| (ids[flow.from], ids[flow.to]) == (from, to)).map(|flow| flow.chips).sum()
+        };
+        let total = |from, to| hands.iter().map(|hand| moved(hand, from, to)).sum::<i64>();
+        assert_eq!((verdict.hands, pair.hands), (1500, 500));
+        assert_eq!((pair.lost, pair.won), (total(&pair.player, &pair.other), total(&pair.other, &pair.player)));
+        assert!(pair.lost >= pair.won);
+
+        let (suspicion, ids) = (&pair.suspicions[0], [0, 1].map(player_id));
+        assert_eq!((suspicion.kind, suspicion.examples.len()), (kind, 5));
+        let numbers = format!("of {} heads-up pots ({:.0}%)", suspicion.hands, 100.0 * suspicion.value);
+        assert!(suspicion.text.contains(&numbers) && suspicion.value > suspicion.usual, "{suspicion:?}");
+        for example in &suspicion.examples {
+            let hand = &hands[usize::try_from(u128::from_be_bytes(example.0)).expect("an index")];
+            assert!(ids.iter().all(|id| hand.players().any(|player| player == id)));
+            if kind == Kind::ChipDumping {
+                assert!(suspicion.text.starts_with(&ids[0]) && moved(hand, &ids[0], &ids[1]) >= 6 * hand.small_bet);
+            }
+        }
+    }
+}
+
+#[test]
+fn checks_after_a_time_out_are_no_soft_play() {
+    let verdict = examine(club(Bond::SoftPlay).play().map(|(hand, events)| {
+        let absent = |event| match event {
+            Event::Checked { seat } if hand.player_id(seat).is_some_and(|id| id.as_str() == player_id(0)) => {
+                vec![Event::TimedOut { seat, away: true }, event]
+            }
+            _ => vec![event],
+        };
+        Facts::of(&hand, &events.into_iter().flat_map(absent).collect::<Vec<_>>())
+    }));
+    assert!(verdict.tested_pairs > 0 && verdict.pairs.is_empty(), "{verdict:?}");
+}
+
+#[test]
+fn damaged_facts_do_not_stop_the_report() {
+    assert_eq!(examine([Facts::default()]), Verdict::default());
+    let mut hands: Vec<Facts> = facts(&club(Bond::SoftPlay)).collect();
+    for hand in facts(&club(Bond::Friends)).step_by(300) {
+        let bytes = hand.encode_to_vec();
+        for bit in 0..8 * bytes.len() {
+            let mut bytes = bytes.clone();
+            bytes[bit / 8] ^= 1 << (bit % 8);
+            hands.extend(Facts::decode(&bytes[..]).ok());
+        }
+        for (byte, small_bet) in (0..=u8::MAX).zip([0, -1, i64::MIN, i64::MAX].into_iter().cycle()) {
+            let mut hand = hand.clone();
+            hand.small_bet = small_bet;
+            hand.conduct.extend([byte; 300]);
+            hands.push(hand);
+        }
+    }
+    let verdict = examine(hands);
+    assert!(verdict.hands > 1500 && !verdict.pairs.is_empty());
+    for suspicion in verdict.pairs.iter().flat_map(|pair| &pair.suspicions) {
+        assert!([suspicion.value, suspicion.usual, suspicion.chance].iter().all(|share| (0.0..=1.0).contains(share)));
+    }
+}
+
+#[test]
+fn a_simulated_player_needs_only_a_view() {
+    for (_, events) in club(Bond::Friends).play().step_by(30) {
+        let mut hand = Hand::default();
+        for event in &events {
+            hand.apply(event).expect("a real event");
+            let cards = hand.legal().seat.map(|seat| hand.open_cards(seat)).unwrap_or_default();
+            assert_eq!(Turn::of_view(&View::of(&hand, &Viewer::Public, None)), Turn::of_hand(&hand, cards));
+        }
+    }
+}

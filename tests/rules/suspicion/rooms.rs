@@ -1,0 +1,55 @@
+//! Runs the detector on simulated rooms. The benchmark `cheaters` uses this too.
+
+use razz_dealer::lab::room::{Bond, Plan};
+use razz_dealer::ledger::HandId;
+use razz_dealer::reports::facts::Facts;
+use razz_dealer::reports::suspicion::{Detector, Kind, Verdict};
+
+pub const CHEATERS: [(Bond, Kind); 3] = [
+    (Bond::DumpByFolding, Kind::ChipDumping),
+    (Bond::DumpByCalling, Kind::ChipDumping),
+    (Bond::SoftPlay, Kind::SoftPlay),
+];
+
+/// A room with ten pairs of each bond. Without `cheating`, all of them are honest friends.
+pub fn room(seed: u64, shared_hands: usize, cheating: f64) -> Plan {
+    let bonds = [Bond::DumpByFolding, Bond::DumpByCalling, Bond::SoftPlay, Bond::Friends, Bond::UnequalFriends];
+    Plan { seed, players: 200, hands: 100_000, pairs: bonds.repeat(10), shared_hands, cheating }
+}
+
+pub fn facts(plan: &Plan) -> impl Iterator<Item = Facts> {
+    plan.play().map(|(hand, events)| Facts::of(&hand, &events))
+}
+
+/// The id of each hand is its index.
+pub fn examine(hands: impl IntoIterator<Item = Facts>) -> Verdict {
+    let mut detector = Detector::default();
+    for (index, facts) in (0_u128..).zip(hands) {
+        detector.add(HandId(index.to_be_bytes()), &facts);
+    }
+    detector.finish()
+}
+
+#[derive(Default, Debug)]
+pub struct Score {
+    /// For each of [`CHEATERS`], the pairs that were flagged for what they did.
+    pub found: [usize; 3],
+    /// The honest pairs that were flagged.
+    pub honest: usize,
+}
+
+/// The sum over these rooms.
+pub fn score(plans: impl IntoIterator<Item = Plan>) -> Score {
+    let mut score = Score::default();
+    for plan in plans {
+        for pair in examine(facts(&plan)).pairs {
+            let bond = plan.bond(&pair.player, &pair.other).filter(|_| plan.cheating > 0.0);
+            let has = |kind| pair.suspicions.iter().any(|suspicion| suspicion.kind == kind);
+            match CHEATERS.iter().position(|cheater| Some(cheater.0) == bond) {
+                Some(index) => score.found[index] += usize::from(has(CHEATERS[index].1)),
+                None => score.honest += 1,
+            }
+        }
+    }
+    score
+}
