@@ -63,7 +63,7 @@ impl Audit<'_> {
     /// is replayed, and compared with nothing. Returns the last hash.
     pub(super) async fn table(&mut self, id: TableId, row: Option<&StoredTable>) -> Result<Hash, StoreError> {
         let (store, all) = (self.store, TransferQuery::all(TransfersOf::Table(id)));
-        // A store that is not shared has one connection. Commits wait for each read, so it is short, and never ahead.
+        // In a store that is not shared, commits wait for each read of hands. So it is short, and never ahead.
         let hands_per_page = if store.is_shared() { HANDS } else { HANDS / 2 };
         let mut source = Source {
             records: Rows::new(PAGE, record_seq, |after, limit| store.table_records(id, Seq(after), limit)),

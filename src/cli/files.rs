@@ -51,6 +51,11 @@ impl Draft {
         &self.path
     }
 
+    /// The name until it is published.
+    pub fn temporary(&self) -> &Path {
+        &self.temporary
+    }
+
     /// Gives the file its final name, unless something else has taken it.
     pub fn publish(self) -> io::Result<()> {
         let Err(refused) = self.temporary.persist_noclobber(&self.path) else { return Ok(()) };

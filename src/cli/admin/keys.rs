@@ -6,7 +6,8 @@ use std::path::PathBuf;
 use anyhow::Context;
 use serde_json::json;
 
-use crate::cli::args::{database, sealing};
+use crate::cli::args::database::{self, Mode};
+use crate::cli::args::sealing;
 use crate::cli::exit::{CLEAN, FINDING};
 use crate::config::{DatabaseUrl, KeysConfig, PostgresConfig};
 use crate::fairness::{self, KeyId, SealingKeys};
@@ -71,9 +72,13 @@ pub struct Place {
 
 impl Place {
     /// Opens the database, does some work with it, and closes it.
-    async fn with_store<T>(&self, work: impl AsyncFnOnce(&dyn Store) -> anyhow::Result<T>) -> anyhow::Result<T> {
+    async fn with_store<T>(
+        &self,
+        mode: Mode,
+        work: impl AsyncFnOnce(&dyn Store) -> anyhow::Result<T>,
+    ) -> anyhow::Result<T> {
         let url = DatabaseUrl::parse(&self.database)?;
-        let store = database::open(&url, &self.postgres, false).await?;
+        let store = database::open(&url, &self.postgres, mode).await?;
         let result = work(&*store).await;
         store.close().await;
         result.with_context(|| format!("database {url}"))
@@ -98,18 +103,18 @@ pub async fn run(keys: &Keys) -> anyhow::Result<u8> {
         }
         Keys::List { place, json } => {
             let keys = place.keys()?;
-            place.with_store(async |store| list(store, keys.as_ref(), *json).await).await
+            place.with_store(Mode::Read, async |store| list(store, keys.as_ref(), *json).await).await
         }
         Keys::Rewrap { place } => {
             let keys = place.keys()?.context("there is no key to encrypt with; expected --key-file")?;
-            place.with_store(async |store| rewrap(store, &keys).await).await
+            place.with_store(Mode::Write, async |store| rewrap(store, &keys).await).await
         }
         Keys::Retire { place, key_id } => {
             // The message does not repeat the text. It could be a secret key that was pasted instead of an id.
             let id = parse_id(key_id).context("this is not the id of a key; expected 32 hexadecimal digits")?;
             // The keys only improve the advice, so they may be missing.
             let is_current = place.keys().ok().flatten().is_some_and(|keys| keys.current().id() == id);
-            place.with_store(async |store| retire(store, id, is_current).await).await
+            place.with_store(Mode::Write, async |store| retire(store, id, is_current).await).await
         }
     }
 }

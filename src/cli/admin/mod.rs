@@ -1,5 +1,6 @@
 //! Commands that operate a service and its database.
 
+pub(super) mod backup;
 pub mod config;
 pub mod health;
 pub mod keys;

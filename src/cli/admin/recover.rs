@@ -3,7 +3,8 @@
 use anyhow::Context;
 use uuid::Uuid;
 
-use crate::cli::args::{database, sealing};
+use crate::cli::args::database::{self, Mode};
+use crate::cli::args::sealing;
 use crate::cli::exit::{CLEAN, FINDING, UNAVAILABLE};
 use crate::config::{DatabaseUrl, KeysConfig, PostgresConfig};
 use crate::dealer::{Dealer, Decks, Waits};
@@ -48,7 +49,7 @@ pub async fn run(args: &RecoverArgs) -> anyhow::Result<u8> {
         // This command encrypts nothing, and most hands can be settled without the key of their deck.
         None => SealingKey::new(world.random()?).into(),
     };
-    let store = database::open(&url, &args.postgres, false).await?;
+    let store = database::open(&url, &args.postgres, if args.dry_run { Mode::Read } else { Mode::Write }).await?;
     let dealer = Dealer::new(std::sync::Arc::clone(&store), world.clone(), keys, Decks::OsEntropy);
     // The dealer decides by the clock of the database, if it has one. This machine's clock may differ.
     let clock = || store.now().unwrap_or_else(|| Micros(world.now()));

@@ -16,7 +16,7 @@ Every player gets back the chips that they began the hand with. A hand that is a
 service checks who calls, the token needs the role `operator`.
 
 `GetTable` has the id of a table's open hand, and `ListHands` has those of all tables. With Postgres,
-`razz-dealer recover --dry-run` lists them too. An SQLite file can be read only while the service is stopped.
+`razz-dealer recover --dry-run` lists them too.
 
 Exit codes: 0 the hand is void, 2 wrong usage or the service refuses it, 3 the service is unavailable.")]
 pub struct VoidArgs {

@@ -1,7 +1,8 @@
 //! Opens the database of a command.
 
 use std::fs::File;
-use std::io::Read;
+use std::io::{self, Read};
+use std::path::Path;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -9,29 +10,58 @@ use anyhow::Context;
 use tracing::subscriber::NoSubscriber;
 
 use crate::config::{DatabaseUrl, PostgresConfig, PostgresUrl};
-use crate::store::Store;
 use crate::store::postgres::{
     Migrated, PostgresSettings, PostgresStore, Upgraded, upgrade as upgrade_schema, url_warnings,
 };
 use crate::store::sqlite::SqliteStore;
+use crate::store::{Store, StoreError};
 
-/// Opens a database. A missing SQLite file is created if `create` is true.
+/// What a command does with a database. This matters for SQLite, which has one writer.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub(in crate::cli) enum Mode {
+    /// It only reads, so it works beside a dealer.
+    Read,
+    /// It writes, so it is refused beside a dealer.
+    Write,
+    /// It only reads beside a dealer, and may write otherwise. [`Store::is_shared`] tells which.
+    WriteIfAlone,
+    /// It writes, and creates a missing file.
+    Create,
+}
+
+/// Opens a database.
 pub(in crate::cli) async fn open(
     url: &DatabaseUrl,
     config: &PostgresConfig,
-    create: bool,
+    mode: Mode,
 ) -> anyhow::Result<Arc<dyn Store>> {
     let context = || format!("database {url}");
     warn_about(url);
     Ok(match url {
-        DatabaseUrl::Sqlite(path) if !create => {
-            // A missing or unreadable file is a wrong input, not an outage.
-            File::open(path).and_then(|mut file| file.read(&mut [0])).with_context(context)?;
-            Arc::new(SqliteStore::open_existing(path).await.with_context(context)?)
-        }
-        DatabaseUrl::Sqlite(path) => Arc::new(SqliteStore::open(path).await.with_context(context)?),
+        DatabaseUrl::Sqlite(path) => Arc::new(Box::pin(open_file(path, mode)).await.with_context(context)?),
         DatabaseUrl::Postgres(url) => Arc::new(PostgresStore::open(settings(url, config)).await.with_context(context)?),
     })
+}
+
+async fn open_file(path: &Path, mode: Mode) -> anyhow::Result<SqliteStore> {
+    if mode != Mode::Create {
+        check_readable(path)?;
+    }
+    Ok(match mode {
+        Mode::Read => SqliteStore::open_reader(path).await?,
+        Mode::Write => SqliteStore::open_existing(path).await?,
+        Mode::WriteIfAlone => match SqliteStore::open_existing(path).await {
+            Err(StoreError::Held) => SqliteStore::open_reader(path).await?,
+            opened => opened?,
+        },
+        Mode::Create => SqliteStore::open(path).await?,
+    })
+}
+
+/// A missing or unreadable file is a wrong input, not an outage. Call it only before the database is opened: closing a
+/// file ends the locks that SQLite has on it in this process.
+pub(in crate::cli) fn check_readable(path: &Path) -> io::Result<()> {
+    File::open(path).and_then(|mut file| file.read(&mut [0])).map(drop)
 }
 
 /// Reports what is odd about a URL: in the log of `serve`, or on the standard error of another command.

@@ -53,13 +53,14 @@ pub(in crate::cli) fn available_keys(url: &DatabaseUrl, config: &KeysConfig) -> 
     Ok(url.key_path().map(|path| keyfile::load(&path)).transpose()?.flatten())
 }
 
-fn load_existing(path: &Path) -> anyhow::Result<SealingKeys> {
+/// The keys in a file that must exist.
+pub(in crate::cli) fn load_existing(path: &Path) -> anyhow::Result<SealingKeys> {
     let missing = || format!("key file {}: it does not exist: create one with `razz-dealer keys new`", path.display());
     keyfile::load(path)?.with_context(missing)
 }
 
 /// The keys from the file beside an SQLite database. If the file is missing, it is created. This is safe, because only
-/// the process that has the database open gets here.
+/// the process that writes the database gets here.
 pub(in crate::cli) fn load_or_create(path: &Path, is_new: bool, world: &World) -> anyhow::Result<SealingKeys> {
     if !is_new && !path.exists() {
         tracing::warn!(

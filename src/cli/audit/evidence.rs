@@ -10,6 +10,7 @@ use uuid::Uuid;
 use super::opening::OpeningArgs;
 use super::output::Output;
 use super::source::{Source, SourceArgs, reason};
+use crate::cli::args::database::Mode;
 use crate::cli::args::parse_hand;
 use crate::cli::args::{log_keys, parse_player};
 use crate::cli::exit::{CLEAN, FINDING};
@@ -34,7 +35,8 @@ The file has the records of the hand, the proof that they are in the signed log,
 viewer may see. `razz-dealer verify` checks it. If it has hidden cards, only its owner can read it.
 
 A hand reaches the signed log within a second of its end. The command waits up to 15 seconds for that. With --database,
-it signs the log itself if it has the key: that of --tlog-key-file, or the one beside an SQLite file.
+it signs the log itself if it has the key: that of --tlog-key-file, or the one beside an SQLite file. If a dealer is
+using that file, the dealer signs, and --open needs --connect.
 
 Exit codes: 0 the file is written, 1 the records or the log were changed, 2 wrong usage, a file that exists, a hand
 that is unknown or not over, or a log that was never started, 3 the service or the database is unavailable, or the hand
@@ -70,7 +72,7 @@ impl EvidenceArgs {
 pub(in crate::cli) async fn run(args: &EvidenceArgs) -> anyhow::Result<u8> {
     // The file comes first, because the record of an opened deck is permanent.
     let output = Output::open(&args.out, PRIVATE)?;
-    let mut source = args.source.open_with(|url| args.log_keys(url)).await?;
+    let mut source = args.source.open_with(args.opening.mode_or(Mode::WriteIfAlone), |url| args.log_keys(url)).await?;
     let written = write(args, &mut source, output).await;
     source.close().await;
     match written {
@@ -116,15 +118,17 @@ async fn when_logged(source: &mut Source, ask: &pb::GetEvidenceRequest) -> anyho
     let mut answer = source.get_evidence(ask.clone()).await;
     if let Source::Database { direct, url, .. } = source {
         let (has_key, is_sqlite) = (direct.0.log().verifiers().count() > 0, matches!(url, DatabaseUrl::Sqlite(_)));
-        if is_sqlite && !has_key && is_refused(&answer, "LOG_NOT_SIGNED") {
+        let is_alone = !direct.0.store().is_shared();
+        if is_alone && !has_key && is_refused(&answer, "LOG_NOT_SIGNED") {
             anyhow::bail!("database {url}: its log is not signed: run `razz-dealer serve` once, which starts the log");
         }
-        if has_key && is_early(&answer) {
+        // Only one process writes an SQLite file.
+        if has_key && (is_alone || !is_sqlite) && is_early(&answer) {
             direct.catch_up_log().await?;
             answer = source.get_evidence(ask.clone()).await;
         }
-        // No dealer can run while the file is open here, so waiting does not help.
-        if is_sqlite && is_early(&answer) {
+        // No dealer can run while this is the writer, so waiting does not help.
+        if is_alone && is_early(&answer) {
             return answer.context("the key of the log is missing: name it with --tlog-key-file");
         }
     }

@@ -3,6 +3,7 @@
 use uuid::Uuid;
 
 use super::source::Source;
+use crate::cli::args::database::Mode;
 use crate::dealer::DealerError;
 use crate::pb;
 use crate::world::World;
@@ -25,6 +26,11 @@ pub struct OpeningArgs {
 }
 
 impl OpeningArgs {
+    /// How to open a database. An opening is recorded, so it needs to write.
+    pub(super) const fn mode_or(&self, otherwise: Mode) -> Mode {
+        if self.open { Mode::Write } else { otherwise }
+    }
+
     /// What the record will say. `None` without `--open`. Keep it for retries, so that there is only one record.
     pub(super) async fn options(&self, source: &mut Source) -> anyhow::Result<Option<pb::OpenDeckOptions>> {
         let Some(reason) = self.reason.clone().filter(|_| self.open) else { return Ok(None) };

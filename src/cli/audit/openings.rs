@@ -3,6 +3,7 @@
 use uuid::Uuid;
 
 use super::source::{Source, SourceArgs};
+use crate::cli::args::database::Mode;
 use crate::cli::exit::CLEAN;
 use crate::cli::output::warn;
 use crate::pb;
@@ -28,7 +29,7 @@ pub(in crate::cli) struct OpeningsArgs {
 
 /// Prints the openings.
 pub(in crate::cli) async fn run(args: &OpeningsArgs) -> anyhow::Result<u8> {
-    let mut source = args.source.open().await?;
+    let mut source = args.source.open(Mode::Read).await?;
     let listed = list(args, &mut source).await;
     source.close().await;
     if listed? == 0 {

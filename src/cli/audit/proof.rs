@@ -122,7 +122,7 @@ type Proofs = Vec<(String, Value)>;
 /// The proofs from the record alone.
 async fn recorded(args: &ProofArgs, url: &str) -> anyhow::Result<Proofs> {
     let url = DatabaseUrl::parse(url)?;
-    let store = database::open(&url, &args.postgres, false).await?;
+    let store = database::open(&url, &args.postgres, database::Mode::Read).await?;
     let found = stored(args, &*store).await;
     store.close().await;
     let (id, cards) = found.with_context(|| format!("database {url}"))?;

@@ -5,7 +5,8 @@ use std::sync::Arc;
 use anyhow::Context;
 
 use crate::cli::args::access::AccessArgs;
-use crate::cli::args::{database, sealing};
+use crate::cli::args::database::{self, Mode};
+use crate::cli::args::sealing;
 use crate::client::{self, Address, Client};
 use crate::config::{DatabaseUrl, KeysConfig, PostgresConfig};
 use crate::dealer::{Dealer, Decks};
@@ -25,7 +26,7 @@ pub(super) struct SourceArgs {
     /// How to reach a service that uses TLS.
     #[command(flatten)]
     pub access: AccessArgs,
-    /// Use this database instead, as for `serve`. If it is an SQLite file, no service may use it.
+    /// Use this database instead, as for `serve`.
     #[arg(long, value_name = "URL", conflicts_with = "connect")]
     pub database: Option<String>,
     /// How to use a Postgres database.
@@ -43,14 +44,19 @@ pub(super) enum Source {
 }
 
 /// A dealer over a database. It does nothing without a request. Close its store at the end.
-pub(super) async fn dealer(url: &DatabaseUrl, postgres: &PostgresConfig, keys: &KeysConfig) -> anyhow::Result<Dealer> {
+pub(super) async fn dealer(
+    url: &DatabaseUrl,
+    postgres: &PostgresConfig,
+    keys: &KeysConfig,
+    mode: Mode,
+) -> anyhow::Result<Dealer> {
     let world = World::system();
     let keys = match sealing::available_keys(url, keys)? {
         Some(keys) => keys,
         // No deck is encrypted here, and what everybody may see is in the records.
         None => SealingKey::new(world.random()?).into(),
     };
-    let store = match database::open(url, postgres, false).await {
+    let store = match database::open(url, postgres, mode).await {
         Err(error) if matches!(error.downcast_ref(), Some(StoreError::Held)) => {
             return Err(error.context("if a service is running, name it with --connect instead"));
         }
@@ -61,13 +67,14 @@ pub(super) async fn dealer(url: &DatabaseUrl, postgres: &PostgresConfig, keys: &
 
 impl SourceArgs {
     /// Connects to the service, or opens the database. Call [`Source::close`] at the end.
-    pub async fn open(&self) -> anyhow::Result<Source> {
-        self.open_with(|_| Ok(Vec::new())).await
+    pub async fn open(&self, mode: Mode) -> anyhow::Result<Source> {
+        self.open_with(mode, |_| Ok(Vec::new())).await
     }
 
     /// The same for a command that may have to sign the log of a database.
     pub async fn open_with(
         &self,
+        mode: Mode,
         log_keys: impl FnOnce(&DatabaseUrl) -> anyhow::Result<Vec<Signer>>,
     ) -> anyhow::Result<Source> {
         let Some(url) = &self.database else {
@@ -77,7 +84,7 @@ impl SourceArgs {
         let url = DatabaseUrl::parse(url)?;
         let log_keys = log_keys(&url)?;
         let has_deck_keys = sealing::available_keys(&url, &self.keys)?.is_some();
-        let dealer = dealer(&url, &self.postgres, &self.keys).await?.with_log_keys(log_keys);
+        let dealer = dealer(&url, &self.postgres, &self.keys, mode).await?.with_log_keys(log_keys);
         Ok(Source::Database { direct: Direct(Arc::new(dealer)), url, has_deck_keys })
     }
 }

@@ -239,7 +239,7 @@ async fn open_scratch(url: &str, config: &PostgresConfig) -> anyhow::Result<Arc<
     if let DatabaseUrl::Postgres(_) = url {
         database::bring_up_to_date(&url).await?;
     }
-    database::open(&url, config, true).await
+    database::open(&url, config, database::Mode::Create).await
 }
 
 async fn open(url: &str, args: &LoadArgs) -> anyhow::Result<Arc<dyn Store>> {
@@ -249,6 +249,6 @@ async fn open(url: &str, args: &LoadArgs) -> anyhow::Result<Arc<dyn Store>> {
             let settings = PostgresSettings { batches: false, ..database::settings(server, &args.postgres) };
             Ok(Arc::new(PostgresStore::open(settings).await.with_context(|| format!("database {url}"))?))
         }
-        _ => database::open(&url, &args.postgres, true).await,
+        _ => database::open(&url, &args.postgres, database::Mode::Create).await,
     }
 }

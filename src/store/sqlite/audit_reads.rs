@@ -2,8 +2,9 @@
 
 use async_trait::async_trait;
 use sqlx::sqlite::SqliteRow;
-use sqlx::{FromRow, Row as _, query_as};
+use sqlx::{Connection as _, FromRow, Row as _, SqliteConnection, query_as};
 
+use super::error::meaning;
 use super::types::integer;
 use super::{SqliteStore, strays};
 use crate::engine::{Chips, PlayerId, Seat};
@@ -22,26 +23,12 @@ impl AuditReads for SqliteStore {
     }
 
     async fn hands_of(&self, table: TableId, after: u64, limit: u32) -> Result<Vec<AuditedHand>, StoreError> {
-        // The connection is kept for all three, so nobody writes in between.
         let mut connection = self.connection.lock().await;
-        let sql = "SELECT hand, number FROM hands WHERE table_id = ? AND number > ? ORDER BY number LIMIT ?";
-        let query = query_as(sql).bind(table).bind(integer(after)).bind(limit);
-        let hands: Vec<(HandId, u64)> = connection.rows(query).await?;
-        let last = integer(hands.last().map_or(0, |(_, number)| *number));
-        let sql = "SELECT number, seq, hash, bytes, stored_at FROM hands JOIN hand_records USING (hand) \
-                   WHERE table_id = ? AND number > ? AND number <= ? ORDER BY number, seq";
-        let query = query_as(sql).bind(table).bind(integer(after)).bind(last);
-        let mut records = connection.rows::<RecordRow>(query).await?.into_iter().peekable();
-        let sql = "SELECT number, player, seat, put_in, won, rake FROM hands JOIN hand_players USING (hand) \
-                   WHERE table_id = ? AND number > ? AND number <= ? ORDER BY number, seat";
-        let query = query_as(sql).bind(table).bind(integer(after)).bind(last);
-        let mut results = connection.rows::<ResultRow>(query).await?.into_iter().peekable();
-        let audited = |(id, number)| {
-            let records = std::iter::from_fn(|| records.next_if(|row| row.0 == number)).map(record).collect();
-            let results = std::iter::from_fn(|| results.next_if(|row| row.0 == number)).map(result);
-            Ok(AuditedHand { id, number, records, results: results.collect::<Result<_, _>>()? })
-        };
-        hands.into_iter().map(audited).collect()
+        let hands = hands_of(connection.get().await?, table, after, limit).await;
+        if hands.as_ref().is_err_and(StoreError::is_outage) {
+            connection.disconnect().await;
+        }
+        hands
     }
 
     async fn wallets(&self, after: Option<&str>, limit: u32) -> Result<Vec<Row<String, StoredWallet>>, StoreError> {
@@ -57,6 +44,36 @@ impl AuditReads for SqliteStore {
         let query = query_as(concat!(include_str!("total.sql"), "HAVING currency = ''"));
         Ok(self.connection.lock().await.rows(query).await?.pop().unwrap_or_default())
     }
+}
+
+/// Reads in one transaction. Otherwise a hand that another process ends meanwhile would have results, but no end.
+async fn hands_of(
+    conn: &mut SqliteConnection,
+    table: TableId,
+    after: u64,
+    limit: u32,
+) -> Result<Vec<AuditedHand>, StoreError> {
+    let mut snapshot = conn.begin().await.map_err(meaning)?;
+    let sql = "SELECT hand, number FROM hands WHERE table_id = ? AND number > ? ORDER BY number LIMIT ?";
+    let query = query_as(sql).bind(table).bind(integer(after)).bind(limit);
+    let hands: Vec<(HandId, u64)> = query.fetch_all(&mut *snapshot).await.map_err(meaning)?;
+    let last = integer(hands.last().map_or(0, |(_, number)| *number));
+    let sql = "SELECT number, seq, hash, bytes, stored_at FROM hands JOIN hand_records USING (hand) \
+               WHERE table_id = ? AND number > ? AND number <= ? ORDER BY number, seq";
+    let query = query_as(sql).bind(table).bind(integer(after)).bind(last);
+    let records: Vec<RecordRow> = query.fetch_all(&mut *snapshot).await.map_err(meaning)?;
+    let sql = "SELECT number, player, seat, put_in, won, rake FROM hands JOIN hand_players USING (hand) \
+               WHERE table_id = ? AND number > ? AND number <= ? ORDER BY number, seat";
+    let query = query_as(sql).bind(table).bind(integer(after)).bind(last);
+    let results: Vec<ResultRow> = query.fetch_all(&mut *snapshot).await.map_err(meaning)?;
+    snapshot.rollback().await.map_err(meaning)?;
+    let (mut records, mut results) = (records.into_iter().peekable(), results.into_iter().peekable());
+    let audited = |(id, number)| {
+        let records = std::iter::from_fn(|| records.next_if(|row| row.0 == number)).map(record).collect();
+        let results = std::iter::from_fn(|| results.next_if(|row| row.0 == number)).map(result);
+        Ok(AuditedHand { id, number, records, results: results.collect::<Result<_, _>>()? })
+    };
+    hands.into_iter().map(audited).collect()
 }
 
 /// A row of `total.sql`.

@@ -1,83 +1,190 @@
-//! The one connection to the database file.
+//! A connection to the database file: the one that writes, or one that only reads.
 
-use std::path::Path;
+use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 use sqlx::query::QueryAs;
 use sqlx::sqlite::{
     SqliteArguments, SqliteConnectOptions, SqliteJournalMode, SqliteLockingMode, SqliteRow, SqliteSynchronous,
 };
-use sqlx::{ConnectOptions, Connection as _, FromRow, Sqlite, SqliteConnection};
+use sqlx::{ConnectOptions, Connection as _, FromRow, Sqlite, SqliteConnection, Transaction};
 
 use super::error::{is_busy, meaning};
-use super::file;
+use super::file::{self, Schema};
+use super::lock::WriterLock;
 use crate::store::StoreError;
 
-/// How long to wait for a process that is about to close the file.
-const PATIENCE: Duration = Duration::from_millis(250);
+/// How long the writer waits for a lock of `SQLite`. All commands wait with it.
+const WRITER_PATIENCE: Duration = Duration::from_millis(250);
+/// A reader waits only while another process recovers the file, or closes it.
+const READER_PATIENCE: Duration = Duration::from_secs(2);
 
-/// The connection. It has the exclusive lock of the file, so there is no second one in any process. After an outage it
-/// is closed, and opened again for the next command.
+/// Twice the size at which the write-ahead log normally starts again.
+const LONG_WAL_BYTES: u64 = 128 << 20;
+
+/// A connection. After an outage it is closed, and opened again when it is next used.
 pub(super) struct Connection {
     options: SqliteConnectOptions,
-    path: String,
     identity: Option<(u64, u64)>,
     open: Option<SqliteConnection>,
+    /// The writer has it, also during an outage.
+    lock: Option<WriterLock>,
+    wal: PathBuf,
+    /// The size of the write-ahead log at the last look, in units of [`LONG_WAL_BYTES`].
+    wal_units: u64,
     is_closed: bool,
 }
 
+fn options(path: &Path) -> SqliteConnectOptions {
+    SqliteConnectOptions::new()
+        .filename(path)
+        // A commit is on the disk before it is acknowledged. Whoever closes the file last makes a checkpoint, so
+        // readers need this too.
+        .synchronous(SqliteSynchronous::Full)
+        // On macOS, a plain fsync does not reach the disk.
+        .pragma("fullfsync", "ON")
+        .pragma("checkpoint_fullfsync", "ON")
+        // What is sorted, and what a savepoint may have to restore, is kept in memory.
+        .pragma("temp_store", "MEMORY")
+        .busy_timeout(WRITER_PATIENCE)
+        .disable_statement_logging()
+}
+
+/// Not `read_only`: such a connection cannot remove the `-wal` and `-shm` files when it is the last one.
+fn reader_options(path: &Path) -> SqliteConnectOptions {
+    options(path).pragma("query_only", "ON").pragma("cache_size", "-16384").busy_timeout(READER_PATIENCE)
+}
+
+/// Refuses a file that is open under another name: a hard link, a mount of the file alone, or its name before a move.
+/// That name has its own lock and write-ahead log. Whoever shares ours has made the `-shm` file.
+async fn check_no_alias(path: &Path) -> Result<(), StoreError> {
+    if file::may_be_open(path) {
+        return Ok(());
+    }
+    match options(path).locking_mode(SqliteLockingMode::Exclusive).connect().await {
+        Ok(alone) => alone.close().await.map_err(meaning),
+        Err(error) if is_busy(&error) && !file::may_be_open(path) => Err(StoreError::Held),
+        // The real connection reports any other error.
+        Err(_) => Ok(()),
+    }
+}
+
+/// Begins a transaction that writes. One that reads first would not wait for the write lock, which even a reader
+/// takes for a moment now and then.
+pub(super) async fn begin_write(conn: &mut SqliteConnection) -> Result<Transaction<'_, Sqlite>, sqlx::Error> {
+    conn.begin_with("BEGIN IMMEDIATE").await
+}
+
 impl Connection {
-    /// Opens the database. If there is none, it is created for its owner only. Its schema is brought up to date.
-    pub async fn open(path: &Path) -> Result<Connection, StoreError> {
-        let options = SqliteConnectOptions::new()
-            .filename(file::create(path)?)
-            // This must be set before the first use of the write-ahead log. Then no other process can even read.
-            .locking_mode(SqliteLockingMode::Exclusive)
+    fn new(options: SqliteConnectOptions, lock: Option<WriterLock>) -> Connection {
+        let wal = file::beside(options.get_filename(), file::WAL);
+        Connection { options, identity: None, open: None, lock, wal, wal_units: 0, is_closed: false }
+    }
+
+    /// Opens the database as its only writer. If there is none, it is created for its owner only. Its schema is brought
+    /// up to date.
+    ///
+    /// Release 0.1.0 knows no [`WriterLock`], but needs the exclusive lock of `SQLite`. Each open connection has the
+    /// shared one, so whichever comes second is refused.
+    pub async fn open_writer(path: &Path) -> Result<Connection, StoreError> {
+        let path = file::create(path)?;
+        let lock = WriterLock::take(&path).await?;
+        check_no_alias(&path).await?;
+        let options = options(&path)
             .journal_mode(SqliteJournalMode::Wal)
-            // A commit is on the disk before it is acknowledged.
-            .synchronous(SqliteSynchronous::Full)
-            // On macOS, a plain fsync does not reach the disk.
-            .pragma("fullfsync", "ON")
-            .pragma("checkpoint_fullfsync", "ON")
             .foreign_keys(true)
             .pragma("cache_size", "-65536")
             // A batch changes hundreds of pages, most of them again and again. So they are copied from the log to the
             // database every 64 MiB, not every 4.
             .pragma("wal_autocheckpoint", "16384")
-            // What a savepoint may have to restore is kept in memory.
-            .pragma("temp_store", "MEMORY")
-            .busy_timeout(PATIENCE)
+            .pragma("journal_size_limit", LONG_WAL_BYTES.to_string())
             // There is a statement for each number of rows, and to prepare one takes longer than to run it.
-            .statement_cache_capacity(512)
-            .disable_statement_logging();
-        let path = path.display().to_string();
-        let mut connection = Connection { options, path, identity: None, open: None, is_closed: false };
-        file::migrate(connection.get().await?).await?;
-        // Not earlier: an overlay file system copies a file when it is first opened for writing.
-        connection.identity = file::identity(connection.options.get_filename());
+            .statement_cache_capacity(512);
+        let mut connection = Connection::new(options, Some(lock));
+        if let Err(error) = file::migrate(connection.get().await?).await {
+            connection.disconnect().await;
+            return Err(error);
+        }
         Ok(connection)
+    }
+
+    /// Opens an existing database for reading, whether it has a writer or not.
+    pub async fn open_reader(path: &Path) -> Result<(Connection, Schema), StoreError> {
+        let path = file::absolute(path)?;
+        // Not always: readers that start together would refuse each other.
+        if file::has_hard_links(&path) {
+            check_no_alias(&path).await?;
+        }
+        let mut connection = Connection::new(reader_options(&path), None);
+        let schema = file::schema(connection.get().await?).await;
+        if schema.is_err() {
+            connection.disconnect().await;
+        }
+        Ok((connection, schema?))
+    }
+
+    /// Another connection to the same file, which only reads. It is opened when it is first used.
+    pub fn reader(&self) -> Connection {
+        Connection { identity: self.identity, ..Connection::new(reader_options(self.path()), None) }
+    }
+
+    pub const fn is_writer(&self) -> bool {
+        self.lock.is_some()
+    }
+
+    fn path(&self) -> &Path {
+        self.options.get_filename()
     }
 
     /// The connection. It is opened again if it was lost.
     pub async fn get(&mut self) -> Result<&mut SqliteConnection, StoreError> {
         if self.is_closed {
-            return Err(StoreError::Unreachable(format!("{} is closed", self.path)));
+            return Err(StoreError::Unreachable(format!("{} is closed", self.path().display())));
         }
-        let open = if let Some(open) = self.open.take() {
-            open
-        } else {
-            let refused = |error| if is_busy(&error) { StoreError::Held } else { meaning(error) };
-            self.options.connect().await.map_err(refused)?
-        };
+        let open = if let Some(open) = self.open.take() { open } else { Box::pin(self.connect()).await? };
         Ok(self.open.insert(open))
     }
 
+    async fn connect(&mut self) -> Result<SqliteConnection, StoreError> {
+        self.check_file().await?;
+        let refused = |error| if is_busy(&error) { StoreError::Held } else { meaning(error) };
+        let open = self.options.connect().await.map_err(refused)?;
+        // Not earlier: an overlay file system copies a file when it is first opened for writing.
+        self.identity = self.identity.or_else(|| file::identity(self.path()));
+        Ok(open)
+    }
+
     /// Fails if the path leads to another file than at the start. Commits would then go to a file that nobody finds.
-    pub fn check_file(&self) -> Result<(), StoreError> {
-        if file::identity(self.options.get_filename()) == self.identity {
-            return Ok(());
+    /// Takes the writer's lock again if somebody has deleted it.
+    pub async fn check_file(&mut self) -> Result<(), StoreError> {
+        if self.identity.is_some() && file::identity(self.path()) != self.identity {
+            let path = self.path().display();
+            return Err(StoreError::Unusable(format!("{path} was deleted or replaced while the dealer was running")));
         }
-        Err(StoreError::Unusable(format!("{} was deleted or replaced while the dealer was running", self.path)))
+        if self.lock.as_ref().is_some_and(|lock| !lock.is_in_place()) {
+            // Without a connection, nothing is written until the lock is back.
+            self.disconnect().await;
+            self.lock = Some(WriterLock::take(self.options.get_filename()).await?);
+        }
+        Ok(())
+    }
+
+    /// Whether it is time for [`Connection::empty_wal`]. The log starts again only at a moment without readers, and
+    /// busy readers leave none. This is true once for each [`LONG_WAL_BYTES`], so a reader that stays costs few waits.
+    pub fn wal_has_grown(&mut self) -> bool {
+        let units = std::fs::metadata(&self.wal).map_or(0, |wal| wal.len().saturating_sub(1) / LONG_WAL_BYTES);
+        std::mem::replace(&mut self.wal_units, units) < units
+    }
+
+    /// Moves the write-ahead log into the database, if this is the writer and the reads in progress end in time.
+    pub async fn empty_wal(&mut self) {
+        let (Some(open), Some(_)) = (&mut self.open, &self.lock) else { return };
+        // If it fails, nothing is lost: the log is a part of the database.
+        match sqlx::query_scalar::<_, bool>("PRAGMA wal_checkpoint(TRUNCATE)").fetch_one(open).await {
+            Ok(false) => {}
+            Ok(true) => tracing::warn!("the write-ahead log cannot be emptied while a long read is in progress"),
+            Err(error) => tracing::warn!(%error, "the write-ahead log was not moved into the database"),
+        }
     }
 
     /// The rows of one statement.
@@ -94,22 +201,21 @@ impl Connection {
 
     /// Closes the connection after an outage.
     pub async fn disconnect(&mut self) {
-        if let Some(open) = self.open.take()
-            && let Err(error) = open.close().await
-        {
+        let Some(mut open) = self.open.take() else { return };
+        if self.is_writer() {
+            // On a full disk, this may let the next commit reuse the room of the write-ahead log.
+            let _ = sqlx::query("PRAGMA wal_checkpoint(PASSIVE)").execute(&mut open).await;
+        }
+        if let Err(error) = open.close().await {
             tracing::warn!(%error, "the connection to the database was not closed cleanly");
         }
     }
 
-    /// Moves the write-ahead log into the database, and closes the file for good.
+    /// Closes the file for good.
     pub async fn close(&mut self) {
         self.is_closed = true;
-        if let Some(open) = self.open.as_mut()
-            && let Err(error) = sqlx::query("PRAGMA wal_checkpoint(TRUNCATE)").execute(open).await
-        {
-            // Nothing is lost: SQLite reads the log when the file is opened again.
-            tracing::warn!(%error, "the write-ahead log was not moved into the database");
-        }
+        self.empty_wal().await;
         self.disconnect().await;
+        self.lock = None;
     }
 }

@@ -13,6 +13,7 @@ mod code {
     /// Extended codes.
     pub const WRITE_FAILED: i64 = 778;
     pub const LOCK_FAILED: i64 = 3850;
+    pub const SHM_WRITE_FAILED: i64 = 4874;
 }
 
 /// The constraints and triggers that a correct command can meet, by the words that the schema refuses it with.
@@ -34,6 +35,9 @@ pub(super) fn meaning(error: sqlx::Error) -> StoreError {
             let known = REFUSALS.into_iter().find(|(refusal, _)| *refusal == words);
             known.map_or_else(|| StoreError::Corrupt(words.to_owned()), |(_, meaning)| meaning)
         }
+        (Some(code::BUSY), _) => {
+            StoreError::Unreachable("another program has locked the file: end its transaction".to_owned())
+        }
         (Some(code::CORRUPT | code::NOT_A_DATABASE), _)
         | (_, sqlx::Error::ColumnDecode { .. } | sqlx::Error::Decode(_)) => StoreError::Corrupt(error.to_string()),
         _ => StoreError::Unreachable(error.to_string()),
@@ -46,7 +50,7 @@ pub(super) fn refused_write(error: &sqlx::Error) -> Option<&'static str> {
     match (primary_code(error)?, extended_code(error)?) {
         (code::FULL, _) => Some("the disk is full"),
         (code::READ_ONLY, _) => Some("the file or its disk is read-only"),
-        (_, code::WRITE_FAILED) => {
+        (_, code::WRITE_FAILED | code::SHM_WRITE_FAILED) => {
             Some("the disk refuses writes: a quota or a size limit is reached, or it is failing")
         }
         (_, code::LOCK_FAILED) => Some("the file cannot be locked: it or its disk is read-only, or has no locks"),

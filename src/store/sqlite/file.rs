@@ -25,10 +25,32 @@ const PAGE_BYTES: u64 = 4096;
 /// Every possible size of a page is a multiple of this.
 const MIN_PAGE_BYTES: u64 = 512;
 
-/// Creates the file with rights for its owner only, if it does not exist. Returns its absolute path, because `SQLite`
-/// takes some relative ones for something else than a file.
+/// The write-ahead log.
+pub(super) const WAL: &str = "-wal";
+/// Its index, which all connections share.
+const SHM: &str = "-shm";
+/// The writer's lock.
+pub(super) const LOCK: &str = "-lock";
+/// The rollback journal of a file that has no write-ahead log yet.
+pub(crate) const JOURNAL: &str = "-journal";
+/// How the names of the files that come and go beside a database end.
+pub(crate) const SUFFIXES: [&str; 4] = [WAL, SHM, LOCK, JOURNAL];
+
+/// A schema that this version knows.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub(crate) enum Schema {
+    Current,
+    Older,
+}
+
+/// `SQLite` takes some relative paths for something else than a file.
+pub(super) fn absolute(path: &Path) -> Result<PathBuf, StoreError> {
+    std::path::absolute(path).map_err(|error| unreachable(path, &error))
+}
+
+/// Creates the file with rights for its owner only, if it does not exist. Returns its absolute path.
 pub(super) fn create(path: &Path) -> Result<PathBuf, StoreError> {
-    let path = std::path::absolute(path).map_err(|error| unreachable(path, &error))?;
+    let path = absolute(path)?;
     check_whole(&path)?;
     match OpenOptions::new().write(true).create_new(true).mode(0o600).open(&path) {
         Err(error) if error.kind() != io::ErrorKind::AlreadyExists => Err(unreachable(&path, &error)),
@@ -36,11 +58,35 @@ pub(super) fn create(path: &Path) -> Result<PathBuf, StoreError> {
     }
 }
 
+/// The file with one of the [`SUFFIXES`]. It is beside the target of a symbolic link.
+pub(crate) fn beside(path: &Path, suffix: &str) -> PathBuf {
+    let mut name = path.canonicalize().unwrap_or_else(|_| path.to_owned()).into_os_string();
+    name.push(suffix);
+    name.into()
+}
+
 fn has_log(path: &Path) -> bool {
-    // SQLite keeps the log beside the target of a link.
-    let mut log = path.canonicalize().unwrap_or_else(|_| path.to_owned()).into_os_string();
-    log.push("-wal");
-    std::fs::metadata(log).is_ok_and(|log| log.len() > 0)
+    std::fs::metadata(beside(path, WAL)).is_ok_and(|log| log.len() > 0)
+}
+
+/// Whether somebody has the file open under this name, or has crashed with it.
+pub(super) fn may_be_open(path: &Path) -> bool {
+    beside(path, SHM).exists()
+}
+
+pub(super) fn has_hard_links(path: &Path) -> bool {
+    std::fs::metadata(path).is_ok_and(|file| file.nlink() > 1)
+}
+
+/// Refuses a file that is no whole database of this service, before `SQLite` can change it.
+pub(super) fn check_existing(path: &Path) -> Result<(), StoreError> {
+    if is_blank(path) {
+        return Err(StoreError::Corrupt("it is not a database of this service: it is empty".to_owned()));
+    }
+    if !is_ours(path)? {
+        return Err(StoreError::Corrupt("it is not a database of this service".to_owned()));
+    }
+    check_whole(path)
 }
 
 /// Whether the file exists, but cannot hold a single table. A new database is one page and its log, so this is also
@@ -67,40 +113,57 @@ pub(super) fn identity(path: &Path) -> Option<(u64, u64)> {
     std::fs::metadata(path).ok().map(|file| (file.dev(), file.ino()))
 }
 
-/// Whether the file is a database of this service. After a crash, this may stand in the write-ahead log only.
-pub(super) fn is_ours(path: &Path) -> Result<bool, StoreError> {
+/// Whether the file can be a database of this service. [`schema`] has the last word.
+fn is_ours(path: &Path) -> Result<bool, StoreError> {
+    // The header may stand in the write-ahead log only. And a file that may be open must not be read here: closing any
+    // descriptor of it ends all locks that SQLite has on it in this process.
+    if path.exists() && (has_log(path) || may_be_open(path)) {
+        return Ok(true);
+    }
     let mut header = Vec::new();
     let read = File::open(path).and_then(|file| file.take(APPLICATION_ID_AT.end as u64).read_to_end(&mut header));
     read.map_err(|error| unreachable(path, &error))?;
     let id = header.get(APPLICATION_ID_AT).and_then(|id| id.try_into().ok()).map(i32::from_be_bytes);
-    Ok(has_log(path) || id.map(i64::from) == Some(APPLICATION_ID))
+    Ok(id.map(i64::from) == Some(APPLICATION_ID))
 }
 
-/// Brings the schema up to date.
-pub(super) async fn migrate(conn: &mut SqliteConnection) -> Result<(), StoreError> {
+/// Recognizes the schema, and writes nothing.
+pub(super) async fn schema(conn: &mut SqliteConnection) -> Result<Schema, StoreError> {
     let sql = "SELECT application_id, EXISTS ( \
                    SELECT 1 FROM sqlite_schema WHERE type = 'table' AND name <> '_sqlx_migrations' \
                ) FROM pragma_application_id";
     let (id, has_tables): (i64, bool) = sqlx::query_as(sql).fetch_one(&mut *conn).await.map_err(meaning)?;
-    if has_tables && id != APPLICATION_ID {
+    if !has_tables {
+        return Ok(Schema::Older);
+    }
+    if id != APPLICATION_ID {
         return Err(StoreError::Corrupt("it is a database of another program".to_owned()));
     }
-    if has_tables {
-        let checksums = sqlx::query_as(migrations::CHECKSUMS).fetch_all(&mut *conn).await.map_err(meaning)?;
-        migrations::check_released(&checksums)?;
+    let checksums = sqlx::query_as(migrations::CHECKSUMS).fetch_all(&mut *conn).await.map_err(meaning)?;
+    migrations::check_released(&checksums)?;
+    let sql = "SELECT version, checksum FROM _sqlx_migrations ORDER BY version DESC";
+    let applied: Vec<(i64, Vec<u8>)> = sqlx::query_as(sql).fetch_all(conn).await.map_err(meaning)?;
+    for (version, checksum) in &applied {
+        let Some(known) = MIGRATIONS.iter().find(|known| known.version == *version) else {
+            return Err(StoreError::NewerFormat { found: *version, known: migrations::newest(&MIGRATIONS) });
+        };
+        if *known.checksum != **checksum {
+            return Err(StoreError::Corrupt(MigrateError::VersionMismatch(*version).to_string()));
+        }
     }
+    Ok(if applied.len() == MIGRATIONS.iter().len() { Schema::Current } else { Schema::Older })
+}
+
+/// Brings the schema up to date.
+pub(super) async fn migrate(conn: &mut SqliteConnection) -> Result<(), StoreError> {
+    schema(conn).await?;
     match MIGRATIONS.run_direct(None, conn, false).await {
         Ok(()) => Ok(()),
-        Err(MigrateError::VersionMissing(_)) => {
-            let newest = sqlx::query_scalar("SELECT max(version) FROM _sqlx_migrations");
-            let found = newest.fetch_one(conn).await.map_err(meaning)?;
-            Err(StoreError::NewerFormat { found, known: migrations::newest(&MIGRATIONS) })
-        }
         Err(MigrateError::Execute(error) | MigrateError::ExecuteMigration(error, _)) => Err(meaning(error)),
         Err(error) => Err(StoreError::Corrupt(error.to_string())),
     }
 }
 
-fn unreachable(path: &Path, error: &io::Error) -> StoreError {
+pub(super) fn unreachable(path: &Path, error: &io::Error) -> StoreError {
     StoreError::Unreachable(format!("{}: {error}", path.display()))
 }

@@ -4,13 +4,16 @@ use std::ops::Range;
 
 use async_trait::async_trait;
 use serde_json::{Value, json};
-use sqlx::{AssertSqlSafe, Connection as _, SqliteConnection, query, query_as, raw_sql};
+use sqlx::{AssertSqlSafe, SqliteConnection, query, query_as, raw_sql};
 
 use super::SqliteStore;
+use super::connection::begin_write;
 use super::error::meaning;
 use super::rows::EPOCH;
 use crate::evidence::{Subject, Subtree};
 use crate::store::log::{bigint, leaves_of, records_of, state_of, subtrees_of};
+use crate::store::reports::ReportStore;
+use crate::store::webhooks::WebhookStore;
 use crate::store::{Advance, LinkedRecord, LogAudit, LogStore, StoreError, StoredLeaf, StoredLog};
 
 #[async_trait]
@@ -69,11 +72,19 @@ impl LogStore for SqliteStore {
     fn audit(&self) -> Option<&dyn LogAudit> {
         Some(self)
     }
+
+    fn reports(&self) -> Option<&dyn ReportStore> {
+        Some(self)
+    }
+
+    fn webhooks(&self) -> Option<&dyn WebhookStore> {
+        Some(self)
+    }
 }
 
 /// `SQLite` cannot switch a trigger off, so the guards of the log are dropped and created again.
 async fn reset(conn: &mut SqliteConnection) -> Result<(), sqlx::Error> {
-    let mut transaction = conn.begin().await?;
+    let mut transaction = begin_write(conn).await?;
     let sql = "SELECT group_concat(format('DROP TRIGGER \"%w\";', name), ''), group_concat(sql || ';', '') \
                FROM sqlite_schema WHERE type = 'trigger' AND tbl_name GLOB 'tlog_*'";
     let (drop, create): (Option<String>, Option<String>) = query_as(sql).fetch_one(&mut *transaction).await?;
@@ -83,7 +94,7 @@ async fn reset(conn: &mut SqliteConnection) -> Result<(), sqlx::Error> {
 }
 
 async fn advance(conn: &mut SqliteConnection, from: &StoredLog, to: &Advance) -> Result<bool, sqlx::Error> {
-    let mut transaction = conn.begin().await?;
+    let mut transaction = begin_write(conn).await?;
     let sql = "UPDATE tlog_head SET size = ?, root = ?, checkpoint = coalesce(?, checkpoint) \
                WHERE size = ? AND checkpoint IS ?";
     let update = query(sql).bind(bigint(to.head.size)).bind(&to.head.root.0[..]).bind(&to.checkpoint);

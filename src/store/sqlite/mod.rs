@@ -1,9 +1,11 @@
-//! The store in one `SQLite` file, for one process. It needs no other software.
+//! The store in one `SQLite` file. One process writes it, and any number read it. It needs no other software.
 //!
-//! One connection does everything. Whoever uses it has it alone, so a read never sees a batch that is not committed. A
-//! commit is on the disk before it is acknowledged.
+//! One connection writes, and does the short reads of commands. Whoever uses it has it alone, so a read never sees a
+//! batch that is not committed. Lists and slow reads have connections of their own. A commit is on the disk before it
+//! is acknowledged, and before any other connection sees it.
 
 mod audit_reads;
+mod backup;
 mod connection;
 mod deck_keys;
 mod error;
@@ -11,13 +13,16 @@ mod file;
 mod hand_lists;
 mod hands;
 mod lists;
+mod lock;
 mod log;
 mod log_audit;
+mod reports;
 mod rows;
 mod strays;
 mod tables;
 mod types;
 mod wallet_lists;
+mod webhooks;
 mod writable;
 mod writer;
 
@@ -39,17 +44,21 @@ use super::{
 use crate::engine::PlayerId;
 use crate::ledger::{HandId, TableId};
 use crate::record::{Hash, Micros, Sealed, Seq, Tip};
+pub(crate) use backup::{Copied, copy};
 use connection::Connection;
-pub(crate) use file::is_blank;
+pub(crate) use file::{JOURNAL, SUFFIXES, Schema, beside, is_blank};
 use rows::{EPOCH, idle};
 use types::integer;
 
 /// A store in an `SQLite` file.
 pub struct SqliteStore {
     connection: Arc<Mutex<Connection>>,
-    /// Held while a part of a long list is read. So only one such read waits for the connection, and commands do not
-    /// have to wait for all of them.
-    list_gate: Mutex<()>,
+    /// For lists and the feed. It is open from the start, and so keeps the `-shm` file and the shared lock while the
+    /// writer reconnects. On a full disk, that file could not be made again.
+    lists: Mutex<Connection>,
+    /// For slow reads.
+    aside: Mutex<Connection>,
+    is_writer: bool,
     queue: mpsc::Sender<Waiting>,
     /// A write has failed, and no trial write has succeeded since.
     has_failed: AtomicBool,
@@ -59,22 +68,10 @@ impl SqliteStore {
     /// Opens the database at this path. If there is none, it is created. Must be called within a runtime.
     ///
     /// # Errors
-    /// `Held` if another process uses it, `NewerFormat` if a newer version wrote it, `Unusable` if it is from before
+    /// `Held` if another process writes it, `NewerFormat` if a newer version wrote it, `Unusable` if it is from before
     /// 0.1.0, `Corrupt` if it is no database of this service, `Unreachable` if it cannot be read or created.
     pub async fn open(path: &Path) -> Result<SqliteStore, StoreError> {
-        let connection = Arc::new(Mutex::new(Connection::open(path).await?));
-        let (queue, received) = mpsc::channel(QUEUE);
-        tokio::spawn(writer::run(Arc::clone(&connection), received));
-        Ok(SqliteStore { connection, list_gate: Mutex::default(), queue, has_failed: AtomicBool::default() })
-    }
-
-    /// Reads a part of a long list.
-    async fn read_list<R>(&self, query: QueryAs<'_, Sqlite, R, SqliteArguments>) -> Result<Vec<R>, StoreError>
-    where
-        R: for<'r> FromRow<'r, SqliteRow> + Send + Unpin,
-    {
-        let _gate = self.list_gate.lock().await;
-        self.connection.lock().await.rows(query).await
+        SqliteStore::over(Box::pin(Connection::open_writer(path)).await?).await
     }
 
     /// Opens an existing database. Any other file is left as it is.
@@ -82,20 +79,67 @@ impl SqliteStore {
     /// # Errors
     /// As [`SqliteStore::open`]. An empty file is `Corrupt` too.
     pub async fn open_existing(path: &Path) -> Result<SqliteStore, StoreError> {
-        if file::is_blank(path) {
-            return Err(StoreError::Corrupt("it is not a database of this service: it is empty".to_owned()));
-        }
-        if !file::is_ours(path)? {
-            return Err(StoreError::Corrupt("it is not a database of this service".to_owned()));
-        }
+        file::check_existing(path)?;
         SqliteStore::open(path).await
+    }
+
+    /// Opens an existing database for reading. A dealer can run, start and stop meanwhile. An older schema is first
+    /// brought up to date, which takes the writer's lock: so that never happens to a file that a dealer is using.
+    ///
+    /// # Errors
+    /// As [`SqliteStore::open_existing`], but `Held` only beside a dealer of an older version.
+    #[doc(hidden)]
+    pub async fn open_reader(path: &Path) -> Result<SqliteStore, StoreError> {
+        file::check_existing(path)?;
+        let (mut connection, schema) = Box::pin(Connection::open_reader(path)).await?;
+        if schema == Schema::Older {
+            connection.disconnect().await;
+            SqliteStore::open(path).await?.close().await;
+        }
+        SqliteStore::over(connection).await
+    }
+
+    async fn over(connection: Connection) -> Result<SqliteStore, StoreError> {
+        let (mut lists, aside) = (Mutex::new(connection.reader()), Mutex::new(connection.reader()));
+        lists.get_mut().get().await?;
+        let is_writer = connection.is_writer();
+        let connection = Arc::new(Mutex::new(connection));
+        let (queue, received) = mpsc::channel(QUEUE);
+        tokio::spawn(writer::run(Arc::clone(&connection), received));
+        Ok(SqliteStore { connection, lists, aside, is_writer, queue, has_failed: AtomicBool::default() })
+    }
+
+    /// Reads a part of a long list. Commands do not wait for it.
+    async fn read_list<R>(&self, query: QueryAs<'_, Sqlite, R, SqliteArguments>) -> Result<Vec<R>, StoreError>
+    where
+        R: for<'r> FromRow<'r, SqliteRow> + Send + Unpin,
+    {
+        self.lists.lock().await.rows(query).await
+    }
+
+    /// Runs a slow read. Neither commands nor lists wait for it. The caller must not hold `connection`.
+    async fn read_aside<R>(&self, query: QueryAs<'_, Sqlite, R, SqliteArguments>) -> Result<Vec<R>, StoreError>
+    where
+        R: for<'r> FromRow<'r, SqliteRow> + Send + Unpin,
+    {
+        let mut aside = self.aside.lock().await;
+        // The writer does not wait as long as these reads take, so its only chance is between two of them.
+        if aside.wal_has_grown() {
+            self.connection.lock().await.empty_wal().await;
+        }
+        aside.rows(query).await
     }
 }
 
 #[async_trait]
 impl Store for SqliteStore {
     fn is_shared(&self) -> bool {
-        false
+        !self.is_writer
+    }
+
+    /// A file is upgraded whole, and older dealers refuse it then.
+    async fn oldest_dealer(&self) -> Result<i64, StoreError> {
+        Ok(i64::MAX)
     }
 
     fn now(&self) -> Option<Micros> {
@@ -222,22 +266,23 @@ impl Store for SqliteStore {
     }
 
     async fn close(&self) {
-        self.connection.lock().await.close().await;
+        // The writer is the last, so that no read keeps it from emptying the write-ahead log.
+        for connection in [&self.aside, &self.lists, &*self.connection] {
+            connection.lock().await.close().await;
+        }
     }
 }
 
 #[cfg(test)]
 mod tests {
-    use std::sync::Arc;
     use std::sync::atomic::{AtomicBool, Ordering};
 
-    use tokio::sync::mpsc;
-    use tokio::task::yield_now;
+    use sqlx::{query_as, raw_sql};
 
     use super::SqliteStore;
     use crate::ledger::HandId;
     use crate::record::{Hash, Sealed, Seq};
-    use crate::store::{Act, Commit, Epoch, LobbyFilter, Store, StoreError};
+    use crate::store::{Act, Commit, Epoch, LobbyFilter, Store, StoreError, Writable};
 
     const HAND: HandId = HandId([1; 16]);
 
@@ -254,31 +299,35 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn a_command_does_not_wait_for_all_long_lists() {
+    async fn commands_lists_and_slow_reads_do_not_wait_for_each_other() {
         let (store, _folder) = fresh().await;
-        let store = Arc::new(store);
-        let (ended, mut order) = mpsc::unbounded_channel();
-        let busy = store.connection.lock().await;
-        for _ in 0..5 {
-            let (store, ended) = (Arc::clone(&store), ended.clone());
-            tokio::spawn(async move {
-                store.lobby(&LobbyFilter::default(), None, 10).await.expect("a list");
-                ended.send("list").expect("the test listens");
-            });
+        let mut slow = store.aside.lock().await;
+        let read = raw_sql("BEGIN; SELECT * FROM hand_records");
+        read.execute(slow.get().await.expect("a connection")).await.expect("a read that goes on");
+        let list = store.lists.lock().await;
+        act(&store, 2, 10).await.expect("a command");
+        drop(list);
+        let _command = store.connection.lock().await;
+        store.lobby(&LobbyFilter::default(), None, 10).await.expect("a list");
+    }
+
+    #[tokio::test]
+    async fn a_slow_read_sees_each_commit_and_cannot_write() {
+        let (store, _folder) = fresh().await;
+        for seq in 2..4 {
+            act(&store, seq, 10).await.expect("a command");
+            assert_eq!(store.read_aside(query_as("SELECT count(*) FROM hand_records")).await, Ok(vec![(seq,)]));
+            assert!(store.read_aside::<()>(query_as("CREATE TABLE notes (text)")).await.is_err());
         }
-        // Now the lists wait, and after them the command.
-        yield_now().await;
-        let command = Arc::clone(&store);
-        tokio::spawn(async move {
-            act(&command, 2, 10).await.expect("a command");
-            ended.send("command").expect("the test listens");
-        });
-        for _ in 0..10 {
-            yield_now().await;
-        }
-        drop(busy);
-        assert_eq!(order.recv().await, Some("list"));
-        assert_eq!(order.recv().await, Some("command"));
+    }
+
+    #[tokio::test]
+    async fn a_deleted_lock_is_taken_again() {
+        let (store, folder) = fresh().await;
+        std::fs::remove_file(folder.path().join("razz.db-lock")).expect("deleted");
+        store.check_writable().await.expect("healthy");
+        assert_eq!(SqliteStore::open(&folder.path().join("razz.db")).await.err(), Some(StoreError::Held));
+        act(&store, 2, 10).await.expect("a command");
     }
 
     async fn records(store: &SqliteStore) -> usize {

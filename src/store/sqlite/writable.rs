@@ -3,9 +3,10 @@
 use std::sync::atomic::Ordering;
 
 use async_trait::async_trait;
-use sqlx::{Connection as _, SqliteConnection};
+use sqlx::SqliteConnection;
 
 use super::SqliteStore;
+use super::connection::begin_write;
 use super::error::meaning;
 use crate::store::writable::TRIAL_BYTES;
 use crate::store::{StoreError, Writable};
@@ -14,7 +15,7 @@ use crate::store::{StoreError, Writable};
 impl Writable for SqliteStore {
     async fn check_writable(&self) -> Result<(), StoreError> {
         let mut connection = self.connection.lock().await;
-        connection.check_file()?;
+        connection.check_file().await?;
         let checked = try_write(connection.get().await?, self.has_failed.load(Ordering::Relaxed)).await;
         self.has_failed.store(checked.is_err(), Ordering::Relaxed);
         if checked.is_err() {
@@ -26,7 +27,7 @@ impl Writable for SqliteStore {
 }
 
 async fn try_write(conn: &mut SqliteConnection, needs_room: bool) -> Result<(), sqlx::Error> {
-    let mut transaction = conn.begin().await?;
+    let mut transaction = begin_write(conn).await?;
     if !needs_room {
         sqlx::query("DELETE FROM old_keys WHERE false").execute(&mut *transaction).await?;
         return transaction.rollback().await;

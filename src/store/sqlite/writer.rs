@@ -6,7 +6,7 @@ use std::sync::Arc;
 use sqlx::{Connection as _, SqliteConnection};
 use tokio::sync::{Mutex, mpsc};
 
-use super::connection::Connection;
+use super::connection::{Connection, begin_write};
 use super::error::{meaning, refused_write};
 use super::{hands, tables};
 use crate::store::batch::{Outcome, Waiting, fill, next_batch};
@@ -38,6 +38,9 @@ pub(super) async fn run(connection: Arc<Mutex<Connection>>, mut queue: mpsc::Rec
         };
         drop(measured);
         batch.into_iter().zip(outcomes).for_each(|(member, outcome)| member.answer(outcome));
+        if connection.wal_has_grown() {
+            connection.empty_wal().await;
+        }
     }
 }
 
@@ -48,7 +51,7 @@ const fn is_of_hand(commit: &Commit) -> bool {
 
 /// Writes a batch in one transaction. The commands of hands come first. An error means that nothing was written.
 async fn write_batch(connection: &mut Connection, commits: &[&Commit]) -> Result<Vec<Outcome>, StoreError> {
-    let mut transaction = connection.get().await?.begin().await.map_err(meaning)?;
+    let mut transaction = begin_write(connection.get().await?).await.map_err(meaning)?;
     let (of_hands, others) = commits.split_at(commits.partition_point(|commit| is_of_hand(commit)));
     let mut outcomes = Vec::with_capacity(commits.len());
     if !of_hands.is_empty() {

@@ -7,6 +7,7 @@ use anyhow::Context;
 use super::output::Output;
 use super::source;
 use crate::cli::args::access::AccessArgs;
+use crate::cli::args::database::Mode;
 use crate::cli::args::{parse_player, parse_table};
 use crate::cli::exit::{CLEAN, UNUSABLE};
 use crate::cli::files::{PRIVATE, SHARED};
@@ -56,7 +57,7 @@ pub struct ExportArgs {
     /// How to reach a service that uses TLS.
     #[command(flatten)]
     pub access: AccessArgs,
-    /// Read this database instead, as for `serve`. If it is an SQLite file, no service may use it.
+    /// Read this database instead, as for `serve`.
     #[arg(long, value_name = "URL", conflicts_with = "connect")]
     pub database: Option<String>,
     /// How to use a Postgres database.
@@ -166,7 +167,7 @@ fn parse_time(text: &str) -> Result<Micros, String> {
 pub async fn run(args: ExportArgs) -> anyhow::Result<u8> {
     let Some(url) = &args.database else { return ask(&args).await };
     let url = DatabaseUrl::parse(url)?;
-    let dealer = source::dealer(&url, &args.postgres, &args.keys).await?;
+    let dealer = source::dealer(&url, &args.postgres, &args.keys, Mode::Read).await?;
     let outcome = export(&dealer, &url, &args).await;
     dealer.store().close().await;
     outcome

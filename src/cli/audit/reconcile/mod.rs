@@ -65,7 +65,7 @@ The chips in the last line are those of the default currency. Each other currenc
 
 The owner of the database can rewrite the records and the log together. Only --checkpoint finds that.
 
-Only one process at a time can use an SQLite file. If a service is running, use --connect.
+An SQLite file can be checked while a service is using it.
 
 Exit codes: 0 no findings, 1 findings, 2 wrong usage, a checkpoint that does not verify, or a database or service that
 is not set up for this, 3 the database or the service is unavailable."
@@ -183,7 +183,7 @@ async fn check_database(args: &ReconcileArgs, kept: &[Kept], keys: Option<Sealin
     let url = DatabaseUrl::parse(&args.database)?;
     let checkpoints = kept.iter().map(|kept| kept.head).collect();
     let scope = Scope { only: args.table, checkpoints, keys, salt: World::system().random()?, shares_store: false };
-    let store = match database::open(&url, &args.postgres, false).await {
+    let store = match database::open(&url, &args.postgres, database::Mode::Read).await {
         Err(error) if matches!(error.downcast_ref(), Some(StoreError::Held)) => {
             return Err(error.context(
                 "the database cannot be checked. If a service is using it, use --connect, or call \

@@ -8,6 +8,7 @@ use uuid::Uuid;
 use super::opening::{OpeningArgs, open_deck};
 use super::source::{Source, SourceArgs};
 use crate::cli::args::access::AccessArgs;
+use crate::cli::args::database::Mode;
 use crate::cli::args::parse_player;
 use crate::cli::exit::CLEAN;
 use crate::client::Address;
@@ -32,7 +33,7 @@ pub struct ShowArgs {
     /// How to reach a service that uses TLS.
     #[command(flatten)]
     pub access: AccessArgs,
-    /// Read this database instead, as for `serve`. If it is an SQLite file, no service may use it.
+    /// Read this database instead, as for `serve`.
     #[arg(long, value_name = "URL", conflicts_with = "connect")]
     pub database: Option<String>,
     /// How to use a Postgres database.
@@ -55,7 +56,8 @@ pub struct ShowArgs {
 /// If there is no such hand, its deck cannot be opened, or the service or the database is unavailable.
 pub async fn run(args: &ShowArgs) -> anyhow::Result<u8> {
     let ShowArgs { connect, access, database, postgres, keys, .. } = args.clone();
-    let mut source = SourceArgs { connect, access, database, postgres, keys }.open().await?;
+    let mut source =
+        SourceArgs { connect, access, database, postgres, keys }.open(args.opening.mode_or(Mode::Read)).await?;
     let text = Box::pin(describe(args, &mut source)).await;
     source.close().await;
     say!("{}", text?);

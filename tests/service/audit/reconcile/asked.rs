@@ -81,7 +81,7 @@ async fn a_service_is_asked_by_the_rpc() {
     let played = Played::new().await;
     let path = played.copy();
     let serve = Serve::start(&path);
-    ends(&reconcile(&path, &[]), 3, &["another process is using it", "AuditService/Reconcile"]);
+    ends(&reconcile(&path, &[]), 0, &[]);
     let (findings, summary) = asked(&serve, "").await.expect("an answer");
     assert_eq!(findings, []);
     assert_eq!((summary.table_count, summary.hand_count, summary.wallet_count), (2, 4, 5));

@@ -1,6 +1,8 @@
-//! What only the `SQLite` store has: a file that one process holds, and rules that hold for everybody who opens it.
+//! What only the `SQLite` store has: a file that one process writes, and rules that hold for everybody who opens it.
 
+mod backup;
 mod rules;
+mod sharing;
 mod upgrade;
 
 use std::os::unix::fs::PermissionsExt;
@@ -48,6 +50,26 @@ async fn run(conn: &mut SqliteConnection, sql: &str) -> Result<(), String> {
     transaction.commit().await.map_err(|error| error.to_string())
 }
 
+/// The version of a file's schema.
+async fn schema(path: &Path) -> i64 {
+    let mut conn = plain(path).await;
+    let version = sqlx::query_scalar("SELECT max(version) FROM _sqlx_migrations").fetch_one(&mut conn).await;
+    conn.close().await.expect("closed");
+    version.expect("a version")
+}
+
+fn text(path: &Path) -> &str {
+    path.to_str().expect("UTF-8")
+}
+
+/// Runs a command on a database, checks its exit code and some of its words, and returns all of them.
+fn ends(database: &Path, command: &[&str], code: i32, words: &str) -> String {
+    let ended = support::command::run(&[command, &["--database", text(database)]].concat());
+    let said = ended.out + &ended.err;
+    assert!(ended.code == Some(code) && said.contains(words), "{command:?} ended with {:?}: {said}", ended.code);
+    said
+}
+
 /// A closed database with one settled hand and an open one.
 async fn filled(path: &Path) -> Model {
     let store = open(path).await;
@@ -87,21 +109,6 @@ async fn only_the_owner_can_read_the_files() {
 }
 
 #[tokio::test]
-async fn one_process_holds_the_file() {
-    let (_folder, path) = place();
-    let store = open(&path).await;
-    assert_eq!(refusal(&path).await, StoreError::Held);
-    let reader = SqliteConnectOptions::new().filename(&path).busy_timeout(std::time::Duration::ZERO);
-    if let Ok(mut reader) = reader.connect().await {
-        let read = run(&mut reader, "SELECT * FROM tables").await;
-        assert!(read.clone().is_err_and(|error| error.contains("locked")), "{read:?}");
-    }
-    Model::dealt(&store, 1).await;
-    store.close().await;
-    open(&path).await;
-}
-
-#[tokio::test]
 async fn a_closed_store_is_unreachable() {
     let (_folder, path) = place();
     let store = open(&path).await;
@@ -125,7 +132,8 @@ async fn a_newer_format_is_refused_and_left_alone() {
     run(&mut conn, newer).await.expect("written by a later version");
     conn.close().await.expect("closed");
     let before = std::fs::read(&path).expect("the file");
-    assert_eq!(refusal(&path).await, StoreError::NewerFormat { found: 9000, known: 9 });
+    assert_eq!(refusal(&path).await, StoreError::NewerFormat { found: 9000, known: 11 });
+    assert_eq!(SqliteStore::open_reader(&path).await.err(), Some(refusal(&path).await));
     assert!(before == std::fs::read(&path).expect("the file"), "the file was changed");
 }
 

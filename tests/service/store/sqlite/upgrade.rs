@@ -15,7 +15,7 @@ async fn texts(conn: &mut SqliteConnection, sql: &str) -> Vec<String> {
 }
 
 /// Writes a file of an older schema, with the rows of another file.
-async fn write_old(path: &Path, schema: i64, source: &Path) {
+pub(super) async fn write_old(path: &Path, schema: i64, source: &Path) {
     std::fs::write(path, "").expect("written");
     let mut conn = plain(path).await;
     let migrator = Migrator::new(support::root().join("migrations/sqlite")).await.expect("the migrations");

@@ -1,0 +1,160 @@
+//! `razz-dealer backup`: copies an SQLite database while it is in use.
+
+use std::path::{Path, PathBuf};
+
+use anyhow::{Context, bail, ensure};
+use tempfile::TempPath;
+
+use crate::audit::{self, Progress, Reconciled, Scope};
+use crate::cli::args::log_keys::{self, DefaultKey};
+use crate::cli::args::{database, sealing};
+use crate::cli::exit::{CLEAN, FINDING};
+use crate::cli::files::{self, Draft, PRIVATE};
+use crate::cli::output::{in_words, warn};
+use crate::config::{DatabaseUrl, KeysConfig, LogKeysConfig};
+use crate::evidence::{Checkpoint, Signer};
+use crate::store::sqlite::{self, Copied, Schema, SqliteStore};
+use crate::store::{Store, StoreError};
+use crate::text::for_terminal;
+use crate::world::World;
+
+/// Options of `backup`.
+#[derive(Clone, Debug, clap::Args)]
+#[command(after_help = "\
+The dealer can keep running. The copy is one file, and has every command that was acknowledged before the backup began.
+It has no keys: the command names the key files that you must keep too.
+
+Exit codes: 0 the copy is written and right, 1 it is written, but does not reconcile, 2 wrong usage, a file that exists,
+or a damaged database, 3 the database is unavailable or the disk is full. With 2 and 3, there is no copy.")]
+pub(in crate::cli) struct BackupArgs {
+    /// The SQLite database, as for `serve`.
+    #[arg(long, env = "RAZZ_DATABASE", value_name = "URL", hide_env_values = true)]
+    database: String,
+    /// The file to write. Only its owner can read it. An existing file is not overwritten.
+    #[arg(long, value_name = "FILE")]
+    out: PathBuf,
+    #[command(flatten)]
+    keys: KeysConfig,
+    #[command(flatten)]
+    log_keys: LogKeysConfig,
+}
+
+/// Writes the copy, and says what it has and needs.
+pub(in crate::cli) async fn run(args: &BackupArgs) -> anyhow::Result<u8> {
+    let url = DatabaseUrl::parse(&args.database)?;
+    let DatabaseUrl::Sqlite(source) = &url else {
+        bail!(
+            "{url}: this command copies SQLite files; for Postgres, use `pg_dump --format custom` or `pg_basebackup`"
+        );
+    };
+    database::warn_about(&url);
+    database::check_readable(source).with_context(|| format!("database {url}"))?;
+    let out = args.out.display();
+    let written = Box::pin(write(source, &args.out)).await;
+    let (copied, reconciled) = written.with_context(|| format!("database {url} was not copied to {out}"))?;
+
+    say!("{url} was copied to {out}");
+    say!("checked: the pages and indexes of the copy");
+    match reconciled.as_ref().map(|reconciled| reconciled.progress) {
+        Some(Progress { records, tables, hands, wallets, .. }) => {
+            say!("checked: {records} records (tables: {tables}, hands: {hands}, wallets: {wallets})");
+        }
+        None => say!("not checked: the records, because the copy keeps the schema of an older version"),
+    }
+    let needed: Vec<String> = deck_keys(args, &url, &copied).into_iter().chain(log_key(args, &url, &copied)).collect();
+    if !needed.is_empty() {
+        say!("The copy has no keys. Keep these too, in another place:");
+    }
+    for line in needed {
+        say!("  {line}");
+    }
+    if reconciled.is_some_and(|reconciled| !reconciled.findings.is_empty()) {
+        warn(&format!("the copy does not reconcile: keep older backups, and run `razz-dealer reconcile` on {out}"));
+        return Ok(FINDING);
+    }
+    Ok(CLEAN)
+}
+
+/// The copy gets its name only when it is complete, checked and on the disk.
+async fn write(source: &Path, out: &Path) -> anyhow::Result<(Copied, Option<Reconciled>)> {
+    check_name(out)?;
+    let (draft, file) = Draft::create(out, PRIVATE)?;
+    // A signal ends the process before SQLite has deleted its journal.
+    let _journal = TempPath::try_from_path(sqlite::beside(draft.temporary(), sqlite::JOURNAL))?;
+    let copied = match sqlite::copy(source, draft.temporary()).await {
+        Err(held @ StoreError::Held) => return Err(held).context("stop the dealer if it is of an older version"),
+        copied => copied?,
+    };
+    let reconciled = match copied.schema {
+        Schema::Current => Some(reconcile(draft.temporary()).await?),
+        Schema::Older => None,
+    };
+    file.sync_all()?;
+    draft.publish()?;
+    if let Err(error) = files::sync_name(out) {
+        warn(&format!("warning: the folder of the copy cannot be synced: {error}"));
+    }
+    Ok((copied, reconciled))
+}
+
+/// Refuses a name under which the copy would later be deleted, or mixed with the changes of another database.
+fn check_name(out: &Path) -> anyhow::Result<()> {
+    ensure!(out != Path::new("-"), "expected the name of a file, because the copy is read again for its check");
+    ensure!(!out.exists(), "it already exists; expected the name of a new file");
+    for suffix in sqlite::SUFFIXES {
+        let is_reserved = out.as_os_str().as_encoded_bytes().ends_with(suffix.as_bytes());
+        ensure!(!is_reserved, "names that end in {suffix} are for temporary files of a database; choose another");
+        let left = sqlite::beside(out, suffix);
+        ensure!(!left.exists(), "{} belongs to another database; choose another name", left.display());
+    }
+    Ok(())
+}
+
+async fn reconcile(path: &Path) -> anyhow::Result<Reconciled> {
+    let scope = Scope { salt: World::system().random()?, ..Scope::default() };
+    let store = SqliteStore::open_reader(path).await?;
+    let (report, ended) = Box::pin(audit::check(&store, &scope, &mut |_| {})).await;
+    store.close().await;
+    ended?;
+    Ok(report.into())
+}
+
+/// A line for each key that encrypts decks of the copy.
+fn deck_keys(args: &BackupArgs, url: &DatabaseUrl, copied: &Copied) -> Vec<String> {
+    let files = read_keys(args.keys.key_file.iter().cloned(), url.key_path(), sealing::load_existing);
+    let line = |(id, decks): &(Vec<u8>, u64)| {
+        let found = files.iter().find(|(_, keys)| keys.ids().any(|key| *id == key.0));
+        let file = found.map_or("NO FILE FOUND (see --key-file)", |(name, _)| name.as_str());
+        format!("{file}: the key {} (decks: {decks})", hex::encode(id))
+    };
+    copied.deck_keys.iter().map(line).collect()
+}
+
+/// A line for each file with a key that has signed the log of the copy.
+fn log_key(args: &BackupArgs, url: &DatabaseUrl, copied: &Copied) -> Vec<String> {
+    let Some(Ok(checkpoint)) = copied.checkpoint.as_deref().map(str::parse::<Checkpoint>) else { return Vec::new() };
+    let default = DefaultKey::of(url).map(|default| default.secret);
+    let mut files = read_keys(args.log_keys.files().map(Path::to_owned), default, log_keys::load_existing);
+    files.retain(|(_, keys)| checkpoint.verify(keys.iter().map(Signer::verifier)).is_ok());
+    let line = |file: &str| format!("{file}: the key of the log {}", for_terminal(checkpoint.origin()));
+    if files.is_empty() {
+        return vec![line("NO FILE FOUND (see --tlog-key-file)")];
+    }
+    files.iter().map(|(name, _)| line(name)).collect()
+}
+
+/// The names and keys of the files that can be read. The others get a warning: a backup needs no key.
+fn read_keys<K>(
+    configured: impl Iterator<Item = PathBuf>,
+    default: Option<PathBuf>,
+    load: fn(&Path) -> anyhow::Result<K>,
+) -> Vec<(String, K)> {
+    let mut paths: Vec<PathBuf> = configured.collect();
+    let default = default.filter(|path| path.exists() && !paths.contains(path));
+    paths.extend(default);
+    let read = |path: PathBuf| {
+        let keys = load(&path).inspect_err(|error| warn(&format!("warning: {}", in_words(error)))).ok()?;
+        Some((path.display().to_string(), keys))
+    };
+    paths.into_iter().filter_map(read).collect()
+}

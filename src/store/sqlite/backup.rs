@@ -1,0 +1,55 @@
+//! Copies a database while a dealer writes it. The schema stays as it is, so this reads only what every schema has.
+
+use std::path::Path;
+
+use sqlx::{query, query_as};
+
+use super::connection::Connection;
+use super::error::meaning;
+use super::file::{self, Schema};
+use crate::store::StoreError;
+
+/// What a copy contains.
+pub(crate) struct Copied {
+    pub schema: Schema,
+    /// The ids of the keys that encrypt decks, each with its number of decks.
+    pub deck_keys: Vec<(Vec<u8>, u64)>,
+    /// The latest checkpoint, if the log is signed.
+    pub checkpoint: Option<String>,
+}
+
+/// Writes all that is committed into the empty file `to`, and checks its pages, indexes and constraints. The caller
+/// syncs it.
+pub(crate) async fn copy(from: &Path, to: &Path) -> Result<Copied, StoreError> {
+    file::check_existing(from)?;
+    let (mut source, _) = Connection::open_reader(from).await?;
+    let written = write(&mut source, to).await;
+    source.close().await;
+    written?;
+    let (mut target, schema) = Connection::open_reader(to).await?;
+    let copied = inspect(&mut target, schema).await;
+    target.close().await;
+    copied
+}
+
+/// This is one read transaction. So it sees one moment, and commits neither wait for it nor make it start again.
+async fn write(source: &mut Connection, to: &Path) -> Result<(), StoreError> {
+    let to = file::absolute(to)?;
+    let to = to.to_str().ok_or_else(|| StoreError::Unusable("the path of its copy is not UTF-8".to_owned()))?;
+    let conn = source.get().await?;
+    // The setting would also forbid writing the copy.
+    query("PRAGMA query_only = OFF").execute(&mut *conn).await.map_err(meaning)?;
+    query("VACUUM INTO ?").bind(to).execute(conn).await.map(drop).map_err(meaning)
+}
+
+async fn inspect(target: &mut Connection, schema: Schema) -> Result<Copied, StoreError> {
+    let verdicts: Vec<(String,)> = target.rows(query_as("PRAGMA integrity_check(1)")).await?;
+    if let Some((damage,)) = verdicts.into_iter().find(|(verdict,)| verdict != "ok") {
+        return Err(StoreError::Corrupt(damage));
+    }
+    let deck_keys = target.rows(query_as("SELECT key_id, count(*) FROM hands GROUP BY key_id ORDER BY key_id")).await?;
+    let logs: Vec<(i64,)> = target.rows(query_as("SELECT 1 FROM sqlite_schema WHERE name = 'tlog_head'")).await?;
+    let head: Option<(Option<String>,)> =
+        if logs.is_empty() { None } else { target.rows(query_as("SELECT checkpoint FROM tlog_head")).await?.pop() };
+    Ok(Copied { schema, deck_keys, checkpoint: head.and_then(|(checkpoint,)| checkpoint) })
+}
