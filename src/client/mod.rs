@@ -30,6 +30,7 @@ use crate::pb::dealer_service_client::DealerServiceClient;
 use crate::pb::fairness_service_client::FairnessServiceClient;
 use crate::pb::history_service_client::HistoryServiceClient;
 use crate::pb::log_service_client::LogServiceClient;
+use crate::pb::report_service_client::ReportServiceClient;
 use crate::pb::server_service_client::ServerServiceClient;
 use crate::pb::table_service_client::TableServiceClient;
 use crate::pb::wallet_service_client::WalletServiceClient;
@@ -61,6 +62,8 @@ pub struct Client {
     pub audits: AuditServiceClient<Connection>,
     /// Checkpoints, the feed, and evidence.
     pub log: LogServiceClient<Connection>,
+    /// Rake, sessions, pairs of players, and the books.
+    pub reports: ReportServiceClient<Connection>,
     /// Who we are, and the keys of decks.
     pub server: ServerServiceClient<Connection>,
     /// What happens at tables and in hands, as it happens.
@@ -97,6 +100,7 @@ fn over(channel: Connection) -> Client {
         histories: HistoryServiceClient::new(channel.clone()).max_decoding_message_size(MAX_HISTORY_BYTES),
         audits: AuditServiceClient::new(channel.clone()),
         log: LogServiceClient::new(channel.clone()).max_decoding_message_size(MAX_HISTORY_BYTES),
+        reports: ReportServiceClient::new(channel.clone()),
         server: ServerServiceClient::new(channel.clone()),
         watch: WatchServiceClient::new(channel.clone()).max_decoding_message_size(MAX_HISTORY_BYTES),
         raw: Grpc::new(channel).max_decoding_message_size(MAX_HISTORY_BYTES),

@@ -65,6 +65,7 @@ pub(super) struct Permits {
     waiting_reads: Quota,
     reads: Semaphore,
     reconciliations: Arc<Semaphore>,
+    search: Mutex<()>,
 }
 
 impl Permits {
@@ -74,6 +75,7 @@ impl Permits {
             waiting_reads: Quota::new(Crowd::Reads, WAITING_READS),
             reads: Semaphore::new(limits.reads.max(1) as usize),
             reconciliations: Arc::new(Semaphore::new(1)),
+            search: Mutex::default(),
         }
     }
 
@@ -88,6 +90,11 @@ impl Permits {
         let permit = self.reads.acquire().await.map_err(|_| DealerError::Busy)?;
         check_cancelled()?;
         Ok(permit)
+    }
+
+    /// Waits for the permit to search for suspicious pairs. A search keeps a core busy, so only one runs at a time.
+    pub async fn search(&self) -> Result<MutexGuard<'_, ()>, DealerError> {
+        lock(&self.search).await.map_err(|_| DealerError::Crowded { crowd: Crowd::Reads, limit: 1 })
     }
 
     pub fn reconciliation(&self) -> Result<OwnedSemaphorePermit, DealerError> {

@@ -38,7 +38,7 @@ pub use limits::Limits;
 pub use query::{
     CardProofs, DeckKey, Export, HandHistory, HandPage, ListedHand, Lobby, OpenHand, Place, TransferPage, Waits,
 };
-pub(crate) use query::{DeckOpening, ExportedHand, OpeningFilter, OpeningPage, RecordPage};
+pub(crate) use query::{DeckOpening, ExportedHand, OpeningFilter, OpeningPage, RecordPage, ReportPage, ReportQuery};
 pub use state::{CacheSize, Decks, ScriptedDecks, TablePlace};
 pub use turn::{Turn, TurnClock};
 pub use view::{HandAnswer, OpenedHand, TableAnswer, TableChanged, WalletAnswer};
@@ -46,6 +46,7 @@ pub use watch::{HandUpdate, HandWatch, TableUpdate, TableWatch};
 
 use crate::evidence::Signer;
 use crate::fairness::SealingKeys;
+use crate::reports::Reports;
 use crate::store::Store;
 use crate::tlog::Log;
 use crate::world::World;
@@ -55,6 +56,7 @@ pub struct Dealer {
     state: Arc<state::State>,
     hub: Arc<watch::Hub>,
     log: Arc<Log>,
+    reports: Reports,
     wallet_locks: command::WalletLocks,
     player_streams: jobs::PlayerStreams,
 }
@@ -73,8 +75,10 @@ impl Dealer {
         decks: Decks,
         limits: Limits,
     ) -> Dealer {
+        let log = Arc::new(Log::new(Arc::clone(&store), Vec::new()));
         Dealer {
-            log: Arc::new(Log::new(Arc::clone(&store), Vec::new())),
+            reports: Reports::new(Arc::clone(&log)),
+            log,
             state: Arc::new(state::State::new(store, world, keys.into(), decks, &limits)),
             hub: Arc::default(),
             wallet_locks: command::WalletLocks::new(),
@@ -86,7 +90,8 @@ impl Dealer {
     #[doc(hidden)]
     #[must_use]
     pub fn with_log_keys(self, keys: Vec<Signer>) -> Dealer {
-        Dealer { log: Arc::new(Log::new(Arc::clone(&self.state.store), keys)), ..self }
+        let log = Arc::new(Log::new(Arc::clone(&self.state.store), keys));
+        Dealer { reports: Reports::new(Arc::clone(&log)), log, ..self }
     }
 
     /// The signed log.

@@ -9,6 +9,7 @@ use crate::identity::Role;
 use crate::identity::Role::{Auditor, Cashier, Operator, Platform, Player};
 
 const EVERYBODY: &[Role] = &[Platform, Player, Cashier, Auditor, Operator];
+const STAFF: &[Role] = &[Platform, Auditor, Operator];
 const READERS: &[Role] = &[Platform, Player, Auditor, Operator];
 
 /// The methods of the package `razz.dealer.v1`.
@@ -29,7 +30,13 @@ const METHODS: &[(&str, Kind, &[Role])] = &[
     ("HistoryService/ListHands", List, READERS),
     ("LogService/GetCheckpoint", Read, EVERYBODY),
     ("LogService/GetEvidence", List, READERS),
-    ("LogService/WatchLog", Watch, &[Platform, Auditor, Operator]),
+    ("LogService/WatchLog", Watch, STAFF),
+    ("ReportService/GetBooks", List, &[Platform, Cashier, Auditor, Operator]),
+    ("ReportService/GetPairReport", List, STAFF),
+    ("ReportService/GetRakeReport", List, STAFF),
+    ("ReportService/ListSessions", List, READERS),
+    ("ReportService/ListSuspiciousPairs", List, STAFF),
+    ("ReportService/RebuildReports", Unary, &[Operator]),
     ("ServerService/GetServerInfo", Read, EVERYBODY),
     ("ServerService/ListDeckKeys", Unary, &[Operator]),
     ("TableService/AddChips", Unary, &[Platform]),

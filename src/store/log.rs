@@ -4,6 +4,8 @@ use std::ops::Range;
 
 use async_trait::async_trait;
 
+use super::reports::ReportStore;
+use super::webhooks::WebhookStore;
 use super::{Epoch, LogAudit, StoreError};
 use crate::evidence::{Head, Subject, Subtree, TreeHash};
 use crate::record::{Hash, Micros, Sealed};
@@ -84,6 +86,16 @@ pub trait LogStore: Send + Sync {
 
     /// What an audit reads. Without it, the audit does not check the log.
     fn audit(&self) -> Option<&dyn LogAudit> {
+        None
+    }
+
+    /// The reports that are derived from the log.
+    fn reports(&self) -> Option<&dyn ReportStore> {
+        None
+    }
+
+    /// How far each webhook has read the log.
+    fn webhooks(&self) -> Option<&dyn WebhookStore> {
         None
     }
 }

@@ -16,6 +16,8 @@ const POSTGRES: &[(i64, &str, &str)] = &[
     (7, "currencies", include_str!("../../migrations/postgres/0007_currencies.sql")),
     (8, "lobby_by_currency", include_str!("../../migrations/postgres/0008_lobby_by_currency.sql")),
     (9, "wallet_lists", include_str!("../../migrations/postgres/0009_wallet_lists.sql")),
+    (10, "webhooks", include_str!("../../migrations/postgres/0010_webhooks.sql")),
+    (11, "reports", include_str!("../../migrations/postgres/0011_reports.sql")),
 ];
 
 const SQLITE: &[(i64, &str, &str)] = &[
@@ -23,6 +25,8 @@ const SQLITE: &[(i64, &str, &str)] = &[
     (2, "rules_revision", include_str!("../../migrations/sqlite/0002_rules_revision.sql")),
     (6, "log", include_str!("../../migrations/sqlite/0006_log.sql")),
     (9, "currencies", include_str!("../../migrations/sqlite/0009_currencies.sql")),
+    (10, "webhooks", include_str!("../../migrations/sqlite/0010_webhooks.sql")),
+    (11, "reports", include_str!("../../migrations/sqlite/0011_reports.sql")),
 ];
 
 /// Lines that begin like this are not run. They need CREATEROLE even if the role exists, so `migrate` creates the

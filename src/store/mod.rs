@@ -13,7 +13,11 @@ mod lists;
 mod log;
 mod log_audit;
 mod migrations;
+#[doc(hidden)]
+pub mod reports;
 mod wallet_lists;
+#[doc(hidden)]
+pub mod webhooks;
 mod writable;
 
 pub mod postgres;

@@ -14,6 +14,7 @@ mod histories;
 mod identity;
 mod log;
 mod network;
+mod reports;
 mod store;
 mod telemetry;
 mod watch;

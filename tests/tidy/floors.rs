@@ -12,12 +12,12 @@ pub const FLOORS: &[(&str, &[&str])] = &[
     ("src/engine", &["values", "rules", "pots", "hand", "table view"]),
     ("src/grpc", &["methods", "net", "convert", "status", "access", "layers", "services", "server", "echo"]),
     ("src/cli", &[
-        "exit files named output signals bytes", "args", "admin audit lab play serve", "Cli Command", "help",
+        "exit files named output signals bytes", "args", "admin audit lab office play serve", "Cli Command", "help",
         "parse shell",
     ]),
     ("src/store/postgres", &[
         "clock error settings values warnings", "link", "migrate notify read write", "PostgresStore",
-        "deck_keys log store wallet_lists",
+        "deck_keys log reports store wallet_lists webhooks",
     ]),
 ];
 

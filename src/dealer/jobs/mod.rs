@@ -39,6 +39,7 @@ impl Dealer {
         jobs.spawn(endless("maintenance", upkeep::maintain_store(Arc::clone(&self))));
         let log = Arc::clone(&self.log);
         jobs.spawn(endless("log", async move { log.run().await }));
+        jobs.spawn(endless("reports", self.reports.clone().run()));
         jobs.spawn(upkeep::measure(Arc::clone(&self)));
         jobs.spawn(keys::report_missing(self));
         jobs.join_all().await;

@@ -8,6 +8,7 @@ mod hands;
 mod histories;
 mod openings;
 mod proofs;
+mod reports;
 mod tables;
 mod wallets;
 
@@ -19,5 +20,6 @@ pub use hands::{OpenHand, Waits};
 pub use histories::{HandHistory, HandPage, ListedHand};
 pub(crate) use openings::{DeckOpening, OpeningFilter, OpeningPage};
 pub use proofs::CardProofs;
+pub(crate) use reports::{ReportPage, ReportQuery};
 pub use tables::{Lobby, Place};
 pub use wallets::TransferPage;

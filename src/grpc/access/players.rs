@@ -122,11 +122,14 @@ fields! {
     DealRequest {}
     DepositRequest { player: [player_id] }
     ExportHandsRequest { only_player: [filter.get_or_insert_default().player_id] as_player: [as_player] }
+    GetBooksRequest {}
     GetCardProofsRequest { as_player: [as_player] }
     GetCheckpointRequest {}
     GetHandHistoryRequest { as_player: [as_player] }
     GetHandRecordsRequest {}
     GetHandRequest { as_player: [as_player] }
+    GetPairReportRequest {}
+    GetRakeReportRequest {}
     GetServerInfoRequest {}
     GetTableRequest { as_player: [as_player] }
     GetWalletRequest { player: [player_id] }
@@ -134,10 +137,13 @@ fields! {
     ListDeckKeysRequest {}
     ListDeckOpeningsRequest {}
     ListHandsRequest { only_player: [filter.get_or_insert_default().player_id] }
+    ListSessionsRequest { only_player: [player_id] }
+    ListSuspiciousPairsRequest {}
     ListTablesRequest {}
     ListTransfersRequest { only_player: [player_id] }
     ListWalletsRequest { only_player: [player_id] }
     OpenDeckRequest {}
+    RebuildReportsRequest {}
     ReconcileRequest {}
     SetCardKeyRequest { player: [player_id] }
     SetConnectedRequest { player: [player_id] }

@@ -34,7 +34,7 @@ pub fn feed_page(entries: Vec<Entry>, cursor: Head, is_auditor: bool) -> pb::Wat
 
 fn kind(content: Content, is_auditor: bool) -> Option<Kind> {
     match content {
-        Content::Hand(played) => Some(Kind::Hand(summary(&played))),
+        Content::Hand(played, _) => Some(Kind::Hand(summary(&played))),
         Content::Table { table, seq, record } => table_change(table, seq, &record, is_auditor).map(Kind::TableChange),
         Content::Transfer { seq, record, stored_at } => Some(Kind::Transfer(transfer_of(*record, seq, stored_at))),
         Content::Unreadable { subject, fault } => Some(Kind::Unreadable(unreadable(subject, fault))),

@@ -15,6 +15,7 @@ mod ids;
 mod openings;
 mod pages;
 mod proofs;
+pub(super) mod reports;
 mod resume;
 mod server;
 mod settings;
@@ -29,15 +30,16 @@ pub(super) use checkpoint::{checkpoint, old_size};
 pub(super) use event::event;
 pub(super) use export::{Cut, ExportCursor, Skipped, export_cursor, export_format, export_token};
 pub use export::{ended_hand, hands_in_format, head_of_format};
-pub(super) use feed::{feed_page, feed_start};
+pub(crate) use feed::feed_page;
+pub(super) use feed::feed_start;
 pub(super) use fields::All;
 pub use fields::BadRequest;
 pub(super) use hand::{hand, turn};
 pub use history::hand_history;
 pub(super) use history::{hand_filter, hand_page, hand_summary, hand_token};
 pub(super) use ids::{
-    action, card_key, chips, connected, hand_id, hand_number, name, player_id, player_name, reason, request_id, seat,
-    seated_player, seq, table_id, trace_parent, viewer,
+    action, card_key, chips, connected, currency, hand_id, hand_number, name, player_id, player_name, reason,
+    request_id, seat, seated_player, seq, table_id, trace_parent, viewer,
 };
 pub(super) use openings::{deck_openings, hand_records, opening_filter, opening_page, record_page};
 pub(super) use pages::{lobby_filter, lobby_page, lobby_token, page_size, transfer_token};

@@ -11,6 +11,7 @@ mod history;
 mod log;
 mod pieces;
 mod reconcile;
+mod report;
 mod server;
 mod table;
 mod wallet;
@@ -31,6 +32,7 @@ use crate::pb::dealer_service_server::DealerServiceServer;
 use crate::pb::fairness_service_server::FairnessServiceServer;
 use crate::pb::history_service_server::HistoryServiceServer;
 use crate::pb::log_service_server::LogServiceServer;
+use crate::pb::report_service_server::ReportServiceServer;
 use crate::pb::server_service_server::ServerServiceServer;
 use crate::pb::table_service_server::TableServiceServer;
 use crate::pb::wallet_service_server::WalletServiceServer;
@@ -55,6 +57,7 @@ pub(super) fn routes(dealer: &Arc<Dealer>, health: HealthServer<impl Health>) ->
         .add_service(FairnessServiceServer::new(fairness::Fairness(shared())).max_decoding_message_size(LIMIT))
         .add_service(HistoryServiceServer::new(history::Histories(shared())).max_decoding_message_size(LIMIT))
         .add_service(LogServiceServer::new(log::Logging(shared())).max_decoding_message_size(LIMIT))
+        .add_service(ReportServiceServer::new(report::Reporting(shared())).max_decoding_message_size(LIMIT))
         .add_service(WalletServiceServer::new(wallet::Wallets(shared())).max_decoding_message_size(LIMIT))
         .add_service(ServerServiceServer::new(server::Serving(shared())).max_decoding_message_size(LIMIT))
         .add_service(watch::Watching(shared())))

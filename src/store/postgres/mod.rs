@@ -5,7 +5,7 @@
 //!
 //! Each floor uses only those before it: `clock`, `error`, `settings`, `values` and `warnings`; then `link`; then
 //! `migrate`, `notify`, `read` and `write`; then [`PostgresStore`], with its traits in `store`, `deck_keys`,
-//! `log` and `wallet_lists`.
+//! `log`, `reports`, `wallet_lists` and `webhooks`.
 
 mod clock;
 mod deck_keys;
@@ -15,11 +15,13 @@ mod log;
 mod migrate;
 mod notify;
 mod read;
+mod reports;
 mod settings;
 mod store;
 mod values;
 mod wallet_lists;
 mod warnings;
+mod webhooks;
 mod write;
 
 use std::collections::BTreeSet;

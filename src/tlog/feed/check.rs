@@ -3,15 +3,16 @@
 //!
 //! The hash is checked before the format. Otherwise a changed record could claim a newer format, and stop the feed.
 
+use crate::engine::Event;
 use crate::evidence::Subject;
 use crate::ledger::{HandId, Seq, TableId};
-use crate::record::{Hash, Micros, RecordError, Sealed, Stream, TableRecord, Tip, WalletRecord};
-use crate::replay::PlayedHand;
+use crate::record::{HandRecord, Hash, Micros, RecordError, Sealed, Stream, TableRecord, Tip, WalletRecord};
+use crate::replay::{PlayedHand, Wrong};
 
 /// What the records of a leaf say.
 pub(crate) enum Content {
-    /// A hand that is over.
-    Hand(Box<PlayedHand>),
+    /// A hand that is over, with its events.
+    Hand(Box<PlayedHand>, Vec<Event>),
     Table {
         table: TableId,
         seq: Seq,
@@ -62,6 +63,12 @@ impl From<RecordError> for Failure {
     }
 }
 
+impl From<Wrong> for Failure {
+    fn from(wrong: Wrong) -> Failure {
+        wrong.newer.map_or(Fault::Invalid.into(), Failure::TooNew)
+    }
+}
+
 /// The hand whose last record has the hash `last`. Records that were added after that one are ignored.
 pub(super) fn hand(table: TableId, number: u64, id: HandId, last: Hash, stored: &[Sealed]) -> Result<Content, Failure> {
     if stored.is_empty() {
@@ -73,12 +80,15 @@ pub(super) fn hand(table: TableId, number: u64, id: HandId, last: Hash, stored: 
         tip = record.tip();
         records.push(record);
     }
-    let played = PlayedHand::replay(id, &records);
-    let played = played.map_err(|wrong| wrong.newer.map_or(Fault::Invalid.into(), Failure::TooNew))?;
+    let (first, rest) = records.split_first().ok_or(Fault::Invalid)?;
+    let (mut played, HandRecord { mut events, .. }) = PlayedHand::begin(id, first)?;
+    for record in rest {
+        events.extend(played.take(record)?.events);
+    }
     if (played.start.table, played.hand.number()) != (table, number) || played.hand.is_open() {
         return Err(Fault::Invalid.into());
     }
-    Ok(Content::Hand(Box::new(played)))
+    Ok(Content::Hand(Box::new(played), events))
 }
 
 /// A record of a table or a wallet whose hash was checked.

@@ -8,6 +8,7 @@ use support::requests::{OTHER, evidence};
 
 use super::guarded::{Guarded, TABLE, key, token};
 use crate::log::evidence::{opening, when_logged};
+use crate::reports::compare::counted;
 
 /// Ann and bob play a hand to its end, because only then it is exported. Returns its id.
 async fn played(scene: &Guarded) -> String {
@@ -83,6 +84,20 @@ async fn a_player_sees_own_wallets_only() {
         let list = pb::ListWalletsRequest { all_currencies, ..pb::ListWalletsRequest::default() };
         let wallets = client.wallets.list_wallets(list).await.expect("a list").into_inner().wallets;
         let owners: Vec<String> = wallets.into_iter().map(|wallet| wallet.player_id).collect();
+        assert_eq!(owners, vec![player; count]);
+    }
+    scene.stop().await;
+}
+
+#[tokio::test]
+async fn a_player_sees_own_sessions_only() {
+    let scene = Guarded::start().await;
+    scene.deal().await;
+    counted(&mut scene.client(&[Role::Operator], "office").await).await;
+    for (player, count) in [("ann", 1), ("cat", 0)] {
+        let mut client = scene.client(&[Role::Player], player).await;
+        let list = client.reports.list_sessions(pb::ListSessionsRequest::default()).await.expect("a list");
+        let owners: Vec<String> = list.into_inner().sessions.into_iter().map(|session| session.player_id).collect();
         assert_eq!(owners, vec![player; count]);
     }
     scene.stop().await;

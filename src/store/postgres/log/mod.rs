@@ -12,6 +12,8 @@ use super::link::pool::Rows;
 use super::values::uuid;
 use crate::evidence::{Subject, Subtree};
 use crate::store::log::{LinkedRow, bigint, leaves_of, records_of, state_of, subtrees_of};
+use crate::store::reports::ReportStore;
+use crate::store::webhooks::WebhookStore;
 use crate::store::{Advance, LinkedRecord, LogAudit, LogStore, StoreError, StoredLeaf, StoredLog};
 
 #[async_trait]
@@ -67,6 +69,14 @@ impl LogStore for PostgresStore {
     }
 
     fn audit(&self) -> Option<&dyn LogAudit> {
+        Some(self)
+    }
+
+    fn reports(&self) -> Option<&dyn ReportStore> {
+        Some(self)
+    }
+
+    fn webhooks(&self) -> Option<&dyn WebhookStore> {
         Some(self)
     }
 }

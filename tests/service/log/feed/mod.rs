@@ -102,7 +102,7 @@ fn superuser(database: &Database) -> String {
 }
 
 /// Runs SQL as the owner, without the guards. A SQLite file must be closed.
-async fn tamper(ground: &Ground, sql: &str) {
+pub async fn tamper(ground: &Ground, sql: &str) {
     match ground {
         Ground::File(_) => database::tamper(Path::new(&ground.url()), sql).await,
         Ground::Server(fleet) => {
@@ -121,7 +121,7 @@ fn blob(ground: &Ground, bytes: &[u8]) -> String {
 }
 
 /// SQL that appends these leaves to the log.
-fn append(ground: &Ground, leaves: &[Vec<u8>]) -> String {
+pub fn append(ground: &Ground, leaves: &[Vec<u8>]) -> String {
     leaves.iter().fold(String::new(), |mut sql, leaf| {
         let next = "SELECT coalesce(max(n) + 1, 0) FROM tlog_leaves";
         write!(sql, "INSERT INTO tlog_leaves VALUES (({next}), {});", blob(ground, leaf)).expect("a text takes all");
@@ -130,6 +130,6 @@ fn append(ground: &Ground, leaves: &[Vec<u8>]) -> String {
 }
 
 /// Leaves of a kind that no version knows.
-fn unknown_leaves(count: u64) -> Vec<Vec<u8>> {
+pub fn unknown_leaves(count: u64) -> Vec<Vec<u8>> {
     (1..=count).map(|number| [&b"?\x01x"[..], &number.to_be_bytes(), &[7; 32]].concat()).collect()
 }

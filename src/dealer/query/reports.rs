@@ -1,0 +1,109 @@
+//! The reports for a caller: up to date, with permits for their reads, and in pages.
+
+use tokio::task::spawn_blocking;
+
+use crate::dealer::Dealer;
+use crate::dealer::error::{DealerError, InvalidFields};
+use crate::engine::{Currency, PlayerId};
+use crate::reports::suspicion::{Detector, Verdict};
+use crate::reports::{Coverage, Grouping, PairReport, Period, RakeReport, Session, Snapshot};
+use crate::store::reports::{Books, damaged};
+use crate::world::panics::catch;
+
+/// What every report is asked with.
+pub(crate) struct ReportQuery {
+    pub currency: Currency,
+    pub period: Period,
+    /// `None` for the first page.
+    pub page: Option<ReportPage>,
+    pub size: usize,
+}
+
+/// A later page. It counts the same entries as the first one, so no row is skipped or repeated.
+#[derive(Clone, Copy)]
+pub(crate) struct ReportPage {
+    pub coverage: Coverage,
+    pub offset: usize,
+}
+
+impl ReportQuery {
+    /// The rows of the page that is asked for.
+    pub fn page_of<'a, T>(&self, rows: &'a mut [T]) -> &'a mut [T] {
+        let end = self.page_end().min(rows.len());
+        &mut rows[self.page.map_or(0, |page| page.offset.min(end))..end]
+    }
+
+    /// The page after this one, if there is one with so many rows in all.
+    pub fn next_page(&self, rows: usize, coverage: Coverage) -> Option<ReportPage> {
+        (self.page_end() < rows).then_some(ReportPage { coverage, offset: self.page_end() })
+    }
+
+    fn page_end(&self) -> usize {
+        self.page.map_or(0, |page| page.offset).saturating_add(self.size)
+    }
+}
+
+type Covered<T> = Result<(T, Coverage), DealerError>;
+
+impl Dealer {
+    pub(crate) async fn rake_report(&self, query: &ReportQuery, by: &Grouping) -> Covered<RakeReport> {
+        let snapshot = self.report_snapshot(query).await?;
+        let _permit = self.state.permits.read().await?;
+        Ok((snapshot.rake(&query.currency, &query.period, by).await?, snapshot.finish().await?))
+    }
+
+    /// Only the sessions of the page have their hands added up.
+    pub(crate) async fn sessions(&self, query: &ReportQuery, player: &PlayerId) -> Covered<Vec<Session>> {
+        let snapshot = self.report_snapshot(query).await?;
+        let _permit = self.state.permits.read().await?;
+        let mut sessions = snapshot.sessions(&query.currency, player, &query.period).await?;
+        snapshot.add_hands(player, query.page_of(&mut sessions)).await?;
+        Ok((sessions, snapshot.finish().await?))
+    }
+
+    pub(crate) async fn pair_report(&self, query: &ReportQuery, players: [&PlayerId; 2]) -> Covered<PairReport> {
+        let snapshot = self.report_snapshot(query).await?;
+        let _permit = self.state.permits.read().await?;
+        Ok((snapshot.pair(&query.currency, players, &query.period).await?, snapshot.finish().await?))
+    }
+
+    pub(crate) async fn suspicious_pairs(&self, query: &ReportQuery) -> Covered<Verdict> {
+        let _alone = self.state.permits.search().await?;
+        let snapshot = self.report_snapshot(query).await?;
+        let (mut scan, mut detector) = (snapshot.scan(&query.currency, &query.period), Detector::default());
+        loop {
+            // A permit for each read lets others in between, and ends the search when its caller is gone.
+            let _permit = self.state.permits.read().await?;
+            let Some(hands) = scan.next().await? else { break };
+            for (row, facts) in &hands {
+                detector.add(row.hand, facts);
+            }
+        }
+        let verdict = spawn_blocking(|| catch(|| detector.finish())).await.ok().flatten();
+        Ok((verdict.ok_or_else(damaged)?, snapshot.finish().await?))
+    }
+
+    pub(crate) async fn books(&self, currency: &Currency) -> Result<Books, DealerError> {
+        let _permit = self.state.permits.read().await?;
+        Ok(self.reports.store()?.books(currency).await?)
+    }
+
+    pub(crate) async fn rebuild_reports(&self) -> Result<(), DealerError> {
+        let _permit = self.state.permits.read().await?;
+        Ok(self.reports.rebuild().await?)
+    }
+
+    async fn report_snapshot(&self, query: &ReportQuery) -> Result<Snapshot<'_>, DealerError> {
+        let wanted = match query.page {
+            Some(page) => Some(page.coverage.entries),
+            None => self.reports.catch_up().await,
+        };
+        let _permit = self.state.permits.read().await?;
+        let snapshot = self.reports.snapshot(wanted).await?;
+        let Some(page) = query.page else { return Ok(snapshot) };
+        snapshot.rewind(page.coverage).ok_or_else(|| {
+            let expected = "nothing: the reports are being built again, so begin with the first page";
+            DealerError::Invalid(InvalidFields { fields: vec![("page_token".to_owned(), expected.to_owned())] })
+        })
+    }
+}

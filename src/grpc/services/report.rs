@@ -1,0 +1,80 @@
+//! `ReportService`: figures for the back office.
+
+use std::sync::Arc;
+
+use tonic::{Request, Response, Status};
+
+use crate::dealer::{Dealer, to_the_end};
+use crate::grpc::access;
+use crate::grpc::convert::{self, All, reports};
+use crate::pb;
+use crate::pb::report_service_server::ReportService;
+
+pub(super) struct Reporting(pub Arc<Dealer>);
+
+#[tonic::async_trait]
+impl ReportService for Reporting {
+    async fn get_rake_report(
+        &self,
+        request: Request<pb::GetRakeReportRequest>,
+    ) -> Result<Response<pb::GetRakeReportResponse>, Status> {
+        let (_, request) = access::open(request)?;
+        let times = [request.start_time, request.end_time];
+        let query = reports::query(&request.currency, times, request.page_size, &request.page_token);
+        let (query, by) = (query, reports::grouping(&request)).all()?;
+        let (report, coverage) = self.0.rake_report(&query, &by).await?;
+        Ok(Response::new(reports::rake(&query, &by, report, coverage)))
+    }
+
+    async fn list_sessions(
+        &self,
+        request: Request<pb::ListSessionsRequest>,
+    ) -> Result<Response<pb::ListSessionsResponse>, Status> {
+        let (_, request) = access::open(request)?;
+        let times = [request.start_time, request.end_time];
+        let query = reports::query(&request.currency, times, request.page_size, &request.page_token);
+        let (player, query) = (convert::player_id("player_id", &request.player_id), query).all()?;
+        let (sessions, coverage) = self.0.sessions(&query, &player).await?;
+        Ok(Response::new(reports::sessions(&query, &player, sessions, coverage)))
+    }
+
+    async fn get_pair_report(
+        &self,
+        request: Request<pb::GetPairReportRequest>,
+    ) -> Result<Response<pb::GetPairReportResponse>, Status> {
+        let (_, request) = access::open(request)?;
+        let times = [request.start_time, request.end_time];
+        let query = reports::query(&request.currency, times, request.page_size, &request.page_token);
+        let (players, query) = (reports::players(&request), query).all()?;
+        let (report, coverage) = self.0.pair_report(&query, players.each_ref()).await?;
+        Ok(Response::new(reports::pair(&query, players.each_ref(), report, coverage)))
+    }
+
+    async fn list_suspicious_pairs(
+        &self,
+        request: Request<pb::ListSuspiciousPairsRequest>,
+    ) -> Result<Response<pb::ListSuspiciousPairsResponse>, Status> {
+        let (_, request) = access::open(request)?;
+        let times = [request.start_time, request.end_time];
+        let query = reports::query(&request.currency, times, request.page_size, &request.page_token)?;
+        let (verdict, coverage) = self.0.suspicious_pairs(&query).await?;
+        Ok(Response::new(reports::suspicious(&query, verdict, coverage)))
+    }
+
+    async fn get_books(&self, request: Request<pb::GetBooksRequest>) -> Result<Response<pb::GetBooksResponse>, Status> {
+        let (_, request) = access::open(request)?;
+        let currency = convert::currency("currency", &request.currency)?;
+        Ok(Response::new(reports::books(&self.0.books(&currency).await?)))
+    }
+
+    async fn rebuild_reports(
+        &self,
+        request: Request<pb::RebuildReportsRequest>,
+    ) -> Result<Response<pb::RebuildReportsResponse>, Status> {
+        let (requester, _) = access::open(request)?;
+        let dealer = Arc::clone(&self.0);
+        to_the_end(async move { dealer.rebuild_reports().await }).await?;
+        tracing::info!(caller = requester.caller.name, "the reports were discarded, and are built again");
+        Ok(Response::new(pb::RebuildReportsResponse {}))
+    }
+}

@@ -1,0 +1,52 @@
+//! What each entry of the log adds to the reports.
+
+use prost::Message;
+
+use super::facts::Facts;
+use super::period::{DAY, QUARTER, floor};
+use crate::engine::{Currency, Outcome, TableEvent};
+use crate::ledger::{HandId, TableId};
+use crate::store::reports::{Batch, HandRow, Scope, SeatChange, SeatRow, Stamp, Sum, SumKey};
+use crate::tlog::feed::{Content, Entry};
+
+pub(super) fn entry(batch: &mut Batch, entry: &Entry) {
+    let index = entry.index();
+    match &entry.content {
+        Content::Hand(played, events) if !matches!(played.hand.outcome(), Some(Outcome::Voided(_))) => {
+            let (start, facts) = (played.start, Facts::of(&played.hand, events));
+            let stamp = Stamp { index, at: played.log.at, table: start.table, table_seq: start.table_tip.seq };
+            hand(batch, &played.hand.opening().currency, stamp, played.log.id, played.hand.number(), &facts);
+        }
+        Content::Table { table, seq, record } => {
+            let (change, player, chips) = match &record.event {
+                TableEvent::SeatTaken { player, chips, .. } => (SeatChange::Taken, player, chips),
+                TableEvent::ChipsAdded { player, chips, .. } => (SeatChange::ChipsAdded, player, chips),
+                TableEvent::SeatLeft { player, chips, .. } => (SeatChange::Left, player, chips),
+                _ => return,
+            };
+            let stamp = Stamp { index, at: record.origin.at, table: *table, table_seq: *seq };
+            let row = SeatRow { stamp, change, chips: chips.units() };
+            batch.seats.push((record.state.settings.currency.clone(), player.clone(), row));
+        }
+        Content::Unreadable { .. } => batch.unreadable += 1,
+        Content::Hand(..) | Content::Transfer { .. } | Content::Unknown => {}
+    }
+}
+
+/// Adds a settled hand.
+pub fn hand(batch: &mut Batch, currency: &Currency, stamp: Stamp, hand: HandId, number: u64, facts: &Facts) {
+    for (scope, name, sum) in sums(stamp.table, facts) {
+        for (is_day, unit, name) in [(false, QUARTER, name.clone()), (true, DAY, name)] {
+            let key = SumKey { currency: currency.clone(), scope, is_day, start: floor(stamp.at, unit), name };
+            *batch.sums.entry(key).or_default() += sum;
+        }
+    }
+    batch.hands.push((currency.clone(), HandRow { stamp, hand, number, facts: facts.encode_to_vec() }));
+}
+
+/// What a hand adds to the room, to its table, and to each of its players.
+pub(super) fn sums(table: TableId, facts: &Facts) -> impl Iterator<Item = (Scope, String, Sum)> {
+    let whole = Sum { rake: facts.rake().map(|(_, rake)| i128::from(rake)).sum(), hands: 1 };
+    let players = facts.rake().map(|(id, rake)| (Scope::Player, id.to_owned(), Sum { rake: rake.into(), hands: 1 }));
+    [(Scope::Room, String::new(), whole), (Scope::Table, table.to_string(), whole)].into_iter().chain(players)
+}

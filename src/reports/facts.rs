@@ -1,0 +1,103 @@
+//! What the reports keep of a settled hand. All of it is public: no deck is opened.
+
+use prost::Message;
+
+use super::suspicion;
+use crate::engine::{Chips, Event, Hand, PerSeat, pots};
+use crate::ledger;
+
+/// The facts of one hand. They are stored in this encoding, so a change needs a new `reports::VERSION`.
+#[derive(Clone, PartialEq, Eq, Message)]
+pub struct Facts {
+    /// The ids of those who were dealt in, in seat order, with a space between them. No id has a space.
+    #[prost(string, tag = "1")]
+    players: String,
+    /// Each player's part of the rake.
+    #[prost(int64, repeated, tag = "2")]
+    rake: Vec<i64>,
+    /// Three numbers for each [`Flow`].
+    #[prost(uint64, repeated, tag = "3")]
+    flows: Vec<u64>,
+    /// The small bet, in chips.
+    #[prost(int64, tag = "4")]
+    pub small_bet: i64,
+    /// How the players acted, as [`suspicion::observe`] encodes it.
+    #[prost(bytes = "vec", tag = "5")]
+    pub conduct: Vec<u8>,
+    /// How each player's stack changed.
+    #[prost(sint64, repeated, tag = "6")]
+    gains: Vec<i64>,
+}
+
+/// Chips that went from one player to another. Players are indexes into [`Facts::players`].
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub struct Flow {
+    /// Who lost them.
+    pub from: usize,
+    /// Who won them.
+    pub to: usize,
+    /// How many.
+    pub chips: i64,
+}
+
+impl Facts {
+    /// The facts of a settled hand with these events.
+    pub fn of(hand: &Hand, events: &[Event]) -> Facts {
+        let results = ledger::results(hand);
+        let (moved, seats) = (moved(hand), || (0..).zip(results.iter().map(|result| result.seat)));
+        let mut flows = Vec::new();
+        for (from, loser) in seats() {
+            for (to, winner) in seats().filter(|&(_, winner)| !moved[loser][winner].is_zero()) {
+                flows.extend([from, to, moved[loser][winner].units().unsigned_abs()]);
+            }
+        }
+        Facts {
+            players: results.iter().map(|result| result.player.as_str()).collect::<Vec<_>>().join(" "),
+            rake: results.iter().map(|result| result.rake.units()).collect(),
+            gains: results.iter().map(ledger::PlayerResult::gain).collect(),
+            flows,
+            small_bet: hand.stakes().small_bet().units(),
+            conduct: suspicion::observe(hand, events),
+        }
+    }
+
+    /// The ids of those who were dealt in, in seat order.
+    pub fn players(&self) -> impl Iterator<Item = &str> {
+        self.players.split(' ')
+    }
+
+    /// Each player with their part of the rake.
+    pub fn rake(&self) -> impl Iterator<Item = (&str, i64)> {
+        self.players().zip(self.rake.iter().copied())
+    }
+
+    /// A player's gain and part of the rake. `None` if they were not dealt in.
+    pub fn result(&self, player: &str) -> Option<(i64, i64)> {
+        let index = self.players().position(|id| id == player)?;
+        Some((*self.gains.get(index)?, *self.rake.get(index)?))
+    }
+
+    /// Who lost how much to whom.
+    pub fn flows(&self) -> impl Iterator<Item = Flow> {
+        self.flows.as_chunks().0.iter().filter_map(|&[from, to, chips]| {
+            Some(Flow { from: from.try_into().ok()?, to: to.try_into().ok()?, chips: chips.try_into().ok()? })
+        })
+    }
+}
+
+/// The chips that went from each seat to each other one. In each pot, a loser's chips go to the winners and the house
+/// in proportion to their shares, rounded down. Nothing goes between those who split a pot.
+fn moved(hand: &Hand) -> PerSeat<PerSeat<Chips>> {
+    let put_in = PerSeat::from_fn(|seat| hand.player(seat).map_or(Chips::ZERO, |player| player.put_in));
+    let pots = pots::parts(&put_in, hand.live());
+    let mut moved = PerSeat::<PerSeat<Chips>>::default();
+    for award in hand.awards() {
+        let Some(pot) = pots.get(usize::from(award.pot)) else { continue };
+        for (loser, part) in pot.iter().filter(|(seat, _)| award.shares.iter().all(|(winner, _)| winner != seat)) {
+            for &(winner, share) in &award.shares {
+                moved[loser][winner] += part.share(share, award.amount);
+            }
+        }
+    }
+    moved
+}

@@ -1,0 +1,24 @@
+//! The reports of the back office: rake, sessions, pairs of players, and suspicious pairs.
+//!
+//! They are derived data. [`Reports`] reads the feed, and stores what [`count`] makes of each entry. A [`Snapshot`]
+//! answers questions about a prefix of the log. Commands never wait for either.
+
+pub mod count;
+pub mod facts;
+mod pair;
+mod period;
+mod rake;
+mod sessions;
+mod snapshot;
+pub mod suspicion;
+mod update;
+
+pub use pair::{PairReport, SharedHand};
+pub use period::Period;
+pub use rake::{Grouping, RakeReport, RakeRow};
+pub use sessions::Session;
+pub use snapshot::{Coverage, Scan, Snapshot};
+pub(crate) use update::Reports;
+
+/// The version of what is stored. Raise it when [`count`] or [`facts`] gives other results: dealers then rebuild.
+const VERSION: i64 = 1;

@@ -1,0 +1,83 @@
+//! The hands that two players shared. They are found where the players' sessions overlap.
+
+use std::cmp::Reverse;
+
+use super::snapshot::STRETCHES_PER_READ;
+use super::{Period, Session, Snapshot};
+use crate::engine::{Currency, PlayerId};
+use crate::ledger::HandId;
+use crate::store::StoreError;
+use crate::store::reports::{Stamp, Stretch};
+
+/// A hand that both players were dealt into.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub struct SharedHand {
+    /// Its settlement.
+    pub stamp: Stamp,
+    /// Its id.
+    pub hand: HandId,
+    /// Its number at the table.
+    pub number: u64,
+    /// What the first player lost to the second, less what they won.
+    pub net_flow: i128,
+}
+
+/// What two players had to do with each other.
+#[derive(Clone, PartialEq, Eq, Debug, Default)]
+pub struct PairReport {
+    /// The newest first.
+    pub hands: Vec<SharedHand>,
+    /// The chips that went from the first player to the second.
+    pub lost: i128,
+    /// The chips that went the other way.
+    pub won: i128,
+}
+
+impl Snapshot<'_> {
+    /// What two players had to do with each other in a period.
+    ///
+    /// # Errors
+    /// If the store fails.
+    pub async fn pair(
+        &self,
+        currency: &Currency,
+        players: [&PlayerId; 2],
+        period: &Period,
+    ) -> Result<PairReport, StoreError> {
+        let always = Period::new(None, None);
+        let mut sessions = self.sessions(currency, players[0], &always).await?;
+        sessions.extend(self.sessions(currency, players[1], &always).await?);
+        let mut report = PairReport::default();
+        for stretches in overlaps(sessions).chunks(STRETCHES_PER_READ) {
+            for (row, facts) in self.hands_of(stretches, period).await? {
+                let indexes = players.map(|player| facts.players().position(|id| id == player.as_str()));
+                let [Some(one), Some(other)] = indexes else { continue };
+                let [lost, won] = [(one, other), (other, one)].map(|way| {
+                    facts.flows().find(|flow| (flow.from, flow.to) == way).map_or(0, |flow| i128::from(flow.chips))
+                });
+                report.lost += lost;
+                report.won += won;
+                let net_flow = lost - won;
+                report.hands.push(SharedHand { stamp: row.stamp, hand: row.hand, number: row.number, net_flow });
+            }
+        }
+        report.hands.sort_by_key(|hand| Reverse((hand.stamp.at, hand.stamp.index)));
+        Ok(report)
+    }
+}
+
+/// Where the sessions of two players overlap. Those of one player never do.
+fn overlaps(mut sessions: Vec<Session>) -> Vec<Stretch> {
+    sessions.sort_by_key(|session| (session.table, session.seqs.start));
+    let mut overlaps = Vec::new();
+    for at_table in sessions.chunk_by(|one, other| one.table == other.table) {
+        let mut reached = at_table[0].seqs.end;
+        for Session { table, seqs, .. } in &at_table[1..] {
+            if seqs.start < reached {
+                overlaps.push((*table, seqs.start..seqs.end.min(reached)));
+            }
+            reached = reached.max(seqs.end);
+        }
+    }
+    overlaps
+}

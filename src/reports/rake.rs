@@ -1,0 +1,129 @@
+//! The rake of a period: the stored sums inside it, and the single hands at its edges.
+
+use std::cmp::Reverse;
+use std::collections::BTreeMap;
+
+use jiff::Timestamp;
+use jiff::tz::TimeZone;
+
+use super::facts::Facts;
+use super::period::{QUARTER, floor};
+use super::snapshot::{HANDS_PER_READ, facts_of};
+use super::{Period, Snapshot, count};
+use crate::engine::{Currency, Micros};
+use crate::store::StoreError;
+use crate::store::reports::{HandRow, Scope, Sum, Sums};
+
+/// What the rows of a rake report are.
+#[derive(Clone, Debug)]
+pub enum Grouping {
+    /// There are none.
+    Total,
+    /// The days in this time zone.
+    Day(TimeZone),
+    /// Tables.
+    Table,
+    /// Players.
+    Player,
+}
+
+/// A row of a rake report.
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub struct RakeRow {
+    /// The date, or the id of the table or player.
+    pub name: String,
+    /// Its rake in the period.
+    pub sum: Sum,
+    /// The rake that the table holds now.
+    pub uncollected: i64,
+}
+
+/// The rake of a period.
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub struct RakeReport {
+    /// Days in order. Others by rake, the highest first.
+    pub rows: Vec<RakeRow>,
+    /// All hands together.
+    pub total: Sum,
+    /// The rake that all tables hold now.
+    pub uncollected: i128,
+}
+
+impl Snapshot<'_> {
+    /// The rake of a period.
+    ///
+    /// # Errors
+    /// If the store fails.
+    pub async fn rake(&self, currency: &Currency, period: &Period, by: &Grouping) -> Result<RakeReport, StoreError> {
+        let sums = self.sums(currency, period, by).await?;
+        let held = self.store.uncollected(currency).await?;
+        Ok(report(sums, by, &held.iter().map(|(table, rake)| (table.to_string(), *rake)).collect()))
+    }
+
+    async fn sums(&self, currency: &Currency, period: &Period, by: &Grouping) -> Result<Sums, StoreError> {
+        let bounds @ [start, .., end] = period.bounds();
+        let (scope, bounds) = match by {
+            // UTC days are of no use in another time zone.
+            Grouping::Day(_) => (Scope::Room, [start, end, end, end]),
+            Grouping::Total => (Scope::Room, bounds),
+            Grouping::Table => (Scope::Table, bounds),
+            Grouping::Player => (Scope::Player, bounds),
+        };
+        let mut sums = self.store.sums(currency, scope, bounds).await?;
+        // The stored sums can be ahead of this snapshot. Their later hands are subtracted.
+        for first in (self.coverage.entries..sums.size).step_by(HANDS_PER_READ as usize) {
+            let indexes = first..sums.size.min(first + u64::from(HANDS_PER_READ));
+            let later = self.store.hands_by_index(currency, indexes).await?;
+            for row in later.iter().filter(|row| (start..end).contains(&row.stamp.at)) {
+                add(&mut sums, scope, row, &facts_of(row)?, -1);
+            }
+        }
+        for edge in period.edges() {
+            let mut scan = self.scan(currency, &edge);
+            while let Some(hands) = scan.next().await? {
+                for (row, facts) in &hands {
+                    add(&mut sums, scope, row, facts, 1);
+                }
+            }
+        }
+        Ok(sums)
+    }
+}
+
+/// Adds a hand so many times.
+fn add(sums: &mut Sums, wanted: Scope, row: &HandRow, facts: &Facts, times: i64) {
+    for (scope, name, sum) in count::sums(row.stamp.table, facts) {
+        let sum = Sum { rake: sum.rake * i128::from(times), hands: times };
+        if scope == Scope::Room {
+            *sums.by_time.entry(floor(row.stamp.at, QUARTER)).or_default() += sum;
+        } else if scope == wanted {
+            *sums.by_name.entry(name).or_default() += sum;
+        }
+    }
+}
+
+fn report(sums: Sums, by: &Grouping, held: &BTreeMap<String, i64>) -> RakeReport {
+    let (mut groups, mut total) = (sums.by_name, Sum::default());
+    for (start, sum) in sums.by_time {
+        total += sum;
+        if let Grouping::Day(zone) = by {
+            *groups.entry(date(start, zone)).or_default() += sum;
+        }
+    }
+    groups.retain(|_, sum| sum.hands > 0);
+    let shown = if matches!(by, Grouping::Table) { held } else { &BTreeMap::new() };
+    for table in shown.keys() {
+        groups.entry(table.clone()).or_default();
+    }
+    let row = |(name, sum)| RakeRow { uncollected: shown.get(&name).copied().unwrap_or(0), name, sum };
+    let mut rows: Vec<RakeRow> = groups.into_iter().map(row).collect();
+    if !matches!(by, Grouping::Day(_)) {
+        rows.sort_by_key(|row| Reverse(row.sum));
+    }
+    RakeReport { rows, total, uncollected: held.values().map(|rake| i128::from(*rake)).sum() }
+}
+
+fn date(at: Micros, zone: &TimeZone) -> String {
+    // Every time of a `Period` is a valid timestamp.
+    zone.to_datetime(Timestamp::from_microsecond(at.0).unwrap_or_default()).date().to_string()
+}

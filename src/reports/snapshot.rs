@@ -1,0 +1,113 @@
+//! The reports up to one entry of the log.
+//!
+//! An answer takes several reads, and dealers add entries meanwhile. Each row knows the index of its entry, so later
+//! ones can be left out. This needs no transaction, and also holds from one page to the next.
+
+use prost::Message;
+
+use super::facts::Facts;
+use super::{Period, VERSION};
+use crate::engine::{Currency, Micros};
+use crate::store::StoreError;
+use crate::store::reports::{HandRow, ReportStore, Stretch, damaged};
+
+/// How many hands are read at once. Other tasks run between two reads.
+pub(super) const HANDS_PER_READ: u32 = 1_000;
+/// The same for stretches, which have about a hundred hands each.
+pub(super) const STRETCHES_PER_READ: usize = 16;
+
+/// How much of the log an answer counts.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub struct Coverage {
+    /// The first so many entries.
+    pub entries: u64,
+    /// How many more it should count.
+    pub pending: u64,
+    /// How many could not be read.
+    pub unreadable: u64,
+}
+
+/// The reports up to one entry of the log.
+pub struct Snapshot<'a> {
+    pub(super) store: &'a dyn ReportStore,
+    pub(super) coverage: Coverage,
+    generation: i64,
+}
+
+/// The hands of a period that are still to be read, in the order of time.
+pub struct Scan<'a> {
+    snapshot: &'a Snapshot<'a>,
+    currency: &'a Currency,
+    first: (Micros, u64),
+    end: Micros,
+}
+
+impl<'a> Snapshot<'a> {
+    /// What is stored now. It should count `wanted` entries.
+    ///
+    /// # Errors
+    /// If the store fails, or has reports of another version.
+    pub async fn of(store: &'a dyn ReportStore, wanted: u64) -> Result<Snapshot<'a>, StoreError> {
+        let cursor = store.report_cursor().await?;
+        let (entries, unreadable) = (cursor.head.size, cursor.unreadable);
+        let coverage = Coverage { entries, pending: wanted.saturating_sub(entries), unreadable };
+        match cursor.version {
+            VERSION => Ok(Snapshot { store, coverage, generation: cursor.generation }),
+            ..VERSION => Err(StoreError::Busy),
+            found => Err(StoreError::NewerFormat { found, known: VERSION }),
+        }
+    }
+
+    /// Goes back to the coverage of an earlier page. `None` if the reports do not reach that far.
+    pub fn rewind(self, coverage: Coverage) -> Option<Snapshot<'a>> {
+        (coverage.entries <= self.coverage.entries).then_some(Snapshot { coverage, ..self })
+    }
+
+    /// Ends the reads of an answer.
+    ///
+    /// # Errors
+    /// `Busy` if the reports were discarded meanwhile: the answer may lack rows.
+    pub async fn finish(self) -> Result<Coverage, StoreError> {
+        let now = self.store.report_cursor().await?;
+        let is_whole = now.generation == self.generation && now.head.size >= self.coverage.entries;
+        if is_whole { Ok(self.coverage) } else { Err(StoreError::Busy) }
+    }
+
+    /// All hands of a period.
+    pub fn scan(&'a self, currency: &'a Currency, period: &Period) -> Scan<'a> {
+        Scan { snapshot: self, currency, first: (period.0.start, 0), end: period.0.end }
+    }
+
+    pub(super) async fn hands_of(
+        &self,
+        stretches: &[Stretch],
+        period: &Period,
+    ) -> Result<Vec<(HandRow, Facts)>, StoreError> {
+        self.counted(self.store.hands_by_stretch(stretches, &period.0).await?)
+    }
+
+    fn counted(&self, rows: Vec<HandRow>) -> Result<Vec<(HandRow, Facts)>, StoreError> {
+        let counted = rows.into_iter().filter(|row| row.stamp.index < self.coverage.entries);
+        counted.map(|row| facts_of(&row).map(|facts| (row, facts))).collect()
+    }
+}
+
+impl Scan<'_> {
+    /// The next hands. `None` after the last one.
+    ///
+    /// # Errors
+    /// If the store fails.
+    pub async fn next(&mut self) -> Result<Option<Vec<(HandRow, Facts)>>, StoreError> {
+        if self.first.0 >= self.end {
+            return Ok(None);
+        }
+        let rows = self.snapshot.store.hands_by_time(self.currency, self.first, self.end, HANDS_PER_READ).await?;
+        let last = rows.get(HANDS_PER_READ as usize - 1);
+        self.first = last.map_or((self.end, 0), |last| (last.stamp.at, last.stamp.index + 1));
+        self.snapshot.counted(rows).map(Some)
+    }
+}
+
+pub(super) fn facts_of(row: &HandRow) -> Result<Facts, StoreError> {
+    Facts::decode(&row.facts[..]).map_err(|_| damaged())
+}

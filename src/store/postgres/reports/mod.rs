@@ -1,0 +1,130 @@
+//! The reports.
+
+use std::ops::Range;
+
+use async_trait::async_trait;
+use sqlx::query_as;
+use sqlx::types::Uuid;
+
+use super::PostgresStore;
+use super::link::pool::Rows;
+use crate::engine::{Currency, Micros, PlayerId};
+use crate::evidence::Head;
+use crate::ledger::TableId;
+use crate::store::StoreError;
+use crate::store::log::bigint;
+use crate::store::reports::{
+    Batch, Books, Cursor, HandRow, ReportStore, Scope, SeatRow, Stamp, Stretch, Sums, rows, saturate,
+};
+
+#[async_trait]
+impl ReportStore for PostgresStore {
+    async fn report_cursor(&self) -> Result<Cursor, StoreError> {
+        rows::cursor(self.pool.read(|| query_as(rows::CURSOR)).await?)
+    }
+
+    async fn add_batch(&self, from: &Cursor, to: Head, batch: &Batch) -> Result<bool, StoreError> {
+        Ok(!self.pool.write(add(from, to, batch)).await?.is_empty())
+    }
+
+    async fn clear_reports(&self, generation: i64, version: i64) -> Result<(), StoreError> {
+        let query = query_as::<_, ()>("SELECT razz_clear_reports($1, $2)").bind(version).bind(generation);
+        self.pool.write(query).await.map(drop)
+    }
+
+    async fn sums(&self, currency: &Currency, scope: Scope, bounds: [Micros; 4]) -> Result<Sums, StoreError> {
+        let query = query_as(rows::SUMS).bind(currency.to_string()).bind(scope as i64);
+        Ok(rows::sums(self.pool.read_slowly(bounds.iter().fold(query, |query, bound| query.bind(bound.0))).await?))
+    }
+
+    async fn hands_by_time(
+        &self,
+        currency: &Currency,
+        (at, index): (Micros, u64),
+        end: Micros,
+        limit: u32,
+    ) -> Result<Vec<HandRow>, StoreError> {
+        let query = || query_as(rows::HANDS_BY_TIME).bind(currency.to_string()).bind(at.0).bind(bigint(index));
+        rows::hands(self.pool.read(|| query().bind(end.0).bind(i64::from(limit))).await?)
+    }
+
+    async fn hands_by_index(&self, currency: &Currency, indexes: Range<u64>) -> Result<Vec<HandRow>, StoreError> {
+        let query = || query_as(rows::HANDS_BY_INDEX).bind(currency.to_string());
+        rows::hands(self.pool.read(|| query().bind(bigint(indexes.start)).bind(bigint(indexes.end))).await?)
+    }
+
+    async fn hands_by_stretch(
+        &self,
+        stretches: &[Stretch],
+        period: &Range<Micros>,
+    ) -> Result<Vec<HandRow>, StoreError> {
+        // `at + 0` keeps the planner from using the index by time.
+        let sql = "SELECT n, at, table_id, table_seq, hand, number, facts \
+                   FROM unnest($1, $2, $3) AS asked (id, low, high) \
+                   JOIN report_hands ON table_id = id AND table_seq >= low AND table_seq < high \
+                   WHERE at + 0 >= $4 AND at + 0 < $5";
+        let query = || {
+            query_as(sql)
+                .bind(column(stretches, |(table, _)| table.0.to_vec()))
+                .bind(column(stretches, |(_, seqs)| bigint(seqs.start.0)))
+                .bind(column(stretches, |(_, seqs)| bigint(seqs.end.0)))
+                .bind(period.start.0)
+                .bind(period.end.0)
+        };
+        rows::hands(self.pool.read(query).await?)
+    }
+
+    async fn seat_changes(&self, currency: &Currency, player: &PlayerId) -> Result<Vec<SeatRow>, StoreError> {
+        rows::seats(self.pool.read(|| query_as(rows::SEATS).bind(currency.to_string()).bind(player.to_string())).await?)
+    }
+
+    async fn uncollected(&self, currency: &Currency) -> Result<Vec<(TableId, i64)>, StoreError> {
+        let tables: Vec<(Uuid, i64)> =
+            self.pool.read(|| query_as(rows::UNCOLLECTED).bind(currency.to_string())).await?;
+        Ok(tables.into_iter().map(|(id, rake)| (TableId(id.into_bytes()), rake)).collect())
+    }
+
+    async fn books(&self, currency: &Currency) -> Result<Books, StoreError> {
+        let query = query_as(include_str!("books.sql")).bind(currency.to_string());
+        Ok(rows::books(&self.pool.read_slowly(query).await?))
+    }
+}
+
+fn add(from: &Cursor, to: Head, batch: &Batch) -> Rows<(i64,)> {
+    let Batch { hands, seats, sums, unreadable } = batch;
+    let query = query_as(include_str!("add.sql"))
+        .bind(from.generation)
+        .bind(bigint(from.head.size))
+        .bind(bigint(to.size))
+        .bind(to.root.0.to_vec())
+        .bind(bigint(*unreadable));
+    let query = bind_stamps(query, &column(hands, |(_, row)| row.stamp))
+        .bind(column(hands, |(currency, _)| currency.to_string()))
+        .bind(column(hands, |(_, row)| row.hand.0.to_vec()))
+        .bind(column(hands, |(_, row)| bigint(row.number)))
+        .bind(column(hands, |(_, row)| row.facts.clone()));
+    bind_stamps(query, &column(seats, |(.., row)| row.stamp))
+        .bind(column(seats, |(currency, ..)| currency.to_string()))
+        .bind(column(seats, |(_, player, _)| player.to_string()))
+        .bind(column(seats, |(.., row)| row.change as i64))
+        .bind(column(seats, |(.., row)| row.chips))
+        .bind(column(sums.keys(), |key| key.currency.to_string()))
+        .bind(column(sums.keys(), |key| key.scope as i64))
+        .bind(column(sums.keys(), |key| key.is_day))
+        .bind(column(sums.keys(), |key| key.start.0))
+        .bind(column(sums.keys(), |key| key.name.clone()))
+        .bind(column(sums.values(), |sum| saturate(sum.rake)))
+        .bind(column(sums.values(), |sum| sum.hands))
+}
+
+fn bind_stamps(query: Rows<(i64,)>, stamps: &[Stamp]) -> Rows<(i64,)> {
+    query
+        .bind(column(stamps, |stamp| bigint(stamp.index)))
+        .bind(column(stamps, |stamp| stamp.at.0))
+        .bind(column(stamps, |stamp| stamp.table.0.to_vec()))
+        .bind(column(stamps, |stamp| bigint(stamp.table_seq.0)))
+}
+
+fn column<R, T>(rows: impl IntoIterator<Item = R>, value: impl Fn(R) -> T) -> Vec<T> {
+    rows.into_iter().map(value).collect()
+}

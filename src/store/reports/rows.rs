@@ -1,0 +1,87 @@
+//! The statements that both stores share, and their rows.
+
+use super::{Books, Cursor, HandRow, SeatChange, SeatRow, Stamp, Sum, Sums};
+use crate::engine::Micros;
+use crate::evidence::{Head, TreeHash};
+use crate::ledger::{HandId, Seq, TableId};
+use crate::store::StoreError;
+
+pub const CURSOR: &str = "SELECT version, generation, size, root, unreadable FROM report_cursor";
+pub const SUMS: &str = include_str!("sums.sql");
+pub const UNCOLLECTED: &str = "SELECT id, rake FROM tables WHERE currency = $1 AND rake > 0";
+pub const HANDS_BY_TIME: &str = "SELECT n, at, table_id, table_seq, hand, number, facts FROM report_hands \
+                                 WHERE currency = $1 AND (at, n) >= ($2, $3) AND at < $4 ORDER BY at, n LIMIT $5";
+/// `|| ''` keeps the planner from using the index by currency.
+pub const HANDS_BY_INDEX: &str = "SELECT n, at, table_id, table_seq, hand, number, facts FROM report_hands \
+                                  WHERE currency || '' = $1 AND n >= $2 AND n < $3";
+pub const SEATS: &str = "SELECT n, at, table_id, table_seq, kind, chips FROM report_seats \
+                         WHERE currency = $1 AND player = $2 ORDER BY n";
+
+type CursorColumns = (i64, i64, i64, Vec<u8>, i64);
+type HandColumns = (i64, i64, Vec<u8>, i64, Vec<u8>, i64, Vec<u8>);
+type SeatColumns = (i64, i64, Vec<u8>, i64, i64, i64);
+
+pub fn cursor(mut rows: Vec<CursorColumns>) -> Result<Cursor, StoreError> {
+    let missing = || StoreError::Corrupt("the row of report_cursor is missing".to_owned());
+    let (version, generation, size, root, unreadable) = rows.pop().ok_or_else(missing)?;
+    // The empty log has no stored root. A damaged root matches no log, so the reports are built again.
+    let root = root.try_into().map_or(Head::default().root, TreeHash);
+    let head = Head { size: size.unsigned_abs(), root };
+    Ok(Cursor { version, generation, head, unreadable: unreadable.unsigned_abs() })
+}
+
+pub fn sums(rows: Vec<(Option<String>, i64, i64, i64, i64)>) -> Sums {
+    let mut sums = Sums::default();
+    for (name, start, high, low, hands) in rows {
+        let sum = Sum { rake: whole(high, low), hands };
+        match name {
+            None => sums.size = start.unsigned_abs(),
+            Some(name) if name.is_empty() => _ = sums.by_time.insert(Micros(start), sum),
+            Some(name) => _ = sums.by_name.insert(name, sum),
+        }
+    }
+    sums
+}
+
+pub fn hands(rows: Vec<HandColumns>) -> Result<Vec<HandRow>, StoreError> {
+    let hand = |(index, at, table, seq, hand, number, facts): HandColumns| {
+        let stamp = stamp(index, at, table, seq)?;
+        Ok(HandRow { stamp, hand: HandId(id(hand)?), number: number.unsigned_abs(), facts })
+    };
+    rows.into_iter().map(hand).collect()
+}
+
+pub fn seats(rows: Vec<SeatColumns>) -> Result<Vec<SeatRow>, StoreError> {
+    let seat = |(index, at, table, seq, kind, chips): SeatColumns| {
+        let changes = [SeatChange::Taken, SeatChange::ChipsAdded, SeatChange::Left];
+        let change = changes.into_iter().find(|change| *change as i64 == kind).ok_or_else(super::damaged)?;
+        Ok(SeatRow { stamp: stamp(index, at, table, seq)?, change, chips })
+    };
+    rows.into_iter().map(seat).collect()
+}
+
+pub fn books(rows: &[(String, i64, i64)]) -> Books {
+    let sum = |name: &str| rows.iter().find(|row| row.0 == name).map_or(0, |row| whole(row.1, row.2));
+    Books {
+        deposits: sum("deposits"),
+        withdrawals: sum("withdrawals"),
+        in_wallets: sum("wallets"),
+        in_house_wallet: sum("house"),
+        at_seats: sum("seats"),
+        uncollected_rake: sum("rake"),
+    }
+}
+
+/// A sum can pass 2^63. So statements divide each amount by 10^9, and add up quotients and remainders apart.
+fn whole(quotients: i64, remainders: i64) -> i128 {
+    i128::from(quotients) * 1_000_000_000 + i128::from(remainders)
+}
+
+fn stamp(index: i64, at: i64, table: Vec<u8>, seq: i64) -> Result<Stamp, StoreError> {
+    let (index, table_seq) = (index.unsigned_abs(), Seq(seq.unsigned_abs()));
+    Ok(Stamp { index, at: Micros(at), table: TableId(id(table)?), table_seq })
+}
+
+fn id(bytes: Vec<u8>) -> Result<[u8; 16], StoreError> {
+    bytes.try_into().map_err(|_| super::damaged())
+}

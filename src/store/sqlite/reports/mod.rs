@@ -1,0 +1,159 @@
+//! The reports. They are read on a connection of their own, so no command waits for one.
+
+use std::ops::Range;
+
+use async_trait::async_trait;
+use serde_json::{Value, json};
+use sqlx::{Connection as _, SqliteConnection, query, query_as, raw_sql};
+
+use super::SqliteStore;
+use super::error::meaning;
+use crate::engine::{Currency, Micros, PlayerId};
+use crate::evidence::Head;
+use crate::ledger::TableId;
+use crate::store::StoreError;
+use crate::store::log::bigint;
+use crate::store::reports::{
+    Batch, Books, Cursor, HandRow, ReportStore, Scope, SeatRow, Stamp, Stretch, Sums, rows, saturate,
+};
+
+const ADD_HANDS: &str = "INSERT INTO report_hands (n, at, table_id, table_seq, currency, hand, number, facts) \
+                         SELECT value->>0, value->>1, unhex(value->>2), value->>3, \
+                             value->>4, unhex(value->>5), value->>6, unhex(value->>7) FROM json_each(?)";
+const ADD_SEATS: &str = "INSERT INTO report_seats (n, at, table_id, table_seq, currency, player, kind, chips) \
+                         SELECT value->>0, value->>1, unhex(value->>2), value->>3, \
+                             value->>4, value->>5, value->>6, value->>7 FROM json_each(?)";
+const ADD_SUMS: &str = "INSERT INTO report_rake (currency, kind, is_day, start, name, rake, hands) \
+                        SELECT value->>0, value->>1, value->>2, value->>3, value->>4, value->>5, value->>6 \
+                        FROM json_each(?) WHERE true \
+                        ON CONFLICT DO UPDATE SET hands = hands + excluded.hands, \
+                            rake = min(rake, 9223372036854775807 - excluded.rake) + excluded.rake";
+
+#[async_trait]
+impl ReportStore for SqliteStore {
+    async fn report_cursor(&self) -> Result<Cursor, StoreError> {
+        rows::cursor(self.read_aside(query_as(rows::CURSOR)).await?)
+    }
+
+    async fn add_batch(&self, from: &Cursor, to: Head, batch: &Batch) -> Result<bool, StoreError> {
+        let inserts = inserts(batch);
+        let mut connection = self.connection.lock().await;
+        let added = add(connection.get().await?, from, to, batch.unreadable, inserts).await.map_err(meaning);
+        if added.as_ref().is_err_and(StoreError::is_outage) {
+            connection.disconnect().await;
+        }
+        added
+    }
+
+    async fn clear_reports(&self, generation: i64, version: i64) -> Result<(), StoreError> {
+        let mut connection = self.connection.lock().await;
+        let cleared = clear(connection.get().await?, generation, version).await.map_err(meaning);
+        if cleared.as_ref().is_err_and(StoreError::is_outage) {
+            connection.disconnect().await;
+        }
+        cleared
+    }
+
+    async fn sums(&self, currency: &Currency, scope: Scope, bounds: [Micros; 4]) -> Result<Sums, StoreError> {
+        let query = query_as(rows::SUMS).bind(currency.as_str()).bind(scope as i64);
+        Ok(rows::sums(self.read_aside(bounds.iter().fold(query, |query, bound| query.bind(bound.0))).await?))
+    }
+
+    async fn hands_by_time(
+        &self,
+        currency: &Currency,
+        (at, index): (Micros, u64),
+        end: Micros,
+        limit: u32,
+    ) -> Result<Vec<HandRow>, StoreError> {
+        let query = query_as(rows::HANDS_BY_TIME).bind(currency.as_str()).bind(at).bind(bigint(index));
+        rows::hands(self.read_aside(query.bind(end).bind(limit)).await?)
+    }
+
+    async fn hands_by_index(&self, currency: &Currency, indexes: Range<u64>) -> Result<Vec<HandRow>, StoreError> {
+        let query = query_as(rows::HANDS_BY_INDEX).bind(currency.as_str());
+        rows::hands(self.read_aside(query.bind(bigint(indexes.start)).bind(bigint(indexes.end))).await?)
+    }
+
+    async fn hands_by_stretch(
+        &self,
+        stretches: &[Stretch],
+        period: &Range<Micros>,
+    ) -> Result<Vec<HandRow>, StoreError> {
+        let sql = "SELECT n, at, table_id, table_seq, hand, number, facts FROM json_each(?) CROSS JOIN report_hands \
+                   WHERE table_id = unhex(value->>0) AND table_seq >= value->>1 AND table_seq < value->>2 \
+                       AND at >= ? AND at < ?";
+        let stretch = |(table, seqs): &Stretch| json!([hex::encode(table.0), bigint(seqs.start.0), bigint(seqs.end.0)]);
+        let query = query_as(sql).bind(array(stretches.iter().map(stretch)));
+        rows::hands(self.read_aside(query.bind(period.start).bind(period.end)).await?)
+    }
+
+    async fn seat_changes(&self, currency: &Currency, player: &PlayerId) -> Result<Vec<SeatRow>, StoreError> {
+        rows::seats(self.read_aside(query_as(rows::SEATS).bind(currency.as_str()).bind(player.as_str())).await?)
+    }
+
+    async fn uncollected(&self, currency: &Currency) -> Result<Vec<(TableId, i64)>, StoreError> {
+        self.read_aside(query_as(rows::UNCOLLECTED).bind(currency.as_str())).await
+    }
+
+    async fn books(&self, currency: &Currency) -> Result<Books, StoreError> {
+        Ok(rows::books(&self.read_aside(query_as(include_str!("books.sql")).bind(currency.as_str())).await?))
+    }
+}
+
+/// Statements, each with its rows as JSON.
+type Inserts = [(&'static str, String); 3];
+
+fn inserts(batch: &Batch) -> Inserts {
+    let hands = batch.hands.iter().map(|(currency, row)| {
+        let Stamp { index, at, table, table_seq } = row.stamp;
+        let [table, hand, facts] = [&table.0[..], &row.hand.0, &row.facts].map(hex::encode);
+        json!([index, at.0, table, table_seq.0, currency.as_str(), hand, row.number, facts])
+    });
+    let seats = batch.seats.iter().map(|(currency, player, row)| {
+        let Stamp { index, at, table, table_seq } = row.stamp;
+        let table = hex::encode(table.0);
+        json!([index, at.0, table, table_seq.0, currency.as_str(), player.as_str(), row.change as i64, row.chips])
+    });
+    let sums = batch.sums.iter().map(|(key, sum)| {
+        let (scope, rake) = (key.scope as i64, saturate(sum.rake));
+        json!([key.currency.as_str(), scope, key.is_day, key.start.0, key.name, rake, sum.hands])
+    });
+    [(ADD_HANDS, array(hands)), (ADD_SEATS, array(seats)), (ADD_SUMS, array(sums))]
+}
+
+fn array(rows: impl Iterator<Item = Value>) -> String {
+    rows.collect::<Value>().to_string()
+}
+
+async fn add(
+    conn: &mut SqliteConnection,
+    from: &Cursor,
+    to: Head,
+    unreadable: u64,
+    inserts: Inserts,
+) -> Result<bool, sqlx::Error> {
+    let mut transaction = conn.begin().await?;
+    let sql = "UPDATE report_cursor SET size = ?, root = ?, unreadable = unreadable + ? \
+               WHERE generation = ? AND size = ?";
+    let update = query(sql).bind(bigint(to.size)).bind(&to.root.0[..]).bind(bigint(unreadable));
+    let update = update.bind(from.generation).bind(bigint(from.head.size));
+    if update.execute(&mut *transaction).await?.rows_affected() == 0 {
+        return transaction.rollback().await.map(|()| false);
+    }
+    for (sql, rows) in inserts {
+        query(sql).bind(rows).execute(&mut *transaction).await?;
+    }
+    transaction.commit().await.map(|()| true)
+}
+
+async fn clear(conn: &mut SqliteConnection, generation: i64, version: i64) -> Result<(), sqlx::Error> {
+    let mut transaction = conn.begin().await?;
+    let sql = "UPDATE report_cursor SET version = ?, generation = generation + 1, size = 0, root = x'', unreadable = 0 \
+               WHERE generation = ?";
+    if query(sql).bind(version).bind(generation).execute(&mut *transaction).await?.rows_affected() > 0 {
+        let sql = "DELETE FROM report_hands; DELETE FROM report_seats; DELETE FROM report_rake";
+        raw_sql(sql).execute(&mut *transaction).await?;
+    }
+    transaction.commit().await
+}

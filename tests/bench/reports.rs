@@ -1,0 +1,119 @@
+//! Times the reports at 100,000 and at 1,000,000 hands. `cargo bench --bench reports [-- POSTGRES_URL]` uses SQLite, and
+//! also that Postgres database, which must be empty.
+//!
+//! The engine plays 100,000 hands of 200 simulated players. They are counted ten times, as if at 25 tables that each
+//! deal a hand a minute. Their records are not stored, because no report reads them.
+
+use jiff::tz::TimeZone;
+use razz_dealer::engine::{Currency, Micros, PlayerId};
+use razz_dealer::evidence::Head;
+use razz_dealer::lab::room::{Bond, Plan, SESSION_HANDS, player_id};
+use razz_dealer::ledger::{HandId, Seq, TableId};
+use razz_dealer::reports::facts::Facts;
+use razz_dealer::reports::suspicion::Detector;
+use razz_dealer::reports::{Grouping, Period, Snapshot, count};
+use razz_dealer::store::LogStore;
+use razz_dealer::store::postgres::{PostgresSettings, PostgresStore, migrate};
+use razz_dealer::store::reports::{Batch, ReportStore, SeatChange, SeatRow, Stamp};
+use razz_dealer::store::sqlite::SqliteStore;
+use razz_dealer::world::Stopwatch;
+
+const TABLES: usize = 25;
+const MINUTE: i64 = 60_000_000;
+/// Just after a midnight, so that the period begins with single hands and a day of quarters.
+const START: i64 = (20_000 * 1440 + 1) * MINUTE;
+
+#[tokio::main]
+async fn main() {
+    let pairs = vec![Bond::SoftPlay];
+    let plan = Plan { seed: 1, players: 200, hands: 100_000, pairs, shared_hands: 1_000, cheating: 1.0 };
+    let hands: Vec<Facts> = plan.play().map(|(hand, events)| Facts::of(&hand, &events)).collect();
+    let folder = tempfile::tempdir().expect("a folder");
+    run("SQLite", &SqliteStore::open(&folder.path().join("reports.db")).await.expect("a store"), &hands).await;
+    if let Some(url) = std::env::args().find(|arg| arg.starts_with("postgres")) {
+        migrate(&PostgresSettings::new(&url)).await.expect("a schema");
+        run("Postgres", &PostgresStore::open(PostgresSettings::new(&url)).await.expect("a store"), &hands).await;
+    }
+}
+
+async fn run(name: &str, store: &dyn LogStore, hands: &[Facts]) {
+    let (store, mut now) = (store.reports().expect("reports"), START);
+    for round in 1..=10 {
+        for shift in hands.chunks(TABLES * SESSION_HANDS) {
+            now = add_shift(store, shift, now).await;
+        }
+        if [1, 10].contains(&round) {
+            println!("{name}, {} hands", round * hands.len());
+            measure(store, &Period::new(Some(Micros(START)), Some(Micros(now)))).await;
+        }
+    }
+}
+
+/// Counts one session at each table, and returns when they end.
+async fn add_shift(store: &dyn ReportStore, hands: &[Facts], mut now: i64) -> i64 {
+    let cursor = store.report_cursor().await.expect("a cursor");
+    let (mut batch, mut index) = (Batch::default(), cursor.head.size);
+    let mut next = |table: u8, at: i64| {
+        index += 1;
+        Stamp { index: index - 1, at: Micros(at), table: TableId([table; 16]), table_seq: Seq(index) }
+    };
+    for number in 0..SESSION_HANDS {
+        for (table, facts) in (1..).zip(hands.iter().skip(number).step_by(SESSION_HANDS)) {
+            let seat = |player, stamp, change| {
+                (Currency::default(), PlayerId::new(player).expect("an id"), SeatRow { stamp, change, chips: 1 })
+            };
+            if number == 0 {
+                batch.seats.extend(facts.players().map(|player| seat(player, next(table, now), SeatChange::Taken)));
+            }
+            let stamp = next(table, now);
+            count::hand(&mut batch, &Currency::default(), stamp, HandId::first_at(stamp.at), stamp.index, facts);
+            if number + 1 == SESSION_HANDS {
+                batch.seats.extend(facts.players().map(|player| seat(player, next(table, now), SeatChange::Left)));
+            }
+        }
+        now += MINUTE;
+    }
+    assert_eq!(store.add_batch(&cursor, Head { size: index, ..cursor.head }, &batch).await, Ok(true));
+    now
+}
+
+async fn measure(store: &dyn ReportStore, period: &Period) {
+    let (snapshot, currency) = (Snapshot::of(store, 0).await.expect("a snapshot"), &Currency::default());
+    let players = [0, 1].map(|number| PlayerId::new(&player_id(number)).expect("an id"));
+    let by_day = Grouping::Day(TimeZone::get("Europe/Berlin").expect("a zone"));
+    for (name, by) in
+        [("rake by day", by_day), ("rake by table", Grouping::Table), ("rake by player", Grouping::Player)]
+    {
+        time(name, async || snapshot.rake(currency, period, &by).await.expect("a report").total.hands).await;
+    }
+    time("all sessions of a player", async || {
+        let mut sessions = snapshot.sessions(currency, &players[0], period).await.expect("sessions");
+        snapshot.add_hands(&players[0], &mut sessions).await.expect("hands");
+        sessions.iter().map(|session| session.played.hands).sum::<i64>()
+    })
+    .await;
+    let pair = async || snapshot.pair(currency, players.each_ref(), period).await.expect("a report").hands.len();
+    time("a pair", pair).await;
+    time("suspicious pairs", async || {
+        let (mut scan, mut detector) = (snapshot.scan(currency, period), Detector::default());
+        while let Some(hands) = scan.next().await.expect("hands") {
+            for (row, facts) in &hands {
+                detector.add(row.hand, facts);
+            }
+        }
+        detector.finish().hands
+    })
+    .await;
+}
+
+/// `work` returns how many hands its answer covers.
+async fn time<T: std::fmt::Display>(name: &str, work: impl AsyncFn() -> T) {
+    let (mut millis, mut hands) = ([0; 5], String::new());
+    for run in &mut millis {
+        let watch = Stopwatch::start();
+        hands = work().await.to_string();
+        *run = watch.elapsed().as_millis();
+    }
+    millis.sort_unstable();
+    println!("  {name}: {} ms ({} to {}), {hands} hands", millis[2], millis[0], millis[4]);
+}

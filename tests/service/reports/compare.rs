@@ -1,0 +1,127 @@
+//! Compares the answers of `ReportService` with the expected ones. Small pages test the paging too.
+
+use std::collections::BTreeMap;
+use std::ops::Range;
+
+use prost_types::Timestamp;
+use razz_dealer::client::Client;
+use razz_dealer::pb::{self, RakeGrouping as By};
+use support::requests::player;
+
+use super::expected::{Expected, micros};
+use super::room::PLAYERS;
+
+pub const ALWAYS: Range<i64> = 0..i64::MAX;
+
+/// All pages of a call.
+macro_rules! pages {
+    ($client:ident . $call:ident ($request:expr)) => {{
+        let (mut request, mut pages) = ($request, Vec::new());
+        while pages.is_empty() || !request.page_token.is_empty() {
+            let page = $client.reports.$call(request.clone()).await.expect("a page").into_inner();
+            request.page_token.clone_from(&page.next_page_token);
+            pages.push(page);
+        }
+        pages
+    }};
+}
+
+pub fn time(micros: i64) -> Timestamp {
+    Timestamp { seconds: micros / 1_000_000, nanos: (micros % 1_000_000 * 1000).try_into().expect("nanos") }
+}
+
+/// Waits until all is counted. On a busy machine, one call is not enough.
+pub async fn counted(client: &mut Client) -> pb::GetRakeReportResponse {
+    for _ in 0..60 {
+        let answer = client.reports.get_rake_report(pb::GetRakeReportRequest::default()).await.expect("a report");
+        if answer.get_ref().coverage.expect("a coverage").pending_count == 0 {
+            return answer.into_inner();
+        }
+    }
+    panic!("the reports do not catch up");
+}
+
+pub async fn everything(client: &mut Client) {
+    assert_eq!(counted(client).await.coverage.expect("a coverage").unreadable_count, 0);
+    for currency in ["", "play"] {
+        let expected = Expected::read(client, currency).await;
+        let end_of = |index: usize| micros(expected.hands[index].end_time);
+        for period in [ALWAYS, end_of(1)..end_of(expected.hands.len() - 1)] {
+            rake(client, &expected, &period, "", &|_| 0).await;
+            for (one, other) in [(1, 2), (3, 1), (3, 4), (5, 4), (1, 9)] {
+                pair(client, &expected, &period, &player(one), &player(other)).await;
+            }
+        }
+        for number in PLAYERS {
+            sessions(client, &expected, &player(number)).await;
+        }
+        let books = client.reports.get_books(pb::GetBooksRequest { currency: currency.into() }).await;
+        assert_eq!(books.expect("the books").into_inner(), expected.books());
+        let search = pb::ListSuspiciousPairsRequest { currency: currency.into(), ..Default::default() };
+        let found = client.reports.list_suspicious_pairs(search).await.expect("a list").into_inner();
+        assert_eq!((found.hand_count.try_into(), found.pairs), (Ok(expected.hands.len()), Vec::new()));
+    }
+}
+
+pub async fn rake(
+    client: &mut Client,
+    expected: &Expected,
+    period: &Range<i64>,
+    zone: &str,
+    offset: &dyn Fn(i64) -> i64,
+) {
+    let total = expected.during(period).fold((0, 0), |(rake, hands), hand| (rake + hand.rake, hands + 1));
+    for by in [By::Unspecified, By::Day, By::Table, By::Player] {
+        let pages = pages!(client.get_rake_report(pb::GetRakeReportRequest {
+            start_time: Some(time(period.start)),
+            end_time: Some(time(period.end)),
+            group_by: by.into(),
+            currency: expected.currency.clone(),
+            time_zone: zone.into(),
+            page_size: 3,
+            page_token: String::new(),
+        }));
+        assert!(pages.iter().all(|page| (page.total_rake, page.hand_count) == total), "{pages:?}");
+        assert_eq!(pages[0].uncollected_rake, expected.books().uncollected_rake);
+        let rows: Vec<_> = pages.into_iter().flat_map(|page| page.rows).collect();
+        assert!(rows.is_sorted_by_key(|row| (&row.day, -row.rake)), "{rows:?}");
+        let wanted = expected.rake(period, by, offset);
+        assert_eq!(rows.len(), wanted.len());
+        let named = |row: pb::RakeReportRow| {
+            (row.day + &row.table_id + &row.player_id, [row.rake, row.hand_count, row.uncollected_rake])
+        };
+        assert_eq!(rows.into_iter().map(named).collect::<BTreeMap<_, _>>(), wanted, "{by:?} {zone} {period:?}");
+    }
+}
+
+async fn pair(client: &mut Client, expected: &Expected, period: &Range<i64>, one: &str, other: &str) {
+    let pages = pages!(client.get_pair_report(pb::GetPairReportRequest {
+        player_id: one.into(),
+        other_player_id: other.into(),
+        start_time: Some(time(period.start)),
+        end_time: Some(time(period.end)),
+        currency: expected.currency.clone(),
+        page_size: 7,
+        page_token: String::new(),
+    }));
+    let pair = pages[0].pair.clone().expect("a pair");
+    assert_eq!((pair, pages.into_iter().flat_map(|page| page.hands).collect()), expected.pair(period, one, other));
+}
+
+async fn sessions(client: &mut Client, expected: &Expected, player: &str) {
+    let (player_id, currency) = (player.to_owned(), expected.currency.clone());
+    let request = pb::ListSessionsRequest { player_id, currency, page_size: 2, ..Default::default() };
+    let mut found: Vec<_> =
+        pages!(client.list_sessions(request.clone())).into_iter().flat_map(|it| it.sessions).collect();
+    if let Some(newest) = found.first() {
+        let (start_time, at) = (newest.start_time, micros(newest.start_time));
+        let request = pb::ListSessionsRequest { start_time, end_time: start_time, ..request };
+        let then = found[1..].iter().filter(|it| it.end_time.is_none() || micros(it.end_time) >= at);
+        assert!(pages!(client.list_sessions(request)).iter().flat_map(|page| &page.sessions).eq(then));
+    }
+    for session in &mut found {
+        let kept = session.end_time.take().map_or(0, |_| session.bought_in + session.result);
+        assert_eq!((session.cashed_out, session.start_time.take().is_some()), (kept, true));
+    }
+    assert_eq!(found, expected.sessions(player));
+}

@@ -1,0 +1,184 @@
+//! Every report, computed from the JSON export and `ListTransfers` alone.
+
+use std::collections::BTreeMap;
+use std::ops::Range;
+
+use prost_reflect::{DescriptorPool, DynamicMessage};
+use prost_types::Timestamp;
+use razz_dealer::client::Client;
+use razz_dealer::pb::{self, TransferType};
+use support::requests::player;
+
+use super::room::PLAYERS;
+
+/// What a platform can read of one currency.
+pub struct Expected {
+    pub currency: String,
+    /// The settled ones, in the order in which they ended.
+    pub hands: Vec<pb::Hand>,
+    pub voided: usize,
+    transfers: Vec<pb::Transfer>,
+}
+
+pub fn micros(time: Option<Timestamp>) -> i64 {
+    time.map(|time| time.seconds * 1_000_000 + i64::from(time.nanos / 1000)).expect("a time")
+}
+
+/// What each player has put into each pot.
+fn stakes(hand: &pb::Hand) -> Vec<Vec<i64>> {
+    let (mut floor, mut pots) = (0, Vec::new());
+    for pot in &hand.pots {
+        let up_to = |top: i64| hand.players.iter().map(move |it| (it.paid_in.min(top) - floor).max(0));
+        let top = hand.players.iter().map(|it| it.paid_in).find(|top| up_to(*top).sum::<i64>() == pot.amount);
+        pots.push(up_to(top.expect("a layer")).collect());
+        floor = top.expect("a layer");
+    }
+    pots
+}
+
+/// R37: by the largest remainders. Equal ones take turns by the number of the hand.
+fn rake_of(hand: &pb::Hand, index: usize) -> i64 {
+    let part = |(pot, stakes): (&pb::Pot, Vec<i64>)| {
+        let left = pot.rake - stakes.iter().map(|stake| stake * pot.rake / pot.amount).sum::<i64>();
+        let rests: Vec<i64> = stakes.iter().map(|stake| stake * pot.rake % pot.amount).collect();
+        let equal = |among: &[i64]| among.iter().map(|rest| i64::from(*rest == rests[index])).sum::<i64>();
+        let larger: i64 = rests.iter().map(|rest| i64::from(*rest > rests[index])).sum();
+        let turn = (equal(&rests[..index]) - i64::from(hand.hand_number - 1)).rem_euclid(equal(&rests));
+        stakes[index] * pot.rake / pot.amount + i64::from(larger + turn < left)
+    };
+    hand.pots.iter().zip(stakes(hand)).map(part).sum()
+}
+
+fn flow(hand: &pb::Hand, from: usize, to: usize) -> i64 {
+    let part = |(pot, stakes): (&pb::Pot, Vec<i64>)| {
+        let share = |index: usize| pot.winners.iter().find(|winner| winner.seat == hand.players[index].seat);
+        share(to).filter(|_| share(from).is_none()).map_or(0, |share| stakes[from] * share.amount / pot.amount)
+    };
+    hand.pots.iter().zip(stakes(hand)).map(part).sum()
+}
+
+fn index_of(hand: &pb::Hand, player: &str) -> Option<usize> {
+    hand.players.iter().position(|it| it.player_id == player)
+}
+
+impl Expected {
+    pub async fn read(client: &mut Client, currency: &str) -> Expected {
+        let filter = Some(pb::HandFilter { currency: currency.into(), ..Default::default() });
+        let export =
+            pb::ExportHandsRequest { format: pb::ExportFormat::JsonLines.into(), filter, ..Default::default() };
+        let mut parts = client.histories.export_hands(export).await.expect("an export").into_inner();
+        let pool = DescriptorPool::decode(pb::FILE_DESCRIPTOR_SET).expect("descriptors");
+        let kind = pool.get_message_by_name("razz.dealer.v1.Hand").expect("a message");
+        let (mut hands, mut transfers) = (Vec::<pb::Hand>::new(), Vec::new());
+        while let Some(part) = parts.message().await.expect("a part") {
+            for line in part.text.lines() {
+                let json: serde_json::Value = serde_json::from_str(line).expect("JSON");
+                let hand = DynamicMessage::deserialize(kind.clone(), &json["hand"]).expect("a hand");
+                hands.push(hand.transcode_to().expect("a hand"));
+            }
+        }
+        for player_id in PLAYERS.map(player).chain(["house".to_owned()]) {
+            let list = pb::ListTransfersRequest { player_id, currency: currency.into(), ..Default::default() };
+            let list = pb::ListTransfersRequest { oldest_first: true, page_size: 1000, ..list };
+            transfers.extend(client.wallets.list_transfers(list).await.expect("a list").into_inner().transfers);
+        }
+        let voided = hands.extract_if(.., |hand| hand.status() == pb::HandStatus::Voided).count();
+        Expected { currency: currency.into(), hands, voided, transfers }
+    }
+
+    pub fn during(&self, period: &Range<i64>) -> impl DoubleEndedIterator<Item = &pb::Hand> {
+        self.hands.iter().filter(|hand| period.contains(&micros(hand.end_time)))
+    }
+
+    fn moved(&self, is_meant: impl Fn(&pb::Transfer) -> bool) -> i64 {
+        self.transfers.iter().filter(|transfer| is_meant(transfer)).map(|transfer| transfer.amount).sum()
+    }
+
+    /// For each name, its rake, hands and uncollected rake. `offset` gives the zone's offset at a time, in seconds.
+    pub fn rake(
+        &self,
+        period: &Range<i64>,
+        by: pb::RakeGrouping,
+        offset: &dyn Fn(i64) -> i64,
+    ) -> BTreeMap<String, [i64; 3]> {
+        let mut rows = BTreeMap::<String, [i64; 3]>::new();
+        for hand in self.during(period) {
+            let utc = micros(hand.end_time) / 1_000_000;
+            let local = Timestamp { seconds: utc + offset(utc), nanos: 0 }.to_string();
+            let parts = match by {
+                pb::RakeGrouping::Unspecified => Vec::new(),
+                pb::RakeGrouping::Day => vec![(&local[..10], hand.rake)],
+                pb::RakeGrouping::Table => vec![(&hand.table_id[..], hand.rake)],
+                pb::RakeGrouping::Player => {
+                    hand.players.iter().enumerate().map(|(at, it)| (&it.player_id[..], rake_of(hand, at))).collect()
+                }
+            };
+            for (name, rake) in parts {
+                let row = rows.entry(name.to_owned()).or_default();
+                *row = [row[0] + rake, row[1] + 1, 0];
+            }
+        }
+        if by == pb::RakeGrouping::Table {
+            let collected = self.transfers.iter().filter(|it| it.r#type() == TransferType::Rake);
+            let earned = self.hands.iter().map(|hand| (&hand.table_id, hand.rake));
+            for (table, chips) in earned.chain(collected.map(|it| (&it.table_id, -it.amount))) {
+                rows.entry(table.clone()).or_default()[2] += chips;
+            }
+        }
+        rows.retain(|_, row| *row != [0; 3]);
+        rows
+    }
+
+    /// The newest first, without times.
+    pub fn sessions(&self, player: &str) -> Vec<pb::PlayerSession> {
+        let mut sessions: Vec<(i32, pb::PlayerSession)> = Vec::new();
+        for transfer in self.transfers.iter().filter(|it| it.player_id == player && !it.table_id.is_empty()) {
+            if let ["seat", first, _] = transfer.request_id.split('-').collect::<Vec<_>>()[..] {
+                let (player_id, table_id) = (player.to_owned(), transfer.table_id.clone());
+                let session = pb::PlayerSession { player_id, table_id, ..Default::default() };
+                sessions.insert(0, (first.parse().expect("a number"), session));
+            }
+            let (_, session) = sessions.iter_mut().find(|it| it.1.table_id == transfer.table_id).expect("a session");
+            session.bought_in -= transfer.amount.min(0);
+            session.cashed_out += transfer.amount.max(0);
+        }
+        for (hand, index) in self.hands.iter().filter_map(|hand| Some((hand, index_of(hand, player)?))) {
+            let own = sessions.iter_mut().find(|it| it.1.table_id == hand.table_id && it.0 <= hand.hand_number);
+            let (_, session) = own.expect("a session");
+            session.hand_count += 1;
+            session.rake += rake_of(hand, index);
+            session.result += hand.players[index].won - hand.players[index].paid_in;
+        }
+        sessions.into_iter().map(|(_, session)| session).collect()
+    }
+
+    pub fn pair(&self, period: &Range<i64>, one: &str, other: &str) -> (pb::PlayerPair, Vec<pb::SharedHand>) {
+        let mut pair = pb::PlayerPair { player_id: one.into(), other_player_id: other.into(), ..Default::default() };
+        let mut shared = Vec::new();
+        for hand in self.during(period).rev() {
+            let Some((one, other)) = index_of(hand, one).zip(index_of(hand, other)) else { continue };
+            let (lost, won) = (flow(hand, one, other), flow(hand, other, one));
+            pair.hand_count += 1;
+            pair.chips_lost += lost;
+            pair.chips_won += won;
+            pair.net_flow += lost - won;
+            let pb::Hand { hand_id, table_id, hand_number, end_time, .. } = hand.clone();
+            shared.push(pb::SharedHand { hand_id, table_id, hand_number, end_time, net_flow: lost - won });
+        }
+        (pair, shared)
+    }
+
+    pub fn books(&self) -> pb::GetBooksResponse {
+        let of = |kind| self.moved(|it| it.r#type() == kind);
+        let rake: i64 = self.hands.iter().map(|hand| hand.rake).sum();
+        pb::GetBooksResponse {
+            deposits: of(TransferType::Deposit),
+            withdrawals: -of(TransferType::Withdrawal),
+            in_wallets: self.moved(|it| it.player_id != "house"),
+            at_seats: -of(TransferType::BuyIn) - of(TransferType::CashOut) - rake,
+            uncollected_rake: rake - of(TransferType::Rake),
+            in_house_wallet: self.moved(|it| it.player_id == "house"),
+            difference: 0,
+        }
+    }
+}

@@ -1,0 +1,44 @@
+//! A planted pair reaches the caller. `tests/rules/suspicion/` tests the detector itself.
+
+use razz_dealer::engine::{Currency, Micros};
+use razz_dealer::lab::room::{Bond, Plan};
+use razz_dealer::ledger::{HandId, Seq, TableId};
+use razz_dealer::pb;
+use razz_dealer::reports::count;
+use razz_dealer::reports::facts::Facts;
+use razz_dealer::store::reports::{Batch, Stamp};
+use support::house::Ground;
+use support::scene::Scene;
+
+use super::upkeep::store;
+use crate::log::feed::{append, tamper, unknown_leaves};
+
+support::on_both!(a_planted_pair_is_listed_with_its_hands);
+
+async fn a_planted_pair_is_listed_with_its_hands(ground: &Ground) {
+    // The simulated hands have no records. They are counted in the place of these entries.
+    ground.store().await.close().await;
+    tamper(ground, &append(ground, &unknown_leaves(1500))).await;
+    let mut scene = Scene::over(ground.store().await).await;
+    let pairs = vec![Bond::DumpByFolding];
+    let plan = Plan { seed: 100, players: 12, hands: 1500, pairs, shared_hands: 500, cheating: 1.0 };
+    let mut batch = Batch::default();
+    for (index, (hand, events)) in (0..).zip(plan.play()) {
+        // With one time for all, a read ends between hands of the same time.
+        let stamp = Stamp { index, at: Micros(7), table: TableId([1; 16]), table_seq: Seq(1) };
+        let id = HandId(u128::from(index).to_be_bytes());
+        count::hand(&mut batch, &Currency::default(), stamp, id, index, &Facts::of(&hand, &events));
+    }
+    scene.dealer.log().catch_up().await.expect("hashed");
+    let (store, head) = (store(&*scene.store), scene.dealer.log().subscribe().borrow().head);
+    assert_eq!(store.add_batch(&store.report_cursor().await.expect("a cursor"), head, &batch).await, Ok(true));
+
+    let found = scene.client.reports.list_suspicious_pairs(pb::ListSuspiciousPairsRequest::default()).await;
+    let found = found.expect("a list").into_inner();
+    let [pair] = &found.pairs[..] else { panic!("{found:?}") };
+    assert_eq!((&pair.player_id[..], &pair.other_player_id[..]), ("player-000", "player-001"));
+    assert_eq!((found.hand_count, pair.hand_count), (1500, 500));
+    let first = &pair.suspicions[0];
+    assert_eq!(first.r#type(), pb::SuspicionType::ChipDumping);
+    assert!(pair.net_flow > 0 && first.chance < 0.05 && !first.hand_ids.is_empty(), "{pair:?}");
+}

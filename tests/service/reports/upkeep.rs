@@ -1,0 +1,98 @@
+//! The reports stay right when dealers compete or are killed, and say so when they are incomplete.
+
+use std::time::Duration;
+
+use razz_dealer::client::reason;
+use razz_dealer::pb;
+use razz_dealer::store::Store;
+use razz_dealer::store::reports::ReportStore;
+use sqlx::{Connection, Executor, PgConnection};
+use support::database::{self, Database};
+use support::fleet::Fleet;
+use support::house::Ground;
+use tokio::time::sleep;
+
+use super::compare::{self, counted};
+use super::room::Room;
+
+support::on_both!(dealers_are_killed_during_updates);
+
+pub fn store(store: &dyn Store) -> &dyn ReportStore {
+    store.log().and_then(|log| log.reports()).expect("reports")
+}
+
+/// Has a dealer begin an update.
+fn begin_update(room: &Room) {
+    let mut client = room.client.clone();
+    tokio::spawn(async move { client.reports.get_rake_report(pb::GetRakeReportRequest::default()).await });
+}
+
+async fn dealers_are_killed_during_updates(ground: &Ground) {
+    let mut serve = ground.serve();
+    let mut room = Room::open(serve.client().await, 4).await;
+    for millis in [1, 2, 4, 8, 16, 32] {
+        room.play(1).await;
+        begin_update(&room);
+        sleep(Duration::from_millis(millis)).await;
+        serve.kill();
+        serve = ground.serve();
+        room.client = serve.client().await;
+    }
+    compare::everything(&mut room.client).await;
+}
+
+/// A lock holds the update in the middle of its transaction. Nobody has asked for a report.
+#[tokio::test(flavor = "multi_thread")]
+async fn a_dealer_dies_in_its_transaction_and_two_others_compete() {
+    let fleet = Fleet::fresh().await;
+    let url = database::url(&Database::server(), None, fleet.database.name());
+    let mut holder = PgConnection::connect(&url).await.expect("a connection");
+    let hold = "CREATE FUNCTION hold() RETURNS trigger LANGUAGE plpgsql \
+                    AS 'BEGIN PERFORM pg_advisory_xact_lock(77); RETURN NULL; END'; \
+                CREATE TRIGGER hold AFTER INSERT ON report_rake FOR EACH ROW EXECUTE FUNCTION hold(); \
+                SELECT pg_advisory_lock(77)";
+    holder.execute(hold).await.expect("held");
+    let serve = fleet.serve();
+    let mut room = Room::open(serve.client().await, 5).await;
+    room.play(4).await;
+    let waiting = "SELECT FROM pg_stat_activity WHERE datname = current_database() AND wait_event = 'advisory'";
+    let began = tokio::time::timeout(Duration::from_mins(1), async {
+        while holder.fetch_all(waiting).await.expect("sessions").is_empty() {
+            sleep(Duration::from_millis(20)).await;
+        }
+    });
+    began.await.expect("the dealer updates the reports by itself");
+    let stale = room.client.reports.get_rake_report(pb::GetRakeReportRequest::default()).await.expect("an answer");
+    assert!(stale.get_ref().coverage.expect("a coverage").pending_count > 0 && stale.get_ref().hand_count == 0);
+    serve.kill();
+    let members = fleet.members(2, 5).await;
+    for member in &members {
+        room.client = member.client.clone();
+        begin_update(&room);
+    }
+    sleep(Duration::from_millis(100)).await;
+    holder.close().await.expect("released");
+    compare::everything(&mut room.client).await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn reports_of_another_log_or_version_are_not_continued() {
+    let fleet = Fleet::fresh().await;
+    let mut scene = fleet.member(6).await;
+    Room::open(scene.client.clone(), 6).await.play(1).await;
+    let right = counted(&mut scene.client).await;
+    let url = database::url(&Database::server(), None, fleet.database.name());
+    let change = async |sql: &str| database::run(&url, &format!("SET session_replication_role = replica; {sql}")).await;
+    for cursor in ["version = 0", "root = sha256('other')", "size = size + 5"] {
+        change(&format!("UPDATE report_rake SET rake = 999; UPDATE report_cursor SET {cursor}")).await;
+        assert_eq!(counted(&mut scene.client).await, right, "{cursor}");
+    }
+    change("UPDATE report_cursor SET version = 99").await;
+    let refused = scene.client.reports.get_rake_report(pb::GetRakeReportRequest::default()).await;
+    assert_eq!(reason(&refused.expect_err("too new")), "RECORD_TOO_NEW");
+
+    change("DELETE FROM hand_records WHERE hand = (SELECT hand FROM hands ORDER BY hand LIMIT 1)").await;
+    scene.client.reports.rebuild_reports(pb::RebuildReportsRequest {}).await.expect("discarded");
+    let without = counted(&mut scene.client).await;
+    assert_eq!((without.hand_count + 1, without.coverage.expect("a coverage").unreadable_count), (right.hand_count, 1));
+}
