@@ -1,16 +1,35 @@
-//! The list of commands in `razz-dealer --help`. `clap` has no headings for commands, so this writes them.
+//! What `clap` cannot derive for the help: headings for commands, and options that only some commands hide.
 
+use clap::Args;
 use clap::builder::StyledStr;
 
+use crate::config::PostgresConfig;
+
 /// The headings, each with the first command below it.
-const HEADINGS: [(&str, &str); 6] = [
+const HEADINGS: [(&str, &str); 7] = [
     ("demo", "Every day"),
+    ("tables", "The back office"),
     ("watch", "Try a live table"),
     ("evidence", "Prove a hand"),
     ("export", "Look after a database"),
     ("replay", "Test and measure"),
     ("completions", "Your shell"),
 ];
+
+/// The commands that people run to read a database. `list` is that of `keys`.
+const READERS: [&str; 7] = ["show", "evidence", "openings", "proof", "export", "reconcile", "list"];
+
+/// Leaves the tuning options of the database out of `-h` for the [`READERS`]. `--help` still has them.
+pub(super) fn hide_tuning(command: clap::Command) -> clap::Command {
+    if !READERS.contains(&command.get_name()) {
+        return command.mut_subcommands(hide_tuning);
+    }
+    let tuning = PostgresConfig::augment_args(clap::Command::new(""));
+    command.mut_args(|arg| {
+        let is_tuning = tuning.get_arguments().any(|option| option.get_id() == arg.get_id());
+        if is_tuning { arg.hide_short_help(true) } else { arg }
+    })
+}
 
 /// The template of the help text, with the subcommands of this command.
 pub(super) fn template(commands: &clap::Command) -> StyledStr {

@@ -17,6 +17,7 @@ mod files;
 mod help;
 mod lab;
 mod named;
+mod office;
 mod output;
 mod parse;
 mod play;
@@ -76,6 +77,16 @@ enum Command {
     /// Show a hand street by street: cards, bets, and who won what.
     Show(Box<show::ShowArgs>),
 
+    /// List the tables of a running service, newest first.
+    Tables(Box<office::lists::TablesArgs>),
+    /// List the hands of a player, a table or a period, newest first.
+    Hands(Box<office::lists::HandsArgs>),
+    /// List the wallets and their balances.
+    Wallets(Box<office::lists::WalletsArgs>),
+    /// Report the rake, sessions, pairs of players, suspicious pairs, or the books.
+    #[command(subcommand)]
+    Report(Box<office::report::Report>),
+
     /// Show a table of a running service, live.
     #[command(after_help = "Ctrl-C ends it. If the output is not a terminal, each event is printed as a line. Set \
                             NO_COLOR=1 to turn colours off.")]
@@ -107,6 +118,8 @@ enum Command {
     Export(Box<export::ExportArgs>),
     /// Check that the records, balances and log of a database agree, and list each difference.
     Reconcile(Box<reconcile::Options>),
+    /// Copy an SQLite database while it is in use, and check the copy.
+    Backup(admin::backup::BackupArgs),
     /// Show what open hands wait for, and settle those that are due.
     Recover(recover::RecoverArgs),
     /// Cancel a hand of a running service: every player gets their chips back.
@@ -159,6 +172,7 @@ pub async fn run(cli: Cli) -> anyhow::Result<u8> {
         Command::Bots(args) => bots::run(args).await?,
         Command::Replay(args) => signals::run_until_signal(Box::pin(replay::run_with(args))).await?,
         Command::Migrate(args) => admin::migrate::run(&args).await?,
+        Command::Backup(args) => signals::run_until_signal(Box::pin(admin::backup::run(&args))).await?,
         Command::Recover(args) => recover::run(&args).await?,
         Command::Void(args) => void::run(&args).await?,
         Command::Keys(keys) => keys::run(&keys).await?,
@@ -172,6 +186,10 @@ pub async fn run(cli: Cli) -> anyhow::Result<u8> {
         Command::Export(args) => signals::run_until_signal(Box::pin(export::run(*args))).await?,
         Command::Reconcile(args) => reconcile::run_with(*args).await?,
         Command::Show(args) => show::run(&args).await?,
+        Command::Tables(args) => Box::pin(office::lists::tables(&args)).await?,
+        Command::Hands(args) => Box::pin(office::lists::hands(&args)).await?,
+        Command::Wallets(args) => Box::pin(office::lists::wallets(&args)).await?,
+        Command::Report(report) => Box::pin(office::report::run(&report)).await?,
         Command::Evidence(args) => signals::run_until_signal(Box::pin(audit::evidence::run(&args))).await?,
         Command::Openings(args) => Box::pin(audit::openings::run(&args)).await?,
         Command::Tlog(command) => audit::tlog::run(&command).await?,

@@ -13,12 +13,16 @@ pub(super) static OUTPUT_FAILED: AtomicBool = AtomicBool::new(false);
 /// Prints a line. If nobody reads the output any more, as with `| head`, this is not an error and the command
 /// continues. If the line cannot be written, for example because the disk is full, the exit code is 3.
 pub(super) fn print(line: fmt::Arguments<'_>) {
-    if let Err(error) = writeln!(std::io::stdout(), "{line}")
-        && error.kind() != ErrorKind::BrokenPipe
-        && !OUTPUT_FAILED.swap(true, Ordering::Relaxed)
-    {
+    write(format_args!("{line}\n"));
+}
+
+/// As [`print()`], without the end of the line. Returns whether the text was written.
+pub(super) fn write(text: fmt::Arguments<'_>) -> bool {
+    let Err(error) = std::io::stdout().write_fmt(text) else { return true };
+    if error.kind() != ErrorKind::BrokenPipe && !OUTPUT_FAILED.swap(true, Ordering::Relaxed) {
         eprintln!("razz-dealer: the output cannot be written: {error}");
     }
+    false
 }
 
 /// Prints a line to standard error. It may have text from anywhere.

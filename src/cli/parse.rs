@@ -12,16 +12,17 @@ use clap::{Arg, ArgAction, CommandFactory, FromArgMatches};
 use super::exit::UNUSABLE;
 use super::output::in_words;
 use super::serve::checks;
-use super::{Cli, Command};
+use super::{Cli, Command, help};
 use crate::config::{FileOption, has_secret_key, load_file, read_file};
 
 /// Reads the command. A usage error ends the process with code 2. The error message quotes the invalid value, unless it
 /// may contain a password.
 pub fn parse() -> Cli {
     let arguments: Vec<OsString> = std::env::args_os().collect();
+    let command = help::hide_tuning(Cli::command());
     let (command, mut errors) = match config_file(&arguments) {
-        Some(path) => with_file(Cli::command(), &path).unwrap_or_else(|error| error.exit()),
-        None => (Cli::command(), Vec::new()),
+        Some(path) => with_file(command, &path).unwrap_or_else(|error| error.exit()),
+        None => (command, Vec::new()),
     };
     // `clap` stops at the first mistake. To find the next one, each round accepts any value for one more option.
     let (mut lenient, mut wrong) = (command.clone(), Vec::new());

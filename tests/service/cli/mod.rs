@@ -2,6 +2,7 @@
 
 mod endless;
 mod load;
+mod office;
 mod panics;
 mod process;
 mod temporary;

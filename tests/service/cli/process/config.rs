@@ -24,8 +24,8 @@ cache-mib = 64
 max-commands = 64
 log-json = true
 key-file = ["a.key", "b.key"]
-database = "postgres://dealer:secret@db/razz"
-otlp-endpoint = "https://collector:4317/?key=secret"
+database = "postgres://dealer:hunter2@db/razz"
+otlp-endpoint = "https://collector:4317/?key=hunter2"
 "#;
 
 #[test]
@@ -50,7 +50,7 @@ fn options_take_precedence_over_the_environment_and_the_file() {
             "\n# otlp-endpoint = \"https://collector:4317/\" # from the file, without its password\n",
         ],
     );
-    assert!(!out.contains("secret"), "{out}");
+    assert!(!out.contains("hunter2"), "{out}");
     // What it prints is a file that it reads.
     let (printed, warnings) = out.split_once("razz-dealer: warning:").expect("the key files do not exist");
     says(warnings, &["a.key"]);
@@ -148,7 +148,7 @@ fn print_finds_what_serve_refuses() {
         ("trust-callers = true\ntoken-keys = 'keys.json'", true, "remove --trust-callers"),
         ("database = 'postgres://127.0.0.1:1/razz'\nmigrate = true\nowner-database = 'x'", true, "an SQLite file"),
         ("cache-mib = [1, 2]", true, "takes one value"),
-        ("token-keys = 'https://ann:secret@127.0.0.1:1/keys'", true, "cannot have a user"),
+        ("token-keys = 'https://ann:hunter2@127.0.0.1:1/keys'", true, "cannot have a user"),
         ("database = 'postgres://127.0.0.1:1/razz?sslmode=verify-ca'", false, "needs sslrootcert"),
         ("database = 'postgres://127.0.0.1:1/razz?sslmode=require&sslrootcert=no.pem'", false, "sslrootcert no.pem"),
         ("listen = '0.0.0.0:1'", false, "there is no access control"),

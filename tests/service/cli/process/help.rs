@@ -24,9 +24,22 @@ fn the_help_lists_every_command_under_a_heading() {
     let command = Cli::command();
     assert_eq!(names, command.get_subcommands().map(clap::Command::get_name).collect::<Vec<_>>());
     assert_eq!(names[..3], ["demo", "serve", "health"], "what everybody needs comes first");
-    assert_eq!((headings[0], headings.len()), ("Every day", 6));
+    assert_eq!((headings[0], headings.len()), ("Every day", 7));
     assert!(help.lines().all(|line| line.chars().count() <= 120), "{help}");
     says(&help, &["completions", "man", "--version", "Usage: razz-dealer [OPTIONS] <COMMAND>"]);
+}
+
+#[test]
+fn only_the_long_help_of_a_reader_has_the_tuning_options() {
+    let help = |line: String| ends_with(&line.split(' ').collect::<Vec<_>>(), 0).out;
+    for reader in ["show", "evidence", "openings", "proof", "export", "reconcile", "keys list"] {
+        let short = help(format!("{reader} -h"));
+        assert!(short.contains("--database <") && !short.contains("--database-"), "{short}");
+        says(&help(format!("{reader} --help")), &["--database-writers", "--database-pooler"]);
+    }
+    for writer in ["serve", "keys rewrap"] {
+        says(&help(format!("{writer} -h")), &["--database-writers"]);
+    }
 }
 
 #[test]

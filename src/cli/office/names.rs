@@ -1,0 +1,81 @@
+//! The names of tables. A name may be empty, and is not unique.
+
+use std::collections::BTreeMap;
+
+use anyhow::bail;
+
+use super::options::ALL;
+use super::service::Service;
+use crate::pb;
+use crate::text::for_terminal;
+
+/// How many of the newest tables are shown by name. It bounds the calls that are made only for names.
+const NAMED_TABLES: usize = 5000;
+
+#[derive(Default)]
+pub(super) struct TableNames {
+    by_id: BTreeMap<String, String>,
+    /// How many tables have each name.
+    uses: BTreeMap<String, usize>,
+}
+
+impl TableNames {
+    /// Reads the names of the newest tables in a currency. `None` means all currencies.
+    pub async fn newest(service: &Service, currency: Option<&str>) -> anyhow::Result<TableNames> {
+        TableNames::read(service, currency, NAMED_TABLES).await
+    }
+
+    /// Reads all names, as [`TableNames::find`] needs them.
+    pub async fn all(service: &Service, currency: Option<&str>) -> anyhow::Result<TableNames> {
+        TableNames::read(service, currency, ALL).await
+    }
+
+    async fn read(service: &Service, currency: Option<&str>, limit: usize) -> anyhow::Result<TableNames> {
+        let request = pb::ListTablesRequest {
+            include_closed: true,
+            all_currencies: currency.is_none(),
+            currency: currency.unwrap_or_default().to_owned(),
+            ..Default::default()
+        };
+        let (_, mut pages) = service.list(request, limit).await?;
+        let mut names = TableNames::default();
+        while let Some(tables) = pages.next().await? {
+            for table in tables {
+                let name = table.settings.unwrap_or_default().display_name;
+                if !name.trim().is_empty() {
+                    *names.uses.entry(name.clone()).or_default() += 1;
+                    names.by_id.insert(table.table_id, name);
+                }
+            }
+        }
+        Ok(names)
+    }
+
+    /// Empty if it is not known.
+    pub fn name(&self, id: &str) -> &str {
+        self.by_id.get(id).map_or("", String::as_str)
+    }
+
+    /// What tells a person which table this is: its name, its id, or both.
+    pub fn label(&self, id: &str) -> String {
+        let name = self.name(id);
+        match self.uses.get(name) {
+            None => id.to_owned(),
+            Some(1) => name.to_owned(),
+            Some(_) => format!("{name} ({id})"),
+        }
+    }
+
+    /// The id of the only table with this name, in upper or lower case.
+    pub fn find(&self, name: &str) -> anyhow::Result<String> {
+        let wanted = name.trim().to_lowercase();
+        let found = self.by_id.iter().filter(|(_, known)| known.trim().to_lowercase() == wanted);
+        let ids: Vec<&str> = found.map(|(id, _)| id.as_str()).collect();
+        let name = for_terminal(name);
+        match ids[..] {
+            [id] => Ok(id.to_owned()),
+            [] => bail!("no table is named \"{name}\": `razz-dealer tables --include-closed` lists names and ids"),
+            _ => bail!("{} tables are named \"{name}\". Give one of their ids:\n{}", ids.len(), ids.join("\n")),
+        }
+    }
+}

@@ -1,0 +1,122 @@
+//! The options that the commands of the back office share. Their names are those of `export`.
+
+use jiff::Timestamp;
+use jiff::tz::TimeZone;
+
+use super::times::{Day, Period, Time};
+use super::zone;
+use crate::cli::output::warn;
+use crate::engine::Currency;
+use crate::world::World;
+
+#[derive(Clone, Debug, clap::Args)]
+pub(super) struct PeriodArgs {
+    /// Only from this time on: 2027-01-31, "2027-01-31 18:00", today, yesterday, 7d, 12h, or RFC 3339.
+    #[arg(long, value_name = "TIME")]
+    from: Option<Time>,
+    /// Only before this time. A day means its beginning, so that day is left out.
+    #[arg(long, value_name = "TIME")]
+    until: Option<Time>,
+    /// Only this whole day: 2027-01-31, today or yesterday.
+    #[arg(long, value_name = "DAY", conflicts_with_all = ["from", "until"])]
+    day: Option<Day>,
+    /// The zone of all times and days, such as Europe/Berlin. Without it: that of this machine.
+    #[arg(long, value_name = "ZONE", value_parser = zone::parse)]
+    time_zone: Option<TimeZone>,
+}
+
+impl PeriodArgs {
+    /// The period that the options mean now.
+    pub fn resolve(&self, format: Format) -> anyhow::Result<Period> {
+        let time_zone = self.time_zone.clone().unwrap_or_else(zone::of_machine);
+        // The other formats name the zone themselves.
+        if format == Format::Csv && self.time_zone.is_none() {
+            warn(&format!("times and days are in {}", zone::name(&time_zone)));
+        }
+        let now = Timestamp::from_microsecond(World::system().now())?.to_zoned_datetime(time_zone);
+        match self.day {
+            Some(day) => Period::of_day(day, &now),
+            None => Period::between(self.from, self.until, &now),
+        }
+    }
+}
+
+#[derive(Clone, Debug, clap::Args)]
+pub(super) struct CurrencyArgs {
+    /// Which currency. Without it: the default one.
+    #[arg(long, value_name = "CURRENCY", value_parser = parse_currency)]
+    currency: Option<Currency>,
+}
+
+impl CurrencyArgs {
+    /// Empty for the default currency.
+    pub fn name(&self) -> &str {
+        self.currency.as_ref().map_or("", Currency::as_str)
+    }
+}
+
+fn parse_currency(text: &str) -> Result<Currency, String> {
+    Currency::new(text).ok_or_else(|| format!("expected {}", Currency::EXPECTED))
+}
+
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub(super) enum Format {
+    Text,
+    Csv,
+    Json,
+}
+
+#[derive(Clone, Debug, clap::Args)]
+pub(super) struct FormatArgs {
+    /// Print CSV, for a spreadsheet.
+    #[arg(long)]
+    csv: bool,
+    /// Print a JSON object, for a program.
+    #[arg(long, conflicts_with = "csv")]
+    json: bool,
+}
+
+impl FormatArgs {
+    pub fn format(&self) -> Format {
+        match (self.csv, self.json) {
+            (true, _) => Format::Csv,
+            (_, true) => Format::Json,
+            _ => Format::Text,
+        }
+    }
+}
+
+/// A limit that no list reaches.
+pub(super) const ALL: usize = usize::MAX;
+
+/// How many hands a person sees without `--limit`.
+const RECENT_HANDS: usize = 50;
+
+#[derive(Clone, Debug, clap::Args)]
+pub(super) struct ListArgs {
+    /// Print at most this many rows, or `all`.
+    #[arg(long, value_name = "N", value_parser = parse_limit)]
+    limit: Option<usize>,
+    #[command(flatten)]
+    format: FormatArgs,
+}
+
+impl ListArgs {
+    pub fn format(&self) -> Format {
+        self.format.format()
+    }
+
+    pub fn limit(&self) -> usize {
+        self.limit.unwrap_or(ALL)
+    }
+
+    /// CSV and JSON are never cut short by default, because somebody will add them up.
+    pub fn hand_limit(&self) -> usize {
+        self.limit.unwrap_or(if self.format() == Format::Text { RECENT_HANDS } else { ALL })
+    }
+}
+
+fn parse_limit(text: &str) -> Result<usize, &'static str> {
+    let limit = if text == "all" { Some(ALL) } else { text.parse().ok() };
+    limit.filter(|limit| *limit > 0).ok_or("expected a number from 1, or `all`")
+}

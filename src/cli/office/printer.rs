@@ -1,0 +1,177 @@
+//! Prints a list as text, CSV or JSON. CSV and JSON go out page by page, so a list of any length needs little memory.
+
+use std::borrow::Borrow;
+
+use jiff::tz::TimeZone;
+use serde_json::Value;
+
+use super::columns::{Cell, Column, align};
+use super::names::TableNames;
+use super::options::Format;
+use super::service::{List, Pages};
+use super::times::Period;
+use super::zone;
+use crate::cli::exit::CLEAN;
+use crate::cli::output::{warn, write};
+use crate::text::{for_json, for_message};
+
+/// All that is printed around the rows.
+pub(super) struct Frame {
+    title: String,
+    /// The fields of the JSON object, apart from the rows.
+    fields: Vec<(&'static str, Value)>,
+    /// The figures below the text.
+    totals: Vec<Vec<Cell>>,
+    zone: TimeZone,
+    names: TableNames,
+}
+
+impl Frame {
+    /// The currency is `None` if each row has its own.
+    pub fn new(subject: &str, currency: Option<&str>) -> Frame {
+        let title = match currency {
+            None => subject.to_owned(),
+            Some("") => format!("{subject}, default currency"),
+            Some(name) => format!("{subject}, currency {name}"),
+        };
+        let fields = vec![("currency", currency.into())];
+        Frame { title, fields, totals: Vec::new(), zone: TimeZone::UTC, names: TableNames::default() }
+    }
+
+    pub fn period(self, period: &Period) -> Frame {
+        let [from, until] = period.bounds().map(|time| Cell::time(time).to_json(&period.zone, &self.names));
+        let frame = Frame { title: format!("{}, {period}", self.title), zone: period.zone.clone(), ..self };
+        frame.field("time_zone", zone::name(&period.zone)).field("from", from).field("until", until)
+    }
+
+    pub fn names(self, names: TableNames) -> Frame {
+        Frame { names, ..self }
+    }
+
+    /// Adds a field to the JSON object.
+    pub fn field(mut self, key: &'static str, value: impl Into<Value>) -> Frame {
+        self.fields.push((key, value.into()));
+        self
+    }
+
+    /// Adds a figure to the text and to the JSON object. A list in CSV has none, so that its columns can be added up.
+    pub fn total(mut self, key: &'static str, label: &str, value: i64) -> Frame {
+        self.totals.push(vec![Cell::text(label), Cell::Integer(value)]);
+        self.field(key, value)
+    }
+
+    /// Prints the title, these lines, and the totals.
+    pub fn print_text(&self, lines: Vec<String>) {
+        let blocks = [vec![self.title.clone()], lines, align(&self.totals, &self.zone, &self.names)];
+        let escape = |block: &Vec<String>| block.iter().map(|line| for_message(line)).collect::<Vec<_>>().join("\n");
+        say!("{}", blocks.iter().filter(|block| !block.is_empty()).map(escape).collect::<Vec<_>>().join("\n\n"));
+    }
+
+    /// Prints a frame that has only totals. They are the one row of the CSV.
+    pub fn print_totals(&self, format: Format) {
+        match format {
+            Format::Text => self.print_text(Vec::new()),
+            Format::Json => say!("{{{}}}", members(&self.fields)),
+            Format::Csv => {
+                let numbers = self.fields.iter().filter(|(_, value)| value.is_number());
+                let (keys, values): (Vec<_>, Vec<_>) = numbers.map(|(key, value)| (*key, value.to_string())).unzip();
+                write(format_args!("{}{}", csv_line(&keys), csv_line(&values)));
+            }
+        }
+    }
+
+    /// Prints a list, and returns the exit code. `rows` checks or converts each page.
+    pub async fn print<L: List, R>(
+        self,
+        format: Format,
+        columns: &[Column<R>],
+        mut pages: Pages<'_, L>,
+        rows: impl Fn(Vec<L::Row>) -> anyhow::Result<Vec<R>>,
+    ) -> anyhow::Result<u8> {
+        let mut printer = Printer::new(self, format, columns);
+        while let Some(page) = pages.next().await? {
+            rows(page)?.iter().for_each(|row| printer.add(row));
+            if !printer.flush() {
+                return Ok(CLEAN);
+            }
+        }
+        printer.finish(pages.has_more());
+        warn_if_cut(&pages);
+        Ok(CLEAN)
+    }
+}
+
+/// Says so if the limit has left rows out.
+pub(super) fn warn_if_cut<L: List>(pages: &Pages<'_, L>) {
+    if pages.has_more() {
+        warn("there are more rows: `--limit all` prints them");
+    }
+}
+
+/// It ends as in RFC 4180, like the lines of `export`.
+fn csv_line(fields: &[impl Borrow<str>]) -> String {
+    fields.join(",") + "\r\n"
+}
+
+/// The inside of a JSON object, in this order.
+fn members(fields: &[(&str, Value)]) -> String {
+    let members: Vec<String> = fields.iter().map(|(key, value)| format!("\"{key}\":{value}")).collect();
+    for_json(&members.join(",")).into_owned()
+}
+
+struct Printer<'a, R> {
+    frame: Frame,
+    format: Format,
+    columns: Vec<&'a Column<R>>,
+    /// CSV or JSON that is not written yet.
+    buffer: String,
+    /// Text waits for its last row, which may be the widest.
+    table: Vec<Vec<Cell>>,
+    is_empty: bool,
+}
+
+impl<'a, R> Printer<'a, R> {
+    fn new(frame: Frame, format: Format, columns: &'a [Column<R>]) -> Self {
+        let columns: Vec<_> =
+            columns.iter().filter(|column| format != Format::Text || column.heading.is_some()).collect();
+        let buffer = match format {
+            Format::Text => String::new(),
+            Format::Csv => csv_line(&columns.iter().map(|column| column.key).collect::<Vec<_>>()),
+            Format::Json => format!("{{{},\"rows\":[", members(&frame.fields)),
+        };
+        let headings = columns.iter().filter_map(|column| column.heading).map(Cell::text).collect();
+        Printer { frame, format, columns, buffer, table: vec![headings], is_empty: true }
+    }
+
+    fn add(&mut self, row: &R) {
+        let Frame { zone, names, .. } = &self.frame;
+        let cells = self.columns.iter().map(|column| (column.key, (column.cell)(row)));
+        match self.format {
+            Format::Text => self.table.push(cells.map(|(_, cell)| cell).collect()),
+            Format::Csv => {
+                let fields: Vec<_> = cells.map(|(_, cell)| cell.to_csv(zone, names)).collect();
+                self.buffer.push_str(&csv_line(&fields));
+            }
+            Format::Json => {
+                let fields: Vec<_> = cells.map(|(key, cell)| (key, cell.to_json(zone, names))).collect();
+                self.buffer.extend([if self.is_empty { "\n{" } else { ",\n{" }, &members(&fields), "}"]);
+            }
+        }
+        self.is_empty = false;
+    }
+
+    /// Returns whether more can be written.
+    fn flush(&mut self) -> bool {
+        write(format_args!("{}", std::mem::take(&mut self.buffer)))
+    }
+
+    fn finish(mut self, has_more: bool) {
+        self.flush();
+        match self.format {
+            Format::Text if self.is_empty => self.frame.print_text(vec!["Nothing was found.".to_owned()]),
+            Format::Text => self.frame.print_text(align(&self.table, &self.frame.zone, &self.frame.names)),
+            Format::Csv => {}
+            Format::Json => say!("\n],\"has_more\":{has_more}}}"),
+        }
+    }
+}

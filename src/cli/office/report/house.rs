@@ -1,0 +1,102 @@
+//! The figures of the house: `report rake` and `report books`.
+
+use super::scope::ScopeArgs;
+use crate::cli::exit::{CLEAN, FINDING};
+use crate::cli::office::columns::Cell::{self, Integer, TableName};
+use crate::cli::office::columns::{Column, detail, grouped, shown};
+use crate::cli::office::names::TableNames;
+use crate::cli::office::options::{CurrencyArgs, FormatArgs};
+use crate::cli::office::printer::Frame;
+use crate::cli::office::service::ServiceArgs;
+use crate::cli::office::zone;
+use crate::cli::output::warn;
+use crate::pb;
+
+/// Options of `report rake`.
+#[derive(Clone, Debug, clap::Args)]
+pub(in crate::cli) struct RakeArgs {
+    /// What to add up by.
+    #[arg(long, value_name = "WHAT", default_value = "day")]
+    by: Grouping,
+    #[command(flatten)]
+    scope: ScopeArgs,
+}
+
+#[derive(Clone, Copy, PartialEq, Eq, Debug, clap::ValueEnum)]
+enum Grouping {
+    Day,
+    Table,
+    Player,
+}
+
+type RakeColumn = Column<pb::RakeReportRow>;
+
+const HANDS: RakeColumn = shown("hand_count", "Hands", |row| Integer(row.hand_count));
+const RAKE: RakeColumn = shown("rake", "Rake", |row| Integer(row.rake));
+const BY_DAY: &[RakeColumn] = &[shown("day", "Day", |row| Cell::text(&row.day)), HANDS, RAKE];
+const BY_PLAYER: &[RakeColumn] = &[shown("player_id", "Player", |row| Cell::text(&row.player_id)), HANDS, RAKE];
+const BY_TABLE: &[RakeColumn] = &[
+    detail("table_id", |row| Cell::text(&row.table_id)),
+    shown("table_name", "Table", |row| TableName(row.table_id.clone())),
+    HANDS,
+    RAKE,
+    shown("uncollected_rake", "Uncollected now", |row| Integer(row.uncollected_rake)),
+];
+
+pub(super) async fn rake(RakeArgs { by, scope }: &RakeArgs) -> anyhow::Result<u8> {
+    let (subject, grouping, columns) = match by {
+        Grouping::Day => ("Rake by day", pb::RakeGrouping::Day, BY_DAY),
+        Grouping::Table => ("Rake by table", pb::RakeGrouping::Table, BY_TABLE),
+        Grouping::Player => ("Rake by player", pb::RakeGrouping::Player, BY_PLAYER),
+    };
+    let (period, service) = (scope.period()?, scope.service.connect().await?);
+    let [start_time, end_time] = period.bounds();
+    let request = pb::GetRakeReportRequest {
+        start_time,
+        end_time,
+        group_by: grouping.into(),
+        currency: scope.currency.name().to_owned(),
+        time_zone: zone::name(&period.zone).to_owned(),
+        ..Default::default()
+    };
+    let (report, pages) = service.list(request, scope.list.limit()).await?;
+    let mut frame = scope
+        .frame(subject, &period, report.coverage)
+        .total("hand_count", "Hands in the period", report.hand_count)
+        .total("total_rake", "Rake in the period", report.total_rake)
+        .total("uncollected_rake", "Uncollected rake now", report.uncollected_rake);
+    if *by == Grouping::Table {
+        frame = frame.names(TableNames::newest(&service, Some(scope.currency.name())).await?);
+    }
+    frame.print(scope.list.format(), columns, pages, Ok).await
+}
+
+/// Options of `report books`.
+#[derive(Clone, Debug, clap::Args)]
+pub(in crate::cli) struct BooksArgs {
+    #[command(flatten)]
+    currency: CurrencyArgs,
+    #[command(flatten)]
+    format: FormatArgs,
+    #[command(flatten)]
+    service: ServiceArgs,
+}
+
+pub(super) async fn books(args: &BooksArgs) -> anyhow::Result<u8> {
+    let currency = args.currency.name();
+    let books = args.service.connect().await?.call(pb::GetBooksRequest { currency: currency.to_owned() }).await?;
+    Frame::new(if books.difference == 0 { "The books agree" } else { "The books differ" }, Some(currency))
+        .total("deposits", "Deposits", books.deposits)
+        .total("withdrawals", "less withdrawals", books.withdrawals)
+        .total("in_wallets", "less wallets of players", books.in_wallets)
+        .total("at_seats", "less seats and pots", books.at_seats)
+        .total("uncollected_rake", "less uncollected rake", books.uncollected_rake)
+        .total("in_house_wallet", "less wallet of the house", books.in_house_wallet)
+        .total("difference", "Difference", books.difference)
+        .print_totals(args.format.format());
+    if books.difference == 0 {
+        return Ok(CLEAN);
+    }
+    warn(&format!("the books differ by {}: `razz-dealer reconcile` finds where", grouped(books.difference)));
+    Ok(FINDING)
+}

@@ -1,0 +1,55 @@
+//! `razz-dealer report`: a command for each call of `ReportService`.
+
+mod house;
+mod players;
+mod scope;
+mod suspicious;
+
+use super::service::ServiceArgs;
+use crate::cli::exit::CLEAN;
+use crate::pb;
+
+/// The commands of `report`.
+#[derive(Clone, Debug, clap::Subcommand)]
+#[command(after_help = "\
+A report has one currency. A hand counts at the time when it was settled, and voided hands do not count.
+
+Exit codes: 0 the report is printed, 1 the books differ, 2 wrong usage or the service refuses it, 3 the service is
+unavailable.")]
+pub(in crate::cli) enum Report {
+    /// The rake by day, table or player.
+    Rake(house::RakeArgs),
+    /// A player's stays at tables, with buy-in, result, hands and rake.
+    #[command(after_help = "A session that overlaps the period counts as a whole. Its result is after the rake.")]
+    Sessions(players::SessionsArgs),
+    /// The hands that two players shared, and the chips that went between them.
+    #[command(
+        after_help = "Without --limit, the text lists the newest 50 hands, and CSV and JSON list all. The totals \
+                            count the whole period."
+    )]
+    Pair(players::PairArgs),
+    /// Pairs who may be dumping chips or playing softly. A reason to look, never a proof.
+    #[command(after_help = "The service reads every hand of the period, which can take a while. --limit counts pairs.")]
+    Suspicious(scope::ScopeArgs),
+    /// Deposits less withdrawals, against wallets, seats and rake. If they differ, the exit code is 1.
+    Books(house::BooksArgs),
+    /// Discard the stored reports, so that the service builds them again from the log.
+    #[command(after_help = "This needs the role operator. No record and no chip changes, and play goes on.")]
+    Rebuild(ServiceArgs),
+}
+
+/// Runs the command.
+pub(in crate::cli) async fn run(report: &Report) -> anyhow::Result<u8> {
+    match report {
+        Report::Rake(args) => house::rake(args).await,
+        Report::Sessions(args) => players::sessions(args).await,
+        Report::Pair(args) => players::pair(args).await,
+        Report::Suspicious(args) => suspicious::run(args).await,
+        Report::Books(args) => house::books(args).await,
+        Report::Rebuild(service) => {
+            service.connect().await?.call(pb::RebuildReportsRequest {}).await?;
+            say!("The service now builds the reports again. Until it is done, they warn that they are incomplete.");
+            Ok(CLEAN)
+        }
+    }
+}

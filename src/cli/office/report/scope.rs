@@ -1,0 +1,46 @@
+//! What a report counts: a currency, a period, and a part of the log.
+
+use serde_json::json;
+
+use crate::cli::office::options::{CurrencyArgs, ListArgs, PeriodArgs};
+use crate::cli::office::printer::Frame;
+use crate::cli::office::service::ServiceArgs;
+use crate::cli::office::times::Period;
+use crate::cli::output::warn;
+use crate::pb;
+
+#[derive(Clone, Debug, clap::Args)]
+pub(in crate::cli) struct ScopeArgs {
+    #[command(flatten)]
+    period: PeriodArgs,
+    #[command(flatten)]
+    pub(super) currency: CurrencyArgs,
+    #[command(flatten)]
+    pub(super) list: ListArgs,
+    #[command(flatten)]
+    pub(super) service: ServiceArgs,
+}
+
+impl ScopeArgs {
+    pub(super) fn period(&self) -> anyhow::Result<Period> {
+        self.period.resolve(self.list.format())
+    }
+
+    /// The frame of a report. If the figures are incomplete, this warns. The title says so too, because a saved report
+    /// does not have the warning.
+    pub(super) fn frame(&self, subject: &str, period: &Period, coverage: Option<pb::ReportCoverage>) -> Frame {
+        let pb::ReportCoverage { entry_count, pending_count, unreadable_count } = coverage.unwrap_or_default();
+        let gaps = [
+            (pending_count, "are not counted yet", "Try again later"),
+            (unreadable_count, "cannot be read", "Run `razz-dealer reconcile`"),
+        ];
+        let mut mark = "";
+        for (count, why, advice) in gaps.into_iter().filter(|(count, ..)| *count > 0) {
+            warn(&format!("warning: the report is incomplete. Entries of the log that {why}: {count}. {advice}"));
+            mark = " (incomplete)";
+        }
+        let coverage =
+            json!({"entry_count": entry_count, "pending_count": pending_count, "unreadable_count": unreadable_count});
+        Frame::new(&format!("{subject}{mark}"), Some(self.currency.name())).period(period).field("coverage", coverage)
+    }
+}

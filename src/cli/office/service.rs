@@ -1,0 +1,185 @@
+//! Calls the service, with a time limit and retries, and reads lists page by page.
+
+use std::mem::take;
+use std::time::Duration;
+
+use anyhow::{anyhow, ensure};
+use tokio::time::{sleep, timeout};
+
+use crate::cli::args::access::AccessArgs;
+use crate::client::{Address, Client, Failed};
+use crate::pb;
+
+/// The largest page that the service sends.
+const PAGE_SIZE: i32 = 1000;
+/// The pauses between the attempts of a call. They outlast the second in which a rate limit recovers.
+const PAUSES_MS: [u64; 3] = [100, 400, 1500];
+const USUAL_TIMEOUT: Duration = Duration::from_mins(1);
+
+#[derive(Clone, Debug, clap::Args)]
+#[command(next_help_heading = "Connection")]
+pub(in crate::cli) struct ServiceArgs {
+    /// The service to ask.
+    #[arg(long, value_name = "HOST:PORT", default_value = "127.0.0.1:50051")]
+    connect: Address,
+    /// How long to wait for each answer. Without it: 60, and 900 for suspicious pairs.
+    #[arg(long, value_name = "SECONDS", value_parser = clap::value_parser!(u64).range(1..=86_400))]
+    timeout: Option<u64>,
+    #[command(flatten)]
+    access: AccessArgs,
+}
+
+impl ServiceArgs {
+    pub(super) async fn connect(&self) -> anyhow::Result<Service> {
+        self.connect_with_timeout(USUAL_TIMEOUT).await
+    }
+
+    /// `--timeout` overrides `default`.
+    pub(super) async fn connect_with_timeout(&self, default: Duration) -> anyhow::Result<Service> {
+        let within = self.timeout.map_or(default, Duration::from_secs);
+        let connected = timeout(within, self.access.connect(&self.connect)).await;
+        let client = connected.map_err(|_| overdue(&self.connect, within))??;
+        Ok(Service { client, address: self.connect.to_string(), within })
+    }
+}
+
+fn overdue(address: &impl std::fmt::Display, within: Duration) -> Failed {
+    let message = format!("the service at {address} has not answered within {within:?}: --timeout gives it more time");
+    Failed { reason: "DEADLINE_EXCEEDED".to_owned(), again: true, message, facts: [].into() }
+}
+
+/// A connection to a service.
+pub(super) struct Service {
+    client: Client,
+    address: String,
+    within: Duration,
+}
+
+impl Service {
+    /// Sends a request, and repeats it if the service is busy or the connection is lost.
+    pub async fn call<C: Call>(&self, request: C) -> anyhow::Result<C::Answer> {
+        let mut pauses = PAUSES_MS.into_iter();
+        loop {
+            let answer = timeout(self.within, Box::pin(request.clone().send(self.client.clone()))).await;
+            match (answer.map_err(|_| overdue(&self.address, self.within))?, pauses.next()) {
+                (Ok(answer), _) => return Ok(answer),
+                (Err(failed), Some(pause)) if failed.again => sleep(Duration::from_millis(pause)).await,
+                (Err(failed), _) => return Err(self.explain(failed)),
+            }
+        }
+    }
+
+    fn explain(&self, failed: Failed) -> anyhow::Error {
+        let service = format!("the service at {}", self.address);
+        match failed.reason.as_str() {
+            // A dealer gives the reason. A proxy gives only the code.
+            "METHOD_NOT_FOUND" | "Unimplemented" => anyhow!("{service} is too old for this command: upgrade it"),
+            "NOT_AUTHENTICATED" => anyhow!(failed).context(format!("{service} needs a valid token in --token-file")),
+            _ => anyhow!(failed).context(service),
+        }
+    }
+
+    /// Reads the first page of a list. Returns that answer without its rows, and the list of at most `limit` rows.
+    pub async fn list<L: List>(&self, request: L, limit: usize) -> anyhow::Result<(L::Answer, Pages<'_, L>)> {
+        let mut pages = Pages { service: self, request, rows: Vec::new(), token: String::new(), left: limit };
+        let first = pages.fetch().await?;
+        Ok((first, pages))
+    }
+
+    /// An older service ignores the currency of a request. Its rows would pass for those that were asked for.
+    pub fn check_currency(&self, asked: &str, answered: &str) -> anyhow::Result<()> {
+        let is_right = asked.is_empty() || asked == answered;
+        ensure!(is_right, "the service at {} is too old to know currencies: upgrade it", self.address);
+        Ok(())
+    }
+}
+
+/// The rest of a list.
+pub(super) struct Pages<'a, L: List> {
+    service: &'a Service,
+    request: L,
+    /// Read, and not returned yet.
+    rows: Vec<L::Row>,
+    token: String,
+    /// How many more rows the limit allows.
+    left: usize,
+}
+
+impl<L: List> Pages<'_, L> {
+    /// The next rows, at least one. `None` at the end of the list, or at the limit.
+    pub async fn next(&mut self) -> anyhow::Result<Option<Vec<L::Row>>> {
+        // A page can be empty although more follow.
+        while self.rows.is_empty() && !self.token.is_empty() {
+            self.fetch().await?;
+        }
+        let count = self.rows.len().min(self.left);
+        self.left -= count;
+        Ok((count > 0).then(|| self.rows.drain(..count).collect()))
+    }
+
+    /// After the last page: whether the limit has left rows out.
+    pub fn has_more(&self) -> bool {
+        !self.rows.is_empty()
+    }
+
+    async fn fetch(&mut self) -> anyhow::Result<L::Answer> {
+        // One row beyond the limit shows that there are more. A token does not.
+        let size = i32::try_from(self.left.saturating_add(1)).unwrap_or(PAGE_SIZE).min(PAGE_SIZE);
+        let mut answer = self.service.call(self.request.page(size, take(&mut self.token))).await?;
+        (self.rows, self.token) = L::take_page(&mut answer);
+        Ok(answer)
+    }
+}
+
+/// A request that is safe to repeat.
+pub(super) trait Call: Clone + Send {
+    type Answer: Send;
+
+    fn send(self, client: Client) -> impl Future<Output = Result<Self::Answer, Failed>> + Send;
+}
+
+/// A request whose answer comes in pages.
+pub(super) trait List: Call {
+    type Row: Send;
+
+    fn page(&self, size: i32, token: String) -> Self;
+
+    /// The rows, and the token of the next page.
+    fn take_page(answer: &mut Self::Answer) -> (Vec<Self::Row>, String);
+}
+
+macro_rules! calls {
+    ($($request:ident => $answer:ident $([$rows:ident: $row:ident])?, $service:ident.$method:ident;)+) => {$(
+        impl Call for pb::$request {
+            type Answer = pb::$answer;
+
+            async fn send(self, mut client: Client) -> Result<pb::$answer, Failed> {
+                Ok(client.$service.$method(self).await?.into_inner())
+            }
+        }
+
+        $(impl List for pb::$request {
+            type Row = pb::$row;
+
+            fn page(&self, page_size: i32, page_token: String) -> Self {
+                Self { page_size, page_token, ..self.clone() }
+            }
+
+            fn take_page(answer: &mut pb::$answer) -> (Vec<pb::$row>, String) {
+                (take(&mut answer.$rows), take(&mut answer.next_page_token))
+            }
+        })?
+    )+};
+}
+
+calls! {
+    ListTablesRequest => ListTablesResponse [tables: TableSummary], tables.list_tables;
+    ListHandsRequest => ListHandsResponse [hands: HandSummary], histories.list_hands;
+    ListWalletsRequest => ListWalletsResponse [wallets: Wallet], wallets.list_wallets;
+    GetRakeReportRequest => GetRakeReportResponse [rows: RakeReportRow], reports.get_rake_report;
+    ListSessionsRequest => ListSessionsResponse [sessions: PlayerSession], reports.list_sessions;
+    GetPairReportRequest => GetPairReportResponse [hands: SharedHand], reports.get_pair_report;
+    ListSuspiciousPairsRequest => ListSuspiciousPairsResponse [pairs: PlayerPair], reports.list_suspicious_pairs;
+    GetBooksRequest => GetBooksResponse, reports.get_books;
+    RebuildReportsRequest => RebuildReportsResponse, reports.rebuild_reports;
+}

@@ -1,0 +1,186 @@
+//! Times as people type them, and the period that they mean in a time zone.
+
+use std::fmt;
+use std::str::FromStr;
+
+use anyhow::{Context, bail, ensure};
+use jiff::civil::{Date, DateTime};
+use jiff::tz::{AmbiguousOffset, TimeZone};
+use jiff::{Span, Timestamp, ZonedDateTime};
+
+use super::zone;
+
+/// A day of the calendar.
+#[derive(Clone, Copy, Debug)]
+pub(super) enum Day {
+    Today,
+    Yesterday,
+    Date(Date),
+}
+
+impl FromStr for Day {
+    type Err = &'static str;
+
+    fn from_str(text: &str) -> Result<Day, &'static str> {
+        match text.trim().to_ascii_lowercase().as_str() {
+            "today" => Ok(Day::Today),
+            "yesterday" => Ok(Day::Yesterday),
+            date => {
+                // `27-01-31` would be in the year 27.
+                let date = Date::strptime("%Y-%m-%d", date).ok().filter(|date| date.year() >= 1000);
+                date.map(Day::Date).ok_or("expected a day such as 2027-01-31, today or yesterday")
+            }
+        }
+    }
+}
+
+impl Day {
+    fn date(self, now: &ZonedDateTime) -> Result<Date, jiff::Error> {
+        match self {
+            Day::Today => Ok(now.date()),
+            Day::Yesterday => now.date().yesterday(),
+            Day::Date(date) => Ok(date),
+        }
+    }
+}
+
+/// A time whose meaning may depend on the zone, and on the present time.
+#[derive(Clone, Copy, Debug)]
+pub(super) enum Time {
+    StartOf(Day),
+    Local(DateTime),
+    Exact(Timestamp),
+    /// Days and weeks keep the time of day across a change of the clock. Hours and minutes are exact.
+    Ago(Span),
+}
+
+impl FromStr for Time {
+    type Err = &'static str;
+
+    fn from_str(text: &str) -> Result<Time, &'static str> {
+        let text = text.trim();
+        let local = |format| DateTime::strptime(format, text.replace('T', " ")).ok().filter(|at| at.year() >= 1000);
+        (text.parse().ok().map(Time::StartOf))
+            .or_else(|| text.parse().ok().map(Time::Exact))
+            .or_else(|| local("%Y-%m-%d %H:%M").or_else(|| local("%Y-%m-%d %H:%M:%S%.f")).map(Time::Local))
+            .or_else(|| span(&text.to_ascii_lowercase()).map(Time::Ago))
+            .ok_or(
+                "expected a time such as 2027-01-31, \"2027-01-31 18:00\", 2027-01-31T18:00:00Z, today, yesterday, \
+                 now, 2w, 7d, 12h or 30min",
+            )
+    }
+}
+
+/// There is no unit `m`: it could mean minutes or months.
+fn span(text: &str) -> Option<Span> {
+    if text == "now" {
+        return Some(Span::new());
+    }
+    let (count, unit) = text.split_at(text.find(|letter: char| !letter.is_ascii_digit())?);
+    let count: i64 = count.parse().ok()?;
+    match unit.trim_end_matches(" ago").trim() {
+        "w" | "week" | "weeks" => Span::new().try_weeks(count).ok(),
+        "d" | "day" | "days" => Span::new().try_days(count).ok(),
+        "h" | "hour" | "hours" => Span::new().try_hours(count).ok(),
+        "min" | "minute" | "minutes" => Span::new().try_minutes(count).ok(),
+        _ => None,
+    }
+}
+
+impl Time {
+    fn resolve(self, now: &ZonedDateTime) -> anyhow::Result<Timestamp> {
+        let (zone, name) = (now.time_zone(), zone::name(now.time_zone()));
+        let time = match self {
+            // If the clock skips midnight, this is the first time after the gap.
+            Time::StartOf(day) => zone.to_timestamp(day.date(now)?.at(0, 0, 0, 0)),
+            Time::Exact(time) => Ok(time),
+            Time::Ago(span) => now.checked_sub(span).map(|time| time.timestamp()),
+            Time::Local(time) => match zone.to_ambiguous_timestamp(time).offset() {
+                AmbiguousOffset::Gap { .. } => bail!("the clocks in {name} skip {time}: give an earlier or later time"),
+                AmbiguousOffset::Fold { before, after } => {
+                    bail!("the clocks in {name} show {time} twice: write {time}{before} or {time}{after}")
+                }
+                AmbiguousOffset::Unambiguous { .. } => zone.to_timestamp(time),
+            },
+        };
+        // No record is older than 1970.
+        Ok(time.ok().context("the time is too far away")?.max(Timestamp::UNIX_EPOCH))
+    }
+}
+
+/// The times from `from` on and before `until`, and the zone in which they are shown.
+#[derive(Clone, Debug)]
+pub(super) struct Period {
+    pub from: Option<Timestamp>,
+    pub until: Option<Timestamp>,
+    pub zone: TimeZone,
+}
+
+impl Period {
+    pub fn between(from: Option<Time>, until: Option<Time>, now: &ZonedDateTime) -> anyhow::Result<Period> {
+        let resolve = |time: Option<Time>| time.map(|time| time.resolve(now)).transpose();
+        let (from, until) = (resolve(from).context("--from")?, resolve(until).context("--until")?);
+        let period = Period { from, until, zone: now.time_zone().clone() };
+        ensure!(
+            from.zip(until).is_none_or(|(from, until)| from < until),
+            "the period {period} is empty: --from must be before --until. For one whole day, use --day"
+        );
+        Ok(period)
+    }
+
+    /// A whole day, however many hours it has.
+    pub fn of_day(day: Day, now: &ZonedDateTime) -> anyhow::Result<Period> {
+        let next = Day::Date(day.date(now)?.tomorrow().ok().context("--day: the day is too far away")?);
+        Period::between(Some(Time::StartOf(day)), Some(Time::StartOf(next)), now)
+    }
+
+    /// `start_time` and `end_time` of a request.
+    pub fn bounds(&self) -> [Option<prost_types::Timestamp>; 2] {
+        let convert = |at: Timestamp| prost_types::Timestamp { seconds: at.as_second(), nanos: at.subsec_nanosecond() };
+        [self.from.map(convert), self.until.map(convert)]
+    }
+}
+
+impl fmt::Display for Period {
+    fn fmt(&self, out: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match [self.from, self.until].map(|time| time.map(|time| on_the_clock(time, &self.zone))) {
+            [Some(from), Some(until)] => write!(out, "from {from} until {until}"),
+            [Some(from), None] => write!(out, "from {from}"),
+            [None, Some(until)] => write!(out, "until {until}"),
+            [None, None] => write!(out, "all time"),
+        }?;
+        write!(out, " ({})", zone::name(&self.zone))
+    }
+}
+
+/// As in `2027-01-31 18:00`. A time that the clock shows twice has its offset.
+pub(super) fn on_the_clock(time: Timestamp, zone: &TimeZone) -> String {
+    let is_ambiguous = zone.to_ambiguous_timestamp(zone.to_datetime(time)).is_ambiguous();
+    time.to_zoned_datetime(zone.clone()).strftime(if is_ambiguous { "%F %H:%M%:z" } else { "%F %H:%M" }).to_string()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn times_count_back_across_a_change_of_the_clock() {
+        // The day before had 23 hours. In UTC, it has not ended.
+        let now: ZonedDateTime = "2027-03-29T00:30+02:00[Europe/Berlin]".parse().expect("a time");
+        let cases = [
+            ("now", "2027-03-28T22:30:00Z"),
+            ("Today", "2027-03-28T22:00:00Z"),
+            ("yesterday", "2027-03-27T23:00:00Z"),
+            ("30min", "2027-03-28T22:00:00Z"),
+            ("24h", "2027-03-27T22:30:00Z"),
+            ("1d", "2027-03-27T23:30:00Z"),
+            ("7 days ago", "2027-03-21T23:30:00Z"),
+            ("1w", "2027-03-21T23:30:00Z"),
+            ("99999d", "1970-01-01T00:00:00Z"),
+        ];
+        for (typed, expected) in cases {
+            let time = typed.parse::<Time>().expect(typed).resolve(&now).expect(typed);
+            assert_eq!(time.to_string(), expected, "{typed}");
+        }
+    }
+}

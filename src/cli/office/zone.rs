@@ -1,0 +1,39 @@
+//! Finds the time zone. It must have an IANA name, because the service adds up days by that name.
+
+use jiff::tz::TimeZone;
+
+use crate::cli::output::warn;
+use crate::input;
+
+/// Reads the value of `--time-zone`.
+pub(super) fn parse(name: &str) -> Result<TimeZone, &'static str> {
+    let zone = TimeZone::get(name.trim()).ok().filter(|zone| zone.iana_name().is_some());
+    zone.ok_or("expected the name of a time zone, such as Europe/Berlin, America/New_York or UTC")
+}
+
+/// As in `Europe/Berlin`.
+pub(super) fn name(zone: &TimeZone) -> &str {
+    zone.iana_name().unwrap_or("UTC")
+}
+
+/// The zone of this machine. If its name cannot be found, this warns and returns UTC.
+pub(super) fn of_machine() -> TimeZone {
+    const LOCAL: &str = "/etc/localtime";
+    let setting = std::env::var("TZ").unwrap_or_else(|_| LOCAL.to_owned());
+    let setting = setting.trim_start_matches(':');
+    if setting.is_empty() || (setting == LOCAL && !std::path::Path::new(LOCAL).exists()) {
+        return TimeZone::UTC;
+    }
+    let linked = || in_path(std::fs::canonicalize(setting).ok()?.to_str()?);
+    // If the file is a copy and not a link, some systems keep the name beside it.
+    let beside = || parse(&input::read_text("/etc/timezone").ok().filter(|_| setting == LOCAL)?).ok();
+    in_path(setting).or_else(linked).or_else(beside).unwrap_or_else(|| {
+        warn(&format!("warning: {setting} does not name a time zone, so UTC is used: choose one with --time-zone"));
+        TimeZone::UTC
+    })
+}
+
+/// The longest end of a path that is the name of a zone.
+fn in_path(path: &str) -> Option<TimeZone> {
+    std::iter::successors(Some(path), |rest| Some(rest.split_once('/')?.1)).find_map(|rest| parse(rest).ok())
+}

@@ -1,0 +1,53 @@
+//! The commands of the back office.
+
+mod lists;
+mod reports;
+mod scripted;
+mod times;
+
+use std::net::SocketAddr;
+use std::process::Command;
+use std::time::Duration;
+
+use serde_json::Value;
+use support::command::{Ended, Running, command};
+
+/// Runs commands against the service at this address, on a machine in Berlin.
+struct Office(SocketAddr);
+
+impl Office {
+    /// Spaces separate the arguments, and `~` is a space inside one.
+    fn command(&self, line: &str) -> Command {
+        let mut command = command(&[]);
+        command.args(line.split(' ').map(|argument| argument.replace('~', " ")));
+        command.args(["--connect", &self.0.to_string()]).env("TZ", "Europe/Berlin");
+        command
+    }
+
+    fn run(&self, line: &str, code: i32) -> Ended {
+        ends_with(self.command(line), code)
+    }
+
+    fn json(&self, line: &str) -> Value {
+        serde_json::from_str(&self.run(&format!("{line} --json"), 0).out).expect("JSON")
+    }
+
+    /// One field of each row.
+    fn column(&self, line: &str, key: &str) -> Vec<Value> {
+        self.json(line)["rows"].as_array().expect("rows").iter().map(|row| row[key].clone()).collect()
+    }
+}
+
+fn ends_with(command: Command, code: i32) -> Ended {
+    let line = format!("{:?}", command.get_args());
+    let ended = Running::spawn(command).ended(Duration::from_mins(2));
+    assert_eq!(ended.code, Some(code), "{line}\n{}{}", ended.out, ended.err);
+    ended
+}
+
+#[track_caller]
+fn says(text: &str, parts: &[&str]) {
+    for part in parts {
+        assert!(text.contains(part), "{part:?} is not in: {text}");
+    }
+}

@@ -1,0 +1,73 @@
+//! `report`, against a real dealer.
+
+use std::time::Duration;
+
+use razz_dealer::pb::{self, RulesPreset::Pokerstars};
+use serde_json::json;
+use support::house::Ground;
+use support::requests::{TABLE, leave_seat, settings, take_seat};
+use support::scene::Scene;
+
+use super::{Office, says};
+
+async fn wait_for_reports(office: &Office) {
+    for _ in 0..600 {
+        if office.json("report rake")["coverage"]["pending_count"] == 0 {
+            return;
+        }
+        tokio::time::sleep(Duration::from_millis(100)).await;
+    }
+    panic!("the reports stay incomplete");
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn reports_print_the_figures_of_the_hands() {
+    let ground = Ground::file();
+    let mut scene = Scene::over(ground.store().await).await;
+    let rake = Some(pb::Rake { amount: 1, step: 4, ..Default::default() });
+    scene.create(pb::TableSettings { display_name: "Main".to_owned(), rake, ..settings(Pokerstars) }).await;
+    for seat in 1..=2 {
+        scene.deposit(seat, 5000).await;
+        scene.client.tables.take_seat(take_seat(seat, 2000)).await.expect("a seat");
+    }
+    for _ in 0..3 {
+        let hand = scene.deal().await;
+        scene.play_out(hand).await;
+    }
+    let stacks: Vec<i64> = scene.table().await.players.iter().map(|player| player.chips).collect();
+    let rake = 4000 - stacks[0] - stacks[1];
+    assert!(rake > 0);
+    scene.client.tables.leave_seat(leave_seat(1)).await.expect("left");
+    scene.stop().await;
+    let serve = ground.serve();
+    let office = Office(serve.addr());
+    wait_for_reports(&office).await;
+
+    let csv = |line: &str| office.run(&format!("report {line} --csv"), 0).out;
+    let by_day = format!("day,hand_count,rake\r\n2025-06-15,3,{rake}\r\n");
+    assert_eq!(csv("rake"), by_day);
+    assert_eq!(office.column("report rake --time-zone Asia/Tokyo", "day"), ["2025-06-16"]);
+    assert_eq!(office.column("report rake --by player", "hand_count"), [3, 3]);
+    says(&csv("rake --by table"), &[&format!("{TABLE},Main,3,{rake},{rake}\r\n")]);
+    says(&csv("books"), &[&format!("\n10000,0,{},{},{rake},0,0\r\n", 6000 + stacks[0], stacks[1])]);
+    assert_eq!(office.json("report books --currency play")["deposits"], 0);
+    // One result is below zero, and stays a number.
+    let results = [0, 1].map(|seat| format!(",{}\r\n", stacks[seat] - 2000));
+    says(&csv("sessions player-1"), &[&format!("Main,3,2000,{},", stacks[0]), &results[0]]);
+    says(&csv("sessions player-2"), &["Main,3,2000,,", &results[1]]);
+
+    let flows = office.column("report pair player-1 player-2", "net_flow");
+    let flow: i64 = flows.iter().map(|flow| flow.as_i64().expect("a number")).sum();
+    let reverse = office.json("report pair player-2 player-1 --limit 1");
+    assert_eq!(json!([reverse["hand_count"], reverse["net_flow"], reverse["has_more"]]), json!([3, -flow, true]));
+    says(&office.run("report suspicious", 0).out, &["No pair has shared enough hands", "Hands examined  3"]);
+    for filter in ["--currency play", "--from 2025-06-16", "--until 2025-06-15"] {
+        for report in ["rake", "sessions player-1", "pair player-1 player-2"] {
+            says(&office.run(&format!("report {report} {filter}"), 0).out, &["Nothing was found."]);
+        }
+        assert_eq!(office.json(&format!("report suspicious {filter}"))["hand_count"], 0);
+    }
+    office.run("report rebuild", 0);
+    wait_for_reports(&office).await;
+    assert_eq!(csv("rake"), by_day);
+}

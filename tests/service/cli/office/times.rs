@@ -1,0 +1,62 @@
+//! Times, days and time zones, as people type them.
+
+use support::scene::Scene;
+
+use super::{Office, ends_with, says};
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_period_is_read_in_the_time_zone() {
+    let scene = Scene::start().await;
+    let office = Office(scene.address());
+    let periods = [
+        ("--from 2027-01-31 --until 2027-01-31~18:00", "2027-01-31T00:00:00+01:00", "2027-01-31T18:00:00+01:00"),
+        ("--from 2027-1-5T9:00:30 --until 2027-07-01T00:00Z", "2027-01-05T09:00:30+01:00", "2027-07-01T02:00:00+02:00"),
+        ("--from 2027-10-31T02:30:00+01 --until 2027-11-01", "2027-10-31T02:30:00+01:00", "2027-11-01T00:00:00+01:00"),
+        // 23 hours, 25 hours, and a day without midnight.
+        ("--day 2027-03-28", "2027-03-28T00:00:00+01:00", "2027-03-29T00:00:00+02:00"),
+        ("--day 2027-10-31", "2027-10-31T00:00:00+02:00", "2027-11-01T00:00:00+01:00"),
+        ("--day 2018-11-04 --time-zone america/sao_paulo", "2018-11-04T01:00:00-02:00", "2018-11-05T00:00:00-02:00"),
+    ];
+    for (options, from, until) in periods {
+        let list = office.json(&format!("hands {options}"));
+        assert_eq!([&list["from"], &list["until"]], [from, until], "{options}");
+    }
+    let mistakes = [
+        ("--from 2027-02-30", "expected a time such as"),
+        ("--from 27-01-31", "expected a time such as"),
+        ("--from 3m", "30min"),
+        ("--from 7000000d", "too far away"),
+        ("--from 2027-03-28~02:30", "skip 2027-03-28T02:30"),
+        ("--until 2027-10-31~02:30", "2027-10-31T02:30:00+02 or 2027-10-31T02:30:00+01"),
+        ("--from yesterday --until yesterday", "use --day"),
+        ("--day 7d", "expected a day"),
+        ("--time-zone Berlin", "such as Europe/Berlin"),
+    ];
+    for (options, message) in mistakes {
+        says(&office.run(&format!("hands {options}"), 2).err, &[message]);
+    }
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn the_zone_of_the_machine_is_used_and_named() {
+    let scene = Scene::start().await;
+    let office = Office(scene.address());
+    let folder = tempfile::tempdir().expect("a folder");
+    let [link, target] = ["localtime", "zoneinfo/Asia/Kathmandu"].map(|name| folder.path().join(name));
+    std::fs::create_dir_all(&target).expect("a target");
+    std::os::unix::fs::symlink(target, &link).expect("a link");
+    let cases = [
+        (":Asia/Tokyo", "(Asia/Tokyo)", false),
+        (link.to_str().expect("text"), "(Asia/Kathmandu)", false),
+        ("", "(UTC)", false),
+        ("CET-1CEST", "(UTC)", true),
+    ];
+    for (variable, zone, warns) in cases {
+        let mut command = office.command("hands");
+        command.env("TZ", variable);
+        let ended = ends_with(command, 0);
+        says(&ended.out, &[zone]);
+        assert_eq!(ended.err.contains("--time-zone"), warns, "{variable}");
+    }
+    says(&office.run("hands --csv", 0).err, &["Europe/Berlin"]);
+}
