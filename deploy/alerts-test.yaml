@@ -205,3 +205,18 @@ tests:
           - {labels: '{alertname="RazzLogNotSigned", namespace="no-key"}', value: 1}
           - {labels: '{alertname="RazzLogLags", namespace="no-key"}', value: 1}
           - {labels: '{alertname="RazzLogNotSigned", namespace="unstarted"}', value: 1}
+
+  - name: a webhook that stays behind has one alert
+    interval: 1m
+    input_series:
+      - {series: 'razz_webhook_lag_seconds{job="razz-dealer", webhook="down", instance="a"}', values: 0+60x10}
+      - {series: 'razz_webhook_lag_seconds{job="razz-dealer", webhook="down", instance="b"}', values: 0+60x10}
+      # One dealer has lost the database, and the other one posts.
+      - {series: 'razz_webhook_lag_seconds{job="razz-dealer", webhook="served", instance="a"}', values: 0+60x10}
+      - {series: 'razz_webhook_lag_seconds{job="razz-dealer", webhook="served", instance="b"}', values: 0x10}
+      - {series: 'razz_webhook_lag_seconds{job="razz-dealer", webhook="brief", instance="a"}', values: 0x7 60+60x2}
+    promql_expr_test:
+      - expr: count by (webhook) (ALERTS{alertstate="firing", alertname="RazzWebhookLags"})
+        eval_time: 10m
+        exp_samples:
+          - {labels: '{webhook="down"}', value: 1}

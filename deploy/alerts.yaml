@@ -136,6 +136,15 @@ groups:
           summary: A dealer has no key for the log, or the log was not started. There is no evidence of hands.
           runbook_url: http://127.0.0.1:3000/public/alerts.txt#razzlognotsigned
 
+      # One dealer is enough to post.
+      - alert: RazzWebhookLags
+        expr: min by (namespace, webhook) (razz_webhook_lag_seconds{job="razz-dealer"}) > 240
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: The webhook {{ $labels.webhook }} has been behind for {{ $value | humanizeDuration }}.
+          runbook_url: http://127.0.0.1:3000/public/alerts.txt#razzwebhooklags
+
   # With the metrics of CloudNativePG and Kubernetes. The name of the database must begin with `razz`. Its pods have the
   # same name with a number, such as razz-database-1.
   - name: razz-database

@@ -5,6 +5,7 @@ mod file;
 mod identity;
 mod limits;
 mod tls;
+mod webhooks;
 
 use std::net::SocketAddr;
 use std::path::{Path, PathBuf};
@@ -18,6 +19,8 @@ pub use file::{FileMistake, FileOption, read_file};
 pub use identity::{IdentityConfig, TokenConfig};
 pub use limits::LimitsConfig;
 pub use tls::TlsConfig;
+#[doc(hidden)]
+pub use webhooks::WebhooksConfig;
 
 /// Settings of `serve`.
 #[derive(Clone, Debug, clap::Args)]
@@ -87,6 +90,10 @@ pub struct ServeConfig {
     /// The keys that sign the log.
     #[command(flatten)]
     pub log_keys: LogKeysConfig,
+
+    /// Where the feed is posted.
+    #[command(flatten)]
+    pub webhooks: WebhooksConfig,
 
     /// Memory for cached tables, in MiB. When it is full, the least recently used tables are dropped. They are loaded
     /// again when needed.
@@ -184,9 +191,9 @@ pub struct PostgresConfig {
     pub database_pooler: bool,
 }
 
-/// Whether an argument has the secret key of a log or of decks. No message may repeat it.
+/// Whether an argument has the secret key of a log, of decks or of a webhook. No message may repeat it.
 pub(crate) fn has_secret_key(text: &str) -> bool {
-    ["PRIVATE+KEY+", "razz-dealer-key v"].iter().any(|prefix| text.contains(prefix))
+    ["PRIVATE+KEY+", "razz-dealer-key v"].iter().any(|prefix| text.contains(prefix)) || webhooks::has_secret(text)
 }
 
 /// Refuses a key in the place of its file, because messages name the file.

@@ -3,7 +3,6 @@
 
 mod certificate;
 mod claims;
-pub(crate) mod https;
 mod issue;
 mod keys;
 mod signatures;

@@ -15,6 +15,7 @@ pub mod evidence;
 pub mod fairness;
 pub mod grpc;
 pub mod history;
+mod https;
 pub mod identity;
 mod input;
 pub mod keyfile;
@@ -23,9 +24,12 @@ pub mod ledger;
 pub mod pb;
 pub mod record;
 pub mod replay;
+#[doc(hidden)]
+pub mod reports;
 pub mod store;
 pub mod telemetry;
 mod text;
 #[doc(hidden)]
 pub mod tlog;
+mod webhooks;
 pub mod world;

@@ -9,7 +9,7 @@ use opentelemetry::{KeyValue, Value};
 use parking_lot::Mutex;
 
 use super::names::{self, attribute, metric};
-use super::signed_log;
+use super::{signed_log, webhooks};
 
 /// Histogram bounds for durations, in seconds. A call takes 0.1 to 10 ms.
 const SECONDS: [f64; 17] = [
@@ -141,6 +141,7 @@ pub(super) fn start(meter: &Meter) {
     let gauges = Arc::<Mutex<Gauges>>::default();
     observe(meter, &gauges);
     signed_log::observe(meter);
+    webhooks::observe(meter);
     let metrics = Metrics {
         calls: seconds(metric::CALL_DURATION, "Duration of calls."),
         refusals: counter(metric::REFUSALS, "{refusal}", "Calls that were refused."),

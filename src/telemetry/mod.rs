@@ -13,6 +13,7 @@ mod otlp;
 mod prometheus;
 mod signed_log;
 mod spans;
+mod webhooks;
 
 use std::net::SocketAddr;
 use std::time::Duration;
@@ -34,6 +35,7 @@ pub use metrics::{
 };
 pub(crate) use signed_log::{LogGauges, set_log_source};
 pub use spans::{Batch, Step};
+pub(crate) use webhooks::{WebhookFigures, set_webhook_source};
 
 use crate::world::World;
 

@@ -39,6 +39,9 @@ pub(super) mod metric {
     pub const LOG_LAG: &str = "razz.log.lag";
     pub const LOG_FORKED: &str = "razz.log.forked";
     pub const LOG_KEYS: &str = "razz.log.keys";
+    pub const WEBHOOK_BACKLOG: &str = "razz.webhook.backlog";
+    pub const WEBHOOK_LAG: &str = "razz.webhook.lag";
+    pub const WEBHOOK_POSTS: &str = "razz.webhook.posts";
 }
 
 /// Attributes of spans and metrics, and of the resource.
@@ -50,7 +53,10 @@ pub(super) mod attribute {
     /// Why a call was refused: a name of `ErrorReason`. Or why a connection was closed: a name of `Fault`.
     pub const REASON: &str = "reason";
     /// How a hand ended: `settled` or `voided`. Or what an expired clock led to: `timed_out` or `restarted`.
+    /// Or how a post to a webhook ended: `accepted` or `failed`.
     pub const OUTCOME: &str = "outcome";
+    /// The name of a webhook, never its URL.
+    pub const WEBHOOK: &str = "webhook";
 
     pub const TABLE: &str = "razz.table";
     pub const HAND: &str = "razz.hand";

@@ -31,6 +31,9 @@ keys: razz-keys
 # The chart never starts the log: docs/operate/kubernetes.md#the-signed-log has the command.
 logKey: ""
 
+# The name of each webhook, and a secret with its `url` and its `secrets`, such as {books: razz-webhook-books}.
+webhooks: {}
+
 # Who may call. Set at least one of tokenKeys, tokenKeysUrl, clientCa and trustCallers.
 access:
   # A secret with jwks.json: the public keys that have signed the callers' tokens.

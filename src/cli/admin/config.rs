@@ -10,7 +10,7 @@ use clap::{Arg, ArgAction, ArgMatches, Args, Command, FromArgMatches};
 use toml_edit::Value;
 
 use crate::cli::exit::CLEAN;
-use crate::config::{ServeConfig, without_password};
+use crate::config::{ServeConfig, WebhooksConfig, without_password};
 
 /// The length of a line of comments.
 const LINE: usize = 100;
@@ -97,6 +97,11 @@ fn in_toml(arg: &Arg, matches: &ArgMatches) -> Result<String, clap::Error> {
         Some(ValueSource::DefaultValue) if values != defaults => "from the file".to_owned(),
         _ => "default".to_owned(),
     };
+    if id == "webhook_url" && values.iter().any(|value| !value.is_empty()) {
+        let urls: toml_edit::Array = values.iter().filter_map(|url| WebhooksConfig::without_credentials(url)).collect();
+        let _ = writeln!(text, "# {name} = {urls} # {source}, without credentials and path");
+        return Ok(text);
+    }
     if let Some(secret) = values.iter().find(|value| arg.is_hide_env_values_set() && without_password(value) != **value)
     {
         // Without its password, the URL could mean another database.

@@ -2,7 +2,7 @@
 
 use anyhow::{Context, anyhow};
 
-use super::{connections, process, telemetry_settings};
+use super::{connections, process, telemetry_settings, webhooks};
 use crate::cli::args::{database, house, log_keys, sealing};
 use crate::cli::output::in_words;
 use crate::config::{DatabaseUrl, IdentityConfig, ServeConfig};
@@ -13,6 +13,7 @@ use crate::identity::{ClaimRules, TokenRules};
 use crate::keyfile;
 use crate::store::postgres::check_urls;
 use crate::telemetry::TelemetryError;
+use crate::webhooks::Receiver;
 use crate::world::World;
 
 /// Options that passed all checks.
@@ -25,6 +26,7 @@ pub(in crate::cli) struct Checked {
     /// The configured keys of the log. Without any, the key file next to an SQLite file is used.
     pub log_keys: Vec<Signer>,
     pub callers: Callers,
+    pub receivers: Vec<Receiver>,
 }
 
 /// Something that keeps `serve` from starting.
@@ -131,9 +133,10 @@ pub(in crate::cli) fn find(config: &ServeConfig) -> Result<Checked, Vec<Mistake>
     for error in config.tls.missing().map(anyhow::Error::msg).into_iter().chain(tls) {
         mistakes.add_missing(error);
     }
+    let receivers = mistakes.missing(webhooks::receivers(&config.webhooks)).unwrap_or_default();
     match (database, owner, keys, callers, mistakes.0.len()) {
         (Some(database), Some(owner), Some(keys), Some(callers), 0) => {
-            Ok(Checked { database, owner, keys, log_keys, callers })
+            Ok(Checked { database, owner, keys, log_keys, callers, receivers })
         }
         _ => Err(mistakes.0),
     }

@@ -4,6 +4,7 @@ pub(super) mod checks;
 mod connections;
 mod log;
 pub(super) mod process;
+mod webhooks;
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -48,7 +49,7 @@ pub(super) async fn run(config: &ServeConfig) -> anyhow::Result<u8> {
 }
 
 async fn serve(config: &ServeConfig, checked: Checked) -> anyhow::Result<u8> {
-    let Checked { database: url, owner, keys, log_keys, callers } = checked;
+    let Checked { database: url, owner, keys, log_keys, callers, receivers } = checked;
     let world = World::system();
     process::warn_about_access(config);
     process::survive_file_size_limit()?;
@@ -81,6 +82,7 @@ async fn serve(config: &ServeConfig, checked: Checked) -> anyhow::Result<u8> {
     let log_keys = log::prepare(&url, log_keys, &store, &world).await;
     let dealer = Dealer::with_limits(Arc::clone(&store), world, keys, Decks::OsEntropy, limits);
     let dealer = Arc::new(dealer.with_log_keys(log_keys));
+    let webhooks = webhooks::start(&config.webhooks, receivers, dealer.log()).await?;
     // Install the signal handlers before the address is logged. A script may stop the service as soon as it reads that
     // line.
     let stop = stop_signal()?;
@@ -103,7 +105,7 @@ async fn serve(config: &ServeConfig, checked: Checked) -> anyhow::Result<u8> {
         served = grpc::serve_calls(incoming, Arc::clone(&dealer), Some(writable), Box::pin(stop)) => served?,
         () = jobs => {}
     }
-    log::last_turn(dealer.log()).await;
+    tokio::join!(log::last_turn(dealer.log()), webhooks.stop());
     store.close().await;
     if !is_told_to_stop.load(Ordering::Relaxed) {
         tracing::error!("a part of the server has ended by itself, so the dealer ends");

@@ -11,7 +11,7 @@ use tonic::Status;
 use url::{Position, Url};
 
 use crate::grpc::net::BoxFuture;
-use crate::identity::https::HttpsClient;
+use crate::https::HttpsClient;
 use crate::input;
 
 /// How often a file is read.

@@ -3,7 +3,7 @@
 mod commands;
 pub mod evidence;
 mod evidence_command;
-mod feed;
+pub mod feed;
 mod openings;
 mod openings_quiet;
 mod repair;
@@ -11,3 +11,4 @@ mod second_opinion;
 mod tree;
 mod turns;
 mod upgrade;
+mod webhooks;

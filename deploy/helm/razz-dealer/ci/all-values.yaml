@@ -1,6 +1,7 @@
 # Uses every option, for ../../check.
 image: {repository: registry.example/razz-dealer, pullSecrets: [{name: registry}]}
 logKey: razz-log-key
+webhooks: {books: razz-webhook-books, fraud_desk: razz-webhook-fraud}
 access: {tokenKeys: razz-token-keys, clientCa: razz-clients, probeCertificate: razz-probe}
 tls: {issuer: {name: razz-ca, kind: Issuer}, internalNames: true, names: [razz.example]}
 settings: {RAZZ_CACHE_MIB: "512"}

@@ -106,6 +106,20 @@ spec:
             - name: RAZZ_TLS_KEY
               value: /tls/tls.key
             {{- end }}
+            {{- with .Values.webhooks }}
+            {{- $urls := list }}
+            {{- $files := list }}
+            {{- range $name, $secret := . }}
+            - name: WEBHOOK_{{ len $urls }}
+              valueFrom: {secretKeyRef: {name: {{ $secret }}, key: url}}
+            {{- $urls = append $urls (printf "%s=$(WEBHOOK_%d)" $name (len $urls)) }}
+            {{- $files = append $files (printf "%s=/webhooks/%s" $name $name) }}
+            {{- end }}
+            - name: RAZZ_WEBHOOK_URL
+              value: {{ join " " $urls | quote }}
+            - name: RAZZ_WEBHOOK_SECRET_FILE
+              value: {{ join ":" $files | quote }}
+            {{- end }}
             {{- range $name, $value := .Values.settings }}
             - name: {{ $name }}
               value: {{ $value | quote }}
@@ -150,6 +164,9 @@ spec:
             {{- if $tls }}
             - {name: tls, mountPath: /tls, readOnly: true}
             {{- end }}
+            {{- if .Values.webhooks }}
+            - {name: webhooks, mountPath: /webhooks, readOnly: true}
+            {{- end }}
       volumes:
         - name: database
           secret: {secretName: {{ .Values.database.ca }}, items: [{key: ca.crt, path: ca.crt}]}
@@ -174,6 +191,14 @@ spec:
         {{- if $tls }}
         - name: tls
           secret: {secretName: {{ .Values.tls.secret | default (printf "%s-tls" .Release.Name) }}}
+        {{- end }}
+        {{- with .Values.webhooks }}
+        - name: webhooks
+          projected:
+            sources:
+              {{- range $name, $secret := . }}
+              - secret: {name: {{ $secret }}, items: [{key: secrets, path: {{ $name | quote }}}]}
+              {{- end }}
         {{- end }}
       {{- with .Values.nodeSelector }}
       nodeSelector: {{- toYaml . | nindent 8 }}

@@ -1,4 +1,4 @@
-//! A small HTTPS client, with limits for time and size. It never speaks plain HTTP.
+//! A small HTTPS client, with limits for time and size. Only posts to an `http` URL go without TLS.
 
 use std::error::Error;
 use std::sync::Arc;
@@ -7,6 +7,7 @@ use std::time::Duration;
 use http_body_util::{BodyExt, Full, LengthLimitError, Limited};
 use hyper::body::Bytes;
 use hyper::header::{ACCEPT, CONTENT_LENGTH, HeaderValue, LOCATION, TRANSFER_ENCODING, USER_AGENT};
+use hyper::http::{request, response};
 use hyper::{Request, Response, StatusCode};
 use hyper_rustls::{HttpsConnector, HttpsConnectorBuilder};
 use hyper_util::client::legacy::Client;
@@ -18,6 +19,11 @@ use url::Url;
 /// Some firewalls refuse requests without it.
 const AGENT: &str = concat!(env!("CARGO_PKG_NAME"), "/", env!("CARGO_PKG_VERSION"));
 const MAX_REDIRECTS: usize = 3;
+/// Shorter than servers keep an idle connection, so that a post rarely meets one that is being closed.
+const IDLE_TIMEOUT: Duration = Duration::from_secs(1);
+/// The answer to a post is read only to use its connection again. Beyond these limits, a new one is cheaper.
+const DRAIN_BYTES: usize = 64 * 1024;
+const DRAIN_TIMEOUT: Duration = Duration::from_millis(100);
 
 /// Why a request failed. The message never has the URL, which may hold a secret.
 #[derive(Debug, thiserror::Error)]
@@ -73,18 +79,33 @@ pub(crate) struct HttpsClient {
 impl HttpsClient {
     /// `timeout` is for a whole request with its redirects. `max_bytes` is for the body of an answer.
     pub fn new(timeout: Duration, max_bytes: usize) -> Result<HttpsClient, HttpsError> {
-        let mut roots = RootCertStore::empty();
-        roots.add_parsable_certificates(rustls_native_certs::load_native_certs().certs);
-        if roots.is_empty() {
-            return Err(HttpsError::NoRoots);
-        }
-        let tls = ClientConfig::builder_with_provider(Arc::new(rustls::crypto::ring::default_provider()));
-        let tls = tls.with_safe_default_protocol_versions().map_err(HttpsError::Tls)?;
-        let tls = tls.with_root_certificates(roots).with_no_client_auth();
+        let tls = tls(system_roots()?)?;
         let connector = HttpsConnectorBuilder::new().with_tls_config(tls).https_only().enable_http1().build();
         // Without idle connections, none can go stale, and the client works on any runtime.
         let client = Client::builder(TokioExecutor::new()).pool_max_idle_per_host(0).build(connector);
         Ok(HttpsClient { client, timeout, max_bytes })
+    }
+
+    /// A client for many posts to this URL. It keeps its connection.
+    pub fn for_posts(url: &Url, timeout: Duration) -> Result<HttpsClient, HttpsError> {
+        let roots = if url.scheme() == "http" { RootCertStore::empty() } else { system_roots()? };
+        let mut tcp = HttpConnector::new();
+        tcp.enforce_http(false);
+        tcp.set_nodelay(true);
+        let connector = HttpsConnectorBuilder::new().with_tls_config(tls(roots)?).https_or_http().enable_http1();
+        let connector = connector.wrap_connector(tcp);
+        let client = Client::builder(TokioExecutor::new()).pool_idle_timeout(IDLE_TIMEOUT).build(connector);
+        Ok(HttpsClient { client, timeout, max_bytes: DRAIN_BYTES })
+    }
+
+    /// Returns the status and the headers of the answer. It follows no redirect.
+    pub async fn post(&self, request: request::Builder, body: String) -> Result<response::Parts, HttpsError> {
+        let request = request.header(USER_AGENT, AGENT).body(Full::from(body)).map_err(|_| HttpsError::BadUrl)?;
+        let answer = tokio::time::timeout(self.timeout, self.client.request(request)).await;
+        let answer = answer.or(Err(HttpsError::Timeout(self.timeout)))?;
+        let (head, body) = answer.map_err(|error| HttpsError::of(&error))?.into_parts();
+        let _ = tokio::time::timeout(DRAIN_TIMEOUT, Limited::new(body, self.max_bytes).collect()).await;
+        Ok(head)
     }
 
     /// Downloads a JSON document.
@@ -124,4 +145,16 @@ impl HttpsClient {
         }
         Ok(Response::from_parts(head, bytes.into()))
     }
+}
+
+fn system_roots() -> Result<RootCertStore, HttpsError> {
+    let mut roots = RootCertStore::empty();
+    roots.add_parsable_certificates(rustls_native_certs::load_native_certs().certs);
+    if roots.is_empty() { Err(HttpsError::NoRoots) } else { Ok(roots) }
+}
+
+fn tls(roots: RootCertStore) -> Result<ClientConfig, HttpsError> {
+    let tls = ClientConfig::builder_with_provider(Arc::new(rustls::crypto::ring::default_provider()));
+    let tls = tls.with_safe_default_protocol_versions().map_err(HttpsError::Tls)?;
+    Ok(tls.with_root_certificates(roots).with_no_client_auth())
 }

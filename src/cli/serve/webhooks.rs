@@ -1,0 +1,35 @@
+//! From the options of `serve` to its webhooks.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use anyhow::Context;
+
+use crate::config::WebhooksConfig;
+use crate::evidence::Head;
+use crate::grpc;
+use crate::tlog::Log;
+use crate::tlog::feed::Start;
+use crate::webhooks::{Receiver, Render, Webhooks};
+use crate::world::World;
+
+/// Checks the options, and reads the secrets.
+pub(super) fn receivers(config: &WebhooksConfig) -> anyhow::Result<Vec<Receiver>> {
+    let timeout = Duration::from_millis(config.webhook_timeout_ms.into());
+    let mut receivers = Vec::new();
+    for (name, url, secret_file) in config.webhooks().map_err(anyhow::Error::msg)? {
+        receivers.push(Receiver::new(name, url, secret_file, timeout).with_context(|| format!("webhook {name}"))?);
+    }
+    Ok(receivers)
+}
+
+pub(super) async fn start(
+    config: &WebhooksConfig,
+    receivers: Vec<Receiver>,
+    log: &Arc<Log>,
+) -> anyhow::Result<Webhooks> {
+    let start = if config.webhook_from_now { Start::Now } else { Start::After(Head::default()) };
+    // A receiver is never an auditor: it must not learn who has opened a deck, or why.
+    let as_platform: Render = |entries, cursor| grpc::feed_page(entries, cursor, false);
+    Ok(Webhooks::start(receivers, start, log, as_platform, &World::system()).await?)
+}

@@ -1,0 +1,158 @@
+//! Where the feed is posted.
+
+use std::fmt;
+use std::path::PathBuf;
+
+use url::{Host, Url};
+
+const DEFAULT_NAME: &str = "default";
+const MAX_NAME: usize = 40;
+
+/// The webhooks. Dealers that share a database need the same ones.
+#[derive(Clone, Debug, clap::Args)]
+#[doc(hidden)]
+pub struct WebhooksConfig {
+    /// Post finished hands, changes of tables and transfers to this URL, signed as Standard Webhooks. The database
+    /// keeps the position under NAME, so the URL can change. Without a name, it is `default`. For several webhooks,
+    /// repeat the option or put spaces between them.
+    #[arg(long, env = "RAZZ_WEBHOOK_URL", value_name = "[NAME=]URL", value_delimiter = ' ', hide_env_values = true,
+          value_parser = named_url)]
+    webhook_url: Vec<Option<Named<Url>>>,
+
+    /// The file with the secrets of the webhook NAME, one on each line. All of them sign. It is read again before each
+    /// post. For several webhooks, repeat the option or put a colon between the values.
+    #[arg(long, env = "RAZZ_WEBHOOK_SECRET_FILE", value_name = "[NAME=]FILE", value_delimiter = ':',
+          value_parser = named_file)]
+    webhook_secret_file: Vec<Option<Named<PathBuf>>>,
+
+    /// Let a webhook with a new name begin at the end of the feed. By default, it gets all entries from the first one.
+    #[arg(long, env = "RAZZ_WEBHOOK_FROM_NOW", value_parser = super::switch)]
+    pub(crate) webhook_from_now: bool,
+
+    /// Allow webhooks without TLS to other machines. Anyone on the network can then read the posts.
+    #[arg(long, env = "RAZZ_WEBHOOK_ALLOW_HTTP", value_parser = super::switch)]
+    webhook_allow_http: bool,
+
+    /// The time limit for a post to a webhook, in milliseconds. If the dealer that posts is killed, another one goes on
+    /// after twice this time.
+    #[arg(long, env = "RAZZ_WEBHOOK_TIMEOUT_MS", default_value = "15000", value_name = "MS",
+          value_parser = clap::value_parser!(u32).range(1_000..=120_000))]
+    pub(crate) webhook_timeout_ms: u32,
+}
+
+/// A value for one webhook.
+#[derive(Clone)]
+struct Named<T> {
+    name: String,
+    value: T,
+}
+
+impl<T> fmt::Debug for Named<T> {
+    /// Any part of a URL can be a credential.
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(&self.name)
+    }
+}
+
+impl WebhooksConfig {
+    /// The name, the URL and the secret file of each webhook.
+    pub(crate) fn webhooks(&self) -> Result<Vec<(&str, &Url, &PathBuf)>, String> {
+        let mut webhooks = Vec::new();
+        for Named { name, value: url } in self.webhook_url.iter().flatten() {
+            if webhooks.iter().any(|(other, _, _)| *other == name.as_str()) {
+                return Err(format!("two webhooks have the name {name}: give each its own, as --webhook-url NAME=URL"));
+            }
+            if url.scheme() == "http" && !is_local(url) && !self.webhook_allow_http {
+                return Err(format!("webhook {name}: use https, or add --webhook-allow-http if you trust the network"));
+            }
+            let mut files = self.webhook_secret_file.iter().flatten().filter(|file| file.name == *name);
+            let (Some(file), None) = (files.next(), files.next()) else {
+                return Err(format!(
+                    "webhook {name} needs one file with its secrets: --webhook-secret-file {name}=FILE"
+                ));
+            };
+            webhooks.push((name.as_str(), url, &file.value));
+        }
+        let is_unused = |file: &&Named<PathBuf>| webhooks.iter().all(|(name, _, _)| *name != file.name);
+        match self.webhook_secret_file.iter().flatten().find(is_unused) {
+            Some(Named { name, .. }) => Err(format!("webhook {name} has secrets, but no --webhook-url {name}=URL")),
+            None => Ok(webhooks),
+        }
+    }
+
+    /// A value of `--webhook-url` with only the name and the server. Many receivers have a token in their path.
+    pub(crate) fn without_credentials(text: &str) -> Option<String> {
+        let Named { name, value } = named_url(text).ok()??;
+        Some(format!("{name}={}/...", value.origin().ascii_serialization()))
+    }
+}
+
+fn is_local(url: &Url) -> bool {
+    url.host().is_some_and(|host| match host {
+        Host::Domain(name) => name == "localhost",
+        Host::Ipv4(address) => address.is_loopback(),
+        Host::Ipv6(address) => address.is_loopback(),
+    })
+}
+
+/// Reads `[NAME=]VALUE`. An empty text means no value, because scripts often pass on unset variables.
+fn named<T>(text: &str, read: impl Fn(&str) -> Result<T, &'static str>) -> Result<Option<Named<T>>, String> {
+    if text.is_empty() {
+        return Ok(None);
+    }
+    let (name, value) = text.split_once('=').filter(|(name, _)| !name.contains('/')).unwrap_or((DEFAULT_NAME, text));
+    let is_plain = name.bytes().all(|byte| matches!(byte, b'a'..=b'z' | b'0'..=b'9' | b'-' | b'_'));
+    if !is_plain || !(1..=MAX_NAME).contains(&name.len()) {
+        return Err(format!("expected a name of 1 to {MAX_NAME} characters from a-z, 0-9, - and _ before the ="));
+    }
+    Ok(Some(Named { name: name.to_owned(), value: read(value)? }))
+}
+
+fn named_url(text: &str) -> Result<Option<Named<Url>>, String> {
+    named(text.trim(), |text| {
+        // The parser would drop a line break, and so join two URLs.
+        if text.contains(char::is_whitespace) {
+            return Err("expected spaces between the URLs, not line breaks or tabs");
+        }
+        let url = Url::parse(text).ok().filter(|url| ["https", "http"].contains(&url.scheme()));
+        url.ok_or("expected a URL such as https://poker.example/razz")
+    })
+}
+
+fn named_file(text: &str) -> Result<Option<Named<PathBuf>>, String> {
+    if super::has_secret_key(text) {
+        return Err("expected the path of a file, not the secret".to_owned());
+    }
+    named(text, |path| Ok(path.into()))
+}
+
+/// Whether the text has a secret of a webhook. A file name such as `whsec_books.txt` is none.
+pub(super) fn has_secret(text: &str) -> bool {
+    let is_base64 = |byte: &u8| byte.is_ascii_alphanumeric() || b"+/".contains(byte);
+    text.split("whsec_").skip(1).any(|rest| rest.bytes().take_while(is_base64).count() >= 32)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::{WebhooksConfig, named_file, named_url};
+
+    #[test]
+    fn plain_http_leaves_the_machine_only_if_it_is_allowed() {
+        for (url, webhook_allow_http, is_taken) in [
+            ("http://localhost/", false, true),
+            ("http://[::1]/", false, true),
+            ("https://poker.example/", false, true),
+            ("http://poker.example/", false, false),
+            ("http://poker.example/", true, true),
+        ] {
+            let config = WebhooksConfig {
+                webhook_url: vec![named_url(url).expect("a URL")],
+                webhook_secret_file: vec![named_file("secrets").expect("a path")],
+                webhook_from_now: false,
+                webhook_allow_http,
+                webhook_timeout_ms: 1_000,
+            };
+            assert_eq!(config.webhooks().is_ok(), is_taken, "{url}");
+        }
+    }
+}

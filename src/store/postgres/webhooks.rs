@@ -1,0 +1,66 @@
+//! The cursors and leases of webhooks. Each change is one statement, so no lock is held during a post.
+
+use std::time::Duration;
+
+use async_trait::async_trait;
+use sqlx::postgres::PgRow;
+use sqlx::{FromRow, query_as};
+
+use super::PostgresStore;
+use super::link::pool::Rows;
+use crate::evidence::Head;
+use crate::store::StoreError;
+use crate::store::log::bigint;
+use crate::store::webhooks::{Holder, StoredWebhook, WebhookStore, webhook_of};
+
+/// A statement with the name of the webhook as `$1`, and the id of the holder as `$2`.
+fn query_of<T: for<'r> FromRow<'r, PgRow>>(holder: &Holder, sql: &'static str) -> Rows<T> {
+    query_as(sql).bind(holder.webhook.clone()).bind(holder.id.to_vec())
+}
+
+#[async_trait]
+impl WebhookStore for PostgresStore {
+    async fn webhook(&self, holder: &Holder) -> Result<Option<StoredWebhook>, StoreError> {
+        let sql = "SELECT size, root, post_end, failures, \
+                       CASE WHEN holder = $2 THEN 0 ELSE date_part('epoch', not_before - now()) END, \
+                       date_part('epoch', now() - behind_since) \
+                   FROM webhooks WHERE name = $1";
+        self.pool.read(|| query_of(holder, sql)).await?.pop().map(webhook_of).transpose()
+    }
+
+    async fn register(&self, name: &str, cursor: Head) -> Result<(), StoreError> {
+        let sql = "INSERT INTO webhooks (name, size, root) VALUES ($1, $2, $3) ON CONFLICT DO NOTHING";
+        let query: Rows<()> = query_as(sql).bind(name.to_owned());
+        self.pool.write(query.bind(bigint(cursor.size)).bind(cursor.root.0.to_vec())).await.map(drop)
+    }
+
+    async fn claim(&self, holder: &Holder, from: Head, end: u64, lease: Duration) -> Result<bool, StoreError> {
+        let sql = "UPDATE webhooks SET holder = $2, post_end = $4, not_before = now() + make_interval(secs => $5), \
+                       behind_since = coalesce(behind_since, now()) \
+                   WHERE name = $1 AND root = $3 AND coalesce(post_end, $4) = $4 \
+                       AND (holder = $2 OR not_before <= now()) \
+                   RETURNING size";
+        let query = query_of::<(i64,)>(holder, sql).bind(from.root.0.to_vec()).bind(bigint(end));
+        Ok(!self.pool.write(query.bind(lease.as_secs_f64())).await?.is_empty())
+    }
+
+    async fn acknowledge(&self, holder: &Holder, to: Head, is_caught_up: bool) -> Result<(), StoreError> {
+        let sql = "UPDATE webhooks SET size = $3, root = $4, post_end = NULL, failures = 0, \
+                       behind_since = CASE WHEN NOT $5 THEN behind_since END \
+                   WHERE name = $1 AND holder = $2 AND post_end = $3";
+        let query = query_of::<()>(holder, sql).bind(bigint(to.size)).bind(to.root.0.to_vec());
+        self.pool.write(query.bind(is_caught_up)).await.map(drop)
+    }
+
+    async fn back_off(&self, holder: &Holder, pause: Duration) -> Result<(), StoreError> {
+        let sql = "UPDATE webhooks \
+                   SET holder = NULL, failures = failures + 1, not_before = now() + make_interval(secs => $3) \
+                   WHERE name = $1 AND holder = $2";
+        self.pool.write(query_of::<()>(holder, sql).bind(pause.as_secs_f64())).await.map(drop)
+    }
+
+    async fn release(&self, holder: &Holder) -> Result<(), StoreError> {
+        let sql = "UPDATE webhooks SET holder = NULL, not_before = now() WHERE name = $1 AND holder = $2";
+        self.pool.write(query_of::<()>(holder, sql)).await.map(drop)
+    }
+}

@@ -1,0 +1,54 @@
+//! The cursors of webhooks. Only one dealer can write the file, so it needs no lease.
+
+use std::time::Duration;
+
+use async_trait::async_trait;
+use sqlx::query_as;
+
+use super::SqliteStore;
+use crate::evidence::Head;
+use crate::store::StoreError;
+use crate::store::log::bigint;
+use crate::store::webhooks::{Holder, StoredWebhook, WebhookStore, webhook_of};
+
+#[async_trait]
+impl WebhookStore for SqliteStore {
+    async fn webhook(&self, holder: &Holder) -> Result<Option<StoredWebhook>, StoreError> {
+        let sql = "SELECT size, root, post_end, failures, not_before - unixepoch('subsec'), \
+                       unixepoch('subsec') - behind_since \
+                   FROM webhooks WHERE name = ?";
+        self.connection.lock().await.rows(query_as(sql).bind(&holder.webhook)).await?.pop().map(webhook_of).transpose()
+    }
+
+    async fn register(&self, name: &str, cursor: Head) -> Result<(), StoreError> {
+        let sql = "INSERT INTO webhooks (name, size, root) VALUES (?, ?, ?) ON CONFLICT DO NOTHING";
+        let query = query_as::<_, ()>(sql).bind(name).bind(bigint(cursor.size)).bind(&cursor.root.0[..]);
+        self.connection.lock().await.rows(query).await.map(drop)
+    }
+
+    async fn claim(&self, holder: &Holder, from: Head, end: u64, _lease: Duration) -> Result<bool, StoreError> {
+        let sql = "UPDATE webhooks SET post_end = ?3, behind_since = coalesce(behind_since, unixepoch('subsec')) \
+                   WHERE name = ?1 AND root = ?2 AND coalesce(post_end, ?3) = ?3 AND not_before <= unixepoch('subsec') \
+                   RETURNING size";
+        let query = query_as::<_, (i64,)>(sql).bind(&holder.webhook).bind(&from.root.0[..]).bind(bigint(end));
+        Ok(!self.connection.lock().await.rows(query).await?.is_empty())
+    }
+
+    async fn acknowledge(&self, holder: &Holder, to: Head, is_caught_up: bool) -> Result<(), StoreError> {
+        let sql = "UPDATE webhooks SET size = ?2, root = ?3, post_end = NULL, failures = 0, not_before = 0, \
+                       behind_since = CASE WHEN NOT ?4 THEN behind_since END \
+                   WHERE name = ?1 AND post_end = ?2";
+        let query = query_as::<_, ()>(sql).bind(&holder.webhook).bind(bigint(to.size)).bind(&to.root.0[..]);
+        self.connection.lock().await.rows(query.bind(is_caught_up)).await.map(drop)
+    }
+
+    async fn back_off(&self, holder: &Holder, pause: Duration) -> Result<(), StoreError> {
+        let sql = "UPDATE webhooks SET failures = failures + 1, not_before = unixepoch('subsec') + ? WHERE name = ?";
+        let query = query_as::<_, ()>(sql).bind(pause.as_secs_f64()).bind(&holder.webhook);
+        self.connection.lock().await.rows(query).await.map(drop)
+    }
+
+    async fn release(&self, _holder: &Holder) -> Result<(), StoreError> {
+        Ok(())
+    }
+}

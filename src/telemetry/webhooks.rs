@@ -1,0 +1,58 @@
+//! The metrics of webhooks. They are read at each collection, so the lag grows while a post or the database hangs.
+
+use std::sync::OnceLock;
+use std::time::Duration;
+
+use opentelemetry::KeyValue;
+use opentelemetry::metrics::{AsyncInstrument, Meter};
+
+use super::names::{attribute, metric};
+
+type Source = Box<dyn Fn() -> Vec<WebhookFigures> + Send + Sync>;
+
+static SOURCE: OnceLock<Source> = OnceLock::new();
+
+/// A webhook as this dealer last saw it.
+pub(crate) struct WebhookFigures {
+    pub name: String,
+    /// `None` until the database has answered.
+    pub backlog: Option<u64>,
+    pub lag: Duration,
+    pub accepted: u64,
+    pub failed: u64,
+}
+
+/// Sets the function that reads the figures. If this is called twice, the first one stays.
+pub(crate) fn set_webhook_source(source: impl Fn() -> Vec<WebhookFigures> + Send + Sync + 'static) {
+    let _ = SOURCE.set(Box::new(source));
+}
+
+fn webhooks() -> impl Iterator<Item = (KeyValue, WebhookFigures)> {
+    let all = SOURCE.get().into_iter().flat_map(|source| source());
+    all.map(|webhook| (KeyValue::new(attribute::WEBHOOK, webhook.name.clone()), webhook))
+}
+
+/// The meter keeps the instruments.
+pub(super) fn observe(meter: &Meter) {
+    let gauge = |name, unit, about, read: fn(WebhookFigures) -> Option<u64>| {
+        let observe = move |seen: &dyn AsyncInstrument<u64>| {
+            for (label, webhook) in webhooks() {
+                if let Some(value) = read(webhook) {
+                    seen.observe(value, &[label]);
+                }
+            }
+        };
+        let _ = meter.u64_observable_gauge(name).with_description(about).with_unit(unit).with_callback(observe).build();
+    };
+    gauge(metric::WEBHOOK_BACKLOG, "{entry}", "Entries that the receiver has not accepted.", |webhook| webhook.backlog);
+    gauge(metric::WEBHOOK_LAG, "s", "Time since the receiver was up to date.", |webhook| Some(webhook.lag.as_secs()));
+    let observe = |seen: &dyn AsyncInstrument<u64>| {
+        for (label, webhook) in webhooks() {
+            for (outcome, count) in [("accepted", webhook.accepted), ("failed", webhook.failed)] {
+                seen.observe(count, &[label.clone(), KeyValue::new(attribute::OUTCOME, outcome)]);
+            }
+        }
+    };
+    let posts = meter.u64_observable_counter(metric::WEBHOOK_POSTS).with_description("Posts of this dealer.");
+    let _ = posts.with_unit("{post}").with_callback(observe).build();
+}

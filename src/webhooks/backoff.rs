@@ -1,0 +1,46 @@
+//! How long to wait after a failed post.
+
+use std::time::Duration;
+
+use jiff::fmt::rfc2822::DateTimeParser;
+
+const FIRST: Duration = Duration::from_millis(250);
+const LONGEST: Duration = Duration::from_mins(1);
+/// The limit for `Retry-After`. A pause outlives a restart, so a wrong header must not stop a webhook for days.
+const LONGEST_ASKED: Duration = Duration::from_mins(10);
+
+/// The pause doubles with each earlier failure. `jitter` takes off up to a quarter. A receiver can only lengthen it.
+pub(super) fn pause(earlier_failures: u64, asked: Option<Duration>, jitter: u8) -> Duration {
+    let full = (FIRST * (1_u32 << earlier_failures.min(16))).min(LONGEST);
+    (full * (1024 - u32::from(jitter)) / 1024).max(asked.unwrap_or_default().min(LONGEST_ASKED))
+}
+
+/// Reads the header `Retry-After`: seconds, or a date.
+pub(super) fn retry_after(header: &str, now_seconds: i64) -> Option<Duration> {
+    let until_date =
+        || u64::try_from(DateTimeParser::new().parse_timestamp(header).ok()?.as_second() - now_seconds).ok();
+    header.parse().ok().or_else(until_date).map(Duration::from_secs)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::{pause, retry_after};
+
+    #[test]
+    fn the_pause_grows_to_a_limit_and_honours_retry_after() {
+        for (failures, header, jitter, millis) in [
+            (0, "", 0, 250),
+            (3, "", 0, 2_000),
+            (3, "", 128, 1_750),
+            (u64::MAX, "", 0, 60_000),
+            (0, "120", 255, 120_000),
+            (3, "0", 0, 2_000),
+            (0, "-5", 0, 250),
+            (0, "18446744073709551615", 0, 600_000),
+            (0, "Thu, 01 Jan 1970 00:02:00 GMT", 0, 20_000),
+            (0, "Thu, 01 Jan 1970 00:01:00 GMT", 0, 250),
+        ] {
+            assert_eq!(pause(failures, retry_after(header, 100), jitter).as_millis(), millis, "{failures} {header}");
+        }
+    }
+}

@@ -1,0 +1,65 @@
+//! Webhooks: readers of the feed that post it as JSON, at least once and in order.
+//!
+//! Each has a task of its own, which no command waits for. Its whole state is one row of the database, so any dealer
+//! can make the next attempt.
+
+mod backoff;
+mod outbox;
+mod receiver;
+mod secrets;
+mod sender;
+mod status;
+
+use std::sync::Arc;
+
+use tokio::sync::watch;
+use tokio::task::JoinSet;
+
+pub(crate) use receiver::Receiver;
+
+use crate::evidence::Head;
+use crate::tlog::Log;
+use crate::tlog::feed::{Entry, Start};
+use crate::world::{NoEntropy, World};
+use crate::{pb, telemetry};
+use sender::Sender;
+
+/// Turns entries and the cursor after them into the message that receivers may see.
+pub(crate) type Render = fn(Vec<Entry>, Head) -> pb::WatchLogResponse;
+
+/// The running webhooks of a process.
+pub(crate) struct Webhooks {
+    tasks: JoinSet<()>,
+    stop: watch::Sender<()>,
+}
+
+impl Webhooks {
+    /// `start` applies to names that the database does not know yet.
+    pub async fn start(
+        receivers: Vec<Receiver>,
+        start: Start,
+        log: &Arc<Log>,
+        render: Render,
+        world: &World,
+    ) -> Result<Webhooks, NoEntropy> {
+        let (mut tasks, stop, mut statuses) = (JoinSet::new(), watch::Sender::new(()), Vec::new());
+        for receiver in receivers {
+            let sender = Sender::new(receiver, start, Arc::clone(log), render, world.clone())?;
+            sender.prepare().await;
+            statuses.push(sender.status());
+            tasks.spawn(sender.run(stop.subscribe()));
+        }
+        let hashed = log.subscribe();
+        telemetry::set_webhook_source(move || {
+            let size = hashed.borrow().head.size;
+            statuses.iter().map(|status| status.lock().figures(size)).collect()
+        });
+        Ok(Webhooks { tasks, stop })
+    }
+
+    /// Gives running posts a moment to end, and releases the leases.
+    pub async fn stop(self) {
+        drop(self.stop);
+        self.tasks.join_all().await;
+    }
+}

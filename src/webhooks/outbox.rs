@@ -1,0 +1,136 @@
+//! The next entries of a webhook, and how they are cut into posts.
+
+use std::sync::{Arc, LazyLock};
+
+use anyhow::Context;
+use prost::Message;
+use prost_reflect::{DescriptorPool, DynamicMessage, MessageDescriptor};
+use sha2::{Digest, Sha256};
+
+use super::Render;
+use crate::evidence::Head;
+use crate::tlog::feed::{Feed, Start};
+use crate::tlog::{Log, LogError};
+use crate::{pb, text};
+
+const MAX_ENTRIES: usize = 100;
+/// For the entries of a post. Some web frameworks refuse bodies of more than 100 kB.
+const MAX_BYTES: usize = 99_000;
+
+/// The entries between two cursors.
+pub(super) struct Post {
+    pub from: Head,
+    pub to: Head,
+    /// A `WatchLogResponse` in JSON.
+    pub body: String,
+    /// Whether the feed had no more entries.
+    pub is_last: bool,
+}
+
+impl Post {
+    /// The header `webhook-id`. All dealers compute the same one. It covers the roots and not only the indexes, because
+    /// a restore gives old indexes to new entries.
+    pub fn id(&self, webhook: &str) -> String {
+        let hash = Sha256::digest([&self.from.root.0[..], &self.to.root.0[..], webhook.as_bytes()].concat());
+        format!("msg_{}", hex::encode(&hash[..16]))
+    }
+}
+
+struct Rendered {
+    cursor: Head,
+    token: String,
+    json: String,
+}
+
+/// A cache of the entries after a cursor. It holds little more than one post, however far the receiver is behind.
+pub(super) struct Outbox {
+    cursor: Head,
+    entries: Vec<Rendered>,
+    feed: Feed,
+    render: Render,
+}
+
+impl Outbox {
+    pub async fn open(log: Arc<Log>, cursor: Head, render: Render) -> Result<Outbox, LogError> {
+        Ok(Outbox { cursor, entries: Vec::new(), feed: Feed::open(log, Start::After(cursor)).await?, render })
+    }
+
+    /// Drops the entries before the stored cursor. `None` if that is elsewhere: another dealer has posted, or the
+    /// database was restored.
+    pub fn skip_to(mut self, cursor: Head) -> Option<Outbox> {
+        if self.cursor != cursor {
+            let last = self.entries.iter().position(|entry| entry.cursor == cursor)?;
+            self.entries.drain(..=last);
+            self.cursor = cursor;
+        }
+        Some(self)
+    }
+
+    /// The next post, or the retry that ends at `end`. `None` if this dealer does not have its entries yet.
+    pub async fn next_post(&mut self, end: Option<u64>) -> anyhow::Result<Option<Post>> {
+        self.fill().await?;
+        let count = match end {
+            Some(end) => self.entries.iter().position(|entry| entry.cursor.size == end).map_or(0, |last| last + 1),
+            None => fitting(self.entries.iter().map(|entry| entry.json.len())),
+        };
+        let entries = &self.entries[..count];
+        let list = entries.iter().map(|entry| entry.json.as_str()).collect::<Vec<_>>().join(",");
+        Ok(entries.last().map(|last| Post {
+            from: self.cursor,
+            to: last.cursor,
+            body: format!(r#"{{"entries":[{list}],"resumeToken":"{}"}}"#, last.token),
+            is_last: count == self.entries.len(),
+        }))
+    }
+
+    /// Reads more entries than a post can have, so that one is left over unless the feed is at its end.
+    async fn fill(&mut self) -> anyhow::Result<()> {
+        while self.entries.len() <= MAX_ENTRIES {
+            let page = match self.feed.read().await {
+                Ok(page) if page.is_empty() => break,
+                Err(LogError::TooNew(_)) if !self.entries.is_empty() => break,
+                read => read?,
+            };
+            let cursors: Vec<Head> = page.iter().map(|entry| entry.cursor).collect();
+            for (entry, cursor) in (self.render)(page, self.feed.cursor()).entries.into_iter().zip(cursors) {
+                let json = in_json(&entry).with_context(|| format!("entry {} has no form in JSON", entry.index))?;
+                self.entries.push(Rendered { cursor, token: entry.resume_token, json });
+            }
+        }
+        Ok(())
+    }
+}
+
+/// How many entries of these lengths go into one post. The first one always does.
+fn fitting(lengths: impl Iterator<Item = usize>) -> usize {
+    let mut total = 0;
+    let fits = |length: &usize| {
+        let is_first = total == 0;
+        total += length;
+        is_first || total <= MAX_BYTES
+    };
+    lengths.take(MAX_ENTRIES).take_while(fits).count()
+}
+
+static ENTRY: LazyLock<Option<MessageDescriptor>> = LazyLock::new(|| {
+    DescriptorPool::decode(pb::FILE_DESCRIPTOR_SET).ok()?.get_message_by_name("razz.dealer.v1.LogEntry")
+});
+
+fn in_json(entry: &pb::LogEntry) -> Option<String> {
+    let message = DynamicMessage::decode(ENTRY.clone()?, entry.encode_to_vec().as_slice()).ok()?;
+    let json = serde_json::to_string(&message).ok()?;
+    // Protobuf leaves out a zero. A receiver that reads `index` would fail on the very first entry.
+    let json = if entry.index == 0 { json.replacen('{', r#"{"index":"0","#, 1) } else { json };
+    Some(text::for_json(&json).to_string())
+}
+
+#[cfg(test)]
+mod tests {
+    #[test]
+    fn a_post_is_limited_by_entries_and_by_bytes() {
+        for (length, waiting, posted) in [(200, 0, 0), (200, 7, 7), (200, 101, 100), (2_000, 101, 49), (200_000, 2, 1)]
+        {
+            assert_eq!(super::fitting(std::iter::repeat_n(length, waiting)), posted);
+        }
+    }
+}

@@ -1,0 +1,94 @@
+//! One attempt to post to a receiver.
+
+use std::path::{Path, PathBuf};
+use std::time::Duration;
+
+use base64::Engine;
+use base64::engine::general_purpose::STANDARD;
+use hyper::Request;
+use hyper::header::{AUTHORIZATION, CONTENT_TYPE, RETRY_AFTER};
+use url::{Position, Url, form_urlencoded};
+
+use super::backoff::retry_after;
+use super::outbox::Post;
+use super::secrets::Secrets;
+use crate::https::{HttpsClient, HttpsError};
+
+/// Where a webhook posts, and what it signs with. It has no `Debug`, because the URL can hold credentials.
+pub(crate) struct Receiver {
+    pub(super) name: String,
+    pub(super) timeout: Duration,
+    url: Url,
+    client: HttpsClient,
+    secret_file: PathBuf,
+    secrets: Secrets,
+    is_file_broken: bool,
+}
+
+/// Why a post does not count. It never has the URL, or text from the receiver.
+pub(super) struct Failure {
+    pub error: HttpsError,
+    pub retry_after: Option<Duration>,
+}
+
+impl Receiver {
+    /// Reads the secrets. It does not connect: a receiver that is down must not keep a dealer from starting.
+    pub fn new(name: &str, url: &Url, secret_file: &Path, timeout: Duration) -> anyhow::Result<Receiver> {
+        Ok(Receiver {
+            name: name.to_owned(),
+            timeout,
+            url: url.clone(),
+            secrets: Secrets::load(secret_file)?,
+            client: HttpsClient::for_posts(url, timeout)?,
+            secret_file: secret_file.to_owned(),
+            is_file_broken: false,
+        })
+    }
+
+    /// The part of the URL that may be logged.
+    pub(super) fn origin(&self) -> String {
+        self.url.origin().ascii_serialization()
+    }
+
+    /// Keeps the old secrets if the file is broken: somebody may be writing it.
+    pub(super) async fn reload_secrets(&mut self) {
+        let path = self.secret_file.clone();
+        // A pipe can be read only once.
+        let load = move || (path.is_file() || !path.exists()).then(|| Secrets::load(&path));
+        let Ok(Some(loaded)) = tokio::task::spawn_blocking(load).await else { return };
+        let was_broken = std::mem::replace(&mut self.is_file_broken, loaded.is_err());
+        match loaded {
+            Ok(secrets) => self.secrets = secrets,
+            Err(_) if was_broken => {}
+            Err(error) => tracing::warn!(webhook = self.name, "the old secrets stay in use: {error:#}"),
+        }
+    }
+
+    pub(super) async fn post(&self, post: &Post, now_seconds: i64) -> Result<(), Failure> {
+        let id = post.id(&self.name);
+        let mut request =
+            Request::post([&self.origin(), &self.url[Position::BeforePath..Position::AfterQuery]].concat())
+                .header(CONTENT_TYPE, "application/json")
+                .header("webhook-signature", self.secrets.sign(&id, now_seconds, &post.body))
+                .header("webhook-timestamp", now_seconds)
+                .header("webhook-id", id);
+        if let Some(credentials) = credentials(&self.url) {
+            request = request.header(AUTHORIZATION, format!("Basic {}", STANDARD.encode(credentials)));
+        }
+        let answer = self.client.post(request, post.body.clone()).await;
+        let answer = answer.map_err(|error| Failure { error, retry_after: None })?;
+        if answer.status.is_success() {
+            return Ok(());
+        }
+        let asked = answer.headers.get(RETRY_AFTER).and_then(|header| retry_after(header.to_str().ok()?, now_seconds));
+        Err(Failure { error: HttpsError::Status(answer.status), retry_after: asked })
+    }
+}
+
+/// `user:password`, if the URL has one of them.
+fn credentials(url: &Url) -> Option<String> {
+    let encoded = format!("{}:{}", url.username(), url.password().unwrap_or_default());
+    // The decoder is for forms, where these two have a meaning. `Url` has escaped `=` already.
+    let encoded = encoded.replace('+', "%2B").replace('&', "%26");
+    form_urlencoded::parse(encoded.as_bytes()).next().map(|(text, _)| text.into_owned()).filter(|text| text != ":")
+}

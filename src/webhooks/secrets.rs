@@ -1,0 +1,54 @@
+//! The secrets of a webhook, and signatures as in Standard Webhooks 1.0. No message quotes the file.
+
+use std::ops::RangeInclusive;
+use std::path::Path;
+
+use anyhow::{Context, ensure};
+use base64::Engine;
+use base64::engine::general_purpose::{STANDARD, STANDARD_NO_PAD};
+use ring::hmac;
+use zeroize::Zeroizing;
+
+use crate::input;
+
+/// The lengths that the standard allows.
+const SECRET_BYTES: RangeInclusive<usize> = 24..=64;
+/// Each secret makes a header longer.
+const MAX_SECRETS: usize = 8;
+const EXPECTED: &str =
+    "expected whsec_ and 24 to 64 bytes in base64, as from: echo \"whsec_$(openssl rand -base64 32)\"";
+
+/// At least one secret.
+pub(super) struct Secrets(Vec<hmac::Key>);
+
+impl Secrets {
+    /// Reads a file with a secret on each line. Comments begin with `#`.
+    pub fn load(path: &Path) -> anyhow::Result<Secrets> {
+        let load = || Secrets::parse(&Zeroizing::new(input::read_text(path)?));
+        load().with_context(|| format!("secret file {}", path.display()))
+    }
+
+    fn parse(text: &str) -> anyhow::Result<Secrets> {
+        let mut keys = Vec::new();
+        for (number, line) in (1_u32..).zip(text.trim_start_matches('\u{feff}').lines().map(str::trim)) {
+            if !line.is_empty() && !line.starts_with('#') {
+                keys.push(key(line).with_context(|| format!("line {number}: {EXPECTED}"))?);
+            }
+        }
+        ensure!(!keys.is_empty(), "it has no secret; {EXPECTED}");
+        ensure!(keys.len() <= MAX_SECRETS, "it has {} secrets; expected at most {MAX_SECRETS}", keys.len());
+        Ok(Secrets(keys))
+    }
+
+    /// The header `webhook-signature`. A receiver needs only one of the secrets.
+    pub fn sign(&self, id: &str, seconds: i64, body: &str) -> String {
+        let signed = format!("{id}.{seconds}.{body}");
+        let signature = |key| format!("v1,{}", STANDARD.encode(hmac::sign(key, signed.as_bytes())));
+        self.0.iter().map(signature).collect::<Vec<_>>().join(" ")
+    }
+}
+
+fn key(line: &str) -> Option<hmac::Key> {
+    let bytes = Zeroizing::new(STANDARD_NO_PAD.decode(line.strip_prefix("whsec_")?.trim_end_matches('=')).ok()?);
+    SECRET_BYTES.contains(&bytes.len()).then(|| hmac::Key::new(hmac::HMAC_SHA256, &bytes))
+}

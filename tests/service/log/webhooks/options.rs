@@ -1,0 +1,38 @@
+//! The options of webhooks. `config print` runs the checks of `serve`, and connects to nothing.
+
+use support::command::{Running, command};
+
+use super::{PATIENCE, secret};
+
+#[test]
+fn mistakes_are_explained_and_no_credential_is_shown() {
+    let (folder, secret) = (tempfile::tempdir().expect("a folder"), secret(1));
+    let many = format!("{secret}\n").repeat(9);
+    for (name, text) in [("good", &secret[..]), ("short", &secret[..26]), ("empty", "# none\n"), ("many", &many[..])] {
+        std::fs::write(folder.path().join(name), text).expect("written");
+    }
+    let url = "http://hidden:hidden@127.0.0.1:9/hidden?key=hidden";
+    for (urls, files, code, says) in [
+        ("", "", 0, "# webhook-url =\n"),
+        (url, "good", 0, r#"# webhook-url = ["default=http://127.0.0.1:9/..."]"#),
+        (&format!("a={url} b={url}"), "b=good:a=good", 0, r#", "b=http://127.0.0.1:9/..."]"#),
+        (&format!("{url} {url}"), "good", 2, "two webhooks have the name default"),
+        (&format!("a={url}\nb={url}"), "a=good", 2, "expected spaces between the URLs"),
+        (&format!("Books={url}"), "good", 2, "expected a name of 1 to 40"),
+        ("ftp://127.0.0.1/hidden", "good", 2, "expected a URL such as"),
+        (url, "", 2, "--webhook-secret-file default=FILE"),
+        ("", "good", 2, "but no --webhook-url"),
+        (url, &secret, 2, "not the secret"),
+        (url, "missing", 2, "secret file missing"),
+        (url, "short", 2, "line 1: expected whsec_"),
+        (url, "empty", 2, "it has no secret"),
+        (url, "many", 2, "expected at most 8"),
+    ] {
+        let mut print = command(&["config", "print", "--strict"]);
+        print.current_dir(&folder).env("RAZZ_WEBHOOK_URL", urls).env("RAZZ_WEBHOOK_SECRET_FILE", files);
+        let ended = Running::spawn(print).ended(PATIENCE);
+        let text = ended.out + &ended.err;
+        assert!(ended.code == Some(code) && text.contains(says), "{urls} {files}: {text}");
+        assert!(!text.contains("hidden") && !text.contains(&secret[6..26]), "{text}");
+    }
+}
