@@ -11,7 +11,9 @@ const API: &str = "razz/dealer/v1";
 const ADDED_CALLS: &[&str] = &["list_deck_openings", "get_hand_records", "list_wallets"];
 
 fn main() -> Result<(), Box<dyn Error>> {
-    println!("cargo:rerun-if-changed=proto");
+    // Not all of proto/: the client libraries are there too.
+    println!("cargo:rerun-if-changed=proto/razz");
+    println!("cargo:rerun-if-changed=proto/google");
     // sqlx reads them at compile time.
     println!("cargo:rerun-if-changed=migrations");
     let out = PathBuf::from(std::env::var("OUT_DIR")?);

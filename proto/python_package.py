@@ -1,6 +1,7 @@
 """Generates the Python package when pip builds it."""
 
 from pathlib import Path
+from runpy import run_path
 from tempfile import TemporaryDirectory
 
 import grpc_tools
@@ -17,12 +18,14 @@ class GeneratedPackage(BuildHookInterface):
         # Stray copies, such as `._hand.proto` or `hand copy.proto`, are no part of the API.
         protos = sorted(file for file in Path(self.root, PACKAGE).glob("*.proto") if file.stem.isidentifier())
         plugins = [f"--{plugin}_out={out}" for plugin in ("python", "grpc_python", "mypy", "mypy_grpc")]
+        plugins += [f"--descriptor_set_out={out / 'api'}", "--include_imports", "--include_source_info"]
         standard = Path(grpc_tools.__file__).with_name("_proto")
         if protoc.main(["protoc", f"-I{self.root}", f"-I{standard}", *plugins, *map(str, protos)]) != 0:
             raise RuntimeError("protoc failed")
         package = out / PACKAGE
         # So `import razz.dealer.v1 as razz` has all names.
-        modules = sorted(file.stem for file in package.glob("*.py"))
+        modules = sorted(file.stem for file in package.glob("*.py")) + ["client"]
+        run_path(str(Path(self.root, "python/generate.py")))["write_client"](out / "api", package / "client")
         (package / "__init__.py").write_text("".join(f"from .{module} import *\n" for module in modules))
         (package / "py.typed").touch()
         build_data["force_include"][str(out / "razz")] = "razz"

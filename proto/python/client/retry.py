@@ -1,0 +1,32 @@
+"""Which errors are retried, and when: the table of docs/api/errors.md."""
+
+import random
+
+from grpc import StatusCode
+
+from .errors import RazzError
+
+FIRST_DELAY = 0.05
+MAX_DELAY = 2.0
+TRANSIENT = (StatusCode.UNAVAILABLE, StatusCode.DEADLINE_EXCEEDED, StatusCode.RESOURCE_EXHAUSTED)
+
+
+class Backoff:
+    """The delays in one series of failures."""
+
+    def __init__(self, can_renew_token: bool) -> None:
+        self._can_renew_token = can_renew_token
+        self._has_renewed = False
+        self._delay = FIRST_DELAY
+
+    def after(self, error: RazzError) -> float | None:
+        """The seconds until the next attempt. None if there must be none."""
+        had_renewed, self._has_renewed = self._has_renewed, error.code == StatusCode.UNAUTHENTICATED
+        if self._has_renewed:
+            # If a fresh token is refused too, a third one will not help.
+            return 0 if self._can_renew_token and not had_renewed else None
+        if error.reason and error.code not in TRANSIENT:
+            return None
+        delay, self._delay = self._delay, min(self._delay * 2, MAX_DELAY)
+        # The jitter spreads the clients of a dealer that restarts.
+        return max(delay, error.retry_after or 0) * random.uniform(1, 1.25)

@@ -1,0 +1,137 @@
+"""Writes a typed method for each call of the API, when the package is built."""
+
+import re
+import shutil
+from collections.abc import Iterator
+from pathlib import Path
+from typing import Any
+
+from google.protobuf.descriptor_pb2 import FileDescriptorSet
+from google.protobuf.descriptor_pool import DescriptorPool
+
+HEAD = '''"""Generated from the protos."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Iterator, Mapping
+from datetime import datetime, timedelta
+
+{imports}
+
+from .calls import Caller, Stream, build
+
+
+class Each:
+    """The items of all pages of a list. A page is fetched when it is needed."""
+
+    def __init__(self, caller: Caller) -> None:
+        self._caller = caller
+{lists}
+
+class Client(Caller):
+    """All calls of a dealer. Threads can share a client."""
+
+    @property
+    def each(self) -> Each:
+        """The items of all pages: `for hand in client.each.list_hands()`."""
+        return Each(self)
+{calls}'''
+
+METHOD = """
+    def {name}(
+        self,
+        request: {request} | None = None,
+        /,
+        *,{parameters}
+        timeout: float | None = None,
+    ) -> {result}:
+        {comment!r}
+        request = build({request}, request{fields})
+        return {body}
+"""
+
+# The constructors of messages convert these.
+NATIVE = {"google.protobuf.Timestamp": " | datetime", "google.protobuf.Duration": " | timedelta"}
+
+
+def module(file: str) -> str:
+    return file.removesuffix(".proto").replace("/", ".") + "_pb2"
+
+
+def alias(file: str) -> str:
+    return module(file).removeprefix("razz.dealer.v1.").replace(".", "_")
+
+
+def class_name(kind: Any) -> str:
+    return f"{alias(kind.file.name)}{kind.full_name.removeprefix(kind.file.package)}"
+
+
+def item_type(field: Any) -> str:
+    if field.message_type:
+        return class_name(field.message_type)
+    if field.enum_type:
+        return f"{class_name(field.enum_type)}.ValueType"
+    if field.type in (field.TYPE_DOUBLE, field.TYPE_FLOAT):
+        return "float"
+    return {field.TYPE_STRING: "str", field.TYPE_BYTES: "bytes", field.TYPE_BOOL: "bool"}.get(field.type, "int")
+
+
+def parameter_type(field: Any) -> str:
+    message = field.message_type
+    if message and message.GetOptions().map_entry:
+        return f"Mapping[{', '.join(map(item_type, message.fields))}]"
+    if field.is_repeated:
+        return f"Iterable[{item_type(field)}]"
+    return item_type(field) + (NATIVE.get(message.full_name, "") if message else "")
+
+
+def method_code(method: Any, comment: str, result: str, body: str) -> str:
+    fields = method.input_type.fields
+    path = f"/{method.containing_service.full_name}/{method.name}"
+    return METHOD.format(
+        name=re.sub(r"(?<!^)(?=[A-Z])", "_", method.name).lower(),
+        request=class_name(method.input_type),
+        parameters="".join(f"\n        {field.name}: {parameter_type(field)} | None = None," for field in fields),
+        result=result,
+        comment=comment,
+        fields="".join(f", {field.name}={field.name}" for field in fields),
+        body=body.format(f"{path!r}, request, {class_name(method.output_type)}, timeout"),
+    )
+
+
+def methods(file: Any, pool: Any) -> Iterator[tuple[Any, str]]:
+    """Each method of a file, with its comment."""
+    comments = {tuple(location.path): location.leading_comments for location in file.source_code_info.location}
+    for index, service in enumerate(file.service):
+        for method in pool.FindServiceByName(f"{file.package}.{service.name}").methods:
+            yield method, comments[file.SERVICE_FIELD_NUMBER, index, service.METHOD_FIELD_NUMBER, method.index].strip()
+
+
+def write_client(descriptors: Path, out: Path) -> None:
+    files = FileDescriptorSet.FromString(descriptors.read_bytes()).file
+    pool = DescriptorPool()
+    calls = lists = ""
+    names: set[str] = set()
+    for file in files:
+        pool.Add(file)
+        for method, comment in methods(file, pool):
+            if method.client_streaming or method.name in names:
+                raise ValueError(f"{method.full_name}: a call needs a single request, and a name that no other has")
+            names.add(method.name)
+            response = class_name(method.output_type)
+            if method.server_streaming:
+                calls += method_code(method, comment, f"Stream[{response}]", "self._stream({})")
+            else:
+                calls += method_code(method, comment, response, "self._call({})")
+            if "next_page_token" in method.output_type.fields_by_name:
+                items = next(field for field in method.output_type.fields if field.is_repeated)
+                body = f"(item for page in self._caller._pages({{}}) for item in page.{items.name})"
+                lists += method_code(method, comment, f"Iterator[{item_type(items)}]", body)
+
+    shutil.copytree(Path(__file__).with_name("client"), out, ignore=shutil.ignore_patterns("__pycache__", ".*"))
+    used = [file.name for file in files if alias(file.name) in calls + lists]
+    imports = "\n".join(f"import {module(file)} as {alias(file)}" for file in used)
+    (out / "methods.py").write_text(HEAD.format(imports=imports, lists=lists, calls=calls), encoding="utf-8")
+    values = pool.FindEnumTypeByName("razz.dealer.v1.ErrorReason").values
+    reasons = [value.name.removeprefix("ERROR_REASON_") for value in values if value.number]
+    (out / "reasons.py").write_text(f"from typing import Literal\n\nReason = Literal{reasons}\n")

@@ -1,0 +1,210 @@
+// Carries out calls, lists and streams. `client.ts` gives them names and types.
+
+import { type DescMethodStreaming, type DescMethodUnary, isMessage, type Message } from "@bufbuild/protobuf";
+import { Code } from "@connectrpc/connect";
+import { createAsyncIterable } from "@connectrpc/connect/protocol";
+import { failure, RazzError } from "./errors.js";
+import { ReconcileResponseSchema } from "./gen/api.js";
+import { type Connect, Link, type Token } from "./link.js";
+import { Backoff } from "./retry.js";
+import { Scope } from "./scope.js";
+
+export interface ClientOptions {
+  /** A token, or a function that gives a fresh one. It is called again when the dealer refuses the last. */
+  token?: Token;
+  /** The time for a call, with all its attempts. Default: 30 seconds. */
+  timeoutMs?: number;
+  /** After so long without a message, a stream resumes on a new connection. Default: 45 seconds. */
+  silenceMs?: number;
+  /** Gets each error that is retried. It can throw to end the call. */
+  onRetry?: (error: RazzError) => void;
+}
+
+export interface CallOptions {
+  /** Replaces that of the client. */
+  timeoutMs?: number;
+  /** Ends the call with the code `Canceled`. */
+  signal?: AbortSignal;
+}
+
+/** Any message, with the fields that the library looks for. */
+type Fields = Message & { requestId?: string; resumeToken?: string; pageToken?: string; nextPageToken?: string };
+
+/** Gives a command a `requestId` unless it has one. That of `GetEvidence` is in a nested message. */
+function identify(request: Fields): string | undefined {
+  if (request.requestId === "") {
+    // Pages without HTTPS have no `randomUUID`.
+    const bytes = crypto.getRandomValues(new Uint8Array(16));
+    request.requestId = Array.from(bytes, (byte) => byte.toString(16).padStart(2, "0")).join("");
+  }
+  const nested = Object.values<unknown>(request).filter((value) => isMessage(value));
+  return request.requestId ?? nested.map(identify).find(Boolean);
+}
+
+function milliseconds(name: string, value: number): number {
+  if (value > 0 && value <= 86_400_000) return value;
+  throw new RangeError(`${name} must be above 0 and at most 86400000, not ${value}`);
+}
+
+/** Gives the last part of an export only with its status. Resuming after that part would hide a `DataLoss`. */
+async function* heldBack(parts: AsyncIterable<Fields>): AsyncGenerator<Fields> {
+  let held: Fields[] = [];
+  try {
+    for await (const part of parts) {
+      yield* held;
+      held = [part];
+    }
+  } catch (error) {
+    if (error instanceof RazzError && error.reason) yield* held;
+    throw error;
+  }
+  yield* held;
+}
+
+/** Its methods change the requests that they get. */
+export class Caller {
+  private readonly link: Link;
+  private readonly timeoutMs: number;
+  private readonly silenceMs: number;
+  private readonly scopes = new Set<Scope>();
+  private isClosed = false;
+
+  constructor(
+    connect: Connect,
+    private readonly options: ClientOptions,
+  ) {
+    this.link = new Link(connect, options.token);
+    this.timeoutMs = milliseconds("timeoutMs", options.timeoutMs ?? 30_000);
+    this.silenceMs = milliseconds("silenceMs", options.silenceMs ?? 45_000);
+  }
+
+  close(): void {
+    this.isClosed = true;
+    for (const scope of this.scopes) scope.cancel();
+    this.link.close();
+  }
+
+  async call(method: DescMethodUnary, request: Fields, options: CallOptions = {}): Promise<Fields> {
+    const deadline = performance.now() + this.limitMs(options);
+    const [requestId, backoff, scope] = [identify(request), this.backoff(), this.scope(options)];
+    let isUnknown = false;
+    try {
+      for (;;) {
+        try {
+          return await this.send(method, request, scope, deadline);
+        } catch (error) {
+          if (!(error instanceof RazzError)) throw error;
+          error.requestId = requestId;
+          isUnknown ||= [undefined, "OUTCOME_UNKNOWN", "INTERNAL"].includes(error.reason);
+          await this.pause(error, backoff.after(error), deadline, scope);
+        }
+      }
+    } catch (error) {
+      if (error instanceof RazzError && requestId) Object.assign(error, { requestId, outcomeUnknown: isUnknown });
+      throw error;
+    } finally {
+      scope.end();
+    }
+  }
+
+  async *items(method: DescMethodUnary, list: string, request: Fields, options?: CallOptions): AsyncGenerator<unknown> {
+    // An empty page is not the end.
+    do {
+      const page = await this.call(method, request, options);
+      request.pageToken = page.nextPageToken;
+      yield* Reflect.get(page, list);
+    } while (request.pageToken);
+  }
+
+  async *stream(method: DescMethodStreaming, request: Fields, options: CallOptions = {}): AsyncGenerator<Fields> {
+    const { name } = method;
+    let [patienceMs, backoff, deadline, canRepeat] = [this.limitMs(options), this.backoff(), Infinity, true];
+    const scope = this.scope(options);
+    try {
+      for (;;) {
+        try {
+          const messages = this.read(method, request, scope);
+          for await (const message of name === "ExportHands" ? heldBack(messages) : messages) {
+            [backoff, deadline] = [this.backoff(), Infinity];
+            // The address is right, so wait for the dealer through any outage.
+            if (name.startsWith("Watch")) patienceMs = Infinity;
+            const check = isMessage(message, ReconcileResponseSchema) ? message : undefined;
+            if (request.resumeToken !== undefined) request.resumeToken = message.resumeToken || request.resumeToken;
+            // Only progress may come twice.
+            else if (!check || check.findings.length || check.currencyTotals.length) canRepeat = false;
+            yield message;
+            if (check?.summary) return;
+          }
+          if (!["WatchTable", "WatchLog", "Reconcile"].includes(name)) return;
+          throw failure(Code.Unavailable, "the stream ended early");
+        } catch (error) {
+          if (!(error instanceof RazzError)) throw error;
+          let delayMs = canRepeat ? backoff.after(error) : undefined;
+          // Each message of these has the whole state. The feed or an export would deliver everything twice.
+          const canStartOver = ["WatchTable", "WatchHand"].includes(name) && request.resumeToken;
+          if (error.reason === "RESUME_TOKEN_INVALID" && canStartOver) [request.resumeToken, delayMs] = ["", 0];
+          deadline = Math.min(deadline, performance.now() + patienceMs);
+          await this.pause(error, delayMs, deadline, scope);
+        }
+      }
+    } finally {
+      scope.end();
+    }
+  }
+
+  /** One attempt of a call. */
+  private async send(method: DescMethodUnary, request: Fields, scope: Scope, deadline: number): Promise<Fields> {
+    // To a transport, 0 means no deadline.
+    const leftMs = () => Math.max(1, Math.ceil(deadline - performance.now()));
+    const late = () => Promise.reject(failure(Code.DeadlineExceeded, "the answer did not come in time"));
+    const { transport, headers, signal, fail, end } = await this.link.attempt(scope, leftMs());
+    try {
+      const ask = () => transport.unary(method, signal, leftMs(), headers, request);
+      return (await scope.wait(ask, leftMs(), late)).message;
+    } catch (error) {
+      throw fail(error);
+    } finally {
+      end();
+    }
+  }
+
+  /** One attempt of a stream. Only its waits count as silence, not the time that the reader takes. */
+  private async *read(method: DescMethodStreaming, request: Fields, scope: Scope): AsyncGenerator<Fields> {
+    // A stream that cannot resume has no heartbeat either.
+    const limitMs = request.resumeToken === undefined ? Infinity : this.silenceMs;
+    const late = () => Promise.reject(failure(Code.Unavailable, `the stream was silent for ${limitMs} ms`));
+    const { transport, headers, signal, fail, end } = await this.link.attempt(scope, this.timeoutMs);
+    try {
+      const open = () => transport.stream(method, signal, undefined, headers, createAsyncIterable([request]));
+      const messages = (await scope.wait(open, limitMs, late)).message[Symbol.asyncIterator]();
+      for (;;) {
+        const next = await scope.wait(() => messages.next(), limitMs, late);
+        if (next.done) return;
+        yield next.value;
+      }
+    } catch (error) {
+      throw fail(error);
+    } finally {
+      end();
+    }
+  }
+
+  /** Waits for the next attempt, or throws the error if there is none. */
+  private async pause(error: RazzError, delayMs: number | undefined, deadline: number, scope: Scope): Promise<void> {
+    if (scope.isCancelled || delayMs === undefined || performance.now() + delayMs >= deadline) throw error;
+    this.options.onRetry?.(error);
+    await scope.sleep(delayMs);
+  }
+
+  private limitMs({ timeoutMs = this.timeoutMs }: CallOptions): number {
+    return milliseconds("timeoutMs", timeoutMs);
+  }
+
+  private backoff(): Backoff {
+    return new Backoff(typeof this.options.token === "function");
+  }
+
+  private scope({ signal }: CallOptions): Scope {
+    return new Scope(this.scopes, this.isClosed ? AbortSignal.abort() : signal);
+  }
+}

@@ -1,0 +1,47 @@
+// Derives a typed method for each call from the descriptors.
+
+import type { DescMethod, DescMethodStreaming, DescMethodUnary, MessageInitShape } from "@bufbuild/protobuf";
+import { create, fromBinary, type MessageShape, toBinary } from "@bufbuild/protobuf";
+import { Caller, type CallOptions, type ClientOptions } from "./calls.js";
+import { type Methods, methods } from "./gen/api.js";
+import type { Connect } from "./link.js";
+
+type Name = keyof Methods;
+type Answer<N extends Name> = MessageShape<Methods[N]["output"]>;
+type Method<N extends Name, R> = (request?: MessageInitShape<Methods[N]["input"]>, options?: CallOptions) => R;
+type Result<N extends Name> = Methods[N]["methodKind"] extends "unary" ? Promise<Answer<N>> : Items<Answer<N>>;
+type Items<T> = AsyncGenerator<T, void>;
+type Item<Page> = Extract<Page[Exclude<keyof Page, "$unknown">], unknown[]>[number];
+type IfList<N extends Name> = Answer<N> extends { nextPageToken: string } ? N : never;
+
+/** All calls of a dealer. */
+export type Client = { readonly [N in keyof Methods]: Method<N, Result<N>> } & {
+  /** The items of all pages: `for await (const hand of client.each.listHands())`. */
+  readonly each: { readonly [N in keyof Methods as IfList<N>]: Method<N, Items<Item<Answer<N>>>> };
+  /** Cancels all calls and streams, and closes the connections. */
+  close(): void;
+};
+
+type Untyped = Record<string, (request?: Record<string, unknown>, options?: CallOptions) => unknown>;
+
+export function makeClient(connect: Connect, clientOptions: ClientOptions): Client {
+  const caller = new Caller(connect, clientOptions);
+  const calls: Untyped = {};
+  const each: Untyped = {};
+  for (const method of Object.values<DescMethod>(methods)) {
+    const { input, output, localName } = method;
+    // A value that cannot be encoded fails here. In the transport, it would look like an error to retry.
+    const copy = (request = {}) => fromBinary(input, toBinary(input, create(input, request)));
+    if (method.methodKind !== "unary") {
+      calls[localName] = (request, options) => caller.stream(method as DescMethodStreaming, copy(request), options);
+      continue;
+    }
+    const unary = method as DescMethodUnary;
+    calls[localName] = async (request, options) => caller.call(unary, copy(request), options);
+    const list = output.fields.find((field) => field.fieldKind === "list");
+    if (list && "nextPageToken" in output.field) {
+      each[localName] = (request, options) => caller.items(unary, list.localName, copy(request), options);
+    }
+  }
+  return { ...calls, each, close: () => caller.close() } as Client;
+}

@@ -1,0 +1,7 @@
+// What both entry points export.
+
+export { Code } from "@connectrpc/connect";
+export type { CallOptions, ClientOptions } from "./calls.js";
+export type { Client } from "./client.js";
+export { RazzError, type Reason } from "./errors.js";
+export * from "./gen/api.js";

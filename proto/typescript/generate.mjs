@@ -1,0 +1,38 @@
+// Generates the messages, and a list of all services, when the package is built.
+
+import { execFileSync } from "node:child_process";
+import { cpSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+
+const API = "razz/dealer/v1";
+const OUT = "typescript/gen";
+
+// Stray copies, such as `._hand.proto` or `hand copy.proto`, are no part of the API.
+const protos = readdirSync(API)
+  .filter((name) => /^\w+\.proto$/.test(name))
+  .map((name) => `${API}/${name}`);
+
+for (const folder of ["gen", OUT]) rmSync(folder, { recursive: true, force: true });
+const input = mkdtempSync(`${tmpdir()}/razz-protos-`);
+try {
+  for (const path of ["google", ...protos]) cpSync(path, `${input}/${path}`, { recursive: true });
+  const plugins = [{ local: "protoc-gen-es", out: OUT, opt: ["target=ts", "import_extension=js"] }];
+  const template = JSON.stringify({ version: "v2", plugins });
+  execFileSync("buf", ["generate", input, "--template", template], { stdio: "inherit" });
+} finally {
+  rmSync(input, { recursive: true });
+}
+
+const lines = [];
+const services = [];
+for (const proto of protos) {
+  const module = `./${proto.replace(".proto", "_pb.js")}`;
+  lines.push(`export * from "${module}";`);
+  for (const [, service] of readFileSync(proto, "utf8").matchAll(/^service (\w+)/gm)) {
+    lines.push(`import { ${service} } from "${module}";`);
+    services.push(service);
+  }
+}
+lines.push(`export type Methods = ${services.map((service) => `(typeof ${service})["method"]`).join(" & ")};`);
+lines.push(`export const methods: Methods = { ${services.map((service) => `...${service}.method`).join(", ")} };`);
+writeFileSync(`${OUT}/api.ts`, `${lines.join("\n")}\n`);

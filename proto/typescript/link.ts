@@ -1,0 +1,92 @@
+// What each attempt needs: a connection and a token.
+
+import { Code, ConnectError, type Transport } from "@connectrpc/connect";
+import { failure, RazzError } from "./errors.js";
+import type { Scope } from "./scope.js";
+
+/** The dealer allows this many streams on a connection. */
+const CALLS_PER_CONNECTION = 100;
+
+export type Token = string | (() => string | Promise<string>);
+export type Connect = () => { transport: Transport; close?: () => void };
+type Connection = ReturnType<Connect> & { calls: number; isRetired: boolean };
+
+interface Attempt {
+  transport: Transport;
+  headers: HeadersInit;
+  signal: AbortSignal;
+  /** Unpacks an error. If the connection or the token has caused it, that is not lent again. */
+  fail(cause: unknown): RazzError;
+  end(): void;
+}
+
+export function baseUrl(address: string): string {
+  if (/^([\w.-]+|\[[\w:.]+\]):\d+$/.test(address)) return new URL(`http://${address}`).href;
+  if (/^https?:\/\//.test(address)) return new URL(address).href;
+  throw new TypeError(`the address must be HOST:PORT or https://HOST:PORT, not ${JSON.stringify(address)}`);
+}
+
+async function authorize(source?: Token): Promise<HeadersInit> {
+  if (source === undefined) return {};
+  const token = (typeof source === "function" ? await source() : source).trim();
+  if (!/^[!-~]+$/.test(token)) throw new TypeError("the token must be one word of ASCII characters, without 'Bearer'");
+  return { authorization: `Bearer ${token}` };
+}
+
+export class Link {
+  private readonly connections = new Set<Connection>();
+  /** A promise, so that concurrent calls ask for one token together. */
+  private headers?: Promise<HeadersInit>;
+
+  constructor(
+    private readonly connect: Connect,
+    private readonly token?: Token,
+  ) {}
+
+  /** Lends a connection and a token. */
+  async attempt(scope: Scope, limitMs: number): Promise<Attempt> {
+    let pending: Promise<HeadersInit> | undefined;
+    const forgetToken = () => {
+      if (this.headers === pending) this.headers = undefined;
+    };
+    const getToken = () => {
+      pending = this.headers ??= authorize(this.token);
+      pending.catch(forgetToken);
+      return pending;
+    };
+    const headers = await scope.wait(getToken, limitMs, async () => {
+      forgetToken();
+      throw failure(Code.DeadlineExceeded, "the token did not come in time");
+    });
+    const connection = this.acquire();
+    const controller = new AbortController();
+    const fail = (cause: unknown) => {
+      const error = cause instanceof RazzError ? cause : new RazzError(ConnectError.from(cause));
+      if (error.code === Code.Unauthenticated) forgetToken();
+      const isFull = error.reason === "OVERLOADED" && error.retryAfterMs === undefined;
+      if (isFull || !(error.reason || scope.isCancelled)) connection.isRetired = true;
+      return error;
+    };
+    const end = () => {
+      if (controller.signal.aborted) return;
+      controller.abort();
+      connection.calls -= 1;
+      if (connection.isRetired && connection.calls === 0 && this.connections.delete(connection)) connection.close?.();
+    };
+    scope.onCancel = end;
+    return { transport: connection.transport, headers, signal: controller.signal, fail, end };
+  }
+
+  close(): void {
+    for (const connection of this.connections) connection.close?.();
+    this.connections.clear();
+  }
+
+  private acquire(): Connection {
+    const usable = [...this.connections].find(({ isRetired, calls }) => !isRetired && calls < CALLS_PER_CONNECTION);
+    const connection = usable ?? { ...this.connect(), calls: 0, isRetired: false };
+    this.connections.add(connection);
+    connection.calls += 1;
+    return connection;
+  }
+}

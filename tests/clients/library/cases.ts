@@ -1,0 +1,218 @@
+// Tests the packed npm package against the dealer of `stage.py`, in Node and in a browser.
+
+import * as razz from "razz-dealer";
+import { Code, RazzError } from "razz-dealer";
+
+export function same(actual: unknown, expected: unknown): void {
+  const text = (value: unknown) => JSON.stringify(value, (_, part) => (typeof part === "bigint" ? `${part}n` : part));
+  if (text(actual) !== text(expected)) throw new Error(`expected ${text(expected)}, got ${text(actual)}`);
+}
+
+function some<T>(value: T | undefined): T {
+  if (value === undefined) throw new Error("a value is missing");
+  return value;
+}
+
+export async function failure(call: Promise<unknown>): Promise<RazzError> {
+  const result = await call.catch((error) => error);
+  if (result instanceof RazzError) return result;
+  throw new Error(`expected a RazzError, got ${result}`);
+}
+
+async function all<T>(items: AsyncIterable<T>, found: T[] = []): Promise<T[]> {
+  for await (const item of items) found.push(item);
+  return found;
+}
+
+async function* flatMap<T, U>(items: AsyncIterable<T>, parts: (item: T) => U[]): AsyncGenerator<U> {
+  for await (const item of items) yield* parts(item);
+}
+
+function nextAction({ handId, seq, turn }: razz.Hand) {
+  return { handId, expectedSeq: seq, playerId: turn?.playerId, action: turn?.legalActions.at(-1)?.action };
+}
+
+async function makeScene(url: string) {
+  const stage = async (path: string): Promise<Record<string, string>> => (await fetch(`${url}/${path}`)).json();
+  const setup = await stage("setup");
+  const retries: RazzError[] = [];
+  const clients: razz.Client[] = [];
+  const connect = (route: string, options?: razz.NodeOptions) => {
+    clients.push(razz.createClient(setup[route], { token: setup.staff, onRetry: (e) => retries.push(e), ...options }));
+    return some(clients.at(-1));
+  };
+  const direct = connect("direct", { onRetry: undefined });
+  const seat = async (tableId: string, playerId: string) => {
+    await direct.deposit({ playerId, amount: 1000n });
+    await direct.takeSeat({ tableId, playerId, buyIn: 1000n });
+  };
+  const table = async (...players: string[]) => {
+    const tableId = crypto.randomUUID();
+    const rules = { preset: razz.RulesPreset.FULL_TILT };
+    await direct.createTable({ tableId, settings: { stakes: { smallBet: 20n }, rake: { none: true }, rules } });
+    for (const player of ["ann", "bob", ...players]) await seat(tableId, player);
+    return tableId;
+  };
+  const deal = async (tableId: string, handNumber = 1) => some((await direct.deal({ tableId, handNumber })).hand);
+  const voided = async (tableId: string, handNumber = 1) => {
+    const { handId } = await deal(tableId, handNumber);
+    await direct.voidHand({ handId, reason: "a test" });
+    return handId;
+  };
+  return { stage, setup, retries, clients, connect, direct, seat, table, deal, voided, playerId: crypto.randomUUID() };
+}
+
+type Cases = Record<string, (scene: Awaited<ReturnType<typeof makeScene>>) => Promise<void>>;
+
+const cases: Cases = {
+  async "wrong input fails at once"({ connect, retries }) {
+    const client = connect("direct");
+    const errors = await Promise.all([
+      // @ts-expect-error: chips are whole numbers.
+      client.deposit({ amount: 1.5 }).catch((error) => error.name),
+      client.getServerInfo({}, { timeoutMs: 0 }).catch((error) => error.name),
+      connect("direct", { token: "Bearer a" }).getServerInfo().catch((error) => error.name),
+    ]);
+    same([errors, retries], [["Error", "RangeError", "TypeError"], []]);
+    // @ts-expect-error: it has no pages.
+    same(client.each.getTable, undefined);
+  },
+
+  async "commands happen once although answers are lost"({ connect, stage, retries, playerId }) {
+    const client = connect("lossy");
+    const request = Object.freeze({ playerId, amount: 1n });
+    for (let round = 0; round < 20; round++) await Promise.all([client.deposit(request), client.deposit(request)]);
+    await stage(`lose/${playerId}`);
+    await connect("faulty").deposit({ playerId, amount: 2n, requestId: "mine" });
+    same(retries.at(-1)?.requestId, "mine");
+    const found = await all(client.each.listTransfers({ playerId, pageSize: 7 }));
+    same([found[0].requestId, ...found.map(({ amount }) => amount)], ["mine", 2n, ...Array(40).fill(1n)]);
+  },
+
+  async "a command that ran out of time can be repeated"({ connect, direct, stage, playerId }) {
+    const client = connect("faulty");
+    await client.deposit({ playerId, amount: 1n });
+    await stage("mute");
+    const error = await failure(client.deposit({ playerId, amount: 5n }, { timeoutMs: 300 }));
+    same([error.code, error.outcomeUnknown], [Code.DeadlineExceeded, true]);
+    same((await direct.deposit({ playerId, amount: 5n, requestId: error.requestId })).wallet?.balance, 6n);
+  },
+
+  async "refusals have details and are not retried"({ connect, retries, table, deal }) {
+    const client = connect("direct");
+    const invalid = await failure(client.deposit());
+    same([invalid.outcomeUnknown, ...invalid.violations.map(({ field }) => field)], [false, "player_id", "amount"]);
+    // @ts-expect-error: there is no such reason.
+    same(invalid.reason === "MISSPELT", false);
+    const act = nextAction(await deal(await table()));
+    const { seq, turn } = some((await client.act(act)).hand);
+    const late = await failure(client.act({ ...act, playerId: turn?.playerId }));
+    same([late.reason, late.metadata.seq, late.turn, retries], ["HAND_CHANGED", `${seq}`, turn, []]);
+  },
+
+  async "a nested command gets an id"({ connect, setup, table, voided }) {
+    const $typeName = "razz.dealer.v1.OpenDeckOptions";
+    const openDeck = { $typeName, openedBy: "an auditor", reason: "a test", requestId: "", quiet: false } as const;
+    await connect("direct", { token: setup.auditor }).getEvidence({ handId: await voided(await table()), openDeck });
+    same(openDeck.requestId, "");
+  },
+
+  async "a refused token is renewed once"({ connect, setup }) {
+    const supply = (...tokens: string[]) => async () => some(tokens.shift());
+    const client = connect("direct", { token: supply("old", setup.staff) });
+    const [info] = await Promise.all([client.getServerInfo(), client.watchLog().next()]);
+    same(info.callerName, "staff");
+    for (const token of ["old", supply("old", "wrong")]) {
+      same((await failure(connect("direct", { token }).getServerInfo())).reason, "NOT_AUTHENTICATED");
+    }
+    const stuck = connect("direct", { token: () => new Promise(() => {}), timeoutMs: 20 });
+    same((await failure(stuck.getServerInfo())).code, Code.DeadlineExceeded);
+  },
+
+  async "a retry waits as long as the dealer asks"({ connect, setup, retries }) {
+    const client = connect("direct", { token: setup.player });
+    while (retries.length === 0) await client.listTables();
+    same(retries.map((error) => [error.reason, some(error.retryAfterMs) > 0]), [["RATE_LIMITED", true]]);
+  },
+
+  async "a list goes on after an empty page"({ direct, table, deal, voided, seat, playerId }) {
+    const [played, other] = [await voided(await table(playerId)), await table()];
+    await deal(other);
+    await seat(other, playerId);
+    const request = { filter: { playerId }, pageSize: 1 };
+    same((await direct.listHands(request)).hands, []);
+    same((await all(direct.each.listHands(request))).map(({ handId }) => handId), [played]);
+  },
+
+  async "watchers miss nothing"({ connect, direct, stage, retries, table, deal, playerId }) {
+    const client = connect("faulty", { silenceMs: 500 });
+    let hand = await deal(await table());
+    const { tableId, handId } = hand;
+    const [tables, hands] = [client.watchTable({ tableId }), client.watchHand({ handId })];
+    const log = client.watchLog({ fromNow: true });
+    await Promise.all([tables.next(), hands.next(), log.next()]);
+    const actions = ({ events }: { events: razz.GameEvent[] }) =>
+      events.filter(({ type }) => type === razz.GameEventType.ACTED).map(({ text }) => text);
+    const amounts = ({ entries }: razz.WatchLogResponse) =>
+      entries.flatMap(({ kind: { case: kind, value } }) =>
+        kind === "transfer" && value.playerId === playerId ? [`${value.amount}`] : [],
+      );
+    const streams = [flatMap(tables, actions), flatMap(hands, actions), flatMap(log, amounts)];
+    for (const [index, fault] of ["setup", "mute", "restart", `lose/${playerId}`].entries()) {
+      await stage(fault);
+      hand = some((await direct.act(nextAction(hand))).hand);
+      await direct.deposit({ playerId, amount: BigInt(index + 1) });
+      const last = actions(await direct.getHandHistory({ handId })).at(-1);
+      same(await Promise.all(streams.map(async (each) => (await each.next()).value)), [last, last, `${index + 1}`]);
+    }
+    same(retries.some(({ message }) => message.includes("silent")), true);
+    await direct.voidHand({ handId, reason: "a test" });
+    same(await all(streams[1]), []);
+  },
+
+  async "a table starts over after a wrong token, but the feed does not"({ direct, table }) {
+    const tableId = await table();
+    same((await direct.watchTable({ tableId, resumeToken: "wrong" }).next()).value?.table?.tableId, tableId);
+    same((await failure(direct.watchLog({ resumeToken: "wrong" }).next())).reason, "RESUME_TOKEN_INVALID");
+  },
+
+  async "streams can be left and cancelled"({ connect, retries }) {
+    const client = connect("direct");
+    // If these stayed open, a browser would run out of connections.
+    for (let round = 0; round < 8; round++) for await (const _ of client.watchLog()) break;
+    same((await failure(all(client.watchLog({}, { signal: AbortSignal.timeout(50) })))).code, Code.Canceled);
+    setTimeout(client.close, 50);
+    same((await failure(all(client.watchLog()))).code, Code.Canceled);
+    same([(await failure(client.getServerInfo())).code, retries], [Code.Canceled, []]);
+  },
+
+  async "breaks hide no hand and no damage"({ connect, stage, retries, table, voided }) {
+    const [client, tableId] = [connect("faulty"), await table()];
+    const damaged = await voided(tableId);
+    const hands: string[] = [];
+    for (let number = 2; number < 44; number++) hands.push(await voided(tableId, number));
+    await stage(`damage/${damaged}`);
+    // Only gRPC-Web has the status as plain text, so that it can be lost after the last part.
+    for (const lost of [hands.at(-1), ...("document" in globalThis ? ["grpc-status:15"] : [])]) {
+      await stage(`lose/${lost}`);
+      const parts = client.exportHands({ format: razz.ExportFormat.JSON_LINES, filter: { tableId } });
+      const lines: string[] = [];
+      const error = await failure(all(flatMap(parts, ({ text }) => text.split("\n").filter(Boolean)), lines));
+      same(lines.map((line) => JSON.parse(line).hand.handId), hands);
+      same([error.code, error.metadata.hand_ids, retries.splice(0).length > 0], [Code.DataLoss, damaged, true]);
+    }
+    await stage(`lose/${damaged}`);
+    const check = await all(client.reconcile({ tableId }));
+    same(BigInt(check.flatMap(({ findings }) => findings).length), check.at(-1)?.summary?.findingCount);
+    same(retries.length > 0, true);
+  },
+};
+
+export async function run(url: string, more: Cases = {}): Promise<void> {
+  for (const [name, test] of Object.entries({ ...cases, ...more })) {
+    console.log(name);
+    const scene = await makeScene(url);
+    await test(scene);
+    for (const client of scene.clients) client.close();
+  }
+}
