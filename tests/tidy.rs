@@ -19,6 +19,7 @@ const WALLS: &[(&str, &[&str])] = &[
     ("input", &[]),
     ("text", &[]),
     ("world", &[]),
+    ("https", &[]),
     ("config", &["input", "text"]),
     ("telemetry", &["input", "text", "world"]),
     ("pb", &["engine"]),
@@ -32,6 +33,8 @@ const WALLS: &[(&str, &[&str])] = &[
     ("evidence", &["engine", "fairness", "ledger", "record", "replay", "pb", "text"]),
     ("store", &["engine", "input", "ledger", "record", "telemetry", "world", "evidence"]),
     ("tlog", &["engine", "evidence", "history", "ledger", "record", "replay", "store", "world"]),
+    ("reports", &["engine", "ledger", "store", "tlog", "world"]),
+    ("webhooks", &["evidence", "https", "input", "pb", "store", "telemetry", "text", "tlog", "world"]),
     (
         "dealer",
         &[
@@ -46,6 +49,7 @@ const WALLS: &[(&str, &[&str])] = &[
             "world",
             "evidence",
             "tlog",
+            "reports",
         ],
     ),
     ("audit", &["engine", "fairness", "ledger", "record", "replay", "store", "text", "evidence", "tlog"]),
@@ -69,6 +73,8 @@ const WALLS: &[(&str, &[&str])] = &[
             "world",
             "evidence",
             "tlog",
+            "reports",
+            "https",
         ],
     ),
     ("client", &["engine", "input", "pb"]),

@@ -11,6 +11,7 @@ const MAX_NAME: usize = 40;
 /// The webhooks. Dealers that share a database need the same ones.
 #[derive(Clone, Debug, clap::Args)]
 #[doc(hidden)]
+#[expect(clippy::struct_field_names, reason = "they are the names of the options")]
 pub struct WebhooksConfig {
     /// Post finished hands, changes of tables and transfers to this URL, signed as Standard Webhooks. The database
     /// keeps the position under NAME, so the URL can change. Without a name, it is `default`. For several webhooks,

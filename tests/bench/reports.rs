@@ -1,5 +1,5 @@
-//! Times the reports at 100,000 and at 1,000,000 hands. `cargo bench --bench reports [-- POSTGRES_URL]` uses SQLite, and
-//! also that Postgres database, which must be empty.
+//! Times the reports at 100,000 and at 1,000,000 hands. `cargo bench --bench reports [-- POSTGRES_URL]` uses SQLite,
+//! and also that Postgres database, which must be empty.
 //!
 //! The engine plays 100,000 hands of 200 simulated players. They are counted ten times, as if at 25 tables that each
 //! deal a hand a minute. Their records are not stored, because no report reads them.

@@ -100,8 +100,10 @@ impl SqliteStore {
     }
 
     async fn over(connection: Connection) -> Result<SqliteStore, StoreError> {
-        let (mut lists, aside) = (Mutex::new(connection.reader()), Mutex::new(connection.reader()));
+        let (mut lists, mut aside) = (Mutex::new(connection.reader()), Mutex::new(connection.reader()));
         lists.get_mut().get().await?;
+        // A temporary database is deleted as soon as it is open.
+        aside.get_mut().get().await?;
         let is_writer = connection.is_writer();
         let connection = Arc::new(Mutex::new(connection));
         let (queue, received) = mpsc::channel(QUEUE);

@@ -4,9 +4,10 @@ use std::ops::Range;
 
 use async_trait::async_trait;
 use serde_json::{Value, json};
-use sqlx::{Connection as _, SqliteConnection, query, query_as, raw_sql};
+use sqlx::{SqliteConnection, query, query_as, raw_sql};
 
 use super::SqliteStore;
+use super::connection::begin_write;
 use super::error::meaning;
 use crate::engine::{Currency, Micros, PlayerId};
 use crate::evidence::Head;
@@ -133,7 +134,7 @@ async fn add(
     unreadable: u64,
     inserts: Inserts,
 ) -> Result<bool, sqlx::Error> {
-    let mut transaction = conn.begin().await?;
+    let mut transaction = begin_write(conn).await?;
     let sql = "UPDATE report_cursor SET size = ?, root = ?, unreadable = unreadable + ? \
                WHERE generation = ? AND size = ?";
     let update = query(sql).bind(bigint(to.size)).bind(&to.root.0[..]).bind(bigint(unreadable));
@@ -148,7 +149,7 @@ async fn add(
 }
 
 async fn clear(conn: &mut SqliteConnection, generation: i64, version: i64) -> Result<(), sqlx::Error> {
-    let mut transaction = conn.begin().await?;
+    let mut transaction = begin_write(conn).await?;
     let sql = "UPDATE report_cursor SET version = ?, generation = generation + 1, size = 0, root = x'', unreadable = 0 \
                WHERE generation = ?";
     if query(sql).bind(version).bind(generation).execute(&mut *transaction).await?.rows_affected() > 0 {

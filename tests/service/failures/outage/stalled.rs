@@ -53,11 +53,11 @@ async fn a_stalled_session_delays_nobody_for_long(fleet: &Fleet, settings: Postg
 #[tokio::test(flavor = "multi_thread")]
 async fn a_stalled_session_of_the_server_ends_soon() {
     let fleet = Fleet::fresh().await;
-    a_stalled_session_delays_nobody_for_long(&fleet, PostgresSettings::new(&fleet.database.dealer())).await;
+    Box::pin(a_stalled_session_delays_nobody_for_long(&fleet, PostgresSettings::new(&fleet.database.dealer()))).await;
 }
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_stalled_session_behind_a_pooler_ends_soon() {
     let (fleet, pooler) = (Fleet::fresh().await, Pooler::start());
-    a_stalled_session_delays_nobody_for_long(&fleet, pooler.settings(&fleet.database)).await;
+    Box::pin(a_stalled_session_delays_nobody_for_long(&fleet, pooler.settings(&fleet.database))).await;
 }
