@@ -4,6 +4,7 @@ import type { DescMethod, DescMethodStreaming, DescMethodUnary, MessageInitShape
 import { create, fromBinary, type MessageShape, toBinary } from "@bufbuild/protobuf";
 import { Caller, type CallOptions, type ClientOptions } from "./calls.js";
 import { type Methods, methods } from "./gen/api.js";
+import { checkCallOptions, checkMessage } from "./input.js";
 import type { Connect } from "./link.js";
 
 type Name = keyof Methods;
@@ -31,16 +32,21 @@ export function makeClient(connect: Connect, clientOptions: ClientOptions): Clie
   for (const method of Object.values<DescMethod>(methods)) {
     const { input, output, localName } = method;
     // A value that cannot be encoded fails here. In the transport, it would look like an error to retry.
-    const copy = (request = {}) => fromBinary(input, toBinary(input, create(input, request)));
+    const copy = (request = {}, options: CallOptions = {}) => {
+      checkMessage(localName, input, request);
+      checkCallOptions(input, options);
+      return fromBinary(input, toBinary(input, create(input, request)));
+    };
     if (method.methodKind !== "unary") {
-      calls[localName] = (request, options) => caller.stream(method as DescMethodStreaming, copy(request), options);
+      const streaming = method as DescMethodStreaming;
+      calls[localName] = (request, options) => caller.stream(streaming, copy(request, options), options);
       continue;
     }
     const unary = method as DescMethodUnary;
-    calls[localName] = async (request, options) => caller.call(unary, copy(request), options);
+    calls[localName] = async (request, options) => caller.call(unary, copy(request, options), options);
     const list = output.fields.find((field) => field.fieldKind === "list");
     if (list && "nextPageToken" in output.field) {
-      each[localName] = (request, options) => caller.items(unary, list.localName, copy(request), options);
+      each[localName] = (request, options) => caller.items(unary, list.localName, copy(request, options), options);
     }
   }
   return { ...calls, each, close: () => caller.close() } as Client;

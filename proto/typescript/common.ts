@@ -1,5 +1,6 @@
 // What both entry points export.
 
+export { timestampDate, timestampFromDate } from "@bufbuild/protobuf/wkt";
 export { Code } from "@connectrpc/connect";
 export type { CallOptions, ClientOptions } from "./calls.js";
 export type { Client } from "./client.js";

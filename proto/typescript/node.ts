@@ -4,6 +4,7 @@ import type { SecureContextOptions } from "node:tls";
 import { createGrpcTransport } from "@connectrpc/connect-node";
 import type { ClientOptions } from "./calls.js";
 import { type Client, makeClient } from "./client.js";
+import { checkClientOptions } from "./input.js";
 import { baseUrl } from "./link.js";
 import { Session } from "./session.js";
 
@@ -16,6 +17,7 @@ export interface NodeOptions extends ClientOptions {
 
 /** The address is HOST:PORT, or https://HOST:PORT for TLS. The client connects at its first call. */
 export function createClient(address = "127.0.0.1:50051", options: NodeOptions = {}): Client {
+  checkClientOptions(options, "tls");
   const url = baseUrl(address);
   if (options.tls && !url.startsWith("https:")) throw new TypeError("with tls, the address must begin with https://");
   return makeClient(() => {

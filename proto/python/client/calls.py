@@ -2,7 +2,7 @@
 
 import logging
 import math
-from collections.abc import Callable, Generator, Iterator
+from collections.abc import Callable, Generator, Iterator, MutableSequence
 from contextlib import closing, suppress
 from threading import Event, Timer
 from time import monotonic
@@ -26,10 +26,22 @@ def build(kind: type[M], request: M | None, /, **fields: Any) -> M:
     if request is not None:
         message.CopyFrom(request)
     for name, value in fields.items():
-        if value is not None:
-            message.ClearField(name)
-    message.MergeFrom(kind(**fields))
+        if value is None:
+            continue
+        message.ClearField(name)
+        # The errors of protobuf do not name the field.
+        try:
+            message.MergeFrom(kind(**{name: value}))
+        except (TypeError, AttributeError) as error:
+            expected = type_name(getattr(message, name))
+            raise TypeError(f"{name}: expected {expected}, got {type_name(value)}: {error}") from None
+        except ValueError as error:
+            raise ValueError(f"{name}: {error}") from None
     return message
+
+
+def type_name(value: object) -> str:
+    return "list" if isinstance(value, MutableSequence) else type(value).__name__
 
 
 def identify(request: Any) -> str | None:

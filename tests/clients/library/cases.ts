@@ -73,9 +73,47 @@ const cases: Cases = {
       client.getServerInfo({}, { timeoutMs: 0 }).catch((error) => error.name),
       connect("direct", { token: "Bearer a" }).getServerInfo().catch((error) => error.name),
     ]);
-    same([errors, retries], [["Error", "RangeError", "TypeError"], []]);
+    same([errors, retries], [["TypeError", "RangeError", "TypeError"], []]);
     // @ts-expect-error: it has no pages.
     same(client.each.getTable, undefined);
+  },
+
+  async "mistakes of plain JavaScript are refused"({ connect, direct, playerId }) {
+    const deposit = (fields: object, options?: object) => direct.deposit({ playerId, amount: 1n, ...fields }, options);
+    const create = (settings: unknown) => direct.createTable({ settings } as object);
+    const mistakes: [() => unknown, string][] = [
+      [() => deposit({ request_id: "a" }), '"request_id" is unknown; expected requestId'],
+      [() => deposit({ curency: "eur" }), "currency"],
+      [() => deposit({}, { requestId: "a" }), "requestId belongs in the request"],
+      [() => deposit({}, { timeout: 5 }), "expected timeoutMs, signal"],
+      [() => deposit({ requestId: {} }), "requestId: expected a string"],
+      [() => deposit({ amount: 2 ** 53 }), "amount: expected a bigint"],
+      [() => deposit({ $typeName: "razz.dealer.v1.WithdrawRequest" }), "expected razz.dealer.v1.DepositRequest"],
+      [() => create({ stakes: { small_bet: 2n } }), 'settings.stakes: "small_bet" is unknown'],
+      [() => create({ stakes: 20 }), "settings.stakes: expected {"],
+      [() => create({ rake: { none: "false" } }), "expected true or false"],
+      [() => create({ rules: { preset: "FULL_TILT" } }), "a member of RulesPreset"],
+      [() => create({ tournament: { levels: [{ typo: 1 }] } }), 'levels[0]: "typo"'],
+      [() => direct.each.listHands({ filter: { startTime: new Date() } } as object), "timestampFromDate(date)"],
+      [() => direct.watchLog({}, { resumeToken: "a" } as object), "resumeToken belongs in the request"],
+      [() => connect("direct", { timeout: 5 } as object), '"timeout" is unknown'],
+    ];
+    for (const [call, words] of mistakes) {
+      const error = await (async () => call())().catch((error) => error);
+      if (!(error instanceof TypeError && error.message.includes(words))) throw new Error(`${words}: got ${error}`);
+    }
+    same((await deposit({ amount: 7, currency: null })).wallet?.balance, 7n);
+  },
+
+  async "a report has pages and a period"({ direct, table, playerId }) {
+    const tables = [await table(playerId), await table(playerId), await table(playerId)];
+    while ((await direct.listSessions({ playerId })).coverage?.pendingCount) {
+      await new Promise((resolve) => setTimeout(resolve, 50));
+    }
+    const until = (time: number) =>
+      all(direct.each.listSessions({ playerId, pageSize: 2, endTime: razz.timestampFromDate(new Date(time)) }));
+    same((await until(Date.now() + 86_400_000)).map(({ tableId }) => tableId).sort(), tables.sort());
+    same(await until(Date.now() - 86_400_000), []);
   },
 
   async "commands happen once although answers are lost"({ connect, stage, retries, playerId }) {

@@ -12,7 +12,7 @@ from contextlib import closing
 from datetime import datetime
 from http.client import HTTPConnection
 from threading import Timer
-from time import monotonic
+from time import monotonic, sleep
 from typing import Any
 from uuid import uuid4
 
@@ -73,6 +73,18 @@ class Library(unittest.TestCase):
             self.direct.deposit(amount="5")  # type: ignore[arg-type]
         with self.assertRaises(TypeError):
             self.direct.deposit(razz.WithdrawRequest())  # type: ignore[arg-type]
+
+    def test_a_wrong_value_names_its_field(self) -> None:
+        self.assertRaisesRegex(TypeError, "table_id: expected str, got UUID", self.direct.get_table, table_id=uuid4())
+        self.assertRaisesRegex(TypeError, "start_time: expected Time", self.direct.list_sessions, start_time="today")
+        self.assertRaisesRegex(ValueError, "amount: ", self.direct.deposit, amount=2**63)
+
+    def test_a_report_has_pages(self) -> None:
+        tables = [self.table(self.player) for _ in range(3)]
+        while self.direct.list_sessions(player_id=self.player).coverage.pending_count:
+            sleep(0.05)
+        sessions = self.direct.each.list_sessions(player_id=self.player, page_size=2)
+        self.assertCountEqual([session.table_id for session in sessions], tables)
 
     def test_wrong_options_are_refused(self) -> None:
         self.assertRaisesRegex(ValueError, "HOST:PORT", razz.Client, "localhost")

@@ -1,0 +1,84 @@
+// Checks what plain JavaScript passes. Protobuf would drop an unknown field and convert a wrong value, without a word.
+// A deposit whose `request_id` is dropped can be booked twice.
+
+import { type DescField, type DescMessage, type DescOneof, ScalarType } from "@bufbuild/protobuf";
+
+/** Errors name the type and never the value, which may be a token. */
+function typeOf(value: unknown): string {
+  return Object.prototype.toString.call(value).slice("[object ".length, -1);
+}
+
+function wrong(path: string, expected: string, value: unknown): TypeError {
+  return new TypeError(`${path}: expected ${expected}, got ${typeOf(value)}`);
+}
+
+function checkObject(path: string, value: unknown, expected = "an object"): asserts value is Record<string, unknown> {
+  if (typeOf(value) !== "Object") throw wrong(path, expected, value);
+}
+
+function checkNames(path: string, given: string[], known: string[]): void {
+  const unknown = given.find((name) => !known.includes(name));
+  if (unknown === undefined) return;
+  const letters = (name: string) => name.replaceAll("_", "").toLowerCase();
+  const expected = known.find((name) => letters(name) === letters(unknown)) ?? known.join(", ");
+  throw new TypeError(`${path}: ${JSON.stringify(unknown)} is unknown; expected ${expected || "no fields"}`);
+}
+
+export function checkClientOptions(options: unknown, ...more: string[]): void {
+  checkObject("options", options);
+  checkNames("options", Object.keys(options), ["token", "timeoutMs", "silenceMs", "onRetry", ...more]);
+}
+
+export function checkCallOptions(request: DescMessage, options: unknown): void {
+  checkObject("options", options);
+  const field = request.fields.find(({ name, localName }) => name in options || localName in options);
+  if (field) throw new TypeError(`options: ${field.localName} belongs in the request, the first argument`);
+  checkNames("options", Object.keys(options), ["timeoutMs", "signal"]);
+}
+
+/** A field that is `undefined` or `null` is absent. */
+export function checkMessage(path: string, { typeName, members }: DescMessage, value: unknown): void {
+  const names = members.map(({ localName }) => localName);
+  const isTime = typeName === "google.protobuf.Timestamp";
+  checkObject(path, value, isTime ? "timestampFromDate(date)" : `{ ${names.join(", ")} }`);
+  const { $typeName = typeName, $unknown: _, ...fields } = value;
+  if ($typeName !== typeName) throw new TypeError(`${path}: expected ${typeName}, got ${$typeName}`);
+  checkNames(path, Object.keys(fields), names);
+  for (const member of members) {
+    const part = value[member.localName];
+    if (part !== undefined && part !== null) checkMember(`${path}.${member.localName}`, member, part);
+  }
+}
+
+function checkMember(path: string, member: DescField | DescOneof, value: unknown): void {
+  if (member.kind === "oneof") {
+    const expected = `{ case: ${member.fields.map(({ localName }) => `"${localName}"`).join(" | ")}, value }`;
+    checkObject(path, value, expected);
+    checkNames(path, Object.keys(value), ["case", "value"]);
+    const field = member.fields.find(({ localName }) => localName === value.case);
+    if (field) checkValue(`${path}.value`, field, value.value);
+    else if (value.case !== undefined || value.value !== undefined) throw wrong(path, expected, value);
+  } else if (member.fieldKind === "list") {
+    if (!Array.isArray(value)) throw wrong(path, "an array", value);
+    for (const [index, item] of value.entries()) checkValue(`${path}[${index}]`, member, item);
+  } else if (member.fieldKind === "map") {
+    checkObject(path, value);
+    for (const [key, item] of Object.entries(value)) checkValue(`${path}[${JSON.stringify(key)}]`, member, item);
+  } else {
+    checkValue(path, member, value);
+  }
+}
+
+function checkValue(path: string, field: DescField, value: unknown): void {
+  const expect = (isRight: boolean, expected: string) => {
+    if (!isRight) throw wrong(path, expected, value);
+  };
+  const { BOOL, BYTES, INT64, STRING, UINT64 } = ScalarType;
+  if (field.message) checkMessage(path, field.message, value);
+  else if (field.enum) expect(Number.isInteger(value), `a member of ${field.enum.name}`);
+  else if (field.scalar === STRING) expect(typeof value === "string", "a string");
+  else if (field.scalar === BOOL) expect(typeof value === "boolean", "true or false");
+  else if (field.scalar === BYTES) expect(typeOf(value) === "Uint8Array", "a Uint8Array");
+  else if (field.scalar !== INT64 && field.scalar !== UINT64) expect(typeof value === "number", "a number");
+  else expect(typeof value === "bigint" || Number.isSafeInteger(value), "a bigint or a safe integer");
+}
