@@ -114,10 +114,17 @@ fn check_others(command: clap::Command, arguments: &[OsString], wrong: &[String]
     let read = command.try_get_matches_from_mut(others).and_then(|matches| Cli::from_arg_matches(&matches));
     match read {
         Ok(Cli { command: Command::Serve(config), .. }) => {
-            checks::find(&config).err().into_iter().flatten().map(|mistake| in_words(&mistake.error)).collect()
+            let mistakes = checks::find(&config).err().into_iter().flatten().map(|mistake| in_words(&mistake.error));
+            // The checks did not see the wrong options, and would call them missing.
+            mistakes.filter(|text| !wrong.iter().any(|name| names_option(text, name))).collect()
         }
         _ => Vec::new(),
     }
+}
+
+fn names_option(text: &str, name: &str) -> bool {
+    text.split(|letter: char| !letter.is_alphanumeric() && letter != '-')
+        .any(|word| word.strip_prefix("--") == Some(name))
 }
 
 fn accept_any_value(arg: Arg) -> Arg {

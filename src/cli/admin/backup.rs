@@ -6,13 +6,14 @@ use anyhow::{Context, bail, ensure};
 use tempfile::TempPath;
 
 use crate::audit::{self, Progress, Reconciled, Scope};
-use crate::cli::args::log_keys::{self, DefaultKey};
-use crate::cli::args::{database, sealing};
+use crate::cli::args::database;
+use crate::cli::args::log_keys::DefaultKey;
 use crate::cli::exit::{CLEAN, FINDING};
 use crate::cli::files::{self, Draft, PRIVATE};
 use crate::cli::output::{in_words, warn};
 use crate::config::{DatabaseUrl, KeysConfig, LogKeysConfig};
 use crate::evidence::{Checkpoint, Signer};
+use crate::keyfile;
 use crate::store::sqlite::{self, Copied, Schema, SqliteStore};
 use crate::store::{Store, StoreError};
 use crate::text::for_terminal;
@@ -78,6 +79,10 @@ pub(in crate::cli) async fn run(args: &BackupArgs) -> anyhow::Result<u8> {
 /// The copy gets its name only when it is complete, checked and on the disk.
 async fn write(source: &Path, out: &Path) -> anyhow::Result<(Copied, Option<Reconciled>)> {
     check_name(out)?;
+    // It is not created: it may be on a disk that is not mounted.
+    if let Some(folder) = out.parent().filter(|folder| !folder.as_os_str().is_empty()) {
+        ensure!(folder.try_exists()?, "the folder {} does not exist; create it first", folder.display());
+    }
     let (draft, file) = Draft::create(out, PRIVATE)?;
     // A signal ends the process before SQLite has deleted its journal.
     let _journal = TempPath::try_from_path(sqlite::beside(draft.temporary(), sqlite::JOURNAL))?;
@@ -121,7 +126,7 @@ async fn reconcile(path: &Path) -> anyhow::Result<Reconciled> {
 
 /// A line for each key that encrypts decks of the copy.
 fn deck_keys(args: &BackupArgs, url: &DatabaseUrl, copied: &Copied) -> Vec<String> {
-    let files = read_keys(args.keys.key_file.iter().cloned(), url.key_path(), sealing::load_existing);
+    let files = read_keys(args.keys.key_file.iter().cloned(), url.key_path(), |path| Ok(keyfile::load(path)?));
     let line = |(id, decks): &(Vec<u8>, u64)| {
         let found = files.iter().find(|(_, keys)| keys.ids().any(|key| *id == key.0));
         let file = found.map_or("NO FILE FOUND (see --key-file)", |(name, _)| name.as_str());
@@ -134,7 +139,7 @@ fn deck_keys(args: &BackupArgs, url: &DatabaseUrl, copied: &Copied) -> Vec<Strin
 fn log_key(args: &BackupArgs, url: &DatabaseUrl, copied: &Copied) -> Vec<String> {
     let Some(Ok(checkpoint)) = copied.checkpoint.as_deref().map(str::parse::<Checkpoint>) else { return Vec::new() };
     let default = DefaultKey::of(url).map(|default| default.secret);
-    let mut files = read_keys(args.log_keys.files().map(Path::to_owned), default, log_keys::load_existing);
+    let mut files = read_keys(args.log_keys.files().map(Path::to_owned), default, keyfile::log::load);
     files.retain(|(_, keys)| checkpoint.verify(keys.iter().map(Signer::verifier)).is_ok());
     let line = |file: &str| format!("{file}: the key of the log {}", for_terminal(checkpoint.origin()));
     if files.is_empty() {
@@ -147,13 +152,15 @@ fn log_key(args: &BackupArgs, url: &DatabaseUrl, copied: &Copied) -> Vec<String>
 fn read_keys<K>(
     configured: impl Iterator<Item = PathBuf>,
     default: Option<PathBuf>,
-    load: fn(&Path) -> anyhow::Result<K>,
+    load: fn(&Path) -> anyhow::Result<Option<K>>,
 ) -> Vec<(String, K)> {
     let mut paths: Vec<PathBuf> = configured.collect();
     let default = default.filter(|path| path.exists() && !paths.contains(path));
     paths.extend(default);
     let read = |path: PathBuf| {
-        let keys = load(&path).inspect_err(|error| warn(&format!("warning: {}", in_words(error)))).ok()?;
+        let missing = || format!("key file {}: it does not exist: give the file that `serve` uses", path.display());
+        let keys = load(&path).and_then(|keys| keys.with_context(missing));
+        let keys = keys.inspect_err(|error| warn(&format!("warning: {}", in_words(error)))).ok()?;
         Some((path.display().to_string(), keys))
     };
     paths.into_iter().filter_map(read).collect()

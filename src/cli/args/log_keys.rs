@@ -7,7 +7,7 @@ use anyhow::{Context, ensure};
 
 use crate::cli::files;
 use crate::config::{DatabaseUrl, LogKeysConfig};
-use crate::evidence::Signer;
+use crate::evidence::{Signer, Verifier};
 use crate::{input, keyfile};
 
 /// The keys from `--tlog-key-file`. Empty without the option.
@@ -23,7 +23,7 @@ pub(in crate::cli) fn beside(url: &DatabaseUrl) -> anyhow::Result<Vec<Signer>> {
 
 /// The keys in a file that must exist.
 pub(in crate::cli) fn load_existing(path: &Path) -> anyhow::Result<Vec<Signer>> {
-    let advice = "create one with `razz-dealer tlog new-key`";
+    let advice = "check the path. For a new log, create a key with `razz-dealer tlog new-key`";
     keyfile::log::load(path)?.with_context(|| format!("key file {}: it does not exist: {advice}", path.display()))
 }
 
@@ -92,10 +92,23 @@ impl DefaultKey {
         }
     }
 
-    /// Writes the verifier keys to their file, unless it has them.
+    /// Writes the verifier keys to their file, unless it has them. Those that it had before move to `FILE.old`,
+    /// because older evidence verifies only with them.
     pub fn publish(&self, keys: &[Signer]) -> anyhow::Result<()> {
         let lines = verifier_lines(keys);
-        if input::read_text(&self.public).is_ok_and(|old| old == lines) { Ok(()) } else { write(&self.public, &lines) }
+        let old = input::read_text(&self.public).unwrap_or_default();
+        for key in old.lines().filter(|key| key.parse::<Verifier>().is_ok() && !lines.contains(key)) {
+            self.archive(key)?;
+        }
+        if old == lines { Ok(()) } else { write(&self.public, &lines) }
+    }
+
+    fn archive(&self, key: &str) -> anyhow::Result<()> {
+        let path = self.public.with_added_extension("old");
+        let kept = path.exists().then(|| input::read_text(&path)).transpose();
+        let kept = kept.with_context(|| format!("file {}", path.display()))?.unwrap_or_default();
+        let keys: Vec<&str> = kept.lines().filter(|other| *other != key).chain([key]).collect();
+        write(&path, &(keys.join("\n") + "\n"))
     }
 }
 

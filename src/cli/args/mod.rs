@@ -1,4 +1,4 @@
-//! Options that several commands share: the service, the database, the keys, and ids.
+//! Options that several commands share: the service, the database, the keys, ids, currencies and days.
 
 pub(super) mod access;
 pub(super) mod database;
@@ -9,7 +9,7 @@ mod verifier_keys;
 
 pub(super) use verifier_keys::VerifierKeys;
 
-use crate::engine::PlayerId;
+use crate::engine::{Currency, PlayerId};
 use crate::ledger::TableId;
 
 pub(super) fn parse_player(text: &str) -> Result<PlayerId, String> {
@@ -23,4 +23,23 @@ pub(super) fn parse_hand(text: &str) -> Result<uuid::Uuid, String> {
 pub(super) fn parse_table(text: &str) -> Result<TableId, String> {
     let id = uuid::Uuid::try_parse(text).map_err(|_| "expected the id of a table, a UUID".to_owned())?;
     Ok(TableId(id.into_bytes()))
+}
+
+pub(super) fn parse_currency(text: &str) -> Result<Currency, String> {
+    Currency::new(text).ok_or_else(|| format!("expected {}", Currency::EXPECTED))
+}
+
+/// Why a time was refused: it begins with a day that the calendar lacks, or else it is not what is `expected`.
+pub(super) fn time_error(text: &str, expected: &str) -> String {
+    let missing_day = || {
+        let date = text.trim().split([' ', 'T', 't']).next()?;
+        let [year, month, day] = date.split('-').collect::<Vec<_>>()[..] else { return None };
+        let year = year.parse().ok().filter(|year| (1000..=9999).contains(year))?;
+        let (month, day): (i8, i8) = (month.parse().ok()?, day.parse().ok()?);
+        match jiff::civil::Date::new(year, month, 1).map(jiff::civil::Date::days_in_month) {
+            Ok(days) => (!(1..=days).contains(&day)).then(|| format!("that month has {days} days")),
+            Err(_) => Some("expected YEAR-MONTH-DAY, with a month from 1 to 12".to_owned()),
+        }
+    };
+    missing_day().map_or_else(|| expected.to_owned(), |why| format!("this day does not exist: {why}"))
 }

@@ -54,8 +54,9 @@ pub(in crate::cli) fn available_keys(url: &DatabaseUrl, config: &KeysConfig) -> 
 }
 
 /// The keys in a file that must exist.
-pub(in crate::cli) fn load_existing(path: &Path) -> anyhow::Result<SealingKeys> {
-    let missing = || format!("key file {}: it does not exist: create one with `razz-dealer keys new`", path.display());
+fn load_existing(path: &Path) -> anyhow::Result<SealingKeys> {
+    let advice = "check the path. A key from `razz-dealer keys new` cannot open existing decks";
+    let missing = || format!("key file {}: it does not exist: {advice}", path.display());
     keyfile::load(path)?.with_context(missing)
 }
 

@@ -34,8 +34,11 @@ impl FilterArgs {
         (!self.all_currencies).then(|| self.currency.name())
     }
 
-    fn subject(&self, noun: &str) -> String {
-        self.player.as_ref().map_or_else(|| noun.to_owned(), |player| format!("{noun} of {player}"))
+    fn frame(&self, noun: &str, currency: Option<&str>) -> Frame {
+        match &self.player {
+            Some(player) => Frame::new(&format!("{noun} of {player}"), currency).of_players(),
+            None => Frame::new(noun, currency),
+        }
     }
 }
 
@@ -85,7 +88,7 @@ pub(in crate::cli) async fn tables(args: &TablesArgs) -> anyhow::Result<u8> {
         service.check_currency(filter.currency.name(), &settings.currency).map(|()| (settings, table))
     };
     let (_, pages) = service.list(request, args.list.limit()).await?;
-    let frame = Frame::new(&filter.subject("Tables"), filter.one_currency());
+    let frame = filter.frame("Tables", filter.one_currency());
     frame.print(args.list.format(), &columns, pages, |page| page.into_iter().map(row).collect()).await
 }
 
@@ -163,7 +166,7 @@ pub(in crate::cli) async fn hands(args: &HandsArgs) -> anyhow::Result<u8> {
     let row = |hand: pb::HandSummary| service.check_currency(filter.currency.name(), &hand.currency).map(|()| hand);
     let request = pb::ListHandsRequest { filter: Some(wanted), ..Default::default() };
     let (_, pages) = service.list(request, args.list.hand_limit()).await?;
-    let frame = Frame::new(&filter.subject("Hands"), currency).period(&period).names(names);
+    let frame = filter.frame("Hands", currency).period(&period).names(names);
     frame.print(args.list.format(), &columns, pages, |page| page.into_iter().map(row).collect()).await
 }
 
@@ -209,5 +212,5 @@ pub(in crate::cli) async fn wallets(args: &WalletsArgs) -> anyhow::Result<u8> {
         shown("transfer_count", "Transfers", |wallet| Integer(wallet.seq.into())),
     ];
     let (_, pages) = service.list(request, args.list.limit()).await?;
-    Frame::new(&filter.subject("Wallets"), filter.one_currency()).print(args.list.format(), &columns, pages, Ok).await
+    filter.frame("Wallets", filter.one_currency()).print(args.list.format(), &columns, pages, Ok).await
 }

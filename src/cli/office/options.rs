@@ -5,6 +5,7 @@ use jiff::tz::TimeZone;
 
 use super::times::{Day, Period, Time};
 use super::zone;
+use crate::cli::args::parse_currency;
 use crate::cli::output::warn;
 use crate::engine::Currency;
 use crate::world::World;
@@ -53,10 +54,6 @@ impl CurrencyArgs {
     pub fn name(&self) -> &str {
         self.currency.as_ref().map_or("", Currency::as_str)
     }
-}
-
-fn parse_currency(text: &str) -> Result<Currency, String> {
-    Currency::new(text).ok_or_else(|| format!("expected {}", Currency::EXPECTED))
 }
 
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]

@@ -24,6 +24,8 @@ pub(super) struct Frame {
     totals: Vec<Vec<Cell>>,
     zone: TimeZone,
     names: TableNames,
+    /// What may be mistyped if there are no rows. The dealer cannot know: it has no list of players or currencies.
+    hints: Vec<&'static str>,
 }
 
 impl Frame {
@@ -35,13 +37,24 @@ impl Frame {
             Some(name) => format!("{subject}, currency {name}"),
         };
         let fields = vec![("currency", currency.into())];
-        Frame { title, fields, totals: Vec::new(), zone: TimeZone::UTC, names: TableNames::default() }
+        let hints =
+            currency.filter(|name| !name.is_empty()).map(|_| "the spelling of the currency").into_iter().collect();
+        Frame { title, fields, hints, totals: Vec::new(), zone: TimeZone::UTC, names: TableNames::default() }
     }
 
     pub fn period(self, period: &Period) -> Frame {
         let [from, until] = period.bounds().map(|time| Cell::time(time).to_json(&period.zone, &self.names));
         let frame = Frame { title: format!("{}, {period}", self.title), zone: period.zone.clone(), ..self };
         frame.field("time_zone", zone::name(&period.zone)).field("from", from).field("until", until)
+    }
+
+    /// Marks a list that is only about the players whom the user has named.
+    pub fn of_players(mut self) -> Frame {
+        self.hints.insert(0, "the spelling of each player's id (case matters)");
+        if self.fields.contains(&("currency", "".into())) {
+            self.hints.push("the currency (without --currency, only the default one counts)");
+        }
+        self
     }
 
     pub fn names(self, names: TableNames) -> Frame {
@@ -172,6 +185,9 @@ impl<'a, R> Printer<'a, R> {
             Format::Text => self.frame.print_text(align(&self.table, &self.frame.zone, &self.frame.names)),
             Format::Csv => {}
             Format::Json => say!("\n],\"has_more\":{has_more}}}"),
+        }
+        if self.is_empty && !self.frame.hints.is_empty() {
+            warn(&format!("if you expected rows, check {}", self.frame.hints.join(" and ")));
         }
     }
 }

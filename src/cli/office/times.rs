@@ -9,6 +9,7 @@ use jiff::tz::{AmbiguousOffset, TimeZone};
 use jiff::{Span, Timestamp, ZonedDateTime};
 
 use super::zone;
+use crate::cli::args::time_error;
 
 /// A day of the calendar.
 #[derive(Clone, Copy, Debug)]
@@ -19,16 +20,17 @@ pub(super) enum Day {
 }
 
 impl FromStr for Day {
-    type Err = &'static str;
+    type Err = String;
 
-    fn from_str(text: &str) -> Result<Day, &'static str> {
+    fn from_str(text: &str) -> Result<Day, String> {
         match text.trim().to_ascii_lowercase().as_str() {
             "today" => Ok(Day::Today),
             "yesterday" => Ok(Day::Yesterday),
             date => {
                 // `27-01-31` would be in the year 27.
                 let date = Date::strptime("%Y-%m-%d", date).ok().filter(|date| date.year() >= 1000);
-                date.map(Day::Date).ok_or("expected a day such as 2027-01-31, today or yesterday")
+                date.map(Day::Date)
+                    .ok_or_else(|| time_error(text, "expected a day such as 2027-01-31, today or yesterday"))
             }
         }
     }
@@ -55,19 +57,22 @@ pub(super) enum Time {
 }
 
 impl FromStr for Time {
-    type Err = &'static str;
+    type Err = String;
 
-    fn from_str(text: &str) -> Result<Time, &'static str> {
+    fn from_str(text: &str) -> Result<Time, String> {
         let text = text.trim();
         let local = |format| DateTime::strptime(format, text.replace('T', " ")).ok().filter(|at| at.year() >= 1000);
         (text.parse().ok().map(Time::StartOf))
             .or_else(|| text.parse().ok().map(Time::Exact))
             .or_else(|| local("%Y-%m-%d %H:%M").or_else(|| local("%Y-%m-%d %H:%M:%S%.f")).map(Time::Local))
             .or_else(|| span(&text.to_ascii_lowercase()).map(Time::Ago))
-            .ok_or(
-                "expected a time such as 2027-01-31, \"2027-01-31 18:00\", 2027-01-31T18:00:00Z, today, yesterday, \
-                 now, 2w, 7d, 12h or 30min",
-            )
+            .ok_or_else(|| {
+                time_error(
+                    text,
+                    "expected a time such as 2027-01-31, \"2027-01-31 18:00\", 2027-01-31T18:00:00Z, today, \
+                     yesterday, now, 2w, 7d, 12h or 30min",
+                )
+            })
     }
 }
 

@@ -8,7 +8,7 @@ use super::output::Output;
 use super::source;
 use crate::cli::args::access::AccessArgs;
 use crate::cli::args::database::Mode;
-use crate::cli::args::{parse_player, parse_table};
+use crate::cli::args::{parse_currency, parse_player, parse_table, time_error};
 use crate::cli::exit::{CLEAN, UNUSABLE};
 use crate::cli::files::{PRIVATE, SHARED};
 use crate::cli::output::warn;
@@ -149,13 +149,9 @@ impl From<Format> for ExportFormat {
     }
 }
 
-fn parse_currency(text: &str) -> Result<Currency, String> {
-    Currency::new(text).ok_or_else(|| format!("expected {}", Currency::EXPECTED))
-}
-
 fn parse_time(text: &str) -> Result<Micros, String> {
     let expected = "expected a time such as 2026-12-17 or 2026-12-17T20:00:00Z";
-    let time: prost_types::Timestamp = text.parse().map_err(|_| expected.to_owned())?;
+    let time: prost_types::Timestamp = text.parse().map_err(|_| time_error(text, expected))?;
     let micros = time.seconds.checked_mul(1_000_000).and_then(|micros| micros.checked_add((time.nanos / 1000).into()));
     micros.map(Micros).ok_or_else(|| expected.to_owned())
 }

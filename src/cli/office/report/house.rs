@@ -85,7 +85,15 @@ pub(in crate::cli) struct BooksArgs {
 pub(super) async fn books(args: &BooksArgs) -> anyhow::Result<u8> {
     let currency = args.currency.name();
     let books = args.service.connect().await?.call(pb::GetBooksRequest { currency: currency.to_owned() }).await?;
-    Frame::new(if books.difference == 0 { "The books agree" } else { "The books differ" }, Some(currency))
+    let subject = match (books.difference, books.deposits) {
+        (0, 0) => {
+            warn("this currency has never had a deposit: `razz-dealer wallets --all-currencies` shows those in use");
+            "The books are empty"
+        }
+        (0, _) => "The books agree",
+        _ => "The books differ",
+    };
+    Frame::new(subject, Some(currency))
         .total("deposits", "Deposits", books.deposits)
         .total("withdrawals", "less withdrawals", books.withdrawals)
         .total("in_wallets", "less wallets of players", books.in_wallets)

@@ -39,7 +39,7 @@ pub(super) async fn sessions(SessionsArgs { player, scope }: &SessionsArgs) -> a
     let request = pb::ListSessionsRequest { player_id, start_time, end_time, currency, ..Default::default() };
     let (report, pages) = service.list(request, scope.list.limit()).await?;
     let names = TableNames::newest(&service, Some(scope.currency.name())).await?;
-    let frame = scope.frame(&format!("Sessions of {player}"), &period, report.coverage).names(names);
+    let frame = scope.frame(&format!("Sessions of {player}"), &period, report.coverage).of_players().names(names);
     frame.print(scope.list.format(), SESSIONS, pages, Ok).await
 }
 
@@ -82,6 +82,7 @@ pub(super) async fn pair(PairArgs { player, other, scope }: &PairArgs) -> anyhow
     let pair = report.pair.unwrap_or_default();
     let frame = scope
         .frame(&format!("Hands of {player} and {other}"), &period, report.coverage)
+        .of_players()
         .names(names)
         .field("player_id", pair.player_id)
         .field("other_player_id", pair.other_player_id)

@@ -51,6 +51,13 @@ async fn reports_print_the_figures_of_the_hands() {
     says(&csv("rake --by table"), &[&format!("{TABLE},Main,3,{rake},{rake}\r\n")]);
     says(&csv("books"), &[&format!("\n10000,0,{},{},{rake},0,0\r\n", 6000 + stacks[0], stacks[1])]);
     assert_eq!(office.json("report books --currency play")["deposits"], 0);
+    let empty = office.run("report books --currency eru", 0);
+    says(&(empty.out + &empty.err), &["The books are empty", "never had a deposit"]);
+    for line in ["report pair player-1", "report sessions", "wallets --player", "hands --player", "tables --player"] {
+        says(&office.run(&format!("{line} Player-2"), 0).err, &["spelling of each player", "--currency"]);
+        says(&office.run(&format!("{line} player-2 --currency eru"), 0).err, &["spelling of the currency"]);
+        assert_eq!(office.run(&format!("{line} player-2"), 0).err, "");
+    }
     // One result is below zero, and stays a number.
     let results = [0, 1].map(|seat| format!(",{}\r\n", stacks[seat] - 2000));
     says(&csv("sessions player-1"), &[&format!("Main,3,2000,{},", stacks[0]), &results[0]]);

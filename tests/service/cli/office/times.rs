@@ -22,7 +22,10 @@ async fn a_period_is_read_in_the_time_zone() {
         assert_eq!([&list["from"], &list["until"]], [from, until], "{options}");
     }
     let mistakes = [
-        ("--from 2027-02-30", "expected a time such as"),
+        ("--from 2027-02-30", "does not exist: that month has 28 days"),
+        ("--until 2028-02-30T10:00:00Z", "29 days"),
+        ("--day 2027-31-01", "a month from 1 to 12"),
+        ("--from 2027-02-28~25:00", "expected a time such as"),
         ("--from 27-01-31", "expected a time such as"),
         ("--from 3m", "30min"),
         ("--from 7000000d", "too far away"),
@@ -34,6 +37,9 @@ async fn a_period_is_read_in_the_time_zone() {
     ];
     for (options, message) in mistakes {
         says(&office.run(&format!("hands {options}"), 2).err, &[message]);
+    }
+    for (time, message) in [("2027-02-30", "does not exist"), ("yesterday", "expected a time such as")] {
+        says(&office.run(&format!("export --format csv --out - --from {time}"), 2).err, &[message]);
     }
 }
 

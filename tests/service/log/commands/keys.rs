@@ -29,6 +29,23 @@ fn a_new_key_is_private_and_never_replaced() {
 }
 
 #[test]
+fn a_new_log_keeps_the_old_verifier_keys() {
+    let files = Files::new();
+    let serve = || drop(support::command::Serve::start(&files.path("x.db")));
+    serve();
+    let mut old = String::new();
+    for name in ["second", "third"] {
+        old += &files.read("x.db.tlog-key.pub");
+        fs::remove_file(files.path("x.db.tlog-key")).expect("removed");
+        let new = files.new_key("x.db.tlog-key", name);
+        ends_with(&["tlog", "start", "--database", &files.arg("x.db")], 0);
+        serve();
+        assert_eq!(files.read("x.db.tlog-key.pub").trim_end(), new);
+        assert_eq!(files.read("x.db.tlog-key.pub.old"), old);
+    }
+}
+
+#[test]
 fn no_mistake_prints_a_secret_key() {
     let files = Files::new();
     fs::write(files.path("public"), files.new_key("a", NAME)).expect("written");

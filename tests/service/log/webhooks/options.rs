@@ -36,3 +36,14 @@ fn mistakes_are_explained_and_no_credential_is_shown() {
         assert!(!text.contains("hidden") && !text.contains(&secret[6..26]), "{text}");
     }
 }
+
+#[test]
+fn a_wrong_option_is_not_also_called_missing() {
+    for (url, file) in [("nonsense", "secrets"), ("http://127.0.0.1:9/", "Books=secrets")] {
+        let folder = tempfile::tempdir().expect("a folder");
+        let mut serve = command(&["serve", "--webhook-url", url, "--webhook-secret-file", file]);
+        serve.current_dir(&folder);
+        let ended = Running::spawn(serve).ended(PATIENCE);
+        assert_eq!((ended.code, ended.err.matches("--webhook-").count()), (Some(2), 1), "{}", ended.err);
+    }
+}

@@ -58,7 +58,9 @@ async fn under_load_readers_work_and_a_backup_has_every_acknowledged_command() {
 
     let lines = fs::read_to_string(&written).expect("the journal");
     fs::write(&before, &lines[..=lines.rfind('\n').expect("a whole line")]).expect("written");
-    let said = ends(&path, &["backup", "--out", text(&copy)], 0, "razz.db.key: the key ");
+    let backup = ["backup", "--out", text(&copy), "--key-file", "typo", "--tlog-key-file", "typo"];
+    let said = ends(&path, &backup, 0, "razz.db.key: the key ");
+    assert_eq!(said.matches("typo: it does not exist: give the file that `serve` uses").count(), 2, "{said}");
     assert!(said.contains("razz.db.tlog-key: the key of the log"), "{said}");
     assert!(load.is_running(), "no command was refused");
     drop(load);
@@ -113,7 +115,7 @@ async fn a_backup_that_fails_leaves_nothing() {
         (&path, "razz.db", "already exists"),
         (&path, "razz.db-wal", "temporary files"),
         (&path, "used.db", "belongs to another database"),
-        (&path, "no/folder.db", "No such file"),
+        (&path, "no/folder.db", "/no does not exist; create it"),
         (&file("missing.db"), "copy.db", "No such file"),
         (&file("letter"), "copy.db", "not a database of this service"),
         (&file("damaged.db"), "copy.db", "the stored data is damaged"),
