@@ -8,6 +8,7 @@ pub mod audit;
 pub mod cli;
 pub mod client;
 pub mod config;
+mod console;
 pub mod dealer;
 pub mod engine;
 #[doc(hidden)]

@@ -78,6 +78,7 @@ const WALLS: &[(&str, &[&str])] = &[
         ],
     ),
     ("client", &["engine", "input", "pb"]),
+    ("console", &["client", "engine", "evidence", "identity", "ledger", "pb", "text", "world"]),
     (
         "lab",
         &[
@@ -101,6 +102,7 @@ const BANS: &[(&[&str], &[&str])] = &[
         &["tokio*", "async*", "await", "std::time", "std::fs", "std::net", "std::env", "HashMap", "HashSet", "serde*"],
     ),
     (&["evidence"], &["tokio*", "async*", "await", "std::time", "std::fs", "std::net", "std::env"]),
+    (&["console"], &["PreEscaped"]),
     (&["engine"], &["f32", "f64"]),
     (&["grpc"], &["sqlite", "SqliteStore", "postgres", "PostgresStore"]),
 ];
@@ -305,8 +307,11 @@ fn the_manual_shows_the_walls() {
 }
 
 #[test]
-fn the_python_package_has_the_version_of_the_service() {
+fn the_client_libraries_have_the_version_of_the_service() {
     let project = fs::read_to_string(root().join("proto/pyproject.toml")).expect("the file");
     let version = concat!("version = \"", env!("CARGO_PKG_VERSION"), "\"");
     assert!(project.lines().any(|line| line == version), "proto/pyproject.toml needs the line: {version}");
+    let package = fs::read_to_string(root().join("proto/package.json")).expect("the file");
+    let version = concat!("\"version\": \"", env!("CARGO_PKG_VERSION"), "\"");
+    assert!(package.contains(version), "proto/package.json needs {version}");
 }

@@ -44,6 +44,7 @@ pub use turn::{Turn, TurnClock};
 pub use view::{HandAnswer, OpenedHand, TableAnswer, TableChanged, WalletAnswer};
 pub use watch::{HandUpdate, HandWatch, TableUpdate, TableWatch};
 
+use crate::engine::Micros;
 use crate::evidence::Signer;
 use crate::fairness::SealingKeys;
 use crate::reports::Reports;
@@ -98,6 +99,11 @@ impl Dealer {
     #[doc(hidden)]
     pub const fn log(&self) -> &Arc<Log> {
         &self.log
+    }
+
+    /// The time on the dealer's clock.
+    pub(crate) fn time(&self) -> Micros {
+        self.state.now()
     }
 
     /// How much is in the cache of tables.

@@ -11,6 +11,9 @@ pub const FLOORS: &[(&str, &[&str])] = &[
     ]),
     ("src/engine", &["values", "rules", "pots", "hand", "table view"]),
     ("src/grpc", &["methods", "net", "convert", "status", "access", "layers", "services", "server", "echo"]),
+    ("src/console", &[
+        "Access Console http steps verify", "assets guard visit", "html", "layout", "forms pages", "routes", "server",
+    ]),
     ("src/cli", &[
         "exit files named output signals bytes", "args", "admin audit lab office play serve", "Cli Command", "help",
         "parse shell",

@@ -78,13 +78,14 @@ const fn status(state: &TableState) -> pb::TableStatus {
     if state.closed { pb::TableStatus::Closed } else { pb::TableStatus::Open }
 }
 
-pub fn table_summary((table, state): &(TableId, TableState)) -> pb::TableSummary {
+pub fn table_summary((table, state): &(TableId, TableState), now: Micros) -> pb::TableSummary {
     let players = state.seats.iter().filter_map(|(_, occupant)| Some(occupant.as_ref()?.player.to_string()));
     pb::TableSummary {
         table_id: table.to_string(),
         status: status(state).into(),
         settings: Some(pb::table_settings(&state.settings)),
         player_ids: players.collect(),
+        level: state.settings.tournament.as_ref().map(|tournament| level(tournament.level_at(now))),
         closing: state.closing,
     }
 }

@@ -82,8 +82,9 @@ impl TableService for Tables {
         )
             .all()?;
         let lobby = self.0.lobby(&filter, before, size).await?;
+        let now = self.0.time();
         Ok(Response::new(pb::ListTablesResponse {
-            tables: each(&lobby.tables, convert::table_summary).await,
+            tables: each(&lobby.tables, |table| convert::table_summary(table, now)).await,
             next_page_token: lobby.next.map(convert::lobby_token).unwrap_or_default(),
         }))
     }

@@ -1,0 +1,22 @@
+//! The files that are compiled into the binary. They need no token.
+
+use super::http::{self, Response};
+use super::verify;
+
+const SCRIPT: &str = "text/javascript; charset=utf-8";
+const STYLE: &str = "text/css; charset=utf-8";
+
+pub(super) fn at(path: &str) -> Option<Response> {
+    let (content_type, body) = match path {
+        "/assets/page.css" => (STYLE, include_str!("assets/page.css")),
+        "/assets/table.css" => (STYLE, include_str!("assets/table.css")),
+        "/assets/icon.svg" | "/favicon.ico" => ("image/svg+xml", include_str!("assets/icon.svg")),
+        "/assets/audit.js" => (SCRIPT, include_str!("assets/audit.js")),
+        "/assets/dom.js" => (SCRIPT, include_str!("assets/dom.js")),
+        "/assets/live.js" => (SCRIPT, include_str!("assets/live.js")),
+        "/assets/replay.js" => (SCRIPT, include_str!("assets/replay.js")),
+        "/check-a-hand.html" => return verify::file(path).map(|(kind, body)| http::download(&path[1..], kind, body)),
+        _ => verify::file(path)?,
+    };
+    Some(http::file(content_type, body))
+}

@@ -1,0 +1,59 @@
+// What the scripts of the console share. All HTML that they insert was rendered and escaped by the server.
+
+/**
+ * @param {string} id
+ * @returns {HTMLElement}
+ */
+export function byId(id) {
+  const element = document.getElementById(id);
+  if (!element) throw new Error(`the page has no #${id}`);
+  return element;
+}
+
+/** The path of this page, without a final slash. */
+export const here = location.pathname.replace(/\/+$/, "");
+
+/**
+ * Like `fetch`, but fails on an error status. If the token has expired, it reloads the page, which asks for a new one.
+ * @param {string} url
+ * @param {RequestInit} [options]
+ * @returns {Promise<Response>}
+ */
+export async function request(url, options) {
+  const response = await fetch(url, options);
+  if (response.redirected) location.reload();
+  if (response.redirected || !response.ok) throw new Error(`status ${response.status}`);
+  return response;
+}
+
+/**
+ * Sends a form without leaving the page.
+ * @param {SubmitEvent} event
+ * @returns {Promise<Response>}
+ */
+export function post(event) {
+  const form = /** @type {HTMLFormElement} */ (event.target);
+  const body = new URLSearchParams({ script: "1" });
+  new FormData(form, event.submitter).forEach((value, name) => {
+    if (typeof value === "string") body.append(name, value);
+  });
+  return request(form.action, { method: "POST", body });
+}
+
+/**
+ * Calls `take` with each line of a response as it arrives.
+ * @param {Response} response
+ * @param {(line: string) => void} take
+ * @returns {Promise<void>}
+ */
+export async function readLines(response, take) {
+  const reader = response.body?.pipeThrough(new TextDecoderStream()).getReader();
+  let rest = "";
+  while (reader) {
+    const { done, value } = await reader.read();
+    if (done) return;
+    const lines = (rest + value).split("\n");
+    rest = lines.pop() ?? "";
+    lines.filter(Boolean).forEach(take);
+  }
+}

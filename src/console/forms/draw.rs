@@ -1,0 +1,103 @@
+//! The two pages of a form: its fields, and the question.
+
+use maud::{Markup, html};
+
+use super::form::{Field, Form, Kind, Subject, number};
+use super::subject::About;
+use crate::client::Problem;
+use crate::console::html::{parts, words};
+use crate::console::http::{Params, Response};
+use crate::console::layout;
+use crate::console::visit::Visit;
+
+/// A form without fields is its own question.
+pub fn fields(visit: &Visit, form: &Form, about: &About, values: &Params, problem: Option<&Problem>) -> Response {
+    let errors: Vec<_> = form.fields.iter().map(|field| field.error(problem?)).collect();
+    let (first_error, placed) = (errors.iter().position(Option::is_some), errors.iter().flatten().count());
+    let content = html! {
+        @if let Some(problem) = problem {
+            @if problem.reason == "REQUEST_ID_REUSED" {
+                p.notice.bad role="alert" { "This form was already carried out, with other values. Open a new one." }
+            } @else if placed < problem.fields.len().max(1) { (parts::problem(problem)) }
+        }
+        // The balance would be wrong as soon as somebody types another player.
+        @if form.subject != Subject::Wallet && !about.facts.is_empty() { (parts::facts(&about.facts)) }
+        div.fields {
+            @for (index, (field, error)) in form.fields.iter().zip(&errors).enumerate() {
+                (input(field, values.get(field.name), *error, first_error == Some(index)))
+            }
+        }
+        p.buttons {
+            @if form.asks_first && !form.fields.is_empty() { button.primary { "Continue" } } @else { (confirm(form)) }
+            (cancel(about))
+        }
+    };
+    page(visit, form, about, values, form.title, &content)
+}
+
+pub fn question(visit: &Visit, form: &Form, about: &About, values: &Params) -> Response {
+    let fact = |field: &Field| match number(values, field.name) {
+        Some(number) if field.kind == Kind::Number => (field.label, parts::amount(number)),
+        _ => (field.label, words::text(values.get(field.name))),
+    };
+    let given = form.fields.iter().filter(|field| values.has(field.name));
+    let facts: Vec<_> = given.clone().map(fact).chain(about.facts.iter().cloned()).collect();
+    let content = html! {
+        (parts::facts(&facts))
+        @for field in given { (parts::hidden(field.name, values.get(field.name))) }
+        p.buttons { (confirm(form)) button name="stage" value="edit" { "Change" } (cancel(about)) }
+    };
+    page(visit, form, about, values, "Is this right?", &content)
+}
+
+fn confirm(form: &Form) -> Markup {
+    html! { button.primary name="stage" value="confirmed" { (form.title) } }
+}
+
+fn cancel(about: &About) -> Markup {
+    html! { a href=(about.back.as_deref().unwrap_or("/")) { "Cancel" } }
+}
+
+fn page(visit: &Visit, form: &Form, about: &About, values: &Params, heading: &str, content: &Markup) -> Response {
+    let content = html! {
+        form.panel.narrow.long[form.fields.len() > 6] method="post" action={ "/do/" (form.name) } autocomplete="off" {
+            h1 { (heading) }
+            p.muted { (form.effect) }
+            @for name in about.keys.iter().chain(&["request_id", "before"]) { (parts::hidden(name, values.get(name))) }
+            (content)
+        }
+    };
+    layout::page(visit, form.title, &content)
+}
+
+fn input(field: &Field, value: &str, error: Option<&str>, has_focus: bool) -> Markup {
+    let (name, note, invalid) = (field.name, format!("{}-note", field.name), error.map(|_| "true"));
+    let keyboard = match field.kind {
+        Kind::Number => Some("numeric"),
+        Kind::Seconds => Some("decimal"),
+        _ => None,
+    };
+    html! {
+        div.field {
+            @if field.kind == Kind::Checkbox {
+                label {
+                    input type="checkbox" name=(name) checked[!value.is_empty()] aria-describedby=(note);
+                    " " (field.label)
+                }
+            } @else {
+                label for=(name) { (field.label) }
+                @if let Kind::Choice(choices) = field.kind {
+                    select id=(name) name=(name) aria-describedby=(note) aria-invalid=[invalid] {
+                        @for (choice, label) in choices { option value=(choice) selected[*choice == value] { (label) } }
+                    }
+                } @else {
+                    input id=(name) name=(name) value=(value) inputmode=[keyboard] autocapitalize="off"
+                        required[field.is_required] autofocus[has_focus] aria-describedby=(note) aria-invalid=[invalid];
+                }
+            }
+            div id=(note) {
+                @if let Some(error) = error { p.error { (words::sentence(error)) } } small { (field.hint) }
+            }
+        }
+    }
+}

@@ -1,0 +1,65 @@
+//! Forms that void a hand and open its deck.
+
+use maud::html;
+
+use super::form::{Field, Form, Kind, Subject, done, refusal};
+use crate::console::html::{felt, parts};
+use crate::console::http::Answer;
+use crate::console::layout;
+use crate::console::visit::Visit;
+use crate::pb;
+
+pub const VOID: Form = Form {
+    name: "void",
+    title: "Void the hand",
+    effect: "Every player gets back the chips that they began the hand with. This cannot be undone.",
+    method: "VoidHand",
+    subject: Subject::Hand,
+    fields: &[Field::required("reason", "Reason", Kind::Text, "Everybody can read it.")],
+    asks_first: true,
+    run: |visit| Box::pin(void(visit)),
+};
+
+pub const OPEN_DECK: Form = Form {
+    name: "open-deck",
+    title: "Open the deck",
+    effect: "Shows every card of this hand, folded ones too. Your name and reason stay in the log for ever.",
+    method: "OpenDeck",
+    subject: Subject::Hand,
+    fields: &[
+        Field::required("opened_by", "Your name", Kind::Text, ""),
+        Field::required("reason", "Reason", Kind::Text, "Only auditors can read it."),
+        Field::optional("quiet", "Open it quietly", Kind::Checkbox, "The table is not told. It is still recorded."),
+    ],
+    asks_first: false,
+    run: |visit| Box::pin(open_deck(visit)),
+};
+
+async fn void(visit: &Visit) -> Answer {
+    let [hand_id, reason, request_id] = ["hand_id", "reason", "request_id"].map(|name| visit.param(name));
+    let path = format!("/hands/{hand_id}");
+    call!(visit, dealer.void_hand(pb::VoidHandRequest { hand_id, reason, request_id })).map(|_| done(visit, &path, &[]))
+}
+
+/// The cards are only in the answer to the POST. No URL shows them without a record.
+async fn open_deck(visit: &Visit) -> Answer {
+    let [hand_id, opened_by, reason, request_id] =
+        ["hand_id", "opened_by", "reason", "request_id"].map(|name| visit.param(name));
+    let quiet = visit.params.has("quiet");
+    // A dealer of release 0.1.0 would ignore the field, and tell the table.
+    let probe = pb::ListDeckOpeningsRequest { hand_id: hand_id.clone(), page_size: 1, ..Default::default() };
+    if quiet && !call!(visit, audits.list_deck_openings(probe))?.quiet_available {
+        return Err(refusal(&[("quiet", "this needs `razz-dealer migrate --finish`")]));
+    }
+    let opened = call!(visit, audits.open_deck(pb::OpenDeckRequest { hand_id, opened_by, reason, request_id, quiet }))?;
+    let hand = opened.hand.unwrap_or_default();
+    let title = format!("All cards of hand {}", hand.hand_number);
+    let deck = html! { div.deck { @for card in &opened.deck { (felt::card(card, false)) } } };
+    let content = html! {
+        div.heading { h1 { (title) } a.button href={ "/hands/" (hand.hand_id) } { "Back to the hand" } }
+        p.notice.warn { "This page has cards that the players may not see. Your opening is recorded." }
+        (felt::hand(&hand, ""))
+        (parts::panel("The deck from the top", Ok(deck)))
+    };
+    Ok(layout::page(visit, &title, &content))
+}

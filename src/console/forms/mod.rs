@@ -1,0 +1,64 @@
+//! Forms that change something. A form gets its request id when it is first shown, and keeps it through the question
+//! and all refusals. So a double click, a reload or a retry does nothing twice.
+
+mod draw;
+mod form;
+mod hands;
+mod seats;
+mod settings;
+mod subject;
+mod wallets;
+
+use form::Form;
+
+use super::http::{self, Answer};
+use super::visit::Visit;
+use crate::client::ProblemKind;
+
+const FORMS: [&Form; 11] = [
+    &settings::CREATE,
+    &settings::CHANGE,
+    &seats::CLOSE,
+    &seats::SEAT,
+    &seats::ADD_CHIPS,
+    &seats::REMOVE,
+    &wallets::DEPOSIT,
+    &wallets::WITHDRAW,
+    &wallets::COLLECT_RAKE,
+    &hands::VOID,
+    &hands::OPEN_DECK,
+];
+
+fn find(visit: &Visit, name: &str) -> Answer<&'static Form> {
+    let form = FORMS.into_iter().find(|form| form.name == name).ok_or_else(http::not_found)?;
+    visit.require(form.method).map(|()| form)
+}
+
+pub(super) async fn show(visit: &Visit, name: &str) -> Answer {
+    let (form, mut values) = (find(visit, name)?, visit.params.clone());
+    let about = subject::read(visit, form.subject).await?;
+    values.set("request_id", visit.id.clone());
+    match form.method {
+        "CreateTable" | "UpdateTable" => settings::fill(&mut values, about.settings.as_ref()),
+        "OpenDeck" => values.set("opened_by", visit.caller.caller_name.clone()),
+        _ => {}
+    }
+    Ok(draw::fields(visit, form, &about, &values, None))
+}
+
+pub(super) async fn submit(visit: &Visit, name: &str) -> Answer {
+    let (form, values) = (find(visit, name)?, &visit.params);
+    let stage = values.get("stage");
+    let mut problem = form.check(values).err();
+    if problem.is_none() && stage == "confirmed" {
+        match (form.run)(visit).await {
+            Err(why) if matches!(why.kind, ProblemKind::Refused | ProblemKind::NotAllowed) => problem = Some(why),
+            answer => return answer,
+        }
+    }
+    let about = subject::read(visit, form.subject).await?;
+    Ok(match problem.as_ref().or(about.problem.as_ref()) {
+        None if stage != "edit" => draw::question(visit, form, &about, values),
+        problem => draw::fields(visit, form, &about, values, problem),
+    })
+}

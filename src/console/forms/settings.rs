@@ -1,0 +1,177 @@
+//! Forms that create a table and change its settings.
+
+use super::form::Kind::{Checkbox, Choice, Number, Seconds, Text};
+use super::form::{Field, Form, Subject, done, done_at_table, number, refusal, seconds, small_number};
+use crate::console::http::{self, Answer, Params};
+use crate::console::visit::Visit;
+use crate::pb;
+
+const PRESETS: &[(&str, &str)] = &[
+    ("RULES_PRESET_FULL_TILT", "Full Tilt"),
+    ("RULES_PRESET_POKERSTARS", "PokerStars"),
+    ("RULES_PRESET_WSOP", "World Series of Poker"),
+    ("RULES_PRESET_CLUB", "Club"),
+    ("RULES_PRESET_ROMANIAN", "Romanian"),
+];
+
+const FIELDS: &[Field] = &[
+    Field::optional("settings.display_name", "Name", Text, ""),
+    Field::required("settings.rules", "Rules", Choice(PRESETS), "If in doubt, take Full Tilt."),
+    Field::optional("settings.seat_count", "Seats", Number, "From 2 to 8."),
+    Field::required("settings.stakes.small_bet", "Small bet", Number, "The big bet is twice as much."),
+    Field::optional("settings.stakes.ante", "Ante", Number, "Empty: as usual under these rules."),
+    Field::optional("settings.stakes.bring_in", "Bring-in", Number, "Empty: as usual under these rules."),
+    Field::optional("settings.rake.amount", "Rake", Number, "Chips for each step. Empty: no rake."),
+    Field::optional("settings.rake.step", "Rake step", Number, "A rake of 1 with a step of 20 is 5%."),
+    Field::optional("settings.rake.caps", "Rake cap", Text, "As in 30, or by players: 2=10 3=20."),
+    Field::optional("settings.min_buy_in", "Smallest buy-in", Number, "Empty: one chip."),
+    Field::optional("settings.max_buy_in", "Largest buy-in", Number, "Empty: no limit."),
+    Field::optional("settings.sit_out_limit", "Limit for sitting out", Seconds, "In seconds. Empty: none."),
+    Field::optional("settings.time_to_act", "Time to act", Seconds, "In seconds. Empty: no clock."),
+    Field::optional("settings.time_bank", "Time bank", Seconds, "In seconds. Empty: none."),
+    Field::optional("settings.deal_after", "Pause between hands", Seconds, "In seconds. Empty: staff click Deal."),
+    Field::optional("settings.spectator_delay", "Delay for spectators", Seconds, "In seconds. Empty: none."),
+    Field::optional("settings.rake.none_on_third_street", "No rake on third street", Checkbox, "If a hand ends there."),
+    // It is the last one, because it cannot be changed.
+    Field::optional("settings.currency", "Currency", Text, "Empty: the default. It never changes."),
+];
+
+/// What the form for a new table begins with.
+const USUAL: [(&str, &str); 4] =
+    [("seat_count", "8"), ("stakes.small_bet", "20"), ("time_to_act", "30"), ("deal_after", "5")];
+
+pub const CREATE: Form = Form {
+    name: "create-table",
+    title: "Create the table",
+    effect: "A cash table. All amounts are in chips.",
+    method: "CreateTable",
+    subject: Subject::Room,
+    fields: FIELDS,
+    asks_first: false,
+    run: |visit| Box::pin(create(visit)),
+};
+
+pub const CHANGE: Form = Form {
+    name: "change-table",
+    title: "Change the settings",
+    effect: "Only what you change is saved. An open hand keeps its stakes, rules and rake.",
+    method: "UpdateTable",
+    subject: Subject::Table,
+    fields: FIELDS.split_at(FIELDS.len() - 1).0,
+    asks_first: false,
+    run: |visit| Box::pin(change(visit)),
+};
+
+async fn create(visit: &Visit) -> Answer {
+    // With the request id as the table's id, a repeat cannot make a second table.
+    let (id, settings) = (visit.param("request_id"), Some(read(&visit.params)?));
+    call!(
+        visit,
+        tables.create_table(pb::CreateTableRequest { table_id: id.clone(), settings, request_id: id.clone() })
+    )?;
+    Ok(done(visit, &format!("/tables/{id}"), &[]))
+}
+
+/// Names only what differs from the values that the form began with. So a colleague's change stays, and so do house
+/// rules that the form does not show.
+async fn change(visit: &Visit) -> Answer {
+    let before = Params::parse(visit.params.get("before").as_bytes());
+    let changed = FIELDS.iter().filter(|field| visit.params.get(field.name) != before.get(field.name));
+    let mut paths: Vec<String> = changed.filter_map(|field| field.name.split('.').nth(1)).map(str::to_owned).collect();
+    paths.sort();
+    paths.dedup();
+    if !paths.is_empty() {
+        let request = pb::UpdateTableRequest {
+            table_id: visit.param("table_id"),
+            settings: Some(read(&visit.params)?),
+            update_mask: Some(prost_types::FieldMask { paths }),
+            request_id: visit.param("request_id"),
+        };
+        call!(visit, tables.update_table(request))?;
+    }
+    Ok(done_at_table(visit))
+}
+
+fn read(values: &Params) -> Answer<pb::TableSettings> {
+    let chips = |name| number(values, name).unwrap_or_default();
+    let wrong_caps =
+        || refusal(&[("settings.rake.caps", "expected one amount, or players and amounts as in 2=10 3=20")]);
+    let rake = pb::Rake {
+        none: false,
+        amount: chips("settings.rake.amount"),
+        step: chips("settings.rake.step"),
+        caps: caps(values.get("settings.rake.caps")).ok_or_else(wrong_caps)?,
+        none_on_third_street: values.has("settings.rake.none_on_third_street"),
+    };
+    let preset = pb::RulesPreset::from_str_name(values.get("settings.rules")).unwrap_or_default().into();
+    Ok(pb::TableSettings {
+        display_name: values.get("settings.display_name").to_owned(),
+        stakes: Some(pb::Stakes {
+            small_bet: chips("settings.stakes.small_bet"),
+            ante: number(values, "settings.stakes.ante"),
+            bring_in: chips("settings.stakes.bring_in"),
+        }),
+        rules: Some(pb::HouseRules { preset, ..Default::default() }),
+        rake: Some(if rake.amount == 0 { pb::Rake { none: true, ..Default::default() } } else { rake }),
+        seat_count: small_number(values, "settings.seat_count"),
+        min_buy_in: chips("settings.min_buy_in"),
+        max_buy_in: chips("settings.max_buy_in"),
+        time_to_act: seconds(values, "settings.time_to_act"),
+        time_bank: seconds(values, "settings.time_bank"),
+        deal_after: seconds(values, "settings.deal_after"),
+        spectator_delay: seconds(values, "settings.spectator_delay"),
+        sit_out_limit: seconds(values, "settings.sit_out_limit"),
+        currency: values.get("settings.currency").to_owned(),
+        ..Default::default()
+    })
+}
+
+fn caps(text: &str) -> Option<Vec<pb::RakeCap>> {
+    if let Ok(max_rake) = text.parse() {
+        return Some((2..=8).map(|player_count| pb::RakeCap { player_count, max_rake }).collect());
+    }
+    let cap = |cap: &str| {
+        let (players, chips) = cap.trim_end_matches(',').split_once('=')?;
+        Some(pb::RakeCap { player_count: players.parse().ok()?, max_rake: chips.parse().ok()? })
+    };
+    text.split_whitespace().map(cap).collect()
+}
+
+/// Fills the form with the settings of a table, or with the usual ones.
+pub fn fill(values: &mut Params, settings: Option<&pb::TableSettings>) {
+    let mut before = Params::default();
+    for (name, value) in settings.map_or_else(|| USUAL.map(|(name, value)| (name, value.to_owned())).into(), written) {
+        let name = format!("settings.{name}");
+        values.set(&name, value.clone());
+        before.set(&name, value);
+    }
+    values.set("before", http::encode(&before.pairs()));
+}
+
+fn written(settings: &pb::TableSettings) -> Vec<(&'static str, String)> {
+    let (stakes, rake) = (settings.stakes.unwrap_or_default(), settings.rake.clone().unwrap_or_default());
+    let chips = |chips: i64| if chips == 0 { String::new() } else { chips.to_string() };
+    let time = |time: Option<prost_types::Duration>| time.map(|it| it.to_string().replace('s', "")).unwrap_or_default();
+    let one_cap =
+        rake.caps.first().map(|cap| cap.max_rake.to_string()).filter(|it| caps(it).as_ref() == Some(&rake.caps));
+    let each_cap: Vec<_> = rake.caps.iter().map(|cap| format!("{}={}", cap.player_count, cap.max_rake)).collect();
+    vec![
+        ("display_name", settings.display_name.clone()),
+        ("rules", settings.rules.unwrap_or_default().preset().as_str_name().to_owned()),
+        ("seat_count", settings.seat_count.to_string()),
+        ("stakes.small_bet", chips(stakes.small_bet)),
+        ("stakes.ante", stakes.ante().to_string()),
+        ("stakes.bring_in", chips(stakes.bring_in)),
+        ("rake.amount", chips(rake.amount)),
+        ("rake.step", chips(rake.step)),
+        ("rake.caps", one_cap.unwrap_or_else(|| each_cap.join(" "))),
+        ("rake.none_on_third_street", if rake.none_on_third_street { "on" } else { "" }.to_owned()),
+        ("min_buy_in", chips(settings.min_buy_in)),
+        ("max_buy_in", chips(settings.max_buy_in)),
+        ("sit_out_limit", time(settings.sit_out_limit)),
+        ("time_to_act", time(settings.time_to_act)),
+        ("time_bank", time(settings.time_bank)),
+        ("deal_after", time(settings.deal_after)),
+        ("spectator_delay", time(settings.spectator_delay)),
+    ]
+}

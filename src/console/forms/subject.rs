@@ -1,0 +1,62 @@
+//! Looks up what a form is about, so that people confirm names and not ids.
+
+use maud::{Markup, html};
+
+use super::form::Subject;
+use crate::client::Problem;
+use crate::console::html::{links, parts, words};
+use crate::console::http::Answer;
+use crate::console::visit::Visit;
+use crate::pb;
+
+#[derive(Default)]
+pub struct About {
+    pub facts: Vec<(&'static str, Markup)>,
+    /// The parameters that name the subject, and are no fields.
+    pub keys: &'static [&'static str],
+    /// Where "Cancel" leads, if not to the room.
+    pub back: Option<String>,
+    pub settings: Option<pb::TableSettings>,
+    /// What is wrong with the fields that name the subject.
+    pub problem: Option<Problem>,
+}
+
+pub async fn read(visit: &Visit, subject: Subject) -> Answer<About> {
+    match subject {
+        Subject::Wallet if visit.params.has("player_id") => Ok(wallet(visit).await),
+        Subject::Room | Subject::Wallet => Ok(About::default()),
+        Subject::Table => table(visit, visit.params.get("table_id")).await,
+        Subject::Seat => {
+            let mut about = table(visit, visit.params.get("table_id")).await?;
+            about.facts.push(("Player", words::text(visit.params.get("player_id"))));
+            Ok(About { keys: &["table_id", "player_id"], ..about })
+        }
+        Subject::Hand => {
+            let request = pb::GetHandRequest { hand_id: visit.param("hand_id"), as_player: String::new() };
+            let hand = call!(visit, dealer.get_hand(request))?.hand.unwrap_or_default();
+            let mut about = table(visit, &hand.table_id).await?;
+            about.facts.push(("Hand", links::hand(&hand.hand_id, hand.hand_number)));
+            Ok(About { keys: &["hand_id"], back: Some(format!("/hands/{}", hand.hand_id)), ..about })
+        }
+    }
+}
+
+async fn table(visit: &Visit, id: &str) -> Answer<About> {
+    let request = pb::GetTableRequest { table_id: id.to_owned(), as_player: String::new() };
+    let settings = call!(visit, tables.get_table(request))?.table.and_then(|table| table.settings);
+    let mut facts = vec![("Table", words::text(&words::table_name(id, settings.as_ref())))];
+    facts.extend(
+        settings.iter().filter(|it| !it.currency.is_empty()).map(|it| ("Currency", parts::plain(&it.currency))),
+    );
+    Ok(About { facts, keys: &["table_id"], back: Some(format!("/tables/{id}")), settings, problem: None })
+}
+
+async fn wallet(visit: &Visit) -> About {
+    let request = pb::GetWalletRequest { player_id: visit.param("player_id"), currency: visit.param("currency") };
+    let balance = match call!(visit, wallets.get_wallet(request)).map(|answer| answer.wallet.unwrap_or_default()) {
+        Ok(wallet) if wallet.seq == 0 => html! { span.tag.warn { "A new wallet: check the spelling" } },
+        Ok(wallet) => parts::amount(wallet.balance),
+        Err(problem) => return About { problem: Some(problem), ..About::default() },
+    };
+    About { facts: vec![("Balance now", balance)], ..About::default() }
+}

@@ -1,0 +1,53 @@
+//! Charts in SVG. They stretch to any width, so their labels are HTML.
+
+use maud::{Markup, html};
+
+use super::words::number;
+
+/// Where a value lies between `low` and `high`: from 100 at the bottom to 0 at the top.
+fn height(value: i64, low: i64, high: i64) -> i128 {
+    let [value, low, high] = [value, low, high].map(i128::from);
+    100 - (value - low) * 100 / (high - low).max(1)
+}
+
+/// A bar for each label.
+pub fn bars(bars: &[(String, i64)]) -> Markup {
+    let high = bars.iter().map(|bar| bar.1).max().unwrap_or_default();
+    html! {
+        ol.bars tabindex="0" {
+            @for (label, value) in bars {
+                li {
+                    b { (number(*value)) }
+                    svg viewBox="0 0 1 100" preserveAspectRatio="none" aria-hidden="true" {
+                        rect y=(height(*value, 0, high).min(99)) width="1" height="100" {}
+                    }
+                    span { (label) }
+                }
+            }
+        }
+    }
+}
+
+/// The running total of some gains, from 0.
+pub fn running_total(gains: impl Iterator<Item = i64>, caption: &str) -> Markup {
+    let (mut totals, mut total) = (vec![0], 0_i64);
+    for gain in gains {
+        total = total.saturating_add(gain);
+        totals.push(total);
+    }
+    let (low, high) = totals.iter().fold((0, 0), |(low, high), total| (low.min(*total), high.max(*total)));
+    let points: Vec<_> = totals.iter().enumerate().map(|(x, y)| format!("{x},{}", height(*y, low, high))).collect();
+    let (points, width, zero) = (points.join(" "), totals.len() - 1, height(0, low, high));
+    html! {
+        figure.line {
+            div aria-hidden="true" { span { (number(high)) } span { (number(low)) } }
+            svg viewBox={ "0 -2 " (width) " 104" } preserveAspectRatio="none" role="img"
+                aria-label={ "Between " (number(low)) " and " (number(high)) ", ending at " (number(total)) } {
+                polygon points={ (points) " " (width) "," (zero) } {}
+                line x2=(width) y1=(zero) y2=(zero) {}
+                polyline points=(points) {}
+            }
+            figcaption { (caption) }
+        }
+    }
+}

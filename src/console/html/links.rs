@@ -1,0 +1,46 @@
+//! Links between pages. A visitor gets none to what their role cannot open.
+
+use maud::{Markup, html};
+
+use super::words;
+use crate::console::Console;
+use crate::console::http::{encode, url};
+use crate::console::visit::Visit;
+
+pub fn player(visit: &Visit, id: &str, currency: &str) -> Markup {
+    let to = url("/player", &[("id", id), ("currency", currency)]);
+    html! { @if visit.may_see(id) { a href=(to) { (words::text(id)) } } @else { (words::text(id)) } }
+}
+
+pub fn table(visit: &Visit, id: &str, name: &str) -> Markup {
+    html! {
+        @if visit.may("GetTable") { a href={ "/tables/" (id) } { (words::text(name)) } } @else { (words::text(name)) }
+    }
+}
+
+pub fn hand(id: &str, number: i32) -> Markup {
+    html! { a.nowrap href={ "/hands/" (id) } { "Hand " (number) } }
+}
+
+/// A button that opens a form with these values, if the visitor may call its method.
+pub fn form(visit: &Visit, method: &str, form: &str, label: &str, values: &[(&str, &str)]) -> Markup {
+    html! { @if visit.may(method) { a.button href=(url(&format!("/do/{form}"), values)) { (label) } } }
+}
+
+/// The players' page, with the keys of the house.
+pub fn verify(console: &Console) -> String {
+    let keys: Vec<String> = console.verifier_keys.iter().map(|key| encode(&[("key", &key.to_string())])).collect();
+    if keys.is_empty() { "/verify".to_owned() } else { format!("/verify#{}", keys.join("&")) }
+}
+
+/// Links to the first and the next page of a list whose token is in the parameter `name`.
+pub fn pager(visit: &Visit, name: &str, next: &str) -> Markup {
+    html! {
+        @if visit.params.has(name) || !next.is_empty() {
+            p.buttons {
+                @if visit.params.has(name) { a.button href={ (visit.url_with(name, "")) "#" (name) } { "First page" } }
+                @if !next.is_empty() { a.button href={ (visit.url_with(name, next)) "#" (name) } { "Next page" } }
+            }
+        }
+    }
+}

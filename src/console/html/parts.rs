@@ -1,0 +1,93 @@
+//! Panels, lists, figures and notices.
+
+use maud::{Markup, html};
+
+use super::words;
+use crate::client::Problem;
+use crate::console::http::Answer;
+use crate::console::visit::Visit;
+use crate::pb;
+
+/// A part of a page. If its call has failed, the rest of the page still appears. Its id is its title in lower case.
+pub fn panel(title: &str, content: Answer<Markup>) -> Markup {
+    html! {
+        section.panel id=(title.to_lowercase().replace(' ', "-")) {
+            h2 { (title) }
+            (content.unwrap_or_else(|why| problem(&why)))
+        }
+    }
+}
+
+pub fn problem(problem: &Problem) -> Markup {
+    html! { p.notice.bad role="alert" { (words::sentence(&problem.message)) } }
+}
+
+/// A table of rows, or the words for none. A heading that begins with `#` is that of numbers.
+pub fn list<const N: usize>(headings: [&str; N], rows: impl Iterator<Item = [Markup; N]>, none: &str) -> Markup {
+    let rows: Vec<_> = rows.collect();
+    let class = |heading: &str| heading.starts_with('#').then_some("n");
+    html! {
+        @if rows.is_empty() { p.empty { (none) } } @else {
+            div.scroll tabindex="0" { table {
+                thead { tr { @for name in headings { th class=[class(name)] { (name.trim_start_matches('#')) } } } }
+                tbody { @for row in &rows {
+                    tr { @for (cell, heading) in row.iter().zip(headings) { td class=[class(heading)] { (cell) } } }
+                } }
+            } }
+        }
+    }
+}
+
+pub fn plain(text: &str) -> Markup {
+    html! { (text) }
+}
+
+pub fn amount(number: i64) -> Markup {
+    plain(&words::number(number))
+}
+
+/// Large figures, side by side.
+pub fn figures(figures: &[(&str, Markup)]) -> Markup {
+    html! { dl.figures { @for (name, value) in figures { div { dt { (name) } dd { (value) } } } } }
+}
+
+/// Names and values, one below the other.
+pub fn facts(facts: &[(&str, Markup)]) -> Markup {
+    html! { dl.facts { @for (name, value) in facts { div { dt { (name) } dd { (value) } } } } }
+}
+
+pub fn hidden(name: &str, value: &str) -> Markup {
+    html! { input type="hidden" name=(name) value=(value); }
+}
+
+/// A form that opens this page with other values. Each field is a parameter and its label.
+pub fn filter(visit: &Visit, fields: &[(&str, &str)], kept: &[&str]) -> Markup {
+    html! {
+        form.filter {
+            @for name in kept { (hidden(name, visit.params.get(name))) }
+            @for &(name, label) in fields {
+                label {
+                    (label)
+                    input name=(name) value=(visit.params.get(name)) autocapitalize="off"
+                        type=(if matches!(name, "from" | "to") { "date" } else { "text" })
+                        placeholder=[(name == "currency").then_some("(default)")];
+                }
+            }
+            button { "Show" }
+        }
+    }
+}
+
+/// Says so if a report is incomplete.
+pub fn coverage(coverage: Option<pb::ReportCoverage>) -> Markup {
+    let pb::ReportCoverage { pending_count, unreadable_count, .. } = coverage.unwrap_or_default();
+    html! {
+        @for (count, why) in [(pending_count, "are not counted yet"), (unreadable_count, "cannot be read")] {
+            @if count > 0 {
+                p.notice.warn {
+                    "These figures are incomplete. Entries of the log that " (why) ": " (amount(count)) "."
+                }
+            }
+        }
+    }
+}

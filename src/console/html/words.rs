@@ -1,0 +1,91 @@
+//! Names, numbers, times and events, as people read them.
+
+use jiff::Timestamp;
+use maud::{Markup, html};
+
+use crate::console::visit::Visit;
+use crate::pb;
+
+/// Users' text. It cannot change the direction of what stands around it.
+pub fn text(text: &str) -> Markup {
+    html! { bdi { (crate::text::for_message(text)) } }
+}
+
+/// A display name, or the id if there is none.
+pub fn name(display_name: &str, id: &str) -> Markup {
+    text(if display_name.trim().is_empty() { id } else { display_name })
+}
+
+/// A message of the dealer as a sentence. A first word that can be an id or a field keeps its case.
+pub fn sentence(message: &str) -> Markup {
+    const STARTS: [&str; 12] =
+        ["a", "another", "expected", "hand", "no", "only", "seat", "the", "there", "this", "too", "you"];
+    let mut sentence = message.trim_end_matches('.').to_owned() + ".";
+    if message.split_once(' ').is_some_and(|(first, _)| STARTS.contains(&first)) {
+        sentence[..1].make_ascii_uppercase();
+    }
+    text(&sentence)
+}
+
+/// As in `12,500`.
+pub fn number(number: i64) -> String {
+    let digits = number.unsigned_abs().to_string();
+    let groups: Vec<_> = digits.as_bytes().rchunks(3).rev().map(String::from_utf8_lossy).collect();
+    format!("{}{}", if number < 0 { "−" } else { "" }, groups.join(","))
+}
+
+/// As in `1 hand` and `2 hands`.
+pub fn count(how_many: i64, noun: &str) -> String {
+    format!("{} {noun}{}", number(how_many), if how_many == 1 { "" } else { "s" })
+}
+
+/// A gain or a loss, with its sign.
+pub fn gain(chips: i64) -> Markup {
+    html! { span.gain[chips > 0].loss[chips < 0] { @if chips > 0 { "+" } (number(chips)) } }
+}
+
+pub fn currency(name: &str) -> &str {
+    if name.is_empty() { "(default)" } else { name }
+}
+
+pub fn time(visit: &Visit, time: Option<prost_types::Timestamp>) -> Markup {
+    let Some(time) = time.and_then(|time| Timestamp::from_second(time.seconds).ok()) else { return html! {} };
+    let local = visit.console.time_zone.to_datetime(time);
+    html! { time datetime=(time) { (local.strftime("%Y-%m-%d %H:%M")) } }
+}
+
+pub fn stakes(stakes: Option<pb::Stakes>) -> String {
+    stakes.map(|it| format!("{}/{}", number(it.small_bet), number(it.small_bet.saturating_mul(2)))).unwrap_or_default()
+}
+
+/// The stakes of a table, with the level of a tournament.
+pub fn game(settings: &pb::TableSettings, level: Option<&pb::CurrentLevel>) -> String {
+    match level {
+        None => stakes(settings.stakes),
+        Some(level) if level.is_break => "Break".to_owned(),
+        Some(level) if level.number == 0 => "Not started".to_owned(),
+        Some(level) => format!("{}, level {}", stakes(level.stakes), level.number),
+    }
+}
+
+/// A table without a name is called by the end of its id: many ids begin with a time.
+pub fn table_name(id: &str, settings: Option<&pb::TableSettings>) -> String {
+    let name = settings.map(|settings| settings.display_name.clone()).filter(|name| !name.trim().is_empty());
+    name.unwrap_or_else(|| format!("Table {}", id.get(28..).unwrap_or(id)))
+}
+
+pub fn pot_name(index: usize, pots: usize) -> String {
+    match (index, pots) {
+        (_, 1) => "Pot".to_owned(),
+        (0, _) => "Main pot".to_owned(),
+        _ => format!("Side pot {index}"),
+    }
+}
+
+/// As in `Big C raises to 40`.
+pub fn event(event: &pb::GameEvent) -> Markup {
+    match event.text.strip_prefix(&format!("Seat {} ", event.seat)) {
+        Some(deed) => html! { b { (name(&event.display_name, &event.player_id)) } " " (deed) },
+        None => text(&event.text),
+    }
+}

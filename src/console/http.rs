@@ -1,0 +1,93 @@
+//! Parameters of requests, links, and kinds of responses.
+
+use std::convert::Infallible;
+use std::time::Duration;
+
+use axum::body::{Body, to_bytes};
+use axum::response::{Html, IntoResponse};
+use futures_util::{Stream, StreamExt};
+use hyper::StatusCode;
+use hyper::header::{CONTENT_DISPOSITION, CONTENT_TYPE, LOCATION};
+use maud::Markup;
+use url::form_urlencoded;
+
+use crate::client::{Problem, ProblemKind};
+
+const MAX_FORM_BYTES: usize = 32 * 1024;
+const FORM_TIMEOUT: Duration = Duration::from_secs(10);
+
+pub(super) type Response = hyper::Response<Body>;
+pub(super) type Answer<T = Response> = Result<T, Problem>;
+
+/// The values of a query or a form.
+#[derive(Clone, Default)]
+pub(super) struct Params(Vec<(String, String)>);
+
+impl Params {
+    pub fn parse(encoded: &[u8]) -> Params {
+        Params(form_urlencoded::parse(encoded).into_owned().collect())
+    }
+
+    pub async fn read(body: Body) -> Answer<Params> {
+        match tokio::time::timeout(FORM_TIMEOUT, to_bytes(body, MAX_FORM_BYTES)).await {
+            Ok(Ok(bytes)) => Ok(Params::parse(&bytes)),
+            _ => Err(Problem::new(ProblemKind::Refused, "the form is incomplete, or larger than 32 KiB")),
+        }
+    }
+
+    /// Empty if it is missing. Pasted values often have spaces around them, so those are dropped.
+    pub fn get(&self, name: &str) -> &str {
+        self.0.iter().find(|(key, _)| key == name).map_or("", |(_, value)| value.trim())
+    }
+
+    pub fn has(&self, name: &str) -> bool {
+        !self.get(name).is_empty()
+    }
+
+    pub fn set(&mut self, name: &str, value: impl Into<String>) {
+        self.0.retain(|(key, _)| key != name);
+        self.0.push((name.to_owned(), value.into()));
+    }
+
+    pub fn pairs(&self) -> Vec<(&str, &str)> {
+        self.0.iter().map(|(key, value)| (key.as_str(), value.as_str())).collect()
+    }
+}
+
+pub(super) fn encode(pairs: &[(&str, &str)]) -> String {
+    let given = pairs.iter().filter(|(_, value)| !value.is_empty());
+    form_urlencoded::Serializer::new(String::new()).extend_pairs(given).finish()
+}
+
+/// A path with a query. Users' text belongs only in the query: a player can be called `..`.
+pub(super) fn url(path: &str, query: &[(&str, &str)]) -> String {
+    let query = encode(query);
+    if query.is_empty() { path.to_owned() } else { format!("{path}?{query}") }
+}
+
+pub(super) fn html(markup: Markup) -> Response {
+    Html(markup.into_string()).into_response()
+}
+
+pub(super) fn file(content_type: &'static str, body: impl Into<Body>) -> Response {
+    ([(CONTENT_TYPE, content_type)], body.into()).into_response()
+}
+
+/// `name` is never users' text.
+pub(super) fn download(name: &str, content_type: &'static str, body: impl Into<Body>) -> Response {
+    ([(CONTENT_DISPOSITION, format!("attachment; filename=\"{name}\""))], file(content_type, body)).into_response()
+}
+
+pub(super) fn stream(content_type: &'static str, parts: impl Stream<Item = String> + Send + 'static) -> Response {
+    let body = Body::from_stream(parts.map(Ok::<_, Infallible>));
+    // Without this header, nginx would hold the parts back.
+    ([("x-accel-buffering", "no")], file(content_type, body)).into_response()
+}
+
+pub(super) fn redirect(to: &str) -> Response {
+    (StatusCode::SEE_OTHER, [(LOCATION, to)]).into_response()
+}
+
+pub(super) fn not_found() -> Problem {
+    Problem::new(ProblemKind::NotFound, "there is no such page")
+}

@@ -1,0 +1,118 @@
+//! What is around every page.
+
+use hyper::StatusCode;
+use maud::{DOCTYPE, Markup, html};
+
+use super::html::{links, parts, words};
+use super::http::{self, Response};
+use super::visit::Visit;
+use crate::client::{Problem, ProblemKind};
+use crate::identity::Role;
+use crate::text;
+
+/// What a page says after a form has led to it.
+const DONE: [(&str, &str); 10] = [
+    ("create-table", "The table is open."),
+    ("change-table", "The settings are saved. Stakes, rules and rake apply from the next hand."),
+    ("close-table", "The table closes as soon as no hand is open."),
+    ("deposit", "The deposit is booked."),
+    ("withdraw", "The withdrawal is booked."),
+    ("seat", "The seat is taken, from the next hand on."),
+    ("add-chips", "The chips are added."),
+    ("remove", "The seat is freed as soon as its player is in no hand."),
+    ("void", "The hand is voided."),
+    ("collect-rake", "The rake is in the wallet of the house."),
+];
+
+pub(super) fn page(visit: &Visit, title: &str, content: &Markup) -> Response {
+    document(Some(visit), title, content)
+}
+
+pub(super) fn document(visit: Option<&Visit>, title: &str, content: &Markup) -> Response {
+    let done = visit.and_then(|visit| DONE.iter().find(|(form, _)| *form == visit.params.get("done")));
+    http::html(html! {
+        (DOCTYPE)
+        html lang="en" {
+            head {
+                meta charset="utf-8";
+                meta name="viewport" content="width=device-width, initial-scale=1";
+                title { (text::for_message(title)) " · Razz dealer" }
+                link rel="icon" href="/assets/icon.svg";
+                link rel="stylesheet" href="/assets/page.css";
+                link rel="stylesheet" href="/assets/table.css";
+            }
+            body {
+                header.top {
+                    a.skip href="#main" { "Skip to the content" }
+                    a.brand href="/" { img src="/assets/icon.svg" alt="" width="26" height="26"; "Razz dealer" }
+                    @if let Some(visit) = visit { (navigation(visit)) }
+                }
+                main id="main" {
+                    @if let Some((_, words)) = done { p.notice.good role="status" { (words) } }
+                    (content)
+                }
+                footer {
+                    @if let Some(visit) = visit {
+                        a href=(links::verify(&visit.console)) { "Check a hand yourself" }
+                        span { "Times in " (visit.console.time_zone.iana_name().unwrap_or("the console's zone")) }
+                        span { "razz-dealer " (visit.caller.version) }
+                    } @else {
+                        a href="/verify" { "Check a hand yourself" }
+                    }
+                }
+            }
+        }
+    })
+}
+
+fn navigation(visit: &Visit) -> Markup {
+    let is_player = visit.is(Role::Player);
+    let entries = [
+        ("/", "Room", true),
+        ("/hands", "Hands", visit.may("ListHands")),
+        ("/players", "Players", !is_player),
+        ("/player", "My account", is_player),
+        ("/suspicious", "Suspicious pairs", visit.may("ListSuspiciousPairs")),
+        ("/audit", "Audit", visit.may("Reconcile")),
+    ];
+    html! {
+        nav aria-label="Main" {
+            @for (path, name, _) in entries.into_iter().filter(|entry| entry.2) {
+                a href=(path) aria-current=[(visit.path == path).then_some("page")] { (name) }
+            }
+        }
+        form role="search" action="/search" {
+            input type="search" name="q" value=(visit.params.get("q")) aria-label="Search"
+                placeholder="Find a hand, table or player" required;
+        }
+        @if !visit.caller.caller_name.is_empty() {
+            form.who method="post" action="/sign-out" {
+                span {
+                    (words::text(&visit.caller.caller_name))
+                    small { (visit.roles().map(Role::name).collect::<Vec<_>>().join(", ")) }
+                }
+                button { "Sign out" }
+            }
+        }
+    }
+}
+
+pub(super) fn problem_page(visit: Option<&Visit>, problem: &Problem, may_reload: bool) -> Response {
+    let (status, title) = match problem.kind {
+        ProblemKind::NotAuthenticated | ProblemKind::NotAllowed => (StatusCode::FORBIDDEN, "Not allowed"),
+        ProblemKind::NotFound => (StatusCode::NOT_FOUND, "Not found"),
+        ProblemKind::Refused => (StatusCode::BAD_REQUEST, "That does not work"),
+        ProblemKind::Failed => (StatusCode::SERVICE_UNAVAILABLE, "The dealer has a problem"),
+    };
+    let content = html! {
+        section.panel.narrow {
+            h1 { (title) }
+            (parts::problem(problem))
+            @if may_reload { p { "Reload this page to try again. Nothing is done twice." } }
+            p { a href="/" { "Back to the room" } }
+        }
+    };
+    let mut response = document(visit, title, &content);
+    *response.status_mut() = status;
+    response
+}

@@ -1,0 +1,60 @@
+//! The files of a hand: its evidence and its exports.
+
+use crate::client::{Problem, ProblemKind};
+use crate::console::http::{self, Answer};
+use crate::console::visit::{Visit, in_time};
+use crate::engine::Micros;
+use crate::ledger::HandId;
+use crate::pb::{self, ExportFormat};
+
+pub struct Export {
+    pub label: &'static str,
+    pub file: &'static str,
+    /// Whether the format can hold a voided hand.
+    pub has_voided: bool,
+    format: ExportFormat,
+}
+
+pub const EXPORTS: [Export; 4] = [
+    Export { label: "PHH", file: "hand.phhs", has_voided: false, format: ExportFormat::Phh },
+    Export { label: "PokerStars text", file: "hand.txt", has_voided: false, format: ExportFormat::Pokerstars },
+    Export { label: "JSON", file: "hand.jsonl", has_voided: true, format: ExportFormat::JsonLines },
+    Export { label: "CSV", file: "hand.csv", has_voided: true, format: ExportFormat::Csv },
+];
+
+pub async fn file(visit: &Visit, id: &str, name: &str) -> Answer {
+    let request = pb::GetHandRequest { hand_id: id.to_owned(), as_player: visit.as_player() };
+    let hand = call!(visit, dealer.get_hand(request))?.hand.unwrap_or_default();
+    let text = match EXPORTS.iter().find(|export| export.file == name) {
+        Some(kind) => export(visit, &hand, kind.format).await?,
+        None if name == "evidence.json" => evidence(visit, &hand).await?,
+        None => return Err(http::not_found()),
+    };
+    Ok(http::download(&name.replace('.', &format!("-{}.", hand.hand_id)), "application/octet-stream", text))
+}
+
+/// The visitor of the demo sees the hands of others as staff do.
+fn viewer(visit: &Visit, hand: &pb::Hand) -> String {
+    Some(visit.as_player()).filter(|own| hand.players.iter().any(|player| player.player_id == *own)).unwrap_or_default()
+}
+
+pub async fn evidence(visit: &Visit, hand: &pb::Hand) -> Answer<String> {
+    let request =
+        pb::GetEvidenceRequest { hand_id: hand.hand_id.clone(), as_player: viewer(visit, hand), open_deck: None };
+    Ok(call!(visit, log.get_evidence(request))?.evidence)
+}
+
+/// Exports what the table has dealt in the millisecond of the hand's id.
+async fn export(visit: &Visit, hand: &pb::Hand, format: ExportFormat) -> Answer<String> {
+    let began = HandId(uuid::Uuid::try_parse(&hand.hand_id).unwrap_or_default().into_bytes()).began_at();
+    let [start_time, end_time] = [began, Micros(began.0 + 1000)].map(|time| Some(pb::timestamp(time)));
+    let filter = Some(pb::HandFilter { table_id: hand.table_id.clone(), start_time, end_time, ..Default::default() });
+    let request =
+        pb::ExportHandsRequest { format: format.into(), filter, as_player: viewer(visit, hand), ..Default::default() };
+    let (mut parts, mut text, mut hands) = (call!(visit, histories.export_hands(request))?, String::new(), 0);
+    while let Some(part) = in_time("export_hands", parts.message()).await? {
+        text.push_str(&part.text);
+        hands += part.hand_count;
+    }
+    if hands > 0 { Ok(text) } else { Err(Problem::new(ProblemKind::NotFound, "this hand has no such export for you")) }
+}

@@ -1,0 +1,93 @@
+//! Whether the evidence of a hand verifies. The checks are those of `razz-dealer verify`.
+
+use maud::{Markup, html};
+
+use super::downloads::{self, EXPORTS};
+use crate::console::html::{links, words};
+use crate::console::visit::Visit;
+use crate::evidence::{AnyFile, Trusted, Verifier};
+use crate::pb;
+
+pub enum Verdict {
+    Proved,
+    /// All holds, but the console has no key for the signature.
+    Unchecked,
+    False(String),
+    /// There is no evidence to check, for this reason.
+    Missing(String),
+}
+
+pub async fn check(visit: &Visit, hand: &pb::Hand) -> Verdict {
+    if hand.end_time.is_none() {
+        return Verdict::Missing("a hand has evidence once it is over".to_owned());
+    }
+    match downloads::evidence(visit, hand).await {
+        Ok(file) => verdict(file, hand, &visit.console.verifier_keys),
+        Err(problem) if matches!(&problem.reason[..], "RECORD_DAMAGED" | "LOG_FORKED") => {
+            Verdict::False(problem.message)
+        }
+        Err(problem) => Verdict::Missing(problem.message),
+    }
+}
+
+fn verdict(file: String, hand: &pb::Hand, keys: &[Verifier]) -> Verdict {
+    let unreadable = || Verdict::Missing("this version of the console cannot read the evidence".to_owned());
+    let Ok(AnyFile::Evidence(file)) = AnyFile::read(file.into_bytes()) else { return unreadable() };
+    match file.check(Trusted { keys, ..Trusted::default() }) {
+        Err(failure) if failure.is_newer_format() => unreadable(),
+        Err(failure) => Verdict::False(format!("{}: {failure}", failure.name())),
+        Ok(checked) if checked.logged.last_hash.0[..] != hand.record_hash => {
+            Verdict::False("the evidence is of other records than those on this page".to_owned())
+        }
+        Ok(_) if keys.is_empty() => Verdict::Unchecked,
+        Ok(_) => Verdict::Proved,
+    }
+}
+
+impl Verdict {
+    const fn outline(&self) -> (&'static str, &'static str) {
+        match self {
+            Verdict::Proved => ("good", "The evidence verifies"),
+            Verdict::Unchecked => ("warn", "The signature is not checked"),
+            Verdict::False(_) => ("bad", "The evidence does not verify"),
+            Verdict::Missing(_) => ("warn", "No evidence"),
+        }
+    }
+
+    pub fn badge(&self) -> Markup {
+        let (class, title) = self.outline();
+        html! { a.button.(class) id="verdict" href="#evidence" { (title) } }
+    }
+
+    pub fn details(&self, visit: &Visit, hand: &pb::Hand) -> Markup {
+        let (class, title) = self.outline();
+        let why = match self {
+            Verdict::Proved => {
+                "The house has signed this hand. The deck was fixed before the first card, each card went to the seat \
+                 that it was due to, and every action and payment followed the rules. This does not prove that the \
+                 house did not choose the deck"
+            }
+            Verdict::Unchecked => "All other checks pass. Start the console with --verifier-key to check it",
+            Verdict::False(why) | Verdict::Missing(why) => why,
+        };
+        let file = |name: &str| format!("/hands/{}/{name}", hand.hand_id);
+        let is_settled = hand.status() == pb::HandStatus::Settled;
+        html! {
+            p.notice.(class) { b { (title) ". " } (words::sentence(why)) }
+            @if !matches!(self, Verdict::Missing(_)) {
+                p.buttons {
+                    a.button.primary href=(file("evidence.json")) { "Download the evidence" }
+                    span { "and " a href=(links::verify(&visit.console)) { "check it yourself" } ", in your browser." }
+                }
+            }
+            @if hand.end_time.is_some() {
+                p.buttons {
+                    span.muted { "Export as" }
+                    @for export in EXPORTS.iter().filter(|export| is_settled || export.has_voided) {
+                        a.button href=(file(export.file)) { (export.label) }
+                    }
+                }
+            }
+        }
+    }
+}

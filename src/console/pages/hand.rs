@@ -1,0 +1,161 @@
+//! The page of a hand: the replayer, the showdown and the pots.
+
+use maud::{Markup, html};
+
+use super::evidence;
+use crate::console::html::parts::{self, amount, panel};
+use crate::console::html::{felt, links, words};
+use crate::console::http::{self, Answer};
+use crate::console::layout;
+use crate::console::steps::{Step, contributions, hand_after, steps};
+use crate::console::visit::Visit;
+use crate::pb::{self, GameEventType as Type, HandPlayerStatus, HandStatus};
+
+/// How many drawings the script gets at once. All of them would make the page too large.
+const FRAMES_PER_FETCH: usize = 10;
+/// With uncapped raises, a hand can have thousands of steps.
+const LISTED_STEPS: usize = 250;
+
+async fn history(visit: &Visit, id: &str) -> Answer<(pb::Hand, Vec<pb::GameEvent>)> {
+    let request = pb::GetHandHistoryRequest { hand_id: id.to_owned(), as_player: visit.as_player() };
+    let history = call!(visit, histories.get_hand_history(request))?;
+    Ok((history.hand.unwrap_or_default(), history.events))
+}
+
+pub async fn page(visit: &Visit, id: &str) -> Answer {
+    let (hand, events) = history(visit, id).await?;
+    let table = pb::GetTableRequest { table_id: hand.table_id.clone(), as_player: String::new() };
+    let settings = call!(visit, tables.get_table(table)).ok().and_then(|answer| answer.table?.settings);
+    let (table, is_over) = (words::table_name(&hand.table_id, settings.as_ref()), hand.end_time.is_some());
+    let verdict = evidence::check(visit, &hand).await;
+    let content = html! {
+        div.heading {
+            div {
+                h1 { "Hand " (hand.hand_number) " at " (links::table(visit, &hand.table_id, &table)) }
+                p.muted {
+                    "Razz " (words::stakes(hand.stakes)) " · " (words::time(visit, hand.start_time))
+                    @if !hand.currency.is_empty() { " · " (hand.currency) }
+                    @if hand.tournament_level > 0 { " · level " (hand.tournament_level) }
+                    " · " code { (id) }
+                }
+            }
+            div.buttons {
+                (verdict.badge())
+                @if is_over { (links::form(visit, "OpenDeck", "open-deck", "Open the deck", &[("hand_id", id)])) }
+                @else { (links::form(visit, "VoidHand", "void", "Void this hand", &[("hand_id", id)])) }
+            }
+        }
+        @if hand.status() == HandStatus::Voided {
+            p.notice.warn { "This hand was voided: " (words::text(&hand.void_reason)) }
+        }
+        (replayer(visit, &hand, &steps(&events)))
+        (panel("Evidence", Ok(verdict.details(visit, &hand))))
+        @if matches!(hand.status(), HandStatus::Settled | HandStatus::PlayedOut) {
+            (panel("Result", Ok(result(visit, &hand))))
+            div.columns { (pots(&hand)) }
+        }
+    };
+    Ok(layout::page(visit, &format!("Hand {} at {table}", hand.hand_number), &content))
+}
+
+/// The drawings around the step in the query, as JSON.
+pub async fn frames(visit: &Visit, id: &str) -> Answer {
+    let (hand, events) = history(visit, id).await?;
+    let steps = steps(&events);
+    let first = current(visit, &steps) / FRAMES_PER_FETCH * FRAMES_PER_FETCH;
+    let frames = (first..steps.len()).take(FRAMES_PER_FETCH).map(|index| (index, frame(visit, &hand, &steps, index).0));
+    Ok(http::file("application/json", serde_json::json!(frames.collect::<Vec<_>>()).to_string()))
+}
+
+/// Without a step in the query, the replay begins with the first cards.
+fn current(visit: &Visit, steps: &[Step<'_>]) -> usize {
+    visit.params.get("step").parse::<usize>().unwrap_or(1).min(steps.len().saturating_sub(1))
+}
+
+fn frame(visit: &Visit, hand: &pb::Hand, steps: &[Step<'_>], index: usize) -> Markup {
+    html! {
+        (felt::hand(&hand_after(hand, steps, index), visit.player()))
+        p.caption id="caption" { @if let Some(step) = steps.get(index) { (caption(step)) } }
+    }
+}
+
+fn caption(step: &Step<'_>) -> Markup {
+    html! {
+        span { (words::event(step.event)) }
+        @if let Some(millis) = step.thinking_ms { " " small { (millis / 1000) "." (millis % 1000 / 100) " s" } }
+    }
+}
+
+fn replayer(visit: &Visit, hand: &pb::Hand, steps: &[Step<'_>]) -> Markup {
+    let current = current(visit, steps);
+    let is_street = |step: &Step<'_>| step.event.r#type() == Type::StreetDealt;
+    let streets: Vec<_> = (0..steps.len()).filter(|index| is_street(&steps[*index])).map(|at| at.to_string()).collect();
+    let first = current / LISTED_STEPS * LISTED_STEPS;
+    html! {
+        div.stage {
+            div {
+                div id="frame" { (frame(visit, hand, steps, current)) }
+                div.bar.controls {
+                    button data-key="ShiftArrowLeft" aria-label="Previous street" { "«" }
+                    button data-key="ArrowLeft" aria-label="Previous step" { "‹" }
+                    input id="slider" type="range" aria-label="Step" max=(steps.len().saturating_sub(1)) value=(current)
+                        autocomplete="off" data-streets=(streets.join(" "));
+                    button.primary data-key="ArrowRight" aria-label="Next step" { "›" }
+                    button data-key="ShiftArrowRight" aria-label="Next street" { "»" }
+                }
+                p.muted.keys { "Keys: ← → for steps, with Shift for streets, Home and End" }
+            }
+            section.panel.story {
+                div.heading { h2 { "Steps" } small { "with thinking time" } }
+                div.lines id="steps" {
+                    @if first > 0 { a href={ "?step=" (first - 1) } { "Earlier steps" } }
+                    @for (index, step) in steps.iter().enumerate().skip(first).take(LISTED_STEPS) {
+                        a.street[is_street(step)] href={ "?step=" (index) } data-step=(index)
+                            aria-current=[(index == current).then_some("step")] { (caption(step)) }
+                    }
+                    @if steps.len() > first + LISTED_STEPS {
+                        a href={ "?step=" (first + LISTED_STEPS) } { "Later steps" }
+                    }
+                }
+            }
+        }
+        script type="module" src="/assets/replay.js" {}
+    }
+}
+
+fn result(visit: &Visit, hand: &pb::Hand) -> Markup {
+    let row = |player: &pb::HandPlayer| {
+        let low = match player.status() {
+            HandPlayerStatus::Folded => "Folded".to_owned(),
+            HandPlayerStatus::Mucked => format!("Mucked {}", player.best_hand),
+            _ if player.best_hand.is_empty() => "Not shown".to_owned(),
+            _ => player.best_hand.clone(),
+        };
+        let id = links::player(visit, &player.player_id, &hand.currency);
+        let who = html! { (id) " " small { (words::text(&player.display_name)) } };
+        [who, felt::cards(&player.cards), parts::plain(&low), words::gain(player.won - player.paid_in)]
+    };
+    parts::list(["Player", "Cards", "Low", "#Result"], hand.players.iter().map(row), "")
+}
+
+fn pots(hand: &pb::Hand) -> Markup {
+    let account = |pot: &pb::Pot, put_in: &[i64]| {
+        let row = |(player, put_in): (&pb::HandPlayer, &i64)| {
+            let won = pot.winners.iter().find(|winner| winner.seat == player.seat);
+            let who = html! {
+                (words::name(&player.display_name, &player.player_id))
+                @if player.status() == HandPlayerStatus::Folded { " " small { "folded" } }
+            };
+            [who, amount(*put_in), won.map(|won| amount(won.amount)).unwrap_or_default()]
+        };
+        let players = hand.players.iter().zip(put_in).filter(|(_, chips)| **chips > 0).map(row);
+        let rake = [html! { "Rake" }, html! {}, amount(pot.rake)];
+        let total = [html! { "Total" }, amount(pot.amount), amount(pot.amount)].map(|cell| html! { b { (cell) } });
+        parts::list(["Player", "#Put in", "#Paid out"], players.chain([rake, total]), "")
+    };
+    html! {
+        @for (index, (pot, put_in)) in hand.pots.iter().zip(contributions(hand)).enumerate() {
+            (panel(&words::pot_name(index, hand.pots.len()), Ok(account(pot, &put_in))))
+        }
+    }
+}

@@ -1,0 +1,60 @@
+//! Lists of tables, and their names.
+
+use maud::{Markup, html};
+
+use crate::console::html::{links, parts, words};
+use crate::console::http::url;
+use crate::console::visit::Visit;
+use crate::pb;
+
+/// The names of the newest tables. Others are called by their ids.
+pub struct TableNames(Vec<pb::TableSummary>);
+
+impl TableNames {
+    pub async fn read(visit: &Visit) -> TableNames {
+        let mut tables = Vec::new();
+        // Many closed tables must not crowd out the open ones.
+        for include_closed in [true, false] {
+            if visit.may("ListTables") && (include_closed || tables.len() == 100) {
+                let request = pb::ListTablesRequest { include_closed, all_currencies: true, ..Default::default() };
+                tables.extend(call!(visit, tables.list_tables(request)).unwrap_or_default().tables);
+            }
+        }
+        TableNames(tables)
+    }
+
+    pub fn link(&self, visit: &Visit, id: &str) -> Markup {
+        let settings = self.0.iter().find(|table| table.table_id == id).and_then(|table| table.settings.as_ref());
+        html! { @if !id.is_empty() { (links::table(visit, id, &words::table_name(id, settings))) } }
+    }
+}
+
+pub fn list(visit: &Visit, tables: &[pb::TableSummary], none: &str) -> Markup {
+    let row = |table: &pb::TableSummary| {
+        let settings = table.settings.clone().unwrap_or_default();
+        [
+            html! {
+                b { (links::table(visit, &table.table_id, &words::table_name(&table.table_id, Some(&settings)))) }
+                @if table.status() == pb::TableStatus::Closed { " " span.tag { "closed" } }
+                @else if table.closing { " " span.tag { "closing" } }
+            },
+            html! {
+                (words::game(&settings, table.level.as_ref()))
+                @if !settings.currency.is_empty() { " " span.tag { (settings.currency) } }
+            },
+            html! { (table.player_ids.len()) " of " (settings.seat_count) },
+            html! { span.names { @for id in &table.player_ids { (links::player(visit, id, &settings.currency)) } } },
+        ]
+    };
+    parts::list(["Table", "Stakes", "#Seats", "Players"], tables.iter().map(row), none)
+}
+
+/// The form that seats the visitor of the demo, with a usual buy-in.
+pub fn seat_url(visit: &Visit, table: &str, settings: &pb::TableSettings) -> String {
+    let usual = settings.stakes.unwrap_or_default().small_bet.saturating_mul(20).max(settings.min_buy_in);
+    let buy_in = if settings.max_buy_in > 0 { usual.min(settings.max_buy_in) } else { usual }.to_string();
+    url(
+        "/do/seat",
+        &[("table_id", table), ("player_id", visit.player()), ("display_name", "Guest"), ("buy_in", &buy_in)],
+    )
+}

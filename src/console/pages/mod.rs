@@ -1,0 +1,17 @@
+//! The pages. Each makes its calls, and draws their answers.
+
+pub(super) mod audit;
+mod days;
+pub(super) mod downloads;
+mod evidence;
+pub(super) mod hand;
+pub(super) mod hands;
+pub(super) mod live;
+mod lobby;
+pub(super) mod pairs;
+pub(super) mod player;
+pub(super) mod room;
+pub(super) mod search;
+pub(super) mod sign_in;
+pub(super) mod table;
+pub(super) mod wallets;

@@ -1,0 +1,130 @@
+//! The start page: tables, rake, the books and the log.
+
+use jiff::civil::Date;
+use maud::{Markup, html};
+
+use super::{days, lobby};
+use crate::console::html::parts::{self, amount, panel};
+use crate::console::html::{charts, links, words};
+use crate::console::http::Answer;
+use crate::console::layout;
+use crate::console::visit::Visit;
+use crate::evidence::Checkpoint;
+use crate::pb;
+
+const CHART_DAYS: usize = 7;
+
+pub async fn page(visit: &Visit) -> Answer {
+    let content = html! {
+        div.heading {
+            h1 { "The room" }
+            div.buttons {
+                (links::form(visit, "CreateTable", "create-table", "New table", &[]))
+                (links::form(visit, "Deposit", "deposit", "Deposit", &[("currency", visit.params.get("currency"))]))
+            }
+        }
+        @if visit.may("ListTables") { (tables(visit).await?) }
+        @if visit.may("GetBooks") { (parts::filter(visit, &[("currency", "Currency of the figures")], &[])) }
+        div.columns {
+            @if visit.may("GetRakeReport") { (panel("Rake", rake(visit).await)) }
+            @if visit.may("GetBooks") { (panel("Books", books(visit).await)) }
+        }
+        (panel("Newest checkpoint", checkpoint(visit).await))
+    };
+    Ok(layout::page(visit, "The room", &content))
+}
+
+async fn tables(visit: &Visit) -> Answer<Markup> {
+    let (page_token, include_closed) = (visit.param("tables"), visit.params.has("closed"));
+    let usual = pb::ListTablesRequest { all_currencies: true, page_size: 25, ..Default::default() };
+    let page = call!(visit, tables.list_tables(pb::ListTablesRequest { page_token, include_closed, ..usual }))?;
+    let list = html! {
+        (lobby::list(visit, &page.tables, "No table is open."))
+        (links::pager(visit, "tables", &page.next_page_token))
+        p.muted {
+            @if include_closed { a href="/" { "Hide closed tables" } }
+            @else { a href="/?closed=1" { "Show closed tables" } }
+        }
+    };
+    Ok(html! { @if visit.is_demo() { (welcome(visit, &page.tables)) } (panel("Tables", Ok(list))) })
+}
+
+fn welcome(visit: &Visit, tables: &[pb::TableSummary]) -> Markup {
+    let own = tables.iter().find(|table| table.player_ids.iter().any(|id| id == visit.player()));
+    let free = tables.iter().find_map(|table| {
+        let settings = table.settings.as_ref().filter(|it| it.currency.is_empty())?;
+        let has_room = (1..settings.seat_count).contains(&i32::try_from(table.player_ids.len()).ok()?);
+        (has_room && !table.closing).then(|| lobby::seat_url(visit, &table.table_id, settings))
+    });
+    html! {
+        section.welcome {
+            div {
+                h2 { "This room is yours to try" }
+                p {
+                    "Play a hand against the bots, replay it, and check that the deal was fair. In Razz the lowest "
+                    "five cards win, and aces are low. Two of the bots cheat: " a href="/suspicious" { "see who" } "."
+                }
+            }
+            @if let Some(table) = own { a.button.primary href={ "/tables/" (table.table_id) } { "Back to your table" } }
+            @else if let Some(url) = free { a.button.primary href=(url) { "Take a seat" } }
+        }
+    }
+}
+
+async fn rake(visit: &Visit) -> Answer<Markup> {
+    let days = days::last(visit, CHART_DAYS);
+    let request = pb::GetRakeReportRequest {
+        start_time: days::start_of(visit, days[0]),
+        group_by: pb::RakeGrouping::Day.into(),
+        currency: visit.param("currency"),
+        time_zone: visit.console.time_zone.iana_name().unwrap_or_default().to_owned(),
+        ..Default::default()
+    };
+    let report = call!(visit, reports.get_rake_report(request))?;
+    let row = |day: &Date| report.rows.iter().find(|row| row.day == day.to_string()).cloned().unwrap_or_default();
+    let bars: Vec<_> = days.iter().map(|day| (day.strftime("%b %-d").to_string(), row(day).rake)).collect();
+    let today = days.last().map(row).unwrap_or_default();
+    let figures =
+        [("Hands today", today.hand_count), ("Rake today", today.rake), ("Rake in 7 days", report.total_rake)];
+    Ok(html! {
+        (parts::coverage(report.coverage))
+        (parts::figures(&figures.map(|(name, value)| (name, amount(value)))))
+        @if report.hand_count > 0 { (charts::bars(&bars)) }
+        @else { p.empty { "No hand was played in the last 7 days." } }
+    })
+}
+
+async fn books(visit: &Visit) -> Answer<Markup> {
+    let books = call!(visit, reports.get_books(pb::GetBooksRequest { currency: visit.param("currency") }))?;
+    let facts = [
+        ("Deposits", books.deposits),
+        ("Withdrawals", books.withdrawals),
+        ("In players' wallets", books.in_wallets),
+        ("At seats", books.at_seats),
+        ("Rake at tables", books.uncollected_rake),
+        ("In the house's wallet", books.in_house_wallet),
+    ];
+    Ok(html! {
+        @if books.difference != 0 {
+            p.notice.bad { "The books differ by " (amount(books.difference)) ". Run an audit." }
+        }
+        @else if books.deposits == 0 { p.notice { "Nothing was ever deposited in this currency." } }
+        @else { p.notice.good { "Every chip is accounted for." } }
+        div.sums { (parts::facts(&facts.map(|(name, value)| (name, amount(value))))) }
+    })
+}
+
+async fn checkpoint(visit: &Visit) -> Answer<Markup> {
+    let newest = call!(visit, log.get_checkpoint(pb::GetCheckpointRequest::default()))?;
+    let keys = &visit.console.verifier_keys;
+    let is_signed = newest.checkpoint.parse::<Checkpoint>().is_ok_and(|note| note.verify(keys).is_ok());
+    Ok(html! {
+        @if keys.is_empty() { p.notice.warn { "Its signature is not checked: the console has no verifier key." } }
+        @else if !is_signed { p.notice.bad { "None of the console's verifier keys has signed it." } }
+        p {
+            "It seals " (words::count(newest.size, "record")) " of hands, tables and transfers. "
+            "Whoever keeps it can prove that none of them was changed later."
+        }
+        pre { (newest.checkpoint) }
+    })
+}

@@ -1,0 +1,107 @@
+//! A hand, step by step. Each step is a `Hand` as the API would have shown it, so one drawing serves the live table and
+//! the replayer. It uses only the history that the visitor got, and so cannot show more.
+
+use prost_types::Timestamp;
+
+use crate::engine::{Chips, PerSeat, Seat, pots};
+use crate::pb::{self, ActionType, GameEventType as Type, HandPlayerStatus as Status};
+
+/// Events that are shown together.
+pub(super) struct Step<'a> {
+    events: &'a [pb::GameEvent],
+    /// The one that names the step.
+    pub event: &'a pb::GameEvent,
+    /// How long the player thought, in milliseconds.
+    pub thinking_ms: Option<i64>,
+}
+
+pub(super) fn steps(events: &[pb::GameEvent]) -> Vec<Step<'_>> {
+    let is_clock = |event: &pb::GameEvent| matches!(event.r#type(), Type::TimeBankUsed | Type::ClockRestarted);
+    let groups =
+        events.chunk_by(|one, next| is_clock(one) || matches!(next.r#type(), Type::AntePaid | Type::CardsDealt));
+    let millis =
+        |time: Option<Timestamp>| time.map_or(0, |time| time.seconds * 1000 + i64::from(time.nanos / 1_000_000));
+    let (mut steps, mut before) = (Vec::new(), 0);
+    for events in groups {
+        let event = events.iter().find(|event| !is_clock(event)).unwrap_or(&events[0]);
+        let is_decision = event.r#type() == Type::Acted && !event.away;
+        steps.push(Step { events, event, thinking_ms: is_decision.then(|| (millis(event.time) - before).max(0)) });
+        before = millis(event.time);
+    }
+    steps
+}
+
+/// The hand after the step with this index. `last` is the hand after all of them.
+pub(super) fn hand_after(last: &pb::Hand, steps: &[Step<'_>], index: usize) -> pb::Hand {
+    let Some(next) = steps.get(index + 1).map(|step| step.event) else { return last.clone() };
+    let seated = |player: &pb::HandPlayer| pb::HandPlayer {
+        seat: player.seat,
+        player_id: player.player_id.clone(),
+        display_name: player.display_name.clone(),
+        stack: player.starting_stack,
+        status: Status::In.into(),
+        ..pb::HandPlayer::default()
+    };
+    let mut hand = pb::Hand {
+        hand_number: last.hand_number,
+        status: pb::HandStatus::Playing.into(),
+        players: last.players.iter().map(seated).collect(),
+        turn: (next.r#type() == Type::Acted).then(|| pb::Turn { seat: next.seat, ..pb::Turn::default() }),
+        ..pb::Hand::default()
+    };
+    for event in steps[..=index].iter().flat_map(|step| step.events) {
+        apply(&mut hand, event);
+    }
+    for (player, at_end) in hand.players.iter_mut().zip(&last.players) {
+        if player.status() == Status::Shown && (&player.cards, &hand.common_card) == (&at_end.cards, &last.common_card)
+        {
+            player.best_hand.clone_from(&at_end.best_hand);
+        }
+    }
+    hand.total_pot = hand.players.iter().map(|player| player.paid_in).sum();
+    let pot = |parts: &Vec<i64>| pb::Pot { amount: parts.iter().sum(), ..pb::Pot::default() };
+    hand.pots = contributions(&hand).iter().map(pot).collect();
+    hand
+}
+
+fn apply(hand: &mut pb::Hand, event: &pb::GameEvent) {
+    let kind = event.r#type();
+    if matches!(kind, Type::StreetDealt | Type::HandShown | Type::PotWon) {
+        hand.street = hand.street.max(event.street);
+        for player in &mut hand.players {
+            player.bet = 0;
+        }
+    }
+    let Some(player) = hand.players.iter_mut().find(|player| player.seat == event.seat) else {
+        return hand.common_card.push_str(&event.cards.concat());
+    };
+    let paid = match kind {
+        Type::AntePaid | Type::Acted => event.chips,
+        Type::BetReturned => -event.chips,
+        _ => 0,
+    };
+    player.stack -= paid;
+    player.paid_in += paid;
+    match (kind, event.action()) {
+        (Type::CardsDealt, _) => player.cards.extend_from_slice(&event.cards),
+        (Type::Acted, ActionType::Fold) => player.set_status(Status::Folded),
+        (Type::Acted, ActionType::Muck) => player.set_status(Status::Mucked),
+        (Type::Acted | Type::BetReturned, _) => player.bet = (player.bet + paid).max(0),
+        (Type::HandShown, _) => player.set_status(Status::Shown),
+        (Type::PotWon, _) => player.won += event.chips,
+        _ => {}
+    }
+}
+
+/// For each pot, what each player of the hand has put into it (R34).
+pub(super) fn contributions(hand: &pb::Hand) -> Vec<Vec<i64>> {
+    let seat = |player: &pb::HandPlayer| u8::try_from(player.seat).ok().and_then(Seat::new);
+    let is_playing = hand.status() == pb::HandStatus::Playing;
+    let put_in = PerSeat::from_fn(|at| {
+        let player = hand.players.iter().find(|player| seat(player) == Some(at));
+        player.and_then(|it| Chips::new(it.paid_in - if is_playing { it.bet } else { 0 })).unwrap_or(Chips::ZERO)
+    });
+    let live = hand.players.iter().filter(|player| player.status() != Status::Folded).filter_map(seat).collect();
+    let row = |pot: PerSeat<Chips>| hand.players.iter().map(|it| seat(it).map_or(0, |at| pot[at].units())).collect();
+    pots::parts(&put_in, live).into_iter().map(row).collect()
+}
