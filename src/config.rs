@@ -59,6 +59,12 @@ pub struct ServeConfig {
           value_parser = origin)]
     pub grpc_web_origins: Vec<String>,
 
+    /// Serve the console for browsers at this address, such as 127.0.0.1:8080. It uses the certificate of
+    /// --tls-certificate, if there is one. Without --token-keys, the address must be on loopback.
+    #[arg(long, env = "RAZZ_CONSOLE", value_name = "ADDR", default_value = "", hide_default_value = true,
+          value_parser = address)]
+    pub console: std::option::Option<SocketAddr>,
+
     /// The database: `sqlite:PATH`, a path alone, or `postgres://ROLE@HOST:PORT/NAME?sslmode=verify-full`. An SQLite
     /// file is created if it does not exist. Several dealers can share a Postgres database. With several hosts, as in
     /// `postgres://ROLE@HOST1,HOST2/NAME`, the service uses the one that is the primary, and follows a failover.
@@ -202,7 +208,7 @@ pub(crate) fn key_path(path: PathBuf) -> Result<PathBuf, &'static str> {
 }
 
 /// Reads a switch from the environment. An empty value means off, because scripts often pass on unset variables.
-fn switch(text: &str) -> Result<bool, String> {
+pub(crate) fn switch(text: &str) -> Result<bool, String> {
     match text.to_ascii_lowercase().as_str() {
         "1" | "true" | "yes" | "on" => Ok(true),
         "" | "0" | "false" | "no" | "off" => Ok(false),
@@ -226,6 +232,6 @@ fn address(text: &str) -> Result<Option<SocketAddr>, &'static str> {
 }
 
 /// Reads an address to listen on.
-fn own_address(text: &str) -> Result<SocketAddr, &'static str> {
+pub(crate) fn own_address(text: &str) -> Result<SocketAddr, &'static str> {
     text.parse().map_err(|_| "expected an IP address and a port, such as 127.0.0.1:50051")
 }

@@ -8,7 +8,7 @@ use crate::config::PostgresConfig;
 /// The headings, each with the first command below it.
 const HEADINGS: [(&str, &str); 7] = [
     ("demo", "Every day"),
-    ("tables", "The back office"),
+    ("console", "The back office"),
     ("watch", "Try a live table"),
     ("evidence", "Prove a hand"),
     ("export", "Look after a database"),

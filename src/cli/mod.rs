@@ -77,6 +77,10 @@ enum Command {
     /// Show a hand street by street: cards, bets, and who won what.
     Show(Box<show::ShowArgs>),
 
+    /// Serve the console of a running service: its tables, hands and players in a browser.
+    #[command(after_help = "The console has no rights of its own. If the service checks who calls, visitors sign in \
+                            with a token. `serve --console ADDR` runs both in one process.")]
+    Console(Box<serve::console::ConsoleArgs>),
     /// List the tables of a running service, newest first.
     Tables(Box<office::lists::TablesArgs>),
     /// List the hands of a player, a table or a period, newest first.
@@ -166,6 +170,7 @@ pub async fn run(cli: Cli) -> anyhow::Result<u8> {
     serve::process::forbid_core_dumps()?;
     let code = match cli.command {
         Command::Serve(config) => serve::run(&config).await?,
+        Command::Console(args) => Box::pin(serve::console::run(*args)).await?,
         Command::Health(args) => health::run(&args).await,
         Command::Demo(args) => signals::run_until_signal(Box::pin(demo::run(args))).await?,
         Command::Watch(args) => signals::run_until_signal(Box::pin(watch::run(args))).await?,

@@ -4,11 +4,13 @@ use std::fmt;
 use std::net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr};
 use std::path::PathBuf;
 use std::str::FromStr;
+use std::sync::Arc;
 use std::time::Duration;
 
 use tonic::transport::{Certificate, Channel, ClientTlsConfig, Endpoint, Error, Identity};
 
 use super::bearer::Bearer;
+use super::health::AnyCertificate;
 
 /// The time between two pings while a call is open, and how long an answer may take.
 const PING: Duration = Duration::from_secs(10);
@@ -78,6 +80,14 @@ impl Address {
             None => tls.own().with_native_roots(),
         };
         Ok(Address { endpoint: self.to_https().tls_config(config)?, has_tls: true, ..self.clone() })
+    }
+
+    /// The address of a listener that this process holds. Nobody else can answer there, so its certificate is not
+    /// checked: it has other names.
+    pub(crate) fn of_own_tls_listener(listener: SocketAddr) -> Result<Address, Error> {
+        let (address, config) = (Address::from(listener), ClientTlsConfig::new().domain_name("localhost"));
+        let endpoint = address.to_https().tls_config_with_verifier(config, Arc::new(AnyCertificate))?;
+        Ok(Address { endpoint, has_tls: true, ..address })
     }
 
     pub(super) fn to_https(&self) -> Endpoint {

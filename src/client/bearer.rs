@@ -1,4 +1,4 @@
-//! The token that says who we are, from a file.
+//! The token that says who we are.
 
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
@@ -14,7 +14,7 @@ use crate::input;
 /// How often the file is read again.
 const INTERVAL: Duration = Duration::from_secs(2);
 
-/// Adds a token to each call, if there is a file with one.
+/// Adds a token to each call, if there is one.
 #[derive(Clone, Debug)]
 pub struct Bearer(Option<Arc<RwLock<Header>>>);
 
@@ -39,6 +39,12 @@ impl Bearer {
         });
         Bearer(header)
     }
+
+    /// Always sends this token.
+    pub(super) fn fixed(token: Option<&str>) -> Result<Bearer, Status> {
+        let header = token.map(to_header).transpose().map_err(Status::unauthenticated)?;
+        Ok(Bearer(header.map(|header| Arc::new(RwLock::new(Ok(header))))))
+    }
 }
 
 impl Interceptor for Bearer {
@@ -53,8 +59,12 @@ impl Interceptor for Bearer {
 
 fn read(file: &Path) -> Header {
     let text = input::read_text(file).map_err(|error| format!("token file {}: {error}", file.display()))?;
-    let header = format!("Bearer {}", text.trim()).parse::<MetadataValue<Ascii>>();
-    let mut header = header.map_err(|_| format!("token file {}: this is not a token", file.display()))?;
+    to_header(text.trim()).map_err(|why| format!("token file {}: {why}", file.display()))
+}
+
+fn to_header(token: &str) -> Header {
+    let header = format!("Bearer {token}").parse::<MetadataValue<Ascii>>();
+    let mut header = header.map_err(|_| "this is not a token")?;
     header.set_sensitive(true);
     Ok(header)
 }

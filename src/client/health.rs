@@ -45,7 +45,7 @@ pub async fn check_health(address: &Address, tls: Option<&Tls>, health: Health) 
 
 /// Accepts every certificate. A dealer is asked at an address such as 127.0.0.1, which is not in its certificate.
 #[derive(Debug)]
-struct AnyCertificate;
+pub(super) struct AnyCertificate;
 
 impl ServerCertVerifier for AnyCertificate {
     fn verify_server_cert(

@@ -5,6 +5,8 @@ mod bearer;
 mod error;
 mod follow;
 mod health;
+mod pool;
+mod problem;
 mod request;
 mod view;
 
@@ -22,6 +24,8 @@ pub use bearer::Bearer;
 pub use error::CallError;
 pub use follow::{EventTimes, follow, follow_times};
 pub use health::{Health, check_health};
+pub(crate) use pool::{Lease, Pool};
+pub(crate) use problem::{Problem, ProblemKind};
 pub use request::{Done, Failed, Request};
 pub use view::view_of;
 

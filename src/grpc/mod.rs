@@ -2,6 +2,7 @@
 //!
 //! Each module uses only those before it: `methods`, `net`, `convert`, `status`, `access`, `layers`, `services`,
 //! `server`, `echo`. A call passes `net`, then `layers` and `access` in the order of `server`, and ends in `services`.
+//! `site` serves the pages of the console with `net`.
 
 mod access;
 mod convert;
@@ -11,6 +12,7 @@ mod methods;
 mod net;
 mod server;
 mod services;
+mod site;
 mod status;
 
 pub use access::Callers;
@@ -24,4 +26,5 @@ pub use net::tls::TlsFiles;
 pub(crate) use server::serve_calls;
 pub use server::{ConnectionSettings, Incoming, serve};
 pub(crate) use services::Direct;
+pub(crate) use site::Site;
 pub use status::DOMAIN;

@@ -7,6 +7,7 @@ mod api;
 mod audit;
 mod cards;
 mod cli;
+mod console;
 mod dealers;
 mod failures;
 mod fuzz;

@@ -6,6 +6,7 @@ pub(super) mod house;
 pub(super) mod log_keys;
 pub(super) mod sealing;
 mod verifier_keys;
+pub(super) mod zone;
 
 pub(super) use verifier_keys::VerifierKeys;
 

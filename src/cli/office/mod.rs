@@ -11,4 +11,3 @@ mod printer;
 pub(super) mod report;
 mod service;
 mod times;
-mod zone;

@@ -4,8 +4,7 @@ use jiff::Timestamp;
 use jiff::tz::TimeZone;
 
 use super::times::{Day, Period, Time};
-use super::zone;
-use crate::cli::args::parse_currency;
+use crate::cli::args::{parse_currency, zone};
 use crate::cli::output::warn;
 use crate::engine::Currency;
 use crate::world::World;

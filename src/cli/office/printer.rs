@@ -10,7 +10,7 @@ use super::names::TableNames;
 use super::options::Format;
 use super::service::{List, Pages};
 use super::times::Period;
-use super::zone;
+use crate::cli::args::zone;
 use crate::cli::exit::CLEAN;
 use crate::cli::output::{warn, write};
 use crate::text::{for_json, for_message};

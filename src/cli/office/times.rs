@@ -8,8 +8,7 @@ use jiff::civil::{Date, DateTime};
 use jiff::tz::{AmbiguousOffset, TimeZone};
 use jiff::{Span, Timestamp, ZonedDateTime};
 
-use super::zone;
-use crate::cli::args::time_error;
+use crate::cli::args::{time_error, zone};
 
 /// A day of the calendar.
 #[derive(Clone, Copy, Debug)]

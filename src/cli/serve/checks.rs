@@ -2,7 +2,7 @@
 
 use anyhow::{Context, anyhow};
 
-use super::{connections, process, telemetry_settings, webhooks};
+use super::{connections, console, process, telemetry_settings, webhooks};
 use crate::cli::args::{database, house, log_keys, sealing};
 use crate::cli::output::in_words;
 use crate::config::{DatabaseUrl, IdentityConfig, ServeConfig};
@@ -97,6 +97,7 @@ pub(in crate::cli) fn find(config: &ServeConfig) -> Result<Checked, Vec<Mistake>
     }
     mistakes.wrong(process::check_trust(config));
     mistakes.missing(process::check_listen(config));
+    mistakes.missing(console::check(config));
     let database = mistakes.wrong(DatabaseUrl::parse(&config.database));
     let owner = match config.owner_database.as_deref() {
         Some(url) => mistakes.wrong(DatabaseUrl::parse(url)),

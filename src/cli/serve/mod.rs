@@ -1,7 +1,8 @@
-//! `razz-dealer serve`: runs the service.
+//! `razz-dealer serve`: runs the service. `razz-dealer console` runs only its console.
 
 pub(super) mod checks;
 mod connections;
+pub(super) mod console;
 mod log;
 pub(super) mod process;
 mod webhooks;
@@ -18,6 +19,7 @@ use super::exit::{CLEAN, UNAVAILABLE};
 use super::signals::stop_signal;
 use crate::config::{DatabaseUrl, ServeConfig};
 use crate::dealer::{Dealer, Decks, Limits};
+use crate::evidence::Verifier;
 use crate::grpc::{self, Incoming};
 use crate::telemetry::{self, Telemetry};
 use crate::world::World;
@@ -57,6 +59,7 @@ async fn serve(config: &ServeConfig, checked: Checked) -> anyhow::Result<u8> {
     let listener = TcpListener::bind(config.listen).await.with_context(|| format!("address {}", config.listen))?;
     let address = listener.local_addr()?;
     let incoming = Incoming::new(listener, connections::settings(config, max_connections))?.with_callers(callers);
+    let console = console::bind(config, address, max_connections).await?;
     if config.migrate && matches!(url, DatabaseUrl::Postgres(_)) {
         let migrated = database::bring_up_to_date(&owner).await?;
         tracing::info!(from = migrated.from, to = migrated.to, "the schema is up to date");
@@ -91,7 +94,7 @@ async fn serve(config: &ServeConfig, checked: Checked) -> anyhow::Result<u8> {
         DatabaseUrl::Sqlite(path) => std::path::absolute(path)?.display().to_string(),
         DatabaseUrl::Postgres(_) => url.to_string(),
     };
-    tracing::info!(%address, database, "serving");
+    tracing::info!(%address, database, console = console.as_ref().map(|console| console.url.as_str()), "serving");
     let (closing, is_closing) = oneshot::channel();
     let jobs = Arc::clone(&dealer).run(async move { _ = is_closing.await });
     let is_told_to_stop = Arc::new(AtomicBool::new(false));
@@ -101,6 +104,7 @@ async fn serve(config: &ServeConfig, checked: Checked) -> anyhow::Result<u8> {
         told.store(true, Ordering::Relaxed);
         _ = closing.send(());
     };
+    let stop = with_console(console, dealer.log().verifiers().cloned().collect(), stop);
     tokio::select! {
         served = grpc::serve_calls(incoming, Arc::clone(&dealer), Some(writable), Box::pin(stop)) => served?,
         () = jobs => {}
@@ -113,4 +117,13 @@ async fn serve(config: &ServeConfig, checked: Checked) -> anyhow::Result<u8> {
     }
     tracing::info!("stopped");
     Ok(CLEAN)
+}
+
+/// Serves the console until `stop` ends. The dealer stops after this: so it answers the console's last calls, and the
+/// console never sends a token to a port that the dealer has given up.
+async fn with_console(console: Option<console::Bound>, keys: Vec<Verifier>, stop: impl Future<Output = ()>) {
+    match console {
+        Some(console) => Box::pin(console.serve(keys, None, stop)).await,
+        None => stop.await,
+    }
 }

@@ -8,6 +8,7 @@ use anyhow::{Context, ensure};
 use rustix::process::{Resource, Rlimit, getrlimit, setrlimit};
 
 use crate::cli::exit::UNAVAILABLE;
+use crate::client::Pool;
 use crate::config::ServeConfig;
 use crate::grpc;
 use crate::world::panics;
@@ -15,6 +16,8 @@ use crate::world::panics;
 /// The number of open files that are not client connections: the database file and its log, the standard streams, and
 /// the files of the runtime.
 const OTHER_FILES: u64 = 64;
+/// The sockets from a console to its dealer. An old connection may still close while its successor is open.
+pub(super) const POOL_FILES: u64 = 2 * Pool::MAX_CONNECTIONS as u64;
 
 /// Keeps keys out of core dumps, and hides them from other processes of the same user.
 ///
@@ -91,23 +94,28 @@ pub(super) fn warn_about_access(config: &ServeConfig) {
 }
 
 /// Whether only this machine can reach the address.
-fn is_local(address: SocketAddr) -> bool {
+pub(super) fn is_local(address: SocketAddr) -> bool {
     address.ip().to_canonical().is_loopback()
 }
 
-/// Raises the limit of open files as far as the system allows. Returns the limit of client connections: the configured
-/// number, or less if there would be too many open files.
+/// The limit of connections for the dealer. Its console has the same limit again.
+pub(super) fn max_connections(config: &ServeConfig) -> anyhow::Result<u32> {
+    let database = config.postgres.database_connections + config.postgres.database_writers;
+    let (pool, listeners) = if config.console.is_some() { (POOL_FILES, 2) } else { (0, 1) };
+    fit_open_files(config.max_connections, u64::from(database) + pool, listeners)
+}
+
+/// Raises the limit of open files as far as the system allows. Returns the limit of connections for each listener: the
+/// configured number, or less if there would be too many open files.
 ///
 /// # Errors
 /// If the limit leaves no room for a connection.
-pub(super) fn max_connections(config: &ServeConfig) -> anyhow::Result<u32> {
+pub(super) fn fit_open_files(configured: u32, reserved: u64, listeners: u64) -> anyhow::Result<u32> {
     let limit = getrlimit(Resource::Nofile);
     // Some systems refuse the maximum that they report. Then the old limit stays.
     let _ = setrlimit(Resource::Nofile, Rlimit { current: limit.maximum, ..limit });
-    let configured = config.max_connections;
     let Some(files) = getrlimit(Resource::Nofile).current else { return Ok(configured) };
-    let database = config.postgres.database_connections + config.postgres.database_writers;
-    let room = grpc::max_connections_for(files.saturating_sub(OTHER_FILES + u64::from(database)));
+    let room = grpc::max_connections_for(files.saturating_sub(OTHER_FILES + reserved) / listeners);
     ensure!(room > 0, "the limit of {files} open files is too low for any connection: raise it (ulimit -n)");
     let room = u32::try_from(room).unwrap_or(u32::MAX);
     if room < configured {

@@ -28,6 +28,8 @@ const PING_TIMEOUT: Duration = Duration::from_secs(10);
 const LAST_CALLS: Duration = Duration::from_hours(1);
 /// The largest headers of a request, as HTTP/2 counts them. Other gRPC implementations have the same limit.
 const MAX_HEADER_BYTES: u32 = 8 * 1024;
+/// The same for pages. A browser sends the cookies of all programs on a host.
+const MAX_PAGE_HEADER_BYTES: u16 = 32 * 1024;
 /// The number of calls that a client may cancel before the service has seen them. A client with more of them is
 /// disconnected.
 const MAX_EARLY_CANCELS: usize = 20;
@@ -39,7 +41,7 @@ pub(in crate::grpc) struct Transport {
 }
 
 impl Transport {
-    /// The service must have the `BudgetLayer`.
+    /// The service must count its answers in the `Budget` of the peer, as `BudgetLayer` does.
     pub fn new<S>(service: S, accepts_http1: bool) -> Transport
     where
         S: Service<Request<Body>, Response = Response<Body>, Error = Infallible> + Clone + Send + Sync + 'static,
@@ -57,6 +59,13 @@ impl Transport {
             .max_header_list_size(MAX_HEADER_BYTES)
             .max_pending_accept_reset_streams(MAX_EARLY_CANCELS);
         Transport { http, service: BoxCloneSyncService::new(service) }
+    }
+
+    /// Limits the headers of a request to a size that has room for cookies.
+    pub fn with_cookies(mut self) -> Transport {
+        self.http.http1().max_buf_size(MAX_PAGE_HEADER_BYTES.into());
+        self.http.http2().max_header_list_size(MAX_PAGE_HEADER_BYTES.into());
+        self
     }
 
     /// Serves a connection until the client closes it. When `end` comes first, the client is told to open another one.

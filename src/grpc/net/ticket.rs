@@ -80,10 +80,20 @@ impl Ticket {
     /// # Errors
     /// If there is no room for the connection.
     pub fn admit(&self, caller: &Caller) -> Result<(), Limit> {
-        let is_admitted = if caller.player.is_some() { &self.admits_players } else { &self.admits_others };
+        self.admit_as(Some(caller))
+    }
+
+    /// The same for a client of whom only the address is known.
+    pub fn admit_by_address(&self) -> Result<(), Limit> {
+        self.admit_as(None)
+    }
+
+    fn admit_as(&self, caller: Option<&Caller>) -> Result<(), Limit> {
+        let is_player = caller.is_some_and(|caller| caller.player.is_some());
+        let is_admitted = if is_player { &self.admits_players } else { &self.admits_others };
         if !is_admitted.load(Ordering::Relaxed) {
             let mut shared = self.tickets.0.lock();
-            let victim = shared.admission.admit(self.id, Owner::of(Some(caller), Some(self.address)))?;
+            let victim = shared.admission.admit(self.id, Owner::of(caller, Some(self.address)))?;
             shared.evict(victim);
             is_admitted.store(true, Ordering::Relaxed);
         }

@@ -2,7 +2,7 @@
 
 mod age;
 mod attacks;
-mod certificates;
+pub mod certificates;
 mod crowds;
 mod held;
 mod limits;

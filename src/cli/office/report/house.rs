@@ -1,6 +1,7 @@
 //! The figures of the house: `report rake` and `report books`.
 
 use super::scope::ScopeArgs;
+use crate::cli::args::zone;
 use crate::cli::exit::{CLEAN, FINDING};
 use crate::cli::office::columns::Cell::{self, Integer, TableName};
 use crate::cli::office::columns::{Column, detail, grouped, shown};
@@ -8,7 +9,6 @@ use crate::cli::office::names::TableNames;
 use crate::cli::office::options::{CurrencyArgs, FormatArgs};
 use crate::cli::office::printer::Frame;
 use crate::cli::office::service::ServiceArgs;
-use crate::cli::office::zone;
 use crate::cli::output::warn;
 use crate::pb;
 

@@ -6,18 +6,18 @@ use crate::cli::output::warn;
 use crate::input;
 
 /// Reads the value of `--time-zone`.
-pub(super) fn parse(name: &str) -> Result<TimeZone, &'static str> {
+pub(in crate::cli) fn parse(name: &str) -> Result<TimeZone, &'static str> {
     let zone = TimeZone::get(name.trim()).ok().filter(|zone| zone.iana_name().is_some());
     zone.ok_or("expected the name of a time zone, such as Europe/Berlin, America/New_York or UTC")
 }
 
 /// As in `Europe/Berlin`.
-pub(super) fn name(zone: &TimeZone) -> &str {
+pub(in crate::cli) fn name(zone: &TimeZone) -> &str {
     zone.iana_name().unwrap_or("UTC")
 }
 
 /// The zone of this machine. If its name cannot be found, this warns and returns UTC.
-pub(super) fn of_machine() -> TimeZone {
+pub(in crate::cli) fn of_machine() -> TimeZone {
     const LOCAL: &str = "/etc/localtime";
     let setting = std::env::var("TZ").unwrap_or_else(|_| LOCAL.to_owned());
     let setting = setting.trim_start_matches(':');

@@ -1,0 +1,194 @@
+//! Starts the console: by itself as `razz-dealer console`, or inside `serve`.
+
+use std::net::SocketAddr;
+use std::path::PathBuf;
+use std::sync::Arc;
+
+use anyhow::{Context, bail, ensure};
+use jiff::tz::TimeZone;
+use tokio::net::TcpListener;
+
+use super::{connections, process};
+use crate::cli::args::{VerifierKeys, zone};
+use crate::cli::exit::CLEAN;
+use crate::cli::signals::stop_signal;
+use crate::client::{Address, Pool, Problem, ProblemKind, Tls};
+use crate::config::{ServeConfig, own_address, switch};
+use crate::console::{Access, Console, server};
+use crate::evidence::Verifier;
+use crate::grpc::{ROLES, Site, TlsFiles};
+use crate::input;
+use crate::telemetry::{self, Telemetry};
+use crate::world::World;
+
+// It takes no token and no client certificate: its visitors would get their rights. The options of its listener have
+// variables of their own, so that it can share the environment and the file of `--config` with a dealer.
+#[derive(Debug, clap::Args)]
+pub(in crate::cli) struct ConsoleArgs {
+    /// The address of the dealer.
+    #[arg(long, default_value = "127.0.0.1:50051", value_name = "HOST:PORT")]
+    connect: Address,
+
+    /// Use TLS to the dealer, and trust the authorities in this PEM file. Without this option, TLS is used if the
+    /// address begins with `https://`, and the authorities of this system are trusted.
+    #[arg(long, env = "RAZZ_CA", value_name = "FILE")]
+    ca: Option<PathBuf>,
+
+    /// The address for browsers. Port 0 selects a free port. It must be on loopback unless the dealer checks tokens.
+    #[arg(long, env = "RAZZ_CONSOLE_LISTEN", default_value = "127.0.0.1:8080", value_name = "ADDR",
+          value_parser = own_address)]
+    listen: SocketAddr,
+
+    /// Serve HTTPS with the certificate chain in this PEM file. A renewed file is used without a restart.
+    #[arg(long, env = "RAZZ_CONSOLE_TLS_CERTIFICATE", value_name = "FILE", requires = "tls_key")]
+    tls_certificate: Option<PathBuf>,
+
+    /// The private key of the certificate in --tls-certificate.
+    #[arg(long, env = "RAZZ_CONSOLE_TLS_KEY", value_name = "FILE", requires = "tls_certificate")]
+    tls_key: Option<PathBuf>,
+
+    #[command(flatten)]
+    verifier_keys: VerifierKeys,
+
+    /// The zone of all times and days, such as Europe/Berlin. The default is that of this machine.
+    #[arg(long, value_name = "ZONE", value_parser = zone::parse)]
+    time_zone: Option<TimeZone>,
+
+    /// The maximum number of connections from browsers.
+    #[arg(long, env = "RAZZ_CONSOLE_MAX_CONNECTIONS", default_value_t = server::MAX_CONNECTIONS, value_name = "N",
+          value_parser = clap::value_parser!(u32).range(1..=1_000_000))]
+    max_connections: u32,
+
+    /// What to log: a level, or a filter such as `info,razz_dealer=debug`.
+    #[arg(long, env = "RAZZ_LOG", default_value = "info", value_name = "FILTER")]
+    log: String,
+
+    /// Write each log line as a JSON object.
+    #[arg(long, env = "RAZZ_LOG_JSON", value_parser = switch)]
+    log_json: bool,
+}
+
+impl ConsoleArgs {
+    fn dealer(&self) -> anyhow::Result<Address> {
+        if !self.connect.has_tls() && self.ca.is_none() {
+            return Ok(self.connect.clone());
+        }
+        let ca = self.ca.as_deref().map(|path| input::read(path).with_context(|| format!("--ca {}", path.display())));
+        self.connect.over(&Tls { ca: ca.transpose()?, identity: None }).context("the files for TLS cannot be used")
+    }
+
+    fn tls(&self) -> Option<TlsFiles> {
+        let (certificate, key) = self.tls_certificate.clone().zip(self.tls_key.clone())?;
+        Some(TlsFiles { certificate, key, client_ca: None, accepts_no_certificate: true })
+    }
+}
+
+pub(in crate::cli) async fn run(args: ConsoleArgs) -> anyhow::Result<u8> {
+    let (dealer, verifier_keys) = (args.dealer()?, args.verifier_keys.load()?);
+    let (log, log_json) = (args.log.clone(), args.log_json);
+    let settings = telemetry::Settings { log, log_json, otlp_endpoint: None, metrics_listen: None };
+    let telemetry = Telemetry::start(&settings, &World::system()).await?;
+    process::exit_on_panic();
+    let pool = Pool::new(dealer.clone());
+    let access = ask_for_access(&pool, &dealer).await?;
+    check_address("--listen", args.listen, &access)?;
+    let max_connections = process::fit_open_files(args.max_connections, process::POOL_FILES, 1)?;
+    let bound = Bound::new(args.listen, args.tls(), max_connections, pool, access).await?;
+    // A script may stop the console as soon as it reads the URL.
+    let stop = stop_signal()?;
+    say!("The console is at {}", bound.url);
+    bound.serve(verifier_keys, args.time_zone, stop).await;
+    telemetry.end().await;
+    Ok(CLEAN)
+}
+
+/// Calls the dealer without a token, to see whether it checks who calls.
+async fn ask_for_access(pool: &Pool, dealer: &Address) -> anyhow::Result<Access> {
+    match pool.identify(None).await {
+        Ok(caller) if caller.caller_name.is_empty() => Ok(Access::Open),
+        Ok(caller) => bail!(
+            "a proxy at {dealer} calls the dealer as {:?}, and every visitor would get these rights: connect to the \
+             dealer itself",
+            caller.caller_name
+        ),
+        Err(status) if Problem::from(status.clone()).kind == ProblemKind::NotAuthenticated => Ok(Access::Tokens),
+        Err(status) => {
+            let tls = if dealer.has_tls() {
+                "check --ca; with --client-ca, it needs --token-keys too"
+            } else {
+                "if it uses TLS, write https:// or add --ca"
+            };
+            Err(status).context(format!("the dealer at {dealer} does not answer (start it first; {tls})"))
+        }
+    }
+}
+
+fn check_address(option: &str, address: SocketAddr, access: &Access) -> anyhow::Result<()> {
+    ensure!(
+        *access == Access::Tokens || process::is_local(address),
+        "{option} {address}: the dealer has no access control, so every visitor could move chips and open decks. Give \
+         the dealer --token-keys, or use 127.0.0.1:{}",
+        address.port()
+    );
+    Ok(())
+}
+
+const fn access_of(config: &ServeConfig) -> Access {
+    if config.identity.token_keys.is_some() { Access::Tokens } else { Access::Open }
+}
+
+/// Checks `serve --console`.
+pub(super) fn check(config: &ServeConfig) -> anyhow::Result<()> {
+    let Some(address) = config.console else { return Ok(()) };
+    ensure!(
+        config.tls.client_ca.is_none() || config.identity.token_keys.is_some(),
+        "--console: visitors sign in with a token, but this dealer accepts only certificates. Add --token-keys"
+    );
+    ensure!(address != config.listen || address.port() == 0, "--console needs another port than --listen");
+    check_address("--console", address, &access_of(config))
+}
+
+/// Opens the port of `serve --console`. That console calls the dealer's listener like any other client.
+pub(super) async fn bind(config: &ServeConfig, dealer: SocketAddr, limit: u32) -> anyhow::Result<Option<Bound>> {
+    let Some(address) = config.console else { return Ok(None) };
+    // A browser must not ask its user for a certificate.
+    let tls = connections::tls(config).map(|files| TlsFiles { client_ca: None, ..files });
+    let dealer = if tls.is_some() { Address::of_own_tls_listener(dealer)? } else { dealer.into() };
+    Bound::new(address, tls, limit, Pool::new(dealer), access_of(config)).await.map(Some)
+}
+
+/// A console that has its port, and does not answer yet.
+pub(super) struct Bound {
+    pub url: String,
+    site: Site,
+    pool: Pool,
+    access: Access,
+}
+
+impl Bound {
+    async fn new(
+        address: SocketAddr,
+        tls: Option<TlsFiles>,
+        max_connections: u32,
+        pool: Pool,
+        access: Access,
+    ) -> anyhow::Result<Bound> {
+        let listener = TcpListener::bind(address).await.with_context(|| format!("address {address} of the console"))?;
+        if tls.is_none() && !process::is_local(address) {
+            tracing::warn!(
+                "the console uses plain HTTP, so others on the network can read its visitors' tokens: add \
+                 --tls-certificate and --tls-key, or put a proxy with TLS in front of it"
+            );
+        }
+        let scheme = if tls.is_some() { "https" } else { "http" };
+        let url = format!("{scheme}://{}/", Address::from(listener.local_addr()?));
+        Ok(Bound { url, site: Site::new(listener, max_connections).with_tls(tls)?, pool, access })
+    }
+
+    pub async fn serve(self, verifier_keys: Vec<Verifier>, zone: Option<TimeZone>, stop: impl Future<Output = ()>) {
+        let Bound { site, pool, access, .. } = self;
+        let time_zone = zone.unwrap_or_else(zone::of_machine);
+        let console = Console { pool, roles: ROLES, access, verifier_keys, time_zone, world: World::system() };
+        server::serve_until(site, Arc::new(console), stop).await;
+    }
+}

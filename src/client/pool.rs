@@ -1,0 +1,148 @@
+//! Connections to one dealer that many callers share, each with a token of their own.
+
+use std::error::Error;
+use std::num::NonZeroUsize;
+use std::sync::{Arc, OnceLock};
+use std::time::Duration;
+
+use lru::LruCache;
+use parking_lot::Mutex;
+use sha2::{Digest, Sha256};
+use tokio::sync::Semaphore;
+use tokio::time::timeout;
+use tonic::service::interceptor::InterceptedService;
+use tonic::transport::{Channel, Endpoint};
+use tonic::{Code, Status};
+
+use super::{Address, Bearer, CONNECT, Client, over};
+use crate::pb;
+
+/// A connection counts for its first caller. Even if that is always the same player, this is within their limit of 48.
+const MAX_SHARED: usize = 32;
+/// Another connection opens when each has this many leases, because a connection runs only a few lists at a time.
+const BUSY: usize = 16;
+/// A connection carries 100 streams. The rest is for dropped streams that the dealer still counts.
+const MAX_LEASES: usize = 90;
+/// How many unknown tokens are checked at a time. More wait.
+const MAX_CHECKS: usize = 16;
+const CHECK_TIMEOUT: Duration = Duration::from_secs(10);
+const KNOWN_TOKENS: NonZeroUsize = NonZeroUsize::new(10_000).expect("it is not 0");
+
+/// It connects when needed, and again after a lost connection.
+pub(crate) struct Pool {
+    endpoint: Endpoint,
+    /// Each further reference to one of these is a lease.
+    shared: Mutex<Vec<Arc<Channel>>>,
+    /// The dealer slows down a connection that sends bad tokens. So unknown tokens have one of their own.
+    for_unknown: OnceLock<Arc<Channel>>,
+    checks: Arc<Semaphore>,
+    /// Digests of the tokens that the dealer accepted last time. This selects a connection, and grants nothing.
+    known: Mutex<LruCache<[u8; 32], ()>>,
+}
+
+/// Room for one call or stream at a time, until it is dropped.
+pub(crate) struct Lease {
+    pub client: Client,
+    _channel: Arc<Channel>,
+}
+
+impl Pool {
+    /// The most connections that a pool uses.
+    pub const MAX_CONNECTIONS: usize = MAX_SHARED + 1;
+
+    /// The address must have no client certificate: every caller would get its rights. Its token file is ignored.
+    pub fn new(address: Address) -> Pool {
+        Pool {
+            endpoint: address.endpoint.connect_timeout(CONNECT),
+            shared: Mutex::default(),
+            for_unknown: OnceLock::new(),
+            checks: Arc::new(Semaphore::new(MAX_CHECKS)),
+            known: Mutex::new(LruCache::new(KNOWN_TOKENS)),
+        }
+    }
+
+    /// A client for a token that has passed [`Pool::identify`]. Fails if the pool is full.
+    pub fn lease(&self, token: Option<&str>) -> Result<Lease, Status> {
+        Lease::new(self.least_used()?, token)
+    }
+
+    fn least_used(&self) -> Result<Arc<Channel>, Status> {
+        let leases = |channel: &Arc<Channel>| Arc::strong_count(channel) - 1;
+        let mut shared = self.shared.lock();
+        if shared.len() < MAX_SHARED && shared.iter().all(|channel| leases(channel) >= BUSY) {
+            shared.push(Arc::new(self.endpoint.connect_lazy()));
+        }
+        let free = shared.iter().filter(|channel| leases(channel) < MAX_LEASES).min_by_key(|channel| leases(channel));
+        free.cloned().ok_or_else(|| Status::resource_exhausted("too many pages are open: try again later"))
+    }
+
+    /// Asks the dealer who has this token. The answer is never cached, so a token ends here when it ends there.
+    pub async fn identify(&self, token: Option<&str>) -> Result<pb::GetServerInfoResponse, Status> {
+        let digest: [u8; 32] = Sha256::digest(token.unwrap_or_default()).into();
+        let is_known = self.known.lock().contains(&digest);
+        let (channel, permit) = if is_known {
+            (self.least_used()?, None)
+        } else {
+            let channel = self.for_unknown.get_or_init(|| Arc::new(self.endpoint.connect_lazy()));
+            (Arc::clone(channel), Arc::clone(&self.checks).acquire_owned().await.ok())
+        };
+        let lease = Lease::new(channel, token)?;
+        // The call goes on if its caller leaves: the dealer closes a connection that cancels many calls at once.
+        let call = tokio::spawn(async move {
+            let _permit = permit;
+            timeout(CHECK_TIMEOUT, Box::pin(lease.server_info())).await
+        });
+        let Ok(Ok(answer)) = call.await else { return Err(Status::unavailable("the dealer did not answer in time")) };
+        match &answer {
+            Ok(_) => _ = self.known.lock().put(digest, ()),
+            Err(status) if matches!(status.code(), Code::Unauthenticated | Code::PermissionDenied) => {
+                self.known.lock().pop(&digest);
+            }
+            Err(_) => {}
+        }
+        answer
+    }
+}
+
+impl Lease {
+    fn new(channel: Arc<Channel>, token: Option<&str>) -> Result<Lease, Status> {
+        let connection = InterceptedService::new(Channel::clone(&channel), Bearer::fixed(token)?);
+        Ok(Lease { client: over(connection), _channel: channel })
+    }
+
+    async fn server_info(mut self) -> Result<pb::GetServerInfoResponse, Status> {
+        let request = pb::GetServerInfoRequest::default;
+        let answer = match self.client.server.get_server_info(request()).await {
+            // A call fails if its connection has just closed because of its age. The next call opens a new one.
+            Err(lost) if lost.source().is_some() => self.client.server.get_server_info(request()).await,
+            answer => answer,
+        };
+        Ok(answer?.into_inner())
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[tokio::test]
+    async fn a_full_pool_refuses_until_a_lease_is_dropped() {
+        let pool = Pool::new("127.0.0.1:0".parse().expect("an address"));
+        let mut leases: Vec<_> = (0..BUSY).map(|_| pool.lease(None).expect("room")).collect();
+        assert_eq!(pool.shared.lock().len(), 1);
+        leases.extend((BUSY..MAX_SHARED * MAX_LEASES).map(|_| pool.lease(None).expect("room")));
+        assert_eq!(pool.lease(None).err().map(|status| status.code()), Some(Code::ResourceExhausted));
+        leases.pop();
+        assert!(pool.lease(None).is_ok());
+    }
+
+    #[tokio::test]
+    async fn an_unknown_token_stays_off_the_shared_connections() {
+        let dealer = tokio::net::TcpListener::bind("127.0.0.1:0").await.expect("a port");
+        let pool = Pool::new(dealer.local_addr().expect("an address").into());
+        tokio::select! {
+            answer = pool.identify(Some("unknown")) => panic!("nobody has answered: {answer:?}"),
+            _ = dealer.accept() => assert!(pool.shared.lock().is_empty()),
+        }
+    }
+}

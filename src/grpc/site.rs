@@ -1,0 +1,131 @@
+//! Serves pages to browsers with the dealer's transport: its TLS, its timeouts, and its limits of connections.
+
+use std::convert::Infallible;
+use std::pin::Pin;
+use std::sync::Arc;
+use std::task::{Context, Poll, ready};
+
+use axum::body::{Body, Bytes};
+use http_body::{Body as HttpBody, Frame, SizeHint};
+use hyper::header::{CONNECTION, CONTENT_TYPE, HeaderValue};
+use hyper::{Request, Response, StatusCode, Version};
+use tokio::net::TcpListener;
+
+use super::net::BoxFuture;
+use super::net::admission::Limits;
+use super::net::http::Transport;
+use super::net::listener::{self, ConnectionLimits};
+use super::net::memory::Budget;
+use super::net::peer::Peer;
+use super::net::tls::{Tls, TlsFiles};
+use crate::world::panics;
+
+/// Answers a request.
+type Pages = Arc<dyn Fn(Request<Body>) -> BoxFuture<Response<Body>> + Send + Sync>;
+
+/// A listener for browsers.
+pub(crate) struct Site {
+    listener: TcpListener,
+    max_connections: u32,
+    tls: Option<Tls>,
+}
+
+impl Site {
+    pub const fn new(listener: TcpListener, max_connections: u32) -> Site {
+        Site { listener, max_connections, tls: None }
+    }
+
+    /// With files, it accepts only TLS.
+    pub fn with_tls(self, files: Option<TlsFiles>) -> anyhow::Result<Site> {
+        Ok(Site { tls: files.map(|files| Tls::load(files, &[b"h2", b"http/1.1"])).transpose()?, ..self })
+    }
+
+    /// Serves until `stop` ends. Then it ends the event streams, and finishes the other responses.
+    pub async fn serve(self, pages: Pages, stop: BoxFuture<()>) {
+        let service = tower::service_fn(move |request: Request<tonic::body::Body>| {
+            let response = answer(Arc::clone(&pages), request.map(Body::new));
+            async move { Ok::<_, Infallible>(response.await.map(tonic::body::Body::new)) }
+        });
+        // All visitors may come through one proxy. If the site is full, the address with the most gives way.
+        let counts = Limits { total: self.max_connections, per_address: u32::MAX, per_player: u32::MAX };
+        let limits = ConnectionLimits { counts, max_age: None };
+        listener::serve(self.listener, limits, self.tls, Transport::new(service, true).with_cookies(), stop).await;
+    }
+}
+
+async fn answer(pages: Pages, mut request: Request<Body>) -> Response<Body> {
+    let Peer { ticket, budget, closing, .. } = request.extensions_mut().remove::<Peer>().unwrap_or_default();
+    if ticket.is_some_and(|ticket| ticket.admit_by_address().is_err()) {
+        let mut response = refusal(StatusCode::SERVICE_UNAVAILABLE, "There are too many visitors. Try again later.\n");
+        if request.version() < Version::HTTP_2 {
+            response.headers_mut().insert(CONNECTION, HeaderValue::from_static("close"));
+        }
+        return response;
+    }
+    let Some(response) = panics::contain(async move { pages(request).await }).await else {
+        return refusal(StatusCode::INTERNAL_SERVER_ERROR, "This page has failed. The server's log says why.\n");
+    };
+    let kind = response.headers().get(CONTENT_TYPE);
+    let is_endless = kind.is_some_and(|kind| kind.as_bytes().starts_with(b"text/event-stream"));
+    let end = is_endless.then(|| -> BoxFuture<()> { Box::pin(closing.begun()) });
+    response.map(|body| Body::new(Guarded { body, budget, end }))
+}
+
+fn refusal(status: StatusCode, text: &'static str) -> Response<Body> {
+    let mut response = Response::new(Body::from(text));
+    *response.status_mut() = status;
+    response.headers_mut().insert(CONTENT_TYPE, HeaderValue::from_static("text/plain; charset=utf-8"));
+    response
+}
+
+/// A body that the client must read in time, and whose panic fails only its response.
+struct Guarded {
+    body: Body,
+    budget: Arc<Budget>,
+    /// Only for an event stream, which the browser resumes. A download that ended early would look complete.
+    end: Option<BoxFuture<()>>,
+}
+
+impl HttpBody for Guarded {
+    type Data = Bytes;
+    type Error = axum::Error;
+
+    fn poll_frame(mut self: Pin<&mut Self>, cx: &mut Context<'_>) -> Poll<Option<Result<Frame<Bytes>, axum::Error>>> {
+        if self.end.take_if(|end| end.as_mut().poll(cx).is_ready()).is_some() {
+            self.body = Body::empty();
+        }
+        let Some(polled) = panics::catch(|| Pin::new(&mut self.body).poll_frame(cx)) else {
+            return Poll::Ready(Some(Err(axum::Error::new("the response has panicked"))));
+        };
+        let count = |frame: Frame<Bytes>| frame.map_data(|bytes| self.budget.add_unread(bytes, None));
+        Poll::Ready(ready!(polled).map(|frame| frame.map(count)))
+    }
+
+    fn is_end_stream(&self) -> bool {
+        self.body.is_end_stream()
+    }
+
+    fn size_hint(&self) -> SizeHint {
+        self.body.size_hint()
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use futures_util::stream::poll_fn;
+    use http_body_util::BodyExt;
+
+    use super::*;
+
+    #[tokio::test]
+    async fn a_panic_fails_only_its_response() {
+        let pages: Pages = Arc::new(|request: Request<Body>| -> BoxFuture<Response<Body>> {
+            assert!(request.uri() == "/stream", "a planted panic");
+            let chunks = poll_fn(|_| -> Poll<Option<Result<Bytes, Infallible>>> { panic!("a planted panic") });
+            Box::pin(std::future::ready(Response::new(Body::from_stream(chunks))))
+        });
+        let get = |path: &str| answer(Arc::clone(&pages), Request::get(path).body(Body::empty()).expect("a request"));
+        assert_eq!(get("/page").await.status(), StatusCode::INTERNAL_SERVER_ERROR);
+        assert!(get("/stream").await.into_body().collect().await.is_err());
+    }
+}

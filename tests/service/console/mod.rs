@@ -1,0 +1,100 @@
+//! How the console starts, connects and stops. `tests/console` tests its pages in a browser.
+
+mod connections;
+mod start;
+
+use std::fs::{self, File};
+use std::net::SocketAddr;
+use std::process::Command;
+use std::time::Duration;
+
+use razz_dealer::identity::Role;
+use support::command::{Running, Serve, command};
+use tempfile::{NamedTempFile, TempDir};
+use tokio::io::{AsyncReadExt, AsyncWriteExt};
+use tokio::net::TcpStream;
+use tokio::time::{sleep, timeout};
+
+use crate::identity::guarded;
+
+const PATIENCE: Duration = Duration::from_mins(1);
+
+fn token(role: Role, name: &str) -> String {
+    guarded::token(&guarded::key(1), &[role], name, 3600)
+}
+
+/// A folder with `keys.json`, which accepts the tokens of [`token`].
+fn folder() -> TempDir {
+    let folder = tempfile::tempdir().expect("a folder");
+    let keys = serde_json::json!({ "keys": [guarded::key(1).public()] });
+    fs::write(folder.path().join("keys.json"), keys.to_string()).expect("written");
+    folder
+}
+
+fn in_folder(folder: &TempDir, line: &str) -> Command {
+    let mut command = command(&line.split_whitespace().collect::<Vec<_>>());
+    command.current_dir(folder.path());
+    command
+}
+
+/// Starts `serve --console`, and returns the address of its console too.
+fn serve(folder: &TempDir, options: &str) -> (Serve, SocketAddr) {
+    let line = format!("serve --listen 127.0.0.1:0 --console 127.0.0.1:0 --log-json {options}");
+    let serve = Serve::spawn(in_folder(folder, &line));
+    let address = serve.log().split_once("\"console\":").and_then(|(_, rest)| address_in(rest));
+    (serve, address.expect("the URL in the log"))
+}
+
+/// Starts `console`, and waits for its URL.
+async fn start(mut command: Command) -> (Running, SocketAddr) {
+    let output = NamedTempFile::new().expect("a file");
+    command.stdout(File::create(output.path()).expect("a file"));
+    let mut running = Running::spawn(command);
+    for _ in 0..PATIENCE.as_millis() / 20 {
+        if let Some(address) = address_in(&fs::read_to_string(output.path()).expect("text")) {
+            return (running, address);
+        }
+        assert!(running.is_running(), "{}", running.ended(PATIENCE).err);
+        sleep(Duration::from_millis(20)).await;
+    }
+    panic!("the console has printed no URL");
+}
+
+fn address_in(text: &str) -> Option<SocketAddr> {
+    text.split_once("://")?.1.split_once('/')?.0.parse().ok()
+}
+
+/// A response over HTTP/1.1, as far as it has been read.
+struct Page {
+    socket: TcpStream,
+    bytes: Vec<u8>,
+}
+
+impl Page {
+    async fn get(address: SocketAddr, path: &str, token: &str) -> Page {
+        let mut socket = TcpStream::connect(address).await.expect("the console listens");
+        let cookie = format!("razz_token_{}={token}", address.port());
+        let request = format!("GET {path} HTTP/1.1\r\nHost: {address}\r\nCookie: {cookie}\r\n\r\n");
+        socket.write_all(request.as_bytes()).await.expect("sent");
+        Page { socket, bytes: Vec::new() }
+    }
+
+    async fn read_until(&mut self, wanted: &str) -> String {
+        loop {
+            let text = String::from_utf8_lossy(&self.bytes).into_owned();
+            if text.contains(wanted) {
+                return text;
+            }
+            let read = timeout(PATIENCE, self.socket.read_buf(&mut self.bytes)).await;
+            assert!(matches!(read, Ok(Ok(1..))), "{read:?} before {wanted:?} in {text}");
+        }
+    }
+
+    async fn status(&mut self) -> u16 {
+        self.read_until("\r\n").await.split(' ').nth(1).and_then(|code| code.parse().ok()).expect("a status")
+    }
+}
+
+async fn status(address: SocketAddr, path: &str, token: &str) -> u16 {
+    Page::get(address, path, token).await.status().await
+}
