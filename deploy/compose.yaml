@@ -81,6 +81,29 @@ services:
     ports: ["127.0.0.1:50051:50051"]
     # No health check: the image has no program for it.
 
+  # Runs only with COMPOSE_PROFILES=console in .env. It has no key and cannot reach the database.
+  console:
+    <<: *locked-down
+    profiles: [console]
+    build:
+      context: ..
+      dockerfile: deploy/Dockerfile
+      target: dealer
+    command: [console, --connect, "envoy:50051", --listen, "0.0.0.0:8080"]
+    environment:
+      RAZZ_VERIFIER_KEY:
+      TZ: ${CONSOLE_TIME_ZONE:-UTC}
+    init: true
+    # It ends at its start if Envoy has not found a dealer yet.
+    restart: unless-stopped
+    mem_limit: 1g
+    networks: [published]
+    ports: ["127.0.0.1:8080:8080"]
+    depends_on: [envoy, dealer-1, dealer-2]
+    # The check of the image is for a dealer.
+    healthcheck:
+      disable: true
+
   # Runs at each start, and stops when it is done. Creates two keys if they do not exist. One encrypts decks. The other
   # one signs the callers' tokens, and the dealers see only its public part.
   keys:

@@ -61,6 +61,12 @@ tls:
   # More names for the certificate.
   names: []
 
+# The console for browsers, on port 8080 of the service RELEASE-console. It needs tokens, and uses the dealers' TLS.
+console:
+  enabled: false
+  # The zone of its times and days, such as Europe/Berlin.
+  timeZone: UTC
+
 # Other environment variables, such as RAZZ_CACHE_MIB: "512". `razz-dealer serve --help` lists them.
 settings: {}
 
@@ -68,11 +74,14 @@ service:
   type: ClusterIP
   annotations: {}
 
-# In both lists, [] means nobody.
+# In each list, [] means nobody.
 networkPolicy:
   enabled: true
   # Who can connect to the dealers. The default is every pod in the same namespace.
   callers:
+    - podSelector: {}
+  # Who can connect to the console, such as your ingress controller. The default is the same.
+  visitors:
     - podSelector: {}
   # Who can read their metrics. The default is every pod in the cluster.
   monitoring:

@@ -4,6 +4,7 @@ logKey: razz-log-key
 webhooks: {books: razz-webhook-books, fraud_desk: razz-webhook-fraud}
 access: {tokenKeys: razz-token-keys, clientCa: razz-clients, probeCertificate: razz-probe}
 tls: {issuer: {name: razz-ca, kind: Issuer}, internalNames: true, names: [razz.example]}
+console: {enabled: true, timeZone: Europe/Berlin}
 settings: {RAZZ_CACHE_MIB: "512"}
 monitoring: {enabled: true, labels: {release: prometheus}, runbooks: https://wiki.example/alerts.md}
 nodeSelector: {pool: poker}

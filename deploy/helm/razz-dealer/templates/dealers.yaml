@@ -9,6 +9,9 @@
 {{- fail "access: without tokenKeys, health probes need a client certificate too. Set access.probeCertificate" }}
 {{- end }}
 {{- end }}
+{{- if and (.Values.console).enabled (not (or .Values.access.tokenKeys .Values.access.tokenKeysUrl)) }}
+{{- fail "console: visitors sign in with a token. Set access.tokenKeys or access.tokenKeysUrl" }}
+{{- end }}
 {{- $tls := not (and (empty .Values.tls.secret) (empty .Values.tls.issuer)) }}
 apiVersion: apps/v1
 kind: Deployment
@@ -79,6 +82,12 @@ spec:
               value: 0.0.0.0:50051
             - name: RAZZ_METRICS_LISTEN
               value: 0.0.0.0:9464
+            {{- if (.Values.console).enabled }}
+            - name: RAZZ_CONSOLE
+              value: 0.0.0.0:8080
+            - name: TZ
+              value: {{ .Values.console.timeZone | default "UTC" | quote }}
+            {{- end }}
             {{- if .Values.access.trustCallers }}
             - name: RAZZ_TRUST_CALLERS
               value: "1"
@@ -127,6 +136,9 @@ spec:
           ports:
             - {name: grpc, containerPort: 50051}
             - {name: metrics, containerPort: 9464}
+            {{- if (.Values.console).enabled }}
+            - {name: console, containerPort: 8080}
+            {{- end }}
           # Kubernetes itself can ask for health over gRPC only without TLS.
           livenessProbe:
             {{- if .Values.access.probeCertificate }}

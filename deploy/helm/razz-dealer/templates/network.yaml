@@ -17,6 +17,24 @@ spec:
       port: 50051
       targetPort: grpc
       appProtocol: {{ $tls | ternary "https" "kubernetes.io/h2c" }}
+{{- if (.Values.console).enabled }}
+---
+# A service of its own, so that a load balancer for the dealers does not publish the console too.
+apiVersion: v1
+kind: Service
+metadata:
+  name: {{ .Release.Name }}-console
+  labels: {{- include "labels" . | nindent 4 }}
+spec:
+  selector:
+    {{- include "selector" . | nindent 4 }}
+    app.kubernetes.io/component: dealer
+  ports:
+    - name: console
+      port: 8080
+      targetPort: console
+      appProtocol: {{ $tls | ternary "https" "http" }}
+{{- end }}
 {{- if .Values.networkPolicy.enabled }}
 ---
 apiVersion: networking.k8s.io/v1
@@ -35,6 +53,10 @@ spec:
     {{- with .Values.networkPolicy.callers }}
     - from: {{- toYaml . | nindent 8 }}
       ports: [{port: grpc}]
+    {{- end }}
+    {{- with and (.Values.console).enabled .Values.networkPolicy.visitors }}
+    - from: {{- toYaml . | nindent 8 }}
+      ports: [{port: console}]
     {{- end }}
     {{- with .Values.networkPolicy.monitoring }}
     - from: {{- toYaml . | nindent 8 }}
@@ -63,6 +85,9 @@ spec:
     - {{ .Release.Name }}.{{ .Release.Namespace }}
     - {{ .Release.Name }}.{{ .Release.Namespace }}.svc
     - {{ .Release.Name }}.{{ .Release.Namespace }}.svc.cluster.local
+    {{- if (.Values.console).enabled }}
+    - {{ .Release.Name }}-console.{{ .Release.Namespace }}.svc
+    {{- end }}
     {{- end }}
     {{- with .Values.tls.names }}
     {{- toYaml . | nindent 4 }}
