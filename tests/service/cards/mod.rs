@@ -4,4 +4,5 @@ mod deals;
 mod entropy;
 mod keys;
 mod leaks;
+pub mod players_page;
 mod sealed;

@@ -17,6 +17,8 @@ use serde_json::Value;
 use support::command::{command, command_of};
 use tempfile::TempDir;
 
+use crate::cards::players_page;
+
 const PROVED: &str = "PROVED";
 /// Stands for an error on stderr, which has no first word.
 const UNREADABLE: &str = "UNREADABLE";
@@ -132,6 +134,12 @@ async fn both_verifiers_give_the_answers_of_the_specification() {
     let cases = Box::pin(Cases::write()).await;
     cases.check(|| python("verify_evidence.py"));
     cases.check(|| command(&["verify"]));
+    for (name, expected) in &cases.alone {
+        let file = fs::read(cases.folder.path().join(name)).expect("a file");
+        // Like the players' page, this has no card key.
+        let word = players_page::verdict_with(&file, signer(1).verifier());
+        assert!(word == *expected || (name.contains("sealed") && word == PROVED), "{name}: {word}");
+    }
 
     // The verifier of proofs passes evidence on. The one of evidence names its limit.
     let key = signer(1).verifier().to_string();

@@ -3,7 +3,9 @@
 use razz_dealer::engine::{Outcome, Seat, Viewer};
 use razz_dealer::evidence::{Signer, first_word};
 use serde_json::{Value, json};
-use support::forger::{Forged, verdict, view_of};
+use support::forger::{Forged, view_of};
+
+use crate::cards::players_page::verdict;
 
 type Change<'a> = &'a dyn Fn(&mut Value);
 

@@ -7,11 +7,13 @@ mod rigged;
 use std::collections::BTreeSet;
 use std::process::Command;
 
-use razz_dealer::engine::{Event, Outcome, Viewer};
+use razz_dealer::engine::{Event, Outcome, PlayerName, Viewer};
 use razz_dealer::fairness::Root;
 use razz_dealer::ledger::HandId;
 use sqlx::{Connection, SqliteConnection};
-use support::forger::{self, Forged, verdict, view_of};
+use support::forger::{self, Forged, view_of};
+
+use crate::cards::players_page::verdict;
 
 /// `RAZZ_EVIDENCE_HANDS` asks for more.
 fn hands() -> usize {
@@ -41,6 +43,17 @@ fn no_honest_hand_fails() {
     }
     assert_eq!((events.len(), presets.len()), (21, 10), "all kinds occur: {events:?} {presets:?}");
     assert!(has_no_pot, "in some hand, all fold before there is a pot");
+}
+
+/// The test of the players' page looks for these texts.
+#[test]
+fn a_hand_with_markup_in_its_texts_is_proved() {
+    let (mut forged, [own, _]) = damaged::plain_hand();
+    forged.opening().dealt_in[0].name = PlayerName::new("<img src=x> \"Al\"\u{200f}!");
+    forged.records.truncate(1);
+    forged.records.push(forger::record(vec![Event::HandVoided { reason: "</dd>\u{202e}&amp;".into() }]));
+    forged.prove();
+    assert_eq!(verdict(forged.json(&view_of(own))), "PROVED");
 }
 
 #[tokio::test]

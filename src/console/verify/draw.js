@@ -1,0 +1,101 @@
+// Draws a result. All text goes through `element`, so none becomes markup.
+import { toHex } from "./bytes.js";
+import { whatIsNotProved, whatIsProved } from "./words.js";
+/** @import { Deal, Player } from "./play.js" */
+/** @import { Checked } from "./verify.js" */
+/** @import { Verdict } from "./words.js" */
+
+const RANK_SIGNS = "A 2 3 4 5 6 7 8 9 10 J Q K".split(" ");
+const RANK_NAMES = "ace 2 3 4 5 6 7 8 9 10 jack queen king".split(" ");
+const SUIT_NAMES = ["clubs", "diamonds", "hearts", "spades"];
+
+/** Spells out what could hide or reorder text. @param {string} text */
+function printable(text) {
+  return text.replace(/[\p{Cc}\p{Bidi_Control}\u2028\u2029]/gu, (sign) => `\\u{${sign.charCodeAt(0).toString(16)}}`);
+}
+
+/** @param {string} selector A tag and its classes, such as `p.muted`. @param {...(Node | string)} children */
+function element(selector, ...children) {
+  const [tag, ...classes] = selector.split(".");
+  const made = document.createElement(tag);
+  made.classList.add(...classes);
+  made.append(...children.map((child) => (typeof child === "string" ? printable(child) : child)));
+  return made;
+}
+
+/** @param {number} chips */
+const amountText = (chips) => chips.toLocaleString("en");
+
+/** @param {Deal} deal @param {number | undefined} card */
+function drawCard({ seat, isUp }, card) {
+  const drawn = element(isUp ? "span.card" : "span.card.down");
+  drawn.setAttribute("role", "img");
+  if (card === undefined) {
+    drawn.classList.add("back");
+    drawn.title = "hidden card";
+  } else {
+    const [rank, suit] = [card >> 2, card % 4];
+    drawn.classList.add(SUIT_NAMES[suit]);
+    // U+FE0E keeps a phone from drawing the suit as an emoji.
+    drawn.append(RANK_SIGNS[rank], element("i", `${"♣♦♥♠"[suit]}\ufe0e`));
+    drawn.title = `${RANK_NAMES[rank]} of ${SUIT_NAMES[suit]}, ${seat ? (isUp ? "face up" : "face down") : "common"}`;
+  }
+  drawn.setAttribute("aria-label", drawn.title);
+  return drawn;
+}
+
+/** @param {Checked} checked @param {Player} player */
+function drawSeat({ file, hand, play }, player) {
+  const { seat, playerId, displayName, stack, putIn, won, isLive } = player;
+  const isOwn = playerId === file.playerId;
+  const head = element("div.holder", element("bdi", displayName || playerId));
+  if (won && !hand.voided) head.append(element("span.tag.prize", `won ${amountText(won)}`));
+  else if (!isLive) head.append(element("small", "folded"));
+  else if (hand.events.some((event) => event.handMucked?.seat === seat)) head.append(element("small", "mucked"));
+  const stacks = `stack ${amountText(stack)} → ${amountText(hand.voided ? stack : stack - putIn + won)}`;
+  const about = [`${isOwn ? "Your seat" : "Seat"} ${seat}`, displayName && playerId, stacks].filter(Boolean);
+  const cards = play.dealsOf(player).map((deal) => drawCard(deal, play.known.get(deal.position)));
+  return element(isOwn ? "li.own" : "li", head, element("div.cards", ...cards), element("small", about.join(" · ")));
+}
+
+/** @param {string} title @param {...Node} content */
+const drawPanel = (title, ...content) => element("section.panel", element("h2", title), ...content);
+
+/** @param {Checked} checked */
+function drawFacts({ file, hand, play }) {
+  const { smallBet, ante, bringIn } = hand.opening.settings.stakes;
+  const facts = {
+    Hand: file.handId,
+    Dealt: new Date(Number(hand.records[0].origin.atUs / 1000n)).toUTCString(),
+    Stakes: `${amountText(smallBet)}/${amountText(2 * smallBet)}, ante ${ante}, bring-in ${bringIn}`,
+    Currency: hand.opening.currency,
+    Rake: hand.voided ? "" : amountText(play.rake),
+    "Voided because": hand.voided?.reason ?? "",
+    "Deck root": toHex(hand.root),
+    Log: `${file.ended.origin}, entry ${file.ended.index}`,
+  };
+  const given = Object.entries(facts).filter(([, value]) => value);
+  const rows = given.map(([name, value]) => element("div", element("dt", name), element("dd", element("bdi", value))));
+  return drawPanel(`Hand ${hand.opening.number} of its table`, element("dl.facts", ...rows));
+}
+
+/** @param {Checked} checked */
+export function drawHand(checked) {
+  const seats = element("ul.dealt", ...checked.play.players.map((player) => drawSeat(checked, player)));
+  const legend = element("p.muted", "In the order dealt. Cards that lie lower were dealt face down.");
+  const [yes, no] = [whatIsProved(checked), whatIsNotProved(checked)].map((all) => all.map((it) => element("li", it)));
+  const proved = drawPanel("What is proved", element("ul.claims.yes", ...yes));
+  const notProved = drawPanel("What is not proved", element("ul.claims", ...no));
+  return [drawPanel("The cards", seats, legend), element("div.columns", proved, notProved), drawFacts(checked)];
+}
+
+/** @param {Verdict} verdict @param {string[]} notes */
+export function drawVerdict({ word, tone, title, lines }, notes) {
+  const sign = element("span.sign", { good: "✓", warn: "?", bad: "✕" }[tone]);
+  sign.setAttribute("aria-hidden", "true");
+  const text = element("div", element("h2", title), ...lines.map((line) => element("p", line)));
+  text.append(element("small", word, ...notes.flatMap((note) => [" · ", element("bdi", note)])));
+  const drawn = element(`section.verdict.${tone}`, sign, text);
+  drawn.dataset.verdict = word;
+  return drawn;
+}

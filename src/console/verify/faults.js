@@ -1,0 +1,23 @@
+// The two ways in which a file fails.
+
+/** The input does not have its format, so nothing can be said about the hand. */
+export class Unreadable extends Error {}
+
+/** The evidence is false. */
+export class Refused extends Error {
+  /** @param {string} word The name of the check. @param {string} reason */
+  constructor(word, reason) {
+    super(reason);
+    this.word = word;
+  }
+}
+
+/** @param {unknown} holds @param {string} what @returns {asserts holds} */
+export function expect(holds, what) {
+  if (!holds) throw new Unreadable(`Expected ${what}.`);
+}
+
+/** @param {unknown} holds @param {string} word @param {string} reason @returns {asserts holds} */
+export function check(holds, word, reason) {
+  if (!holds) throw new Refused(word, reason);
+}

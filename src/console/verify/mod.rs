@@ -1,0 +1,80 @@
+//! The players' page, which checks evidence in the browser with no code of the service.
+//!
+//! The same sources are served one by one, and joined into one file that works offline.
+
+use std::sync::LazyLock;
+
+use base64::Engine;
+use base64::engine::general_purpose::STANDARD;
+use sha2::{Digest, Sha256};
+
+const HTML: &str = "text/html; charset=utf-8";
+const ICON: &str = include_str!("../assets/icon.svg");
+const STYLE: &str =
+    concat!(include_str!("../assets/page.css"), include_str!("../assets/table.css"), include_str!("page.css"));
+
+/// The offline file has all of these in one scope. So each comes after those that it imports, an import is one line
+/// and renames nothing, and no two modules declare the same name.
+const MODULES: &[(&str, &str)] = &[
+    ("faults.js", include_str!("faults.js")),
+    ("bytes.js", include_str!("bytes.js")),
+    ("json.js", include_str!("json.js")),
+    ("log.js", include_str!("log.js")),
+    ("file.js", include_str!("file.js")),
+    ("protobuf.js", include_str!("protobuf.js")),
+    ("schema.js", include_str!("schema.js")),
+    ("records.js", include_str!("records.js")),
+    ("shuffle.js", include_str!("shuffle.js")),
+    ("proofs.js", include_str!("proofs.js")),
+    ("cards.js", include_str!("cards.js")),
+    ("payments.js", include_str!("payments.js")),
+    ("play.js", include_str!("play.js")),
+    ("verify.js", include_str!("verify.js")),
+    ("words.js", include_str!("words.js")),
+    ("draw.js", include_str!("draw.js")),
+    ("page.js", include_str!("page.js")),
+];
+
+static SERVED: LazyLock<String> = LazyLock::new(|| {
+    let head =
+        r#"<link rel="stylesheet" href="/verify/page.css"><script type="module" src="/verify/page.js"></script>"#;
+    page(head, r#"<a href="/check-a-hand.html" download>Download this page</a> to keep it and use it offline."#)
+});
+
+static OFFLINE: LazyLock<String> = LazyLock::new(|| {
+    let code = MODULES.iter().flat_map(|(_, source)| source.lines()).filter(|line| !line.starts_with("import "));
+    let ((script, script_hash), (style, style_hash)) = (inline(code), inline(STYLE.lines()));
+    let head = format!(
+        "<meta http-equiv=\"Content-Security-Policy\" content=\"default-src 'none'; base-uri 'none'; \
+         form-action 'none'; img-src data:; script-src '{script_hash}'; style-src '{style_hash}'\">\n\
+         <style>{style}</style>\n<script type=\"module\">{script}</script>"
+    );
+    page(&head, "This copy works offline, and you can read all its code.")
+});
+
+/// The text of an inline element, and its hash. A browser hashes it with plain line feeds.
+fn inline<'a>(lines: impl Iterator<Item = &'a str>) -> (String, String) {
+    let text = lines.collect::<Vec<_>>().join("\n");
+    let hash = format!("sha256-{}", STANDARD.encode(Sha256::digest(&text)));
+    (text, hash)
+}
+
+fn page(head: &str, about_copy: &str) -> String {
+    let head = format!("{head}\n<link rel=\"icon\" href=\"data:image/svg+xml;base64,{}\">", STANDARD.encode(ICON));
+    let page = include_str!("page.html").replace("<!-- icon -->", ICON).replace("<!-- copy -->", about_copy);
+    page.replace("<!-- head -->", &head)
+}
+
+/// The content type and the body of the file at this path.
+pub(super) fn file(path: &str) -> Option<(&'static str, &'static str)> {
+    match path {
+        "/verify" => Some((HTML, SERVED.as_str())),
+        "/check-a-hand.html" => Some((HTML, OFFLINE.as_str())),
+        "/verify/page.css" => Some(("text/css; charset=utf-8", STYLE)),
+        _ => {
+            let wanted = path.strip_prefix("/verify/")?;
+            let (_, source) = MODULES.iter().find(|(name, _)| *name == wanted)?;
+            Some(("text/javascript; charset=utf-8", source))
+        }
+    }
+}

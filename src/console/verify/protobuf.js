@@ -1,0 +1,89 @@
+// Reads protobuf by a schema: as much of the wire format as the records use.
+import { toText } from "./bytes.js";
+import { expect } from "./faults.js";
+/** @import { Bytes } from "./bytes.js" */
+
+/**
+ * @typedef {{ type: "number" | "bigint" | "bytes" | "text", allows: (valueOrLength: number) => boolean }} Scalar
+ * @typedef {"optional" | "required" | "repeated" | "oneof"} Label Without one, a field has a default.
+ * @typedef {[name: string, kind: Scalar | Schema, label?: Label]} Field
+ * @typedef {Field[]} Schema Field 1 comes first, and no number is skipped.
+ */
+
+const [VARINT, FIXED_64, LENGTH, FIXED_32] = [0, 1, 2, 5];
+const NO_BYTES = new Uint8Array();
+
+/** @param {Bytes} bytes @param {boolean} isStrict */
+function entriesOf(bytes, isStrict) {
+  let at = 0;
+  const varint = () => {
+    for (let value = 0n, shift = 0n; ; shift += 7n) {
+      expect(at < bytes.length && (shift < 63n || bytes[at] < 2), "a whole number of at most 64 bits");
+      const byte = bytes[at++];
+      expect(!isStrict || byte || !shift, "the shortest form of a number");
+      value |= BigInt(byte & 0x7f) << shift;
+      if (byte < 0x80) return value;
+    }
+  };
+  const take = (/** @type {number} */ length) => {
+    at += length;
+    expect(at <= bytes.length, "a whole field");
+    return bytes.subarray(at - length, at);
+  };
+  const entries = [];
+  while (at < bytes.length) {
+    const tag = Number(varint());
+    const wire = tag & 7;
+    expect(tag >= 8 && tag < 2 ** 32 && [VARINT, FIXED_64, LENGTH, FIXED_32].includes(wire), "a tag");
+    const value = wire === VARINT ? varint() : take(wire === LENGTH ? Number(varint()) : wire === FIXED_64 ? 8 : 4);
+    entries.push({ number: tag >>> 3, wire, value });
+  }
+  return entries;
+}
+
+/** @param {Scalar | Schema} kind */
+const isVarint = (kind) => !Array.isArray(kind) && (kind.type === "number" || kind.type === "bigint");
+
+/** @param {bigint | Bytes} value */
+const sizeOf = (value) => (typeof value === "bigint" ? Number(value) : value.length);
+
+/** @param {Field} field @param {bigint | Bytes} value @param {boolean} isStrict */
+function decodeValue([name, kind], value, isStrict) {
+  if (Array.isArray(kind)) return decode(kind, /** @type {Bytes} */ (value), isStrict);
+  expect(!isStrict || kind.allows(sizeOf(value)), `${name} in its range`);
+  if (typeof value === "bigint") return kind.type === "bigint" ? value : Number(value);
+  return kind.type === "text" ? toText(value) : value;
+}
+
+/**
+ * @param {Schema} schema @param {Bytes} bytes
+ * @param {boolean} isStrict Takes only the canonical encoding, with each value in its range.
+ * @returns {unknown}
+ */
+export function decode(schema, bytes, isStrict) {
+  /** @type {Record<string, unknown>} */
+  const message = {};
+  for (const [name, , label] of schema) if (label === "repeated") message[name] = [];
+  let last = 0;
+  for (const { number, wire, value } of entriesOf(bytes, isStrict)) {
+    const field = schema.at(number - 1);
+    expect(field || !isStrict, "only known fields");
+    if (!field) continue;
+    const [name, kind, label] = field;
+    expect(wire === (isVarint(kind) ? VARINT : LENGTH), `another wire type for ${name}`);
+    const isInOrder = label === "repeated" ? number >= last : number > last;
+    expect(!isStrict || (isInOrder && (label || sizeOf(value))), "the canonical encoding");
+    last = number;
+    const [before, decoded] = [message[name], decodeValue(field, value, isStrict)];
+    if (Array.isArray(before)) before.push(decoded);
+    else message[name] = decoded;
+  }
+  // The records have no message with a oneof beside other fields.
+  if (schema[0][2] === "oneof") expect(!isStrict || Object.keys(message).length === 1, "exactly one kind");
+  for (const field of schema) {
+    const [name, kind, label] = field;
+    if (label === "required") expect(!isStrict || name in message, name);
+    if (!label) message[name] ??= decodeValue(field, isVarint(kind) ? 0n : NO_BYTES, isStrict);
+  }
+  return message;
+}

@@ -1,0 +1,111 @@
+// The records of a hand: their chain, their leaf in the log, and checks 3 to 5.
+import { concat, sha256, u64 } from "./bytes.js";
+import { check, expect, Refused, Unreadable } from "./faults.js";
+import { decode } from "./protobuf.js";
+import { ANY_RECORD, HAND_RECORD, SCRIPTED } from "./schema.js";
+/** @import { Bytes } from "./bytes.js" */
+/** @import { Evidence } from "./file.js" */
+/** @import { HandRecord, Opening } from "./schema.js" */
+
+/** @typedef {ReturnType<typeof readHand>} Hand */
+
+const NEWEST_FORMAT = 4;
+const NOT_IN_NAME = /[\p{Cc}\u2028-\u202e\u2066-\u2069]|^\p{White_Space}|\p{White_Space}$/u;
+const INVISIBLE = /^([\s\xad\u061c\u115f\u1160\u200b-\u200f\u2060-\u2064\u2800\u3164\uffa0]|[\ufe00-\ufe0f])+$/;
+
+/**
+ * A record that cannot be read makes the evidence false, not unreadable.
+ * @param {string} word @param {number} index @param {() => unknown} read
+ */
+function recordOr(word, index, read) {
+  try {
+    return /** @type {HandRecord} */ (read());
+  } catch (error) {
+    throw error instanceof Unreadable ? new Refused(word, `Record ${index + 1} is malformed. ${error.message}`) : error;
+  }
+}
+
+/** The leaf that the log must have for these records. @param {Evidence} file */
+export async function leafOf({ id, records }) {
+  const { events, start } = recordOr("NOT_IN_LOG", 0, () => decode(HAND_RECORD, records[0], false));
+  const opening = events.at(0)?.handOpened;
+  check(opening && start?.tableId.length === 16, "NOT_IN_LOG", "The first record does not open a hand at a table.");
+  let hash = new Uint8Array(32);
+  for (const [index, record] of records.entries()) {
+    hash = await sha256("razz.record.v1", hash, "H", [16], id, u64(index + 1), record);
+  }
+  return concat("E", [16], start.tableId, u64(opening.number), hash, id);
+}
+
+/** In the order of the salts. @param {HandRecord} record */
+export function revealedBy(record) {
+  return record.events.flatMap(({ cardDealt, commonCardDealt, handShown }) => {
+    if (cardDealt?.card !== undefined) return { position: cardDealt.position, card: cardDealt.card };
+    return commonCardDealt ?? handShown?.cards ?? [];
+  });
+}
+
+/** @param {number[]} numbers */
+const ascend = (numbers) => numbers.every((number, at) => at === 0 || numbers[at - 1] < number);
+
+/** @param {Opening} opening */
+function validateOpening({ dealtIn, currency, settings }) {
+  const [{ smallBet, ante, bringIn }, { rake }] = [settings.stakes, settings.rules];
+  expect(dealtIn.length >= 2 && ascend(dealtIn.map(({ seat }) => seat)), "2 to 8 seats in order");
+  for (const { playerId, displayName: name } of dealtIn) {
+    expect(/^[!-~]{1,64}$/.test(playerId), "a valid player id");
+    expect([...name].length <= 40 && !NOT_IN_NAME.test(name) && !INVISIBLE.test(name), "a valid display name");
+  }
+  expect(/^[a-z0-9_-]{0,40}$/.test(currency), "a valid currency");
+  expect(bringIn > 0 && bringIn < smallBet && ante < smallBet, "valid stakes");
+  expect(!rake || (rake.amount >= 1 && rake.amount <= rake.step), "a rake from 1 to its step");
+  expect(!rake || ascend(rake.caps.map(({ players }) => players)), "the caps of the rake in order");
+}
+
+/** @param {Opening} opening */
+function oldestFormat({ currency, level, dealtIn, rulesRevision }) {
+  if (currency || level || dealtIn.some(({ displayName }) => displayName)) return 4;
+  return rulesRevision === 2 ? 2 : 1;
+}
+
+/** @param {Bytes} stored */
+function validRecord(stored) {
+  const record = /** @type {HandRecord} */ (decode(HAND_RECORD, stored, true));
+  const { events, salts, format, deck } = record;
+  const openings = events.flatMap((event) => event.handOpened ?? []);
+  openings.forEach(validateOpening);
+  expect(events.length, "an event");
+  expect(salts.length === 16 * revealedBy(record).length, "one salt for each revealed card");
+  expect(format === Math.max(1, ...openings.map(oldestFormat)), "the oldest format that can hold it");
+  expect(!deck || "seed" in deck || Math.max(...deck.script.order) < 52, "only cards in the deck");
+  return record;
+}
+
+/** @param {Bytes} stored @param {number} index */
+function readRecord(stored, index) {
+  const { format } = recordOr("BAD_RECORD", index, () => decode(ANY_RECORD, stored, false));
+  const isNewer = format > NEWEST_FORMAT && format < 2 ** 32;
+  expect(!isNewer, `records up to format ${NEWEST_FORMAT}. Get a newer copy of this page`);
+  return recordOr("BAD_RECORD", index, () => validRecord(stored));
+}
+
+/** @param {Evidence} file */
+export function readHand(file) {
+  const records = file.records.map(readRecord);
+  const events = records.flatMap((record) => record.events);
+  const [opening, last] = [events[0].handOpened, events[events.length - 1]];
+  check(opening, "BAD_RECORD", "The first event does not open a hand.");
+  check(last.handSettled || last.handVoided, "NOT_ENDED", "The hand is neither settled nor voided.");
+  let live = opening.dealtIn.length;
+  const endOfPlay = records.find((record) => {
+    live -= record.events.filter((event) => event.folded).length;
+    return live === 1 || record.events.some((event) => event.potAwarded || event.handVoided);
+  });
+  for (const [index, record] of records.entries()) {
+    const mayOpen = opening.settings.openDecks && record.events.some((event) => event.handSettled);
+    check(!record.proofNodes.length || record === endOfPlay, "MISPLACED_PROOF", `Record ${index + 1} has proof nodes.`);
+    check(!record.deck || mayOpen, "MISPLACED_PROOF", `Record ${index + 1} has a deck.`);
+  }
+  const isScripted = opening.deckOrigin === SCRIPTED;
+  return { id: file.id, root: opening.root, records, events, opening, isScripted, voided: last.handVoided };
+}
