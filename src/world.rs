@@ -22,7 +22,11 @@ struct Inner {
 enum Clock {
     System,
     Scripted { next: AtomicI64, step: i64 },
+    Settable(AtomicI64),
 }
+
+/// The value of a settable clock that shows the real time.
+const NOT_SET: i64 = i64::MIN;
 
 enum Entropy {
     System,
@@ -57,10 +61,26 @@ impl World {
         World(Arc::new(Inner { clock: Clock::System, entropy: Entropy::Failing }))
     }
 
+    /// Like [`World::system`], but [`World::set_clock`] works.
+    pub(crate) fn settable() -> World {
+        World(Arc::new(Inner { clock: Clock::Settable(AtomicI64::new(NOT_SET)), entropy: Entropy::System }))
+    }
+
+    /// Stops a settable clock at this time. With `None`, it shows the real time again. Other clocks do not change.
+    pub(crate) fn set_clock(&self, at: Option<i64>) {
+        if let Clock::Settable(time) = &self.0.clock {
+            time.store(at.unwrap_or(NOT_SET), Ordering::Relaxed);
+        }
+    }
+
     /// Microseconds since 1970. This can go back, if the machine's clock is set back.
     pub fn now(&self) -> i64 {
         match &self.0.clock {
             Clock::System => system_now(),
+            Clock::Settable(time) => match time.load(Ordering::Relaxed) {
+                NOT_SET => system_now(),
+                at => at,
+            },
             // Wraps after 292,000 years.
             Clock::Scripted { next, step } => next.fetch_add(*step, Ordering::Relaxed),
         }

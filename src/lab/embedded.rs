@@ -32,6 +32,16 @@ impl Drop for Temporary {
     }
 }
 
+/// An empty store of which nothing is left when the process ends, even if it is killed.
+pub(crate) async fn temporary_store() -> anyhow::Result<SqliteStore> {
+    let folder = Temporary(tempfile::Builder::new().prefix("razz-dealer-").tempdir()?.keep());
+    let store = SqliteStore::open(&folder.0.join("razz-dealer.db")).await?;
+    // The store keeps its files open and can use them after they are deleted. The operating system frees their
+    // space when the process ends.
+    drop(folder);
+    Ok(store)
+}
+
 /// A running service.
 pub struct Embedded {
     addr: SocketAddr,
@@ -55,12 +65,7 @@ impl Embedded {
     /// # Errors
     /// If the database cannot be created, there is no randomness or no free port.
     pub async fn start_with_limits(world: World, decks: Decks, limits: Limits) -> anyhow::Result<Embedded> {
-        let folder = Temporary(tempfile::Builder::new().prefix("razz-dealer-").tempdir()?.keep());
-        let store = Arc::new(SqliteStore::open(&folder.0.join("razz-dealer.db")).await?);
-        // The store keeps its files open and can use them after they are deleted. The operating system frees their
-        // space when the process ends.
-        drop(folder);
-        Embedded::serve(store, world, decks, limits).await
+        Embedded::serve(Arc::new(temporary_store().await?), world, decks, limits).await
     }
 
     /// Starts a service that uses an existing store. The key that seals its decks is new, and is lost when the service

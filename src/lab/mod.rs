@@ -2,6 +2,7 @@
 //! hands. `serve` uses nothing of this.
 
 pub mod bots;
+pub(crate) mod club;
 pub mod embedded;
 pub mod load;
 pub mod playback;

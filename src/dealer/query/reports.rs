@@ -88,6 +88,17 @@ impl Dealer {
         Ok(self.reports.store()?.books(currency).await?)
     }
 
+    /// Waits until the reports count all that is committed. `false` if that fails, or takes minutes.
+    pub(crate) async fn count_reports(&self) -> bool {
+        const ATTEMPTS: u32 = 100;
+        for _ in 0..ATTEMPTS {
+            if self.reports.catch_up().await.is_some() {
+                return true;
+            }
+        }
+        false
+    }
+
     pub(crate) async fn rebuild_reports(&self) -> Result<(), DealerError> {
         let _permit = self.state.permits.read().await?;
         Ok(self.reports.rebuild().await?)

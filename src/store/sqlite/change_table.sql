@@ -1,9 +1,12 @@
 -- Moves a table to its next record, or creates it with its first one. The record is stored already.
 INSERT INTO tables (
     id, seq, hash, small_bet, seat_count, closed, deal_after, leaving, currency, frees_seats,
-    player1, player2, player3, player4, player5, player6, player7, player8
+    player1, player2, player3, player4, player5, player6, player7, player8, created_at
 )
-VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?)
+VALUES (
+    ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?,
+    coalesce(?, CAST(unixepoch('subsec') * 1000000 AS INTEGER))
+)
 ON CONFLICT (id) DO UPDATE SET
     seq = excluded.seq, hash = excluded.hash,
     small_bet = excluded.small_bet, seat_count = excluded.seat_count, closed = excluded.closed,

@@ -12,7 +12,9 @@ use sqlx::{ConnectOptions, Connection as _, FromRow, Sqlite, SqliteConnection, T
 use super::error::{is_busy, meaning};
 use super::file::{self, Schema};
 use super::lock::WriterLock;
+use crate::record::Micros;
 use crate::store::StoreError;
+use crate::world::World;
 
 /// How long the writer waits for a lock of `SQLite`. All commands wait with it.
 const WRITER_PATIENCE: Duration = Duration::from_millis(250);
@@ -33,6 +35,8 @@ pub(super) struct Connection {
     /// The size of the write-ahead log at the last look, in units of [`LONG_WAL_BYTES`].
     wal_units: u64,
     is_closed: bool,
+    /// The clock of a simulation.
+    clock: Option<World>,
 }
 
 fn options(path: &Path) -> SqliteConnectOptions {
@@ -78,7 +82,7 @@ pub(super) async fn begin_write(conn: &mut SqliteConnection) -> Result<Transacti
 impl Connection {
     fn new(options: SqliteConnectOptions, lock: Option<WriterLock>) -> Connection {
         let wal = file::beside(options.get_filename(), file::WAL);
-        Connection { options, identity: None, open: None, lock, wal, wal_units: 0, is_closed: false }
+        Connection { options, identity: None, open: None, lock, wal, wal_units: 0, is_closed: false, clock: None }
     }
 
     /// Opens the database as its only writer. If there is none, it is created for its owner only. Its schema is brought
@@ -126,6 +130,18 @@ impl Connection {
     /// Another connection to the same file, which only reads. It is opened when it is first used.
     pub fn reader(&self) -> Connection {
         Connection { identity: self.identity, ..Connection::new(reader_options(self.path()), None) }
+    }
+
+    /// See [`super::SqliteStore::simulate`].
+    pub async fn simulate(&mut self, clock: World) -> Result<(), StoreError> {
+        sqlx::query("PRAGMA synchronous = OFF").execute(self.get().await?).await.map_err(meaning)?;
+        self.clock = Some(clock);
+        Ok(())
+    }
+
+    /// The time for new rows. `None` outside a simulation: then the database reads its own clock.
+    pub fn simulated_time(&self) -> Option<Micros> {
+        self.clock.as_ref().map(|clock| Micros(clock.now()))
     }
 
     pub const fn is_writer(&self) -> bool {

@@ -7,12 +7,16 @@ use sqlx::{QueryBuilder, SqliteConnection};
 use super::error::meaning;
 use super::types::integer;
 use crate::ledger::HandId;
-use crate::record::{Hash, Sealed};
+use crate::record::{Hash, Micros, Sealed};
 use crate::store::batch::Outcome;
 use crate::store::{Commit, Deal, End, StoreError};
 
 /// Writes the commands whose conditions hold. An error means that the statements must be rolled back.
-pub(super) async fn write(conn: &mut SqliteConnection, commits: &[&Commit]) -> Result<Vec<Outcome>, StoreError> {
+pub(super) async fn write(
+    conn: &mut SqliteConnection,
+    commits: &[&Commit],
+    at: Option<Micros>,
+) -> Result<Vec<Outcome>, StoreError> {
     let (mut records, mut deals, mut ends) = (Vec::new(), Vec::new(), Vec::new());
     for commit in commits {
         match commit {
@@ -30,7 +34,7 @@ pub(super) async fn write(conn: &mut SqliteConnection, commits: &[&Commit]) -> R
     records.extend(deals.iter().map(|deal| (deal.hand, &deal.record)));
     records.extend(ends.iter().map(|end| (end.hand, &end.record)));
     // The hash of a record covers its hand and its number.
-    let stored = insert_records(conn, &records).await?;
+    let stored = insert_records(conn, &records, at).await?;
     let is_stored = |record: &Sealed| stored.contains(&record.hash.0);
 
     ends.retain(|end| is_stored(&end.record));
@@ -79,13 +83,20 @@ async fn begin(conn: &mut SqliteConnection, deals: &[&Deal]) -> Result<BTreeSet<
 async fn insert_records(
     conn: &mut SqliteConnection,
     records: &[(HandId, &Sealed)],
+    at: Option<Micros>,
 ) -> Result<BTreeSet<[u8; 32]>, StoreError> {
     if records.is_empty() {
         return Ok(BTreeSet::new());
     }
-    let mut sql = QueryBuilder::new("INSERT INTO hand_records (hand, seq, hash, bytes) ");
+    let mut sql = QueryBuilder::new(match at {
+        None => "INSERT INTO hand_records (hand, seq, hash, bytes) ",
+        Some(_) => "INSERT INTO hand_records (hand, seq, hash, bytes, stored_at) ",
+    });
     sql.push_values(records, |mut row, (hand, record)| {
         row.push_bind(*hand).push_bind(record.seq).push_bind(record.hash).push_bind(&record.bytes[..]);
+        if let Some(at) = at {
+            row.push_bind(at);
+        }
     });
     sql.push(" ON CONFLICT DO NOTHING RETURNING hash");
     let hashes: Vec<Hash> = sql.build_query_scalar().fetch_all(conn).await.map_err(meaning)?;

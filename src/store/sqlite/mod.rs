@@ -44,6 +44,7 @@ use super::{
 use crate::engine::PlayerId;
 use crate::ledger::{HandId, TableId};
 use crate::record::{Hash, Micros, Sealed, Seq, Tip};
+use crate::world::World;
 pub(crate) use backup::{Copied, copy};
 use connection::Connection;
 pub(crate) use file::{JOURNAL, SUFFIXES, Schema, beside, is_blank};
@@ -97,6 +98,12 @@ impl SqliteStore {
             SqliteStore::open(path).await?.close().await;
         }
         SqliteStore::over(connection).await
+    }
+
+    /// For a temporary database only: records get their time from this clock, and commits do not wait for the disk.
+    /// Idle times are still measured against the real time, so run no jobs while the clock shows another.
+    pub(crate) async fn simulate(&self, clock: World) -> Result<(), StoreError> {
+        self.connection.lock().await.simulate(clock).await
     }
 
     async fn over(connection: Connection) -> Result<SqliteStore, StoreError> {

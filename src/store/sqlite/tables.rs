@@ -5,16 +5,21 @@ use sqlx::{SqliteConnection, query_as, query_scalar};
 use super::error::meaning;
 use crate::engine::Seat;
 use crate::ledger::TableId;
-use crate::record::{Hash, Seq};
+use crate::record::{Hash, Micros, Seq};
 use crate::store::{LatestHand, NewTransfer, StoreError, TableChange};
 
 /// Writes a change to a table, and the transfer that belongs to it.
-pub(super) async fn change(conn: &mut SqliteConnection, change: &TableChange) -> Result<(), StoreError> {
+pub(super) async fn change(
+    conn: &mut SqliteConnection,
+    change: &TableChange,
+    at: Option<Micros>,
+) -> Result<(), StoreError> {
     check_table(conn, change).await?;
-    let sql = "INSERT INTO table_records (table_id, seq, actor, request_id, hash, bytes) VALUES (?, ?, ?, ?, ?, ?)";
+    let sql = "INSERT INTO table_records (table_id, seq, actor, request_id, hash, bytes, stored_at) \
+               VALUES (?, ?, ?, ?, ?, ?, coalesce(?, CAST(unixepoch('subsec') * 1000000 AS INTEGER)))";
     let query = sqlx::query(sql).bind(change.table).bind(change.record.seq);
     let query = query.bind(&change.request.actor).bind(&change.request.id);
-    let query = query.bind(change.record.hash).bind(&change.record.bytes[..]);
+    let query = query.bind(change.record.hash).bind(&change.record.bytes[..]).bind(at);
     query.execute(&mut *conn).await.map_err(meaning)?;
     // The seat of a transfer must have its player: so chips leave before the player does, and come after.
     let (leaving, coming) = match &change.transfer {
@@ -22,7 +27,7 @@ pub(super) async fn change(conn: &mut SqliteConnection, change: &TableChange) ->
         other => (None, other.as_ref()),
     };
     if let Some(transfer) = leaving {
-        self::transfer(conn, transfer).await?;
+        self::transfer(conn, transfer, at).await?;
     }
     let query = sqlx::query(include_str!("change_table.sql")).bind(change.table).bind(change.record.seq);
     let query = query.bind(change.record.hash).bind(change.small_bet);
@@ -31,9 +36,9 @@ pub(super) async fn change(conn: &mut SqliteConnection, change: &TableChange) ->
     for (_, player) in change.players.iter() {
         query = query.bind(player.as_ref().map(|player| player.as_str().to_owned()));
     }
-    query.execute(&mut *conn).await.map_err(meaning)?;
+    query.bind(at).execute(&mut *conn).await.map_err(meaning)?;
     if let Some(transfer) = coming {
-        self::transfer(conn, transfer).await?;
+        self::transfer(conn, transfer, at).await?;
     }
     Ok(())
 }
@@ -55,7 +60,11 @@ async fn check_table(conn: &mut SqliteConnection, change: &TableChange) -> Resul
 }
 
 /// Writes a transfer. The database moves the chips.
-pub(super) async fn transfer(conn: &mut SqliteConnection, new: &NewTransfer) -> Result<(), StoreError> {
+pub(super) async fn transfer(
+    conn: &mut SqliteConnection,
+    new: &NewTransfer,
+    at: Option<Micros>,
+) -> Result<(), StoreError> {
     let wallet = new.transfer.wallet();
     let (player, kind) = (wallet.as_str(), &new.transfer.kind);
     let (table, table_seq): (Option<TableId>, Option<Seq>) = kind.table().unzip();
@@ -75,12 +84,12 @@ pub(super) async fn transfer(conn: &mut SqliteConnection, new: &NewTransfer) -> 
         return Err(StoreError::Conflict);
     }
     let sql = "INSERT INTO wallet_records \
-                   (player, seq, actor, request_id, amount, table_id, table_seq, seat, hash, bytes) \
-               VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?, ?)";
+                   (player, seq, actor, request_id, amount, table_id, table_seq, seat, hash, bytes, stored_at) \
+               VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?, ?, coalesce(?, CAST(unixepoch('subsec') * 1000000 AS INTEGER)))";
     let query = sqlx::query(sql).bind(player).bind(new.record.seq).bind(&new.request.actor).bind(&new.request.id);
     // Seat 0 is the rake.
     let seat = table.map(|_| kind.seat().map_or(0, Seat::number));
     let query = query.bind(new.transfer.gain()).bind(table).bind(table_seq).bind(seat);
-    query.bind(new.record.hash).bind(&new.record.bytes[..]).execute(conn).await.map_err(meaning)?;
+    query.bind(new.record.hash).bind(&new.record.bytes[..]).bind(at).execute(conn).await.map_err(meaning)?;
     Ok(())
 }

@@ -9,6 +9,7 @@ use tokio::sync::{Mutex, mpsc};
 use super::connection::{Connection, begin_write};
 use super::error::{meaning, refused_write};
 use super::{hands, tables};
+use crate::record::Micros;
 use crate::store::batch::{Outcome, Waiting, fill, next_batch};
 use crate::store::{Commit, StoreError};
 use crate::telemetry::Batch;
@@ -51,14 +52,15 @@ const fn is_of_hand(commit: &Commit) -> bool {
 
 /// Writes a batch in one transaction. The commands of hands come first. An error means that nothing was written.
 async fn write_batch(connection: &mut Connection, commits: &[&Commit]) -> Result<Vec<Outcome>, StoreError> {
+    let at = connection.simulated_time();
     let mut transaction = begin_write(connection.get().await?).await.map_err(meaning)?;
     let (of_hands, others) = commits.split_at(commits.partition_point(|commit| is_of_hand(commit)));
     let mut outcomes = Vec::with_capacity(commits.len());
     if !of_hands.is_empty() {
-        outcomes.extend(write(&mut transaction, of_hands).await?);
+        outcomes.extend(write(&mut transaction, of_hands, at).await?);
     }
     for other in others {
-        outcomes.extend(write(&mut transaction, &[other]).await?);
+        outcomes.extend(write(&mut transaction, &[other], at).await?);
     }
     if let Err(error) = transaction.commit().await {
         if refused_write(&error).is_some() {
@@ -72,12 +74,16 @@ async fn write_batch(connection: &mut Connection, commits: &[&Commit]) -> Result
 }
 
 /// Writes commands together. If the database refuses one of them, each is written alone.
-async fn write(conn: &mut SqliteConnection, commits: &[&Commit]) -> Result<Vec<Outcome>, StoreError> {
+async fn write(
+    conn: &mut SqliteConnection,
+    commits: &[&Commit],
+    at: Option<Micros>,
+) -> Result<Vec<Outcome>, StoreError> {
     let mut savepoint = conn.begin().await.map_err(meaning)?;
     let written = match commits {
-        [Commit::Table(change)] => tables::change(&mut savepoint, change).await.map(|()| vec![Ok(())]),
-        [Commit::Transfer(transfer)] => tables::transfer(&mut savepoint, transfer).await.map(|()| vec![Ok(())]),
-        _ => hands::write(&mut savepoint, commits).await,
+        [Commit::Table(change)] => tables::change(&mut savepoint, change, at).await.map(|()| vec![Ok(())]),
+        [Commit::Transfer(transfer)] => tables::transfer(&mut savepoint, transfer, at).await.map(|()| vec![Ok(())]),
+        _ => hands::write(&mut savepoint, commits, at).await,
     };
     let refusal = match written {
         Ok(outcomes) => {
@@ -93,7 +99,7 @@ async fn write(conn: &mut SqliteConnection, commits: &[&Commit]) -> Result<Vec<O
     }
     let mut outcomes = Vec::with_capacity(commits.len());
     for commit in commits {
-        outcomes.extend(Box::pin(write(conn, &[commit])).await?);
+        outcomes.extend(Box::pin(write(conn, &[commit], at)).await?);
     }
     Ok(outcomes)
 }

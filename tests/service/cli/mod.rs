@@ -7,3 +7,4 @@ mod panics;
 mod process;
 mod temporary;
 mod terminal;
+mod web_demo;

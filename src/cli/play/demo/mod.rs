@@ -1,7 +1,9 @@
 //! `razz-dealer demo`: plays one hand through the real service over a socket, and prints it street by street.
 
 mod story;
+mod web;
 
+use std::net::SocketAddr;
 use std::sync::Arc;
 
 use anyhow::{Context, anyhow};
@@ -20,9 +22,16 @@ use crate::world::World;
 /// Options of `demo`.
 #[derive(Clone, Copy, Debug, clap::Args)]
 pub struct DemoArgs {
-    /// Always play the same cards and actions for this number. Without it, the deck is random.
+    /// Always play the same cards and actions for this number. Without it, the deck is random. With --web,
+    /// it seeds only the choices of the live bots.
     #[arg(long, value_name = "N")]
     seed: Option<u64>,
+    /// Run a club with bots and three days of past hands, and serve its console until Ctrl-C.
+    #[arg(long)]
+    web: bool,
+    /// The loopback address of the console. Without it, a free port of 127.0.0.1.
+    #[arg(long, value_name = "ADDR", requires = "web", value_parser = web::loopback)]
+    listen: Option<SocketAddr>,
 }
 
 /// The players and their chips. Two stacks are short, so that there may be side pots.
@@ -35,11 +44,14 @@ const TABLE: &str = "0198c0de-0000-7000-8000-000000000001";
 /// With a seed, the clock begins at this time in microseconds, and every reading adds a millisecond.
 const SEEDED_START: i64 = 1_750_000_000_000_000;
 
-/// Plays the hand and prints it.
+/// Plays the hand and prints it, or runs the club of `--web`.
 ///
 /// # Errors
 /// If the service cannot be started or fails.
 pub async fn run(args: DemoArgs) -> anyhow::Result<u8> {
+    if args.web {
+        return Box::pin(web::run(args.listen, args.seed)).await;
+    }
     let (world, decks, players_seed) = if let Some(seed) = args.seed {
         let decks = Decks::Scripted(Arc::new(move |_, hand| Some(players::deck(seed, hand))));
         (World::scripted(SEEDED_START, 1000, seed), decks, seed)

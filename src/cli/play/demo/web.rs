@@ -1,0 +1,73 @@
+//! `razz-dealer demo --web`: a temporary club with its dealer and its console.
+
+use std::future::pending;
+use std::net::{Ipv4Addr, SocketAddr};
+use std::sync::Arc;
+
+use anyhow::{Context, bail, ensure};
+use tokio::net::TcpListener;
+
+use crate::cli::args::zone;
+use crate::client::Pool;
+use crate::console::{self, Access, Console};
+use crate::dealer::{Dealer, Decks};
+use crate::evidence::Signer;
+use crate::fairness::SealingKey;
+use crate::grpc;
+use crate::lab::club::{Club, VISITOR, play_past};
+use crate::lab::embedded::temporary_store;
+use crate::store::Store;
+use crate::world::World;
+
+/// Parses `--listen`.
+pub(super) fn loopback(text: &str) -> Result<SocketAddr, &'static str> {
+    let address = text.parse().ok().filter(|address: &SocketAddr| address.ip().is_loopback());
+    address.ok_or("expected a loopback address with a port, such as 127.0.0.1:8080: the demo has no sign-in")
+}
+
+/// Runs until it is dropped, or a part of it fails.
+pub(super) async fn run(listen: Option<SocketAddr>, seed: Option<u64>) -> anyhow::Result<u8> {
+    let free_port = SocketAddr::from((Ipv4Addr::LOCALHOST, 0));
+    let listen = listen.unwrap_or(free_port);
+    let pages = TcpListener::bind(listen).await.with_context(|| format!("cannot listen on {listen}"))?;
+    let calls = TcpListener::bind(free_port).await?;
+    let world = World::settable();
+    let seed = seed.unwrap_or(u64::from_be_bytes(world.random()?));
+
+    let dealer = Box::pin(dealer_with_past(&world)).await?;
+    let club = Box::pin(Club::open(Arc::clone(&dealer), world.clone())).await?;
+    ensure!(dealer.count_reports().await, "the reports of the demo could not be counted");
+    let console = Console {
+        pool: Pool::new(calls.local_addr()?.into()),
+        roles: grpc::ROLES,
+        access: Access::Demo { player: VISITOR.to_owned() },
+        verifier_keys: dealer.log().verifiers().cloned().collect(),
+        time_zone: zone::of_machine(),
+        world,
+    };
+    say!("\nOpen in your browser: http://{}/\n", pages.local_addr()?);
+    say!("Dealer (gRPC): {}", calls.local_addr()?);
+    for key in &console.verifier_keys {
+        say!("Verifier key: {key}");
+    }
+    say!("Take a seat, or find the two bots who cheated. Ctrl-C ends the demo, and nothing is kept.");
+    tokio::select! {
+        served = Box::pin(grpc::serve_calls(calls.into(), Arc::clone(&dealer), None, Box::pin(pending()))) => served?,
+        played = club.play(seed) => played?,
+        () = dealer.run(pending()) => {}
+        () = console::server::serve(pages, Arc::new(console)) => {}
+    }
+    bail!("the demo has stopped")
+}
+
+async fn dealer_with_past(world: &World) -> anyhow::Result<Arc<Dealer>> {
+    let store = temporary_store().await?;
+    store.simulate(world.clone()).await?;
+    let (store, key): (Arc<dyn Store>, _) = (Arc::new(store), world.random()?);
+    say!("Playing three days of hands. This takes a few seconds.");
+    Box::pin(play_past(Arc::clone(&store), world, SealingKey::new(key))).await?;
+    let signer = Signer::new("razz-dealer-demo", &world.random()?)?;
+    let dealer = Dealer::new(store, world.clone(), SealingKey::new(key), Decks::OsEntropy).with_log_keys(vec![signer]);
+    dealer.log().start().await?;
+    Ok(Arc::new(dealer))
+}

@@ -1,0 +1,107 @@
+//! The club's requests to its dealer.
+
+use std::sync::Arc;
+
+use anyhow::{Context, Result};
+
+use super::cast::{Bot, player_id};
+use crate::dealer::{Dealer, HandAnswer, RequestContext, RequestId, TableAnswer, TableRequest};
+use crate::engine::{Action, Chips, PlayerId, PlayerName, SeatView, TableCommand, TableSettings, View, Viewer};
+use crate::ledger::TableId;
+use crate::world::World;
+
+/// The usual buy-in, in small bets.
+pub(super) const BUY_IN: i64 = 40;
+/// A bot with fewer small bets buys more.
+const SHORT: i64 = 2;
+
+/// Calls the dealer as a platform does, but without a socket.
+#[derive(Clone)]
+pub(super) struct Desk {
+    pub dealer: Arc<Dealer>,
+    pub world: World,
+}
+
+impl Desk {
+    fn context(&self) -> Result<RequestContext> {
+        let request_id = RequestId::new(&hex::encode(self.world.random::<12>()?)).context("not a request id")?;
+        let (actor, caller) = ("platform".to_owned(), "demo".to_owned());
+        Ok(RequestContext { request_id, actor, caller, trace: String::new(), hand: None })
+    }
+
+    pub async fn create(&self, table: TableId, settings: TableSettings) -> Result<()> {
+        Box::pin(self.dealer.create_table(table, settings, &self.context()?)).await?;
+        Ok(())
+    }
+
+    pub async fn table(&self, table: TableId, viewer: &Viewer) -> Result<TableAnswer> {
+        Ok(Box::pin(self.dealer.table(table, viewer)).await?)
+    }
+
+    pub async fn change(&self, table: TableId, command: TableCommand) -> Result<()> {
+        Box::pin(self.dealer.change_table(table, command, &self.context()?)).await?;
+        Ok(())
+    }
+
+    pub async fn play(&self, table: TableId, request: TableRequest, viewer: &Viewer) -> Result<HandAnswer> {
+        Ok(Box::pin(self.dealer.play(table, &self.context()?, &request, viewer)).await?)
+    }
+
+    /// Deposits what the wallet lacks of this amount.
+    pub async fn fund(&self, wallet: PlayerId, chips: Chips) -> Result<()> {
+        let balance = self.dealer.wallet(&wallet).await?.balance;
+        if let Some(lack) = Chips::new(chips.units() - balance).filter(|lack| !lack.is_zero()) {
+            Box::pin(self.dealer.deposit(wallet, lack, &self.context()?)).await?;
+        }
+        Ok(())
+    }
+
+    /// Seats a bot with about so many small bets.
+    pub async fn seat(&self, table: TableId, name: &str, bets: i64) -> Result<()> {
+        let settings = self.table(table, &Viewer::Public).await?.state.settings;
+        let (player, chips) = (player_id(name), buy_in(&settings, bets));
+        self.fund(player.wallet_key(&settings.currency), chips).await?;
+        let name = PlayerName::new(name).context("not a name")?;
+        self.change(table, TableCommand::TakeSeatAs { seat: None, player, chips, name }).await
+    }
+
+    /// Between hands: bots who sit out come back, and short ones buy chips at a cash table.
+    pub async fn refresh_bots(&self, table: &TableAnswer) -> Result<()> {
+        let settings = &table.state.settings;
+        for (seat, occupant) in table.state.seats.iter() {
+            let Some(bot) = occupant.as_ref().filter(|it| !it.leaving && Bot::of(&it.player).is_some()) else {
+                continue;
+            };
+            let (player, stack) = (bot.player.clone(), table.chips[seat]);
+            let chips = buy_in(settings, BUY_IN).less(stack);
+            let is_short = stack.count_of(settings.hand.stakes.small_bet()) < SHORT && !chips.is_zero();
+            if is_short && settings.tournament.is_none() {
+                self.fund(player.wallet_key(&settings.currency), chips).await?;
+                self.change(table.id, TableCommand::AddChips { player: player.clone(), chips }).await?;
+            }
+            if bot.sitting_out {
+                self.change(table.id, TableCommand::SetSittingOut { player, sitting_out: false }).await?;
+            }
+        }
+        Ok(())
+    }
+}
+
+/// So many small bets, within the limits of the table.
+fn buy_in(settings: &TableSettings, bets: i64) -> Chips {
+    let small_bet = settings.hand.stakes.small_bet();
+    let wanted = Chips::new(small_bet.units().saturating_mul(bets)).unwrap_or(small_bet).max(settings.min_buy_in);
+    settings.max_buy_in.map_or(wanted, |most| wanted.min(most))
+}
+
+/// The bot whose turn it is. All actions begin here, so nobody acts for the visitor.
+pub(super) fn bot_to_act(view: &View) -> Option<(Bot, &SeatView)> {
+    let seat = view.seats.iter().find(|seat| Some(seat.seat) == view.legal.seat)?;
+    Some((Bot::of(&seat.player)?, seat))
+}
+
+/// An action that is refused if the hand has moved on.
+pub(super) fn act(hand: &HandAnswer, seat: &SeatView, action: Action) -> TableRequest {
+    let (player, expected_seq) = (seat.player.clone(), Some(hand.tip.seq.0));
+    TableRequest::Act { hand: hand.view.number, player, action, expected_seq }
+}

@@ -1,0 +1,129 @@
+//! `demo --web`, from its start to `kill -9`.
+
+use std::fs::{self, File};
+use std::io::{Read, Write};
+use std::net::{SocketAddr, TcpStream};
+use std::time::Duration;
+
+use razz_dealer::client::Client;
+use razz_dealer::pb;
+use support::command::{Running, command, run};
+use tokio::time::{sleep, timeout};
+
+const PATIENCE: Duration = Duration::from_secs(300);
+const POLL: Duration = Duration::from_millis(100);
+
+/// Makes a call that must succeed. Other fields have their defaults.
+macro_rules! call {
+    ($service:expr, $method:ident, $request:ident { $($field:ident: $value:expr),* }) => {{
+        let mut request = pb::$request::default();
+        $(request.$field = $value.to_owned();)*
+        $service.$method(request).await.expect(stringify!($method)).into_inner()
+    }};
+}
+
+#[test]
+fn only_the_web_demo_listens_and_only_on_loopback() {
+    for (args, hint) in [
+        (&["demo", "--web", "--listen", "0.0.0.0:0"][..], "loopback"),
+        (&["demo", "--web", "--listen", "8080"], "127.0.0.1:8080"),
+        (&["demo", "--listen", "127.0.0.1:0"], "--web"),
+    ] {
+        let ended = run(args);
+        assert!(ended.code == Some(2) && ended.err.contains(hint), "{args:?}: {}", ended.err);
+    }
+}
+
+#[tokio::test]
+async fn the_club_has_a_clean_past_plays_on_and_leaves_nothing() {
+    let [temporary, own] = [(); 2].map(|()| tempfile::tempdir().expect("a folder"));
+    let (mut demo, output) = (command(&["demo", "--web"]), own.path().join("output"));
+    demo.current_dir(temporary.path()).env("TMPDIR", temporary.path()).stdout(File::create(&output).expect("a file"));
+    let mut demo = Running::spawn(demo);
+    let visit = async {
+        let printed = || fs::read_to_string(&output).expect("the output");
+        while !printed().contains("Ctrl-C") {
+            assert!(demo.is_running(), "{}", printed());
+            sleep(POLL).await;
+        }
+        let mut client = Client::connect(address_after(&printed(), "(gRPC): ")).await.expect("the dealer");
+        finds_the_cheaters(&mut client).await;
+        assert!(front_page(address_after(&printed(), "http://")).contains("First Steps"));
+        bots_outlast_the_staff(&mut client).await;
+        reconciles(&mut client).await;
+    };
+    timeout(PATIENCE, Box::pin(visit)).await.expect("the demo goes on");
+    demo.signal("KILL");
+    assert_eq!(demo.ended(PATIENCE).code, None);
+    assert_eq!(fs::read_dir(temporary.path()).expect("the folder").count(), 0);
+}
+
+fn address_after(text: &str, label: &str) -> SocketAddr {
+    let (_, address) = text.lines().find_map(|line| line.split_once(label)).expect(label);
+    address.trim_end_matches('/').parse().expect("an address")
+}
+
+fn front_page(console: SocketAddr) -> String {
+    let (mut stream, mut page) = (TcpStream::connect(console).expect("the console"), String::new());
+    write!(stream, "GET / HTTP/1.1\r\nHost: {console}\r\nConnection: close\r\n\r\n").expect("sent");
+    stream.read_to_string(&mut page).expect("a page");
+    page
+}
+
+async fn finds_the_cheaters(client: &mut Client) {
+    let found = client.reports.list_suspicious_pairs(pb::ListSuspiciousPairsRequest::default()).await;
+    let found = found.expect("a list").into_inner();
+    let [pair] = &found.pairs[..] else { panic!("{found:?}") };
+    assert_eq!((&pair.player_id[..], &pair.other_player_id[..]), ("max", "rita"));
+    // Live hands make more pairs testable, which multiplies the chance. It must stay below 0.05 then.
+    assert!(pair.suspicions[0].chance < 0.001, "{pair:?}");
+}
+
+/// Waits until the visitor must act.
+async fn visitors_turn(client: &mut Client, table: &str) -> pb::Hand {
+    loop {
+        let hand = call!(client.tables, get_table, GetTableRequest { table_id: table }).table.and_then(|it| it.hand);
+        match hand {
+            Some(hand) if hand.turn.as_ref().is_some_and(|turn| turn.player_id == "you") => return hand,
+            _ => sleep(POLL).await,
+        }
+    }
+}
+
+async fn bots_outlast_the_staff(client: &mut Client) {
+    let tables = call!(client.tables, list_tables, ListTablesRequest { has_free_seat: true }).tables;
+    let (table, other) = (&tables[0].table_id[..], &tables[1].table_id[..]);
+    call!(client.tables, close_table, CloseTableRequest { table_id: other, after_hand: true, request_id: "close" });
+    call!(
+        client.tables,
+        take_seat,
+        TakeSeatRequest { table_id: table, player_id: "you", buy_in: 400, request_id: "sit" }
+    );
+    let hand = visitors_turn(client, table).await;
+    sleep(Duration::from_secs(1)).await;
+    assert_eq!(visitors_turn(client, table).await.seq, hand.seq, "nobody acts for the visitor");
+
+    for bot in ["ada", "bela", "chen"] {
+        call!(
+            client.tables,
+            leave_seat,
+            LeaveSeatRequest { table_id: table, player_id: bot, after_hand: true, request_id: bot }
+        );
+    }
+    call!(
+        client.dealer,
+        void_hand,
+        VoidHandRequest { hand_id: hand.hand_id[..], reason: "a test", request_id: "void" }
+    );
+    let next = visitors_turn(client, table).await;
+    assert_eq!((hand.players.len(), next.players.len()), (4, 2), "one bot comes back");
+}
+
+async fn reconciles(client: &mut Client) {
+    let (mut parts, mut summary) = (call!(client.audits, reconcile, ReconcileRequest { check_decks: true }), None);
+    while let Some(part) = parts.message().await.expect("a part") {
+        assert_eq!(part.findings, []);
+        summary = part.summary;
+    }
+    assert!(summary.expect("a summary").hand_count > 100);
+}
