@@ -1,0 +1,56 @@
+// The first minutes of a new user.
+
+import assert from "node:assert/strict";
+import { readdirSync } from "node:fs";
+import { download, follow, newTab, shows } from "./support/browser.js";
+import { Visitor } from "./support/http.js";
+import { inspect, SCREENSHOTS } from "./support/inspect.js";
+import { newFolder, Server, test } from "./support/process.js";
+import { FAIR, verify } from "./support/verify.js";
+
+test("demo --web leads from a seat to a verified hand, shows its cheaters, and leaves nothing behind", async () => {
+  const folder = newFolder();
+  const demo = new Server(folder, "demo", "--web");
+  const tab = await newTab(new Visitor(await demo.consoleUrl()));
+  await tab.goto("/");
+  await inspect(tab, "room-demo");
+  for (const label of ["Take a seat", "Continue", "Take the seat"]) await follow(tab, label);
+
+  // The first button folds where it can. The link stays only until the next hand, so the page itself reads it.
+  const played = await tab.waitForFunction(
+    () => {
+      if (document.querySelector(".own .back")) throw new Error("the visitor does not see their own cards");
+      document.querySelector<HTMLElement>("#actions [value^=ACTION_TYPE]")?.click();
+      return document.querySelector('#actions a[href^="/hands/"]')?.getAttribute("href");
+    },
+    undefined,
+    { polling: 200, timeout: 300_000 },
+  );
+  if (SCREENSHOTS) await inspect(tab, "table-demo");
+  await tab.goto(String(await played.jsonValue()));
+  await tab.keyboard.press("End");
+  await shows(tab, "#frame", /settled.*Guest/s);
+  await shows(tab, "#verdict", "The evidence verifies");
+  if (SCREENSHOTS) await inspect(tab, "hand-demo");
+  const evidence = await download(tab, "Download the evidence");
+  await follow(tab, "check it yourself");
+  await verify(tab, evidence, FAIR);
+
+  await tab.goto("/");
+  await follow(tab, "see who");
+  assert.equal(await tab.locator("#pairs h2").count(), 1);
+  const pair = await tab.locator("#pairs h2 a").allInnerTexts();
+  await inspect(tab, "suspicious-demo");
+  const example = await tab.getAttribute(".suspicion a", "href");
+  await follow(tab, "All their hands");
+  await follow(tab, "Next page");
+  await shows(tab, "#hands tbody", /Hand \d/);
+  if (SCREENSHOTS) await inspect(tab, "pair-demo");
+  await follow(tab, pair[0]);
+  await inspect(tab, "player-demo");
+  await tab.goto(String(example));
+  for (const player of pair) await shows(tab, "#result", player);
+
+  assert.equal(await demo.stop("SIGINT"), 0);
+  assert.deepEqual(readdirSync(folder), []);
+});

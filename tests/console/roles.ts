@@ -1,0 +1,73 @@
+// The console has no rights of its own.
+
+import assert from "node:assert/strict";
+import { all, Visitor, withQuery } from "./support/http.js";
+import { test } from "./support/process.js";
+import { Room } from "./support/room.js";
+import { commands, EVERYBODY, FORMS, pages } from "./support/routes.js";
+
+const MENUS: Record<string, string> = {
+  platform: "/ /hands /players /suspicious",
+  cashier: "/ /players",
+  auditor: "/ /hands /players /suspicious /audit",
+  operator: "/ /hands /players /suspicious /audit",
+  ann: "/ /hands /player",
+};
+
+test("each role gets its pages, is offered its forms, and finds no link that it may not follow", async () => {
+  const room = await Room.open({ builtIn: true });
+  const hand = await room.play(await room.table());
+  await room.deal(hand.tableId);
+  for (const name of EVERYBODY) {
+    const [visitor, links] = [await room.visitor(name), new Set<string>()];
+    for (const [path, allowed] of Object.entries(pages(hand))) {
+      for (const url of [path, withQuery(path, { as_player: "bob", role: "operator" })]) {
+        const { status, body } = await visitor.get(url);
+        assert.equal(status, allowed.includes(name) ? 200 : 403, `${status} for ${name} at ${url}`);
+        for (const link of all(body, /href="(\/[^"#]*)/g)) links.add(link.replaceAll("&amp;", "&"));
+      }
+    }
+    const [menu] = all(await visitor.page("/"), /<nav(.*?)<\/nav>/g);
+    assert.equal(all(menu, /href="(.*?)"/g).join(" "), MENUS[name]);
+    const offered = new Set(all([...links].join(" "), /\/do\/([\w-]+)/g));
+    assert.deepEqual(offered, new Set(Object.keys(FORMS).filter((form) => FORMS[form].includes(name))));
+    for (const link of links) {
+      const { status, body } = await visitor.get(link);
+      assert(status < 400 && !body.includes('class="notice bad" role'), `${name} is offered ${link}: ${status}`);
+    }
+    const audit = await visitor.post("/audit/reconcile", {});
+    assert.equal(audit.status, MENUS[name].includes("/audit") ? 200 : 403, name);
+  }
+  const stranger = new Visitor(room.url);
+  for (const path of Object.keys(pages(hand))) {
+    const { headers, body } = await stranger.get(path);
+    assert.deepEqual([headers.location, body], [withQuery("/sign-in", { next: path }), ""]);
+  }
+});
+
+for (const builtIn of [false, true]) {
+  test(`a command works only for its role, and only once: ${builtIn ? "serve --console" : "console"}`, async () => {
+    const room = await Room.open({ builtIn });
+    const visitors: Record<string, Visitor> = { stranger: new Visitor(room.url) };
+    for (const name of [...EVERYBODY, "bob"]) visitors[name] = await room.visitor(name);
+    for await (const [who, path, values] of commands(room)) {
+      const before = await room.state();
+      const disguise = { as_player: values.player_id ?? "bob" };
+      for (const name of ["stranger", ...EVERYBODY, ...(who === "ann" ? ["bob"] : [])].filter((it) => it !== who)) {
+        for (const more of [{}, disguise]) {
+          const { status, headers, body } = await visitors[name].confirm(withQuery(path, more), { ...values, ...more });
+          const isRefused = name === "stranger" ? headers.location === "/sign-in" : /role="alert"/.test(body);
+          assert(isRefused && status < 500, `${name} at ${path}: ${status} ${body}`);
+        }
+      }
+      assert.deepEqual(await room.state(), before, `${path} has worked for another role`);
+
+      const form = { ...values, request_id: crypto.randomUUID() };
+      await visitors[who].confirm(path, form);
+      const after = await room.state();
+      assert.notDeepEqual(after, before, `${path} has not worked for ${who}`);
+      assert.doesNotMatch((await visitors[who].confirm(path, form)).body, /role="alert"|class="error"/);
+      assert.deepEqual(await room.state(), after, `${path} has worked twice`);
+    }
+  });
+}

@@ -1,0 +1,73 @@
+// Every route of the console, and who may use it. "ann" stands for the role of a player.
+
+import type { Hand } from "razz-dealer";
+import { FILES, type Values } from "./http.js";
+import { type Room, STAFF } from "./room.js";
+
+export const EVERYBODY = [...STAFF, "ann"];
+const ANALYSTS = ["platform", "auditor", "operator"];
+const READERS = [...ANALYSTS, "ann"];
+
+export const FORMS: Record<string, string[]> = {
+  "create-table": ["platform"],
+  "change-table": ["platform"],
+  "close-table": ["platform"],
+  seat: ["platform"],
+  "add-chips": ["platform"],
+  remove: ["platform", "ann"],
+  deposit: ["cashier"],
+  withdraw: ["cashier", "operator"],
+  "collect-rake": ["operator"],
+  void: ["operator"],
+  "open-deck": ["auditor"],
+};
+
+/** The pages about a hand of ann and bob. */
+export function pages({ tableId, handId }: Hand): Record<string, string[]> {
+  const about = `table_id=${tableId}&hand_id=${handId}&player_id=ann`;
+  return {
+    "/": EVERYBODY,
+    "/search?q=nothing": EVERYBODY,
+    "/players": EVERYBODY,
+    "/player?id=ann": EVERYBODY,
+    "/player?id=bob": STAFF,
+    "/player?id=house": STAFF,
+    "/hands": READERS,
+    "/hands?player=bob": READERS,
+    "/pair?a=ann&b=bob": ANALYSTS,
+    "/suspicious?from=2020-01-01": ANALYSTS,
+    "/audit": ["auditor", "operator"],
+    [`/tables/${tableId}`]: READERS,
+    [`/tables/${tableId}/events`]: READERS,
+    [`/hands/${handId}?step=999`]: READERS,
+    ...Object.fromEntries(["steps", ...FILES].map((file) => [`/hands/${handId}/${file}`, READERS])),
+    ...Object.fromEntries(Object.entries(FORMS).map(([form, who]) => [`/do/${form}?${about}`, who])),
+  };
+}
+
+/** Each command in turn, with the one visitor for whom it works. The caller must then carry it out. */
+export async function* commands(room: Room): AsyncGenerator<[who: string, path: string, form: Values]> {
+  const table_id = await room.table();
+  const { handId } = await room.play(table_id);
+  const settings = { "settings.rules": "RULES_PRESET_FULL_TILT", "settings.stakes.small_bet": "40" };
+  const [play, bob] = [`/tables/${table_id}/play`, { table_id, player_id: "bob", amount: "1" }];
+  yield ["platform", "/do/create-table", settings];
+  yield ["platform", "/do/change-table", { table_id, ...settings }];
+  yield ["cashier", "/do/deposit", { player_id: "ann", amount: "1" }];
+  yield ["cashier", "/do/withdraw", { player_id: "ann", amount: "1" }];
+  yield ["operator", "/do/collect-rake", { table_id }];
+  yield ["operator", "/do/withdraw", { player_id: "house", amount: "1" }];
+  yield ["auditor", "/do/open-deck", { hand_id: handId, opened_by: "audit", reason: "a complaint" }];
+  yield ["platform", "/do/add-chips", bob];
+  yield ["platform", "/do/remove", bob];
+  yield ["platform", "/do/seat", { ...bob, buy_in: "300" }];
+  yield ["platform", play, { move: "deal", hand_number: "2" }];
+  const hand = (await room.api.getTable({ tableId: table_id })).table?.hand;
+  const turn = { hand_id: hand?.handId ?? "", seq: String(hand?.seq), player_id: hand?.turn?.playerId ?? "" };
+  yield [turn.player_id, play, { ...turn, move: "ACTION_TYPE_BRING_IN" }];
+  yield ["operator", "/do/void", { hand_id: turn.hand_id, reason: "a misdeal" }];
+  await room.api.leaveSeat({ tableId: table_id, playerId: "ann" });
+  yield ["bob", play, { ...bob, move: "sit-out" }];
+  yield ["bob", play, { ...bob, move: "sit-in" }];
+  yield ["platform", "/do/close-table", { table_id }];
+}
