@@ -12,6 +12,7 @@ mod admin;
 mod args;
 mod audit;
 mod bytes;
+mod console_server;
 mod exit;
 mod files;
 mod help;
@@ -48,7 +49,7 @@ pub use play::{bots, demo, watch};
     after_help = "`razz-dealer COMMAND --help` explains a command.\n\n\
                   Exit codes: 0 everything is right, 1 something wrong was found, 2 wrong usage or unreadable input,\n\
                   3 something is unavailable.\n\n\
-                  Start with `razz-dealer demo`. It plays one hand through the real service and prints it.\n\
+                  Start with `razz-dealer demo --web`. It starts a room with bots, for your browser.\n\
                   Then run `razz-dealer serve` and call razz.dealer.v1 from any gRPC client. It supports reflection."
 )]
 pub struct Cli {
@@ -63,9 +64,10 @@ pub struct Cli {
 /// The commands in the order of `--help`. [`help::HEADINGS`] divides them.
 #[derive(Debug, Subcommand)]
 enum Command {
-    /// Play one hand through the real service, and print it street by street.
+    /// Play one hand through the real service and print it, or with --web start a room in the browser.
     #[command(after_help = "The database is temporary. With --seed, the same number always gives the same cards and \
-                            actions. The deck is then scripted, and its record says so.")]
+                            actions. The deck is then scripted, and its record says so. With --web, --seed decides \
+                            only what the bots do.")]
     Demo(demo::DemoArgs),
     /// Run the service until it receives SIGINT or SIGTERM.
     #[command(after_help = "Only one service at a time can use an SQLite file. A second one ends with exit code 3. \

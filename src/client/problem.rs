@@ -29,7 +29,7 @@ pub(crate) struct Problem {
     pub message: String,
     /// Each wrong field, and what would be right.
     pub fields: Vec<(String, String)>,
-    /// When a retry can succeed, if the service says so.
+    /// When a retry can succeed.
     pub retry_after: Option<Duration>,
 }
 
@@ -42,8 +42,11 @@ impl Problem {
 impl From<Status> for Problem {
     fn from(status: Status) -> Problem {
         let kind = match status.code() {
-            // An answer of the service has no source.
-            _ if status.source().is_some() => return Problem::new(ProblemKind::Failed, "the dealer cannot be reached"),
+            // An answer of the service has no source. The connection may only have reached its age.
+            _ if status.source().is_some() => {
+                let lost = Problem::new(ProblemKind::Failed, "the dealer cannot be reached");
+                return Problem { retry_after: Some(Duration::from_millis(100)), ..lost };
+            }
             Code::Unimplemented => return Problem::new(ProblemKind::Refused, "this needs a newer dealer"),
             Code::Unauthenticated => ProblemKind::NotAuthenticated,
             Code::PermissionDenied => ProblemKind::NotAllowed,

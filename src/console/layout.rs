@@ -83,7 +83,7 @@ fn navigation(visit: &Visit) -> Markup {
         }
         form role="search" action="/search" {
             input type="search" name="q" value=(visit.params.get("q")) aria-label="Search"
-                placeholder="Find a hand, table or player" required;
+                placeholder="Hand, table or player" required;
         }
         @if !visit.caller.caller_name.is_empty() {
             form.who method="post" action="/sign-out" {

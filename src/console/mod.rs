@@ -3,7 +3,7 @@
 //! It is a client of the API, and has no rights of its own. Each call carries the token of its visitor, so the dealer's
 //! table of roles is the only access control. It stores nothing.
 //!
-//! A request passes `server`, `routes` and `guard`. It becomes a `visit`, and ends in `pages` or `forms`.
+//! A request passes `routes` and `guard`. It becomes a `visit`, and ends in `pages` or `forms`.
 
 /// Makes a call for a visitor. It is retried if the dealer asks for a short wait: a command has its request id by then.
 macro_rules! call {
@@ -29,7 +29,6 @@ mod http;
 mod layout;
 mod pages;
 mod routes;
-pub(crate) mod server;
 mod steps;
 mod verify;
 mod visit;

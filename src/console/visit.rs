@@ -106,6 +106,10 @@ impl Visit {
         if let Access::Demo { player } = &self.console.access { player } else { &self.caller.player_id }
     }
 
+    pub fn plays_in(&self, hand: &pb::Hand) -> bool {
+        hand.players.iter().any(|dealt| dealt.player_id == self.player())
+    }
+
     pub fn today(&self) -> Date {
         let now = Timestamp::from_microsecond(self.console.world.now()).unwrap_or_default();
         self.console.time_zone.to_datetime(now).date()

@@ -10,13 +10,13 @@ pub const FLOORS: &[(&str, &[&str])] = &[
         "turn", "error", "cancel", "limits", "state", "view", "Dealer", "watch", "command query", "jobs",
     ]),
     ("src/engine", &["values", "rules", "pots", "hand", "table view"]),
-    ("src/grpc", &["methods", "net", "convert", "status", "access", "layers", "services", "server", "echo"]),
+    ("src/grpc", &["methods", "net", "convert", "status", "access", "layers", "services", "server site", "echo"]),
     ("src/console", &[
-        "Access Console http steps verify", "assets guard visit", "html", "layout", "forms pages", "routes", "server",
+        "Access Console http steps verify", "assets guard visit", "html", "layout", "forms pages", "routes",
     ]),
     ("src/cli", &[
-        "exit files named output signals bytes", "args", "admin audit lab office play serve", "Cli Command", "help",
-        "parse shell",
+        "exit files named output signals bytes console_server", "args", "admin audit lab office play serve",
+        "Cli Command", "help", "parse shell",
     ]),
     ("src/store/postgres", &[
         "clock error settings values warnings", "link", "migrate notify read write", "PostgresStore",

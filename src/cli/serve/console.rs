@@ -10,11 +10,12 @@ use tokio::net::TcpListener;
 
 use super::{connections, process};
 use crate::cli::args::{VerifierKeys, zone};
+use crate::cli::console_server;
 use crate::cli::exit::CLEAN;
 use crate::cli::signals::stop_signal;
 use crate::client::{Address, Pool, Problem, ProblemKind, Tls};
 use crate::config::{ServeConfig, own_address, switch};
-use crate::console::{Access, Console, server};
+use crate::console::{Access, Console};
 use crate::evidence::Verifier;
 use crate::grpc::{ROLES, Site, TlsFiles};
 use crate::input;
@@ -55,8 +56,8 @@ pub(in crate::cli) struct ConsoleArgs {
     time_zone: Option<TimeZone>,
 
     /// The maximum number of connections from browsers.
-    #[arg(long, env = "RAZZ_CONSOLE_MAX_CONNECTIONS", default_value_t = server::MAX_CONNECTIONS, value_name = "N",
-          value_parser = clap::value_parser!(u32).range(1..=1_000_000))]
+    #[arg(long, env = "RAZZ_CONSOLE_MAX_CONNECTIONS", default_value_t = console_server::MAX_CONNECTIONS,
+          value_name = "N", value_parser = clap::value_parser!(u32).range(1..=1_000_000))]
     max_connections: u32,
 
     /// What to log: a level, or a filter such as `info,razz_dealer=debug`.
@@ -189,6 +190,6 @@ impl Bound {
         let Bound { site, pool, access, .. } = self;
         let time_zone = zone.unwrap_or_else(zone::of_machine);
         let console = Console { pool, roles: ROLES, access, verifier_keys, time_zone, world: World::system() };
-        server::serve_until(site, Arc::new(console), stop).await;
+        console_server::serve_until(site, Arc::new(console), stop).await;
     }
 }

@@ -107,5 +107,7 @@ byId("bar").addEventListener("click", (event) => {
 document.addEventListener("visibilitychange", () => {
   if (!isWanted()) stream.abort();
 });
+// On a small screen, a player's own cards and buttons would be out of sight.
+if (document.querySelector(".seat.own")) byId("bar").scrollIntoView({ block: "nearest" });
 setInterval(countDown, 250);
 void follow();

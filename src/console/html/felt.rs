@@ -50,7 +50,7 @@ impl Seat<'_> {
         match (self.seated, self.dealt) {
             (_, Some(dealt)) if dealt.status() == Status::Folded => "Folded",
             (_, Some(dealt)) if dealt.status() == Status::Mucked => "Mucked",
-            (_, Some(dealt)) if !dealt.best_hand.is_empty() => dealt.best_hand.split(" (").next().unwrap_or_default(),
+            (_, Some(dealt)) if has_low(dealt) => dealt.best_hand.split(" (").next().unwrap_or_default(),
             (_, Some(dealt)) if dealt.stack == 0 && is_playing => "All-in",
             (Some(seated), _) if seated.leaving => "Leaving",
             (Some(seated), _) if seated.sitting_out => "Sitting out",
@@ -60,6 +60,11 @@ impl Seat<'_> {
             _ => "",
         }
     }
+}
+
+/// With a common card, the API names the low of five up cards too. That is not the player's hand.
+pub fn has_low(player: &pb::HandPlayer) -> bool {
+    !player.best_hand.is_empty() && player.cards.iter().all(|card| card != "??")
 }
 
 fn draw(seats: &[Seat<'_>], hand: Option<&pb::Hand>, own: &str) -> Markup {
@@ -101,6 +106,7 @@ fn seat(seat: &Seat<'_>, hand: Option<&pb::Hand>, own: &str) -> Markup {
     let turn = hand.and_then(|hand| hand.turn.as_ref()).filter(|turn| turn.seat == seat.number);
     let stage = hand.map(pb::Hand::status).unwrap_or_default();
     let is_playing = stage == HandStatus::Playing;
+    let status = seat.status(is_playing);
     let (bet, won) = seat.dealt.filter(|_| stage != HandStatus::Voided).map_or((0, 0), |dealt| (dealt.bet, dealt.won));
     let is_out = seat.dealt.is_none_or(|dealt| matches!(dealt.status(), Status::Folded | Status::Mucked));
     html! {
@@ -108,7 +114,7 @@ fn seat(seat: &Seat<'_>, hand: Option<&pb::Hand>, own: &str) -> Markup {
             div.plate {
                 span.name title={ "Seat " (seat.number) ": " (id) } { (words::name(name, id)) }
                 span.stack { (number(chips)) }
-                span.state { (seat.status(is_playing)) }
+                span.state { @if status.is_empty() { "Seat " (seat.number) } @else { (status) } }
                 @if let Some(turn) = turn { span.acts { "To act" (clock(turn)) } }
             }
             (cards(seat.dealt.map_or(&[], |dealt| &dealt.cards)))

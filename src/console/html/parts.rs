@@ -28,10 +28,12 @@ pub fn list<const N: usize>(headings: [&str; N], rows: impl Iterator<Item = [Mar
     let class = |heading: &str| heading.starts_with('#').then_some("n");
     html! {
         @if rows.is_empty() { p.empty { (none) } } @else {
-            div.scroll tabindex="0" { table {
+            div.scroll tabindex="0" { table.wide[N > 3] {
                 thead { tr { @for name in headings { th class=[class(name)] { (name.trim_start_matches('#')) } } } }
                 tbody { @for row in &rows {
-                    tr { @for (cell, heading) in row.iter().zip(headings) { td class=[class(heading)] { (cell) } } }
+                    tr { @for (cell, name) in row.iter().zip(headings) {
+                        td class=[class(name)] data-name=(name.trim_start_matches('#')) { (cell) }
+                    } }
                 } }
             } }
         }

@@ -8,7 +8,7 @@ use crate::pb;
 
 /// Users' text. It cannot change the direction of what stands around it.
 pub fn text(text: &str) -> Markup {
-    html! { bdi { (crate::text::for_message(text)) } }
+    html! { @if !text.is_empty() { bdi { (crate::text::for_message(text)) } } }
 }
 
 /// A display name, or the id if there is none.

@@ -35,7 +35,7 @@ pub async fn file(visit: &Visit, id: &str, name: &str) -> Answer {
 
 /// The visitor of the demo sees the hands of others as staff do.
 fn viewer(visit: &Visit, hand: &pb::Hand) -> String {
-    Some(visit.as_player()).filter(|own| hand.players.iter().any(|player| player.player_id == *own)).unwrap_or_default()
+    if visit.plays_in(hand) { visit.as_player() } else { String::new() }
 }
 
 pub async fn evidence(visit: &Visit, hand: &pb::Hand) -> Answer<String> {

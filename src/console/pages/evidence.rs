@@ -5,11 +5,13 @@ use maud::{Markup, html};
 use super::downloads::{self, EXPORTS};
 use crate::console::html::{links, words};
 use crate::console::visit::Visit;
-use crate::evidence::{AnyFile, Trusted, Verifier};
+use crate::engine::DeckOrigin;
+use crate::evidence::{AnyFile, CheckedHand, Trusted, Verifier};
 use crate::pb;
 
 pub enum Verdict {
-    Proved,
+    /// With the most important thing that is not proved.
+    Proved(&'static str),
     /// All holds, but the console has no key for the signature.
     Unchecked,
     False(String),
@@ -40,14 +42,24 @@ fn verdict(file: String, hand: &pb::Hand, keys: &[Verifier]) -> Verdict {
             Verdict::False("the evidence is of other records than those on this page".to_owned())
         }
         Ok(_) if keys.is_empty() => Verdict::Unchecked,
-        Ok(_) => Verdict::Proved,
+        Ok(checked) => Verdict::Proved(limit(&checked)),
+    }
+}
+
+fn limit(checked: &CheckedHand) -> &'static str {
+    if checked.hand.revealed().any(|position| checked.proved.card(position).is_none()) {
+        "The cards are not proved, because the hand was voided without the key of its deck."
+    } else if checked.hand.opening().bond.origin == DeckOrigin::Scripted {
+        "The deck was not random: the record says that it was scripted."
+    } else {
+        "This does not prove that the house did not choose the deck."
     }
 }
 
 impl Verdict {
     const fn outline(&self) -> (&'static str, &'static str) {
         match self {
-            Verdict::Proved => ("good", "The evidence verifies"),
+            Verdict::Proved(_) => ("good", "The evidence verifies"),
             Verdict::Unchecked => ("warn", "The signature is not checked"),
             Verdict::False(_) => ("bad", "The evidence does not verify"),
             Verdict::Missing(_) => ("warn", "No evidence"),
@@ -62,10 +74,9 @@ impl Verdict {
     pub fn details(&self, visit: &Visit, hand: &pb::Hand) -> Markup {
         let (class, title) = self.outline();
         let why = match self {
-            Verdict::Proved => {
-                "The house has signed this hand. The deck was fixed before the first card, each card went to the seat \
-                 that it was due to, and every action and payment followed the rules. This does not prove that the \
-                 house did not choose the deck"
+            Verdict::Proved(_) => {
+                "The house has signed this hand. The deck was fixed before the first card, and was dealt in order. \
+                 Every action and payment followed the rules, as far as the cards in the evidence show"
             }
             Verdict::Unchecked => "All other checks pass. Start the console with --verifier-key to check it",
             Verdict::False(why) | Verdict::Missing(why) => why,
@@ -73,7 +84,10 @@ impl Verdict {
         let file = |name: &str| format!("/hands/{}/{name}", hand.hand_id);
         let is_settled = hand.status() == pb::HandStatus::Settled;
         html! {
-            p.notice.(class) { b { (title) ". " } (words::sentence(why)) }
+            p.notice.(class) {
+                b { (title) ". " } (words::sentence(why))
+                @if let Verdict::Proved(limit) = self { " " (limit) }
+            }
             @if !matches!(self, Verdict::Missing(_)) {
                 p.buttons {
                     a.button.primary href=(file("evidence.json")) { "Download the evidence" }

@@ -127,8 +127,9 @@ fn result(visit: &Visit, hand: &pb::Hand) -> Markup {
     let row = |player: &pb::HandPlayer| {
         let low = match player.status() {
             HandPlayerStatus::Folded => "Folded".to_owned(),
-            HandPlayerStatus::Mucked => format!("Mucked {}", player.best_hand),
-            _ if player.best_hand.is_empty() => "Not shown".to_owned(),
+            HandPlayerStatus::Mucked if felt::has_low(player) => format!("Mucked {}", player.best_hand),
+            HandPlayerStatus::Mucked => "Mucked".to_owned(),
+            _ if !felt::has_low(player) => "Not shown".to_owned(),
             _ => player.best_hand.clone(),
         };
         let id = links::player(visit, &player.player_id, &hand.currency);

@@ -36,12 +36,12 @@ pub async fn events(visit: &Arc<Visit>, id: &str) -> Answer {
 }
 
 /// The regions as they were last sent. Only changed ones are sent again.
-type Sent = [String; 4];
+type Sent = [String; 5];
 
 fn update(visit: &Visit, message: pb::WatchTableResponse, sent: &mut Sent) -> String {
     let (table, mut changed) = (message.table.unwrap_or_default(), Map::new());
     for ((id, content), sent) in regions(visit, &table).into_iter().zip(sent) {
-        if content.0 != *sent {
+        if !content.0.is_empty() && content.0 != *sent {
             *sent = content.into_string();
             changed.insert(id.to_owned(), sent.as_str().into());
         }

@@ -15,13 +15,14 @@ use crate::pb::{self, ActionType};
 pub async fn page(visit: &Visit, id: &str) -> Answer {
     let table =
         first_view(visit, id).await?.ok_or_else(|| Problem::new(ProblemKind::Failed, "the stream has ended"))?;
-    let [title, felt, actions, seats] = regions(visit, &table).map(|(id, content)| html! { div id=(id) { (content) } });
+    let [title, felt, actions, last, seats] =
+        regions(visit, &table).map(|(id, content)| html! { div id=(id) { (content) } });
     let content = html! {
         (title)
         div.stage {
             div {
                 (felt)
-                div.bar id="bar" tabindex="-1" aria-live="polite" { p.error id="refusal" {} (actions) }
+                div.bar id="bar" tabindex="-1" aria-live="polite" { p.error id="refusal" {} (actions) (last) }
             }
             section.panel.story {
                 div.heading { h2 { "Events" } span.tag id="connection" role="status" { "Connecting" } }
@@ -45,13 +46,14 @@ async fn first_view(visit: &Visit, id: &str) -> Answer<Option<pb::Table>> {
     Ok(in_time("watch_table", stream.message()).await?.and_then(|message| message.table))
 }
 
-/// The parts of the page that follow the table, by their ids.
-pub fn regions(visit: &Visit, table: &pb::Table) -> [(&'static str, Markup); 4] {
+/// The parts of the page that follow the table, by their ids. An empty one keeps what it has.
+pub fn regions(visit: &Visit, table: &pb::Table) -> [(&'static str, Markup); 5] {
     let settings = &table.settings.clone().unwrap_or_default();
     [
         ("title", title(visit, table, settings)),
         ("felt", felt::table(table, visit.player())),
         ("actions", actions(visit, table, settings)),
+        ("last", last_hand(visit, table)),
         ("seats", seats(visit, table, settings)),
     ]
 }
@@ -122,12 +124,11 @@ fn actions(visit: &Visit, table: &pb::Table, settings: &pb::TableSettings) -> Ma
         };
         return play(visit, table, &buttons);
     }
-    let last = table.hand.as_ref().filter(|last| last.players.iter().any(|dealt| dealt.player_id == visit.player()));
     let ready = table.players.iter().filter(|player| player.chips > 0 && !player.sitting_out).count();
     let state = match (own, hand) {
         (_, None) if !is_open(table) => "The table is closed.",
         (Some(own), _) if own.sitting_out => "You are sitting out.",
-        (Some(_), Some(_)) if last.is_some() => "Waiting for the others.",
+        (Some(_), Some(hand)) if visit.plays_in(hand) => "Waiting for the others.",
         (Some(own), _) if own.chips == 0 => "You have no chips left.",
         (_, None) if ready < 2 => "A hand needs two players with chips.",
         (Some(_), _) => "You are in the next hand.",
@@ -139,7 +140,6 @@ fn actions(visit: &Visit, table: &pb::Table, settings: &pb::TableSettings) -> Ma
         @if own.is_some_and(|own| own.sitting_out) && is_open(table) {
             button.primary name="move" value="sit-in" { "Sit in" }
         }
-        @if let (Some(last), None) = (last, hand) { a.button href={ "/hands/" (last.hand_id) } { "Replay and verify" } }
         @if may_deal {
             (hidden("hand_number", &table.next_hand_number.to_string()))
             button.primary name="move" value="deal" { "Deal" }
@@ -149,6 +149,14 @@ fn actions(visit: &Visit, table: &pb::Table, settings: &pb::TableSettings) -> Ma
         }
     };
     play(visit, table, &buttons)
+}
+
+fn last_hand(visit: &Visit, table: &pb::Table) -> Markup {
+    html! {
+        @if let Some(hand) = table.hand.as_ref().filter(|hand| hand.end_time.is_some() && visit.plays_in(hand)) {
+            span.muted { "Hand " (hand.hand_number) ": " } a href={ "/hands/" (hand.hand_id) } { "Replay and verify" }
+        }
+    }
 }
 
 fn label(legal: &pb::LegalAction) -> String {

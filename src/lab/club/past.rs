@@ -54,8 +54,8 @@ const SESSIONS: [(i64, Venue, u64, &[&str]); 12] = [
 /// Fills an empty store, which takes its time from this [`World::settable`]. Afterwards the clock shows the real time.
 /// The records say that the decks were scripted.
 pub(crate) async fn play_past(store: Arc<dyn Store>, world: &World, key: SealingKey) -> Result<()> {
-    let deck = |table: TableId, hand| Some(players::deck(SEED + u64::from(table.0[0]), hand));
-    let dealer = Arc::new(Dealer::new(store, world.clone(), key, Decks::Scripted(Arc::new(deck))));
+    let script = |table: TableId, hand| Some(players::deck(SEED + u64::from(table.0[0]), hand));
+    let dealer = Arc::new(Dealer::new(store, world.clone(), key, Decks::Scripted(Arc::new(script))));
     let (desk, end) = (Desk { dealer, world: world.clone() }, world.now());
     let mut past = Past { desk, end, random: ChaCha8Rng::seed_from_u64(SEED) };
     world.set_clock(Some(end - 72 * HOUR));

@@ -10,7 +10,7 @@ use razz_dealer::pb;
 use support::command::{Running, command, run};
 use tokio::time::{sleep, timeout};
 
-const PATIENCE: Duration = Duration::from_secs(300);
+const PATIENCE: Duration = Duration::from_mins(5);
 const POLL: Duration = Duration::from_millis(100);
 
 /// Makes a call that must succeed. Other fields have their defaults.

@@ -8,8 +8,9 @@ use anyhow::{Context, bail, ensure};
 use tokio::net::TcpListener;
 
 use crate::cli::args::zone;
+use crate::cli::console_server;
 use crate::client::Pool;
-use crate::console::{self, Access, Console};
+use crate::console::{Access, Console};
 use crate::dealer::{Dealer, Decks};
 use crate::evidence::Signer;
 use crate::fairness::SealingKey;
@@ -55,7 +56,7 @@ pub(super) async fn run(listen: Option<SocketAddr>, seed: Option<u64>) -> anyhow
         served = Box::pin(grpc::serve_calls(calls.into(), Arc::clone(&dealer), None, Box::pin(pending()))) => served?,
         played = club.play(seed) => played?,
         () = dealer.run(pending()) => {}
-        () = console::server::serve(pages, Arc::new(console)) => {}
+        () = console_server::serve(pages, Arc::new(console)) => {}
     }
     bail!("the demo has stopped")
 }
