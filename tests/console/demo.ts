@@ -16,12 +16,12 @@ test("demo --web leads from a seat to a verified hand, shows its cheaters, and l
   await inspect(tab, "room-demo");
   for (const label of ["Take a seat", "Continue", "Take the seat"]) await follow(tab, label);
 
-  // The first button folds where it can. The link stays only until the next hand, so the page itself reads it.
+  // The first button folds where it can. The bots take their time with the rest of the hand.
   const played = await tab.waitForFunction(
     () => {
       if (document.querySelector(".own .back")) throw new Error("the visitor does not see their own cards");
       document.querySelector<HTMLElement>("#actions [value^=ACTION_TYPE]")?.click();
-      return document.querySelector('#actions a[href^="/hands/"]')?.getAttribute("href");
+      return document.querySelector("#last a")?.getAttribute("href");
     },
     undefined,
     { polling: 200, timeout: 300_000 },
@@ -51,6 +51,7 @@ test("demo --web leads from a seat to a verified hand, shows its cheaters, and l
   await tab.goto(String(example));
   for (const player of pair) await shows(tab, "#result", player);
 
-  assert.equal(await demo.stop("SIGINT"), 0);
+  await tab.close();
+  assert.equal(await demo.stop("SIGINT"), 130);
   assert.deepEqual(readdirSync(folder), []);
 });

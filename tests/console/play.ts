@@ -58,7 +58,7 @@ test("two players play a hand, by mouse and by keyboard, download its files, and
   assert.equal(hand.status, HandStatus.SETTLED);
   assert(Math.max(...stops.slice(1)) <= 3, `the keyboard loses its place between turns: ${stops}`);
   await shows(bob, "#events", /(ann|bob) wins/);
-  await press(bob, "#actions a");
+  await press(bob, "#last a");
   await shows(bob, "#verdict", "The evidence verifies");
 
   await follow(ann, "Replay and verify");
