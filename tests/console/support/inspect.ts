@@ -22,6 +22,13 @@ function loadedBytes(): number {
   return sizes.reduce((sum, size) => sum + size);
 }
 
+/** Runs in the page. */
+function seatsOverlap(): boolean {
+  const boxes = [...document.querySelectorAll(".felt > *")].map((element) => element.getBoundingClientRect());
+  const reaches = (one: DOMRect, other: DOMRect) => one.right > other.left + 1 && one.bottom > other.top + 1;
+  return boxes.some((one) => boxes.some((other) => one !== other && reaches(one, other) && reaches(other, one)));
+}
+
 /** Adds what is wrong with the open page to the faults of its tab, so that one run lists all of them. */
 export async function inspect(tab: Tab, name: string): Promise<void> {
   const faults: string[] = [];
@@ -29,6 +36,7 @@ export async function inspect(tab: Tab, name: string): Promise<void> {
     await Promise.all([tab.setViewportSize({ width, height: 900 }), tab.emulateMedia({ colorScheme })]);
     const needed = await tab.evaluate(() => document.documentElement.scrollWidth);
     if (needed > width) faults.push(`it needs ${needed} of ${width} pixels`);
+    if (await tab.evaluate(seatsOverlap)) faults.push(`seats overlap at ${width} pixels`);
     if (!SCREENSHOTS) return;
     const path = join(SCREENSHOTS, `${name}-${width}-${colorScheme}.png`);
     await tab.screenshot({ path, fullPage: true, caret: "initial" });
