@@ -13,6 +13,7 @@ pub(super) fn at(path: &str) -> Option<Response> {
         "/assets/icon.svg" | "/favicon.ico" => ("image/svg+xml", include_str!("assets/icon.svg")),
         "/assets/audit.js" => (SCRIPT, include_str!("assets/audit.js")),
         "/assets/dom.js" => (SCRIPT, include_str!("assets/dom.js")),
+        "/assets/form.js" => (SCRIPT, include_str!("assets/form.js")),
         "/assets/live.js" => (SCRIPT, include_str!("assets/live.js")),
         "/assets/replay.js" => (SCRIPT, include_str!("assets/replay.js")),
         "/check-a-hand.html" => return verify::file(path).map(|(kind, body)| http::download(&path[1..], kind, body)),

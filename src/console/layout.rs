@@ -11,17 +11,18 @@ use crate::identity::Role;
 use crate::text;
 
 /// What a page says after a form has led to it.
-const DONE: [(&str, &str); 10] = [
+const DONE: [(&str, &str); 11] = [
     ("create-table", "The table is open."),
     ("change-table", "The settings are saved. Stakes, rules and rake apply from the next hand."),
     ("close-table", "The table closes as soon as no hand is open."),
     ("deposit", "The deposit is booked."),
     ("withdraw", "The withdrawal is booked."),
-    ("seat", "The seat is taken, from the next hand on."),
+    ("seat", "The buy-in is booked."),
     ("add-chips", "The chips are added."),
     ("remove", "The seat is freed as soon as its player is in no hand."),
     ("void", "The hand is voided."),
     ("collect-rake", "The rake is in the wallet of the house."),
+    ("no-rake", "This table had no rake to collect."),
 ];
 
 pub(super) fn page(visit: &Visit, title: &str, content: &Markup) -> Response {

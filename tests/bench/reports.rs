@@ -1,8 +1,8 @@
 //! Times the reports at 100,000 and at 1,000,000 hands. `cargo bench --bench reports [-- POSTGRES_URL]` uses SQLite,
 //! and also that Postgres database, which must be empty.
 //!
-//! The engine plays 100,000 hands of 200 simulated players. They are counted ten times, as if at 25 tables that each
-//! deal a hand a minute. Their records are not stored, because no report reads them.
+//! The engine plays the hands of 200 simulated players. They are counted as if at 25 tables that each deal
+//! a hand a minute. Their records are not stored, because no report reads them.
 
 use jiff::tz::TimeZone;
 use razz_dealer::engine::{Currency, Micros, PlayerId};
@@ -18,6 +18,10 @@ use razz_dealer::store::reports::{Batch, ReportStore, SeatChange, SeatRow, Stamp
 use razz_dealer::store::sqlite::SqliteStore;
 use razz_dealer::world::Stopwatch;
 
+/// As in the program.
+#[global_allocator]
+static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
+
 const TABLES: usize = 25;
 const MINUTE: i64 = 60_000_000;
 /// Just after a midnight, so that the period begins with single hands and a day of quarters.
@@ -26,7 +30,7 @@ const START: i64 = (20_000 * 1440 + 1) * MINUTE;
 #[tokio::main]
 async fn main() {
     let pairs = vec![Bond::SoftPlay];
-    let plan = Plan { seed: 1, players: 200, hands: 100_000, pairs, shared_hands: 1_000, cheating: 1.0 };
+    let plan = Plan { seed: 1, players: 200, hands: 1_000_000, pairs, shared_hands: 10_000, cheating: 1.0 };
     let hands: Vec<Facts> = plan.play().map(|(hand, events)| Facts::of(&hand, &events)).collect();
     let folder = tempfile::tempdir().expect("a folder");
     run("SQLite", &SqliteStore::open(&folder.path().join("reports.db")).await.expect("a store"), &hands).await;
@@ -38,7 +42,7 @@ async fn main() {
 
 async fn run(name: &str, store: &dyn LogStore, hands: &[Facts]) {
     let (store, mut now) = (store.reports().expect("reports"), START);
-    for round in 1..=10 {
+    for (round, hands) in (1..).zip(hands.chunks(100_000)) {
         for shift in hands.chunks(TABLES * SESSION_HANDS) {
             now = add_shift(store, shift, now).await;
         }

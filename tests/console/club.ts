@@ -35,6 +35,10 @@ test("an owner runs a club through every form", async () => {
   await shows(tab, "main", "The deposit is booked");
   await tab.reload();
   assert.equal(await room.balance("ann"), 1000);
+  await tab.goBack();
+  await shows(tab, "h1", "Deposit");
+  await submit(tab, { Player: "ann", Amount: "0" }, "Continue");
+  await refuses("Amount", /more than 0/);
 
   await follow(tab, "Room");
   await follow(tab, "New table");
@@ -51,7 +55,11 @@ test("an owner runs a club through every form", async () => {
   await submit(tab, { "Largest buy-in": "600" }, "Change the settings");
   assert.deepEqual((await table()).settings, { ...settings, seatCount: 5, maxBuyIn: 600n });
 
+  for (const label of ["Collect rake", "Collect the rake"]) await follow(tab, label);
+  await shows(tab, "main", "no rake to collect");
   await follow(tab, "Seat a player");
+  await submit(tab, { Player: "nan", "Buy-in": "700" }, "Continue");
+  await refuses("Player", /no wallet/);
   await submit(tab, { Player: "ann", "Buy-in": "700", Name: "Big A" }, "Continue");
   await follow(tab, "Take the seat");
   await refuses("Buy-in", /600/);
@@ -101,6 +109,9 @@ test("an owner runs a club through every form", async () => {
   await follow(tab, "Sign out");
   await tab.goto("/");
   await shows(tab, "h1", "Sign in");
+  const lost = await new Visitor(room.url).confirm("/do/deposit", { player_id: "ann", amount: "1" });
+  await tab.goto(present(lost.headers.location));
+  await shows(tab, "main", "Your last click did nothing");
 });
 
 test("no form acts before its last button, and one that is sent many times at once acts once", async () => {

@@ -51,6 +51,7 @@ function showConnection(isLive) {
   if (status.textContent !== text) status.textContent = text;
   status.className = isLive ? "tag good" : "tag warn";
   byId("felt").classList.toggle("stale", !isLive);
+  byId("offline").hidden = isLive;
 }
 
 async function follow() {
@@ -73,7 +74,8 @@ async function follow() {
       // Whatever has ended the stream, the next one resumes it.
     }
     clearTimeout(silence);
-    showConnection(false);
+    // The dealer ends each stream after some minutes. Only a failed retry is worth a warning.
+    if (pause > 100) showConnection(false);
     await new Promise((wake) => setTimeout(wake, pause * (1 + Math.random())));
   }
 }

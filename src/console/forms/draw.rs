@@ -2,11 +2,11 @@
 
 use maud::{Markup, html};
 
-use super::form::{Field, Form, Kind, Subject, number};
+use super::form::{Field, Form, Kind, number};
 use super::subject::About;
 use crate::client::Problem;
 use crate::console::html::{parts, words};
-use crate::console::http::{Params, Response};
+use crate::console::http::{Params, Response, url};
 use crate::console::layout;
 use crate::console::visit::Visit;
 
@@ -20,8 +20,7 @@ pub fn fields(visit: &Visit, form: &Form, about: &About, values: &Params, proble
                 p.notice.bad role="alert" { "This form was already carried out, with other values. Open a new one." }
             } @else if placed < problem.fields.len().max(1) { (parts::problem(problem)) }
         }
-        // The balance would be wrong as soon as somebody types another player.
-        @if form.subject != Subject::Wallet && !about.facts.is_empty() { (parts::facts(&about.facts)) }
+        @if !about.facts.is_empty() { (parts::facts(&about.facts)) }
         div.fields {
             @for (index, (field, error)) in form.fields.iter().zip(&errors).enumerate() {
                 (input(field, values.get(field.name), *error, first_error == Some(index)))
@@ -41,7 +40,8 @@ pub fn question(visit: &Visit, form: &Form, about: &About, values: &Params) -> R
         _ => (field.label, words::text(values.get(field.name))),
     };
     let given = form.fields.iter().filter(|field| values.has(field.name));
-    let facts: Vec<_> = given.clone().map(fact).chain(about.facts.iter().cloned()).collect();
+    let balance = about.balance.clone().map(|balance| ("Balance now", balance));
+    let facts: Vec<_> = given.clone().map(fact).chain(about.facts.iter().cloned()).chain(balance).collect();
     let content = html! {
         (parts::facts(&facts))
         @for field in given { (parts::hidden(field.name, values.get(field.name))) }
@@ -59,8 +59,11 @@ fn cancel(about: &About) -> Markup {
 }
 
 fn page(visit: &Visit, form: &Form, about: &About, values: &Params, heading: &str, content: &Markup) -> Response {
+    let (path, is_long) = (format!("/do/{}", form.name), form.fields.len() > 6);
+    let empty = url(&path, &about.keys.iter().map(|name| (*name, values.get(name))).collect::<Vec<_>>());
     let content = html! {
-        form.panel.narrow.long[form.fields.len() > 6] method="post" action={ "/do/" (form.name) } autocomplete="off" {
+        @if visit.params.has("request_id") { script type="module" src="/assets/form.js" {} }
+        form.panel.narrow.long[is_long] id="form" method="post" action=(path) data-url=(empty) autocomplete="off" {
             h1 { (heading) }
             p.muted { (form.effect) }
             @for name in about.keys.iter().chain(&["request_id", "before"]) { (parts::hidden(name, values.get(name))) }

@@ -33,6 +33,8 @@ pub enum Subject {
     Table,
     /// That of `player_id` at `table_id`.
     Seat,
+    /// The table of `table_id`, and the wallet of `player_id` in its currency.
+    BuyIn,
     /// That of `hand_id`.
     Hand,
 }
@@ -84,6 +86,7 @@ impl Field {
             Kind::Number if number(values, self.name).is_none() => {
                 Some("expected a whole number in digits only, such as 1500")
             }
+            Kind::Number if self.is_required && number(values, self.name) == Some(0) => Some("expected more than 0"),
             Kind::Seconds if seconds(values, self.name).is_none() => Some("expected seconds, such as 30 or 2.5"),
             _ => None,
         }

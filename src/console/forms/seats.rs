@@ -12,7 +12,7 @@ pub const SEAT: Form = Form {
     title: "Take the seat",
     effect: "Moves the buy-in from the player's wallet to a seat.",
     method: "TakeSeat",
-    subject: Subject::Table,
+    subject: Subject::BuyIn,
     fields: &[
         Field::required("player_id", "Player", Kind::Text, "The id of their wallet.").refused_with(&["ALREADY_SEATED"]),
         Field::required("buy_in", "Buy-in", Kind::Number, "In chips.").refused_with(WRONG_AMOUNT),

@@ -103,6 +103,9 @@ fn read(values: &Params) -> Answer<pb::TableSettings> {
         caps: caps(values.get("settings.rake.caps")).ok_or_else(wrong_caps)?,
         none_on_third_street: values.has("settings.rake.none_on_third_street"),
     };
+    if rake.amount > 0 && rake.step == 0 {
+        return Err(refusal(&[("settings.rake.step", "a rake needs a step, such as 20")]));
+    }
     let preset = pb::RulesPreset::from_str_name(values.get("settings.rules")).unwrap_or_default().into();
     Ok(pb::TableSettings {
         display_name: values.get("settings.display_name").to_owned(),

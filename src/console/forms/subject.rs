@@ -2,7 +2,7 @@
 
 use maud::{Markup, html};
 
-use super::form::Subject;
+use super::form::{Subject, refusal};
 use crate::client::Problem;
 use crate::console::html::{links, parts, words};
 use crate::console::http::Answer;
@@ -12,6 +12,8 @@ use crate::pb;
 #[derive(Default)]
 pub struct About {
     pub facts: Vec<(&'static str, Markup)>,
+    /// Only for the question: beside the fields, it would be wrong as soon as somebody types another player.
+    pub balance: Option<Markup>,
     /// The parameters that name the subject, and are no fields.
     pub keys: &'static [&'static str],
     /// Where "Cancel" leads, if not to the room.
@@ -23,8 +25,9 @@ pub struct About {
 
 pub async fn read(visit: &Visit, subject: Subject) -> Answer<About> {
     match subject {
-        Subject::Wallet if visit.params.has("player_id") => Ok(wallet(visit).await),
-        Subject::Room | Subject::Wallet => Ok(About::default()),
+        Subject::Room => Ok(About::default()),
+        Subject::Wallet => Ok(with_wallet(visit, About::default()).await),
+        Subject::BuyIn => Ok(with_wallet(visit, table(visit, visit.params.get("table_id")).await?).await),
         Subject::Table => table(visit, visit.params.get("table_id")).await,
         Subject::Seat => {
             let mut about = table(visit, visit.params.get("table_id")).await?;
@@ -48,15 +51,24 @@ async fn table(visit: &Visit, id: &str) -> Answer<About> {
     facts.extend(
         settings.iter().filter(|it| !it.currency.is_empty()).map(|it| ("Currency", parts::plain(&it.currency))),
     );
-    Ok(About { facts, keys: &["table_id"], back: Some(format!("/tables/{id}")), settings, problem: None })
+    Ok(About { facts, keys: &["table_id"], back: Some(format!("/tables/{id}")), settings, ..About::default() })
 }
 
-async fn wallet(visit: &Visit) -> About {
-    let request = pb::GetWalletRequest { player_id: visit.param("player_id"), currency: visit.param("currency") };
-    let balance = match call!(visit, wallets.get_wallet(request)).map(|answer| answer.wallet.unwrap_or_default()) {
-        Ok(wallet) if wallet.seq == 0 => html! { span.tag.warn { "A new wallet: check the spelling" } },
-        Ok(wallet) => parts::amount(wallet.balance),
-        Err(problem) => return About { problem: Some(problem), ..About::default() },
-    };
-    About { facts: vec![("Balance now", balance)], ..About::default() }
+/// Adds the wallet of the player in the form, in the currency of the table or of the form.
+async fn with_wallet(visit: &Visit, mut about: About) -> About {
+    if !visit.params.has("player_id") {
+        return about;
+    }
+    let currency = about.settings.as_ref().map_or_else(|| visit.param("currency"), |table| table.currency.clone());
+    let request = pb::GetWalletRequest { player_id: visit.param("player_id"), currency };
+    match call!(visit, wallets.get_wallet(request)).map(|answer| answer.wallet.unwrap_or_default()) {
+        Ok(wallet) if wallet.seq > 0 => about.balance = Some(parts::amount(wallet.balance)),
+        Ok(_) if about.settings.is_some() => {
+            let why = "this player has no wallet in the table's currency: check the spelling, or deposit first";
+            about.problem = Some(refusal(&[("player_id", why)]));
+        }
+        Ok(_) => about.balance = Some(html! { span.tag.warn { "A new wallet: check the spelling" } }),
+        Err(problem) => about.problem = Some(problem),
+    }
+    about
 }

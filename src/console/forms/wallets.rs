@@ -1,7 +1,7 @@
 //! Forms that move chips into and out of wallets.
 
 use super::form::{Field, Form, Kind, Subject, done, number};
-use crate::console::http::{Answer, Response};
+use crate::console::http::{Answer, Response, redirect};
 use crate::console::visit::Visit;
 use crate::pb;
 
@@ -64,7 +64,11 @@ async fn withdraw(visit: &Visit) -> Answer {
 
 async fn collect_rake(visit: &Visit) -> Answer {
     let request = pb::CollectRakeRequest { table_id: visit.param("table_id"), request_id: visit.param("request_id") };
-    Ok(done_at(visit, call!(visit, wallets.collect_rake(request))?.wallet))
+    let collected = call!(visit, wallets.collect_rake(request))?;
+    if collected.amount == 0 {
+        return Ok(redirect(&format!("/tables/{}?done=no-rake", visit.params.get("table_id"))));
+    }
+    Ok(done_at(visit, collected.wallet))
 }
 
 fn done_at(visit: &Visit, wallet: Option<pb::Wallet>) -> Response {

@@ -14,7 +14,8 @@ use crate::console::{Console, guard, layout, visit};
 pub fn ask(request: &Parts) -> Response {
     let next = request.uri.path_and_query().filter(|_| request.method == Method::GET).map_or("", |path| path.as_str());
     let has_ended = if guard::token(request).is_some() { "1" } else { "" };
-    http::redirect(&http::url("/sign-in", &[("next", next), ("ended", has_ended)]))
+    let is_form = if request.method == Method::POST { "1" } else { "" };
+    http::redirect(&http::url("/sign-in", &[("next", next), ("ended", has_ended), ("form", is_form)]))
 }
 
 pub fn page(request: &Parts, params: &Params) -> Response {
@@ -46,6 +47,9 @@ fn form(params: &Params, error: Option<&str>) -> Response {
     let content = html! {
         form.panel.narrow method="post" action="/sign-in" {
             h1 { "Sign in" }
+            @if params.has("form") {
+                p.notice.warn { "Your last click did nothing. Sign in, and open the form again." }
+            }
             (parts::hidden("next", guard::own_path(params.get("next"))))
             div.field {
                 label for="token" { "Token" }

@@ -22,7 +22,11 @@ pub async fn page(visit: &Visit, id: &str) -> Answer {
         div.stage {
             div {
                 (felt)
-                div.bar id="bar" tabindex="-1" aria-live="polite" { p.error id="refusal" {} (actions) (last) }
+                div.bar id="bar" tabindex="-1" aria-live="polite" {
+                    p.error id="offline" hidden { "No connection to the dealer. Trying again." }
+                    p.error id="refusal" {}
+                    (actions) (last)
+                }
             }
             section.panel.story {
                 div.heading { h2 { "Events" } span.tag id="connection" role="status" { "Connecting" } }
