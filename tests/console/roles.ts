@@ -56,7 +56,7 @@ for (const builtIn of [false, true]) {
       for (const name of ["stranger", ...EVERYBODY, ...(who === "ann" ? ["bob"] : [])].filter((it) => it !== who)) {
         for (const more of [{}, disguise]) {
           const { status, headers, body } = await visitors[name].confirm(withQuery(path, more), { ...values, ...more });
-          const isRefused = name === "stranger" ? headers.location === "/sign-in" : /role="alert"/.test(body);
+          const isRefused = name === "stranger" ? headers.location === "/sign-in?form=1" : /role="alert"/.test(body);
           assert(isRefused && status < 500, `${name} at ${path}: ${status} ${body}`);
         }
       }

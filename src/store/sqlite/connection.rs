@@ -4,9 +4,7 @@ use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 use sqlx::query::QueryAs;
-use sqlx::sqlite::{
-    SqliteArguments, SqliteConnectOptions, SqliteJournalMode, SqliteLockingMode, SqliteRow, SqliteSynchronous,
-};
+use sqlx::sqlite::{SqliteArguments, SqliteConnectOptions, SqliteLockingMode, SqliteRow, SqliteSynchronous};
 use sqlx::{ConnectOptions, Connection as _, FromRow, Sqlite, SqliteConnection, Transaction};
 
 use super::error::{is_busy, meaning};
@@ -23,6 +21,14 @@ const READER_PATIENCE: Duration = Duration::from_secs(2);
 
 /// Twice the size at which the write-ahead log normally starts again.
 const LONG_WAL_BYTES: u64 = 128 << 20;
+
+// These settings read the file, so they can fail. As options, sqlx would then close the connection in the background,
+// and a command could end before its `-wal` and `-shm` files are deleted.
+//
+// With `FULL`, a commit is on the disk before it is acknowledged. Whoever closes the file last makes a checkpoint, so
+// readers need it too.
+const WRITER_SETTINGS: &str = "PRAGMA journal_mode = WAL; PRAGMA synchronous = FULL; PRAGMA cache_size = -65536";
+const READER_SETTINGS: &str = "PRAGMA synchronous = FULL; PRAGMA cache_size = -16384";
 
 /// A connection. After an outage it is closed, and opened again when it is next used.
 pub(super) struct Connection {
@@ -42,9 +48,6 @@ pub(super) struct Connection {
 fn options(path: &Path) -> SqliteConnectOptions {
     SqliteConnectOptions::new()
         .filename(path)
-        // A commit is on the disk before it is acknowledged. Whoever closes the file last makes a checkpoint, so
-        // readers need this too.
-        .synchronous(SqliteSynchronous::Full)
         // On macOS, a plain fsync does not reach the disk.
         .pragma("fullfsync", "ON")
         .pragma("checkpoint_fullfsync", "ON")
@@ -56,7 +59,7 @@ fn options(path: &Path) -> SqliteConnectOptions {
 
 /// Not `read_only`: such a connection cannot remove the `-wal` and `-shm` files when it is the last one.
 fn reader_options(path: &Path) -> SqliteConnectOptions {
-    options(path).pragma("query_only", "ON").pragma("cache_size", "-16384").busy_timeout(READER_PATIENCE)
+    options(path).pragma("query_only", "ON").busy_timeout(READER_PATIENCE)
 }
 
 /// Refuses a file that is open under another name: a hard link, a mount of the file alone, or its name before a move.
@@ -65,7 +68,9 @@ async fn check_no_alias(path: &Path) -> Result<(), StoreError> {
     if file::may_be_open(path) {
         return Ok(());
     }
-    match options(path).locking_mode(SqliteLockingMode::Exclusive).connect().await {
+    // `synchronous` reads the file, and so takes the lock.
+    match options(path).locking_mode(SqliteLockingMode::Exclusive).synchronous(SqliteSynchronous::Full).connect().await
+    {
         Ok(alone) => alone.close().await.map_err(meaning),
         Err(error) if is_busy(&error) && !file::may_be_open(path) => Err(StoreError::Held),
         // The real connection reports any other error.
@@ -95,9 +100,7 @@ impl Connection {
         let lock = WriterLock::take(&path).await?;
         check_no_alias(&path).await?;
         let options = options(&path)
-            .journal_mode(SqliteJournalMode::Wal)
             .foreign_keys(true)
-            .pragma("cache_size", "-65536")
             // A batch changes hundreds of pages, most of them again and again. So they are copied from the log to the
             // database every 64 MiB, not every 4.
             .pragma("wal_autocheckpoint", "16384")
@@ -164,7 +167,13 @@ impl Connection {
     async fn connect(&mut self) -> Result<SqliteConnection, StoreError> {
         self.check_file().await?;
         let refused = |error| if is_busy(&error) { StoreError::Held } else { meaning(error) };
-        let open = self.options.connect().await.map_err(refused)?;
+        let mut open = self.options.connect().await.map_err(refused)?;
+        let settings = if self.is_writer() { WRITER_SETTINGS } else { READER_SETTINGS };
+        if let Err(error) = sqlx::raw_sql(settings).execute(&mut open).await {
+            // The first error is the one to report.
+            let _ = open.close().await;
+            return Err(refused(error));
+        }
         // Not earlier: an overlay file system copies a file when it is first opened for writing.
         self.identity = self.identity.or_else(|| file::identity(self.path()));
         Ok(open)
