@@ -1,6 +1,6 @@
 //! The reports of the back office: rake, sessions, pairs of players, and suspicious pairs.
 //!
-//! They are derived data. [`Reports`] reads the feed, and stores what [`count`] makes of each entry. A [`Snapshot`]
+//! They are derived data. `Reports` reads the feed, and stores what [`count`] makes of each entry. A [`Snapshot`]
 //! answers questions about a prefix of the log. Commands never wait for either.
 
 pub mod count;
