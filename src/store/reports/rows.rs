@@ -9,8 +9,11 @@ use crate::store::StoreError;
 pub const CURSOR: &str = "SELECT version, generation, size, root, unreadable FROM report_cursor";
 pub const SUMS: &str = include_str!("sums.sql");
 pub const UNCOLLECTED: &str = "SELECT id, rake FROM tables WHERE currency = $1 AND rake > 0";
+/// The subquery hides the limit from Postgres. Without statistics it expects fewer rows than that, and would sort the
+/// whole period for each read.
 pub const HANDS_BY_TIME: &str = "SELECT n, at, table_id, table_seq, hand, number, facts FROM report_hands \
-                                 WHERE currency = $1 AND (at, n) >= ($2, $3) AND at < $4 ORDER BY at, n LIMIT $5";
+                                 WHERE currency = $1 AND (at, n) >= ($2, $3) AND at < $4 \
+                                 ORDER BY at, n LIMIT (SELECT $5)";
 /// `|| ''` keeps the planner from using the index by currency.
 pub const HANDS_BY_INDEX: &str = "SELECT n, at, table_id, table_seq, hand, number, facts FROM report_hands \
                                   WHERE currency || '' = $1 AND n >= $2 AND n < $3";
