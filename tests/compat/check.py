@@ -1,4 +1,7 @@
-"""Checks a binary against releases, then checks that each test fails on a planted break: check.py BINARY [FOLDER...]"""
+"""Checks the product against releases, then checks that each test fails on a planted break.
+
+check.py BINARY CLIENTS [FOLDER...]
+"""
 
 import hashlib
 import json
@@ -9,11 +12,13 @@ from concurrent.futures import ThreadPoolExecutor
 from functools import partial
 from pathlib import Path
 
+from answers import answers
 from plants import PLANTS, planted
-from probes import PROBES
+from product import NPX, Product
 from sandbox import STORES, Sandbox
 
 HERE = Path(__file__).parent
+FIRST = "00c8bfa"
 # The last commit with the schema from before the first release. Its folder has its migrations.
 UNRELEASED = HERE / "603530c"
 
@@ -34,29 +39,39 @@ def differences(frozen, found, path=""):
 
 
 def without_corrections(answer):
-    """An answer without the lines that the changelog lists as added: time-outs in PokerStars text."""
+    """An answer without the lines that the first release lacked: time-outs in PokerStars text."""
     if isinstance(answer, dict) and isinstance(answer.get("text"), list):
         return answer | {"text": [line for line in answer["text"] if not str(line).endswith(" has timed out\n")]}
     return answer
 
 
-def same_answers(name, binary, release):
+def same_answers(name, product, release):
     lines = (release / f"{name}.jsonl").read_text().splitlines()
     questions, frozen = zip(*map(json.loads, lines), strict=True)
-    store, _, probe = name.rpartition("/")
-    with Sandbox(binary, release, store or "sqlite") as sandbox:
-        answers = list(PROBES[probe](sandbox, questions))
     found = [
         f"{question}: {difference}"
-        for question, old, new in zip(questions, frozen, answers, strict=True)
-        for difference in differences(old, without_corrections(new), "answer")
+        for question, old, new in zip(questions, frozen, answers(product, release, name, questions), strict=True)
+        for difference in differences(old, without_corrections(new) if release.name == FIRST else new, "answer")
     ]
     assert not found, "\n".join(found[:20])
 
 
-def refused(store, binary, folder):
+def contract(product, release):
+    """The protos break no client of the release, and no reader of its records."""
+    with Sandbox(product, release, "sqlite") as sandbox:
+        ended = sandbox.tool(NPX, "buf", "breaking", product.protos, "--against", sandbox.release / "contract.binpb")
+    assert ended.returncode == 0, ended.stdout + ended.stderr
+
+
+def rust_api(product, release):
+    """The compiler checks the Rust API, but only if the test target has the program of the release."""
+    module = f'\n\n#[rustfmt::skip]\n#[path = "{release.name}/api.rs"]\nmod '
+    assert module in product.rust_test.read_text(), f"main.rs does not compile {release.name}/api.rs"
+
+
+def refused(store, product, folder):
     """A database from before the first release is refused, and the message names the commit that reads it."""
-    with Sandbox(binary, folder, store) as sandbox:
+    with Sandbox(product, folder, store) as sandbox:
         blob, literal = ("BLOB", "x'{}'") if store == "sqlite" else ("BYTEA", r"'\x{}'")
         sandbox.execute(
             "CREATE TABLE _sqlx_migrations (version BIGINT PRIMARY KEY, description TEXT NOT NULL,"
@@ -82,35 +97,33 @@ def tests_of(folder):
         return {f"{store}/refused": partial(refused, store) for store in STORES}
     names = sorted(str(file.relative_to(folder).with_suffix("")) for file in folder.rglob("*.jsonl"))
     assert names, f"{folder} is not the folder of a release"
-    return {name: partial(same_answers, name) for name in names}
+    return {name: partial(same_answers, name) for name in names} | {"contract": contract, "rust-api": rust_api}
 
 
-def must_fail(expected, test, binary, folder):
+def must_fail(expected, test, product, folder):
     try:
-        test(binary, folder)
+        test(product, folder)
     except AssertionError as error:
         assert expected in str(error), f"the test failed, but did not say {expected!r}"
     else:
         raise AssertionError("the test passed")
 
 
-def all_jobs(binary, releases, scratch):
+def all_jobs(product, releases, scratch):
     for folder in [*releases, UNRELEASED]:
         for name, test in tests_of(folder).items():
-            yield f"{folder.name}/{name}", partial(test, binary, folder)
-            # All releases share the code of the tests, so one is enough to show that they can fail.
-            if folder in (releases[0], UNRELEASED):
-                plant, expected = PLANTS[name.rpartition("/")[2]]
-                broken = planted(plant, name, binary, folder, scratch / name)
-                yield f"{folder.name}/{name} finds a planted break", partial(must_fail, expected, test, *broken)
+            yield f"{folder.name}/{name}", partial(test, product, folder)
+            plant, expected = PLANTS[name.rpartition("/")[2]]
+            broken = planted(plant, name, product, folder, scratch / folder.name / name)
+            yield f"{folder.name}/{name} finds a planted break", partial(must_fail, expected, test, *broken)
 
 
-def main(binary, *folders):
+def main(binary, clients, *folders):
     releases = [Path(folder) for folder in folders] or sorted(file.parent for file in HERE.glob("*/contract.binpb"))
     assert releases, "there is no release"
     with tempfile.TemporaryDirectory() as scratch, ThreadPoolExecutor(6) as pool:
         # Write all wrappers first. A process that starts meanwhile would hold one open, and then it cannot run.
-        jobs = dict(all_jobs(binary, releases, Path(scratch)))
+        jobs = dict(all_jobs(Product.at(binary, clients), releases, Path(scratch)))
         futures = {name: pool.submit(job) for name, job in jobs.items()}
     failures = {name: error for name, future in futures.items() if (error := future.exception())}
     for name, error in failures.items():

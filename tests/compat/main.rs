@@ -6,3 +6,7 @@
 #[rustfmt::skip]
 #[path = "00c8bfa/api.rs"]
 mod release_00c8bfa;
+
+#[rustfmt::skip]
+#[path = "2f066a2/api.rs"]
+mod release_2f066a2;

@@ -1,31 +1,69 @@
-"""A deliberate break for each test: in a wrapper around the binary, or in a copy of the frozen files."""
+"""A deliberate break for each test: in a wrapper around the binary, or in a copy of a part or of the frozen files.
+
+A plant gets the product, a copy of the release's folder, and the name of the test. It may return another product.
+"""
 
 import json
 import re
 import shlex
 import shutil
-from pathlib import Path
+from dataclasses import replace
 
 
 def wrapper(script):
     """Runs this shell code in place of the binary, which is "$real"."""
-    return lambda _folder, _name: script
+
+    def plant(product, folder, _name):
+        binary = folder.with_name("razz-dealer")
+        binary.write_text(f"#!/usr/bin/env bash\nreal={shlex.quote(str(product.binary))}\n{script}\n")
+        binary.chmod(0o755)
+        return replace(product, binary=binary)
+
+    return plant
+
+
+def substitute(file, old, new):
+    text, count = re.subn(old, new, file.read_text(), count=1)
+    if count == 0:
+        raise LookupError(f"{file} has no {old}")
+    file.write_text(text)
 
 
 def edit(pattern, old, new):
     """Replaces the first match of a regular expression in the first of these files. {name} is that of the test."""
 
-    def plant(folder, name):
-        file = min(folder.glob(pattern.format(name=name, store=name.partition("/")[0])))
-        text, count = re.subn(old, new, file.read_text(), count=1)
-        if count == 0:
-            raise LookupError(f"{file} has no {old}")
-        file.write_text(text)
+    def plant(_product, folder, name):
+        substitute(min(folder.glob(pattern.format(name=name, store=name.partition("/")[0]))), old, new)
 
     return plant
 
 
-def damage_tokens(folder, name):
+def change(part, file, old, new):
+    """The same in a file of a part of the product."""
+
+    def plant(product, folder, _name):
+        original = getattr(product, part)
+        copy = shutil.copytree(original, folder.with_name(original.name), ignore=shutil.ignore_patterns("node_modules"))
+        substitute(copy / file, old, new)
+        return replace(product, **{part: copy})
+
+    return plant
+
+
+def forget_rust_api(product, folder, _name):
+    copy = shutil.copyfile(product.rust_test, folder.with_name("main.rs"))
+    substitute(copy, f"{folder.name}/api.rs", "other.rs")
+    return replace(product, rust_test=copy)
+
+
+def fork_log(_product, folder, name):
+    """Takes the checkpoint of the other store: the same key has signed another history."""
+    own, other = ("sqlite", "postgres") if name.startswith("sqlite") else ("postgres", "sqlite")
+    shutil.rmtree(folder / own / "kept")
+    (folder / other / "kept").rename(folder / own / "kept")
+
+
+def damage_tokens(_product, folder, name):
     """Cuts the end off each token, as if its format had changed."""
     file = folder / f"{name}.jsonl"
     pairs = [json.loads(line) for line in file.read_text().splitlines()]
@@ -48,16 +86,28 @@ PLANTS = {
     "tokens": (damage_tokens, "answer.events is missing"),
     "play": (wrapper('[ "$1" = reconcile ] && exit 1; exec "$real" "$@"'), "`reconcile --database {database}` ended"),
     "overdue": (edit("{name}.jsonl", "HAND_STATUS_SETTLED", "HAND_STATUS_VOIDED"), "answer.status was"),
+    "evidence": (edit("{store}/evidence/player.json", r'"position": ?0', '"position": 1'), "code was 0, and is 1"),
+    "feed": (damage_tokens, "answer.entries is missing"),
+    # Under another name, a webhook has no position.
+    "webhook": (wrapper('exec "$real" "${@/#books=/other=}"'), "answer.first was"),
+    "checkpoint": (fork_log, "answer.code was 0, and is 1"),
+    "reports": (edit("{name}.jsonl", '"currency":"play"', '"currency":""'), "answer.hand_count was"),
+    "office": (wrapper('exec "$real" "${@/#play/cup}"'), "answer.object.currency was"),
+    "console": (edit("console.jsonl", '"/players"', '"/no-players"'), "answer.status was 200, and is 404"),
+    "python": (change("python_package", "dealer/v1/client/calls.py", "silence:", "quiet:"), "silence is missing"),
+    "typescript": (change("npm_package", "gen/common.js", "timestampDate, ", ""), "exports.timestampDate is missing"),
+    "typescript-types": (change("npm_package", "gen/calls.d.ts", r"silenceMs\?", "quietMs?"), "'silenceMs' does not"),
+    "contract": (
+        change("protos", "razz/dealer/v1/settings.proto", "small_bet = 1;", "small_bet = 999;"),
+        'field "1" with name "small_bet"',
+    ),
+    "rust-api": (forget_rust_api, "main.rs does not compile"),
     # With another checksum, it is not the database of that commit.
     "refused": (edit("{store}/0001_*.sql", "^", "-- Another schema.\n"), "`serve --listen 127.0.0.1:0` ended with"),
 }
 
 
-def planted(plant, name, binary, folder, scratch):
-    """The binary and the folder with the break."""
-    copy = shutil.copytree(folder, scratch / folder.name)
-    if script := plant(copy, name):
-        real, binary = Path(binary).resolve(), scratch / "razz-dealer"
-        binary.write_text(f"#!/bin/sh\nreal={shlex.quote(str(real))}\n{script}\n")
-        binary.chmod(0o755)
-    return binary, copy
+def planted(plant, name, product, folder, scratch):
+    """The product and the folder with the break."""
+    copy = shutil.copytree(folder, scratch / folder.name, ignore=shutil.ignore_patterns("api.rs"))
+    return plant(product, copy, name) or product, copy

@@ -11,6 +11,7 @@ import socket
 import subprocess
 import tomllib
 
+from receiver import receive
 from service import RefusedError, serve, wait_for
 
 PASSIVE = [f"ACTION_TYPE_{name}" for name in ("CHECK", "CALL", "BRING_IN", "SHOW")]
@@ -62,6 +63,8 @@ def commands(sandbox, questions):
                     answer[keep] = ended.stdout.splitlines(keepends=True)
                 case "json":
                     answer[keep] = json_lines(ended.stdout)
+                case "object":
+                    answer[keep] = json.loads(ended.stdout or "null")
                 case "files":
                     answer[keep] = {file.name: json.loads(file.read_text()) for file in sandbox.folder.glob("out/*")}
                     shutil.rmtree(sandbox.folder / "out", ignore_errors=True)
@@ -104,15 +107,21 @@ def respond(client, method, request):
 
 
 def stable(sandbox, value, hand_id=None):
-    """Replaces what may differ between two correct responses: new tokens, and the encryption of cards."""
+    """Replaces what may differ between two correct responses: new tokens, encrypted cards, and the size of the log."""
     if isinstance(value, list):
         return [stable(sandbox, item, hand_id) for item in value]
     if not isinstance(value, dict):
         return value
     hand_id = value.get("hand_id", hand_id)
     value = {name: stable(sandbox, item, hand_id) for name, item in value.items()}
-    for name in value.keys() & {"resume_token", "next_page_token"}:
+    for name in value.keys() & {"resume_token", "resumeToken", "next_page_token"}:
         value[name] = bool(value[name])
+    if coverage := value.get("coverage"):
+        value["coverage"] = coverage | dict.fromkeys(coverage.keys() & {"entry_count", "pending_count"}, True)
+    if evidence := value.get("evidence"):
+        sandbox.write("evidence.json", evidence)
+        sandbox.succeed("verify evidence.json --verifier-key {release}/verifier-key")
+        value["evidence"] = json.loads(evidence) | {"ended": True}
     if sealed := value.get("sealed_cards"):
         value["sealed_cards"] = sandbox.succeed(
             f"cards open --key card.key --hand {hand_id} --seat 1 --sealed {sealed}"
@@ -149,7 +158,7 @@ def deal_next(client, hand):
 
 
 def play(sandbox, hand_ids):
-    """How each open hand ends. Then its table plays a new hand, and the database reconciles."""
+    """How each hand ends. Then its table plays a new hand, and the database reconciles."""
     sandbox.restore()
     with serve(sandbox) as client:
         for hand_id in hand_ids:
@@ -171,20 +180,20 @@ def overdue(sandbox, hand_ids):
 
 
 def metrics(sandbox, questions):
-    """The type and the labels of each Prometheus metric. TLS is on, because one metric needs it."""
+    """The type and the labels of each Prometheus metric. Some of them need TLS or a webhook."""
     make_certificate = (
         "openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:prime256v1 -nodes -days 2 -subj /CN=compat"
         " -addext subjectAltName=IP:127.0.0.1 -keyout tls.key -out tls.crt"
     )
     subprocess.run(make_certificate.split(), cwd=sandbox.folder, capture_output=True, check=True)
     settings = ["--metrics-listen", "127.0.0.1:0", "--tls-certificate", "tls.crt", "--tls-key", "tls.key"]
-    with serve(sandbox, *settings, certificate=(sandbox.folder / "tls.crt").read_bytes()) as client:
+    certificate = (sandbox.folder / "tls.crt").read_bytes()
+    with receive(sandbox) as receiver, serve(sandbox, *settings, *receiver.options, certificate=certificate) as client:
         client.call("Deposit", player_id="ann", amount=1, request_id="metrics")
         address = re.search(r"http://(127\.0\.0\.1:\d+)/metrics", client.log.read_text())[1]
         # Calls and gauges are measured in the background.
-        wait_for(
-            "the metrics", lambda: {"razz_hands_open", "rpc_server_call_duration_seconds"} <= scrape(address).keys()
-        )
+        late = {"razz_hands_open", "razz_log_size", "razz_webhook_backlog", "rpc_server_call_duration_seconds"}
+        wait_for("the metrics", lambda: late <= scrape(address).keys())
         yield from (scrape(address) for _ in questions)
 
 
@@ -197,19 +206,3 @@ def scrape(address):
     for name, kind, samples in re.findall(r"(?m)^# TYPE ((?:razz|rpc)_\w+) (\w+)\n((?:\w.*\n)*)", text):
         found[name] = {"type": kind, "labels": dict.fromkeys(sorted(re.findall(r'[{,](\w+)="', samples)), True)}
     return found
-
-
-# The probe for each file of a release, by the name of the file.
-PROBES = {
-    "options": options,
-    "config": config,
-    "exit-codes": commands,
-    "proofs": commands,
-    "metrics": metrics,
-    "commands": database_commands,
-    "calls": calls,
-    "repeats": calls,
-    "tokens": calls,
-    "play": play,
-    "overdue": overdue,
-}

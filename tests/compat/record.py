@@ -1,4 +1,4 @@
-"""Writes the databases, proof files, questions and answers of a release: record.py BINARY FOLDER."""
+"""Writes the databases, files, questions and answers of a release: record.py BINARY CLIENTS FOLDER."""
 
 import json
 import re
@@ -7,7 +7,15 @@ import sys
 import tomllib
 from pathlib import Path
 
-from probes import PROBES
+import console
+import libraries
+import scene_formats
+import scene_log
+from answers import answers
+from keys import LOG_PUBLIC, log_key_line
+from log_probes import counted_size, read_feed, signed
+from product import Product
+from receiver import receive
 from sandbox import STORES, Sandbox
 from scene import Scene
 from service import serve
@@ -24,12 +32,20 @@ EXIT_CODES = [
     ["code", "health --connect {closed}"],
     ["code", "export --connect {closed} --format csv --out -"],
 ]
+# The record formats that each database must have.
+FORMATS = {"hand": {1, 2, 4}, "table": {1, 2, 3, 4}, "wallet": {1, 4}}
+# Members of JSON output that are sentences for people. Their words may change.
+PROSE = {"not_checked", "note"}
 # Values for config keys that have no default, and that do not take any text.
 CONFIG_VALUES = {
+    "console": "127.0.0.1:0",
     "grpc-web-origin": ["https://example.com"],
     "key-file": ["deck.key"],
     "max-connections-per-address": 5,
     "metrics-listen": "127.0.0.1:0",
+    "tlog-key-file": ["log.key"],
+    "webhook-secret-file": ["webhook.secret"],
+    "webhook-url": ["http://127.0.0.1/"],
 }
 
 
@@ -71,40 +87,91 @@ def proofs(sandbox, scene, address):
     ]
 
 
-def fill(binary, release, store):
-    """Writes the database of a store, and returns the questions about it by the name of their file."""
-    questions = {}
-    with Sandbox(binary, release, store) as sandbox:
-        sandbox.migrate()
-        with serve(sandbox) as client:
-            scene = Scene(client)
-            scene.fill()
-            if store == "sqlite":
-                questions["proofs"] = proofs(sandbox, scene, client.address)
+def play_scene(sandbox):
+    """Returns the scene, and the questions about its log. The webhook is paused halfway."""
+    with receive(sandbox) as receiver, serve(sandbox, *receiver.options) as client:
+        scene = Scene(client)
+        scene.fill()
+        scene_formats.removal(scene)
+        scene_formats.play_money(scene)
+        if sandbox.store == "sqlite":
+            scene.proofs = proofs(sandbox, scene, client.address)
+        posted = counted_size(client)
+        token = read_feed(client, posted)[-1]["resume_token"]
+        receiver.wait_for_size(posted)
+    assert sandbox.column("SELECT size FROM webhooks") == [posted], "the webhook has not stored its position"
+    with serve(sandbox) as client:
+        scene.client = client
+        scene_formats.tournament(scene)
+        scene_formats.wallets(scene)
+        signed(client, counted_size(client))
+        evidence = scene_log.evidence(sandbox, scene)
+        size = int(signed(client, counted_size(client))["size"])
+        questions = {
+            "evidence": evidence,
+            "checkpoint": scene_log.checkpoint(sandbox),
+            "feed": [[posted, {}], [size, {"resume_token": token}]],
+            "webhook": [size],
+            "reports": scene_log.reports(),
+            "office": list(scene_log.office()),
+        }
+        with scene.unrepeated():
             scene.overdue_tables()
+    return scene, questions
+
+
+def check_formats(sandbox):
+    for kind, expected in FORMATS.items():
+        # The format is the first field of a record.
+        found = {record[1] for record in sandbox.column(f"SELECT bytes FROM {kind}_records")}
+        assert found >= expected, f"the {kind} records have only the formats {found}"
+
+
+def fill(product, release, store):
+    """Writes the database of a store, and returns the questions about it by the name of their file."""
+    files = {}
+    with Sandbox(product, release, store) as sandbox:
+        sandbox.migrate()
+        sandbox.add_log_key()
+        sandbox.succeed("tlog start --database {database}")
+        scene, of_log = play_scene(sandbox)
         still_open = sandbox.succeed("recover --database {database} --dry-run")
         assert all(hand in still_open for hand in scene.overdue), "the service stopped too late: try again"
         if store == "sqlite":
             sandbox.succeed(f"proof --database {{database}} --hand {scene.raked['hand_id']} --out recorded")
             shutil.copyfile(sandbox.folder / "recorded/hand.json", release / "proofs/hand.json")
+            files = {"proofs": scene.proofs, "console": console.requests(scene.open_table_id, scene.raked["hand_id"])}
+        check_formats(sandbox)
         sandbox.dump()
-    names = ("commands", "calls", "repeats", "tokens", "play", "overdue")
-    return questions | {f"{store}/{name}": getattr(scene, name) for name in names}
+    of_scene = {name: getattr(scene, name) for name in ("commands", "calls", "repeats", "tokens", "play", "overdue")}
+    return files | {f"{store}/{name}": questions for name, questions in (of_scene | of_log).items()}
 
 
-def record(binary, release):
-    with Sandbox(binary, release, "sqlite") as sandbox:
-        files = {"options": list(all_commands(sandbox)), "config": config_lines(sandbox)}
-    files |= {"exit-codes": EXIT_CODES, "metrics": ["all"]}
+def without_prose(value):
+    if isinstance(value, dict):
+        return {name: without_prose(item) for name, item in value.items() if name not in PROSE}
+    return list(map(without_prose, value)) if isinstance(value, list) else value
+
+
+def record(product, release):
+    (release / "verifier-key").write_text(log_key_line(LOG_PUBLIC))
+    with Sandbox(product, release, "sqlite") as sandbox:
+        files = {
+            "options": list(all_commands(sandbox)),
+            "config": config_lines(sandbox),
+            "exit-codes": EXIT_CODES,
+            "metrics": ["all"],
+            "python": libraries.python_modules(product),
+            "typescript": list(libraries.entry_points(product)),
+            "typescript-types": list(libraries.typescript_program(sandbox)),
+        }
     for store in STORES:
-        files |= fill(binary, release, store)
+        files |= fill(product, release, store)
     for name, questions in files.items():
-        store, _, probe = name.rpartition("/")
-        with Sandbox(binary, release, store or "sqlite") as sandbox:
-            answers = list(PROBES[probe](sandbox, questions))
-        lines = [json.dumps(pair, separators=(",", ":")) + "\n" for pair in zip(questions, answers, strict=True)]
+        pairs = zip(questions, without_prose(answers(product, release, name, questions)), strict=True)
+        lines = [json.dumps(pair, separators=(",", ":")) + "\n" for pair in pairs]
         (release / f"{name}.jsonl").write_text("".join(lines))
 
 
 if __name__ == "__main__":
-    record(Path(sys.argv[1]), Path(sys.argv[2]))
+    record(Product.at(*sys.argv[1:3]), Path(sys.argv[3]))

@@ -1,7 +1,6 @@
 """A temporary folder and database in which the binary under test runs."""
 
 import gzip
-import hashlib
 import os
 import re
 import shlex
@@ -15,26 +14,20 @@ from pathlib import Path
 from urllib.parse import urlsplit
 
 import psycopg
+from keys import CARD_SECRET, DECK_KEY, LOG_SECRET, key_line, log_key_line
 
 STORES = ("sqlite", "postgres")
-# Public test values. They protect nothing.
-DECK_KEY = bytes([1] * 32)
-CARD_SECRET = bytes([2] * 32)
-# The X25519 public key of CARD_SECRET.
-CARD_KEY = "zo060cy2M+x7cMF4FKXHbs0CloUFDTRHRboFhw5YfVk="
-
-
-def key_line(key):
-    key_id = hashlib.sha256(b"razz.key-id.v1" + key).digest()[:16]
-    return f"razz-dealer-key v1 {key_id.hex()} {key.hex()}\n"
 
 
 class Sandbox(ExitStack):
     """Starts with an empty database. `release` is the folder with the frozen files."""
 
-    def __init__(self, binary, release, store):
+    def __init__(self, product, release, store):
         super().__init__()
-        self.binary, self.release, self.store = Path(binary).resolve(), Path(release).resolve(), store
+        self.product, self.release, self.store = product, Path(release).resolve(), store
+        self.binary = product.binary
+        # The address of the running service.
+        self.service = None
         self.folder = Path(self.enter_context(tempfile.TemporaryDirectory()))
         self.environment = {"PATH": os.environ["PATH"]}
         self.write("card.key", CARD_SECRET.hex())
@@ -63,8 +56,9 @@ class Sandbox(ExitStack):
         (self.folder / name).chmod(0o600)
 
     def run(self, command):
-        """Runs a command line of the binary. It may name {database} and {release}."""
-        words = [word.format(database=self.database, release=self.release) for word in shlex.split(command)]
+        """Runs a command line of the binary. It may name {database}, {release} and {service}."""
+        values = {"database": self.database, "release": self.release, "service": self.service}
+        words = [word.format(**values) for word in shlex.split(command)]
         return subprocess.run(
             [self.binary, *words], cwd=self.folder, env=self.environment, capture_output=True, text=True, timeout=60
         )
@@ -73,6 +67,16 @@ class Sandbox(ExitStack):
         ended = self.run(command)
         assert ended.returncode == 0, f"`{command}` ended with {ended.returncode}: {ended.stdout}{ended.stderr}"
         return ended.stdout
+
+    def tool(self, *command, **variables):
+        """Runs another program than the binary. It may have to install itself first."""
+        environment = os.environ | variables
+        return subprocess.run(command, cwd=self.folder, env=environment, capture_output=True, text=True, timeout=600)
+
+    def column(self, query):
+        is_file = self.store == "sqlite"
+        with closing(sqlite3.connect(self.folder / "razz.db") if is_file else psycopg.connect(self.database)) as opened:
+            return [value for (value,) in opened.execute(query)]
 
     def execute(self, sql):
         if self.store == "sqlite":
@@ -87,6 +91,12 @@ class Sandbox(ExitStack):
         if self.store == "postgres":
             self.succeed("migrate --database {database}")
 
+    def add_log_key(self):
+        # SQLite finds the file by its name.
+        self.write("razz.db.tlog-key", f"PRIVATE+KEY+{log_key_line(LOG_SECRET)}")
+        if self.store == "postgres":
+            self.environment["RAZZ_TLOG_KEY_FILE"] = "razz.db.tlog-key"
+
     @property
     def frozen_database(self):
         return self.release / self.store / ("database.db.gz" if self.store == "sqlite" else "database.sql.gz")
@@ -98,6 +108,8 @@ class Sandbox(ExitStack):
             (self.folder / "razz.db").write_bytes(content)
         else:
             self.execute(content.decode())
+        if (self.release / "verifier-key").exists():
+            self.add_log_key()
         self.migrate()
 
     def dump(self):

@@ -2,9 +2,10 @@
 
 import base64
 import uuid
+from contextlib import contextmanager
 
+from keys import CARD_KEY
 from probes import passive_action
-from sandbox import CARD_KEY
 from service import wait_for
 
 RAKE = {"amount": 1, "step": 20, "caps": [{"player_count": 2, "max_rake": 5}]}
@@ -16,8 +17,9 @@ class Scene:
         self.client = client
         # The questions for each probe.
         self.repeats, self.calls, self.tokens, self.commands, self.play, self.overdue = [], [], [], [], [], []
-        # For the proof files and for `cards open`.
-        self.raked = self.sealed = None
+        self.proofs = []
+        # For the proof files, `cards open`, the evidence and the console.
+        self.raked = self.sealed = self.folded_hand = self.tournament_hand = self.open_table_id = None
         self.requests = 0
 
     def write(self, method, **request):
@@ -25,6 +27,13 @@ class Scene:
         request["request_id"] = f"request-{self.requests}"
         self.repeats.append([method, request])
         return self.client.call(method, **request)
+
+    @contextmanager
+    def unrepeated(self):
+        """For commands whose responses are not frozen: a clock runs, or they add nothing."""
+        count = len(self.repeats)
+        yield
+        del self.repeats[count:]
 
     def table(self, name, players, preset="FULL_TILT", **settings):
         table_id = str(uuid.uuid5(uuid.NAMESPACE_OID, name))
@@ -37,9 +46,14 @@ class Scene:
         }
         self.write("CreateTable", table_id=table_id, settings=settings)
         for player in players:
-            self.write("Deposit", player_id=player, amount=2000)
-            self.write("TakeSeat", table_id=table_id, player_id=player, buy_in=1000)
+            self.seat(table_id, player, settings.get("currency", ""))
         return table_id
+
+    def seat(self, table_id, player, currency, buy_in=1000):
+        self.write("Deposit", player_id=player, currency=currency, amount=2000)
+        # A name needs record format 4, as a currency does. The other tables keep the older formats.
+        name = player.title() if currency else ""
+        self.write("TakeSeat", table_id=table_id, player_id=player, buy_in=buy_in, display_name=name)
 
     def deal(self, table_id, number=1):
         return self.write("Deal", table_id=table_id, hand_number=number)["hand"]
@@ -66,6 +80,11 @@ class Scene:
             ["ListTransfers", {"table_id": table_id}],
             ["ListHands", {"filter": {"table_id": table_id}}],
         ]
+
+    def export(self, options=""):
+        for name in EXPORT_FORMATS:
+            command = f"export --database {{database}} --format {name} --out - {options}"
+            self.commands.append(["json" if name == "json" else "text", command.strip()])
 
     def note_token(self, method, token, **request):
         """Notes a call that continues from the token in the first response."""
@@ -105,16 +124,15 @@ class Scene:
         self.note_token("ListTransfers", "page_token", player_id="ann", page_size=1)
         self.calls += [["GetWallet", {"player_id": player}] for player in ("ann", "house")]
         self.calls.append(["Deal", {"table_id": table_id, "hand_number": 4, "request_id": "refused"}])
-        for name, value in EXPORT_FORMATS.items():
+        for value in EXPORT_FORMATS.values():
             request = {"format": f"EXPORT_FORMAT_{value}", "filter": {"table_id": table_id}, "as_player": "ann"}
             self.calls.append(["ExportHands", request])
-            command = f"export --database {{database}} --format {name} --out -"
-            self.commands.append(["json" if name == "json" else "text", command])
+        self.export()
         self.commands.append(["files", f"proof --database {{database}} --hand {settled['hand_id']} --out out"])
 
     def open_table(self):
         """An open hand. The player in seat 1 has a card key."""
-        table_id = self.table("Open", ["dan", "eve", "fay"], "POKERSTARS")
+        table_id = self.open_table_id = self.table("Open", ["dan", "eve", "fay"], "POKERSTARS")
         self.write("SetCardKey", table_id=table_id, player_id="dan", card_key=CARD_KEY)
         hand = self.act(self.act(self.act(self.deal(table_id), "COMPLETE")))
         seen = self.client.call("GetHand", hand_id=hand["hand_id"], as_player="dan")["hand"]
@@ -134,13 +152,10 @@ class Scene:
 
     def overdue_tables(self):
         """A clock that runs and a payment that waits. The service must stop before either is due."""
-        stable = len(self.repeats)
         clock = self.table("Overdue clock", ["ida", "jon"], "ROMANIAN", time_to_act="2s")
         payment = self.table("Overdue payment", ["kim", "lou"], "CLUB", settle_after="2s")
         self.note_token("ListTables", "page_token", page_size=2, include_closed=True)
         self.overdue += [self.act(self.deal(clock))["hand_id"], self.act(self.deal(payment), "FOLD")["hand_id"]]
-        # The next dealer changes these tables by itself, so their responses cannot be frozen.
-        del self.repeats[stable:]
 
     def fill(self):
         self.calls += [["ListTables", {"include_closed": True}], ["ListDeckKeys", {}]]

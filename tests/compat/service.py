@@ -78,7 +78,7 @@ def serve(sandbox, *options, certificate=None):
 
     def find_address():
         assert process.poll() is None, f"the service did not start: {log.read_text()}"
-        return re.search(r"address=(127\.0\.0\.1:\d+)\s", log.read_text())
+        return re.search(r"address=(127\.0\.0\.1:\d+)\b.*\n", log.read_text())
 
     try:
         address, direct = wait_for("the service", find_address)[1], [("grpc.enable_http_proxy", 0)]
@@ -86,6 +86,7 @@ def serve(sandbox, *options, certificate=None):
             channel = grpc.secure_channel(address, grpc.ssl_channel_credentials(certificate), direct)
         else:
             channel = grpc.insecure_channel(address, direct)
+        sandbox.service = address
         with channel:
             yield Client(channel, address, sandbox.release, log)
         process.terminate()

@@ -1,0 +1,38 @@
+"""Puts the questions of a frozen file to the product."""
+
+import console
+import libraries
+import log_probes
+import probes
+from sandbox import Sandbox
+
+# The probe for each file of a release, by the name of the file.
+PROBES = {
+    "options": probes.options,
+    "config": probes.config,
+    "exit-codes": probes.commands,
+    "proofs": probes.commands,
+    "evidence": probes.commands,
+    "metrics": probes.metrics,
+    "commands": probes.database_commands,
+    "calls": probes.calls,
+    "repeats": probes.calls,
+    "tokens": probes.calls,
+    "play": probes.play,
+    "overdue": probes.overdue,
+    "feed": log_probes.feed,
+    "webhook": log_probes.webhook,
+    "checkpoint": log_probes.checkpoint,
+    "reports": log_probes.reports,
+    "office": log_probes.office,
+    "console": console.routes,
+    "python": libraries.python,
+    "typescript": libraries.typescript,
+    "typescript-types": libraries.typescript_types,
+}
+
+
+def answers(product, release, name, questions):
+    store, _, probe = name.rpartition("/")
+    with Sandbox(product, release, store or "sqlite") as sandbox:
+        return list(PROBES[probe](sandbox, questions))
