@@ -3,7 +3,7 @@
 use prost::Message;
 
 use super::enums::Coded;
-use super::{HandRecord, HandStart, OpenDeck, Origin, TableRecord, WalletRecord, format};
+use super::{HandRecord, HandStart, OpenDeck, Origin, Record, TableRecord, WalletRecord};
 use crate::engine::{
     Award, Card, CardKey, Chips, DealtIn, Departure, Event, HouseRules, LeaveCause, Level, Occupant, Opening, PlayerId,
     PlayerName, Rake, Seat, Settings, Stakes, TableEvent, TableSettings, TableState, TimeUsed, Tournament,
@@ -16,7 +16,7 @@ impl HandRecord {
     /// The bytes to store.
     pub fn encode(&self) -> Vec<u8> {
         let message = pb::HandRecord {
-            format: format::of_hand(self),
+            format: self.format().number,
             origin: Some(origin(&self.origin)),
             events: self.events.iter().map(|event| pb::HandEvent { kind: Some(hand_event(event)) }).collect(),
             salts: self.proof.salts.concat(),
@@ -32,7 +32,7 @@ impl TableRecord {
     /// The bytes to store.
     pub fn encode(&self) -> Vec<u8> {
         let message = pb::TableRecord {
-            format: format::of_table(self),
+            format: self.format().number,
             origin: Some(origin(&self.origin)),
             event: Some(pb::TableEvent { kind: Some(table_event(&self.event)) }),
             state: Some(table_state(&self.state)),
@@ -45,7 +45,7 @@ impl WalletRecord {
     /// The bytes to store.
     pub fn encode(&self) -> Vec<u8> {
         let message = pb::WalletRecord {
-            format: format::of_wallet(self),
+            format: self.format().number,
             origin: Some(origin(&self.origin)),
             transfer: Some(transfer(&self.transfer)),
             balance: self.balance.units(),

@@ -1,60 +1,89 @@
-//! The format of each record: the oldest one that can hold it, so that older dealers read all that they understand.
+//! The only list of what needs which record format. A record has the oldest format that can hold it, so that older
+//! dealers read all that they understand.
 
 use super::{HandRecord, TableRecord, WalletRecord};
-use crate::engine::{Event, LeaveCause, Occupant, Opening, TableEvent, TableSettings};
+use crate::engine::{Event, LeaveCause, Occupant, TableEvent};
 
-/// A dealer of format 3 would book every transfer in the default currency.
-pub(super) fn of_wallet(record: &WalletRecord) -> u32 {
-    if record.transfer.currency.is_default() && record.transfer.reference.is_none() { 1 } else { 4 }
+/// The format that a record needs, and why.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub(crate) struct Format {
+    pub number: u32,
+    /// What needs it, in the words of an error message.
+    pub feature: &'static str,
 }
 
-/// A dealer of format 1 does not look at `rules_revision`, and would play on by its own rules. It reads a hand from the
-/// first record, so that one is enough to stop it.
-pub(super) fn of_hand(record: &HandRecord) -> u32 {
-    match record.events.first() {
-        Some(Event::HandOpened(opening)) if opening_needs_4(opening) => 4,
-        Some(Event::HandOpened(opening)) if opening.rules_revision >= 2 => 2,
-        _ => 1,
+impl Format {
+    const FIRST: Format = Format { number: 1, feature: "a record" };
+
+    /// Each row has a format, a feature, and whether the record uses it. Among equal formats, the first row wins.
+    fn newest(rows: &[(u32, &'static str, bool)]) -> Format {
+        rows.iter().fold(Format::FIRST, |newest, &(number, feature, is_used)| {
+            if is_used && number > newest.number { Format { number, feature } } else { newest }
+        })
     }
 }
 
-fn opening_needs_4(opening: &Opening) -> bool {
-    let has_names = opening.dealt_in.iter().any(|dealt| dealt.name.is_some());
-    has_names || opening.level.is_some() || !opening.currency.is_default()
+/// A record of any stream.
+pub(crate) trait Record {
+    fn format(&self) -> Format;
+
+    /// The bytes to store.
+    fn to_bytes(&self) -> Vec<u8>;
 }
 
-/// A dealer of format 2 would tell its watchers of a quiet opening.
-pub(super) fn of_table(record: &TableRecord) -> u32 {
-    let TableRecord { event, state, .. } = record;
-    let occupants = || state.seats.iter().filter_map(|(_, occupant)| occupant.as_ref());
-    let state_needs_4 = state.closing || needs_format_4(&state.settings).is_some() || occupants().any(occupant_needs_4);
-    if state_needs_4 || event_needs_4(event) {
-        return 4;
+impl Record for WalletRecord {
+    fn format(&self) -> Format {
+        Format::newest(&[
+            // An older dealer would book the transfer in the default currency.
+            (4, "a currency", !self.transfer.currency.is_default()),
+            (4, "a reference", self.transfer.reference.is_some()),
+        ])
     }
-    if event.is_quiet() {
-        return 3;
+
+    fn to_bytes(&self) -> Vec<u8> {
+        self.encode()
     }
-    if occupants().any(|occupant| occupant.removed) { 2 } else { 1 }
 }
 
-/// The setting that needs format 4, in words, if there is one.
-pub(crate) fn needs_format_4(settings: &TableSettings) -> Option<&'static str> {
-    let features = [
-        (settings.tournament.is_some(), "a tournament table"),
-        (!settings.currency.is_default(), "a currency"),
-        (settings.sit_out_limit_ms > 0, "sit_out_limit"),
-    ];
-    features.into_iter().find_map(|(is_used, words)| is_used.then_some(words))
+impl Record for HandRecord {
+    /// A dealer reads a hand from its first record, so that one is enough to stop an older dealer.
+    fn format(&self) -> Format {
+        let Some(Event::HandOpened(opening)) = self.events.first() else { return Format::FIRST };
+        Format::newest(&[
+            // An older dealer would ignore the revision, and play on by its own rules.
+            (2, "revision 2 of the rules", opening.rules_revision >= 2),
+            (4, "a tournament table", opening.level.is_some()),
+            (4, "a currency", !opening.currency.is_default()),
+            (4, "a player's display_name", opening.dealt_in.iter().any(|dealt| dealt.name.is_some())),
+        ])
+    }
+
+    fn to_bytes(&self) -> Vec<u8> {
+        self.encode()
+    }
 }
 
-fn occupant_needs_4(occupant: &Occupant) -> bool {
-    occupant.name.is_some() || occupant.plays_on || occupant.idle_since().is_some()
-}
+impl Record for TableRecord {
+    fn format(&self) -> Format {
+        let TableRecord { event, state, .. } = self;
+        let anybody = |test: fn(&Occupant) -> bool| state.seats.iter().any(|(_, seat)| seat.as_ref().is_some_and(test));
+        let is_unseated = matches!(event, TableEvent::SeatLeft { cause, .. } if *cause != LeaveCause::Asked);
+        Format::newest(&[
+            (2, "the removal of a player", anybody(|it| it.removed)),
+            // An older dealer would tell the table's watchers.
+            (3, "a quiet opening", event.is_quiet()),
+            (4, "a tournament table", state.settings.tournament.is_some()),
+            (4, "a currency", !state.settings.currency.is_default()),
+            (4, "sit_out_limit", state.settings.sit_out_limit_ms > 0 || anybody(|it| it.idle_since().is_some())),
+            (4, "sit_out_limit", matches!(event, TableEvent::RanOutOfChips { .. })),
+            (4, "a player's display_name", anybody(|it| it.name.is_some())),
+            (4, "play_on", anybody(|it| it.plays_on) || matches!(event, TableEvent::LeavesAfterPlay { .. })),
+            (4, "CloseTable with after_hand", state.closing || matches!(event, TableEvent::ClosesAfterHand)),
+            (4, "a leave_reason", is_unseated),
+        ])
+    }
 
-fn event_needs_4(event: &TableEvent) -> bool {
-    match event {
-        TableEvent::SeatLeft { cause, .. } => *cause != LeaveCause::Asked,
-        TableEvent::LeavesAfterPlay { .. } | TableEvent::RanOutOfChips { .. } | TableEvent::ClosesAfterHand => true,
-        _ => false,
+    fn to_bytes(&self) -> Vec<u8> {
+        self.encode()
     }
 }

@@ -1,7 +1,7 @@
 //! Records. Each holds what one command did to one stream, as bytes that never change, and is chained to the record
 //! before it (promise 5). A stream is a hand, a table or a wallet.
 //!
-//! Only this room turns events into stored bytes and back.
+//! Only this module turns events into stored bytes and back.
 
 mod decode;
 mod encode;
@@ -17,7 +17,7 @@ pub use crate::engine::Micros;
 pub use crate::ledger::Seq;
 
 pub use decode::{Fault, RecordError};
-pub(crate) use format::needs_format_4;
+pub(crate) use format::Record;
 
 /// The newest record format. Each record has the oldest format that can hold it.
 pub const FORMAT: u32 = 4;

@@ -8,7 +8,7 @@ use crate::dealer::error::DealerError;
 use crate::dealer::state::{CachedTable, Chance, HandAt, NextDeck, Queued, State};
 use crate::dealer::view::show;
 use crate::engine::{Asker, Command, Event, TableCommand, TableEvent};
-use crate::record::{Micros, Seq, needs_format_4};
+use crate::record::{Micros, Seq};
 
 /// The effect of a command.
 pub(super) enum Effect {
@@ -70,38 +70,17 @@ pub(super) async fn decide(
         }
         TableRequest::Update(update) => {
             let settings = (update.apply)(&table.state().settings).map_err(DealerError::Invalid)?;
-            let command = TableCommand::ChangeSettings(settings);
-            check_upgrade(state, &command).await?;
-            table.decide(&command, state.now())?.map(Effect::Table)
+            table.decide(&TableCommand::ChangeSettings(settings), state.now())?.map(Effect::Table)
         }
         TableRequest::Table(command) => {
-            check_upgrade(state, command).await?;
             let event = table.decide_for(asker(state, context, command).await?, command, state.present())?;
-            if let Some(TableEvent::DeckOpened { hand, quiet, .. }) = &event {
-                if *quiet && !Box::pin(state.allows_quiet_openings()).await? {
-                    return Err(DealerError::UpgradeNotFinished("a quiet opening"));
-                }
+            if let Some(TableEvent::DeckOpened { hand, .. }) = &event {
                 // If the deck cannot be loaded, do not record that it was opened.
                 Box::pin(show::opened_hand(state, cached, *hand)).await?;
             }
             event.map(Effect::Table)
         }
     })
-}
-
-/// Refuses a command whose record an older dealer could not read, while there may be such dealers.
-async fn check_upgrade(state: &State, command: &TableCommand) -> Result<(), DealerError> {
-    let feature = match command {
-        TableCommand::ChangeSettings(settings) => needs_format_4(settings),
-        TableCommand::TakeSeatAs { .. } => Some("a player's display_name"),
-        TableCommand::LeaveAfterPlay { .. } => Some("play_on"),
-        TableCommand::CloseAfterHand => Some("CloseTable with after_hand"),
-        _ => None,
-    };
-    match feature {
-        Some(feature) => Box::pin(state.require_format_4(feature)).await,
-        None => Ok(()),
-    }
 }
 
 /// Who gives a command, as far as the rules care.

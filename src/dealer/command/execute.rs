@@ -46,7 +46,7 @@ pub(crate) async fn execute(
     let admitted = async {
         let is_own = context.actor == DEALER;
         let permits = if is_own { None } else { Some((state.permits.command()?, slot.commands.try_acquire()?)) };
-        let guard = in_time::take_turn(state, &slot, arrived).await?;
+        let guard = in_time::lock_table(state, &slot, arrived).await?;
         check_cancelled().map(|()| (permits, guard))
     };
     let _admitted = admitted.await.inspect_err(|error| in_time::not_admitted(state, table, request, arrived, error))?;
@@ -128,14 +128,15 @@ impl Command<'_> {
             Effect::Hand(events) => (prepare_hand(state, cached, origin, events).await?, None),
             Effect::Deal(events, deck) => (Box::pin(prepare_deal(state, cached, origin, events, *deck)).await?, None),
             Effect::Table(event) => match transfer(cached, &event) {
-                None => (prepare_table(cached, context, origin, event, None)?, None),
+                None => (Box::pin(prepare_table(state, cached, context, origin, event, None)).await?, None),
                 Some(transfer) => {
                     let key = transfer.wallet();
                     let guard = Box::pin(dealer.wallet_locks.lock(&key)).await?;
                     let (_, wallet) = state.store.wallet(&key).await?;
                     // The wait for the wallet can take seconds.
                     let origin = Origin { at: state.now(), ..origin };
-                    (prepare_table(cached, context, origin, event, Some((transfer, &wallet)))?, Some(guard))
+                    let prepared = prepare_table(state, cached, context, origin, event, Some((transfer, &wallet)));
+                    (Box::pin(prepared).await?, Some(guard))
                 }
             },
         };
@@ -191,9 +192,10 @@ impl Command<'_> {
             // Another dealer has taken chips from the wallet. The next attempt says how many are left.
             DealerError::Store(StoreError::BalanceTooLow) => Ok(None),
             DealerError::Store(StoreError::ChipLimit) => Err(DealerError::ChipLimit),
-            // Perhaps this very request has moved the chips before.
+            // Perhaps this very request has succeeded before.
             DealerError::BalanceTooLow { .. }
             | DealerError::ChipLimit
+            | DealerError::UpgradeNotFinished(_)
             | DealerError::Store(StoreError::DuplicateRequest) => {
                 let current = self.state.snapshot_in(self.table, self.slot).await?;
                 self.find_table_repeat(&current).await?.ok_or(error).map(Some)

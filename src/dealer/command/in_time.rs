@@ -36,7 +36,7 @@ pub(super) fn arrival(state: &State, slot: &Slot, request: &TableRequest) -> Opt
 ///
 /// The command before it may wait for a locked row, and the timer may be at another dealer, which knows nothing of this
 /// queue. The lock only saves conflicts: the database decides between two commands, as it does between two dealers.
-pub(super) async fn take_turn<'a>(
+pub(super) async fn lock_table<'a>(
     state: &State,
     slot: &'a Slot,
     arrived: Option<Micros>,

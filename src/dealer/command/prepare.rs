@@ -4,7 +4,7 @@ use super::context::RequestContext;
 use super::proof::proof;
 use crate::dealer::error::DealerError;
 use crate::dealer::state::{CachedHand, CachedTable, NextDeck, State};
-use crate::engine::{Event, PlayerId, Settings, TableEvent};
+use crate::engine::{Chips, Event, PlayerId, Settings, TableEvent};
 use crate::fairness::DeckSecret;
 use crate::ledger::{HandId, Transfer, results, transfer_in};
 use crate::record::{HandRecord, HandStart, Origin, Sealed, Stream, TableRecord, WalletRecord};
@@ -90,14 +90,15 @@ async fn add_record(
     let proof = proof(state, next.latest().ok_or_else(archived)?, was_over, &events, new_deck).await?;
     let record = HandRecord { origin: origin.clone(), start, events, proof };
     let latest = next.latest.as_mut().ok_or(DealerError::Busy)?;
-    let sealed = Sealed::next(&Stream::Hand(latest.log.id), latest.log.tip, record.encode());
+    let sealed = state.chain(&Stream::Hand(latest.log.id), latest.log.tip, &record).await?;
     latest.log.add(sealed.tip(), origin, &record.events);
     latest.moved_at = origin.at;
     Ok(sealed)
 }
 
 /// A change to the table, with the transfer of a wallet if chips move.
-pub(super) fn prepare_table(
+pub(super) async fn prepare_table(
+    state: &State,
     cached: &CachedTable,
     context: &RequestContext,
     origin: Origin,
@@ -106,11 +107,12 @@ pub(super) fn prepare_table(
 ) -> Result<Prepared, DealerError> {
     let mut next = cached.clone();
     next.table.apply(&event, origin.at).map_err(DealerError::Broken)?;
-    let transfer = transfer.map(|(transfer, wallet)| new_transfer(transfer, wallet, context, origin.clone()));
-    let transfer = transfer.transpose()?;
-    let state = next.table.state().clone();
-    let record = TableRecord { origin, event, state };
-    let sealed = Sealed::next(&Stream::Table(cached.id), cached.tip, record.encode());
+    let record = TableRecord { origin, event, state: next.table.state().clone() };
+    let sealed = state.chain(&Stream::Table(cached.id), cached.tip, &record).await?;
+    let transfer = match transfer {
+        Some((transfer, wallet)) => Some(new_transfer(state, transfer, wallet, context, record.origin).await?),
+        None => None,
+    };
     next.tip = sealed.tip();
     if !record.event.is_quiet() {
         next.public_tip = next.tip;
@@ -173,24 +175,27 @@ pub(super) fn transfer(cached: &CachedTable, event: &TableEvent) -> Option<Trans
 }
 
 /// A transfer with its record.
-pub(super) fn new_transfer(
+pub(super) async fn new_transfer(
+    state: &State,
     transfer: Transfer,
     wallet: &StoredWallet,
     context: &RequestContext,
     origin: Origin,
 ) -> Result<NewTransfer, DealerError> {
-    let before = crate::engine::Chips::new(wallet.balance);
+    let before = Chips::new(wallet.balance);
     let stream = Stream::Wallet(wallet.player.clone());
     let damaged = || DealerError::Corrupt(format!("the {stream} holds {}", wallet.balance));
-    let balance = transfer.balance_after(before.ok_or_else(damaged)?).ok_or_else(|| {
-        if transfer.kind.is_gain() {
-            return DealerError::ChipLimit;
-        }
-        let player = wallet.player.clone();
-        DealerError::BalanceTooLow { player, balance: wallet.balance, needed: transfer.chips }
-    })?;
-    let record = WalletRecord { origin, transfer, balance };
-    let sealed = Sealed::next(&stream, wallet.tip, record.encode());
+    let balance = transfer.balance_after(before.ok_or_else(damaged)?);
+    // The format is checked before the balance: during an upgrade, a wallet in a new currency cannot be filled.
+    let record = WalletRecord { origin, transfer, balance: balance.unwrap_or(Chips::ZERO) };
+    let sealed = state.chain(&stream, wallet.tip, &record).await?;
     let WalletRecord { transfer, .. } = record;
-    Ok(NewTransfer { previous: wallet.tip.hash, record: sealed, transfer, request: context.key() })
+    match balance {
+        Some(_) => Ok(NewTransfer { previous: wallet.tip.hash, record: sealed, transfer, request: context.key() }),
+        None if transfer.kind.is_gain() => Err(DealerError::ChipLimit),
+        None => {
+            let player = wallet.player.clone();
+            Err(DealerError::BalanceTooLow { player, balance: wallet.balance, needed: transfer.chips })
+        }
+    }
 }

@@ -13,7 +13,7 @@ use crate::dealer::state::CachedTable;
 use crate::dealer::view::{TableAnswer, TableChanged, delay, show};
 use crate::engine::{Table, TableCommand, TableEvent, TableSettings, Viewer};
 use crate::ledger::TableId;
-use crate::record::{Sealed, Stream, TableRecord, Tip, needs_format_4};
+use crate::record::{Stream, TableRecord, Tip};
 use crate::store::{Commit, StoreError};
 use crate::telemetry;
 
@@ -31,16 +31,13 @@ impl Dealer {
         let _permit = self.state.permits.command()?;
         let hash = request_hash("CreateTable", &[&settings_bytes(&settings)]);
         telemetry::describe_call(|call| call.table = Some(id.0));
-        if let Some(feature) = needs_format_4(&settings) {
-            self.state.require_format_4(feature).await?;
-        }
         let slot = self.state.cache.slot(id);
         let _guard = lock(&slot.writer).await?;
         let now = self.state.now();
         let mut new = CachedTable::new(id, Table::new(settings, now));
         let state = new.table.state().clone();
         let record = TableRecord { origin: context.origin(hash, now), event: TableEvent::TableCreated, state };
-        let sealed = Sealed::next(&Stream::Table(id), Tip::default(), record.encode());
+        let sealed = self.state.chain(&Stream::Table(id), Tip::default(), &record).await?;
         let change = table_change(&new, &new, sealed, context, None);
         (new.tip, new.public_tip) = (change.record.tip(), change.record.tip());
         match self.state.store.commit(new.epoch, Commit::Table(Box::new(change))).await {

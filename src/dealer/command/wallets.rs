@@ -44,16 +44,11 @@ impl Dealer {
     pub(crate) async fn pay(&self, transfer: &Transfer, context: &RequestContext) -> Result<WalletAnswer, DealerError> {
         let (state, player, hash) = (&*self.state, &transfer.wallet(), payment_hash(transfer));
         let _permit = state.permits.command()?;
-        if !transfer.currency.is_default() {
-            state.require_format_4("a currency").await?;
-        }
-        if transfer.reference.is_some() {
-            state.require_format_4("a reference").await?;
-        }
         let _guard = self.wallet_locks.lock(player).await?;
         for _ in 0..MAX_ATTEMPTS {
             let (epoch, wallet) = state.store.wallet(player).await?;
-            let error = match new_transfer(transfer.clone(), &wallet, context, context.origin(hash, state.now())) {
+            let origin = context.origin(hash, state.now());
+            let error = match new_transfer(state, transfer.clone(), &wallet, context, origin).await {
                 Ok(new) => {
                     let (balance, tip) = (wallet.balance + transfer.gain(), new.record.tip());
                     match state.store.commit(epoch, Commit::Transfer(Box::new(new))).await {

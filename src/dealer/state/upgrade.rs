@@ -5,13 +5,15 @@ use std::sync::atomic::{AtomicI64, Ordering};
 use super::State;
 use crate::dealer::error::DealerError;
 use crate::engine::RULES_REVISION;
+use crate::record::{FORMAT, Record, Sealed, Stream, Tip};
 
 /// The first schema whose dealers know revision 2 of the rules.
 const SCHEMA_OF_REVISION_2: i64 = 2;
 /// The first schema whose dealers know quiet openings of decks.
 const SCHEMA_OF_QUIET_OPENINGS: i64 = 6;
-/// The first schema whose dealers know record format 4: currencies, tournament tables and names.
-const SCHEMA_OF_FORMAT_4: i64 = 7;
+/// For each record format from 1, the first schema whose dealers read it. Format 1 has 0, so that an action never has
+/// to ask the store.
+const SCHEMA_OF_FORMAT: [i64; FORMAT as usize] = [0, SCHEMA_OF_REVISION_2, SCHEMA_OF_QUIET_OPENINGS, 7];
 
 #[derive(Debug, Default)]
 pub(super) struct Upgrade {
@@ -30,11 +32,14 @@ impl State {
         self.all_dealers_know(SCHEMA_OF_QUIET_OPENINGS).await
     }
 
-    /// Refuses a feature that needs record format 4, until all dealers know it. An older one would take the chips of
-    /// any currency for cash.
-    pub async fn require_format_4(&self, feature: &'static str) -> Result<(), DealerError> {
-        let is_known = self.all_dealers_know(SCHEMA_OF_FORMAT_4).await?;
-        if is_known { Ok(()) } else { Err(DealerError::UpgradeNotFinished(feature)) }
+    /// Chains a record to its stream, or refuses it while some dealer may be too old to read it. Every record passes
+    /// this gate before its commit: `tests/tidy` finds any other way.
+    pub async fn chain(&self, stream: &Stream, tip: Tip, record: &impl Record) -> Result<Sealed, DealerError> {
+        let format = record.format();
+        if !self.all_dealers_know(SCHEMA_OF_FORMAT[format.number as usize - 1]).await? {
+            return Err(DealerError::UpgradeNotFinished(format.feature));
+        }
+        Ok(Sealed::next(stream, tip, record.to_bytes()))
     }
 
     /// Until they do, each call asks the store. So `migrate --finish` takes effect at every dealer at once.

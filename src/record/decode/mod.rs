@@ -11,7 +11,7 @@ use std::fmt;
 use prost::Message;
 
 use super::enums::Coded;
-use super::{FORMAT, HandRecord, HandStart, Hash, Micros, Origin, TableRecord, Tip, WalletRecord, format};
+use super::{FORMAT, HandRecord, HandStart, Hash, Micros, Origin, Record, TableRecord, Tip, WalletRecord};
 use crate::engine::{CardKey, Chips, Currency, Event, PlayerId, PlayerName, Seat};
 use crate::ledger::{Seq, TableId};
 use crate::pb::record as pb;
@@ -62,7 +62,6 @@ impl HandRecord {
         decode(
             bytes,
             |message: &pb::HandRecord| message.format,
-            format::of_hand,
             |message| {
                 let events = each("events", &message.events, |event| hand::event(given("kind", event.kind.as_ref())?))?;
                 let opens = matches!(events.first(), Some(Event::HandOpened(_)));
@@ -86,7 +85,6 @@ impl TableRecord {
         decode(
             bytes,
             |message: &pb::TableRecord| message.format,
-            format::of_table,
             |message| {
                 let state = table::state(given("state", message.state.as_ref())?)?;
                 let kind = message.event.as_ref().and_then(|event| event.kind.as_ref());
@@ -106,7 +104,6 @@ impl WalletRecord {
         decode(
             bytes,
             |message: &pb::WalletRecord| message.format,
-            format::of_wallet,
             |message| {
                 let transfer = wallet::transfer(given("transfer", message.transfer.as_ref())?)?;
                 Ok(WalletRecord {
@@ -119,10 +116,9 @@ impl WalletRecord {
     }
 }
 
-fn decode<M: Message + Default, T>(
+fn decode<M: Message + Default, T: Record>(
     bytes: &[u8],
     format: impl Fn(&M) -> u32,
-    needed: impl Fn(&T) -> u32,
     read: impl FnOnce(M) -> Read<T>,
 ) -> Result<T, RecordError> {
     let message = M::decode(bytes).map_err(RecordError::Malformed)?;
@@ -135,7 +131,7 @@ fn decode<M: Message + Default, T>(
     // Each record has only one encoding, so nothing can hide in the bytes.
     let canonical = message.encode_to_vec() == bytes;
     let record = read(message)?;
-    if format != needed(&record) {
+    if format != record.format().number {
         return Err(fault("format", "the oldest one that can hold the record").into());
     }
     if canonical { Ok(record) } else { Err(RecordError::NotCanonical) }
