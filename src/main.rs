@@ -12,7 +12,7 @@ static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
 async fn main() -> ExitCode {
     // After a usage error the process ends here, with exit code 2.
     let command = cli::parse();
-    let code = match Box::pin(cli::run(command)).await {
+    let code = match cli::run(command).await {
         Ok(code) => code,
         Err(error) => {
             eprintln!("razz-dealer: {}", cli::in_words(&error));

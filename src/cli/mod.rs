@@ -27,6 +27,7 @@ mod shell;
 mod signals;
 
 use std::path::PathBuf;
+use std::pin::Pin;
 use std::sync::atomic::Ordering;
 
 use clap::{Parser, Subcommand};
@@ -122,7 +123,7 @@ enum Command {
 
     /// Write hands to files, in formats that other programs read.
     Export(Box<export::ExportArgs>),
-    /// Check that the records, balances and log of a database agree, and list each difference.
+    /// Check that the records, balances and signed log of a database agree, and list each difference.
     Reconcile(Box<reconcile::Options>),
     /// Copy an SQLite database while it is in use, and check the copy.
     Backup(admin::backup::BackupArgs),
@@ -169,6 +170,15 @@ enum Command {
 /// # Errors
 /// Any error that stops the command. [`exit_code`] returns the exit code for it.
 pub async fn run(cli: Cli) -> anyhow::Result<u8> {
+    boxed(cli).await
+}
+
+/// An async body is compiled in each crate that polls it. Behind `dyn`, the commands are compiled only here.
+fn boxed(cli: Cli) -> Pin<Box<dyn Future<Output = anyhow::Result<u8>>>> {
+    Box::pin(dispatch(cli))
+}
+
+async fn dispatch(cli: Cli) -> anyhow::Result<u8> {
     serve::process::forbid_core_dumps()?;
     let code = match cli.command {
         Command::Serve(config) => serve::run(&config).await?,

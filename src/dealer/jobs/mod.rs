@@ -8,6 +8,7 @@ mod takeover;
 mod tasks;
 mod upkeep;
 
+use std::pin::Pin;
 use std::sync::Arc;
 
 use tokio::task::JoinSet;
@@ -25,24 +26,25 @@ impl Dealer {
     /// # Panics
     /// If a job panics, or if one ends that must not. A panic in the work for a single table is only an error there.
     pub(crate) async fn run(self: Arc<Dealer>, closing: impl Future<Output = ()> + Send + 'static) {
-        let mut jobs = JoinSet::new();
-        let clock = endless("clock", Arc::clone(&self).run_clock());
-        jobs.spawn(async move {
-            tokio::select! {
-                biased;
-                () = closing => {}
-                () = clock => {}
-            }
-        });
-        jobs.spawn(endless("watchers", Arc::clone(&self).feed_watchers()));
-        jobs.spawn(endless("takeover", takeover::run(Arc::clone(&self))));
-        jobs.spawn(endless("maintenance", upkeep::maintain_store(Arc::clone(&self))));
-        let log = Arc::clone(&self.log);
-        jobs.spawn(endless("log", async move { log.run().await }));
-        jobs.spawn(endless("reports", self.reports.clone().run()));
-        jobs.spawn(upkeep::measure(Arc::clone(&self)));
-        jobs.spawn(keys::report_missing(self));
-        jobs.join_all().await;
+        let (clock, log) = (endless("clock", Arc::clone(&self).run_clock()), Arc::clone(&self.log));
+        // Boxed, because tokio's code for a task is compiled again for each type of future.
+        let jobs: [Pin<Box<dyn Future<Output = ()> + Send>>; _] = [
+            Box::pin(async move {
+                tokio::select! {
+                    biased;
+                    () = closing => {}
+                    () = clock => {}
+                }
+            }),
+            Box::pin(endless("watchers", Arc::clone(&self).feed_watchers())),
+            Box::pin(endless("takeover", takeover::run(Arc::clone(&self)))),
+            Box::pin(endless("maintenance", upkeep::maintain_store(Arc::clone(&self)))),
+            Box::pin(endless("log", async move { log.run().await })),
+            Box::pin(endless("reports", self.reports.clone().run())),
+            Box::pin(upkeep::measure(Arc::clone(&self))),
+            Box::pin(keys::report_missing(self)),
+        ];
+        JoinSet::from_iter(jobs).join_all().await;
     }
 }
 

@@ -5,8 +5,8 @@ use std::time::Duration;
 
 use parking_lot::Mutex;
 use sqlx::postgres::{PgArguments, PgRow};
-use sqlx::query::QueryAs;
-use sqlx::{AssertSqlSafe, Connection as _, FromRow, Postgres};
+use sqlx::query::{Query, QueryAs};
+use sqlx::{AssertSqlSafe, Connection as _, Execute as _, FromRow, Postgres};
 use tokio::sync::{OwnedSemaphorePermit, Semaphore};
 
 use super::options::{Workload, begin};
@@ -28,6 +28,23 @@ pub(crate) type Rows<T> = QueryAs<'static, Postgres, T, PgArguments>;
 pub(crate) trait Decoded: for<'r> FromRow<'r, PgRow> + Send + Unpin + 'static {}
 
 impl<T: for<'r> FromRow<'r, PgRow> + Send + Unpin + 'static> Decoded for T {}
+
+/// A statement without the type of its rows. So the code that runs it is compiled once, and not for each type.
+type Statement = Query<'static, Postgres, PgArguments>;
+
+fn untyped<T: Decoded>(mut query: Rows<T>) -> Result<Statement, sqlx::Error> {
+    let arguments = query.take_arguments().map_err(sqlx::Error::Encode)?;
+    Ok(sqlx::query_with(query.sql(), arguments.unwrap_or_default()))
+}
+
+fn decoded<T: Decoded>(rows: Result<Vec<PgRow>, Failure>) -> Result<Vec<T>, StoreError> {
+    let rows = rows.map_err(Failure::of_read)?;
+    let mut all = Vec::with_capacity(rows.len());
+    for row in rows {
+        all.push(T::from_row(&row).map_err(|error| Failure::from(error).of_read())?);
+    }
+    Ok(all)
+}
 
 /// A pool of connections. They are opened on demand.
 ///
@@ -66,9 +83,15 @@ impl Pool {
         self: &Arc<Pool>,
         query: impl Fn() -> Rows<T> + Send + Sync,
     ) -> Result<Vec<T>, StoreError> {
-        let first = self.try_read(query()).await;
-        let answer = if matches!(first, Err(Failure::Lost(_))) { self.try_read(query()).await } else { first };
-        answer.map_err(Failure::of_read)
+        decoded(self.read_with_retry(&|| untyped(query())).await)
+    }
+
+    async fn read_with_retry(
+        self: &Arc<Pool>,
+        query: &(dyn Fn() -> Result<Statement, sqlx::Error> + Sync),
+    ) -> Result<Vec<PgRow>, Failure> {
+        let first = self.try_read(query()?).await;
+        if matches!(first, Err(Failure::Lost(_))) { self.try_read(query()?).await } else { first }
     }
 
     /// Runs a read that may take an hour.
@@ -79,11 +102,10 @@ impl Pool {
             statement_timeout: Duration::from_hours(1),
             ..self.servers.settings.clone()
         };
-        let borrowed = self.borrow(false).await.map_err(Failure::of_read)?;
-        self.read_over(borrowed, query, &settings).await.map_err(Failure::of_read)
+        decoded(async { self.read_over(self.borrow(false).await?, untyped(query)?, &settings).await }.await)
     }
 
-    async fn try_read<T: Decoded>(self: &Arc<Pool>, query: Rows<T>) -> Result<Vec<T>, Failure> {
+    async fn try_read(self: &Arc<Pool>, query: Statement) -> Result<Vec<PgRow>, Failure> {
         let borrowed = self.borrow(false).await?;
         let pool = Arc::clone(self);
         // In its own task, so that it ends even if the caller stops waiting. Otherwise its connection would be closed,
@@ -110,12 +132,12 @@ impl Pool {
     }
 
     /// Runs a read on this connection, and gives it back.
-    async fn read_over<T: Decoded>(
+    async fn read_over(
         &self,
         mut borrowed: Borrowed,
-        query: Rows<T>,
+        query: Statement,
         settings: &PostgresSettings,
-    ) -> Result<Vec<T>, Failure> {
+    ) -> Result<Vec<PgRow>, Failure> {
         let session = &mut borrowed.session;
         let answer = self.servers.with_timeout(session.server, settings.statement_timeout, async {
             if !settings.pooler {
