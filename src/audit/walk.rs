@@ -45,7 +45,7 @@ pub(super) struct Audit<'a> {
 impl<'a> Audit<'a> {
     pub fn new(store: &'a dyn Store, scope: &'a Scope, add_progress: &'a (dyn Fn(Progress) + Sync)) -> Audit<'a> {
         let (untold, report, hashed, compared) = Default::default();
-        let reads = store.log().and_then(|log| log.audit());
+        let reads = store.parts().log_audit;
         Audit {
             store,
             scope,

@@ -42,7 +42,7 @@ impl Reports {
     }
 
     pub fn store(&self) -> Result<&dyn ReportStore, StoreError> {
-        let store = self.log.log_store()?.reports();
+        let store = self.log.store().parts().reports;
         store.ok_or_else(|| StoreError::Unusable("this kind of store has no reports".to_owned()))
     }
 

@@ -84,17 +84,17 @@ pub trait LogStore: Send + Sync {
     /// For each subject, its record of a table or wallet. `None` if it is missing, and for a hand.
     async fn records(&self, subjects: &[Subject]) -> Result<Vec<Option<LinkedRecord>>, StoreError>;
 
-    /// What an audit reads. Without it, the audit does not check the log.
+    /// The older accessor of [`super::Parts::log_audit`].
     fn audit(&self) -> Option<&dyn LogAudit> {
         None
     }
 
-    /// The reports that are derived from the log.
+    /// The older accessor of [`super::Parts::reports`].
     fn reports(&self) -> Option<&dyn ReportStore> {
         None
     }
 
-    /// How far each webhook has read the log.
+    /// The older accessor of [`super::Parts::webhooks`].
     fn webhooks(&self) -> Option<&dyn WebhookStore> {
         None
     }

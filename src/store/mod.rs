@@ -1,4 +1,4 @@
-//! The store: records, chips and sealed decks. SQL lives in this room alone, and a transaction never leaves it.
+//! The store: records, chips and sealed decks. SQL lives in this module alone, and a transaction never leaves it.
 //!
 //! There are three kinds of streams, see [`crate::record::Stream`]. A [`Commit`] is the whole effect of a command: all
 //! of it is stored, or nothing. Whoever is late gets [`StoreError::Conflict`], loads again and decides again.
@@ -13,6 +13,7 @@ mod lists;
 mod log;
 mod log_audit;
 mod migrations;
+mod parts;
 #[doc(hidden)]
 pub mod reports;
 mod wallet_lists;
@@ -41,6 +42,8 @@ pub use lists::{ListedTable, LobbyFilter, TransferQuery, TransfersOf};
 pub use log::{Advance, LinkedRecord, LogStore, StoredLeaf, StoredLog};
 #[doc(hidden)]
 pub use log_audit::{KnownLeaf, LogAudit};
+#[doc(hidden)]
+pub use parts::Parts;
 #[doc(hidden)]
 pub use wallet_lists::{OwnerTransfers, TransferCursor, WalletFilter, WalletLists};
 pub(crate) use writable::Writable;
@@ -267,7 +270,18 @@ pub trait Store: AuditReads + DeckKeys + HandLists {
         None
     }
 
-    /// The lists that cover several wallets, if this database has them.
+    /// All else that this database keeps. The default serves a store that only has the older accessors.
+    #[doc(hidden)]
+    fn parts(&self) -> Parts<'_> {
+        Parts {
+            log_audit: self.log().and_then(LogStore::audit),
+            reports: self.log().and_then(LogStore::reports),
+            webhooks: self.log().and_then(LogStore::webhooks),
+            wallet_lists: self.wallet_lists(),
+        }
+    }
+
+    /// The older accessor of [`Parts::wallet_lists`].
     #[doc(hidden)]
     fn wallet_lists(&self) -> Option<&dyn WalletLists> {
         None

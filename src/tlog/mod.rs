@@ -103,6 +103,11 @@ impl Log {
         }
     }
 
+    /// The store, for readers of the feed that keep something in it.
+    pub(crate) fn store(&self) -> &dyn Store {
+        &*self.store
+    }
+
     /// The part of the store that has the log.
     ///
     /// # Errors

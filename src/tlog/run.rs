@@ -100,7 +100,7 @@ impl Log {
 
     async fn observed_turn(&self, mandate: Mandate) -> Result<Turned, LogError> {
         let began = Stopwatch::start();
-        let turned = self.take_turn(mandate).await;
+        let turned = self.advance(mandate).await;
         match &turned {
             Ok(Turned { progress: Progress::Done | Progress::Overtaken, signing }) if signing.obstacle().is_none() => {
                 *self.complete_at.lock() = began;

@@ -40,7 +40,7 @@ pub(super) enum Mandate {
 }
 
 impl Log {
-    pub(super) async fn take_turn(&self, mandate: Mandate) -> Result<Turned, LogError> {
+    pub(super) async fn advance(&self, mandate: Mandate) -> Result<Turned, LogError> {
         let store = self.log_store()?;
         let mut known = self.known.lock().await;
         let mut stored = store.state().await?;

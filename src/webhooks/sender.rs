@@ -179,6 +179,6 @@ impl Sender {
     }
 
     fn store(&self) -> anyhow::Result<&dyn WebhookStore> {
-        self.log.log_store()?.webhooks().context("this kind of store has no webhooks")
+        self.log.store().parts().webhooks.context("this kind of store has no webhooks")
     }
 }

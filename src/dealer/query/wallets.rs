@@ -68,7 +68,8 @@ impl Dealer {
     }
 
     fn wallet_lists(&self) -> Result<&dyn WalletLists, StoreError> {
-        self.state.store.wallet_lists().ok_or_else(|| StoreError::Unusable("the store cannot list wallets".to_owned()))
+        let lists = self.state.store.parts().wallet_lists;
+        lists.ok_or_else(|| StoreError::Unusable("the store cannot list wallets".to_owned()))
     }
 }
 

@@ -19,8 +19,8 @@ use crate::store::batch::check;
 use crate::store::hand_lists::by_hand;
 use crate::store::{
     AuditReads, AuditedHand, Commit, Epoch, HandEnd, HandLists, HandQuery, InPlay, ListedTable, LobbyFilter, LogStore,
-    OpenHand, Position, RecordsOf, RequestKey, Row, SealedDeck, SeenTable, Store, StoreError, StoredHand, StoredRecord,
-    StoredTable, StoredTransfer, StoredWallet, Stray, Total, TransferQuery, WalletLists, Writable,
+    OpenHand, Parts, Position, RecordsOf, RequestKey, Row, SealedDeck, SeenTable, Store, StoreError, StoredHand,
+    StoredRecord, StoredTable, StoredTransfer, StoredWallet, Stray, Total, TransferQuery, WalletLists, Writable,
 };
 
 /// How many months have partitions ahead of time.
@@ -158,8 +158,12 @@ impl Store for PostgresStore {
         Ok(self.pool.read(oldest_dealer).await?.pop().map_or(1, |(oldest,)| oldest))
     }
 
+    fn parts(&self) -> Parts<'_> {
+        Parts::all(self)
+    }
+
     fn wallet_lists(&self) -> Option<&dyn WalletLists> {
-        Some(self)
+        self.parts().wallet_lists
     }
 
     fn log(&self) -> Option<&dyn LogStore> {

@@ -93,7 +93,7 @@ impl Connection {
     /// Opens the database as its only writer. If there is none, it is created for its owner only. Its schema is brought
     /// up to date.
     ///
-    /// Release 0.1.0 knows no [`WriterLock`], but needs the exclusive lock of `SQLite`. Each open connection has the
+    /// The first release has no [`WriterLock`], but needs the exclusive lock of `SQLite`. Each open connection has the
     /// shared one, so whichever comes second is refused.
     pub async fn open_writer(path: &Path) -> Result<Connection, StoreError> {
         let path = file::create(path)?;

@@ -38,8 +38,8 @@ use tokio::sync::{Mutex, mpsc};
 
 use super::batch::{QUEUE, Waiting, check, submit};
 use super::{
-    Commit, Epoch, InPlay, ListedTable, LobbyFilter, LogStore, OpenHand, Position, RequestKey, Row, SealedDeck, Store,
-    StoreError, StoredHand, StoredTable, StoredTransfer, StoredWallet, TransferQuery, WalletLists,
+    Commit, Epoch, InPlay, ListedTable, LobbyFilter, LogStore, OpenHand, Parts, Position, RequestKey, Row, SealedDeck,
+    Store, StoreError, StoredHand, StoredTable, StoredTransfer, StoredWallet, TransferQuery, WalletLists,
 };
 use crate::engine::PlayerId;
 use crate::ledger::{HandId, TableId};
@@ -266,8 +266,12 @@ impl Store for SqliteStore {
         outcome
     }
 
+    fn parts(&self) -> Parts<'_> {
+        Parts::all(self)
+    }
+
     fn wallet_lists(&self) -> Option<&dyn WalletLists> {
-        Some(self)
+        self.parts().wallet_lists
     }
 
     fn log(&self) -> Option<&dyn LogStore> {

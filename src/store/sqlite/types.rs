@@ -1,4 +1,4 @@
-//! How ids, numbers and amounts are stored. With this, queries take and return the types of the other rooms.
+//! How ids, numbers and amounts are stored. With this, queries take and return the types of the other modules.
 
 use sqlx::encode::IsNull;
 use sqlx::error::BoxDynError;

@@ -14,7 +14,7 @@ use crate::evidence::{Subject, Subtree};
 use crate::store::log::{LinkedRow, bigint, leaves_of, records_of, state_of, subtrees_of};
 use crate::store::reports::ReportStore;
 use crate::store::webhooks::WebhookStore;
-use crate::store::{Advance, LinkedRecord, LogAudit, LogStore, StoreError, StoredLeaf, StoredLog};
+use crate::store::{Advance, LinkedRecord, LogAudit, LogStore, Store, StoreError, StoredLeaf, StoredLog};
 
 #[async_trait]
 impl LogStore for PostgresStore {
@@ -69,15 +69,15 @@ impl LogStore for PostgresStore {
     }
 
     fn audit(&self) -> Option<&dyn LogAudit> {
-        Some(self)
+        self.parts().log_audit
     }
 
     fn reports(&self) -> Option<&dyn ReportStore> {
-        Some(self)
+        self.parts().reports
     }
 
     fn webhooks(&self) -> Option<&dyn WebhookStore> {
-        Some(self)
+        self.parts().webhooks
     }
 }
 

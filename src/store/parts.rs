@@ -1,0 +1,27 @@
+//! The optional parts of a store.
+
+use super::reports::ReportStore;
+use super::webhooks::WebhookStore;
+use super::{LogAudit, WalletLists};
+
+/// One small trait for each kind of stored thing, besides the records and the signed log. A new kind gets a field here,
+/// and no method in `Store`: then a wrapper of a store cannot lose it.
+#[derive(Clone, Copy, Default)]
+#[non_exhaustive]
+pub struct Parts<'a> {
+    /// What an audit reads of the signed log. Without it, the audit does not check the log.
+    pub log_audit: Option<&'a dyn LogAudit>,
+    /// The reports that are derived from the feed.
+    pub reports: Option<&'a dyn ReportStore>,
+    /// How far each webhook has read the feed.
+    pub webhooks: Option<&'a dyn WebhookStore>,
+    /// The lists that cover several wallets.
+    pub wallet_lists: Option<&'a dyn WalletLists>,
+}
+
+impl<'a> Parts<'a> {
+    /// Both of our stores use this, so neither can lack a part.
+    pub(super) fn all(store: &'a (impl LogAudit + ReportStore + WebhookStore + WalletLists)) -> Parts<'a> {
+        Parts { log_audit: Some(store), reports: Some(store), webhooks: Some(store), wallet_lists: Some(store) }
+    }
+}
