@@ -112,7 +112,7 @@ pub struct ServeConfig {
           value_parser = clap::value_parser!(u32).range(1..=1_000_000))]
     pub max_commands: u32,
 
-    /// Send traces, metrics and logs to this collector over OTLP/gRPC, for example `http://collector:4317`.
+    /// Send traces, metrics and log lines to this collector over OTLP/gRPC, for example `http://collector:4317`.
     /// `OTEL_SERVICE_NAME` and `OTEL_RESOURCE_ATTRIBUTES` identify the sender. If the caller sends a trace context, it
     /// decides whether the trace is recorded. Otherwise one trace in a hundred is recorded, unless
     /// `OTEL_TRACES_SAMPLER` and `OTEL_TRACES_SAMPLER_ARG` change this.

@@ -34,3 +34,8 @@ mod text;
 pub mod tlog;
 mod webhooks;
 pub mod world;
+
+/// Runs the programs of that page as tests.
+#[cfg(doctest)]
+#[doc = include_str!("../docs/api/embed.md")]
+struct Embedding;

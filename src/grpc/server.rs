@@ -114,7 +114,7 @@ impl From<TcpListener> for Incoming {
 /// are answered before the future ends.
 ///
 /// It also runs [`Dealer::feed_watchers`] and hashes the log, but starts no clock. For time-outs and automatic deals,
-/// run [`Dealer::run_clock`] beside it.
+/// run [`Dealer::run_clock`] beside it. `docs/api/embed.md` shows that, and the jobs that a restart needs.
 pub fn serve(
     incoming: impl Into<Incoming>,
     dealer: Arc<Dealer>,

@@ -63,7 +63,7 @@ async fn answer(pages: Pages, mut request: Request<Body>) -> Response<Body> {
         return response;
     }
     let Some(response) = panics::contain(async move { pages(request).await }).await else {
-        return refusal(StatusCode::INTERNAL_SERVER_ERROR, "This page has failed. The server's log says why.\n");
+        return refusal(StatusCode::INTERNAL_SERVER_ERROR, "This page has failed. The server's log lines say why.\n");
     };
     let kind = response.headers().get(CONTENT_TYPE);
     let is_endless = kind.is_some_and(|kind| kind.as_bytes().starts_with(b"text/event-stream"));

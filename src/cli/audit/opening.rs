@@ -51,7 +51,7 @@ pub(super) async fn open_deck(
 ) -> anyhow::Result<pb::OpenDeckResponse> {
     let (pb::OpenDeckOptions { opened_by, reason, request_id, quiet }, hand_id) = (options, hand.to_string());
     if quiet {
-        // A dealer of release 0.1.0 would ignore `quiet`, and tell the watchers. Behind a load balancer, each call can
+        // A dealer of schema 1 would ignore `quiet`, and tell the watchers. Behind a load balancer, each call can
         // reach another dealer. So this asks about all of them.
         let ask = pb::ListDeckOpeningsRequest { hand_id: hand_id.clone(), page_size: 1, ..Default::default() };
         if !source.list_deck_openings(ask).await?.quiet_available {

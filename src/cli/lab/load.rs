@@ -59,10 +59,10 @@ pub struct LoadArgs {
     #[arg(long, value_name = "N", value_parser = clap::value_parser!(u32).range(1..=1_000_000))]
     rate: Option<u32>,
 
-    /// Do not play, but let this many watchers follow the newest tables, and measure how late they get each update. Run
-    /// it beside a `load` that plays, ideally on another machine whose clock agrees with the database's. It uses the
-    /// options --connect, --tables, --seconds, --warm-up and --repeat. If there are too few tables, it waits a minute
-    /// for more.
+    /// Do not play, but let this many table watchers follow the newest tables, and measure how late they get each
+    /// update. Run it beside a `load` that plays, ideally on another machine whose clock agrees with the database's. It
+    /// uses the options --connect, --tables, --seconds, --warm-up and --repeat. If there are too few tables, it waits a
+    /// minute for more.
     #[arg(long, value_name = "N", value_parser = clap::value_parser!(u32).range(1..=1_000_000))]
     #[arg(requires = "connect", conflicts_with_all = ["database", "one_by_one", "hands", "timed", "rate"])]
     #[arg(conflicts_with_all = ["seed", "journal", "echo", "scratch"])]

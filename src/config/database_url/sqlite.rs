@@ -9,7 +9,7 @@ const HARMLESS: [&str; 5] = ["mode=rwc", "cache=private", "cache=shared", "immut
 
 /// The file that the text after `sqlite:` names.
 pub(super) fn file(text: &str) -> Result<&str, NoDatabase> {
-    // Release 0.1.0 took the query for a part of the name. Such a file holds somebody's chips.
+    // The first release took the query for a part of the name. Such a file holds somebody's chips.
     let Some((path, query)) = split_query(text).filter(|_| !Path::new(text).exists()) else { return Ok(text) };
     for parameter in query.split('&').filter(|parameter| !parameter.is_empty() && !HARMLESS.contains(parameter)) {
         let why = match parameter.split_once('=').unwrap_or((parameter, "")) {

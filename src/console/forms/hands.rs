@@ -46,7 +46,7 @@ async fn open_deck(visit: &Visit) -> Answer {
     let [hand_id, opened_by, reason, request_id] =
         ["hand_id", "opened_by", "reason", "request_id"].map(|name| visit.param(name));
     let quiet = visit.params.has("quiet");
-    // A dealer of release 0.1.0 would ignore the field, and tell the table.
+    // A dealer of schema 1 would ignore the field, and tell the table.
     let probe = pb::ListDeckOpeningsRequest { hand_id: hand_id.clone(), page_size: 1, ..Default::default() };
     if quiet && !call!(visit, audits.list_deck_openings(probe))?.quiet_available {
         return Err(refusal(&[("quiet", "this needs `razz-dealer migrate --finish`")]));

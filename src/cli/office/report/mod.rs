@@ -33,7 +33,7 @@ pub(in crate::cli) enum Report {
     Suspicious(scope::ScopeArgs),
     /// Deposits less withdrawals, against wallets, seats and rake. If they differ, the exit code is 1.
     Books(house::BooksArgs),
-    /// Discard the stored reports, so that the service builds them again from the log.
+    /// Discard the stored reports, so that the service builds them again from the signed log.
     #[command(after_help = "This needs the role operator. No record and no chip changes, and play goes on.")]
     Rebuild(ServiceArgs),
 }
