@@ -1,4 +1,4 @@
-//! The floors inside a room: which of its folders and files may use which.
+//! The floors inside a module: which of its folders and files may use which.
 
 use super::source::Source;
 

@@ -9,7 +9,7 @@ fn found(path: &str, text: &str, what: &str) {
 }
 
 #[test]
-fn a_room_that_names_another_is_found() {
+fn a_module_that_names_another_is_found() {
     let plants = [
         (
             "src/ledger.rs",
@@ -34,7 +34,7 @@ fn a_room_that_names_another_is_found() {
         ("src/world.rs", "use razz_dealer::engine::Card;", "may not name the whole crate"),
         ("src/world.rs", "use super as house;", "may not name the whole crate"),
         ("src/store/mod.rs", "use self::{super::dealer::Dealer};", "may not name the whole crate"),
-        ("src/parlour.rs", "", "parlour is a room that the table of walls does not have"),
+        ("src/parlour.rs", "", "parlour is a module that the table of walls does not have"),
     ];
     for (path, text, what) in plants {
         found(path, text, what);
@@ -95,6 +95,7 @@ fn a_word_out_of_place_is_found() {
         ("src/engine/card.rs", "#[derive(serde::Serialize)]", "serde* may not stand in engine"),
         ("src/record/mod.rs", "use tokio_stream::Stream;", "tokio* may not stand in record"),
         ("src/dealer/mod.rs", "use tonic_types::Status;", "tonic* may not stand in dealer"),
+        ("src/dealer/mod.rs", "Sealed::next(&stream, tip, bytes)", "make records with State::chain"),
         ("src/cli/mod.rs", "use sqlx::Row;", "sqlx* may not stand in cli"),
         ("src/grpc/mod.rs", "use crate::store::sqlite::SqliteStore;", "sqlite may not stand in grpc"),
         ("src/audit/mod.rs", "let q =\n    \"SELECT 1\";", "src/audit/mod.rs:2: SQL stands in the store only"),

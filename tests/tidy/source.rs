@@ -73,7 +73,7 @@ impl Source {
     /// The names from the crate's root that a file uses. `file_depth` is the depth of the file's own module. Code that
     /// could hide such a name is returned as `the whole crate`: another name for the crate, or `super` in the middle of
     /// a group.
-    pub fn rooms_named(&self, file_depth: usize) -> Vec<(usize, &str)> {
+    pub fn modules_named(&self, file_depth: usize) -> Vec<(usize, &str)> {
         let (mut named, mut braces) = (Vec::new(), Vec::new());
         let mut in_use = false;
         for (at, (line, token)) in self.tokens.iter().enumerate() {

@@ -1,11 +1,8 @@
-//! The rules of the source tree: which room or floor may use which, what belongs where, and how long a file may be.
+//! The rules of the source tree: which module or floor may use which, what belongs where, and how long a file may be.
 //! Each rule is also tested on a deliberate breach, so a rule that no longer works is noticed.
 
-#[path = "tidy/floors.rs"]
 mod floors;
-#[path = "tidy/planted.rs"]
 mod planted;
-#[path = "tidy/source.rs"]
 mod source;
 
 use std::fs;
@@ -13,7 +10,7 @@ use std::path::Path;
 
 use source::Source;
 
-/// The rooms of `src/`, and the rooms that each may name. [`ARCHITECTURE`] shows the same table.
+/// The modules of `src/`, and the modules that each may name. [`ARCHITECTURE`] shows the same table.
 const WALLS: &[(&str, &[&str])] = &[
     ("engine", &[]),
     ("input", &[]),
@@ -92,9 +89,12 @@ const WALLS: &[(&str, &[&str])] = &[
 ];
 const ALL: &[&str] = &["all"];
 
+/// The only place where the dealer makes a record.
+const FORMAT_GATE: &str = "src/dealer/state/upgrade.rs";
+
 const ARCHITECTURE: &str = "docs/internals/architecture.md";
 
-/// Words that must not occur in these rooms. A word is a whole identifier, or its start before `*`; `std::x` is that
+/// Words that must not occur in these modules. A word is a whole identifier, or its start before `*`; `std::x` is that
 /// module of the standard library, however it is named.
 const BANS: &[(&[&str], &[&str])] = &[
     (
@@ -107,7 +107,7 @@ const BANS: &[(&[&str], &[&str])] = &[
     (&["grpc"], &["sqlite", "SqliteStore", "postgres", "PostgresStore"]),
 ];
 
-/// Words that may occur in these rooms only.
+/// Words that may occur in these modules only.
 const HOMES: &[(&[&str], &[&str])] = &[
     (&["grpc", "client", "pb", "telemetry"], &["tonic*"]),
     (&["grpc", "client", "pb"], &["tower"]),
@@ -129,6 +129,7 @@ const TOP: &[&str] = &[
     "LICENSE-APACHE",
     "CHANGELOG.md",
     "README.md",
+    "SECURITY.md",
     "proto",
     "src",
     "migrations",
@@ -153,8 +154,8 @@ const FILE_LINES: usize = 400;
 const MAIN_LINES: usize = 60;
 const LINE_CHARS: usize = 120;
 
-/// The room of a file in `src/`, and how deep in modules the file is.
-fn room(path: &str) -> Option<(&str, usize)> {
+/// The module of a file in `src/`, and how deep in modules the file is.
+fn module(path: &str) -> Option<(&str, usize)> {
     let inner = path.strip_prefix("src/")?.strip_suffix(".rs")?;
     let inner = inner.strip_suffix("/mod").unwrap_or(inner);
     let depth = if ["lib", "main"].contains(&inner) { 0 } else { inner.split('/').count() };
@@ -163,25 +164,32 @@ fn room(path: &str) -> Option<(&str, usize)> {
 
 /// All breaches of the walls in a source file.
 fn wall_breaches(path: &str, text: &str) -> Vec<(usize, String)> {
-    let Some((room, depth)) = room(path) else { return Vec::new() };
-    let Some((_, may)) = WALLS.iter().find(|(name, _)| *name == room) else {
-        return vec![(1, format!("{room} is a room that the table of walls does not have"))];
+    let Some((module, depth)) = module(path) else { return Vec::new() };
+    let Some((_, may)) = WALLS.iter().find(|(name, _)| *name == module) else {
+        return vec![(1, format!("{module} is a module that the table of walls does not have"))];
     };
     let source = Source::read(text);
     let mut breaches = Vec::new();
     if *may != ALL {
-        let foreign = source.rooms_named(depth).into_iter().filter(|(_, named)| *named != room && !may.contains(named));
-        breaches.extend(foreign.map(|(line, named)| (line, format!("{room} may not name {named}"))));
+        let foreign =
+            source.modules_named(depth).into_iter().filter(|(_, named)| *named != module && !may.contains(named));
+        breaches.extend(foreign.map(|(line, named)| (line, format!("{module} may not name {named}"))));
     }
-    if let (true, Some(at)) = (room == "engine", text.lines().position(|line| line.contains("crate::"))) {
+    if let (true, Some(at)) = (module == "engine", text.lines().position(|line| line.contains("crate::"))) {
         breaches.push((at + 1, "paths inside the engine begin with super::".to_owned()));
     }
-    let banned = BANS.iter().filter(|(rooms, _)| rooms.contains(&room));
-    let homeless = HOMES.iter().filter(|(rooms, _)| !rooms.contains(&room));
-    for word in banned.chain(homeless).flat_map(|(_, words)| *words) {
-        breaches.extend(source.uses(word).map(|line| (line, format!("{word} may not stand in {room}"))));
+    if let Some(at) = text.lines().position(|line| line.contains("Sealed::next"))
+        && module == "dealer"
+        && path != FORMAT_GATE
+    {
+        breaches.push((at + 1, "make records with State::chain, which checks their format".to_owned()));
     }
-    for (line, text) in source.texts.iter().filter(|_| room != "store") {
+    let banned = BANS.iter().filter(|(modules, _)| modules.contains(&module));
+    let homeless = HOMES.iter().filter(|(modules, _)| !modules.contains(&module));
+    for word in banned.chain(homeless).flat_map(|(_, words)| *words) {
+        breaches.extend(source.uses(word).map(|line| (line, format!("{word} may not stand in {module}"))));
+    }
+    for (line, text) in source.texts.iter().filter(|_| module != "store") {
         let mut words = text.split_whitespace();
         if words.next().is_some_and(|word| SQL.contains(&word)) && words.next().is_some() {
             breaches.push((*line, "SQL stands in the store only".to_owned()));
@@ -232,32 +240,37 @@ fn breaches(path: &str, text: &str) -> Vec<String> {
 
 /// The walls as [`ARCHITECTURE`] shows them.
 fn walls_in_markdown() -> String {
-    let mut table = "| room | may name |\n| --- | --- |\n".to_owned();
-    for (room, may) in WALLS {
+    let mut table = "| module | may name |\n| --- | --- |\n".to_owned();
+    for (module, may) in WALLS {
         let names: Vec<String> = may.iter().map(|name| format!("`{name}`")).collect();
         let names = if *may == ALL { "all".to_owned() } else { names.join(", ") };
-        table += &["| `", room, "` | ", if names.is_empty() { "nobody" } else { &names }, " |\n"].concat();
+        table += &["| `", module, "` | ", if names.is_empty() { "nobody" } else { &names }, " |\n"].concat();
     }
     table
 }
 
 fn root() -> &'static Path {
-    Path::new(env!("CARGO_MANIFEST_DIR"))
+    Path::new(env!("CARGO_MANIFEST_DIR")).ancestors().nth(2).expect("this is tests/tidy")
 }
 
 /// Files that git ignores too: build output and files left by a run.
 fn is_by_product(name: &str) -> bool {
-    [".git", "target", "node_modules", "gen", "__pycache__"].contains(&name)
+    [".git", "target", "node_modules", "gen", "__pycache__", ".venv"].contains(&name)
         || name.starts_with("razz-dealer.db")
         || name.starts_with("mutants.out")
         || name.ends_with(".rs.bk")
+}
+
+/// Files that the examples of the manual leave at the top. Git ignores them too.
+fn is_from_an_example(name: &str) -> bool {
+    name == "hand.json" || [".pem", ".token", ".key"].iter().any(|end| name.ends_with(end))
 }
 
 fn names_in(folder: &Path) -> Vec<String> {
     let entries = fs::read_dir(folder).expect("the folder can be listed");
     let name = |entry: std::io::Result<fs::DirEntry>| entry.expect("is listed").file_name().into_string();
     let mut names: Vec<String> = entries.map(|entry| name(entry).expect("a name in UTF-8")).collect();
-    names.retain(|name| !is_by_product(name));
+    names.retain(|name| !(is_by_product(name) || folder == root() && is_from_an_example(name)));
     names.sort();
     names
 }
@@ -281,8 +294,8 @@ fn the_walls_stand() {
     let mut all: Vec<String> = found.iter().flat_map(|(path, text)| breaches(path, text)).collect();
     all.extend(floors::method_breaches(&found));
     for (name, _) in WALLS {
-        if !found.iter().any(|(path, _)| room(path).is_some_and(|(room, _)| room == *name)) {
-            all.push(format!("tests/tidy.rs: the room {name} of the table is not in src"));
+        if !found.iter().any(|(path, _)| module(path).is_some_and(|(module, _)| module == *name)) {
+            all.push(format!("tests/tidy/tidy.rs: the module {name} of the table is not in src"));
         }
     }
     assert!(all.is_empty(), "\n{}\n", all.join("\n"));
@@ -308,10 +321,14 @@ fn the_manual_shows_the_walls() {
 
 #[test]
 fn the_client_libraries_have_the_version_of_the_service() {
-    let project = fs::read_to_string(root().join("proto/pyproject.toml")).expect("the file");
-    let version = concat!("version = \"", env!("CARGO_PKG_VERSION"), "\"");
-    assert!(project.lines().any(|line| line == version), "proto/pyproject.toml needs the line: {version}");
-    let package = fs::read_to_string(root().join("proto/package.json")).expect("the file");
-    let version = concat!("\"version\": \"", env!("CARGO_PKG_VERSION"), "\"");
-    assert!(package.contains(version), "proto/package.json needs {version}");
+    let read = |path: &str| fs::read_to_string(root().join(path)).expect("the file");
+    let manifest = read("Cargo.toml");
+    let version = manifest.lines().find_map(|line| line.strip_prefix("version = ")).expect("a version");
+    let lines = [
+        ("proto/pyproject.toml", format!("version = {version}")),
+        ("proto/package.json", format!("\"version\": {version},")),
+    ];
+    for (path, expected) in lines {
+        assert!(read(path).lines().any(|line| line.trim() == expected), "{path} needs the line: {expected}");
+    }
 }
