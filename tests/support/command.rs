@@ -3,17 +3,19 @@
 use std::io::{BufRead, BufReader, Read};
 use std::net::SocketAddr;
 use std::path::Path;
-use std::process::{Child, ChildStderr, Command, ExitStatus, Stdio};
-use std::sync::{Arc, Mutex};
-use std::thread::{self, JoinHandle};
+use std::process::{Child, Command, ExitStatus, Output, Stdio};
+use std::sync::{Arc, Mutex, mpsc};
+use std::thread;
 use std::time::Duration;
 
 use razz_dealer::client::Client;
 
-/// How long a process may take to end.
-const PATIENCE: Duration = Duration::from_secs(20);
-/// The time between two checks whether it has ended.
-const STEP: Duration = Duration::from_millis(10);
+use crate::wait::{PATIENCE, eventually_blocking};
+
+/// How long `serve` may take to end.
+const SHUTDOWN: Duration = Duration::from_secs(20);
+/// How long a tool may run. Some check thousands of hands, or install a server.
+const TOOL: Duration = Duration::from_mins(10);
 
 /// How a command ended.
 pub struct Ended {
@@ -74,22 +76,68 @@ impl Running {
         self.0.try_wait().expect("a process to wait for").is_none()
     }
 
+    /// How long it has computed, in hundredths of a second.
+    pub fn cpu_ticks(&self) -> u64 {
+        let stat = std::fs::read_to_string(format!("/proc/{}/stat", self.0.id())).expect("a process");
+        stat.rsplit_once(") ").and_then(|(_, fields)| fields.split(' ').nth(11)?.parse().ok()).expect("its user time")
+    }
+
     /// How it ended; it must within this time.
-    pub fn ended(mut self, within: Duration) -> Ended {
+    #[track_caller]
+    pub fn ended(self, within: Duration) -> Ended {
+        let Output { status, stdout, stderr } = self.output(within);
+        let [out, err] = [stdout, stderr].map(|bytes| String::from_utf8(bytes).expect("text"));
+        Ended { code: status.code(), out, err }
+    }
+
+    #[track_caller]
+    fn output(mut self, within: Duration) -> Output {
         // There is no pipe if the output went to a file. A full pipe would stop the process, so it is read meanwhile.
-        let (out, err) = (self.0.stdout.take().map(text), self.0.stderr.take().map(text));
-        let code = wait(&mut self.0, within).code();
-        let read = |text: Option<JoinHandle<String>>| text.map(|text| text.join().expect("text")).unwrap_or_default();
-        Ended { code, out: read(out), err: read(err) }
+        let pipes = [self.0.stdout.take().map(read_all), self.0.stderr.take().map(read_all)];
+        let status = wait(&mut self.0, within);
+        let read = |pipe: mpsc::Receiver<_>| pipe.recv_timeout(PATIENCE).expect("the end of the output");
+        let [stdout, stderr] = pipes.map(|pipe| pipe.map(read).unwrap_or_default());
+        Output { status, stdout, stderr }
+    }
+}
+
+impl From<Child> for Running {
+    fn from(child: Child) -> Running {
+        Running(child)
+    }
+}
+
+pub trait OutputInTime {
+    /// [`Command::output`] with a deadline. Both outputs are always captured.
+    fn output_in_time(&mut self) -> std::io::Result<Output>;
+}
+
+impl OutputInTime for Command {
+    #[track_caller]
+    fn output_in_time(&mut self) -> std::io::Result<Output> {
+        Ok(Running(self.stdout(Stdio::piped()).stderr(Stdio::piped()).spawn()?).output(TOOL))
     }
 }
 
 /// Reads everything that a process writes.
-fn text(mut pipe: impl Read + Send + 'static) -> JoinHandle<String> {
+fn read_all(mut pipe: impl Read + Send + 'static) -> mpsc::Receiver<Vec<u8>> {
+    let (sender, all) = mpsc::channel();
     thread::spawn(move || {
-        let mut text = String::new();
-        pipe.read_to_string(&mut text).expect("text");
-        text
+        let mut bytes = Vec::new();
+        pipe.read_to_end(&mut bytes).expect("output");
+        sender.send(bytes)
+    });
+    all
+}
+
+/// The lines that a process writes, each with a deadline. Once they are dropped, the next line closes the pipe.
+pub fn lines_in_time(pipe: impl Read + Send + 'static) -> impl Iterator<Item = String> {
+    let (sender, lines) = mpsc::channel();
+    thread::spawn(move || BufReader::new(pipe).lines().map_while(Result::ok).try_for_each(|line| sender.send(line)));
+    std::iter::from_fn(move || {
+        let line = lines.recv_timeout(PATIENCE);
+        assert!(line != Err(mpsc::RecvTimeoutError::Timeout), "waited {PATIENCE:?} for a line of a process");
+        line.ok()
     })
 }
 
@@ -101,16 +149,10 @@ impl Drop for Running {
     }
 }
 
-/// Waits for a process that is about to end; one that does not is killed, and the test fails.
-fn wait(child: &mut Child, within: Duration) -> ExitStatus {
-    for _ in 0..within.as_millis() / STEP.as_millis() {
-        if let Some(status) = child.try_wait().expect("a process to wait for") {
-            return status;
-        }
-        thread::sleep(STEP);
-    }
-    child.kill().expect("killed");
-    panic!("the process did not end");
+/// Waits for a process that is about to end.
+#[track_caller]
+pub fn wait(child: &mut Child, within: Duration) -> ExitStatus {
+    eventually_blocking(within, "the end of a process", || child.try_wait().expect("a process to wait for"))
 }
 
 /// A running `serve`. Dropped, it is killed as by `kill -9`.
@@ -130,17 +172,22 @@ impl Serve {
     /// Starts the command, which must log JSON, and waits until it logs its address.
     pub fn spawn(mut command: Command) -> Serve {
         let mut child = command.spawn().expect("serve starts");
-        let mut log = BufReader::new(child.stderr.take().expect("piped"));
-        let (addr, said) = address(&mut log);
-        let said = Arc::new(Mutex::new(said));
+        let log = BufReader::new(child.stderr.take().expect("piped"));
+        let said = Arc::new(Mutex::new(String::new()));
         let lines = Arc::clone(&said);
         // Read the log to its end, so that the process never blocks on a full pipe.
-        thread::spawn(move || {
+        let reader = thread::spawn(move || {
             for line in log.lines().map_while(Result::ok) {
                 lines.lock().expect("nobody panics here").extend([&line, "\n"]);
             }
         });
-        Serve { child, addr, log: said }
+        // It is killed if the wait fails.
+        let mut serve = Serve { child, addr: ([127, 0, 0, 1], 0).into(), log: said };
+        serve.addr = eventually_blocking(PATIENCE, "the address of serve", || {
+            let (has_ended, log) = (reader.is_finished(), serve.log());
+            address(&log).ok_or(log).inspect_err(|log| assert!(!has_ended, "serve ended: {log}"))
+        });
+        serve
     }
 
     pub const fn addr(&self) -> SocketAddr {
@@ -154,6 +201,12 @@ impl Serve {
     /// What it has logged so far.
     pub fn log(&self) -> String {
         self.log.lock().expect("nobody panics here").clone()
+    }
+
+    /// Waits until it has logged this text.
+    #[track_caller]
+    pub fn logs(&self, text: &str) {
+        eventually_blocking(PATIENCE, text, || self.log().contains(text).then_some(()).ok_or_else(|| self.log()));
     }
 
     pub async fn client(&self) -> Client {
@@ -174,7 +227,7 @@ impl Serve {
 
     /// How it ended; it must have been told to.
     pub fn ended(mut self) -> Option<i32> {
-        wait(&mut self.child, PATIENCE).code()
+        wait(&mut self.child, SHUTDOWN).code()
     }
 
     /// Sends a signal by its name without the SIG.
@@ -196,15 +249,8 @@ impl Drop for Serve {
     }
 }
 
-/// The address on which it listens, and the log up to that line.
-fn address(log: &mut BufReader<ChildStderr>) -> (SocketAddr, String) {
-    let mut said = String::new();
-    loop {
-        let start = said.len();
-        assert_ne!(log.read_line(&mut said).expect("a log line"), 0, "serve ended: {said}");
-        let line: serde_json::Value = serde_json::from_str(&said[start..]).unwrap_or_default();
-        if let Some(address) = line["fields"]["address"].as_str() {
-            return (address.parse().expect("an address"), said);
-        }
-    }
+/// The address on which it listens.
+fn address(log: &str) -> Option<SocketAddr> {
+    let mut lines = log.lines().filter_map(|line| serde_json::from_str::<serde_json::Value>(line).ok());
+    lines.find_map(|line| Some(line["fields"]["address"].as_str()?.parse().expect("an address")))
 }

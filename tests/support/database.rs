@@ -10,6 +10,9 @@ use razz_dealer::world::World;
 use sqlx::{AssertSqlSafe, Connection, Executor, PgConnection, SqliteConnection};
 use tokio::sync::OnceCell;
 
+use crate::command::OutputInTime;
+use crate::wait::PATIENCE;
+
 /// The environment variable with the URL of the server's superuser. `tests/run` sets it.
 const SERVER: &str = "RAZZ_TEST_POSTGRES_URL";
 
@@ -220,7 +223,7 @@ impl Drop for Cluster {
     fn drop(&mut self) {
         drop(self.keeper.stdin.take());
         // Its exit code does not matter: the folder is checked below.
-        let _ = self.keeper.wait();
+        crate::command::wait(&mut self.keeper, PATIENCE);
         let is_gone = !self.folder.exists();
         assert!(is_gone || std::thread::panicking(), "{} was not removed", self.folder.display());
     }
@@ -233,7 +236,7 @@ fn tests_postgres(verb: &str, folders: &[&Path]) -> Command {
 }
 
 fn script(verb: &str, folders: &[&Path]) -> String {
-    let ended = tests_postgres(verb, folders).output().expect("tests/postgres starts");
+    let ended = tests_postgres(verb, folders).output_in_time().expect("tests/postgres starts");
     assert!(ended.status.success(), "tests/postgres {verb}: {}", String::from_utf8_lossy(&ended.stderr));
     String::from_utf8(ended.stdout).expect("text").trim().to_owned()
 }

@@ -3,7 +3,6 @@
 
 use std::path::PathBuf;
 use std::sync::Arc;
-use std::time::Duration;
 
 use razz_dealer::audit::{self, Finding};
 use razz_dealer::client::Client;
@@ -19,6 +18,7 @@ use tempfile::TempDir;
 use crate::command::{Serve, command, run};
 use crate::database::Database;
 use crate::scene::{Scene, decks};
+use crate::wait::eventually;
 
 /// A database, and the key file of its dealers.
 pub struct Fleet {
@@ -120,15 +120,11 @@ pub async fn shut_down(members: Vec<Scene>) {
 pub async fn deadlocks(fleet: &Fleet) -> i64 {
     let mut conn = PgConnection::connect(&fleet.database.owner()).await.expect("the server");
     let sql = "SELECT deadlocks, xact_commit FROM pg_stat_database WHERE datname = current_database()";
-    let mut counts = (0, 0);
-    for _ in 0..100 {
-        counts = sqlx::query_as::<_, (i64, i64)>(sql).fetch_one(&mut conn).await.expect("the counts");
-        if counts.1 > 200 {
-            break;
-        }
-        tokio::time::sleep(Duration::from_millis(100)).await;
-    }
-    assert!(counts.1 > 200, "the server has counted {counts:?}");
+    let deadlocks = eventually("the counts of the sessions", async || {
+        let (deadlocks, commits) = sqlx::query_as::<_, (i64, i64)>(sql).fetch_one(&mut conn).await.expect("the counts");
+        if commits > 200 { Ok(deadlocks) } else { Err(commits) }
+    })
+    .await;
     conn.close().await.expect("closed");
-    counts.0
+    deadlocks
 }

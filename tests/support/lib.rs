@@ -5,6 +5,8 @@
 //! - [`house::House`]: a dealer that is called directly. [`on_both`] runs a test over SQLite and over Postgres.
 //! - [`command::Serve`]: `razz-dealer serve` as a process. [`sixes`] plays at its tables.
 //! - [`fleet::Fleet`]: several scenes or processes over one Postgres database.
+//!
+//! Tests wait with [`wait::eventually`].
 
 #![allow(
     missing_docs,
@@ -37,6 +39,7 @@ pub mod requests;
 pub mod scene;
 pub mod search;
 pub mod sixes;
+pub mod wait;
 pub mod witness;
 pub mod world;
 

@@ -175,5 +175,5 @@ pub fn recorded(recorded: &RecordedHand, usual: Preset) -> Played {
 
 /// How many random hands the service plays again, or `PokerKit` reads. `RAZZ_EXPORT_HANDS` sets both.
 pub fn hands(usual: usize) -> usize {
-    std::env::var("RAZZ_EXPORT_HANDS").ok().and_then(|text| text.parse().ok()).unwrap_or(usual)
+    std::env::var("RAZZ_EXPORT_HANDS").map_or(usual, |text| text.parse().expect("a number"))
 }

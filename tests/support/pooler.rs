@@ -7,6 +7,7 @@ use sqlx::postgres::PgConnectOptions;
 use sqlx::{Connection, PgConnection};
 use tempfile::TempDir;
 
+use crate::command::OutputInTime;
 use crate::database::{Database, url};
 use crate::relay::server_of;
 
@@ -19,7 +20,7 @@ pub struct Pooler {
 /// Runs `tests/postgres` with these arguments and returns its output.
 pub fn script(args: &[&str]) -> String {
     let script = crate::root().join("tests/postgres");
-    let ended = Command::new(script).args(args).output().expect("the script");
+    let ended = Command::new(script).args(args).output_in_time().expect("the script");
     assert!(ended.status.success(), "{args:?}: {}", String::from_utf8_lossy(&ended.stderr));
     String::from_utf8(ended.stdout).expect("text").trim().to_owned()
 }

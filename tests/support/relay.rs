@@ -2,6 +2,8 @@
 //! answers.
 
 use std::net::SocketAddr;
+use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
@@ -10,7 +12,7 @@ use tokio::net::{TcpListener, TcpStream};
 use tokio::sync::watch;
 
 /// What the relay does at present.
-#[derive(Clone, PartialEq, Debug, Default)]
+#[derive(Clone, Debug, Default)]
 struct State {
     /// New connections are closed at once.
     refuses: bool,
@@ -24,6 +26,7 @@ struct State {
     keeps_answer_to: Option<Vec<u8>>,
     /// A connection whose client sends these bytes is silent from then on. The bytes are not passed on.
     stops_at: Option<Vec<u8>>,
+    has_stopped: Arc<AtomicBool>,
 }
 
 pub struct Relay {
@@ -76,6 +79,11 @@ impl Relay {
     /// The next client that sends these bytes seems to stop: neither they nor anything after them is passed on.
     pub fn stop_at(&self, bytes: &[u8]) {
         self.state.send_modify(|state| state.stops_at = Some(bytes.to_vec()));
+    }
+
+    /// Whether a client has sent the bytes of [`Relay::stop_at`].
+    pub fn has_stopped(&self) -> bool {
+        self.state.borrow().has_stopped.load(Ordering::Relaxed)
     }
 
     /// Works normally again. Connections that were held up go on.
@@ -142,6 +150,7 @@ async fn pump(
         };
         let contains = |bytes: &[u8]| bytes.is_empty() || buffer[..length].windows(bytes.len()).any(|at| at == bytes);
         if matches!(side, Side::Client(_)) && state.stops_at.is_some_and(|bytes| contains(&bytes)) {
+            state.has_stopped.store(true, Ordering::Relaxed);
             // The connection stays open for as long as the relay runs.
             return std::future::pending().await;
         }

@@ -22,6 +22,7 @@ use crate::requests::{
     AN_HOUR, TABLE, act, add_chips, create, deal, deposit, get_hand, get_table, player, settings, settle, take_seat,
     update,
 };
+use crate::wait::InTime;
 
 /// The decks of this seed.
 pub fn decks(seed: u64) -> Decks {
@@ -177,7 +178,13 @@ impl Scene {
     pub async fn total_chips(&mut self) -> i64 {
         let mut answers = self.client.audits.reconcile(pb::ReconcileRequest::default()).await.expect("it starts");
         loop {
-            let answer = answers.get_mut().message().await.expect("no error").expect("a summary at the end");
+            let answer = answers
+                .get_mut()
+                .message()
+                .in_time("a message")
+                .await
+                .expect("no error")
+                .expect("a summary at the end");
             let wrong = answer.findings.iter().find(|finding| finding.r#type() != pb::FindingType::Time);
             assert_eq!(wrong, None);
             if let Some(summary) = answer.summary {
@@ -211,7 +218,7 @@ impl Scene {
         drop(self.client);
         // If the server has ended by itself, its result says why.
         let _ = self.stop.send(());
-        self.server.await.expect("joined").expect("a clean end");
+        self.server.in_time("the server to stop").await.expect("joined").expect("a clean end");
         self.store
     }
 
