@@ -11,6 +11,7 @@ mod console;
 mod dealers;
 mod failures;
 mod fuzz;
+mod helpers;
 mod histories;
 mod identity;
 mod log;

@@ -1,5 +1,7 @@
 //! Decides who runs next, and what goes wrong. All of it follows from the seed.
 
+#![deny(clippy::missing_trait_methods, reason = "a default method would hide that of the wrapped store")]
+
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
@@ -10,8 +12,8 @@ use razz_dealer::ledger::{HandId, Seq, TableId};
 use razz_dealer::record::{Micros, Sealed};
 use razz_dealer::store::{
     AuditReads, AuditedHand, Commit, DeckKeys, Epoch, HandEnd, HandLists, HandQuery, InPlay, ListedTable, LobbyFilter,
-    LogStore, OpenHand, Position, RecordsOf, RequestKey, Row, SealedDeck, Store, StoreError, StoredDeck, StoredHand,
-    StoredRecord, StoredTable, StoredTransfer, StoredWallet, Stray, Total, TransferQuery,
+    LogStore, OpenHand, Position, RecordsOf, RequestKey, Row, SealedDeck, SeenTable, Store, StoreError, StoredDeck,
+    StoredHand, StoredRecord, StoredTable, StoredTransfer, StoredWallet, Stray, Total, TransferQuery, WalletLists,
 };
 use tokio::sync::oneshot;
 
@@ -204,6 +206,30 @@ impl Store for Connected {
 
     fn log(&self) -> Option<&dyn LogStore> {
         Some(self)
+    }
+
+    fn announce(&self, table: TableId) {
+        self.store.announce(table);
+    }
+
+    async fn announced(&self) -> Vec<TableId> {
+        self.store.announced().await
+    }
+
+    fn gets_announcements(&self) -> bool {
+        self.store.gets_announcements()
+    }
+
+    async fn moved(&self, seen: &[SeenTable]) -> Result<Vec<TableId>, StoreError> {
+        self.read(self.store.moved(seen)).await
+    }
+
+    fn wallet_lists(&self) -> Option<&dyn WalletLists> {
+        self.store.wallet_lists()
+    }
+
+    async fn maintain(&self) -> Result<(), StoreError> {
+        self.write(self.store.maintain()).await
     }
 
     async fn close(&self) {}

@@ -1,5 +1,7 @@
 //! A store that fails at a chosen commit. Everything else goes to the real store behind it.
 
+#![deny(clippy::missing_trait_methods, reason = "a default method would hide that of the wrapped store")]
+
 use std::collections::BTreeMap;
 use std::sync::atomic::{AtomicBool, AtomicI64, AtomicU64, Ordering};
 use std::sync::{Arc, OnceLock};
@@ -10,10 +12,13 @@ use razz_dealer::ledger::{HandId, TableId};
 use razz_dealer::record::{Micros, Sealed, Seq};
 use razz_dealer::store::{
     AuditReads, AuditedHand, Commit, DeckKeys, Epoch, HandEnd, HandLists, HandQuery, InPlay, ListedTable, LobbyFilter,
-    OpenHand, Position, RecordsOf, RequestKey, Row, SealedDeck, Store, StoreError, StoredDeck, StoredHand,
-    StoredRecord, StoredTable, StoredTransfer, StoredWallet, Stray, Total, TransferQuery,
+    LogStore, OpenHand, Position, RecordsOf, RequestKey, Row, SealedDeck, SeenTable, Store, StoreError, StoredDeck,
+    StoredHand, StoredRecord, StoredTable, StoredTransfer, StoredWallet, Stray, Total, TransferQuery, WalletLists,
 };
+use razz_dealer::world::World;
 use tokio::sync::Notify;
+
+use crate::wait::InTime;
 
 /// The fault that happens at a commit.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -99,7 +104,7 @@ impl Faulty {
 
     /// Waits until the fault has happened.
     pub async fn dies(&self) {
-        self.struck.notified().await;
+        self.struck.notified().in_time("the fault").await;
     }
 }
 
@@ -138,7 +143,10 @@ impl Store for Faulty {
     }
 
     fn now(&self) -> Option<Micros> {
-        self.store.now().map(|now| Micros(now.0 + self.ahead.load(Ordering::Relaxed)))
+        let ahead = self.ahead.load(Ordering::Relaxed);
+        // SQLite has no clock of its own, until a test moves it.
+        let now = self.store.now().or_else(|| (ahead != 0).then(|| Micros(World::system().now())));
+        now.map(|now| Micros(now.0 + ahead))
     }
 
     async fn table(&self, table: TableId) -> Result<Option<StoredTable>, StoreError> {
@@ -233,6 +241,40 @@ impl Store for Faulty {
 
     async fn oldest_dealer(&self) -> Result<i64, StoreError> {
         self.store.oldest_dealer().await
+    }
+
+    async fn confirm(&self, epoch: Epoch) -> Result<(), StoreError> {
+        self.readable()?;
+        self.store.confirm(epoch).await
+    }
+
+    fn log(&self) -> Option<&dyn LogStore> {
+        self.store.log()
+    }
+
+    fn announce(&self, table: TableId) {
+        self.store.announce(table);
+    }
+
+    async fn announced(&self) -> Vec<TableId> {
+        self.store.announced().await
+    }
+
+    fn gets_announcements(&self) -> bool {
+        self.store.gets_announcements()
+    }
+
+    async fn moved(&self, seen: &[SeenTable]) -> Result<Vec<TableId>, StoreError> {
+        self.readable()?;
+        self.store.moved(seen).await
+    }
+
+    fn wallet_lists(&self) -> Option<&dyn WalletLists> {
+        self.store.wallet_lists()
+    }
+
+    async fn maintain(&self) -> Result<(), StoreError> {
+        self.store.maintain().await
     }
 
     async fn close(&self) {
