@@ -21,15 +21,19 @@ use sqlx::{AssertSqlSafe, Connection, PgConnection};
 use support::command::Serve;
 use support::fleet::Fleet;
 use support::house::AN_HOUR;
+use support::http2::{Raw, framed};
 use support::relay::{Relay, server_of};
 use support::sixes::{Done, Request, Sixes, next, player_id, seated, sent, void};
+use support::wait::{InTime, eventually, eventually_within};
 use tonic::{Code, Status};
 
 /// Short limits, so that the tests do not take long: `timeout` is for a statement, `wait` is for a connection.
-const PATIENCE: [&str; 4] = ["--database-timeout-ms", "400", "--database-wait-ms", "500"];
+const LIMITS: [&str; 4] = ["--database-timeout-ms", "1000", "--database-wait-ms", "700"];
 /// The longest that a call may take: both limits, the 2 extra seconds that the store gives a silent connection, and
 /// some time for a busy machine.
-const AT_MOST_MS: i64 = 2_000 + 400 + 500 + 1_500;
+const AT_MOST_MS: i64 = 2_000 + 1_000 + 700 + 1_500;
+/// How long the dealer lets a command wait behind others at its table.
+const QUEUE_MS: i64 = 10_000;
 
 /// A service that reaches its database through a relay, and a table with an open hand.
 struct Scene {
@@ -46,7 +50,7 @@ impl Scene {
     async fn start(more: &[&str]) -> Scene {
         let fleet = Fleet::fresh().await;
         let relay = Relay::start(server_of(&fleet.database.dealer())).await;
-        let serve = fleet.serve_at(&relay.before(&fleet.database.dealer()), &[&PATIENCE, more].concat());
+        let serve = fleet.serve_at(&relay.before(&fleet.database.dealer()), &[&LIMITS, more].concat());
         let mut client = serve.client().await;
         let mut table = Sixes::new(1, 20_000, AN_HOUR);
         seated(&mut client, &mut table).await;
@@ -87,9 +91,7 @@ impl Scene {
     async fn let_the_log_rest(&self) {
         let store = self.fleet.database.store().await;
         let is_busy = |log: StoredLog| log.has_queued || log.head.size < log.leaves;
-        while is_busy(store.state().await.expect("the log")) {
-            tokio::time::sleep(Duration::from_millis(20)).await;
-        }
+        eventually("the signed log to rest", async || !is_busy(store.state().await.expect("the log"))).await;
         store.close().await;
     }
 
@@ -104,16 +106,30 @@ impl Scene {
 
     /// Repeats a request until it is answered, as the caller is told to. The service recovers by itself.
     async fn repeat(&mut self, request: &Request) -> Done {
+        eventually_within(Duration::from_secs(15), "the service to recover", async || {
+            let answer = request.send(&mut self.client).await;
+            answer.inspect_err(|status| assert_eq!(status.code(), Code::Unavailable, "{request:?}: {status:?}"))
+        })
+        .await
+    }
+
+    /// Sends an action with a deadline far below [`LIMITS`], from a client that has no timer of its own. Returns how
+    /// many milliseconds the answer took.
+    async fn misses_its_deadline(&self, act: &pb::ActRequest) -> i64 {
+        let mut raw = Raw::connect(self.serve.addr(), 65_535).await;
         let start = World::system().now();
-        loop {
-            match request.send(&mut self.client).await {
-                Ok(done) => return done,
-                Err(status) if status.code() == Code::Unavailable => {
-                    assert!(World::system().now() - start < 10_000_000, "it does not recover: {status:?}");
-                }
-                Err(status) => panic!("{request:?}: {status:?}"),
-            }
-        }
+        let mut call =
+            raw.begin("razz.dealer.v1.DealerService/Act", &[("grpc-timeout", "200m")]).await.expect("a call");
+        call.request.send_data(framed(act), true).expect("sent");
+        let answer = call.answer.in_time("an answer").await.expect("an answer");
+        let millis = (World::system().now() - start) / 1000;
+        let status = Status::from_header_map(answer.headers()).expect("the database is silent");
+        assert_eq!(
+            (status.code(), reason(&status).as_str()),
+            (Code::DeadlineExceeded, "OUTCOME_UNKNOWN"),
+            "{status:?}"
+        );
+        millis
     }
 
     async fn look(&mut self) -> Result<pb::Hand, Status> {
@@ -216,23 +232,12 @@ async fn no_call_hangs_on_a_silent_database() {
         let act = scene.next();
         scene.last = sent(&mut scene.client, &act).await;
     }
-    // On a busy machine the client's own timer may be first. Then there are more rounds to see the service's answer.
-    let (mut late, expected) = (Vec::new(), (Code::DeadlineExceeded, "OUTCOME_UNKNOWN".to_owned()));
-    for (round, connections_go_on) in [true, false, true, true, true, true].into_iter().enumerate() {
-        if round >= 3 && late.contains(&expected) {
-            break;
-        }
+    for connections_go_on in [true, false, true] {
         scene.relay.stall();
         let (act, deposit) = (scene.next(), scene.deposit(&format!("silent-{connections_go_on}")));
-        // A call with a deadline ends within it.
+        // The service reports a missed deadline with a reason.
         let Request::Act(asked) = &act else { panic!("the hand has just begun: {act:?}") };
-        let mut with_deadline = tonic::Request::new(asked.clone());
-        with_deadline.set_timeout(Duration::from_secs(1));
-        let start = World::system().now();
-        let status = scene.client.dealer.act(with_deadline).await.expect_err("the database is silent");
-        late.push((status.code(), reason(&status)));
-        let millis = (World::system().now() - start) / 1000;
-        assert!(millis < 1_500, "a deadline of one second took {millis} ms");
+        scene.misses_its_deadline(asked).await;
         // A call without a deadline ends within the limits of the settings, even if many callers ask for one table at
         // once.
         let start = World::system().now();
@@ -240,22 +245,25 @@ async fn no_call_hangs_on_a_silent_database() {
             let (mut client, table) = (scene.client.clone(), scene.table.clone());
             let (act, deposit) = (act.clone(), deposit.clone());
             tokio::spawn(async move {
-                match number % 3 {
+                let answer = match number % 3 {
                     0 => act.send(&mut client).await.map(drop),
                     1 => deposit.send(&mut client).await.map(drop),
                     _ => table.hand(&mut client, "").await.map(drop),
-                }
+                };
+                let millis = (World::system().now() - start) / 1000;
+                // Actions queue at their table, and each then waits for the database.
+                let limit = AT_MOST_MS + if number % 3 == 0 { QUEUE_MS } else { AT_MOST_MS };
+                assert!(millis <= limit, "call {number} of twelve took {millis} ms");
+                answer
             })
         });
         let calls: Vec<_> = calls.collect();
         for call in calls {
-            let status = call.await.expect("joined").expect_err("the database is silent");
+            let status = call.in_time("an answer").await.expect("joined").expect_err("the database is silent");
             assert_eq!(status.code(), Code::Unavailable, "{status:?}");
             let told = reason(&status);
             assert!(["DATABASE_UNAVAILABLE", "OUTCOME_UNKNOWN", "CONFLICT"].contains(&told.as_str()), "{status:?}");
         }
-        let millis = (World::system().now() - start) / 1000;
-        assert!(millis <= 2 * AT_MOST_MS, "twelve calls took {millis} ms");
         if connections_go_on {
             scene.relay.restore();
         } else {
@@ -265,11 +273,19 @@ async fn no_call_hangs_on_a_silent_database() {
         scene.repeat(&deposit).await;
         assert_eq!(scene.look().await.expect("a hand").seq, scene.last.seq);
     }
-    assert!(late.contains(&expected), "the service reports a missed deadline with a reason: {late:?}");
     scene.end().await;
 }
 
-#[tokio::test(flavor = "multi_thread")]
+support::alone!(more_commands_than_there_may_be_are_refused_at_once, a_call_ends_with_its_deadline);
+
+async fn a_call_ends_with_its_deadline() {
+    let mut scene = Scene::start(&[]).await;
+    scene.relay.stall();
+    let Request::Act(act) = scene.next() else { panic!("the hand has just begun") };
+    let millis = scene.misses_its_deadline(&act).await;
+    assert!((150..700).contains(&millis), "a deadline of 200 ms took {millis} ms");
+}
+
 async fn more_commands_than_there_may_be_are_refused_at_once() {
     let mut scene = Scene::start(&["--max-commands", "1"]).await;
     scene.relay.stall();

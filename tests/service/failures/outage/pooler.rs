@@ -1,7 +1,5 @@
 //! The service behind pgbouncer in transaction mode, where each transaction may run in another server session.
 
-use std::time::Duration;
-
 use razz_dealer::lab::players::Bots;
 use razz_dealer::store::Store;
 use razz_dealer::store::postgres::PostgresStore;
@@ -12,6 +10,7 @@ use support::fleet::{Fleet, clients, shut_down};
 use support::house::AN_HOUR;
 use support::pooler::Pooler;
 use support::sixes::{AT_ONCE, Request, Sixes, next, seated, sent};
+use support::wait::PATIENCE;
 
 #[tokio::test(flavor = "multi_thread")]
 async fn two_dealers_play_through_a_pooler() {
@@ -76,7 +75,7 @@ async fn the_schema_is_migrated_through_a_pooler_again_and_again() {
     let owner = pooler.through(&fleet.database.owner());
     pooler.fill(&owner).await;
     for migrate in [(); 3].map(|()| Running::start(&["migrate", "--database", &owner])) {
-        let ended = migrate.ended(Duration::from_mins(1));
+        let ended = migrate.ended(PATIENCE);
         assert_eq!(ended.code, Some(0), "{}", ended.err);
     }
     for _ in 0..3 {

@@ -1,8 +1,7 @@
 //! Readiness tells whether the database answers, and liveness whether the process works.
 
-use std::time::Duration;
-
 use support::command;
+use support::wait::eventually;
 use tokio::task::block_in_place;
 
 use super::Scene;
@@ -21,12 +20,7 @@ async fn a_dealer_without_its_database_is_alive_but_not_ready() {
             scene.relay.cut();
         }
         // A single failure may be a lost connection, so the dealer looks a few times.
-        for _ in 0..300 {
-            if ready() == expected {
-                break;
-            }
-            tokio::time::sleep(Duration::from_millis(100)).await;
-        }
+        eventually("a change of readiness", async || ready() == expected).await;
         assert_eq!((ready(), live()), (expected, Some(0)), "reachable: {is_reachable}");
     }
     scene.end().await;

@@ -7,23 +7,20 @@ use razz_dealer::store::postgres::{PostgresSettings, PostgresStore};
 use support::database::Database;
 use support::house::{TABLE, player};
 use support::relay::{Relay, server_of};
+use support::wait::eventually;
 use tokio::time::timeout;
 
 /// Waits until an announcement of one store reaches the other.
 async fn is_announced(from: &PostgresStore, to: &PostgresStore) {
-    let announced = timeout(Duration::from_mins(1), async {
-        // This takes what has arrived earlier.
-        let _ = timeout(Duration::from_millis(200), to.announced()).await;
-        loop {
-            // A poll tells the others that there are watchers.
-            let _ = to.moved(&[]).await;
-            from.announce(TABLE);
-            if timeout(Duration::from_millis(200), to.announced()).await.is_ok() {
-                break;
-            }
-        }
-    });
-    announced.await.expect("no announcement arrives");
+    // This takes what has arrived earlier.
+    let _ = timeout(Duration::from_millis(200), to.announced()).await;
+    eventually("an announcement", async || {
+        // A poll tells the others that there are watchers.
+        let _ = to.moved(&[]).await;
+        from.announce(TABLE);
+        timeout(Duration::from_millis(200), to.announced()).await.is_ok()
+    })
+    .await;
 }
 
 #[tokio::test(flavor = "multi_thread")]

@@ -9,6 +9,7 @@ use support::house::AN_HOUR;
 use support::pooler::Pooler;
 use support::relay::{Relay, server_of};
 use support::sixes::{Sixes, seated, sent};
+use support::wait::{eventually, eventually_within};
 
 /// The other dealer gets its answer within this time. That is less than the limit of a statement, which is 5 seconds.
 const SOON: Duration = Duration::from_secs(4);
@@ -29,16 +30,15 @@ async fn a_stalled_session_delays_nobody_for_long(fleet: &Fleet, settings: Postg
         let (rebuy, mut client) = (rebuy.clone(), stalled.client.clone());
         async move { rebuy.send(&mut client).await }
     });
-    tokio::time::sleep(Duration::from_millis(100)).await;
+    eventually("the COMMIT", async || relay.has_stopped()).await;
     let mut client = other.client.clone();
     for request in [table.add_chips(1, 7), table.deal(1), table.add_chips(2, 7)] {
-        let done = tokio::time::timeout(SOON, async {
-            // On a slow machine, the lock can outlast the patience of a call.
-            while let Err(status) = request.send(&mut client).await {
-                assert_eq!(status.code(), tonic::Code::Unavailable, "{status:?}");
-            }
-        });
-        done.await.unwrap_or_else(|_| panic!("{request:?} waits for the stalled session"));
+        // The lock can outlast the patience of a call.
+        eventually_within(SOON, &format!("{request:?} to pass the stalled session"), async || {
+            let answer = request.send(&mut client).await;
+            answer.inspect_err(|status| assert_eq!(status.code(), tonic::Code::Unavailable, "{status:?}"))
+        })
+        .await;
     }
     relay.restore();
     // Its own caller is not told that all is well, and can repeat the request anywhere.

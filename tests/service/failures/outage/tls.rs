@@ -1,22 +1,20 @@
 //! TLS to the database, and the login, as the URL demands them. The expected results are those of libpq, except where a
 //! case says otherwise.
 
-use std::net::TcpListener;
 use std::os::unix::fs::PermissionsExt;
 use std::path::PathBuf;
 use std::process::Command;
-use std::time::Duration;
 
 use razz_dealer::lab::players::Bots;
 use razz_dealer::store::Store;
 use razz_dealer::store::postgres::{PostgresSettings, PostgresStore};
-use razz_dealer::world::Stopwatch;
-use support::command::{Ended, Running, command};
+use support::command::{Ended, OutputInTime, Running, command};
 use support::database::{Cluster, run};
 use support::fleet::Fleet;
 use support::pooler::script;
 use support::relay::server_of;
 use support::sixes::{AT_ONCE, Sixes, next, seated, sent};
+use support::wait::{PATIENCE, eventually, eventually_blocking};
 
 /// The part of a URL after `postgres://`, with variables after spaces. Then words of the error, or "" if it connects.
 type Case = (&'static str, &'static str);
@@ -51,7 +49,7 @@ impl Server {
         reconcile.current_dir(self.path("")).env("HOME", self.path("")).env("PGDATABASE", self.fleet.database.name());
         reconcile.env("PGPORT", address.split_once(':').expect("a port").1);
         reconcile.envs(words.map(|variable| variable.split_once('=').expect("a variable")));
-        Running::spawn(reconcile).ended(Duration::from_mins(1))
+        Running::spawn(reconcile).ended(PATIENCE)
     }
 
     fn check(&self, cases: &[Case]) {
@@ -65,9 +63,9 @@ impl Server {
     /// Changes the certificate of the server, and waits until the first case shows it. Then checks all cases.
     fn present(&self, name: &str, cases: &[Case]) {
         script(&["present", &self.cluster.folder().display().to_string(), name]);
-        let (since, (case, words)) = (Stopwatch::start(), cases[0]);
+        let (case, words) = cases[0];
         let shows = |ended: Ended| if words.is_empty() { ended.code == Some(0) } else { ended.err.contains(words) };
-        while !shows(self.connect(case)) && since.elapsed() < Duration::from_secs(10) {}
+        eventually_blocking(PATIENCE, &format!("the certificate {name} in {case}"), || shows(self.connect(case)));
         self.check(cases);
     }
 
@@ -121,9 +119,13 @@ async fn only_the_given_roots_are_trusted() {
         // libpq would connect, and check nothing.
         ("dealer@127.0.0.1?sslmode=require&sslrootcert=missing.crt", "sslrootcert missing.crt"),
     ]);
-    if TcpListener::bind("[::1]:0").is_ok() {
-        server.check(&[("dealer@[::1]", ""), ("dealer@[::1]?sslmode=verify-full&sslrootcert=ca.crt", "")]);
-    }
+}
+
+#[tokio::test(flavor = "multi_thread")]
+#[ignore = "it needs the address ::1"]
+async fn a_server_is_verified_over_ipv6() {
+    let server = Server::start().await;
+    server.check(&[("dealer@[::1]", ""), ("dealer@[::1]?sslmode=verify-full&sslrootcert=ca.crt", "")]);
 }
 
 #[tokio::test(flavor = "multi_thread")]
@@ -142,14 +144,14 @@ async fn a_certificate_is_taken_or_the_error_says_how_to_make_one() {
     server.present("expired", &[("dealer@127.0.0.1?sslmode=require&sslrootcert=ca.crt", "xpired")]);
     // libpq would take the common name.
     server.present("nameless", &[("dealer@localhost?sslmode=verify-ca&sslrootcert=ca.crt", ""), (FULL, RECIPE)]);
-    let text = Command::new("openssl").args(["x509", "-text", "-in"]).arg(server.path("manual.crt")).output();
+    let text = Command::new("openssl").args(["x509", "-text", "-in"]).arg(server.path("manual.crt")).output_in_time();
     if String::from_utf8_lossy(&text.expect("openssl").stdout).contains("Version: 1") {
         // That is no reason to connect without TLS.
         server.present("manual", &[("dealer@localhost?sslmode=require", RECIPE), ("plain@localhost", RECIPE)]);
     }
     server.check(&[(FULL, RECIPE)]);
     let recipe = server.connect(FULL).err.split('`').nth(1).expect("a command").replace("HOST", "localhost");
-    let made = Command::new("sh").args(["-c", &recipe]).current_dir(server.path("")).output().expect("a shell");
+    let made = Command::new("sh").args(["-c", &recipe]).current_dir(server.path("")).output_in_time().expect("a shell");
     assert!(made.status.success(), "{}", String::from_utf8_lossy(&made.stderr));
     server.present("server", &[(FULL, "")]);
 }
@@ -192,11 +194,8 @@ async fn the_login_is_the_one_that_the_url_demands() {
     }
     drop(client);
     member.stop().await;
-    let (store, since) = (PostgresStore::open(PostgresSettings::new(&url)).await.expect("a store"), Stopwatch::start());
-    while store.moved(&[]).await.is_err() || !store.gets_announcements() {
-        assert!(since.elapsed() < Duration::from_secs(30), "no notification arrives");
-        tokio::time::sleep(Duration::from_millis(20)).await;
-    }
+    let store = PostgresStore::open(PostgresSettings::new(&url)).await.expect("a store");
+    eventually("a notification", async || store.moved(&[]).await.is_ok() && store.gets_announcements()).await;
     store.close().await;
     server.fleet.reconcile().await;
 }

@@ -2,13 +2,13 @@
 
 use std::net::TcpListener;
 use std::path::Path;
-use std::time::Duration;
 
 use razz_dealer::config::{DatabaseUrl, without_password};
 use support::command::{Ended, Running, Serve, command, run};
 use support::database::{Cluster, run as run_sql};
 use support::fleet::Fleet;
 use support::relay::server_of;
+use support::wait::PATIENCE;
 
 /// The part after `postgres://`, and the same of each server.
 #[test]
@@ -99,7 +99,7 @@ async fn each_parameter_is_taken_or_named() {
     let serve = fleet.serve_at(&with("application_name=table%20one&sslkeylogfile=keys"), &[]);
     let named = "DO $$ BEGIN ASSERT EXISTS (SELECT FROM pg_stat_activity WHERE application_name = 'table one'); END $$";
     run_sql(cluster.url(), named).await;
-    assert!(serve.log().contains("sslkeylogfile is ignored"), "{}", serve.log());
+    serve.logs("sslkeylogfile is ignored");
     assert_eq!(serve.terminate(), Some(0));
 }
 
@@ -134,7 +134,7 @@ fn the_query_of_an_sqlite_url_is_no_part_of_a_new_name() {
     ] {
         let mut reconcile = command(&["reconcile", "--database", url]);
         reconcile.current_dir(&folder);
-        let Ended { code, err, .. } = Running::spawn(reconcile).ended(Duration::from_mins(1));
+        let Ended { code, err, .. } = Running::spawn(reconcile).ended(PATIENCE);
         assert!(code == Some(expected) && err.contains(words), "{url}: {code:?} {err}");
     }
 }
