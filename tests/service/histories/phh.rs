@@ -36,31 +36,43 @@ async fn random_hands_survive_a_replay() {
     service.shut_down().await.expect("no failure");
 }
 
-/// `RAZZ_RECORDED_HANDS` names folders with more `.phh` files, with colons between them. Their exports are written to
-/// `target/tmp/recorded.phhs`, for `PokerKit`.
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn recorded_hands_survive_an_export() {
+#[tokio::test(flavor = "multi_thread")]
+async fn sample_hands_survive_an_export() {
     let mut texts = [STOLEN, SHOWDOWN, TABLED].map(str::to_owned).to_vec();
     texts.push(eight_players("d db Qh"));
-    let (built_in, mut exports) = (texts.len(), String::new());
-    let folders = std::env::var_os("RAZZ_RECORDED_HANDS").unwrap_or_default();
+    survive_an_export(texts).await;
+}
+
+/// `RAZZ_RECORDED_HANDS` names folders with `.phh` files, with colons between them. Their exports are written to
+/// `target/tmp/recorded.phhs`, for `PokerKit`.
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[ignore = "it needs recorded hands: set RAZZ_RECORDED_HANDS"]
+async fn recorded_hands_survive_an_export() {
+    let mut texts = Vec::new();
+    let folders = std::env::var_os("RAZZ_RECORDED_HANDS").expect("RAZZ_RECORDED_HANDS is set");
     for folder in std::env::split_paths(&folders).filter(|folder| !folder.as_os_str().is_empty()) {
         let files = std::fs::read_dir(folder).expect("a folder").map(|entry| entry.expect("an entry").path());
         let files = files.filter(|path| path.extension().is_some_and(|end| end == "phh"));
         texts.extend(files.map(|path| std::fs::read_to_string(path).expect("a file")));
     }
+    assert!(!texts.is_empty(), "RAZZ_RECORDED_HANDS names no folder with hands");
+    let exports = survive_an_export(texts).await;
+    std::fs::write(concat!(env!("CARGO_TARGET_TMPDIR"), "/recorded.phhs"), exports).expect("written");
+}
+
+/// Returns the exports, as one file.
+async fn survive_an_export(texts: Vec<String>) -> String {
+    let mut exports = String::new();
     let mut service = Service::start(Preset::Romanian).await.expect("a service");
-    for (index, text) in texts.into_iter().enumerate() {
+    for (index, text) in (1..).zip(texts) {
         let hand = read(&text).expect("a hand");
         let played = recorded(&hand, Preset::Pokerstars);
         let stacks: Vec<i64> = played.ended.hand.stacks().iter().map(|(_, stack)| stack.units()).collect();
         assert_eq!(Some(&stacks), hand.expected.stacks.as_ref(), "{text}");
         assert_eq!(difference(&mut service, &played.ended).await, None);
         let written = phh::write(&played.ended).expect("it was settled");
-        if index >= built_in {
-            // These hands all have the same id, so it cannot be their name in the file.
-            writeln!(exports, "[{index}]\n{written}").expect("a text");
-        }
+        // These hands all have the same id, so it cannot be their name in the file.
+        writeln!(exports, "[{index}]\n{written}").expect("a text");
         let again = read(&written).expect("a hand");
         // The deck is compared as far as it was dealt: the rest is not in a file.
         let cards = |hand: &RecordedHand| {
@@ -69,6 +81,6 @@ async fn recorded_hands_survive_an_export() {
         };
         assert_eq!(cards(&again), cards(&hand), "{text}");
     }
-    std::fs::write(concat!(env!("CARGO_TARGET_TMPDIR"), "/recorded.phhs"), exports).expect("written");
     service.shut_down().await.expect("no failure");
+    exports
 }

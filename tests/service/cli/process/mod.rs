@@ -12,9 +12,10 @@ use razz_dealer::client::{Client, reason};
 use razz_dealer::pb;
 use sqlx::sqlite::SqliteConnectOptions;
 use sqlx::{ConnectOptions, Connection};
-use support::command::{Ended, Serve, command, run};
+use support::command::{Ended, OutputInTime, Running, Serve, command, run};
 use support::house::AN_HOUR;
 use support::sixes::{Sixes, read, void};
+use support::wait::PATIENCE;
 
 fn ends_with(args: &[&str], code: i32) -> Ended {
     let ended = run(args);
@@ -101,11 +102,10 @@ fn what_is_not_to_be_had_ends_with_3() {
     let other = url(&folder.path().join("other.db"));
     says(&ends_with(&["serve", "--listen", &taken, "--database", &other], 3).err, &["address", &taken]);
     assert!(!folder.path().join("other.db").exists(), "a failed start leaves no file");
-    // `/dev/full` acts like a full disk. Not every system has it.
-    if let Ok(full) = std::fs::File::options().write(true).open("/dev/full") {
-        let told = command(&["demo", "--seed", "7"]).stdout(full).output().expect("the demo");
-        assert_eq!(told.status.code(), Some(3), "the demo fails if it cannot write its output");
-    }
+    // `/dev/full` acts like a full disk.
+    let full = std::fs::File::options().write(true).open("/dev/full").expect("a full disk");
+    let told = Running::from(command(&["demo", "--seed", "7"]).stdout(full).spawn().expect("the demo")).ended(PATIENCE);
+    assert_eq!(told.code, Some(3), "the demo fails if it cannot write its output");
     let nowhere = url(&folder.path().join("no/such/folder/x.db"));
     says(&ends_with(&["serve", "--listen", "127.0.0.1:0", "--database", &nowhere], 3).err, &["no/such/folder/x.db"]);
     assert_eq!(serve.terminate(), Some(0));
@@ -156,7 +156,7 @@ async fn options_come_from_the_environment_too() {
     let mode = std::fs::metadata(&database).expect("the database").permissions().mode();
     assert_eq!(mode & 0o7777, 0o600, "only the owner can use the database");
     let mut unsure = command(&["serve", "--listen", "127.0.0.1:0"]);
-    let unsure = unsure.env("RAZZ_MIGRATE", "maybe").output().expect("an end");
+    let unsure = unsure.env("RAZZ_MIGRATE", "maybe").output_in_time().expect("an end");
     assert_eq!(unsure.status.code(), Some(2));
     says(&String::from_utf8_lossy(&unsure.stderr), &["maybe", "--migrate", "expected 1 or 0"]);
     // An open, idle connection does not keep the service from stopping.

@@ -1,13 +1,11 @@
 //! The clock over the wire, with two processes and real time (R38, R40).
 
-use std::time::Duration;
-
 use prost_types::{FieldMask, Timestamp};
 use razz_dealer::client::Client;
 use razz_dealer::pb::{self, ActionType, GameEvent, GameEventType};
-use razz_dealer::world::World;
 use support::fleet::Fleet;
 use support::sixes::{AT_ONCE, Request, Sixes, millis, seated, sent, void};
+use support::wait::eventually;
 
 /// In milliseconds.
 const HOUR: u32 = 3_600_000;
@@ -86,29 +84,31 @@ async fn r38_both_dealers_show_the_same_clock() {
 
 /// Waits until a hand is settled, and returns its events.
 async fn settled(client: &mut Client, hand_id: &str) -> Vec<GameEvent> {
-    let mut events = Vec::new();
-    for _ in 0..900 {
+    eventually("the end of the hand", async || {
         let get = pb::GetHandHistoryRequest { hand_id: hand_id.to_owned(), as_player: String::new() };
-        events = client.histories.get_hand_history(get).await.expect("a history").into_inner().events;
-        if events.iter().any(|event| event.r#type() == GameEventType::HandSettled) {
-            return events;
-        }
-        tokio::time::sleep(Duration::from_millis(200)).await;
-    }
-    panic!("the hand does not end: {events:?}");
+        let events = client.histories.get_hand_history(get).await.expect("a history").into_inner().events;
+        let is_settled = events.iter().any(|event| event.r#type() == GameEventType::HandSettled);
+        if is_settled { Ok(events) } else { Err(format!("{events:?}")) }
+    })
+    .await
 }
 
 #[tokio::test(flavor = "multi_thread")]
 async fn r38_r40_each_turn_times_out_once_after_its_dealer_is_killed() {
     let fleet = Fleet::fresh().await;
-    let (dying, lasting) = (fleet.serve(), fleet.serve());
+    // The first dealer can store nothing after the deal, so it does not matter how late the kill comes.
+    let only_deals = "ALTER TABLE hand_records ADD CHECK (seq = 1 OR current_setting('application_name') <> 'dying')";
+    support::database::run(&fleet.database.owner(), only_deals).await;
+    let url = fleet.database.dealer();
+    let separator = if url.contains('?') { '&' } else { '?' };
+    let dying = fleet.serve_at(&format!("{url}{separator}application_name=dying"), &[]);
+    let lasting = fleet.serve();
     let (mut one, mut other) = (dying.client().await, lasting.client().await);
     let mut table = Sixes::new(1, 1000, AT_ONCE);
     seated(&mut one, &mut table).await;
     set(&mut one, &table, &FIELDS, [1000, 100, 0]).await;
     let hand = sent(&mut one, &table.deal(1)).await.hand.expect("a hand");
     dying.kill();
-    let killed_at = World::system().now();
     let turn = hand.turn.expect("a turn");
 
     // The dealer posts the bring-in for the opener, and folds for the other five.
@@ -124,10 +124,7 @@ async fn r38_r40_each_turn_times_out_once_after_its_dealer_is_killed() {
     assert!(events.iter().any(|event| event.r#type() == GameEventType::TimeBankUsed), "{events:?}");
     let acted_at = micros(of_opener(GameEventType::Acted).expect("a time-out").time);
     assert!(acted_at >= micros(turn.deadline), "too early: {events:?}");
-    // On a very busy machine, the first dealer may have lived until the deadline.
-    if killed_at < micros(turn.deadline) {
-        let restart = of_opener(GameEventType::ClockRestarted).expect("R40: the time begins anew");
-        assert!(acted_at - micros(restart.time) >= 1_000_000, "R40: not the full time: {events:?}");
-    }
+    let restart = of_opener(GameEventType::ClockRestarted).expect("R40: the time begins anew");
+    assert!(acted_at - micros(restart.time) >= 1_000_000, "R40: not the full time: {events:?}");
     fleet.reconcile().await;
 }
