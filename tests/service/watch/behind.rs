@@ -9,6 +9,7 @@ use razz_dealer::engine::{Settings, TableCommand, Viewer};
 use razz_dealer::ledger::TableId;
 use support::faults::{Fault, Faulty};
 use support::house::{AN_HOUR, Ground, House, TABLE, act, chips, context, key, player, seat, settings, viewer};
+use support::wait::InTime;
 use tokio::time::timeout;
 
 const MINUTE: i64 = 60_000_000;
@@ -60,10 +61,10 @@ async fn a_spectator_who_resumes_within_a_hand_still_sees_it() {
     let (mut house, store) = delayed(&ground).await;
     let dealt = house.deal().await;
     store.ahead.store(61 * MINUTE, Ordering::Relaxed);
-    let seen = house.watch(&viewer(9), None).await.next().await.expect("the deal");
+    let seen = house.watch(&viewer(9), None).await.next().in_time("an update").await.expect("the deal");
     let (seat, action) = house.bots.choose(&dealt.view).expect("a turn");
     house.play(act(&dealt, seat, action)).await.expect("an action");
-    let of_player = house.watch(&viewer(1), None).await.next().await.expect("the action").place;
+    let of_player = house.watch(&viewer(1), None).await.next().in_time("an update").await.expect("the action").place;
 
     let mut own = house.watch(&viewer(9), Some(seen.place)).await;
     let mut borrowed = house.watch(&viewer(9), Some(of_player)).await;
@@ -90,10 +91,10 @@ async fn hidden_hands_are_not_read_again_for_each_update() {
     }
     store.hands.store(0, Ordering::Relaxed);
     let mut watch = house.watch(&Viewer::Public, None).await;
-    watch.next().await.expect("the table before the first hand");
+    watch.next().in_time("an update").await.expect("the table before the first hand");
     for (number, tip) in (0..).zip(played) {
         store.ahead.store((61 + number) * MINUTE, Ordering::Relaxed);
-        assert_eq!(watch.next().await.expect("the next hand").place.hand_tip, tip);
+        assert_eq!(watch.next().in_time("an update").await.expect("the next hand").place.hand_tip, tip);
     }
     let reads = store.hands.load(Ordering::Relaxed);
     assert!(reads <= 8 * HANDS.unsigned_abs(), "{reads} reads for {HANDS} hands");
@@ -112,7 +113,8 @@ async fn a_forged_resume_token_does_not_show_the_hand_of_another_table() {
     dealer.change_table(own, take, &context()).await.expect("a seat");
 
     let forged = TablePlace { hand: Some(hidden.id), ..TablePlace::default() };
-    let shown = dealer.watch_table(own, &viewer(3), Some(forged)).await.expect("a stream").next().await;
+    let shown =
+        dealer.watch_table(own, &viewer(3), Some(forged)).await.expect("a stream").next().in_time("an update").await;
     assert!(matches!(shown, Err(DealerError::PlaceUnknown)), "{shown:?}");
     house.close().await;
 }
@@ -122,12 +124,12 @@ async fn a_spectator_who_sits_down_sees_the_hand_of_each_event() {
     let ground = Ground::server().await;
     let (house, _) = delayed(&ground).await;
     let mut watch = house.watch(&viewer(3), None).await;
-    watch.next().await.expect("the table");
+    watch.next().in_time("an update").await.expect("the table");
     let dealt = house.deal().await;
     house.dealer.deposit(player(3), chips(500), &context()).await.expect("a deposit");
     let take = TableCommand::TakeSeat { seat: None, player: player(3), chips: chips(500) };
     house.change(take).await.expect("a seat");
-    let update = watch.next().await.expect("the deal");
+    let update = watch.next().in_time("an update").await.expect("the deal");
     assert_eq!(update.table.hand.as_ref().map(|hand| hand.tip), Some(dealt.tip));
     drop(watch);
     house.close().await;

@@ -19,7 +19,7 @@ async fn a_command_that_hangs_does_not_stop_watchers() {
     house.sit(settings(), 2).await;
     let mut watch = house.watch(&Viewer::Public, None).await;
     // Now the watcher has read everything, and must be woken for the next step.
-    hear(&mut watch).await;
+    hear(&house, &mut watch).await;
 
     store.next();
     let dealer = Arc::clone(&house.dealer);

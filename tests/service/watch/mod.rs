@@ -19,6 +19,7 @@ use razz_dealer::engine::{Seat, TableCommand, Viewer};
 use razz_dealer::history::{GameEvent, KnownCards};
 use razz_dealer::ledger::TableId;
 use support::house::{Ground, House, player, settings, viewer};
+use support::wait::InTime;
 
 support::on_both! {
     a_table_is_told_as_it_happens,
@@ -28,7 +29,7 @@ support::on_both! {
     a_place_that_is_not_in_the_record_is_refused,
 }
 
-/// How long a stream may be silent before it has told everything. A dealer tells at once what it does itself.
+/// How long a test listens for an update that must not come.
 const SILENCE: Duration = Duration::from_millis(300);
 
 /// A table with players, whose dealer feeds its watchers.
@@ -36,9 +37,22 @@ async fn seated(ground: &Ground, players: u8) -> House {
     House::seated(ground, settings(), players).await.feeding()
 }
 
-/// All updates until nothing happens any more.
-async fn hear(watch: &mut TableWatch) -> Vec<Arc<TableUpdate>> {
+/// All updates up to the present state of the table, and any that follow.
+async fn hear(house: &House, watch: &mut TableWatch) -> Vec<Arc<TableUpdate>> {
+    let now = house.table().await;
+    let is_last = |update: &Arc<TableUpdate>| {
+        update.place.table == now.tip
+            && now
+                .hand
+                .as_ref()
+                .is_none_or(|hand| (Some(hand.id), hand.tip) == (update.place.hand, update.place.hand_tip))
+    };
     let mut heard = Vec::new();
+    while !heard.last().is_some_and(is_last) {
+        // A dealer tells what it does itself sooner than its slow poll would.
+        let update = tokio::time::timeout(Duration::from_secs(4), watch.next()).await;
+        heard.push(update.expect("the next step at once").expect("an update"));
+    }
     while let Ok(update) = tokio::time::timeout(SILENCE, watch.next()).await {
         heard.push(update.expect("an update"));
     }
@@ -54,11 +68,11 @@ fn texts(events: &[GameEvent]) -> Vec<String> {
 async fn a_table_is_told_as_it_happens(ground: &Ground) {
     let mut house = seated(ground, 3).await;
     let mut watch = house.watch(&Viewer::Public, None).await;
-    let first = watch.next().await.expect("the table");
+    let first = watch.next().in_time("an update").await.expect("the table");
     assert!(first.events.is_empty() && first.table.hand.is_none());
     let hand = house.whole_hand().await;
     house.change(TableCommand::SetSittingOut { player: player(1), sitting_out: true }).await.expect("sits out");
-    let told = hear(&mut watch).await;
+    let told = hear(&house, &mut watch).await;
     let (mut heard, mut seqs) = (Vec::new(), Vec::new());
     for update in &told {
         heard.extend(texts(&update.events));
@@ -80,7 +94,7 @@ async fn a_player_sees_own_cards_and_nobody_elses(ground: &Ground) {
     }
     house.deal().await;
     for (index, watch) in watches.iter_mut().enumerate() {
-        let dealt = hear(watch).await.pop().expect("the deal");
+        let dealt = hear(&house, watch).await.pop().expect("the deal");
         for event in &dealt.events {
             let Some((of, _)) = &event.about else { continue };
             let hidden = event.cards(&dealt.known).iter().filter(|card| card.is_none()).count();
@@ -96,16 +110,19 @@ async fn a_hand_is_told_to_its_end(ground: &Ground) {
     let mut house = seated(ground, 3).await;
     let hand = house.deal().await;
     let mut watch = house.dealer.watch_hand(hand.id, &viewer(1), None).await.expect("a stream");
-    let first = watch.next().await.expect("an update").expect("the hand");
+    let first = watch.next().in_time("an update").await.expect("an update").expect("the hand");
     assert_eq!((first.events.len(), first.hand.tip), (0, hand.tip));
     let over = house.play_out(hand.clone()).await;
     house.play(razz_dealer::dealer::TableRequest::Settle { hand: over.view.number }).await.expect("settled");
     house.deal().await;
     let mut heard = Vec::new();
-    while let Some(update) = watch.next().await.expect("an update") {
-        assert_eq!(update.hand.id, hand.id);
-        heard.extend(texts(&update.events));
-    }
+    let wait = async {
+        while let Some(update) = watch.next().await.expect("an update") {
+            assert_eq!(update.hand.id, hand.id);
+            heard.extend(texts(&update.events));
+        }
+    };
+    wait.in_time("the end of the hand").await;
     let story = house.dealer.hand_history(hand.id, &viewer(1)).await.expect("a history");
     let all = texts(&story.events);
     assert!(all.ends_with(&heard) && heard.len() > 3, "{heard:?} is not the end of {all:?}");
@@ -117,9 +134,9 @@ async fn a_past_hand_is_told_at_once(ground: &Ground) {
     let past = house.whole_hand().await;
     house.whole_hand().await;
     let mut watch = house.dealer.watch_hand(past.id, &Viewer::Public, None).await.expect("a stream");
-    let only = watch.next().await.expect("an update").expect("the hand");
+    let only = watch.next().in_time("an update").await.expect("an update").expect("the hand");
     assert_eq!((only.hand.id, only.hand.tip), (past.id, past.tip));
-    assert!(watch.next().await.expect("the end").is_none());
+    assert!(watch.next().in_time("an update").await.expect("the end").is_none());
     house.close().await;
 }
 
@@ -128,7 +145,7 @@ async fn a_past_hand_is_told_at_once(ground: &Ground) {
 async fn a_place_that_is_not_in_the_record_is_refused(ground: &Ground) {
     let house = seated(ground, 2).await;
     let mut watch = house.watch(&Viewer::Public, None).await;
-    let place = watch.next().await.expect("the table").place;
+    let place = watch.next().in_time("an update").await.expect("the table").place;
     house.change(TableCommand::SetSittingOut { player: player(1), sitting_out: true }).await.expect("sits out");
     let mut forked = place;
     forked.table.hash.0[0] ^= 1;
@@ -136,7 +153,7 @@ async fn a_place_that_is_not_in_the_record_is_refused(ground: &Ground) {
     ahead.table.seq.0 += 5;
     for wrong in [forked, ahead] {
         let mut watch = house.watch(&Viewer::Public, Some(wrong)).await;
-        let refused = watch.next().await.expect_err("a place that never was");
+        let refused = watch.next().in_time("an update").await.expect_err("a place that never was");
         assert!(matches!(refused, DealerError::PlaceUnknown), "{refused}");
     }
     let nowhere = house.dealer.watch_table(TableId([9; 16]), &Viewer::Public, Some(TablePlace::default())).await;

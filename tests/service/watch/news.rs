@@ -9,19 +9,10 @@ use razz_dealer::store::postgres::{PostgresSettings, PostgresStore};
 use support::database::run;
 use support::fleet::Fleet;
 use support::house::{Ground, House, TABLE, key, player};
-use tokio::time::{sleep, timeout};
+use support::wait::{InTime, eventually};
+use tokio::time::timeout;
 
 use super::seated;
-
-/// Repeats a check until it passes.
-async fn until(what: &str, check: impl AsyncFn() -> bool) {
-    let passed = timeout(Duration::from_secs(30), async {
-        while !check().await {
-            sleep(Duration::from_millis(20)).await;
-        }
-    });
-    passed.await.expect(what);
-}
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_new_dealer_announces_at_once_and_a_lost_listener_is_noticed() {
@@ -30,7 +21,7 @@ async fn a_new_dealer_announces_at_once_and_a_lost_listener_is_noticed() {
     assert!(!watching.gets_announcements(), "nobody knows of its watchers yet");
     // A poll also tells the others that there are watchers.
     let works = async || watching.moved(&[]).await.is_ok() && watching.gets_announcements();
-    until("its own notification comes back", works).await;
+    eventually("its own notification", works).await;
 
     // There are no more polls, so the new dealer has to ask.
     let playing = ground.store().await;
@@ -38,14 +29,14 @@ async fn a_new_dealer_announces_at_once_and_a_lost_listener_is_noticed() {
         playing.announce(TABLE);
         timeout(Duration::from_millis(50), watching.announced()).await == Ok(vec![TABLE])
     };
-    until("the new dealer announces", announced).await;
+    eventually("an announcement of the new dealer", announced).await;
 
     let Ground::Server(Fleet { database, .. }) = &ground else { panic!("a server") };
     let end = "SELECT pg_terminate_backend(pid) FROM pg_stat_activity \
                WHERE datname = current_database() AND query LIKE 'LISTEN%'";
     run(&database.dealer(), end).await;
-    until("the loss is noticed", async || !works().await).await;
-    until("it listens again", works).await;
+    eventually("the loss to be noticed", async || !works().await).await;
+    eventually("a new listener", works).await;
     playing.close().await;
     watching.close().await;
 }
@@ -60,12 +51,12 @@ async fn a_step_without_an_announcement_still_reaches_the_watchers() {
     let settings = PostgresSettings { pooler: true, ..PostgresSettings::new(&database.dealer()) };
     let silent = House::with(Arc::new(PostgresStore::open(settings).await.expect("a store")), key(1), Decks::OsEntropy);
     let mut watch = house.watch(&Viewer::Public, None).await;
-    watch.next().await.expect("the table");
-    until("announcements work", async || house.store.gets_announcements()).await;
+    watch.next().in_time("an update").await.expect("the table");
+    eventually("announcements to work", async || house.store.gets_announcements()).await;
 
     for (house, sitting_out) in [(&house, true), (&silent, false), (&silent, true)] {
         house.change(TableCommand::SetSittingOut { player: player(1), sitting_out }).await.expect("a change");
-        let update = watch.next().await.expect("an update");
+        let update = watch.next().in_time("an update").await.expect("an update");
         assert_eq!(update.events.len(), 1, "a heartbeat came before the step");
     }
     silent.close().await;

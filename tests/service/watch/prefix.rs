@@ -10,6 +10,7 @@ use razz_dealer::record::Tip;
 use razz_dealer::world::World;
 use support::faults::{Fault, Faulty};
 use support::house::{Ground, House, TABLE, act, chips, context, key, player, seat, settings, viewer};
+use support::wait::InTime;
 use tokio::time::{sleep, timeout};
 
 /// In seconds. No test takes that long by itself.
@@ -136,10 +137,10 @@ async fn watch_hand_begins_with_what_is_released_and_leaves_nothing_out() {
     room.wait(DELAY);
     let later = room.step(&dealt).await;
     let mut watch = room.house.dealer.watch_hand(dealt.id, &Viewer::Public, None).await.expect("a stream");
-    let first = watch.next().await.expect("an update").expect("the hand");
+    let first = watch.next().in_time("an update").await.expect("an update").expect("the hand");
     assert_eq!((first.hand.tip, first.events.len()), (dealt.tip, 0));
     room.wait(DELAY);
-    let second = watch.next().await.expect("an update").expect("the hand");
+    let second = watch.next().in_time("an update").await.expect("an update").expect("the hand");
     assert_eq!((second.hand.tip, second.events.len()), (later.tip, 1));
 }
 
@@ -153,11 +154,11 @@ async fn a_new_stream_shows_a_past_hand_step_by_step() {
         hands.push(room.step(&hands[hands.len() - 1].clone()).await);
     }
     let mut watch = room.house.watch(&Viewer::Public, None).await;
-    assert!(watch.next().await.expect("the table").table.hand.is_none());
+    assert!(watch.next().in_time("an update").await.expect("the table").table.hand.is_none());
     room.wait(DELAY - 250);
     for (step, hand) in hands.iter().enumerate() {
         room.wait(100);
-        let update = watch.next().await.expect("a step");
+        let update = watch.next().in_time("an update").await.expect("a step");
         assert_eq!((update.place.hand_tip, update.table.hand.as_ref().map(|it| it.tip)), (hand.tip, Some(hand.tip)));
         assert!(step == 0 || update.events.len() == 2, "the change of the table, and the action: {:?}", update.events);
     }
@@ -183,7 +184,7 @@ async fn watch_hand_sends_heartbeats_while_all_of_the_hand_is_hidden() {
     assert_eq!((beat.hand.id, beat.hand.tip, beat.hand.view.seats.len()), (dealt.id, Tip::default(), 0));
     room.wait(DELAY);
     let resumed = room.house.dealer.watch_hand(dealt.id, &Viewer::Public, Some(beat.hand.tip)).await;
-    let first = resumed.expect("a stream").next().await.expect("an update").expect("the hand");
+    let first = resumed.expect("a stream").next().in_time("an update").await.expect("an update").expect("the hand");
     assert!(first.hand.tip == dealt.tip && !first.events.is_empty(), "{first:?}");
 }
 
@@ -201,7 +202,10 @@ async fn times_in_the_future_freeze_nothing() {
 
     let house = House::over(&ground, key(1)).await.feeding();
     let mut watch = house.watch(&guest, None).await;
-    assert!(watch.next().await.expect("the table").table.hand.is_none(), "nobody knows how old the hand is");
+    assert!(
+        watch.next().in_time("an update").await.expect("the table").table.hand.is_none(),
+        "nobody knows how old the hand is"
+    );
     sleep(Duration::from_secs(2)).await;
     let seen = house.dealer.table(TABLE, &guest).await.expect("the table");
     assert_eq!(seen.hand.expect("the delay has passed").tip, hand.tip);

@@ -6,6 +6,7 @@ use std::time::Duration;
 use razz_dealer::dealer::{DealerError, TableUpdate};
 use razz_dealer::engine::{TableCommand, Viewer};
 use support::house::{Ground, House, key, player, settings, viewer};
+use support::wait::InTime;
 
 use super::{hear, seated, texts};
 
@@ -28,20 +29,23 @@ async fn every_place_leads_to_exactly_the_rest(ground: &Ground) {
         let settle = razz_dealer::dealer::TableRequest::Settle { hand: over.view.number };
         house.play(settle).await.expect("settled");
     }
-    let told = hear(&mut watch).await;
+    let told = hear(&house, &mut watch).await;
     assert!(told.len() > 40, "{} updates", told.len());
     for (index, update) in told.iter().enumerate() {
         let mut again = house.watch(&viewer(2), Some(update.place)).await;
         let rest = house.dealer.table(support::house::TABLE, &Viewer::Public).await.expect("the table").tip;
         let mut missed = Vec::new();
-        loop {
-            let next = again.next().await.expect("an update");
-            let place = next.place;
-            missed.push(next);
-            if place == told.last().expect("many").place {
-                break;
+        let wait = async {
+            loop {
+                let next = again.next().await.expect("an update");
+                let place = next.place;
+                missed.push(next);
+                if place == told.last().expect("many").place {
+                    break;
+                }
             }
-        }
+        };
+        wait.in_time("the last update").await;
         assert_eq!(missed.last().expect("an update").table.tip, rest);
         let (mut missed, mut expected) = (heard(&missed), heard(&told[index + 1..]));
         // What happened at the table and in the hand at the same time may come in another order, but all of it comes.
@@ -58,20 +62,23 @@ async fn a_watcher_who_reads_too_slowly_is_told_so_and_misses_nothing() {
     const STEPS: usize = 300;
     let house = seated(&Ground::file(), 3).await;
     let mut watch = house.watch(&Viewer::Public, None).await;
-    let mut place = watch.next().await.expect("the table").place;
+    let mut place = watch.next().in_time("an update").await.expect("the table").place;
     for step in 0..STEPS {
         let toggle = TableCommand::SetSittingOut { player: player(1), sitting_out: step.is_multiple_of(2) };
         house.change(toggle).await.expect("sits out or in");
     }
-    let refused = loop {
-        match watch.next().await {
-            Ok(update) => place = update.place,
-            Err(error) => break error,
+    let refused = async {
+        loop {
+            match watch.next().await {
+                Ok(update) => place = update.place,
+                Err(error) => break error,
+            }
         }
     };
+    let refused = refused.in_time("a refusal").await;
     assert!(matches!(refused, DealerError::TooSlow), "{refused}");
     let mut again = house.watch(&Viewer::Public, Some(place)).await;
-    let missed = hear(&mut again).await;
+    let missed = hear(&house, &mut again).await;
     assert_eq!(heard(&missed).len(), STEPS);
     house.close().await;
 }
@@ -81,7 +88,7 @@ async fn a_watcher_who_reads_too_slowly_is_told_so_and_misses_nothing() {
 async fn a_watcher_hears_from_a_silent_table_now_and_then() {
     let house = seated(&Ground::file(), 2).await;
     let mut watch = house.watch(&Viewer::Public, None).await;
-    let first = watch.next().await.expect("the table");
+    let first = watch.next().in_time("an update").await.expect("the table");
     let again = tokio::time::timeout(Duration::from_secs(25), watch.next()).await;
     let again = again.expect("something within 25 seconds").expect("an update");
     assert_eq!((again.place, again.events.len()), (first.place, 0));
@@ -95,23 +102,26 @@ async fn a_watcher_of_one_dealer_sees_what_another_one_does() {
     let mut playing = House::seated(&ground, settings(), 3).await;
     let watching = House::over(&ground, key(1)).await.feeding();
     let mut watch = watching.watch(&viewer(1), None).await;
-    watch.next().await.expect("the table");
+    watch.next().in_time("an update").await.expect("the table");
     let mut ids = Vec::new();
     for _ in 0..5 {
         ids.push(playing.whole_hand().await.id);
     }
     let mut told = Vec::new();
     let end = playing.table().await;
-    loop {
-        let update = watch.next().await.expect("an update");
-        // The table of an update can be ahead of its events.
-        let is_last =
-            update.place.table == end.tip && Some(update.place.hand_tip) == end.hand.as_ref().map(|hand| hand.tip);
-        told.push(update);
-        if is_last {
-            break;
+    let wait = async {
+        loop {
+            let update = watch.next().await.expect("an update");
+            // The table of an update can be ahead of its events.
+            let is_last =
+                update.place.table == end.tip && Some(update.place.hand_tip) == end.hand.as_ref().map(|hand| hand.tip);
+            told.push(update);
+            if is_last {
+                break;
+            }
         }
-    }
+    };
+    wait.in_time("the last update").await;
     let mut expected = Vec::new();
     for id in ids {
         let story = playing.dealer.hand_history(id, &viewer(1)).await.expect("a history");

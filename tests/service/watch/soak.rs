@@ -16,6 +16,7 @@ use razz_dealer::record::TableRecord;
 use razz_dealer::store::Store;
 use support::command::{Serve, command};
 use support::fleet::Fleet;
+use support::wait::InTime;
 use tokio::sync::watch;
 use tokio::task::JoinSet;
 
@@ -51,7 +52,7 @@ async fn make_table(client: &mut Client, number: usize) -> String {
 async fn resume_token(client: &mut Client, table_id: &str) -> String {
     let request = pb::WatchTableRequest { table_id: table_id.to_owned(), ..pb::WatchTableRequest::default() };
     let mut stream = client.watch.watch_table(request).await.expect("a stream").into_inner();
-    stream.message().await.expect("no error").expect("a first message").resume_token
+    stream.message().in_time("a message").await.expect("no error").expect("a first message").resume_token
 }
 
 /// A player's connection comes and goes, so that events of the table race with those of its hands.
@@ -245,14 +246,15 @@ async fn every_watcher_hears_everything_once_whoever_dies() {
     }
     stop.send(true).expect("bots play");
     for bots in playing {
-        bots.await.expect("joined").expect("played to the end");
+        bots.in_time("the bots to stop").await.expect("joined").expect("played to the end");
     }
     flapping.join_all().await;
     let store = fleet.database.store().await;
     end.send(true).expect("watchers listen");
     let (mut stories, mut count, mut flaps) = (BTreeMap::new(), 0, 0);
     for (table, viewer, heard) in listening {
-        let (heard, changes): (Vec<_>, _) = heard.await.expect("joined").into_iter().partition(is_in_hand);
+        let heard = heard.in_time("the last event").await.expect("joined");
+        let (heard, changes): (Vec<_>, _) = heard.into_iter().partition(is_in_hand);
         compare_changes(&*store, &table, &changes).await;
         flaps += changes.iter().filter(|event| event.r#type() == GameEventType::ConnectionChanged).count();
         let key = (table.clone(), viewer);

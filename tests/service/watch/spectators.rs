@@ -1,12 +1,17 @@
 //! Spectators see a table later than its players (`spectator_delay`), whichever way they ask. Promise 3.
 
+use std::sync::Arc;
+use std::sync::atomic::Ordering;
 use std::time::Duration;
 
-use razz_dealer::dealer::{DealerError, RequestContext, TableRequest};
+use razz_dealer::dealer::{DealerError, Decks, RequestContext, TableRequest};
 use razz_dealer::engine::{Settings, TableCommand, Viewer};
-use support::house::{Ground, House, TABLE, act, chips, context, player, seat, settings, viewer};
+use support::faults::{Fault, Faulty};
+use support::house::{Ground, House, TABLE, act, chips, context, key, player, seat, settings, viewer};
+use support::wait::InTime;
 
 const DELAY: Duration = Duration::from_secs(3);
+const LONG_DELAY_MS: u32 = 600_000;
 
 support::on_both! {
     nothing_about_a_hand_is_told_early,
@@ -20,18 +25,26 @@ support::on_both! {
     a_spectator_who_comes_back_is_not_later_than_others,
 }
 
-async fn delayed(ground: &Ground, players: u8) -> House {
-    delayed_by(ground, players, DELAY).await
+/// A table whose delay passes only by [`pass_the_delay`].
+async fn held_back(ground: &Ground, players: u8, spectator_delay_ms: u32) -> (House, Arc<Faulty>) {
+    let store = Arc::new(Faulty::new(ground.store().await, Fault::Waits, 0));
+    let house = House::with(store.clone(), key(1), Decks::OsEntropy);
+    house.sit(Settings { spectator_delay_ms, ..settings() }, players).await;
+    (house.feeding(), store)
 }
 
-async fn delayed_by(ground: &Ground, players: u8, delay: Duration) -> House {
-    let spectator_delay_ms = u32::try_from(delay.as_millis()).expect("short");
+fn pass_the_delay(store: &Faulty) {
+    store.ahead.store(i64::from(LONG_DELAY_MS) * 1000, Ordering::Relaxed);
+}
+
+async fn delayed(ground: &Ground, players: u8) -> House {
+    let spectator_delay_ms = u32::try_from(DELAY.as_millis()).expect("short");
     let delayed = Settings { spectator_delay_ms, ..settings() };
     House::seated(ground, delayed, players).await.feeding()
 }
 
 async fn nothing_about_a_hand_is_told_early(ground: &Ground) {
-    let mut house = delayed(ground, 2).await;
+    let (mut house, store) = held_back(ground, 2, LONG_DELAY_MS).await;
     let (guest, dealer) = (viewer(9), house.dealer.clone());
     let hand = house.whole_hand().await;
     let table = dealer.table(TABLE, &guest).await.expect("the table");
@@ -44,14 +57,14 @@ async fn nothing_about_a_hand_is_told_early(ground: &Ground) {
     ];
     assert!(early.iter().all(|error| matches!(error, Some(DealerError::HandUnknown(_)))), "{early:?}");
     dealer.hand(hand.id, &viewer(1)).await.expect("players see it at once");
-    tokio::time::sleep(DELAY).await;
+    pass_the_delay(&store);
     assert_eq!(dealer.hand(hand.id, &guest).await.expect("its time has come").tip, hand.tip);
     house.close().await;
 }
 
 /// Somebody who has left could otherwise follow the next hand by leaving again and again.
 async fn a_repeated_request_shows_a_former_player_nothing(ground: &Ground) {
-    let mut house = delayed(ground, 3).await;
+    let (mut house, store) = held_back(ground, 3, LONG_DELAY_MS).await;
     let leave = TableCommand::LeaveSeat { player: player(3), after_hand: false };
     let own = RequestContext { actor: "player:p3".to_owned(), ..context() };
     let dealer = house.dealer.clone();
@@ -60,7 +73,7 @@ async fn a_repeated_request_shows_a_former_player_nothing(ground: &Ground) {
     let again = dealer.change_table(TABLE, leave.clone(), &own).await.expect("a repeat").table;
     assert!(again.hand.is_none(), "the hand of the others");
     assert_eq!((again.chips[seat(1)], again.chips[seat(2)]), (chips(500), chips(500)), "who has won");
-    tokio::time::sleep(DELAY).await;
+    pass_the_delay(&store);
     let later = dealer.change_table(TABLE, leave, &own).await.expect("a repeat").table;
     assert_eq!(later.hand.expect("its time has come").tip, hand.tip);
     house.close().await;
@@ -68,7 +81,7 @@ async fn a_repeated_request_shows_a_former_player_nothing(ground: &Ground) {
 
 /// A platform can ask for the answer of any player.
 async fn an_action_is_not_answered_for_a_spectator(ground: &Ground) {
-    let mut house = delayed(ground, 2).await;
+    let (mut house, _) = held_back(ground, 2, LONG_DELAY_MS).await;
     let hand = house.deal().await;
     let (seat, action) = house.bots.choose(&hand.view).expect("a turn");
     let act = act(&hand, seat, action);
@@ -81,12 +94,12 @@ async fn an_action_is_not_answered_for_a_spectator(ground: &Ground) {
 }
 
 async fn a_hand_keeps_the_delay_that_it_began_with(ground: &Ground) {
-    let mut house = delayed_by(ground, 2, Duration::from_mins(1)).await;
+    let (mut house, _) = held_back(ground, 2, LONG_DELAY_MS).await;
     let (guest, dealer) = (viewer(9), house.dealer.clone());
     house.whole_hand().await;
     let hand = house.deal().await;
     let mut watch = house.watch(&guest, None).await;
-    assert!(watch.next().await.expect("the table").table.hand.is_none(), "WatchTable");
+    assert!(watch.next().in_time("an update").await.expect("the table").table.hand.is_none(), "WatchTable");
     house.change(TableCommand::ChangeSettings(settings().into())).await.expect("no delay any more");
     assert!(dealer.hand(hand.id, &guest).await.is_err(), "GetHand");
     let table = dealer.table(TABLE, &guest).await.expect("the table");
@@ -101,7 +114,7 @@ async fn a_hand_keeps_the_delay_that_it_began_with(ground: &Ground) {
     let table = dealer.table(TABLE, &guest).await.expect("the table");
     assert!(table.hand.is_none() && [1, 2].iter().all(|&at| table.chips[seat(at)] == chips(500)), "{table:?}");
     let mut of_hand = dealer.watch_hand(next.id, &Viewer::Public, None).await.expect("a stream");
-    let live = house.watch(&viewer(1), None).await.next().await.expect("a player's view").place;
+    let live = house.watch(&viewer(1), None).await.next().in_time("an update").await.expect("a player's view").place;
     let mut resumed = house.watch(&Viewer::Public, Some(live)).await;
     house.play_out(next).await;
     assert!(tokio::time::timeout(DELAY / 6, of_hand.next()).await.is_err(), "WatchHand");
@@ -110,13 +123,14 @@ async fn a_hand_keeps_the_delay_that_it_began_with(ground: &Ground) {
 }
 
 async fn who_takes_a_seat_waits_no_longer(ground: &Ground) {
-    let house = delayed(ground, 1).await;
+    let (house, _) = held_back(ground, 1, LONG_DELAY_MS).await;
     let mut watch = house.watch(&viewer(2), None).await;
     let take = TableCommand::TakeSeat { seat: None, player: player(2), chips: chips(500) };
     house.dealer.deposit(player(2), chips(500), &context()).await.expect("a deposit");
     house.change(take).await.expect("a seat");
     let dealt = house.deal().await;
-    let told = tokio::time::timeout(DELAY / 2, async {
+    // Sooner than a heartbeat would wake the stream.
+    let told = tokio::time::timeout(Duration::from_secs(10), async {
         while watch.next().await.expect("an update").table.hand.as_ref().is_none_or(|hand| hand.id != dealt.id) {}
     });
     told.await.expect("the player must act now");
@@ -124,23 +138,24 @@ async fn who_takes_a_seat_waits_no_longer(ground: &Ground) {
 }
 
 async fn a_spectator_begins_with_the_last_hand_that_is_not_kept_back(ground: &Ground) {
-    let mut house = delayed_by(ground, 2, Duration::ZERO).await;
+    let (mut house, store) = held_back(ground, 2, 0).await;
     let first = house.whole_hand().await;
-    let delayed = Settings { spectator_delay_ms: 6_000, ..settings() };
+    let delayed = Settings { spectator_delay_ms: LONG_DELAY_MS, ..settings() };
     house.change(TableCommand::ChangeSettings(delayed.into())).await.expect("a delay");
     let before = house.table().await;
     let second = house.whole_hand().await;
     let mut watches = [house.watch(&Viewer::Public, None).await, house.watch(&viewer(9), None).await];
     for watch in &mut watches {
-        let update = watch.next().await.expect("the table");
+        let update = watch.next().in_time("an update").await.expect("the table");
         let table = &update.table;
         assert_eq!(table.hand.as_ref().map(|hand| hand.tip), Some(first.tip));
         assert_eq!((&table.chips, table.next_hand), (&before.chips, before.next_hand), "what the second hand changes");
         let place = update.place;
         assert_eq!((place.hand, place.hand_tip), (Some(first.id), first.tip), "how far the second one is");
     }
+    pass_the_delay(&store);
     for watch in &mut watches {
-        let update = watch.next().await.expect("the second hand");
+        let update = watch.next().in_time("an update").await.expect("the second hand");
         assert!(!update.events.is_empty(), "all of it");
         assert_eq!(update.table.hand.as_ref().map(|hand| hand.tip), Some(second.tip));
     }
@@ -171,7 +186,7 @@ async fn a_spectator_misses_nothing_of_a_busy_table(ground: &Ground) {
     const CHANGES: usize = 400;
     let house = delayed(ground, 2).await;
     let mut watch = house.watch(&Viewer::Public, None).await;
-    watch.next().await.expect("the table");
+    watch.next().in_time("an update").await.expect("the table");
     let listener = tokio::spawn(async move {
         let mut heard = 0;
         while heard < CHANGES {
@@ -191,7 +206,7 @@ async fn a_spectator_misses_nothing_of_a_busy_table(ground: &Ground) {
 async fn a_spectator_who_comes_back_is_not_later_than_others(ground: &Ground) {
     let house = delayed(ground, 2).await;
     let mut watch = house.watch(&Viewer::Public, None).await;
-    let place = watch.next().await.expect("the table").place;
+    let place = watch.next().in_time("an update").await.expect("the table").place;
     drop(watch);
     for number in 0..4 {
         let toggle = TableCommand::SetSittingOut { player: player(1), sitting_out: number % 2 == 0 };

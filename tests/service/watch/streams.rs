@@ -1,11 +1,10 @@
 //! Streams have no end of their own, so other calls must never wait for them.
 
-use std::time::Duration;
-
 use razz_dealer::client::reason;
 use razz_dealer::pb;
 use support::command::Serve;
 use support::sixes::{AT_ONCE, Sixes};
+use support::wait::{InTime, eventually};
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_connection_full_of_streams_still_has_room_for_calls() {
@@ -24,7 +23,7 @@ async fn a_connection_full_of_streams_still_has_room_for_calls() {
     }
     let mut streams = Vec::new();
     let refused = loop {
-        match client.watch.watch_table(request.clone()).await {
+        match client.watch.watch_table(request.clone()).in_time("a stream or a refusal").await {
             Ok(stream) => streams.push(stream),
             Err(status) => break status,
         }
@@ -34,7 +33,5 @@ async fn a_connection_full_of_streams_still_has_room_for_calls() {
     client.tables.get_table(get).await.expect("an answer");
     // The service hears a moment later that a stream has ended.
     streams.pop();
-    while client.watch.watch_table(request.clone()).await.is_err() {
-        tokio::time::sleep(Duration::from_millis(10)).await;
-    }
+    eventually("room for a stream", async || client.watch.watch_table(request.clone()).await.is_ok()).await;
 }

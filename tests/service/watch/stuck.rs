@@ -4,6 +4,7 @@ use std::time::Duration;
 
 use razz_dealer::engine::{Chips, TableCommand, TableSettings};
 use support::house::{Ground, House, chips, context, player, settings};
+use support::wait::eventually_within;
 
 /// The wallet of a player who leaves is full, so the seat cannot be freed.
 #[tokio::test(flavor = "multi_thread")]
@@ -18,14 +19,12 @@ async fn a_seat_that_cannot_be_freed_does_not_stop_its_table() {
     house.change(leave).await.expect("it leaves when the hand is over");
     let void = razz_dealer::dealer::TableRequest::Void { hand: 1, reason: "a test".into() };
     house.play(void).await.expect("voided");
-    for _ in 0..100 {
+    eventually_within(Duration::from_secs(9), "the second hand", async || {
         house.dealer.do_due().await;
-        if house.next_hand().await == 3 {
-            let table = house.table().await;
-            assert_eq!(table.hand.expect("the second hand").view.seats.len(), 2);
-            return house.close().await;
-        }
-        tokio::time::sleep(Duration::from_millis(50)).await;
-    }
-    panic!("no second hand was dealt");
+        house.next_hand().await == 3
+    })
+    .await;
+    let table = house.table().await;
+    assert_eq!(table.hand.expect("the second hand").view.seats.len(), 2);
+    house.close().await;
 }
