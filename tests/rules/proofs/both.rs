@@ -12,6 +12,7 @@ use chacha20::rand_core::{Rng, SeedableRng};
 use razz_dealer::fairness::{HandRef, SaltsKey, Seed, order};
 use razz_dealer::world::World;
 use serde_json::json;
+use support::command::OutputInTime;
 
 use super::file::{Bound, hex};
 use super::tamper::{below, tamper};
@@ -22,7 +23,7 @@ use crate::run;
 fn python(args: &[&str]) -> (Option<i32>, String) {
     let mut command = Command::new("python3");
     command.arg("-BS").arg(clients().join("python/verify_proof.py")).args(args);
-    let ended = command.output().expect("python3 is needed for this test");
+    let ended = command.output_in_time().expect("python3 is needed for this test");
     let printed = [ended.stdout, ended.stderr].concat();
     (ended.status.code(), String::from_utf8(printed).expect("text"))
 }

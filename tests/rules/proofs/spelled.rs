@@ -9,6 +9,7 @@ use chacha20::rand_core::SeedableRng;
 use razz_dealer::fairness::{HandRef, Seed};
 use razz_dealer::world::World;
 use serde_json::Value;
+use support::command::OutputInTime;
 
 use super::file::{Bound, hex};
 use super::tamper::below;
@@ -120,7 +121,7 @@ fn verdicts(files: &[Vec<u8>]) -> Vec<String> {
         fs::write(&path, file).expect("written");
         command.arg(path);
     }
-    let ended = command.output().expect("python3 is needed for this test");
+    let ended = command.output_in_time().expect("python3 is needed for this test");
     assert!(ended.status.success(), "{}", String::from_utf8_lossy(&ended.stderr));
     let python: Vec<String> = String::from_utf8(ended.stdout).expect("text").lines().map(str::to_owned).collect();
     assert_eq!(python.len(), files.len());

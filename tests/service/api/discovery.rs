@@ -1,6 +1,7 @@
 //! What every client finds at the socket: health checks and reflection.
 
 use support::scene::Scene;
+use support::wait::InTime;
 use tonic_health::pb::health_client::HealthClient;
 use tonic_health::pb::{HealthCheckRequest, health_check_response::ServingStatus};
 
@@ -38,17 +39,17 @@ async fn watchers_are_told_of_the_end_and_let_go() {
     for service in ["", "razz.dealer.v1.DealerService"] {
         let request = HealthCheckRequest { service: service.to_owned() };
         let mut watch = health.watch(request).await.expect("a watch").into_inner();
-        let first = watch.message().await.expect("a message").expect("a status");
+        let first = watch.message().in_time("a message").await.expect("a message").expect("a status");
         assert_eq!(first.status(), ServingStatus::Serving);
         watches.push(watch);
     }
     let told = async {
         for mut watch in watches {
-            let last = watch.message().await.expect("a message").expect("a status");
+            let last = watch.message().in_time("a message").await.expect("a message").expect("a status");
             assert_eq!(last.status(), ServingStatus::NotServing);
             // The stream ends normally. If the server had to cut it off after its grace period, it would end with an
             // error.
-            assert_eq!(watch.message().await.expect("a good end"), None);
+            assert_eq!(watch.message().in_time("a message").await.expect("a good end"), None);
         }
         drop(health);
     };
@@ -70,7 +71,12 @@ macro_rules! reflects {
             let list = MessageRequest::ListServices(String::new());
             let ask = ServerReflectionRequest { host: String::new(), message_request: Some(list) };
             let mut answers = client.server_reflection_info(tokio_stream(ask)).await.expect("a stream").into_inner();
-            let answer = answers.message().await.expect("an answer").and_then(|answer| answer.message_response);
+            let answer = answers
+                .message()
+                .in_time("a message")
+                .await
+                .expect("an answer")
+                .and_then(|answer| answer.message_response);
             let Some(MessageResponse::ListServicesResponse(list)) = answer else { panic!("{answer:?}") };
             let names: Vec<String> = list.service.into_iter().map(|service| service.name).collect();
             for service in SERVICES {

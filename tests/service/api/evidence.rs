@@ -11,6 +11,7 @@ use support::database::{run, tamper};
 use support::house::{Ground, key};
 use support::requests::{OTHER, TABLE, evidence, fresh, open_deck, void};
 use support::scene::{Scene, decks};
+use support::wait::InTime;
 
 use super::calls::{Answering, Call, Refusal, change, check_all, read, refusal, wrong};
 use crate::log::evidence::{opening, signer};
@@ -44,7 +45,7 @@ fn watch_log(resume_token: &'static str) -> Call {
     let send = move |mut client: razz_dealer::client::Client, _| {
         Box::pin(async move {
             let ask = pb::WatchLogRequest { resume_token: resume_token.to_owned(), from_now: false };
-            Ok(format!("{:?}", client.log.watch_log(ask).await?.into_inner().message().await?))
+            Ok(format!("{:?}", client.log.watch_log(ask).await?.into_inner().message().in_time("a message").await?))
         }) as Answering
     };
     Call { name: "watch_log", send: Box::new(send) }

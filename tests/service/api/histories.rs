@@ -3,6 +3,7 @@
 use razz_dealer::pb::{self, GameEventType as Type};
 use support::requests::{OTHER, TABLE, create, player, settings, take_seat, void};
 use support::scene::{Scene, seat};
+use support::wait::InTime;
 
 use super::calls::{read, refusal, wrong};
 use super::money::raked;
@@ -129,7 +130,7 @@ async fn every_hand_is_listed_and_adds_up() {
     let format = pb::ExportFormat::Pokerstars.into();
     let export = pb::ExportHandsRequest { format, ..pb::ExportHandsRequest::default() };
     let mut parts = s.client.histories.export_hands(export).await.expect("an export").into_inner();
-    let part = parts.message().await.expect("a part").expect("the hands");
+    let part = parts.message().in_time("a message").await.expect("a part").expect("the hands");
     // The table had no name when they were dealt.
     let table = format!("\nTable '{TABLE}' 8-max\n");
     assert_eq!((part.hand_count, part.text.matches(&table).count()), (6, 6), "{}", part.text);

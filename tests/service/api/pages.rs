@@ -6,6 +6,7 @@ use std::time::Duration;
 use razz_dealer::pb;
 use support::requests::{TABLE, collect_rake, create, deposit, fresh, leave_seat, player, settings, take_seat};
 use support::scene::Scene;
+use support::wait::InTime;
 
 use super::calls::change;
 use super::money::raked;
@@ -169,13 +170,16 @@ async fn no_transfer_is_skipped() {
         .map(|_| tokio::spawn((change!(wallets.deposit(deposit(1, 1))).send)(s.client.clone(), fresh())))
         .collect();
     let mut seen = 0;
-    while seen < DEPOSITS {
-        let read = transfers(&mut s, of(&player(1), ""), 3).await;
-        let balance = i64::try_from(read.len()).expect("small");
-        make_the_balance(&read, &player(1), balance);
-        assert!(read.len() >= seen, "what was there is there");
-        seen = read.len();
-    }
+    let wait = async {
+        while seen < DEPOSITS {
+            let read = transfers(&mut s, of(&player(1), ""), 3).await;
+            let balance = i64::try_from(read.len()).expect("small");
+            make_the_balance(&read, &player(1), balance);
+            assert!(read.len() >= seen, "what was there is there");
+            seen = read.len();
+        }
+    };
+    wait.in_time("all deposits").await;
     for call in sent {
         call.await.expect("an answer").expect("deposited");
     }

@@ -16,6 +16,7 @@ use razz_dealer::world::World;
 use support::faults::{Fault, Faulty};
 use support::house::{Ground, House, TABLE, act, chips, context, key, player, seat, settings, viewer};
 use support::on_both;
+use support::wait::eventually;
 use tokio::task::JoinSet;
 
 /// A house whose store can have this fault at a commit.
@@ -125,10 +126,7 @@ async fn one_flooded_table_leaves_places_for_the_others(ground: &Ground) {
     let first = spawn(&house, opening(&dealt), context());
     faulty.dies().await;
     let flood: Vec<_> = (0..5_000).map(|_| spawn(&house, opening(&dealt), context())).collect();
-    while Arc::strong_count(&house) > 200 {
-        // Most are refused at once.
-        tokio::time::sleep(Duration::from_millis(5)).await;
-    }
+    eventually("the refusal of most commands", async || Arc::strong_count(&house) <= 200).await;
     let other = TableId([4; 16]);
     house.dealer.create_table(other, settings().into(), &context()).await.expect("there is place for other tables");
     let sit = TableCommand::TakeSeat { seat: Some(seat(1)), player: player(1), chips: chips(10) };

@@ -15,6 +15,7 @@ use razz_dealer::world::World;
 use support::codec::Raw;
 use support::requests::{TABLE, create, deal, deposit, fresh, get_table, player, settings, take_seat};
 use support::scene::Scene;
+use support::wait::InTime;
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tonic::codegen::http::uri::PathAndQuery;
 use tonic::transport::Channel;
@@ -70,7 +71,7 @@ async fn send(channel: &Channel, path: &str, bytes: Vec<u8>) -> Result<Vec<u8>, 
     let path: PathAndQuery = format!("/razz.dealer.v1.{path}").parse().expect("a path");
     // Only the first message, because the feed has no end.
     let mut answers = raw.server_streaming(tonic::Request::new(bytes), path, Raw).await?.into_inner();
-    Ok(answers.message().await?.expect("a message"))
+    Ok(answers.message().in_time("a message").await?.expect("a message"))
 }
 
 /// Checks that the error blames the caller's bytes, and is not an internal error of the server.
@@ -214,7 +215,7 @@ async fn bytes_that_are_no_http2() {
         socket.shutdown().await.expect("no more");
         // The server must hang up, whatever it answers. A connection reset counts too.
         let mut rest = Vec::new();
-        let _ = socket.read_to_end(&mut rest).await;
+        let _ = socket.read_to_end(&mut rest).in_time("the end of the answer").await;
     }
     let mut client = Client::connect(service.addr()).await.expect("it still listens");
     let list = client.tables.list_tables(pb::ListTablesRequest::default()).await.expect("it still answers");

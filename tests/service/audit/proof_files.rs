@@ -4,7 +4,8 @@ use std::fs;
 use std::io::Write;
 use std::process::{Command, Stdio};
 
-use support::command::command;
+use support::command::{OutputInTime, Running, command};
+use support::wait::PATIENCE;
 
 const TESTS: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/..");
 
@@ -40,7 +41,7 @@ fn both_verifiers_take_and_refuse_the_same_files() {
     for (number, (bytes, code, expected)) in cases.into_iter().enumerate() {
         fs::write(&path, bytes).expect("written");
         for mut verifier in verifiers(&path) {
-            let ended = verifier.output().expect("it runs");
+            let ended = verifier.output_in_time().expect("it runs");
             let (out, err) = (String::from_utf8_lossy(&ended.stdout), String::from_utf8_lossy(&ended.stderr));
             assert_eq!(ended.status.code(), Some(code), "case {number}: {out}{err}");
             assert!(out.contains(expected) || err.contains(expected), "case {number}: {out}{err}");
@@ -57,6 +58,6 @@ fn both_verifiers_refuse_endless_input() {
         let mut input = child.stdin.take().expect("a pipe");
         let is_closed = (0..1_000).any(|_| input.write_all(&[b' '; 4096]).is_err());
         drop(input);
-        assert_eq!((is_closed, child.wait().expect("it ends").code()), (true, Some(2)));
+        assert_eq!((is_closed, Running::from(child).ended(PATIENCE).code), (true, Some(2)));
     }
 }

@@ -8,10 +8,11 @@ use razz_dealer::dealer::{DealerError, Decks, TableRequest};
 use razz_dealer::fairness::{SealingKeys, seal};
 use razz_dealer::pb;
 use razz_dealer::store::{SealedDeck, Store, StoreError, StoredDeck};
-use support::command::{Ended, Serve, command, run};
+use support::command::{Ended, OutputInTime, Running, Serve, command, run};
 use support::fleet::Fleet;
 use support::house::{Ground, House, TABLE, act, context, key, settings, viewer};
 use support::on_both;
+use support::wait::eventually;
 
 on_both!(
     a_hand_needs_its_own_key,
@@ -254,18 +255,14 @@ async fn a_service_tells_which_key_is_missing() {
     let folder = tempfile::tempdir().expect("a folder");
     let (other, log) = (key_file(&folder, "other", &[2]), folder.path().join("log"));
     let mut serve = command(&["serve", "--listen", "127.0.0.1:0", "--database", &ground.url(), "--key-file", &other]);
-    let mut serve = serve.stderr(fs::File::create(&log).expect("a file")).spawn().expect("it starts");
-    let mut told = String::new();
-    for _ in 0..200 {
-        told = fs::read_to_string(&log).expect("the log");
-        if told.contains("need a key") {
-            break;
-        }
-        tokio::time::sleep(std::time::Duration::from_millis(50)).await;
-    }
-    assert!(serve.try_wait().expect("asked").is_none(), "it serves: {told}");
-    serve.kill().expect("killed");
-    serve.wait().expect("gone");
+    serve.stderr(fs::File::create(&log).expect("a file"));
+    let mut serve = Running::spawn(serve);
+    let told = eventually("a line about the key", async || {
+        let told = fs::read_to_string(&log).expect("the log");
+        assert!(serve.is_running(), "it serves: {told}");
+        if told.contains("need a key") { Ok(told) } else { Err(told) }
+    })
+    .await;
     let line =
         told.lines().find(|line| line.contains("open hands need a key that this dealer does not have")).expect("told");
     assert!(line.contains(&key(1).id().to_string()) && line.contains("hands=1"), "{line}");
@@ -290,7 +287,7 @@ fn keys_come_from_the_environment_too() {
     assert!(folder.path().join("x.db.key").exists());
     let mut bad = command(&["serve", "--listen", "127.0.0.1:0", "--database", &url]);
     bad.env("RAZZ_KEYS", line(5).replace("05", "07"));
-    let ended = bad.output().expect("it ends");
+    let ended = bad.output_in_time().expect("it ends");
     let err = String::from_utf8_lossy(&ended.stderr);
     assert_eq!(ended.status.code(), Some(2), "{err}");
     assert!(err.contains("RAZZ_KEYS") && !err.contains("0707"), "{err}");

@@ -14,7 +14,7 @@ use razz_dealer::fairness::{
 use razz_dealer::lab::players::deck;
 use razz_dealer::pb;
 use serde_json::{Value, json};
-use support::command::run;
+use support::command::{OutputInTime, run};
 use support::requests::{OTHER, card_proofs, player, set_card_key};
 use support::scene::{Scene, down_cards, seat};
 use tonic::Code;
@@ -30,7 +30,7 @@ fn clients() -> PathBuf {
 fn python(args: &[&str]) -> (Option<i32>, String) {
     let mut command = Command::new("python3");
     command.arg("-BS").arg(clients().join("python/open_cards.py")).args(args);
-    let ended = command.output().expect("python3 is needed for this test");
+    let ended = command.output_in_time().expect("python3 is needed for this test");
     (ended.status.code(), String::from_utf8(ended.stdout).expect("UTF-8"))
 }
 

@@ -3,10 +3,10 @@
 use std::fs::{self, File};
 use std::path::Path;
 use std::thread;
-use std::time::Duration;
 
 use support::command::{Running, Serve, command, run};
 use support::journal::{self, Records};
+use support::wait::PATIENCE;
 
 /// Runs `load`, which must end with exit code 0, and reads its report.
 fn report(args: &[&str]) -> serde_json::Value {
@@ -97,7 +97,7 @@ fn it_repeats_the_measurement_for_each_line_at_the_same_tables() {
     let path = written.display().to_string();
     let mut load = command(&["load", "--json", "--repeat", "--tables", "2", "--hands", "1", "--journal", &path]);
     load.stdin(File::open(&input).expect("a file"));
-    let ended = Running::spawn(load).ended(Duration::from_mins(1));
+    let ended = Running::spawn(load).ended(PATIENCE);
     assert!(ended.code == Some(0) && ended.err.starts_with("Ready"), "{}{}", ended.out, ended.err);
     let reports: Vec<_> = ended.out.lines().map(read).collect();
     assert_eq!(reports.iter().map(|report| count(report, "hands")).collect::<Vec<_>>(), [2, 2, 2]);

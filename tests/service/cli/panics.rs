@@ -5,7 +5,6 @@
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU32, Ordering};
-use std::time::Duration;
 
 use clap::Parser;
 use razz_dealer::cli::{self, Cli};
@@ -19,7 +18,7 @@ use support::command::{Running, command_of};
 use support::house::Ground;
 use support::requests::{TABLE, fresh};
 use support::scene::Scene;
-use tokio::time::sleep;
+use support::wait::{PATIENCE, eventually};
 
 /// Tells the second process where to panic.
 const PLACE: &str = "RAZZ_TEST_PANIC";
@@ -38,7 +37,7 @@ fn only_a_panic_in_the_background_ends_the_process() {
         let folder = tempfile::tempdir().expect("a folder");
         let mut command = command_of(&program, &["--exact", "cli::panics::serve_and_panic", "--ignored"]);
         command.env(PLACE, place).current_dir(folder.path());
-        let ended = Running::spawn(command).ended(Duration::from_mins(1));
+        let ended = Running::spawn(command).ended(PATIENCE);
         assert_eq!(ended.code, Some(code), "{place}: {}{}", ended.out, ended.err);
         let logged = ended.err.lines().find(|logged| logged.contains(line));
         let logged = logged.unwrap_or_else(|| panic!("{place}: {}", ended.err));
@@ -52,9 +51,7 @@ async fn serve_and_panic() {
     let place = std::env::var(PLACE).expect("a place");
     let serve = cli::run(Cli::parse_from(["razz-dealer", "serve", "--listen", "127.0.0.1:0"]));
     let plant = async {
-        while !std::path::Path::new("razz-dealer.db.key").exists() {
-            sleep(Duration::from_millis(10)).await;
-        }
+        eventually("the key file", async || std::path::Path::new("razz-dealer.db.key").exists()).await;
         let panic = || panic!("a planted panic");
         match place.as_str() {
             "task" => drop(tokio::spawn(async move { panic() }).await),
@@ -84,9 +81,7 @@ async fn deal_after_a_panic(by_clock: bool) {
         tokio::spawn(dealer.run_clock());
         let deal_after = Some(prost_types::Duration { seconds: 1, nanos: 0 });
         scene.update(pb::TableSettings { deal_after, ..pb::TableSettings::default() }, &["deal_after"]).await;
-        while scene.table().await.next_hand_number == 1 {
-            sleep(Duration::from_millis(50)).await;
-        }
+        eventually("a deal", async || scene.table().await.next_hand_number != 1).await;
     } else {
         let first = pb::DealRequest { table_id: TABLE.to_owned(), hand_number: 1, request_id: fresh() };
         scene.client.dealer.deal(first.clone()).await.expect_err("the call fails");

@@ -2,11 +2,10 @@
 
 use std::fs::{self, File};
 use std::path::Path;
-use std::thread;
-use std::time::Duration;
 
 use support::command::{Running, command};
 use support::phh::STOLEN;
+use support::wait::{PATIENCE, eventually_blocking};
 use tempfile::TempDir;
 
 /// The signals, and the exit code that each must lead to. Nothing can act on SIGKILL, so it has none.
@@ -50,11 +49,11 @@ impl Folders {
         command.stdout(File::create(&output).expect("an output file"));
         let mut running = Running::spawn(command);
         let plays = |output: &Path| fs::metadata(output).expect("the output file").len() > 0;
-        while running.is_running() && !plays(&output) && (moment == Moment::Play || self.temporary_files().is_empty()) {
-            thread::sleep(Duration::from_millis(1));
-        }
+        eventually_blocking(PATIENCE, "the moment for the signal", || {
+            !running.is_running() || plays(&output) || (moment != Moment::Play && !self.temporary_files().is_empty())
+        });
         running.signal(signal);
-        running.ended(Duration::from_secs(20)).code
+        running.ended(PATIENCE).code
     }
 }
 

@@ -8,10 +8,11 @@ use std::time::Duration;
 use razz_dealer::client::Client;
 use razz_dealer::pb;
 use support::command::{Running, command, run};
+use support::wait::{InTime, PATIENCE, eventually_within};
 use tokio::time::{sleep, timeout};
 
-const PATIENCE: Duration = Duration::from_mins(5);
-const POLL: Duration = Duration::from_millis(100);
+/// The demo first plays the past of its club.
+const VISIT: Duration = Duration::from_mins(5);
 
 /// Makes a call that must succeed. Other fields have their defaults.
 macro_rules! call {
@@ -42,17 +43,18 @@ async fn the_club_has_a_clean_past_plays_on_and_leaves_nothing() {
     let mut demo = Running::spawn(demo);
     let visit = async {
         let printed = || fs::read_to_string(&output).expect("the output");
-        while !printed().contains("Ctrl-C") {
+        eventually_within(VISIT, "the start of the demo", async || {
             assert!(demo.is_running(), "{}", printed());
-            sleep(POLL).await;
-        }
+            printed().contains("Ctrl-C")
+        })
+        .await;
         let mut client = Client::connect(address_after(&printed(), "(gRPC): ")).await.expect("the dealer");
         finds_the_cheaters(&mut client).await;
         assert!(front_page(address_after(&printed(), "http://")).contains("First Steps"));
         bots_outlast_the_staff(&mut client).await;
         reconciles(&mut client).await;
     };
-    timeout(PATIENCE, Box::pin(visit)).await.expect("the demo goes on");
+    timeout(VISIT, Box::pin(visit)).await.expect("the demo goes on");
     demo.signal("KILL");
     assert_eq!(demo.ended(PATIENCE).code, None);
     assert_eq!(fs::read_dir(temporary.path()).expect("the folder").count(), 0);
@@ -66,6 +68,7 @@ fn address_after(text: &str, label: &str) -> SocketAddr {
 fn front_page(console: SocketAddr) -> String {
     let (mut stream, mut page) = (TcpStream::connect(console).expect("the console"), String::new());
     write!(stream, "GET / HTTP/1.1\r\nHost: {console}\r\nConnection: close\r\n\r\n").expect("sent");
+    stream.set_read_timeout(Some(PATIENCE)).expect("a socket");
     stream.read_to_string(&mut page).expect("a page");
     page
 }
@@ -81,13 +84,11 @@ async fn finds_the_cheaters(client: &mut Client) {
 
 /// Waits until the visitor must act.
 async fn visitors_turn(client: &mut Client, table: &str) -> pb::Hand {
-    loop {
+    eventually_within(VISIT, "the turn of the visitor", async || {
         let hand = call!(client.tables, get_table, GetTableRequest { table_id: table }).table.and_then(|it| it.hand);
-        match hand {
-            Some(hand) if hand.turn.as_ref().is_some_and(|turn| turn.player_id == "you") => return hand,
-            _ => sleep(POLL).await,
-        }
-    }
+        hand.filter(|hand| hand.turn.as_ref().is_some_and(|turn| turn.player_id == "you"))
+    })
+    .await
 }
 
 async fn bots_outlast_the_staff(client: &mut Client) {
@@ -121,7 +122,7 @@ async fn bots_outlast_the_staff(client: &mut Client) {
 
 async fn reconciles(client: &mut Client) {
     let (mut parts, mut summary) = (call!(client.audits, reconcile, ReconcileRequest { check_decks: true }), None);
-    while let Some(part) = parts.message().await.expect("a part") {
+    while let Some(part) = parts.message().in_time("a message").await.expect("a part") {
         assert_eq!(part.findings, []);
         summary = part.summary;
     }

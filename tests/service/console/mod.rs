@@ -6,18 +6,16 @@ mod start;
 use std::fs::{self, File};
 use std::net::SocketAddr;
 use std::process::Command;
-use std::time::Duration;
 
 use razz_dealer::identity::Role;
 use support::command::{Running, Serve, command};
+use support::wait::{PATIENCE, eventually};
 use tempfile::{NamedTempFile, TempDir};
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::net::TcpStream;
-use tokio::time::{sleep, timeout};
+use tokio::time::timeout;
 
 use crate::identity::guarded;
-
-const PATIENCE: Duration = Duration::from_mins(1);
 
 fn token(role: Role, name: &str) -> String {
     guarded::token(&guarded::key(1), &[role], name, 3600)
@@ -50,14 +48,10 @@ async fn start(mut command: Command) -> (Running, SocketAddr) {
     let output = NamedTempFile::new().expect("a file");
     command.stdout(File::create(output.path()).expect("a file"));
     let mut running = Running::spawn(command);
-    for _ in 0..PATIENCE.as_millis() / 20 {
-        if let Some(address) = address_in(&fs::read_to_string(output.path()).expect("text")) {
-            return (running, address);
-        }
-        assert!(running.is_running(), "{}", running.ended(PATIENCE).err);
-        sleep(Duration::from_millis(20)).await;
-    }
-    panic!("the console has printed no URL");
+    let address = || address_in(&fs::read_to_string(output.path()).expect("text"));
+    eventually("the URL of the console", async || address().is_some() || !running.is_running()).await;
+    assert!(running.is_running(), "{}", running.ended(PATIENCE).err);
+    (running, address().expect("a URL"))
 }
 
 fn address_in(text: &str) -> Option<SocketAddr> {
@@ -80,12 +74,13 @@ impl Page {
     }
 
     async fn read_until(&mut self, wanted: &str) -> String {
+        let since = razz_dealer::world::Stopwatch::start();
         loop {
             let text = String::from_utf8_lossy(&self.bytes).into_owned();
             if text.contains(wanted) {
                 return text;
             }
-            let read = timeout(PATIENCE, self.socket.read_buf(&mut self.bytes)).await;
+            let read = timeout(PATIENCE.saturating_sub(since.elapsed()), self.socket.read_buf(&mut self.bytes)).await;
             assert!(matches!(read, Ok(Ok(1..))), "{read:?} before {wanted:?} in {text}");
         }
     }

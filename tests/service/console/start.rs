@@ -5,10 +5,11 @@ use std::net::SocketAddr;
 
 use razz_dealer::identity::Role;
 use support::command::Running;
+use support::wait::PATIENCE;
 use tokio::net::TcpStream;
 use tonic::codegen::http::Request;
 
-use super::{PATIENCE, Page, folder, in_folder, serve, start, status, token};
+use super::{Page, folder, in_folder, serve, start, status, token};
 use crate::network::certificates::Authority;
 
 const TLS: &str = "--tls-certificate server.pem --tls-key server.key";

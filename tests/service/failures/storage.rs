@@ -2,7 +2,6 @@
 
 use std::fs;
 use std::path::Path;
-use std::time::Duration;
 
 use razz_dealer::client::reason;
 use razz_dealer::pb;
@@ -13,16 +12,11 @@ use support::fleet::Fleet;
 use support::house::AN_HOUR;
 use support::requests::deposit;
 use support::sixes::{Sixes, void};
+use support::wait::eventually;
 use tokio::task::block_in_place;
 
 async fn comes(what: &str, serve: &Serve, is_so: impl Fn() -> bool) {
-    for _ in 0..150 {
-        if block_in_place(&is_so) {
-            return;
-        }
-        tokio::time::sleep(Duration::from_millis(200)).await;
-    }
-    panic!("{what}: not in time: {}", serve.log());
+    eventually(what, async || block_in_place(&is_so).then_some(()).ok_or_else(|| serve.log())).await;
 }
 
 fn is_healthy(serve: &Serve, options: &[&str]) -> bool {

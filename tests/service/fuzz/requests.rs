@@ -8,6 +8,7 @@ use razz_dealer::pb;
 use support::codec::Raw;
 use support::requests::HAND;
 use support::scene::{Scene, State};
+use support::wait::InTime;
 use tokio::runtime::Runtime;
 use tonic::codegen::http::uri::PathAndQuery;
 use tonic::transport::Channel;
@@ -61,7 +62,13 @@ async fn call(channel: &Channel, method: &str, bytes: Vec<u8>) -> Result<(), Sta
     let mut raw = tonic::client::Grpc::new(channel.clone());
     raw.ready().await.expect("ready");
     let path: PathAndQuery = format!("/razz.dealer.v1.{method}").parse().expect("a path");
-    raw.server_streaming(Request::new(bytes), path, Raw).await?.into_inner().message().await.map(drop)
+    raw.server_streaming(Request::new(bytes), path, Raw)
+        .await?
+        .into_inner()
+        .message()
+        .in_time("a message")
+        .await
+        .map(drop)
 }
 
 /// Replaces a part by another one of the same length.

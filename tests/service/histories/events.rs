@@ -6,6 +6,7 @@ use razz_dealer::pb::{self, GameEventType as Type, LeaveReason};
 use support::house::{chips, player, seat};
 use support::requests::{TABLE, close_table, leave_seat, settings, take_seat};
 use support::scene::Scene;
+use support::wait::InTime;
 use tonic::Streaming;
 
 #[test]
@@ -29,9 +30,12 @@ fn events_say_why_a_seat_is_lost() {
 /// Reads a stream until the table is closed.
 async fn events(mut stream: Streaming<pb::WatchTableResponse>) -> Vec<pb::GameEvent> {
     let mut events: Vec<pb::GameEvent> = Vec::new();
-    while !events.iter().any(|event| event.r#type() == Type::TableClosed) {
-        events.extend(stream.message().await.expect("an update").expect("no end").events);
-    }
+    let wait = async {
+        while !events.iter().any(|event| event.r#type() == Type::TableClosed) {
+            events.extend(stream.message().await.expect("an update").expect("no end").events);
+        }
+    };
+    wait.in_time("the table to close").await;
     events
 }
 
@@ -46,7 +50,7 @@ async fn a_player_who_leaves_is_named() {
     }
     let watch = pb::WatchTableRequest { table_id: TABLE.to_owned(), ..pb::WatchTableRequest::default() };
     let mut live = s.client.watch.watch_table(watch.clone()).await.expect("a stream").into_inner();
-    let resume_token = live.message().await.expect("an update").expect("the table").resume_token;
+    let resume_token = live.message().in_time("a message").await.expect("an update").expect("the table").resume_token;
     s.client.tables.leave_seat(leave_seat(1)).await.expect("a free seat");
     s.client.tables.close_table(pb::CloseTableRequest { after_hand: true, ..close_table() }).await.expect("closing");
 

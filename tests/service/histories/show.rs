@@ -7,6 +7,7 @@ use support::command::{Running, command, run};
 use support::house::{self, Ground, House, settings};
 use support::requests::{TABLE, player};
 use support::scene::{Scene, seat};
+use support::wait::PATIENCE;
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_hand_is_told_street_by_street() {
@@ -70,7 +71,7 @@ async fn an_auditor_sees_all_cards_by_player() {
     let show = |more: &[&str]| {
         let mut show = command(&[&["show", &hand.hand_id, "--connect", &address, "--open"], more].concat());
         show.env("USER", "ida");
-        tokio::task::block_in_place(|| Running::spawn(show).ended(std::time::Duration::from_secs(20)))
+        tokio::task::block_in_place(|| Running::spawn(show).ended(PATIENCE))
     };
     let early = show(&["--reason", "too early"]);
     assert!(early.code == Some(2) && early.out.is_empty() && early.err.contains("hand 1"), "{}", early.err);

@@ -3,6 +3,7 @@
 use std::process::Command;
 
 use razz_dealer::identity::{Caller, Role};
+use support::command::OutputInTime;
 
 use super::guarded::now;
 
@@ -12,7 +13,7 @@ fn certificate(names: &str) -> Vec<u8> {
     let mut openssl = Command::new("openssl");
     openssl.args(["req", "-x509", "-newkey", "ed25519", "-nodes", "-days", "1", "-subj", "/CN=x", "-outform", "DER"]);
     openssl.arg("-keyout").arg(folder.path().join("key.pem"));
-    let made = openssl.arg("-addext").arg(format!("subjectAltName={names}")).output().expect("openssl");
+    let made = openssl.arg("-addext").arg(format!("subjectAltName={names}")).output_in_time().expect("openssl");
     assert!(made.status.success(), "{names}: {}", String::from_utf8_lossy(&made.stderr));
     made.stdout
 }

@@ -5,6 +5,7 @@ use std::os::unix::fs::PermissionsExt;
 
 use serde_json::Value;
 use support::command::{Running, Serve, command, run};
+use support::wait::PATIENCE;
 
 #[test]
 fn an_operator_issues_tokens_and_serves_everybody_who_has_one() {
@@ -38,7 +39,7 @@ fn an_operator_issues_tokens_and_serves_everybody_who_has_one() {
     assert_eq!(played.code, Some(0), "{}{}", played.out, played.err);
     let mut by_environment = command(&connected("watch"));
     by_environment.env("RAZZ_TOKEN_FILE", path("nothing"));
-    let refused = Running::spawn(by_environment).ended(std::time::Duration::from_secs(20));
+    let refused = Running::spawn(by_environment).ended(PATIENCE);
     assert!(refused.code == Some(2) && refused.err.contains("nothing: No such file"), "{}", refused.err);
     let refused = run(&connected("watch"));
     assert!(refused.code == Some(2) && refused.err.contains("authorization: Bearer TOKEN"), "{}", refused.err);

@@ -1,10 +1,10 @@
 //! The chart and `compose.yaml` give the dealer its login in `PGUSER` and `PGPASSWORD`, where it needs no encoding.
 
 use std::net::TcpListener;
-use std::time::Duration;
 
 use support::command::{Running, command};
 use support::database::{Cluster, run};
+use support::wait::PATIENCE;
 
 const PASSWORD: &str = "p@ss/w:rd?#%41 ,&=$(x)+";
 
@@ -28,7 +28,7 @@ async fn the_password_of_the_database_can_have_any_character() {
     ] {
         let mut command = command(&[name, "--database", &format!("postgres://{hosts}/{}", database.name())]);
         command.env("PGUSER", role).env("PGPASSWORD", password);
-        let ended = Running::spawn(command).ended(Duration::from_mins(1));
+        let ended = Running::spawn(command).ended(PATIENCE);
         assert_eq!(ended.code == Some(0), password == PASSWORD, "{name} at {hosts}: {}", ended.err);
     }
 }

@@ -1,29 +1,16 @@
 //! A key set at the URL of an identity provider, which changes its keys without notice.
 
-use std::time::Duration;
-
 use razz_dealer::identity::Role;
 use serde_json::json;
 use support::command::{Running, Serve};
-use tokio::time::{sleep, timeout};
+use support::wait::{PATIENCE, eventually};
 
 use super::guarded::{key, token};
 use super::provider::{Provider, RsaKey, answer, caller};
 
-const PATIENCE: Duration = Duration::from_secs(40);
-
 /// A token that is signed with the key of this number.
 fn of_key(number: u8) -> String {
     token(&key(number), &[Role::Platform], "lobby", 600)
-}
-
-async fn eventually(what: &str, condition: impl AsyncFn() -> bool) {
-    let wait = async {
-        while !condition().await {
-            sleep(Duration::from_millis(100)).await;
-        }
-    };
-    timeout(PATIENCE, wait).await.expect(what);
 }
 
 #[tokio::test(flavor = "multi_thread")]

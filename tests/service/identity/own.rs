@@ -5,6 +5,7 @@ use razz_dealer::identity::Role;
 use razz_dealer::pb;
 use support::command::run;
 use support::requests::{OTHER, evidence};
+use support::wait::InTime;
 
 use super::guarded::{Guarded, TABLE, key, token};
 use crate::log::evidence::{opening, when_logged};
@@ -36,7 +37,7 @@ async fn found(client: &mut Client, filter: Option<pb::HandFilter>) -> (usize, i
     let export = pb::ExportHandsRequest { format, filter, ..pb::ExportHandsRequest::default() };
     let mut parts = client.histories.export_hands(export).await.expect("an export").into_inner();
     let mut exported = 0;
-    while let Some(part) = parts.message().await.expect("a part") {
+    while let Some(part) = parts.message().in_time("a message").await.expect("a part") {
         exported += part.hand_count;
     }
     (hands.len(), exported)

@@ -10,6 +10,7 @@ use razz_dealer::pb;
 use support::house::{AN_HOUR, context, seat};
 use support::relay::Relay;
 use support::sixes::{millis, player_id, table_id};
+use support::wait::{InTime, eventually};
 use tokio::time::timeout;
 use tonic::Streaming;
 
@@ -22,7 +23,7 @@ async fn watch(client: &mut Client, as_player: &str) -> Updates {
     let (table_id, as_player) = (TABLE.to_owned(), as_player.to_owned());
     let request = pb::WatchTableRequest { table_id, as_player, resume_token: String::new() };
     let mut updates = client.watch.watch_table(request).await.expect("a stream").into_inner();
-    updates.message().await.expect("the table");
+    updates.message().in_time("a message").await.expect("the table");
     updates
 }
 
@@ -89,7 +90,11 @@ async fn r38_a_player_is_connected_while_they_watch() {
     relay.stall();
     let _folder = scene.stop().await;
     tokio::time::sleep(Duration::from_secs(3)).await;
-    let seats = dealer.table(id, &Viewer::Public).await.expect("the table").state.seats;
-    assert_eq!([1, 2].map(|number| seats[seat(number)].as_ref().expect("a player").disconnected), [false, true]);
+    let disconnected = async || {
+        let seats = dealer.table(id, &Viewer::Public).await.expect("the table").state.seats;
+        [1, 2].map(|number| seats[seat(number)].as_ref().expect("a player").disconnected)
+    };
+    eventually("the report about bob", async || disconnected().await[1]).await;
+    assert_eq!(disconnected().await, [false, true]);
     drop((of_ann, of_bob));
 }

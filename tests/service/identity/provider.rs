@@ -11,7 +11,7 @@ use ring::rand::SystemRandom;
 use ring::rsa::{KeyPair, PublicKeyComponents};
 use ring::signature::RSA_PKCS1_SHA256;
 use serde_json::{Value, json};
-use support::command::{Serve, command};
+use support::command::{OutputInTime, Serve, command};
 use tempfile::TempDir;
 use tokio::io::{AsyncBufReadExt, AsyncWriteExt, BufReader};
 use tokio::net::{TcpListener, TcpStream};
@@ -48,7 +48,8 @@ impl RsaKey {
 }
 
 fn openssl(folder: &Path, arguments: &str) -> Vec<u8> {
-    let ended = Command::new("openssl").args(arguments.split(' ')).current_dir(folder).output().expect("openssl");
+    let ended =
+        Command::new("openssl").args(arguments.split(' ')).current_dir(folder).output_in_time().expect("openssl");
     assert!(ended.status.success(), "{}", String::from_utf8_lossy(&ended.stderr));
     ended.stdout
 }

@@ -8,6 +8,7 @@ use razz_dealer::client::reason;
 use razz_dealer::identity::Role;
 use razz_dealer::pb;
 use support::http2::{Raw, framed};
+use support::wait::InTime;
 
 use super::guarded::{Guarded, TABLE, key, token};
 
@@ -37,7 +38,7 @@ async fn a_stream_ends_when_its_token_expires() {
     assert_ne!(ask.resume_token, "", "there was a message");
     let mut client = scene.client(&[Role::Player], "ann").await;
     let mut updates = client.watch.watch_table(ask.clone()).await.expect("a stream").into_inner();
-    let first = updates.message().await.expect("a message").expect("a table");
+    let first = updates.message().in_time("a message").await.expect("a message").expect("a table");
     assert_eq!(first.events, [], "nothing has happened meanwhile");
     let cards = |table: Option<pb::Table>| table.and_then(|table| table.hand).is_some_and(|hand| hand.confidential);
     assert!(cards(first.table), "ann sees her own cards");
@@ -45,7 +46,7 @@ async fn a_stream_ends_when_its_token_expires() {
     // The resume token holds no rights: an auditor sees no cards with it.
     let mut auditor = scene.client(&[Role::Auditor], "board").await;
     let mut updates = auditor.watch.watch_table(ask).await.expect("a stream").into_inner();
-    let first = updates.message().await.expect("a message").expect("a table");
+    let first = updates.message().in_time("a message").await.expect("a message").expect("a table");
     assert!(!cards(first.table), "an auditor sees only what everybody sees");
     drop((updates, client, auditor));
     scene.stop().await;
@@ -58,12 +59,12 @@ async fn a_stream_that_nobody_reads_ends_with_its_token_too() {
     scene.deal().await;
     for window in [0, 20] {
         let mut raw = Raw::connect(scene.address(), window).await;
-        let bearer = format!("Bearer {}", token(&key(1), &[Role::Player], "ann", 2));
+        let bearer = format!("Bearer {}", token(&key(1), &[Role::Player], "ann", 3));
         let mut call = raw.begin(WATCH, &[("authorization", &bearer)]).await.expect("a call");
         let ask = pb::WatchTableRequest { table_id: TABLE.to_owned(), ..pb::WatchTableRequest::default() };
         call.request.send_data(framed(&ask), true).expect("sent");
-        let mut body = call.answer.await.expect("an answer").into_body();
-        tokio::time::sleep(Duration::from_millis(2_500)).await;
+        let mut body = call.answer.in_time("an answer").await.expect("an answer").into_body();
+        tokio::time::sleep(Duration::from_millis(3_500)).await;
         let mut platform = scene.client(&[Role::Platform], "lobby").await;
         let (table_id, player_id) = (TABLE.to_owned(), "bob".to_owned());
         let change = pb::SitOutRequest { table_id, player_id, request_id: format!("late {window}") };
@@ -71,11 +72,14 @@ async fn a_stream_that_nobody_reads_ends_with_its_token_too() {
 
         raw.open_window(100_000).await;
         let mut bytes = BytesMut::new();
-        while let Some(data) = body.data().await {
-            let data: Bytes = data.expect("it is sent");
-            bytes.extend_from_slice(&data);
-            body.flow_control().release_capacity(data.len()).expect("it was received");
-        }
+        let wait = async {
+            while let Some(data) = body.data().await {
+                let data: Bytes = data.expect("it is sent");
+                bytes.extend_from_slice(&data);
+                body.flow_control().release_capacity(data.len()).expect("it was received");
+            }
+        };
+        wait.in_time("the end of the stream").await;
         let mut messages = 0;
         while bytes.remaining() > 0 {
             assert_eq!(bytes.get_u8(), 0, "it is not compressed");

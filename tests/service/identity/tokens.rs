@@ -13,6 +13,7 @@ use ring::rand::SystemRandom;
 use ring::signature::{ECDSA_P256_SHA256_FIXED_SIGNING, EcdsaKeyPair, Ed25519KeyPair, KeyPair};
 use ring::{digest, hmac};
 use serde_json::{Value, json};
+use support::wait::eventually_within;
 use tonic::Status;
 
 use super::guarded::{Guarded, key, now, rules, token};
@@ -126,12 +127,7 @@ async fn a_changed_key_set_is_read_again() {
     tokio::time::sleep(Duration::from_secs(3)).await;
     info(&mut old).await.expect("the old key stays");
     fs::write(scene.keys(), json!({ "keys": [key(2).public()] }).to_string()).expect("written");
-    let changed = async {
-        while info(&mut new).await.is_err() {
-            tokio::time::sleep(Duration::from_millis(100)).await;
-        }
-    };
-    tokio::time::timeout(Duration::from_secs(10), changed).await.expect("the new key is known");
+    eventually_within(Duration::from_secs(10), "the new key", async || info(&mut new).await.is_ok()).await;
     info(&mut old).await.expect_err("the old key was taken away, and its tokens are forgotten");
     scene.stop().await;
 }

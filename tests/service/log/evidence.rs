@@ -1,7 +1,6 @@
 //! `GetEvidence`: what the file has for each viewer.
 
 use std::sync::Arc;
-use std::time::Duration;
 
 use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
@@ -19,6 +18,7 @@ use support::command::run;
 use support::house::{Ground, House, TABLE, act, key, player, seat, settings, viewer, with_mucked};
 use support::requests::fresh;
 use support::scene::Scene;
+use support::wait::eventually;
 use tonic::Status;
 
 support::on_both! {
@@ -65,13 +65,11 @@ pub fn opening() -> pb::OpenDeckOptions {
 
 /// The first answer that is not `NOT_LOGGED_YET`.
 pub async fn when_logged(client: &mut Client, ask: &pb::GetEvidenceRequest) -> Result<pb::GetEvidenceResponse, Status> {
-    for _ in 0..1500 {
-        match client.log.get_evidence(ask.clone()).await {
-            Err(status) if reason(&status) == "NOT_LOGGED_YET" => tokio::time::sleep(Duration::from_millis(20)).await,
-            answer => return answer.map(tonic::Response::into_inner),
-        }
-    }
-    panic!("the hand does not reach the log");
+    eventually("the hand to reach the signed log", async || match client.log.get_evidence(ask.clone()).await {
+        Err(status) if reason(&status) == "NOT_LOGGED_YET" => None,
+        answer => Some(answer.map(tonic::Response::into_inner)),
+    })
+    .await
 }
 
 /// Reads a file, and checks that a signed checkpoint covers its records, which are all those of the hand.

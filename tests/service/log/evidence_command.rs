@@ -13,6 +13,7 @@ use razz_dealer::world::World;
 use support::command::{Ended, Running, command_of, run};
 use support::database::tamper;
 use support::house::{Ground, House, key, settings};
+use support::wait::PATIENCE;
 use tokio::task::block_in_place;
 
 use super::evidence::{checked, folded_hand, list, served, signer, signing};
@@ -194,7 +195,7 @@ async fn the_command_waits_until_the_hand_is_signed() {
     assert!(commands.iter_mut().all(Running::is_running));
     house.dealer.log().catch_up().await.expect("signed");
     for command in commands {
-        let ended = block_in_place(|| command.ended(Duration::from_secs(20)));
+        let ended = block_in_place(|| command.ended(PATIENCE));
         assert_eq!(ended.code, Some(0), "{}", ended.err);
         checked(&ended.out, &hand);
     }
@@ -218,7 +219,7 @@ async fn the_manual_leads_from_a_complaint_to_a_verified_file() {
         let line = line.replace("razz-dealer ", "\"$RAZZ_DEALER\" ") + &connect;
         let mut shell = command_of("sh", &["-c", &line]);
         shell.current_dir(stopped.path(""));
-        let ended = Running::spawn(shell).ended(Duration::from_secs(30));
+        let ended = Running::spawn(shell).ended(PATIENCE);
         assert_eq!(ended.code, Some(0), "{line}: {}{}", ended.out, ended.err);
         outputs.push(ended.out);
     }

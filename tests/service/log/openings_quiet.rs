@@ -9,6 +9,7 @@ use razz_dealer::record::{Seq, TableRecord, Tip};
 use support::command;
 use support::database::run;
 use support::house::{Ground, House, TABLE, ask_as, key, player, settings};
+use support::wait::InTime;
 
 support::on_both! {
     watchers_are_not_told,
@@ -24,7 +25,7 @@ async fn open_quietly(house: &House) {
 
 /// The events of the next message, and the record of the table that it names. Its resume token must name the same.
 async fn next(watch: &mut TableWatch) -> (Vec<What>, Tip) {
-    let update = watch.next().await.expect("an update");
+    let update = watch.next().in_time("an update").await.expect("an update");
     assert_eq!(update.table.tip, update.place.table);
     (update.events.iter().map(|event| event.what.clone()).collect(), update.place.table)
 }
@@ -32,7 +33,7 @@ async fn next(watch: &mut TableWatch) -> (Vec<What>, Tip) {
 /// A watcher that has got its first message, and the cursor in it.
 async fn watcher(house: &House) -> (TableWatch, TablePlace) {
     let mut watch = house.watch(&Viewer::Public, None).await;
-    let cursor = watch.next().await.expect("the table").place;
+    let cursor = watch.next().in_time("an update").await.expect("the table").place;
     (watch, cursor)
 }
 

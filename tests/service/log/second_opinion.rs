@@ -14,7 +14,7 @@ use std::process::Command;
 
 use razz_dealer::evidence::Signer;
 use serde_json::Value;
-use support::command::{command, command_of};
+use support::command::{OutputInTime, command, command_of};
 use tempfile::TempDir;
 
 use crate::cards::players_page;
@@ -99,7 +99,7 @@ impl Cases {
     /// Returns the wrong answers.
     fn run(&self, verifier: &mut Command, files: &[Expected], code: i32) -> Vec<String> {
         verifier.env_remove("RAZZ_VERIFIER_KEY").current_dir(self.folder.path());
-        let ended = verifier.args(files.iter().map(|(name, _)| name)).output().expect("it runs");
+        let ended = verifier.args(files.iter().map(|(name, _)| name)).output_in_time().expect("it runs");
         let (out, err) = (String::from_utf8_lossy(&ended.stdout), String::from_utf8_lossy(&ended.stderr));
         let mut wrong = Vec::new();
         for (name, expected) in files {
@@ -144,7 +144,7 @@ async fn both_verifiers_give_the_answers_of_the_specification() {
     // The verifier of proofs passes evidence on. The one of evidence names its limit.
     let key = signer(1).verifier().to_string();
     let file = cases.folder.path().join(&cases.alone[0].0);
-    let ended = python("verify_proof.py").args(["--verifier-key", &key, "--proof"]).arg(file).output();
+    let ended = python("verify_proof.py").args(["--verifier-key", &key, "--proof"]).arg(file).output_in_time();
     let out = String::from_utf8(ended.expect("it runs").stdout).expect("text");
     assert!(out.starts_with(PROVED) && out.contains("Not checked: the rules of betting"), "{out}");
 }
@@ -153,7 +153,7 @@ async fn both_verifiers_give_the_answers_of_the_specification() {
 fn python_says_that_a_lone_card_proves_no_seat() {
     let proof = support::root().join("tests/compat/00c8bfa/proofs/card.json");
     for script in [&["verify_proof.py", "--proof"][..], &["verify_evidence.py"]] {
-        let ended = python(script[0]).args(&script[1..]).arg(&proof).output().expect("it runs");
+        let ended = python(script[0]).args(&script[1..]).arg(&proof).output_in_time().expect("it runs");
         let out = String::from_utf8_lossy(&ended.stdout);
         assert!(out.starts_with(PROVED) && out.contains("The seat was not checked"), "{out}");
     }

@@ -10,6 +10,7 @@ use razz_dealer::tlog::Log;
 use sqlx::{Connection, Executor, PgConnection};
 use support::database::run;
 use support::house::{Ground, House, key, settings};
+use support::wait::eventually;
 use support::witness::{KEY, Logged};
 
 /// Goes back to schema 2. The dealer that plays meanwhile is of this build, and needs the later migrations. So they
@@ -49,9 +50,7 @@ async fn old_and_new_records_get_one_leaf_each_although_a_table_is_locked() {
         old.deal().await;
     };
     let unlocks = async {
-        while version(&mut other).await < 4 {
-            tokio::time::sleep(Duration::from_millis(20)).await;
-        }
+        eventually("the fourth migration", async || version(&mut other).await >= 4).await;
         // Longer than the migration waits for its lock.
         tokio::time::sleep(Duration::from_millis(800)).await;
         assert_eq!(version(&mut other).await, 4);

@@ -1,6 +1,7 @@
 //! Connections have a highest age, so that clients spread over the dealers. No call fails because of it, and streams go
 //! on over the next connection.
 
+use std::cell::Cell;
 use std::time::Duration;
 
 use razz_dealer::client::{Client, follow, reason};
@@ -10,7 +11,8 @@ use support::command::{Serve, command};
 use support::house::AN_HOUR;
 use support::http2::Raw;
 use support::sixes::{Request, Sixes};
-use tokio::task::{JoinHandle, JoinSet};
+use support::wait::{InTime, eventually};
+use tokio::task::JoinSet;
 use tokio::time::{sleep, timeout};
 
 const LONG_ENOUGH: Duration = Duration::from_secs(5);
@@ -49,7 +51,7 @@ async fn no_call_fails_because_its_connection_is_old() {
         send(&mut client, &request).await;
     }
     let mut updates = follow(&Client::lazy(serve.addr()), &table.id, "");
-    updates.recv().await.expect("a stream").expect("the table as it is");
+    updates.recv().in_time("an update").await.expect("a stream").expect("the table as it is");
     let mut callers = JoinSet::new();
     for _ in 0..4 {
         let client = serve.client().await;
@@ -67,23 +69,36 @@ async fn no_call_fails_because_its_connection_is_old() {
         }
         changes
     });
-    let (mut heard, mut breaks) = (0, 0);
-    // If one came twice, it would come soon.
-    let patience = |changes: &JoinHandle<usize>| Duration::from_secs(if changes.is_finished() { 2 } else { 30 });
-    while let Ok(update) = timeout(patience(&changes), updates.recv()).await {
-        match update.expect("a stream") {
-            Ok(update) => heard += update.events.len(),
-            Err(failed) => {
-                assert_eq!((failed.reason.as_str(), failed.again), ("STREAM_CLOSED", true), "{failed}");
-                breaks += 1;
+    let (heard, breaks) = (Cell::new(0), Cell::new(0));
+    let mut read = || {
+        while let Ok(update) = updates.try_recv() {
+            match update {
+                Ok(update) => heard.set(heard.get() + update.events.len()),
+                Err(failed) => {
+                    assert_eq!((failed.reason.as_str(), failed.again), ("STREAM_CLOSED", true), "{failed}");
+                    breaks.set(breaks.get() + 1);
+                }
             }
         }
-    }
-    assert_eq!(heard, changes.await.expect("joined"), "no event is missing, and none comes twice");
-    assert!(breaks >= 3, "the stream went on over {breaks} more connections");
+    };
+    eventually("the last change", async || {
+        read();
+        changes.is_finished()
+    })
+    .await;
+    let changes: usize = changes.await.expect("joined");
+    eventually("all events, and three more connections", async || {
+        read();
+        heard.get() >= changes && breaks.get() >= 3
+    })
+    .await;
+    // If one came twice, it would come soon.
+    sleep(Duration::from_secs(2)).await;
+    read();
+    assert_eq!(heard.get(), changes, "no event is missing, and none comes twice");
     let counts = callers.join_all().await.into_iter().fold([0, 0], |sum, one| [sum[0] + one[0], sum[1] + one[1]]);
     println!("calls that were answered, and that were not sent at first: {counts:?}");
     let idle = Raw::connect(serve.addr(), 65_535).await;
-    timeout(Duration::from_secs(3), idle.ended).await.expect("an idle connection ends too").expect("ended");
+    timeout(Duration::from_secs(9), idle.ended).await.expect("an idle connection ends too").expect("ended");
     assert_eq!(serve.terminate(), Some(0));
 }

@@ -11,7 +11,7 @@ use razz_dealer::client::Client;
 use razz_dealer::grpc::MAX_CONNECTION_BYTES;
 use razz_dealer::pb;
 use razz_dealer::world::Stopwatch;
-use support::command::Serve;
+use support::command::{OutputInTime, Serve};
 use support::http2::{Call, Raw, Way, deaf, framed, silent_after};
 use tokio::task::JoinSet;
 use tokio::time::{sleep, timeout};
@@ -62,7 +62,8 @@ const ATTACKS: [Attack; 7] = [
 
 /// 64 MiB of zeros, packed with gzip.
 fn bomb() -> Bytes {
-    let packed = Command::new("sh").args(["-c", "head -c 67108864 /dev/zero | gzip"]).output().expect("gzip").stdout;
+    let packed =
+        Command::new("sh").args(["-c", "head -c 67108864 /dev/zero | gzip"]).output_in_time().expect("gzip").stdout;
     let length = u32::try_from(packed.len()).expect("a short message");
     [&[1], &length.to_be_bytes()[..], &packed].concat().into()
 }
@@ -182,7 +183,8 @@ async fn times(clients: &[Client], length: Duration) -> [u128; 2] {
     [times[times.len() / 2], times[times.len() * 99 / 100]]
 }
 
-#[tokio::test(flavor = "multi_thread")]
+support::alone!(attackers_take_nothing_from_others);
+
 async fn attackers_take_nothing_from_others() {
     let seconds = std::env::var("RAZZ_ATTACK_SECONDS").map_or(3, |text| text.parse().expect("a number"));
     let length = Duration::from_secs(seconds);

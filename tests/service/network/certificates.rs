@@ -5,6 +5,7 @@ use std::process::Command;
 use std::sync::Arc;
 
 use razz_dealer::client::{Address, Client, Tls};
+use support::command::OutputInTime;
 use tokio_rustls::TlsConnector;
 use tokio_rustls::rustls::crypto::ring;
 use tokio_rustls::rustls::pki_types::CertificateDer;
@@ -22,7 +23,7 @@ pub struct Pair {
 }
 
 fn openssl(args: &[&str]) {
-    let ended = Command::new("openssl").args(args).output().expect("openssl");
+    let ended = Command::new("openssl").args(args).output_in_time().expect("openssl");
     assert!(ended.status.success(), "openssl {args:?}: {}", String::from_utf8_lossy(&ended.stderr));
 }
 

@@ -9,12 +9,13 @@ use razz_dealer::world::World;
 use support::command::{Serve, command};
 use support::http2::{Raw, Way, framed};
 use support::requests::{TABLE, create, settings};
+use support::wait::{InTime, eventually};
 use tempfile::TempDir;
 use tonic::{Code, Status};
 use tonic_health::pb::HealthCheckRequest;
 use zeroize::Zeroizing;
 
-use super::{LIST, comes};
+use super::LIST;
 
 const PLATFORM: (Role, &str) = (Role::Platform, "lobby");
 
@@ -54,7 +55,7 @@ impl Small {
         let mut call = raw.begin(path, &[("authorization", &token)]).await.expect("a call");
         // A refusal can come before the request is sent.
         _ = call.request.send_data(framed(request), true);
-        let answer = call.answer.await.expect("an answer");
+        let answer = call.answer.in_time("an answer").await.expect("an answer");
         Status::from_header_map(answer.headers()).map_or_else(|| Ok(answer.into_body()), Err)
     }
 
@@ -137,8 +138,8 @@ async fn a_player_loses_the_oldest_connection_and_a_gateway_keeps_its_own() {
         dealer.list(&mut raw, ann).await.expect("served");
         newer.push(raw);
     }
-    comes("the end of the oldest connection", async || oldest.ended.is_finished()).await;
-    while stream.data().await.is_some() {}
+    eventually("the end of the oldest connection", async || oldest.ended.is_finished()).await;
+    while stream.data().in_time("data").await.is_some() {}
     let status = Status::from_header_map(&stream.trailers().await.expect("an end").expect("trailers"));
     let status = status.expect("a status");
     assert_eq!(razz_dealer::client::reason(&status), "STREAM_CLOSED");

@@ -98,7 +98,7 @@ async fn a_connection_holds_little_memory_and_not_for_long(served: Served) {
         assert!(held < 10 * MAX_CONNECTION_BYTES, "{held} bytes are held");
         over.expect("the server does something about it");
     }
-    assert!(serve.log().contains("did not read their answers"), "{}", serve.log());
+    serve.logs("did not read their answers");
     assert_eq!(serve.terminate(), Some(0));
 }
 
@@ -117,7 +117,7 @@ async fn a_client_that_says_nothing_more_is_let_go(served: Served) {
     }
     // A client that answers pings may be silent for any time.
     client.tables.list_tables(page()).await.expect("still connected");
-    assert!(serve.log().contains("did not speak HTTP/2"), "{}", serve.log());
+    serve.logs("did not speak HTTP/2");
     assert_eq!(serve.terminate(), Some(0));
 }
 

@@ -10,13 +10,14 @@ use support::command::{Serve, command, run};
 use support::house::AN_HOUR;
 use support::http2::Raw;
 use support::sixes::Sixes;
+use support::wait::eventually;
 use tokio::io::AsyncReadExt;
 use tokio::net::{TcpSocket, TcpStream};
 use tokio::time::timeout;
 use tonic::{Code, Status};
 use tonic_types::StatusExt;
 
-use super::{GET, comes};
+use super::GET;
 
 fn serve(folder: &tempfile::TempDir, options: &[&str]) -> Serve {
     let url = format!("sqlite:{}", folder.path().join("x.db").display());
@@ -63,15 +64,14 @@ async fn calls_and_streams_at_a_time_are_limited() {
     let mut raw = Raw::connect(serve.addr(), 65_535).await;
     // Some of these calls are refused too, if others are in progress just then.
     let mut unfinished = Vec::new();
-    let status = loop {
+    let status = eventually("a refusal", async || {
         unfinished.push(raw.call(GET, Bytes::from_static(&[0, 0, 0])).await.expect("a call"));
-        if let Err(status) = ask(&mut client).await {
-            break status;
-        }
-    };
+        ask(&mut client).await.err()
+    })
+    .await;
     assert!(!told_to_wait(&status).is_zero());
     drop((unfinished, raw));
-    comes("room for new calls", async || ask(&mut client.clone()).await.is_ok()).await;
+    eventually("room for new calls", async || ask(&mut client.clone()).await.is_ok()).await;
 
     let table_id = "0198c0de-0000-7000-8000-000000000000".to_owned();
     let settings = Some(Sixes::new(1, 1, AN_HOUR).settings());
@@ -82,7 +82,7 @@ async fn calls_and_streams_at_a_time_are_limited() {
     let status = client.watch.watch_table(watch_table.clone()).await.expect_err("a second stream");
     told_to_wait(&status);
     drop(first);
-    comes("room for a stream", async || client.clone().watch.watch_table(watch_table.clone()).await.is_ok()).await;
+    eventually("room for a stream", async || client.clone().watch.watch_table(watch_table.clone()).await.is_ok()).await;
     assert_eq!(serve.terminate(), Some(0));
 }
 
@@ -108,6 +108,6 @@ async fn one_address_cannot_take_all_connections() {
         _ = ended.expect("closed before the preface is overdue");
     }
     ask(&mut serve.client().await).await.expect("others are served");
-    comes("a line in the log", async || serve.log().contains("the limit of one address")).await;
+    eventually("a line in the log", async || serve.log().contains("the limit of one address")).await;
     assert_eq!(serve.terminate(), Some(0));
 }

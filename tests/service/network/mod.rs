@@ -17,9 +17,10 @@ use prost::bytes::Bytes;
 use razz_dealer::client::Client;
 use razz_dealer::pb;
 use rustix::process::{Pid, Resource, Rlimit, prlimit};
-use support::command::{Serve, command, run};
+use support::command::{OutputInTime, Serve, command, run};
 use support::http2::{Call, Raw, Way, silent_after};
 use support::sixes::{AT_ONCE, Sixes};
+use support::wait::eventually;
 use tokio::net::TcpStream;
 use tokio::task::JoinSet;
 use tokio::time::{sleep, timeout};
@@ -83,16 +84,6 @@ async fn is_served(addr: SocketAddr) -> bool {
     matches!(timeout(Duration::from_secs(3), client.tables.list_tables(page())).await, Ok(Ok(_)))
 }
 
-async fn comes(what: &str, is_so: impl AsyncFn() -> bool) {
-    for _ in 0..150 {
-        if is_so().await {
-            return;
-        }
-        sleep(Duration::from_millis(100)).await;
-    }
-    panic!("{what}: not within 15 seconds");
-}
-
 #[tokio::test(flavor = "multi_thread")]
 async fn newcomers_beyond_the_limit_are_turned_away() {
     let folder = tempfile::tempdir().expect("a folder");
@@ -116,11 +107,11 @@ async fn newcomers_beyond_the_limit_are_turned_away() {
     for client in &mut clients {
         client.tables.list_tables(page()).await.expect("who is there is served");
     }
-    comes("a line in the log", async || serve.log().contains("--max-connections")).await;
+    eventually("a line in the log", async || serve.log().contains("--max-connections")).await;
     assert!(serve.log().matches("--max-connections").count() <= 2, "{}", serve.log());
     drop(clients);
     let stays = async || timeout(Duration::from_secs(4), silent_after(elsewhere.clone(), b"")).await.is_err();
-    comes("a free place", stays).await;
+    eventually("a free place", stays).await;
     assert_eq!(serve.terminate(), Some(0));
 }
 
@@ -147,7 +138,7 @@ fn the_limit_of_open_files_is_respected() {
         assert_eq!(serve.log().contains("fewer connections"), warns, "{}", serve.log());
         assert_eq!(serve.terminate(), Some(0));
     }
-    let refused = serve_with_files(50, 50, &url).output().expect("an end");
+    let refused = serve_with_files(50, 50, &url).output_in_time().expect("an end");
     assert_eq!(refused.status.code(), Some(2));
     assert!(String::from_utf8_lossy(&refused.stderr).contains("the limit of 50 open files"), "{refused:?}");
 }
@@ -171,11 +162,11 @@ async fn without_files_for_newcomers_it_waits_and_says_so() {
         prlimit(pid, Resource::Nofile, Rlimit { current: Some(open), maximum: Some(20_000) }).expect("limited");
     let newcomer = TcpStream::connect(serve.addr()).await.expect("the system takes it");
     let used_before = used(&serve);
-    comes("a line in the log", async || serve.log().contains("connections could not be accepted")).await;
+    eventually("a line in the log", async || serve.log().contains("connections could not be accepted")).await;
     assert!(used(&serve) - used_before < 2.0, "it does nothing but try");
     client.tables.list_tables(page()).await.expect("who is there is served");
     drop(newcomer);
     prlimit(pid, Resource::Nofile, before).expect("as before");
-    comes("the next newcomer", async || is_served(serve.addr()).await).await;
+    eventually("the next newcomer", async || is_served(serve.addr()).await).await;
     assert_eq!(serve.terminate(), Some(0));
 }

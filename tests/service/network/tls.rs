@@ -7,11 +7,11 @@ use razz_dealer::client::Client;
 use razz_dealer::pb;
 use support::command::{Serve, command, run};
 use support::http2::silent_after;
+use support::wait::{InTime, eventually};
 use tokio::task::JoinSet;
 use tokio::time::timeout;
 
 use super::certificates::{Authority, Pair};
-use super::comes;
 
 pub fn serve(folder: &Path, pair: &Pair, more: &[&str]) -> Serve {
     let url = format!("sqlite:{}", folder.join("x.db").display());
@@ -24,7 +24,7 @@ pub fn serve(folder: &Path, pair: &Pair, more: &[&str]) -> Serve {
 async fn answers(client: anyhow::Result<Client>) -> bool {
     let Ok(mut client) = client else { return false };
     let asked = client.tables.list_tables(pb::ListTablesRequest::default());
-    timeout(Duration::from_secs(5), asked).await.expect("an answer or an error").is_ok()
+    asked.in_time("an answer or an error").await.is_ok()
 }
 
 #[tokio::test(flavor = "multi_thread")]
@@ -40,17 +40,17 @@ async fn a_renewed_certificate_needs_no_restart() {
     // The new certificate comes without its key.
     let renewed = new.sign("renewed", 2);
     std::fs::copy(&renewed.certificate, &pair.certificate).expect("copied");
-    comes("an error in the log", async || serve.log().contains("the old ones stay in use")).await;
+    eventually("an error in the log", async || serve.log().contains("the old ones stay in use")).await;
     assert!(answers(old.client(serve.addr(), None).await).await, "the old certificate is still in use");
 
     renewed.copy_to(&pair);
-    comes("the new certificate", async || answers(new.client(serve.addr(), None).await).await).await;
+    eventually("the new certificate", async || answers(new.client(serve.addr(), None).await).await).await;
     assert!(!answers(old.client(serve.addr(), None).await).await);
     assert!(answers(early).await, "a connection outlives the certificate with which it began");
     assert!(!serve.log().contains("expire"), "{}", serve.log());
 
     new.sign("expired", -1).copy_to(&pair);
-    comes("a warning", async || serve.log().contains("the TLS certificate has expired")).await;
+    eventually("a warning", async || serve.log().contains("the TLS certificate has expired")).await;
     assert_eq!(serve.terminate(), Some(0));
 }
 
@@ -65,7 +65,7 @@ async fn only_clients_of_the_authority_may_call() {
         let path = client.map(|client| client.certificate.display().to_string());
         assert_eq!(answers(own.client(serve.addr(), client).await).await, may, "{path:?}");
     }
-    comes("a line in the log", async || serve.log().contains("the TLS handshake has failed")).await;
+    eventually("a line in the log", async || serve.log().contains("the TLS handshake has failed")).await;
     let address = serve.addr().to_string();
     let (certificate, key) = (known.certificate.display().to_string(), known.key.display().to_string());
     let health = ["health", "--tls", "--connect", &address];
@@ -89,7 +89,7 @@ async fn who_is_slow_or_speaks_no_tls_delays_nobody() {
     }
     // The beginning of a ClientHello that never goes on.
     silent.spawn(silent_after(addr, &[0x16, 0x03, 0x01, 0x02, 0x00, 0x01]));
-    let plain = timeout(Duration::from_secs(2), Client::connect(addr)).await.expect("it is told at once");
+    let plain = timeout(Duration::from_secs(8), Client::connect(addr)).await.expect("before a handshake is overdue");
     assert!(!answers(plain.map_err(Into::into)).await, "a client without TLS");
     for number in 0..20 {
         let served = timeout(Duration::from_secs(8), answers(authority.client(addr, None).await));

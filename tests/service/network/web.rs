@@ -11,6 +11,7 @@ use razz_dealer::pb;
 use support::command::{Serve, command, run};
 use support::http2::framed;
 use support::sixes::{AT_ONCE, Sixes};
+use support::wait::{InTime, PATIENCE};
 use tonic::codegen::http::{HeaderMap, Request};
 use tonic::{Code, Status};
 
@@ -26,10 +27,12 @@ fn ask(serve: &Serve, method: &str, origin: &str, content_type: &str) -> String 
          origin: {origin}\r\naccess-control-request-method: POST\r\ncontent-type: {content_type}\r\n\
          content-length: 5\r\n\r\n\0\0\0\0\0"
     );
+    stream.set_read_timeout(Some(PATIENCE)).expect("a socket");
     stream.write_all(request.as_bytes()).expect("sent");
     let mut answer = Vec::new();
     // A server that does not speak HTTP/1.1 may reset the connection.
-    let _ = stream.read_to_end(&mut answer);
+    let error = stream.read_to_end(&mut answer).err().map(|error| error.kind());
+    assert_ne!(error, Some(std::io::ErrorKind::WouldBlock), "the answer has no end");
     String::from_utf8_lossy(&answer).into_owned()
 }
 
@@ -89,7 +92,7 @@ async fn call(serve: &Serve, method: &str, headers: &[(&str, &str)], chunks: &[&
     let (head, mut body) = answer.await.expect("an answer").into_parts();
     assert_eq!(head.headers["access-control-allow-origin"], PAGE);
     let mut bytes = Vec::new();
-    while let Some(Ok(data)) = body.data().await {
+    while let Some(Ok(data)) = body.data().in_time("data").await {
         body.flow_control().release_capacity(data.len()).expect("released");
         bytes.extend(data);
     }

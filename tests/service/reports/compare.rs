@@ -7,6 +7,7 @@ use prost_types::Timestamp;
 use razz_dealer::client::Client;
 use razz_dealer::pb::{self, RakeGrouping as By};
 use support::requests::player;
+use support::wait::eventually;
 
 use super::expected::{Expected, micros};
 use super::room::PLAYERS;
@@ -32,13 +33,11 @@ pub fn time(micros: i64) -> Timestamp {
 
 /// Waits until all is counted. On a busy machine, one call is not enough.
 pub async fn counted(client: &mut Client) -> pb::GetRakeReportResponse {
-    for _ in 0..60 {
+    eventually("complete reports", async || {
         let answer = client.reports.get_rake_report(pb::GetRakeReportRequest::default()).await.expect("a report");
-        if answer.get_ref().coverage.expect("a coverage").pending_count == 0 {
-            return answer.into_inner();
-        }
-    }
-    panic!("the reports do not catch up");
+        (answer.get_ref().coverage.expect("a coverage").pending_count == 0).then(|| answer.into_inner())
+    })
+    .await
 }
 
 pub async fn everything(client: &mut Client) {

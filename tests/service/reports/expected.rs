@@ -8,6 +8,7 @@ use prost_types::Timestamp;
 use razz_dealer::client::Client;
 use razz_dealer::pb::{self, TransferType};
 use support::requests::player;
+use support::wait::InTime;
 
 use super::room::PLAYERS;
 
@@ -70,7 +71,7 @@ impl Expected {
         let pool = DescriptorPool::decode(pb::FILE_DESCRIPTOR_SET).expect("descriptors");
         let kind = pool.get_message_by_name("razz.dealer.v1.Hand").expect("a message");
         let (mut hands, mut transfers) = (Vec::<pb::Hand>::new(), Vec::new());
-        while let Some(part) = parts.message().await.expect("a part") {
+        while let Some(part) = parts.message().in_time("a message").await.expect("a part") {
             for line in part.text.lines() {
                 let json: serde_json::Value = serde_json::from_str(line).expect("JSON");
                 let hand = DynamicMessage::deserialize(kind.clone(), &json["hand"]).expect("a hand");

@@ -10,6 +10,7 @@ use sqlx::{Connection, Executor, PgConnection};
 use support::database::{self, Database};
 use support::fleet::Fleet;
 use support::house::Ground;
+use support::wait::eventually;
 use tokio::time::sleep;
 
 use super::compare::{self, counted};
@@ -56,12 +57,10 @@ async fn a_dealer_dies_in_its_transaction_and_two_others_compete() {
     let mut room = Room::open(serve.client().await, 5).await;
     room.play(4).await;
     let waiting = "SELECT FROM pg_stat_activity WHERE datname = current_database() AND wait_event = 'advisory'";
-    let began = tokio::time::timeout(Duration::from_mins(1), async {
-        while holder.fetch_all(waiting).await.expect("sessions").is_empty() {
-            sleep(Duration::from_millis(20)).await;
-        }
-    });
-    began.await.expect("the dealer updates the reports by itself");
+    eventually("an update that nobody asked for", async || {
+        !holder.fetch_all(waiting).await.expect("sessions").is_empty()
+    })
+    .await;
     let stale = room.client.reports.get_rake_report(pb::GetRakeReportRequest::default()).await.expect("an answer");
     assert!(stale.get_ref().coverage.expect("a coverage").pending_count > 0 && stale.get_ref().hand_count == 0);
     serve.kill();

@@ -6,6 +6,7 @@ use razz_dealer::ledger::Seq;
 use razz_dealer::store::{Commit, StoreError, TransferQuery, TransfersOf};
 use razz_dealer::world::Stopwatch;
 use support::model::{Make, Model, chips};
+use support::wait::InTime;
 use tokio::task::JoinSet;
 
 use super::{Shared, stands};
@@ -160,14 +161,17 @@ pub(super) async fn no_transfer_is_skipped(store: Shared) {
     }
     let of_table = TransferQuery::all(TransfersOf::Table(model.id));
     let (mut after, mut seen) = (Seq(0), 0);
-    while seen < 8 * (ROUNDS + 1) {
-        let page = store.transfers(&of_table, Some(after), 3).await.expect("a page");
-        for transfer in page {
-            let (table, seq) = transfer.transfer.kind.table().expect("a table");
-            assert!(table == model.id && seq > after, "{seq:?} after {after:?}");
-            (after, seen) = (seq, seen + 1);
+    let wait = async {
+        while seen < 8 * (ROUNDS + 1) {
+            let page = store.transfers(&of_table, Some(after), 3).await.expect("a page");
+            for transfer in page {
+                let (table, seq) = transfer.transfer.kind.table().expect("a table");
+                assert!(table == model.id && seq > after, "{seq:?} after {after:?}");
+                (after, seen) = (seq, seen + 1);
+            }
         }
-    }
+    };
+    wait.in_time("all transfers").await;
     writers.join_all().await;
     let all = store.transfers(&of_table, None, 1_000).await.expect("all transfers");
     assert_eq!(all.len(), seen, "a transfer was skipped");

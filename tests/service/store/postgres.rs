@@ -7,6 +7,7 @@ use razz_dealer::store::Store;
 use razz_dealer::store::postgres::{PostgresSettings, PostgresStore};
 use sqlx::{Connection as _, PgConnection};
 use support::database::Database;
+use support::wait::eventually_within;
 
 use super::Shared;
 
@@ -62,13 +63,10 @@ async fn a_closed_store_has_no_connections() {
     store.close().await;
     let mut open = PgConnection::connect(&Database::server()).await.expect("a connection");
     // The server ends a session a moment after its connection was closed.
-    for _ in 0..1_000 {
+    eventually_within(Duration::from_secs(15), "the end of all sessions", async || {
         let count = sqlx::query_scalar("SELECT count(*) FROM pg_stat_activity WHERE datname = $1");
         let count: i64 = count.bind(database.name()).fetch_one(&mut open).await.expect("a number");
-        if count == 0 {
-            return;
-        }
-        tokio::time::sleep(Duration::from_millis(10)).await;
-    }
-    panic!("a closed store has connections");
+        count == 0
+    })
+    .await;
 }

@@ -10,6 +10,7 @@ use support::command::{Serve, command};
 use support::house::Ground;
 use support::requests::{OTHER, TABLE, act, create, deal, deposit, settings, take_seat};
 use support::scene::view;
+use support::wait::eventually_within;
 
 use super::free;
 use super::prometheus::{ask, value};
@@ -63,16 +64,11 @@ async fn only_default_chips_count(ground: &Ground) {
 
     // A new process reads the gauges at once.
     let (second, address) = serve(ground);
-    let gauges = async {
-        loop {
-            let (_, metrics) = ask(address, "GET /metrics").await;
-            match value(&metrics, "razz_hands_open", &[]).zip(value(&metrics, "razz_chips_in_play", &[])) {
-                Some(gauges) => return gauges,
-                None => tokio::time::sleep(Duration::from_millis(10)).await,
-            }
-        }
-    };
-    assert_eq!(tokio::time::timeout(Duration::from_secs(20), gauges).await, Ok((2, 600 - rake)));
+    let gauges = eventually_within(Duration::from_secs(20), "the gauges", async || {
+        let (_, metrics) = ask(address, "GET /metrics").await;
+        value(&metrics, "razz_hands_open", &[]).zip(value(&metrics, "razz_chips_in_play", &[]))
+    });
+    assert_eq!(gauges.await, (2, 600 - rake));
     assert_eq!(second.terminate(), Some(0));
 }
 

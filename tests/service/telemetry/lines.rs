@@ -2,11 +2,11 @@
 
 use std::collections::BTreeMap;
 use std::fs::{File, read_to_string};
-use std::time::Duration;
 
 use razz_dealer::client::Client;
 use serde_json::Value;
-use support::command::{command, run};
+use support::command::{Running, command, run};
+use support::wait::eventually;
 
 use super::{dealt, play_out};
 
@@ -15,26 +15,21 @@ async fn played(filter: &str) -> Vec<Value> {
     let folder = tempfile::tempdir().expect("a folder");
     let (url, log) = (format!("sqlite:{}", folder.path().join("x.db").display()), folder.path().join("log"));
     let mut serve = command(&["serve", "--listen", "127.0.0.1:0", "--database", &url, "--log-json", "--log", filter]);
-    let mut serve = serve.stderr(File::create(&log).expect("a file")).spawn().expect("it starts");
+    serve.stderr(File::create(&log).expect("a file"));
+    let serve = Running::spawn(serve);
     let lines = || {
         let text = read_to_string(&log).expect("the log");
         text.lines().filter_map(|line| serde_json::from_str::<Value>(line).ok()).collect::<Vec<_>>()
     };
-    let address = loop {
-        let address = lines().iter().find_map(|line| line["fields"]["address"].as_str().map(str::to_owned));
-        match address {
-            Some(address) => break address.parse::<std::net::SocketAddr>().expect("an address"),
-            None => tokio::time::sleep(Duration::from_millis(10)).await,
-        }
-    };
+    let address = async || lines().iter().find_map(|line| line["fields"]["address"].as_str().map(str::to_owned));
+    let address: std::net::SocketAddr = eventually("the address", address).await.parse().expect("an address");
     let mut client = Client::connect(address).await.expect("it listens");
     let mut table = dealt(&mut client, 500).await;
     play_out(&mut client, &mut table).await;
     table.deal(2).send(&mut client).await.expect("dealt");
     table.deal(3).send(&mut client).await.expect_err("one hand at a time");
     drop(client);
-    serve.kill().expect("killed");
-    serve.wait().expect("gone");
+    drop(serve);
     lines()
 }
 

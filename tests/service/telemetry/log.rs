@@ -1,27 +1,24 @@
 //! The gauges of the signed log.
 
 use std::net::SocketAddr;
-use std::time::Duration;
 
 use support::database::run;
 use support::fleet::Fleet;
 use support::relay::{Relay, server_of};
 use support::requests::deposit;
+use support::wait::eventually;
 
 use super::free;
 use super::prometheus::{ask, value};
 
 /// Waits until the gauges with these names have at least these values, and returns all metrics.
 async fn reach(address: SocketAddr, least: &[(&str, i64)]) -> String {
-    let mut metrics = String::new();
-    for _ in 0..600 {
-        metrics = ask(address, "GET /metrics").await.1;
-        if least.iter().all(|(name, least)| value(&metrics, name, &[]) >= Some(*least)) {
-            return metrics;
-        }
-        tokio::time::sleep(Duration::from_millis(50)).await;
-    }
-    panic!("{least:?} never came: {metrics}");
+    eventually(&format!("{least:?}"), async || {
+        let metrics = ask(address, "GET /metrics").await.1;
+        let are_reached = least.iter().all(|(name, least)| value(&metrics, name, &[]) >= Some(*least));
+        if are_reached { Ok(metrics) } else { Err(metrics) }
+    })
+    .await
 }
 
 #[tokio::test(flavor = "multi_thread")]

@@ -8,6 +8,7 @@ use razz_dealer::client::Client;
 use razz_dealer::pb;
 use support::command::{Serve, command};
 use support::http2::Raw;
+use support::wait::{InTime, eventually, eventually_within};
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::net::TcpStream;
 use tonic::codegen::http::uri::PathAndQuery;
@@ -40,7 +41,7 @@ pub async fn ask(address: SocketAddr, request: &str) -> (String, String) {
     let mut socket = TcpStream::connect(address).await.expect("somebody listens");
     socket.write_all(format!("{request} HTTP/1.1\r\nHost: x\r\n\r\n").as_bytes()).await.expect("written");
     let mut answer = String::new();
-    socket.read_to_string(&mut answer).await.expect("text");
+    socket.read_to_string(&mut answer).in_time("the end of the answer").await.expect("text");
     let (head, body) = answer.split_once("\r\n\r\n").expect("a head and a body");
     (head.lines().next().unwrap_or_default().to_owned(), body.to_owned())
 }
@@ -95,16 +96,12 @@ async fn all_names_are_served() {
     table.deal(2).send(&mut client).await.expect("dealt");
     assert_eq!(serve.terminate(), Some(0));
     let (serve, address) = self::serve(&folder.path().join("x.db"));
-    let mut levels = None;
-    for _ in 0..200 {
+    // The second reading would come after 15 seconds.
+    let levels = eventually_within(Duration::from_secs(10), "the gauges", async || {
         let (_, metrics) = ask(address, "GET /metrics").await;
-        levels = value(&metrics, "razz_hands_open", &[]).zip(value(&metrics, "razz_chips_in_play", &[]));
-        if levels.is_some() {
-            break;
-        }
-        tokio::time::sleep(Duration::from_millis(10)).await;
-    }
-    assert_eq!(levels, Some((1, stacks)));
+        value(&metrics, "razz_hands_open", &[]).zip(value(&metrics, "razz_chips_in_play", &[]))
+    });
+    assert_eq!(levels.await, (1, stacks));
     assert_eq!(serve.terminate(), Some(0));
 }
 
@@ -113,14 +110,14 @@ async fn all_names_are_served() {
 async fn run_out_of_time(address: SocketAddr, method: &str) {
     let mut raw = Raw::connect(address, 65_535).await;
     let call = raw.begin(method, &[("grpc-timeout", "20m")]).await.expect("a call");
-    call.answer.await.expect("the service ends the call");
+    call.answer.in_time("an answer").await.expect("the service ends the call");
 }
 
 /// Watches the service's health, and hangs up.
 async fn hang_up(channel: &Channel) {
     let mut health = HealthClient::new(channel.clone());
     let watch = health.watch(HealthCheckRequest::default()).await.expect("an answer");
-    watch.into_inner().message().await.expect("a message").expect("it serves");
+    watch.into_inner().message().in_time("a message").await.expect("a message").expect("it serves");
 }
 
 #[tokio::test(flavor = "multi_thread")]
@@ -152,22 +149,18 @@ async fn a_call_counts_by_its_method_and_its_end() {
         (deposit, "DEADLINE_EXCEEDED", Some("DEADLINE_EXCEEDED"), 1),
         ("_OTHER", "UNIMPLEMENTED", Some("UNIMPLEMENTED"), 3),
     ];
-    let mut metrics = String::new();
-    let mut counted = Vec::new();
     // The service notices a moment later that a client has hung up.
-    for _ in 0..200 {
-        metrics = ask(address, "GET /metrics").await.1;
+    let (counted, metrics) = eventually("a count of each call", async || {
+        let metrics = ask(address, "GET /metrics").await.1;
         let count = |(method, status, error, _): &(&str, &str, Option<&str>, i64)| {
             let mut labels = vec![("rpc_method", *method), ("rpc_response_status_code", *status)];
             labels.extend(error.map(|error| ("error_type", error)));
             value(&metrics, "rpc_server_call_duration_seconds_count", &labels)
         };
-        counted = rows.iter().map(count).collect();
-        if counted.iter().all(Option::is_some) {
-            break;
-        }
-        tokio::time::sleep(Duration::from_millis(10)).await;
-    }
+        let counted: Vec<_> = rows.iter().map(count).collect();
+        if counted.iter().all(Option::is_some) { Ok((counted, metrics)) } else { Err(metrics) }
+    })
+    .await;
     assert_eq!(counted, rows.map(|row| Some(row.3)), "{metrics}");
     assert!(!metrics.contains("Steal"), "nobody can make series: {metrics}");
     let is_error = |line: &&str| line.contains("error_type");

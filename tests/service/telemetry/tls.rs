@@ -4,7 +4,7 @@ use std::path::Path;
 use std::process::Command;
 
 use support::collector::Received;
-use support::command::Serve;
+use support::command::{OutputInTime, Serve};
 use tonic::transport::{Identity, Server, ServerTlsConfig};
 
 use super::serve;
@@ -16,7 +16,7 @@ fn certificate(folder: &Path, name: &str) -> Identity {
     make.args(["req", "-x509", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:prime256v1", "-nodes", "-days", "2"]);
     make.args(["-subj", "/CN=collector", "-addext", "subjectAltName=IP:127.0.0.1"]);
     make.args(["-addext", "basicConstraints=critical,CA:FALSE"]).arg("-out").arg(&certificate).arg("-keyout").arg(&key);
-    let ended = make.output().expect("openssl");
+    let ended = make.output_in_time().expect("openssl");
     assert!(ended.status.success(), "{}", String::from_utf8_lossy(&ended.stderr));
     let read = |path| std::fs::read(path).expect("it was made");
     Identity::from_pem(read(&certificate), read(&key))

@@ -3,10 +3,10 @@
 use std::net::SocketAddr;
 use std::process::Command;
 use std::sync::{Arc, Mutex};
-use std::time::Duration;
 
 use support::collector::Received;
 use support::command::{Running, Serve, command};
+use support::wait::PATIENCE;
 use tempfile::TempDir;
 use tonic::Request;
 use tonic::service::InterceptorLayer;
@@ -86,7 +86,7 @@ fn what_cannot_be_sent_is_refused_by_name() {
     ] {
         let (before, after) = variables.rsplit_once('@').expect("an address");
         let (_folder, serve) = serve_with(&format!("{before}{}{after}", free()));
-        let ended = Running::spawn(serve).ended(Duration::from_secs(20));
+        let ended = Running::spawn(serve).ended(PATIENCE);
         assert_eq!((ended.code, ended.err.matches(words).count()), (Some(2), 1), "{}", ended.err);
         assert!(!ended.err.contains("SECRET"), "{}", ended.err);
     }

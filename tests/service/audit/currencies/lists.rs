@@ -6,6 +6,7 @@ use razz_dealer::pb;
 use support::command::run;
 use support::house::Ground;
 use support::requests::player;
+use support::wait::InTime;
 use tonic::{Code, Status};
 
 use super::{CURRENCIES, fill, table_id};
@@ -69,7 +70,7 @@ async fn export(client: &mut Client, filter: &pb::HandFilter, token: &str) -> Re
     };
     let mut parts = client.histories.export_hands(request).await?.into_inner();
     let (mut text, mut token) = (String::new(), String::new());
-    while let Some(part) = parts.message().await? {
+    while let Some(part) = parts.message().in_time("a message").await? {
         assert_eq!(part.currency, filter.currency);
         text.push_str(&part.text);
         token = part.resume_token;

@@ -5,6 +5,7 @@ use std::path::Path;
 use razz_dealer::pb;
 use support::command::{Ended, Serve, run};
 use support::database::tamper;
+use support::wait::InTime;
 use tonic::{Code, Status};
 
 use super::played::{EMPTY, Played, TABLE};
@@ -109,7 +110,7 @@ async fn asked(serve: &Serve, table_id: &str) -> Result<(Vec<pb::Finding>, pb::R
     let request = pb::ReconcileRequest { table_id: table_id.to_owned(), ..pb::ReconcileRequest::default() };
     let mut answers = client.audits.reconcile(request).await?.into_inner();
     let (mut findings, mut summary) = (Vec::new(), None);
-    while let Some(answer) = answers.message().await? {
+    while let Some(answer) = answers.message().in_time("a message").await? {
         assert_eq!(summary, None, "something comes after the summary");
         assert!(answer.records_checked <= answer.records_total, "{answer:?}");
         findings.extend(answer.findings);

@@ -1,12 +1,10 @@
 //! `reconcile --connect`, and where the command takes its database and its keys from.
 
-use std::io::{BufRead, BufReader};
-use std::time::Duration;
-
 use razz_dealer::evidence::{Checkpoint, Head};
 use razz_dealer::pb;
 use razz_dealer::pb::audit_service_server::{AuditService, AuditServiceServer};
-use support::command::{Ended, Running, Serve, command, run};
+use support::command::{Ended, Running, Serve, command, lines_in_time, run};
+use support::wait::{InTime, PATIENCE};
 use tokio::sync::mpsc;
 use tonic::codegen::tokio_stream::wrappers::ReceiverStream;
 use tonic::transport::server::TcpIncoming;
@@ -27,7 +25,7 @@ fn key_file(folder: &std::path::Path) -> String {
 fn with_variable(name: &str, value: &str, args: &[&str]) -> Ended {
     let mut command = command(args);
     command.env(name, value);
-    Running::spawn(command).ended(Duration::from_secs(20))
+    Running::spawn(command).ended(PATIENCE)
 }
 
 #[tokio::test]
@@ -110,15 +108,15 @@ async fn a_slow_and_old_service_gives_progress_and_no_false_verdict() {
     let mut command = command(&["reconcile", "--connect", &address, "--checkpoint", &kept, "--verifier-key", &key]);
     let mut child = command.spawn().expect("the command starts");
 
-    let answers = tokio::time::timeout(Duration::from_secs(15), calls.recv()).await.ok().flatten().expect("a call");
+    let answers = calls.recv().in_time("a call").await.expect("a call");
     let progress = pb::ReconcileResponse { records_checked: 5, records_total: 9, ..pb::ReconcileResponse::default() };
     answers.send(Ok(progress.clone())).await.expect("sent");
-    let mut errors = BufReader::new(child.stderr.take().expect("piped")).lines().map_while(Result::ok);
+    let mut errors = lines_in_time(child.stderr.take().expect("piped"));
     assert!(errors.any(|line| line == "razz-dealer: checked 5 of about 9 records"));
     let last = pb::ReconcileResponse { summary: Some(pb::ReconcileSummary::default()), ..progress };
     answers.send(Ok(last)).await.expect("sent");
     assert!(errors.any(|line| line.contains("too old to check checkpoints")));
-    let ended = child.wait_with_output().expect("an end");
-    assert_eq!(ended.status.code(), Some(2));
-    assert!(String::from_utf8_lossy(&ended.stdout).starts_with("not checked: the log, checkpoints and decks"));
+    let ended = Running::from(child).ended(PATIENCE);
+    assert_eq!(ended.code, Some(2));
+    assert!(ended.out.starts_with("not checked: the log, checkpoints and decks"));
 }

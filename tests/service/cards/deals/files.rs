@@ -7,7 +7,7 @@ use std::process::Command;
 use razz_dealer::client::Client;
 use razz_dealer::engine::Action;
 use razz_dealer::pb;
-use support::command::{Serve, run};
+use support::command::{OutputInTime, Serve, run};
 use support::requests::{OTHER, TABLE, act, create, deal, deposit, open_deck, player, settings, take_seat};
 
 /// What both verifiers say of every file in a folder: the first word.
@@ -20,7 +20,8 @@ fn verdicts(folder: &Path, root: Option<&str>) -> Vec<(String, String)> {
         let text = path.display().to_string();
         let root = root.map(|root| vec!["--root", root]).unwrap_or_default();
         let ours = run(&[&["verify", "--proof", &text], &root[..]].concat());
-        let python = Command::new("python3").arg("-BS").arg(&verifier).args(["--proof", &text]).args(&root).output();
+        let python =
+            Command::new("python3").arg("-BS").arg(&verifier).args(["--proof", &text]).args(&root).output_in_time();
         let python = String::from_utf8(python.expect("python3 is needed for this test").stdout).expect("UTF-8");
         let word = |text: &str| text.split([':', '\n']).next().unwrap_or_default().to_owned();
         assert_eq!(word(&ours.out), word(&python), "{text}: {} {} and {python}", ours.out, ours.err);

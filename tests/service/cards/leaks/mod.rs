@@ -33,7 +33,7 @@ const OWN: &str = "trace,sqlx=trace";
 /// The number of hands and the log filter of a short and a long comparison. `RAZZ_LEAK_HANDS` sets the number of hands
 /// of the long one: `tests/run --long` plays 150.
 fn pairs(usual: [u64; 2]) -> [(u64, &'static str); 2] {
-    let many = std::env::var("RAZZ_LEAK_HANDS").ok().and_then(|text| text.parse().ok()).unwrap_or(usual[1]);
+    let many = std::env::var("RAZZ_LEAK_HANDS").map_or(usual[1], |text| text.parse().expect("a number"));
     [(usual[0], ALL), (many, OWN)]
 }
 

@@ -9,6 +9,7 @@ use razz_dealer::lab::players::Bots;
 use razz_dealer::pb;
 use support::requests::{self, TABLE, player};
 use support::search::hex;
+use support::wait::InTime;
 use tonic::{Response, Status};
 use tonic_types::pb::ErrorInfo;
 
@@ -155,11 +156,11 @@ impl Playing {
                 let (format, filter, as_player) = (format.into(), filter.clone(), as_player.clone());
                 let export = pb::ExportHandsRequest { format, filter, as_player, resume_token: String::new() };
                 let mut parts = self.client.histories.export_hands(export).await.expect("an export").into_inner();
-                let part = parts.message().await.expect("a part").expect("the hand");
+                let part = parts.message().in_time("a message").await.expect("a part").expect("the hand");
                 assert_eq!(part.hand_count, 1, "{}", part.text);
                 self.keep(&name, "export", Ok(Response::new(part)));
                 // Otherwise the log says that the call was cancelled, or not, as it happens.
-                while parts.message().await.expect("the rest").is_some() {}
+                while parts.message().in_time("a message").await.expect("the rest").is_some() {}
             }
         }
     }
@@ -207,12 +208,15 @@ impl Playing {
         let mut left = checkpoint.as_ref().expect("a checkpoint").get_ref().size;
         self.keep("public", "checkpoint", checkpoint);
         let mut feed = self.client.log.watch_log(pb::WatchLogRequest::default()).await.expect("a stream").into_inner();
-        while left > 0 {
-            for entry in feed.message().await.expect("a message").expect("entries").entries {
-                self.keep("auditor", "feed", Ok(Response::new(entry)));
-                left -= 1;
+        let wait = async {
+            while left > 0 {
+                for entry in feed.message().await.expect("a message").expect("entries").entries {
+                    self.keep("auditor", "feed", Ok(Response::new(entry)));
+                    left -= 1;
+                }
             }
-        }
+        };
+        wait.in_time("all entries").await;
         drop(feed);
         let openings = self.client.audits.list_deck_openings(pb::ListDeckOpeningsRequest::default()).await;
         assert!(openings.as_ref().is_ok_and(|list| !list.get_ref().openings.is_empty()), "{openings:?}");

@@ -1,10 +1,10 @@
 //! The service of one run. It has a process of its own, so that its log has nothing of the test and its client. Its
 //! time and ids are fixed.
 
-use std::io::{BufRead, BufReader, Lines, Write};
+use std::io::Write;
 use std::net::SocketAddr;
 use std::path::{Path, PathBuf};
-use std::process::{Child, ChildStdout, Command, Stdio};
+use std::process::{Child, Command, Stdio};
 use std::sync::Arc;
 
 use razz_dealer::dealer::{Dealer, Decks};
@@ -19,6 +19,8 @@ use razz_dealer::telemetry::{self, Telemetry};
 use razz_dealer::world::World;
 use serde_json::{Value, json};
 use support::collector::Received;
+use support::command::lines_in_time;
+use support::wait::PATIENCE;
 use tokio::net::TcpListener;
 use tokio::task::spawn_blocking;
 
@@ -78,7 +80,7 @@ pub fn world(seed: u64) -> World {
 /// The process. It ends when its standard input does.
 pub struct Service {
     child: Child,
-    replies: Lines<BufReader<ChildStdout>>,
+    replies: Box<dyn Iterator<Item = String> + Send>,
     log: PathBuf,
 }
 
@@ -94,7 +96,7 @@ impl Service {
         command.args(["--exact", "cards::leaks::service::one_run", "--ignored", "--nocapture"]).env(CHILD, folder);
         command.stdin(Stdio::piped()).stdout(Stdio::piped()).stderr(std::fs::File::create(&log).expect("a file"));
         let mut child = command.spawn().expect("it starts");
-        let replies = BufReader::new(child.stdout.take().expect("a pipe")).lines();
+        let replies = Box::new(lines_in_time(child.stdout.take().expect("a pipe")));
         let mut service = Service { child, replies, log };
         let address = service.reply().parse().expect("an address");
         (service, address)
@@ -113,7 +115,7 @@ impl Service {
     }
 
     fn reply(&mut self) -> String {
-        let reply = self.replies.find_map(|line| Some(line.ok()?.split_once(REPLY)?.1.to_owned()));
+        let reply = self.replies.find_map(|line| Some(line.split_once(REPLY)?.1.to_owned()));
         reply.unwrap_or_else(|| {
             let log = String::from_utf8_lossy(&std::fs::read(&self.log).expect("a log")).into_owned();
             let why = log.find("panicked at").map_or("", |at| &log[at..]);
@@ -124,8 +126,11 @@ impl Service {
 
 impl Drop for Service {
     fn drop(&mut self) {
-        // This closes the standard input first. A failure has shown in `reply`.
-        let _ = self.child.wait();
+        if std::thread::panicking() {
+            let _ = self.child.kill();
+        }
+        drop(self.child.stdin.take());
+        support::command::wait(&mut self.child, PATIENCE);
     }
 }
 

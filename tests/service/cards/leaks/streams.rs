@@ -3,6 +3,7 @@
 use razz_dealer::client::Client;
 use razz_dealer::pb;
 use support::requests::TABLE;
+use support::wait::InTime;
 use tonic::{Response, Streaming};
 
 use super::play::{Playing, viewers};
@@ -30,14 +31,14 @@ impl Streams {
         let ((name, as_player), table_id) = (viewer(number), TABLE.to_owned());
         let request = pb::WatchTableRequest { table_id, as_player, resume_token: String::new() };
         let mut table = client.watch.watch_table(request.clone()).await.expect("a stream").into_inner();
-        let first = table.message().await.expect("a message").expect("the table");
+        let first = table.message().in_time("a message").await.expect("a message").expect("the table");
         let resume = pb::WatchTableRequest { resume_token: first.resume_token.clone(), ..request };
         playing.keep(&name, "table stream", Ok(Response::new(first)));
         let hand_id = playing.deal(number).await;
         let (of_table, (name, as_player)) = ((name, table), viewer(number + 3));
         let request = pb::WatchHandRequest { hand_id, as_player, resume_token: String::new() };
         let mut hand = client.watch.watch_hand(request).await.expect("a stream").into_inner();
-        let first = hand.message().await.expect("a message").expect("the hand");
+        let first = hand.message().in_time("a message").await.expect("a message").expect("the hand");
         playing.keep(&name, "hand stream", Ok(Response::new(first)));
         let mut streams = Streams { client, of_table, of_hand: (name, hand), resume };
         streams.hear_table(playing).await;
@@ -48,28 +49,31 @@ impl Streams {
     pub async fn hear(&mut self, playing: &mut Playing) {
         self.hear_table(playing).await;
         let (name, hand) = &mut self.of_hand;
-        let heard = hand.message().await.expect("a message").expect("the action");
+        let heard = hand.message().in_time("a message").await.expect("a message").expect("the action");
         playing.keep(name, "hand stream", Ok(Response::new(heard)));
     }
 
     async fn hear_table(&mut self, playing: &mut Playing) {
         let (name, table) = &mut self.of_table;
-        let heard = table.message().await.expect("a message").expect("what has happened");
+        let heard = table.message().in_time("a message").await.expect("a message").expect("what has happened");
         playing.keep(name, "table stream", Ok(Response::new(heard)));
     }
 
     /// The hand is over. Asks for all of it once more, as somebody who had lost the connection.
     pub async fn end(mut self, playing: &mut Playing) {
-        let end = self.of_hand.1.message().await.expect("no error");
+        let end = self.of_hand.1.message().in_time("a message").await.expect("no error");
         assert!(end.is_none(), "a hand is told to its end: {end:?}");
         let mut again = self.client.watch.watch_table(self.resume).await.expect("a stream").into_inner();
-        loop {
-            let heard = again.message().await.expect("a message").expect("the hand");
-            let is_last = heard.events.iter().any(|event| event.r#type() == pb::GameEventType::HandSettled);
-            playing.keep(&self.of_table.0, "table stream", Ok(Response::new(heard)));
-            if is_last {
-                return;
+        let wait = async {
+            loop {
+                let heard = again.message().await.expect("a message").expect("the hand");
+                let is_last = heard.events.iter().any(|event| event.r#type() == pb::GameEventType::HandSettled);
+                playing.keep(&self.of_table.0, "table stream", Ok(Response::new(heard)));
+                if is_last {
+                    return;
+                }
             }
-        }
+        };
+        wait.in_time("the settlement").await;
     }
 }

@@ -7,10 +7,10 @@ mod times;
 
 use std::net::SocketAddr;
 use std::process::Command;
-use std::time::Duration;
 
 use serde_json::Value;
 use support::command::{Ended, Running, command};
+use support::wait::PATIENCE;
 
 /// Runs commands against the service at this address, on a machine in Berlin.
 struct Office(SocketAddr);
@@ -40,7 +40,7 @@ impl Office {
 
 fn ends_with(command: Command, code: i32) -> Ended {
     let line = format!("{:?}", command.get_args());
-    let ended = Running::spawn(command).ended(Duration::from_mins(2));
+    let ended = Running::spawn(command).ended(PATIENCE);
     assert_eq!(ended.code, Some(code), "{line}\n{}{}", ended.out, ended.err);
     ended
 }

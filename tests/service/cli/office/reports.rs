@@ -1,23 +1,16 @@
 //! `report`, against a real dealer.
 
-use std::time::Duration;
-
 use razz_dealer::pb::{self, RulesPreset::Pokerstars};
 use serde_json::json;
 use support::house::Ground;
 use support::requests::{TABLE, leave_seat, settings, take_seat};
 use support::scene::Scene;
+use support::wait::eventually;
 
 use super::{Office, says};
 
 async fn wait_for_reports(office: &Office) {
-    for _ in 0..600 {
-        if office.json("report rake")["coverage"]["pending_count"] == 0 {
-            return;
-        }
-        tokio::time::sleep(Duration::from_millis(100)).await;
-    }
-    panic!("the reports stay incomplete");
+    eventually("complete reports", async || office.json("report rake")["coverage"]["pending_count"] == 0).await;
 }
 
 #[tokio::test(flavor = "multi_thread")]

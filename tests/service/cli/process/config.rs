@@ -3,6 +3,7 @@
 use std::process::Command;
 
 use support::command::{Running, command};
+use support::wait::PATIENCE;
 
 use super::{ends_with, says};
 
@@ -14,7 +15,7 @@ fn with_file(text: &str, args: &[&str], change: impl FnOnce(&mut Command)) -> (O
     let mut command = command(args);
     command.env("RAZZ_CONFIG", &path).current_dir(folder.path());
     change(&mut command);
-    let ended = Running::spawn(command).ended(std::time::Duration::from_secs(20));
+    let ended = Running::spawn(command).ended(PATIENCE);
     (ended.code, ended.out + &ended.err)
 }
 

@@ -4,6 +4,7 @@ use std::process::Command;
 
 use clap::CommandFactory;
 use razz_dealer::cli::Cli;
+use support::command::OutputInTime;
 
 use super::{ends_with, says};
 
@@ -52,7 +53,7 @@ fn shells_complete_commands_and_options() {
     // As bash does it when somebody types `razz-dealer rec` and presses the tab key.
     let typed = "source \"$1\"; COMP_WORDS=(razz-dealer rec); COMP_CWORD=1; \
                  _razz__dealer razz-dealer rec razz-dealer; echo \"${COMPREPLY[*]}\"";
-    let ended = Command::new("bash").args(["-c", typed, "bash"]).arg(&path).output().expect("bash");
+    let ended = Command::new("bash").args(["-c", typed, "bash"]).arg(&path).output_in_time().expect("bash");
     assert_eq!(String::from_utf8_lossy(&ended.stdout), "reconcile recover\n", "{ended:?}");
     for shell in ["zsh", "fish", "elvish", "powershell"] {
         says(&ends_with(&["completions", shell], 0).out, &["rng-report"]);

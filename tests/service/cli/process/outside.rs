@@ -8,6 +8,7 @@ use std::time::Duration;
 
 use razz_dealer::config::DatabaseUrl;
 use support::command::{Running, Serve, command, run};
+use support::wait::PATIENCE;
 
 use super::{ends_with, says, url};
 
@@ -43,7 +44,7 @@ async fn health_is_told_by_the_exit_code() {
     for listen in [addr.clone(), format!("0.0.0.0:{port}")] {
         let mut asked = command(&["health"]);
         asked.env("RAZZ_LISTEN", listen);
-        assert_eq!(Running::spawn(asked).ended(Duration::from_secs(5)).out, "SERVING\n");
+        assert_eq!(Running::spawn(asked).ended(PATIENCE).out, "SERVING\n");
     }
     for unclear in ["localhost", "ftp://localhost:1", ":1", "localhost:x"] {
         says(&ends_with(&["health", "--connect", unclear], 2).err, &["--connect", "expected HOST:PORT"]);
@@ -164,7 +165,7 @@ fn no_command_repeats_a_password() {
     let is_silent = |args: &[&str], name: &str, given: &str| {
         let mut told = command(args);
         told.current_dir(&folder).env(name, given);
-        let ended = Running::spawn(told).ended(Duration::from_secs(20));
+        let ended = Running::spawn(told).ended(PATIENCE);
         let text = [ended.out, ended.err].concat();
         assert!(!text.is_empty() && !text.contains(SECRET), "{name}={given} {args:?}: {text}");
     };

@@ -1,12 +1,11 @@
 //! Bots and watchers at a table with a delay for spectators.
 
-use std::io::{BufRead, BufReader};
 use std::process::Stdio;
-use std::time::Duration;
 
 use razz_dealer::pb;
-use support::command::{Running, command};
+use support::command::{Running, command, lines_in_time};
 use support::sixes::{AT_ONCE, Sixes};
+use support::wait::PATIENCE;
 
 use super::{played, seconds, serve};
 
@@ -29,19 +28,11 @@ async fn bots_play_at_a_table_that_others_see_late() {
 
     let mut watch = command(&["watch", &table_id, "--as-player", "bot-ada", "--connect", &address]);
     let mut watch = watch.stdout(Stdio::piped()).spawn().expect("it starts");
-    let mut first = String::new();
     let output = watch.stdout.take().expect("a pipe");
-    BufReader::new(output).read_line(&mut first).expect("a line");
+    let watch = Running::from(watch);
+    let first = lines_in_time(output).next().expect("a line");
     assert!(first.starts_with("Seats: "), "{first}");
-    for _ in 0..1000 {
-        if watch.try_wait().expect("it can be asked").is_some() {
-            break;
-        }
-        tokio::time::sleep(Duration::from_millis(20)).await;
-    }
-    let ended = watch.try_wait().expect("it can be asked");
-    watch.kill().expect("it is gone");
-    assert_eq!(ended.and_then(|status| status.code()), Some(0));
+    assert_eq!(watch.ended(PATIENCE).code, Some(0));
     bots.signal("INT");
-    assert_eq!(bots.ended(Duration::from_secs(20)).code, Some(0));
+    assert_eq!(bots.ended(PATIENCE).code, Some(0));
 }

@@ -12,6 +12,7 @@ use razz_dealer::lab::bots::step::{Step, next_step};
 use razz_dealer::pb::{self, ActionType, HandPlayerStatus, HandStatus};
 use support::command::{Running, Serve, command, run};
 use support::sixes::{AT_ONCE, Sixes};
+use support::wait::{PATIENCE, eventually};
 
 const PLAYERS: [&str; 2] = ["bot-ada", "bot-bela"];
 
@@ -257,18 +258,14 @@ fn serve(listen: &str, database: &Path) -> Serve {
 
 /// Waits until the only table has come to this hand, and returns it.
 async fn played(client: &mut Client, hand_number: i32) -> pb::Table {
-    for _ in 0..1000 {
+    eventually("the bots to play", async || {
         let tables = client.tables.list_tables(pb::ListTablesRequest::default()).await.expect("tables").into_inner();
-        if let Some(table) = tables.tables.into_iter().next() {
-            let get = pb::GetTableRequest { table_id: table.table_id, as_player: String::new() };
-            let table = client.tables.get_table(get).await.expect("a table").into_inner().table.expect("a table");
-            if table.next_hand_number > hand_number {
-                return table;
-            }
-        }
-        tokio::time::sleep(Duration::from_millis(20)).await;
-    }
-    panic!("the bots do not play");
+        let table = tables.tables.into_iter().next()?;
+        let get = pb::GetTableRequest { table_id: table.table_id, as_player: String::new() };
+        let table = client.tables.get_table(get).await.expect("a table").into_inner().table.expect("a table");
+        (table.next_hand_number > hand_number).then_some(table)
+    })
+    .await
 }
 
 /// Whoever watches hears of every hand, also if the service was away.
@@ -281,15 +278,12 @@ fn every_hand_once(told: &str) {
 
 /// Waits until everybody has left the table.
 async fn empty(client: &mut Client, table_id: &str) {
-    for _ in 0..1000 {
+    eventually("the bots to leave", async || {
         let get = pb::GetTableRequest { table_id: table_id.to_owned(), as_player: String::new() };
         let table = client.tables.get_table(get).await.expect("a table").into_inner().table.expect("a table");
-        if table.players.is_empty() {
-            return;
-        }
-        tokio::time::sleep(Duration::from_millis(20)).await;
-    }
-    panic!("the bots do not leave");
+        table.players.is_empty()
+    })
+    .await;
 }
 
 #[tokio::test]
@@ -314,16 +308,15 @@ async fn bots_say_why_they_cannot_play() {
     assert!(full.code == Some(2) && full.err.contains("is full: all 6 seats are taken"), "{}{}", full.out, full.err);
     seats(&mut client, 8).await;
     let bots = Running::start(&args);
-    while sixes.shown(&mut client, "").await.expect("the table").players.len() < 8 {
-        tokio::time::sleep(Duration::from_millis(20)).await;
-    }
+    eventually("a full table", async || sixes.shown(&mut client, "").await.expect("the table").players.len() >= 8)
+        .await;
     let close = pb::CloseTableRequest {
         table_id: sixes.id.clone(),
         request_id: "close".to_owned(),
         ..pb::CloseTableRequest::default()
     };
     client.tables.close_table(close).await.expect("closed");
-    let ended = bots.ended(Duration::from_secs(20));
+    let ended = bots.ended(PATIENCE);
     assert!(
         ended.code == Some(0) && ended.out.contains("no seat for more than 2 of the 3"),
         "{}{}",
@@ -347,15 +340,13 @@ async fn bots_and_watchers_go_on_after_a_crash() {
     let mut watch = command(&["watch", "--connect", &address]);
     watch.stdout(std::fs::File::create(&told).expect("a file"));
     let watch = Running::spawn(watch);
-    while std::fs::metadata(&told).expect("the file").len() == 0 {
-        tokio::time::sleep(Duration::from_millis(20)).await;
-    }
+    eventually("the first output", async || std::fs::metadata(&told).expect("the file").len() > 0).await;
     service.kill();
     let service = serve(&address, &database);
     let mut client = service.client().await;
     let table = played(&mut client, before.next_hand_number + 2).await;
     watch.signal("INT");
-    let ended = watch.ended(Duration::from_secs(20));
+    let ended = watch.ended(PATIENCE);
     assert_eq!(ended.code, Some(130), "{}", ended.err);
     assert!(ended.err.contains("no connection, trying again"), "{}", ended.err);
     let told = std::fs::read_to_string(told).expect("text");
@@ -363,7 +354,7 @@ async fn bots_and_watchers_go_on_after_a_crash() {
     assert!(told.starts_with("Seats: 1 bot-ada, 2 bot-bela, 3 bot-chen\n"), "{told}");
     assert_eq!(told.matches("Seats: ").count(), 1, "nobody has come or left");
     bots.signal("INT");
-    let ended = bots.ended(Duration::from_secs(20));
+    let ended = bots.ended(PATIENCE);
     assert_eq!(ended.code, Some(0), "{}{}", ended.out, ended.err);
     empty(&mut client, &table.table_id).await;
     let (mut deposited, mut held) = (0, 0);

@@ -1,11 +1,10 @@
 //! Display names, currencies and levels in `watch` and `bots`.
 
-use std::time::Duration;
-
 use razz_dealer::engine::{Currency, TableSettings};
 use razz_dealer::pb;
 use support::command::{Running, command};
 use support::house::{Ground, House, TABLE, settings};
+use support::wait::eventually;
 
 use super::{drawn, same, scene, table};
 
@@ -60,12 +59,10 @@ async fn bots_and_watchers_find_a_table_of_another_currency() {
     let mut watch = Running::spawn(watch);
     let mut bots = Running::start(&["bots", &TABLE.to_string(), "--connect", &address, "--players", "1"]);
     let output = || std::fs::read_to_string(&path).expect("text");
-    for _ in 0..3000 {
-        if output().contains("Seats: 1 bot-ada\n") {
-            break;
-        }
+    eventually("the seat of the bot", async || {
         assert!(watch.is_running() && bots.is_running(), "{}", output());
-        tokio::time::sleep(Duration::from_millis(20)).await;
-    }
+        output().contains("Seats: 1 bot-ada\n").then_some(()).ok_or_else(output)
+    })
+    .await;
     assert!(output().starts_with("Currency: play\n") && output().contains("1 bot-ada\n"), "{}", output());
 }

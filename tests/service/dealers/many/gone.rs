@@ -13,6 +13,7 @@ use razz_dealer::store::sqlite::SqliteStore;
 use razz_dealer::world::World;
 use support::database::Database;
 use support::house::act;
+use support::wait::eventually_within;
 
 const TABLE: TableId = TableId([7; 16]);
 const ACTS: u32 = 250;
@@ -46,14 +47,13 @@ async fn stored(store: &dyn Store) -> (u64, u64) {
 /// who hung up can finish at any moment. It is never less for long: the end of a hand is committed in a task of its
 /// own, which only has to run once more.
 async fn caught_up(dealer: &Dealer, stored: (u64, u64)) -> Option<HandAnswer> {
-    for _ in 0..1_000 {
-        let hand = dealer.table(TABLE, &Viewer::Public).await.ok()?.hand?;
-        if (hand.view.number, hand.tip.seq.0) >= stored {
-            return Some(hand);
+    eventually_within(Duration::from_secs(5), "the dealer to show what is stored", async || {
+        match dealer.table(TABLE, &Viewer::Public).await.ok().and_then(|table| table.hand) {
+            Some(hand) if (hand.view.number, hand.tip.seq.0) < stored => Err(format!("less than {stored:?}")),
+            hand => Ok(hand),
         }
-        tokio::time::sleep(Duration::from_millis(1)).await;
-    }
-    panic!("the dealer is behind what is stored: {stored:?}");
+    })
+    .await
 }
 
 async fn callers_hang_up(store: Arc<dyn Store>) {

@@ -9,6 +9,7 @@ use razz_dealer::world::World;
 use sqlx::{Connection, PgConnection};
 use support::faults::{Fault, Faulty};
 use support::house::{AN_HOUR, Ground, House, TABLE, act, ask_as, chips, context, key, player, seat, settings};
+use support::wait::eventually;
 use tokio::time::sleep;
 
 /// Shorter than a commit waits for a locked row.
@@ -92,7 +93,8 @@ async fn r40_a_slow_commit_does_not_use_up_the_next_turn() {
     let ground = Ground::server().await;
     let (house, store) = waiting_house(&ground, with_clock(SHORT_TURN_MS, 0), Limits::default()).await;
     let clock = tokio::spawn(Arc::clone(&house.dealer).run_clock());
-    sleep(Duration::from_millis(100)).await;
+    // The first tick counts as an outage, which would restart the clock too.
+    house.dealer.do_due().await;
     let bring_in = in_turn(&house.deal().await, Action::BringIn);
     store.next();
     let slow = async {
@@ -101,9 +103,7 @@ async fn r40_a_slow_commit_does_not_use_up_the_next_turn() {
         store.release();
     };
     tokio::join!(house.play(bring_in), slow).0.expect("an action");
-    while house.hand_records(1).await.len() < 3 {
-        sleep(Duration::from_millis(50)).await;
-    }
+    eventually("the end of the turn", async || house.hand_records(1).await.len() >= 3).await;
     clock.abort();
     assert!(matches!(house.hand_records(1).await[2].events[..], [Event::ClockRestarted { .. }]));
 }
@@ -148,7 +148,8 @@ async fn r40_an_action_that_is_refused_for_overload_restarts_the_clock() {
     let limits = Limits { commands: 1, ..Limits::default() };
     let (house, store) = waiting_house(&ground, with_clock(SHORT_TURN_MS, 0), limits).await;
     let clock = tokio::spawn(Arc::clone(&house.dealer).run_clock());
-    sleep(Duration::from_millis(100)).await;
+    // The first tick counts as an outage, which would restart the clock too.
+    house.dealer.do_due().await;
     let bring_in = in_turn(&house.deal().await, Action::BringIn);
     store.next();
     let refused = async {
@@ -160,9 +161,7 @@ async fn r40_an_action_that_is_refused_for_overload_restarts_the_clock() {
     let context = context();
     let (_, refused) = tokio::join!(house.dealer.deposit(player(1), chips(1), &context), refused);
     assert!(matches!(refused, Err(DealerError::Crowded { .. })), "{refused:?}");
-    while house.hand_records(1).await.len() < 2 {
-        sleep(Duration::from_millis(50)).await;
-    }
+    eventually("the end of the turn", async || house.hand_records(1).await.len() >= 2).await;
     clock.abort();
     assert!(matches!(house.hand_records(1).await[1].events[..], [Event::ClockRestarted { .. }]));
 }

@@ -10,7 +10,8 @@ use razz_dealer::ledger::TableId;
 use sqlx::{Connection, PgConnection};
 use support::faults::{Fault, Faulty};
 use support::house::{AN_HOUR, Ground, House, TABLE, chips, context, key, player, settings};
-use tokio::time::{sleep, timeout};
+use support::wait::eventually;
+use tokio::time::sleep;
 
 async fn seated(ground: &Ground, settings: impl Into<TableSettings>, players: u8) -> (House, Arc<Faulty>) {
     let store = Arc::new(Faulty::new(ground.store().await, Fault::Waits, 0));
@@ -78,12 +79,7 @@ async fn a_locked_table_does_not_hide_lost_connections_at_other_tables() {
         Presence::new(Arc::clone(dealer), table, player(number), || false).update(&shown(table).await);
         sleep(Duration::from_millis(10)).await;
     }
-    let reported = async {
-        while shown(other).await.tip == before {
-            sleep(Duration::from_millis(50)).await;
-        }
-    };
-    timeout(Duration::from_mins(1), reported).await.expect("reported");
+    eventually("the report of the lost connection", async || shown(other).await.tip != before).await;
     assert!(store.changes.load(Ordering::Relaxed) < 8, "it has waited for all players of the locked table");
     held.close().await.expect("released");
 }

@@ -15,6 +15,7 @@ use sqlx::{AssertSqlSafe, Connection, PgConnection};
 use support::fleet::{Fleet, clients, deadlocks, shut_down};
 use support::house::{AN_HOUR, act};
 use support::sixes::{Request, Sixes, read, seated, sent, void};
+use support::wait::InTime;
 use tokio::task::JoinSet;
 
 const DEALERS: usize = 4;
@@ -182,29 +183,29 @@ async fn first_waits(
     seconds: u64,
 ) -> bool {
     let held = hold(fleet, &tables[0]).await;
-    let first = tokio::spawn(patient(client.clone(), requests.remove(0)));
+    let mut first = tokio::spawn(patient(client.clone(), requests.remove(0)));
     let others: Vec<_> = requests.into_iter().map(|request| tokio::spawn(patient(client.clone(), request))).collect();
     for other in others {
         other.await.expect("done");
     }
-    for _ in 0..100 * seconds {
-        if first.is_finished() {
-            break;
-        }
-        tokio::time::sleep(Duration::from_millis(10)).await;
-    }
-    let waited = !first.is_finished();
+    let early = tokio::time::timeout(Duration::from_secs(seconds), &mut first).await;
+    let waited = early.map(|done| done.expect("done")).is_err();
     held.close().await.expect("released");
-    first.await.expect("done");
+    if waited {
+        first.await.expect("done");
+    }
     waited
 }
 
 /// Sends a request again for as long as others keep its table locked.
 async fn patient(mut client: Client, request: Request) {
-    while let Err(status) = request.send(&mut client).await {
-        let told = reason(&status);
-        assert!(["CONFLICT", "DATABASE_UNAVAILABLE"].contains(&told.as_str()), "{request:?}: {status:?}");
-    }
+    let wait = async {
+        while let Err(status) = request.send(&mut client).await {
+            let told = reason(&status);
+            assert!(["CONFLICT", "DATABASE_UNAVAILABLE"].contains(&told.as_str()), "{request:?}: {status:?}");
+        }
+    };
+    wait.in_time("the lock of the table").await;
 }
 
 #[tokio::test(flavor = "multi_thread")]

@@ -11,6 +11,7 @@ use razz_dealer::store::{Store, StoreError};
 use support::faults::{Fault, Faulty};
 use support::fleet::{Fleet, deadlocks, shut_down};
 use support::house::{House, chips, context, key, settings};
+use support::wait::eventually;
 use tokio::task::JoinSet;
 
 use super::{Answers, deal, next, player, seated, settled_at_once, table};
@@ -100,9 +101,7 @@ async fn a_flood_of_rebuys_never_makes_a_settlement_try_again() {
     for (number, rebuys) in (1..).zip(&rebuys) {
         // The table has changed since the dealer has seen it, and goes on changing.
         let before = rebuys.load(Ordering::Relaxed);
-        while rebuys.load(Ordering::Relaxed) < before + 3 {
-            tokio::time::sleep(Duration::from_millis(1)).await;
-        }
+        eventually("three more rebuys", async || rebuys.load(Ordering::Relaxed) >= before + 3).await;
         let settle = TableRequest::Settle { hand: 1 };
         house.dealer.play(table(number), &context(), &settle, &Viewer::Public).await.expect("settled");
     }

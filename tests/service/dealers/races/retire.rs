@@ -1,13 +1,13 @@
 //! Retiring a key while hands are dealt.
 
 use std::sync::Arc;
-use std::time::Duration;
 
 use razz_dealer::dealer::TableRequest;
 use razz_dealer::store::StoreError;
 use sqlx::{AssertSqlSafe, Connection, PgConnection};
 use support::database::run;
 use support::house::{Ground, House, key, settings};
+use support::wait::{InTime, eventually};
 
 /// The search for decks that need the key can take an hour. Here it waits for last month's decks, which another session
 /// has locked. Meanwhile hands are dealt and ended as ever.
@@ -31,13 +31,17 @@ async fn retiring_a_key_delays_no_deal() {
         let owner = Arc::clone(&owner);
         async move { owner.retire_key(&old).await }
     });
-    tokio::time::sleep(Duration::from_millis(300)).await;
+    let waiting = "SELECT FROM pg_locks WHERE NOT granted AND pg_backend_pid() = ANY (pg_blocking_pids(pid))";
+    eventually("the search to reach the lock", async || {
+        sqlx::query(waiting).fetch_optional(&mut holder).await.expect("the locks")
+    })
+    .await;
     for hand in 1..=10 {
         let play = async {
             house.deal().await;
             house.play(TableRequest::Void { hand, reason: "a test".into() }).await.expect("voided");
         };
-        tokio::time::timeout(Duration::from_secs(5), play).await.expect("no deal waits for the search");
+        play.in_time("a deal beside the search").await;
     }
     assert!(!retiring.is_finished(), "the search is still waiting");
     holder.close().await.expect("released");

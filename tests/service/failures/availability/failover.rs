@@ -12,6 +12,7 @@ use sqlx::{Connection, PgConnection};
 use support::command::{Ended, Running, Serve};
 use support::database::run;
 use support::journal::{self, Records};
+use support::wait::eventually_within;
 use support::witness::{KEY, Logged, Witness, start_log};
 
 use super::{Pair, host, records};
@@ -20,14 +21,11 @@ const TABLES: &str = "8";
 
 /// How many bytes of the journal there are, after at least so many.
 async fn journal_beyond(path: &Path, least: u64) -> u64 {
-    for _ in 0..6_000 {
+    eventually_within(Duration::from_secs(30), "more acknowledged commands", async || {
         let length = std::fs::metadata(path).map_or(0, |file| file.len());
-        if length > least {
-            return length;
-        }
-        tokio::time::sleep(Duration::from_millis(5)).await;
-    }
-    panic!("nothing more was acknowledged for 30 seconds");
+        (length > least).then_some(length)
+    })
+    .await
 }
 
 #[tokio::test(flavor = "multi_thread")]
@@ -77,7 +75,7 @@ async fn a_failover_loses_nothing_and_the_former_primary_does_nothing() {
     let line = latest.log().lines().find(|line| line.contains("is the primary")).map(str::to_owned);
     assert!(line.as_ref().is_some_and(|line| line.contains(&chosen)), "{line:?}");
     for dealer in dealers.into_iter().chain([latest]) {
-        assert!(dealer.log().contains("this server is a former primary"), "{}", dealer.log());
+        dealer.logs("this server is a former primary");
         assert!(!dealer.log().contains("forked"), "{}", dealer.log());
         assert_eq!(dealer.terminate(), Some(0));
     }

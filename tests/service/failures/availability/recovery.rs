@@ -1,7 +1,5 @@
 //! Point-in-time recovery, from a base backup and the archived write-ahead log.
 
-use std::time::Duration;
-
 use razz_dealer::client::Client;
 use razz_dealer::lab::players::Bots;
 use razz_dealer::world::Stopwatch;
@@ -10,6 +8,7 @@ use support::database::Cluster;
 use support::fleet::Fleet;
 use support::house::AN_HOUR;
 use support::sixes::{Done, Sixes, next, seated, sent};
+use support::wait::eventually;
 
 use super::records;
 
@@ -19,17 +18,6 @@ async fn asked(url: &str, sql: &str) -> String {
     let answer = sqlx::query_scalar(AssertSqlSafe(format!("SELECT ({sql})::text"))).fetch_one(&mut conn).await;
     conn.close().await.expect("closed");
     answer.unwrap_or_else(|error| panic!("{sql}: {error}"))
-}
-
-/// Asks until the server answers yes.
-async fn until(url: &str, sql: &str) {
-    for _ in 0..600 {
-        if asked(url, sql).await == "true" {
-            return;
-        }
-        tokio::time::sleep(Duration::from_millis(50)).await;
-    }
-    panic!("never true: {sql}");
 }
 
 async fn play(client: &mut Client, table: &mut Sixes, bots: &mut Bots, mut last: Done, requests: usize) -> Done {
@@ -57,11 +45,12 @@ async fn a_database_goes_back_to_a_moment_and_play_goes_on_from_there() {
     drop(client);
     member.stop().await;
     let last = asked(cluster.url(), "pg_walfile_name(pg_switch_wal())").await;
-    until(cluster.url(), &format!("SELECT last_archived_wal >= '{last}' FROM pg_stat_archiver")).await;
+    let archived = format!("SELECT coalesce(last_archived_wal >= '{last}', false) FROM pg_stat_archiver");
+    eventually("the archive", async || asked(cluster.url(), &archived).await == "true").await;
 
     let begun = Stopwatch::start();
     let restored = cluster.restore(&moment);
-    until(restored.url(), "NOT pg_is_in_recovery()").await;
+    eventually("the end of the recovery", async || asked(restored.url(), "pg_is_in_recovery()").await == "false").await;
     fleet.database.move_to(&restored);
     assert_eq!(records(&fleet.database.owner()).await, expected);
     fleet.reconcile().await;

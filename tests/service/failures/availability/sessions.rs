@@ -4,12 +4,12 @@ use std::time::Duration;
 
 use razz_dealer::client::Client;
 use razz_dealer::pb;
-use razz_dealer::world::Stopwatch;
 use sqlx::{Connection, PgConnection};
 use support::command::{Serve, run};
 use support::database;
 use support::pooler::Pooler;
 use support::sixes::Request;
+use support::wait::eventually;
 use tokio::task::JoinSet;
 
 use super::{Pair, patient};
@@ -65,15 +65,14 @@ async fn a_dealer_keeps_to_its_sessions_while_no_standby_confirms() {
         }
     }
     let mut admin = PgConnection::connect(pair.first.url()).await.expect("the server");
-    let since = Stopwatch::start();
-    while !dealers.iter().all(|dealer| dealer.log().contains("does not confirm commits")) {
-        assert!(since.elapsed() < Duration::from_mins(1), "a dealer does not say why its commits fail");
+    eventually("each dealer to say why its commits fail", async || {
         for (name, ..) in &setups {
             let (_, waiting) = sessions(&mut admin, name).await;
             assert!(waiting < PROMISED, "{name}: {waiting} sessions wait");
         }
-        tokio::time::sleep(Duration::from_millis(50)).await;
-    }
+        dealers.iter().all(|dealer| dealer.log().contains("does not confirm commits"))
+    })
+    .await;
     // Longer than a dealer waits for a commit before it drops the connection.
     tokio::time::sleep(Duration::from_secs(4)).await;
     for (name, ..) in &setups {

@@ -9,6 +9,7 @@ use sqlx::{Connection, PgConnection};
 use support::database::run;
 use support::house::AN_HOUR;
 use support::sixes::{Sixes, next, seated, sent};
+use support::wait::eventually_within;
 use tonic::Code;
 
 use super::{Pair, patient};
@@ -72,16 +73,14 @@ async fn a_dealer_that_reaches_only_the_former_primary_stops() {
     assert_eq!(status.code(), Code::Unavailable, "{status:?}");
     // The dealer asks its server every second, and gives it two seconds to confirm a commit.
     let asked = Stopwatch::start();
-    while table.hand(&mut other, "").await.is_ok() {
-        assert!(asked.elapsed() < Duration::from_secs(5), "what it shows is out of date");
-        tokio::time::sleep(Duration::from_millis(50)).await;
-    }
+    let refuses = async || table.hand(&mut other, "").await.is_err();
+    eventually_within(Duration::from_secs(5), "the end of stale answers", refuses).await;
     println!("the other one has noticed it {} ms after a failed action", asked.elapsed().as_millis());
     for _ in 0..3 {
         let status = table.hand(&mut other, "").await.expect_err("what it would show is out of date");
         assert_eq!(status.code(), Code::Unavailable, "{status:?}");
     }
-    assert!(cut_off.log().contains("it does not confirm commits"), "{}", cut_off.log());
+    cut_off.logs("it does not confirm commits");
     // Sessions that wait for a standby must not use up all connections of the server.
     let waiting =
         "DO $$ BEGIN ASSERT (SELECT count(*) FROM pg_stat_activity WHERE wait_event = 'SyncRep') < 12; END $$";

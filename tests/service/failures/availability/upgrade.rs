@@ -1,8 +1,6 @@
 //! An upgrade while dealers serve. The schema gets a new column, and a newer dealer writes a record with a new field.
 //! The dealers of this version stand for the old ones.
 
-use std::time::Duration;
-
 use prost::Message;
 use razz_dealer::client::reason;
 use razz_dealer::pb::record as pb;
@@ -15,6 +13,7 @@ use support::fleet::Fleet;
 use support::house::AN_HOUR;
 use support::journal::{self, Records};
 use support::sixes::{Sixes, seated, sent};
+use support::wait::{PATIENCE, eventually};
 use tonic::Code;
 
 use super::records;
@@ -40,15 +39,13 @@ async fn old_dealers_serve_on_while_the_schema_gets_a_column() {
     let path = written.display().to_string();
     let load = ["load", "--connect", &addrs, "--tables", "4", "--hands", "30", "--journal", &path, "--json"];
     let load = Running::start(&load);
-    while std::fs::metadata(&written).map_or(0, |file| file.len()) < 20_000 {
-        tokio::time::sleep(Duration::from_millis(5)).await;
-    }
+    eventually("some load", async || std::fs::metadata(&written).map_or(0, |file| file.len()) >= 20_000).await;
     run(&fleet.database.owner(), NEXT).await;
     // An old dealer can also be started again, and its `migrate` changes nothing.
     let third = fleet.serve();
     let migrated = command::run(&["migrate", "--database", &fleet.database.owner()]);
     assert!(migrated.code == Some(0) && migrated.out.contains("already has version"), "{}", migrated.err);
-    let ended = load.ended(Duration::from_mins(2));
+    let ended = load.ended(PATIENCE);
     assert_eq!(ended.code, Some(0), "{}{}", ended.out, ended.err);
     let report: serde_json::Value = serde_json::from_str(&ended.out).expect("a report");
     assert_eq!((&report["retries"], &report["errors"]), (&0.into(), &serde_json::json!({})), "{report}");

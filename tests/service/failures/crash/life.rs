@@ -2,7 +2,6 @@
 
 use std::path::PathBuf;
 use std::sync::Arc;
-use std::thread;
 use std::time::Duration;
 
 use razz_dealer::client::Client;
@@ -14,6 +13,7 @@ use razz_dealer::store::sqlite::SqliteStore;
 use razz_dealer::store::{Store, StoreError};
 use razz_dealer::world::World;
 use support::faults::{Fault, Faulty};
+use support::wait::eventually;
 use tokio::net::TcpListener;
 use tokio::runtime::Runtime;
 
@@ -58,11 +58,9 @@ async fn open(place: &Place) -> Arc<dyn Store> {
         Place::Server(url) => return Arc::new(PostgresStore::open(PostgresSettings::new(url)).await.expect("a store")),
         Place::File(path) => path,
     };
-    for _ in 0..100 {
-        match SqliteStore::open(path).await {
-            Err(StoreError::Held) => thread::sleep(Duration::from_millis(5)),
-            opened => return Arc::new(opened.expect("a store")),
-        }
-    }
-    panic!("{} is still held by the previous life", path.display());
+    let opened = eventually("the previous life to release the file", async || match SqliteStore::open(path).await {
+        Err(StoreError::Held) => None,
+        opened => Some(opened.expect("a store")),
+    });
+    Arc::new(opened.await)
 }

@@ -6,7 +6,6 @@ use std::fs::File;
 use std::io::Write;
 use std::path::Path;
 use std::sync::{Arc, Mutex};
-use std::time::Duration;
 
 use razz_dealer::audit;
 use razz_dealer::client::{Client, reason};
@@ -19,6 +18,7 @@ use support::command::Serve;
 use support::house::AN_HOUR;
 use support::journal::{self, Records};
 use support::sixes::{AT_ONCE, Done, Request, Sixes, present, read, sent, undated};
+use support::wait::eventually;
 use tokio::task::JoinHandle;
 
 const TABLES: u8 = 8;
@@ -135,9 +135,10 @@ async fn every_acknowledged_command_survives_kill_9_exactly_once() {
         }
         let enough = repeated + 60 + usize::try_from(dice.below(200)).expect("a small number");
         let plays = |playing: &[JoinHandle<Caller>]| playing.iter().any(|caller| !caller.is_finished());
-        while journal.lock().expect("the journal").sent.len() < enough && plays(&playing) {
-            tokio::time::sleep(Duration::from_millis(1)).await;
-        }
+        eventually("enough commands", async || {
+            journal.lock().expect("the journal").sent.len() >= enough || !plays(&playing)
+        })
+        .await;
         serve.kill();
         for caller in playing {
             callers.push(caller.await.expect("a caller"));

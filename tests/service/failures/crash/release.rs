@@ -9,9 +9,9 @@ use support::command::{Ended, Running, Serve, command, command_of};
 use support::database::run;
 use support::fleet::Fleet;
 use support::journal::{self, Records};
+use support::wait::eventually;
 use support::witness::{Logged, Witness, start_log};
 use tokio::task::block_in_place;
-use tokio::time::sleep;
 
 use super::processes::free;
 
@@ -45,10 +45,13 @@ async fn hands(fleet: &Fleet) -> (i64, i64) {
 /// Waits until some more hands are dealt.
 async fn play_on(fleet: &Fleet, load: &mut Running) {
     let (old, new) = hands(fleet).await;
-    while Some(hands(fleet).await).is_some_and(|now| now.0 + now.1 < old + new + 24) {
-        assert!(load.is_running(), "the load has ended before the upgrade");
-        sleep(Duration::from_millis(100)).await;
-    }
+    eventually("24 more hands", async || {
+        let now = hands(fleet).await;
+        let are_dealt = now.0 + now.1 >= old + new + 24;
+        assert!(are_dealt || load.is_running(), "the load has ended before the upgrade");
+        are_dealt
+    })
+    .await;
 }
 
 #[tokio::test(flavor = "multi_thread")]

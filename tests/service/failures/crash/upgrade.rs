@@ -12,6 +12,7 @@ use support::command::{Running, Serve, command, command_of};
 use support::fleet::Fleet;
 use support::house::AN_HOUR;
 use support::sixes::{Request, Sixes, seated, sent};
+use support::wait::PATIENCE;
 use tokio::task::{JoinSet, block_in_place};
 use tokio::time::sleep;
 
@@ -31,7 +32,7 @@ fn next_version(args: &[&str]) -> Command {
 /// Runs a command of the next version on the database, and returns its output.
 fn as_owner(fleet: &Fleet, verb: &str) -> String {
     let running = Running::spawn(next_version(&[verb, "--database", &fleet.database.owner()]));
-    let ended = block_in_place(|| running.ended(Duration::from_mins(2)));
+    let ended = block_in_place(|| running.ended(PATIENCE));
     assert_eq!(ended.code, Some(0), "{verb}: {}{}", ended.out, ended.err);
     ended.out
 }

@@ -86,7 +86,8 @@ async fn the_command_settles_what_is_due(ground: &Ground) {
     let serve = ground.serve();
     let mut client = serve.client().await;
     let mut tables = [Table::new(1, AFTER), Table::new(2, AN_HOUR)];
-    for table in &mut tables {
+    // The hand that is due soon is played last.
+    for table in tables.iter_mut().rev() {
         table.seat(&mut client).await;
         table.play_out(&mut client).await;
     }

@@ -10,6 +10,7 @@ use support::fleet::{Fleet, clients, shut_down};
 use support::house::AN_HOUR;
 use support::scene::Scene;
 use support::sixes::{Request, millis, sent};
+use support::wait::eventually_within;
 
 use super::table::{Table, position, settlements};
 
@@ -84,12 +85,8 @@ async fn running_services_settle_overdue_hands() {
         table.play_out(&mut client).await;
     }
     let store = fleet.database.store().await;
-    let mut waited = 0;
-    while settlements(&*store, soon.id()).await.is_empty() {
-        tokio::time::sleep(Duration::from_millis(100)).await;
-        waited += 1;
-        assert!(waited < 100, "a hand that is overdue is settled");
-    }
+    let is_settled = async || !settlements(&*store, soon.id()).await.is_empty();
+    eventually_within(Duration::from_secs(15), "the settlement of an overdue hand", is_settled).await;
     tokio::time::sleep(Duration::from_millis(2_500)).await;
     assert_eq!(settlements(&*store, soon.id()).await.len(), 1);
     assert!(settlements(&*store, later.id()).await.is_empty());

@@ -2,18 +2,16 @@
 
 use std::fs;
 use std::net::SocketAddr;
-use std::time::Duration;
 
 use support::command::{Ended, Running, command_of, program, run};
 use support::house::{Ground, settings};
 use support::relay::{Relay, server_of};
+use support::wait::{PATIENCE, eventually, eventually_blocking};
 use tokio::io::{AsyncReadExt, copy};
 use tokio::net::{TcpListener, TcpStream};
 use tokio::task::JoinHandle;
 
 use super::{keyed_house, names_in};
-
-const PATIENCE: Duration = Duration::from_mins(1);
 
 async fn play(ground: &Ground, hands: usize) -> String {
     let mut house = keyed_house(ground).await;
@@ -53,10 +51,9 @@ async fn an_interrupted_export_leaves_no_file() {
         let mut export =
             Running::start(&["export", "--connect", &address, "--format", "json", "--out", &out.to_string_lossy()]);
         let has_text = |name: &String| fs::metadata(folder.path().join(name)).is_ok_and(|file| file.len() > 0);
-        while !names_in(folder.path()).iter().any(has_text) {
-            assert!(export.is_running(), "{}", export.ended(PATIENCE).err);
-            tokio::time::sleep(Duration::from_millis(10)).await;
-        }
+        eventually("the first part", async || names_in(folder.path()).iter().any(has_text) || !export.is_running())
+            .await;
+        assert!(export.is_running(), "{}", export.ended(PATIENCE).err);
         assert!(!out.exists(), "not even `kill -9` leaves a partial file under the final name");
         match signal {
             Some(signal) => export.signal(signal),
@@ -111,7 +108,7 @@ fn a_report_that_is_killed_keeps_the_older_picture() {
     let path = folder.path().join("old.svg");
     fs::write(&path, "older").expect("written");
     let mut report = Running::start(&["rng-report", "--shuffles", "100000000", "--picture", &path.to_string_lossy()]);
-    std::thread::sleep(Duration::from_millis(300));
+    eventually_blocking(PATIENCE, "the first shuffles", || !report.is_running() || report.cpu_ticks() >= 30);
     assert!(report.is_running(), "{}", report.ended(PATIENCE).err);
     drop(report);
     assert_eq!(names_in(folder.path()), ["old.svg"]);

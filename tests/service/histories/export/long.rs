@@ -8,6 +8,7 @@ use razz_dealer::record::{Sealed, Stream};
 use support::command::run;
 use support::database::tamper;
 use support::house::{Ground, act, chips, context, settings};
+use support::wait::InTime;
 
 use super::keyed_house;
 
@@ -70,7 +71,7 @@ async fn any_hand_can_be_exported_shown_and_proved() {
         let (format, resume_token) = (ExportFormat::JsonLines.into(), resume_token.to_owned());
         let request = pb::ExportHandsRequest { format, resume_token, ..pb::ExportHandsRequest::default() };
         let (mut stream, mut parts) = (client.export_hands(request).await.expect("an export").into_inner(), Vec::new());
-        while let Some(part) = stream.message().await.expect("a part") {
+        while let Some(part) = stream.message().in_time("a message").await.expect("a part") {
             parts.push(part);
         }
         parts

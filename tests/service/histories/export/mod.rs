@@ -24,6 +24,7 @@ use support::command::run;
 use support::house::{Ground, House, player, settings, viewer};
 use support::on_both;
 use support::sixes::{AT_ONCE, Sixes, read};
+use support::wait::InTime;
 
 /// Where a service over this database looks for its keys.
 fn key_file(ground: &Ground) -> PathBuf {
@@ -53,7 +54,7 @@ async fn parts(
     let (mut stream, mut parts) =
         (client.histories.export_hands(request).await.expect("an export").into_inner(), Vec::new());
     loop {
-        match stream.message().await {
+        match stream.message().in_time("a message").await {
             Ok(Some(part)) => parts.push(part),
             ended => return (parts, ended.err()),
         }
@@ -145,9 +146,9 @@ async fn abandoned_hands_do_not_stop_an_export() {
             let format = pb::ExportFormat::Csv.into();
             let export = pb::ExportHandsRequest { format, resume_token, ..pb::ExportHandsRequest::default() };
             let mut parts = client.histories.export_hands(export).await.expect("an export").into_inner();
-            let part = parts.message().await.expect("a part").expect("the hand that is over");
+            let part = parts.message().in_time("a message").await.expect("a part").expect("the hand that is over");
             assert!(part.hand_count == 1 && part.text.contains(&hand.hand_id), "{}", part.text);
-            assert_eq!(parts.message().await.expect("the end"), None);
+            assert_eq!(parts.message().in_time("a message").await.expect("the end"), None);
             resume_token = part.resume_token;
         }
     }

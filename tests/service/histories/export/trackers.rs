@@ -1,12 +1,12 @@
 //! The text of `PokerStars` says what the table was like, and all that happened at it.
 
 use std::sync::Arc;
-use std::time::Duration;
 
 use razz_dealer::dealer::{SettingsUpdate, TableRequest};
 use razz_dealer::engine::{Action, Settings, TableSettings};
 use support::house::{Ground, House, TABLE, act, context, settings};
 use support::on_both;
+use support::wait::eventually;
 
 use super::exported;
 
@@ -61,10 +61,11 @@ async fn a_time_out_has_its_line() {
     settings.clock.time_to_act_ms = 300;
     let house = House::seated(&ground, settings, 2).await;
     let id = house.deal().await.id;
-    while house.dealer.hand(id, &razz_dealer::engine::Viewer::Public).await.expect("the hand").ended_at.is_none() {
+    eventually("the end of the hand", async || {
         house.dealer.do_due().await;
-        tokio::time::sleep(Duration::from_millis(20)).await;
-    }
+        house.dealer.hand(id, &razz_dealer::engine::Viewer::Public).await.expect("the hand").ended_at
+    })
+    .await;
     house.close().await;
     let text = exported(&ground, "pokerstars", &[]);
     let folder = text.lines().find_map(|line| line.strip_suffix(": folds")).expect("a fold");

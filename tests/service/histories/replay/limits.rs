@@ -1,10 +1,11 @@
 //! Input that is too large, too deep or endless is refused. A file of many hands is read as a stream.
 
-use std::io::{BufRead, BufReader, Write};
+use std::io::Write;
 use std::process::Stdio;
 
-use support::command::command;
+use support::command::{OutputInTime, Running, command, lines_in_time};
 use support::phh::STOLEN;
+use support::wait::PATIENCE;
 
 use super::run::{Files, replay};
 
@@ -61,9 +62,8 @@ fn endless_input_is_refused() {
         input.write_all(start.as_bytes()).expect("written");
         let is_closed = (0..512).any(|_| input.write_all(chunk.as_bytes()).is_err());
         drop(input);
-        let ended = child.wait_with_output().expect("it ends");
-        let out = String::from_utf8_lossy(&ended.stdout);
-        assert!(is_closed && out.contains(said) && ended.status.code() == Some(2), "{repeated:?}: {out}");
+        let support::command::Ended { code, out, .. } = Running::from(child).ended(PATIENCE);
+        assert!(is_closed && out.contains(said) && code == Some(2), "{repeated:?}: {out}");
     }
 }
 
@@ -71,13 +71,13 @@ fn endless_input_is_refused() {
 fn a_hand_is_reported_before_the_file_ends() {
     let mut child = command(&["replay", "/dev/stdin"]).stdin(Stdio::piped()).spawn().expect("it starts");
     let mut input = child.stdin.take().expect("a pipe");
-    let mut output = BufReader::new(child.stdout.take().expect("a pipe")).lines().map(|line| line.expect("a line"));
+    let mut output = lines_in_time(child.stdout.take().expect("a pipe"));
     writeln!(input, "[1]\n{STOLEN}[2]").expect("written");
     assert_eq!(output.next().as_deref(), Some("/dev/stdin: hand 1: ok"));
     write!(input, "{STOLEN}").expect("written");
     drop(input);
     assert_eq!(output.collect::<Vec<_>>(), ["/dev/stdin: hand 2: ok", "2 hands: 2 ok"]);
-    assert!(child.wait().expect("it ends").success());
+    assert_eq!(Running::from(child).ended(PATIENCE).code, Some(0));
 }
 
 /// Only the service has a database.
@@ -88,7 +88,7 @@ fn no_temporary_file_is_needed() {
     let succeeds = |args: &[&str]| {
         let mut command = command(args);
         command.current_dir(folder.path()).env("TMPDIR", folder.path().join("missing"));
-        command.output().expect("it runs").status.success()
+        command.output_in_time().expect("it runs").status.success()
     };
     assert!(succeeds(&["replay", "hand.phh"]));
     assert!(!succeeds(&["replay", "--service", "hand.phh"]));

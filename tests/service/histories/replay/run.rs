@@ -3,6 +3,7 @@
 use std::fs;
 use std::process::Command;
 
+use support::command::OutputInTime;
 use tempfile::TempDir;
 
 /// A folder with files to replay.
@@ -40,7 +41,8 @@ pub struct Run {
 /// Replays all files in the order in which they were added.
 pub fn replay(files: &Files, options: &[&str]) -> Run {
     let mut command = Command::new(support::command::program());
-    let output = command.arg("replay").args(options).args(&files.names).current_dir(files.folder.path()).output();
+    let output =
+        command.arg("replay").args(options).args(&files.names).current_dir(files.folder.path()).output_in_time();
     let output = output.expect("the command runs");
     let said = String::from_utf8(output.stdout).expect("text");
     let errors = String::from_utf8_lossy(&output.stderr);

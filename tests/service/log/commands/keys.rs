@@ -6,8 +6,9 @@ use std::os::unix::fs::PermissionsExt;
 use razz_dealer::evidence::{Checkpoint, Signer, Verifier};
 use support::command::{Running, command};
 use support::fleet::Fleet;
+use support::wait::{PATIENCE, eventually};
 
-use super::{Files, add_leaves, ends_with, latest, logs, says, signed, stop, until};
+use super::{Files, add_leaves, ends_with, latest, logs, says, signed, stop};
 
 const NAME: &str = "poker.example/razz/1";
 
@@ -101,7 +102,7 @@ fn the_key_file_can_be_in_the_configuration() {
     says(&(started.out + &started.err), &["is started", "an empty database was created"]);
     let mut unset = command(&["config", "print", "--strict"]);
     unset.env("RAZZ_TLOG_KEY_FILE", "");
-    says(&Running::spawn(unset).ended(std::time::Duration::from_secs(20)).out, &["\n# tlog-key-file =\n"]);
+    says(&Running::spawn(unset).ended(PATIENCE).out, &["\n# tlog-key-file =\n"]);
 }
 
 #[tokio::test(flavor = "multi_thread")]
@@ -131,7 +132,7 @@ async fn a_log_is_started_and_its_key_rotated_beside_running_dealers() {
     let both = fleet.serve_at(&url, &["--tlog-key-file", &format!("{}:{}", files.arg("old"), files.arg("new"))]);
     stop(first);
     let key: Verifier = new.parse().expect("a key");
-    until("the new signature", async || latest(&both).await.is_some_and(|it| it.verify([&key]).is_ok())).await;
+    eventually("the new signature", async || latest(&both).await.is_some_and(|it| it.verify([&key]).is_ok())).await;
     stop(both);
     let last = fleet.serve_at(&url, &["--tlog-key-file", &files.arg("new")]);
     add_leaves(&last, 1).await;

@@ -6,12 +6,12 @@ mod verdicts;
 mod watch;
 
 use std::path::PathBuf;
-use std::time::Duration;
 
 use razz_dealer::evidence::Checkpoint;
 use razz_dealer::pb;
 use support::command::{Ended, Serve, run};
 use support::requests::deposit;
+use support::wait::eventually;
 use tempfile::TempDir;
 
 /// A folder for the files of a test. Its database is `x.db`.
@@ -64,18 +64,8 @@ fn says(text: &str, parts: &[&str]) {
     }
 }
 
-async fn until(what: &str, mut holds: impl AsyncFnMut() -> bool) {
-    for _ in 0..1500 {
-        if holds().await {
-            return;
-        }
-        tokio::time::sleep(Duration::from_millis(20)).await;
-    }
-    panic!("it never came: {what}");
-}
-
 async fn logs(serve: &Serve, part: &str) {
-    until(part, async || serve.log().contains(part)).await;
+    eventually(part, async || serve.log().contains(part)).await;
 }
 
 /// Adds one leaf for each deposit.
@@ -93,7 +83,7 @@ async fn latest(serve: &Serve) -> Option<Checkpoint> {
 
 /// Waits until the checkpoint has this size.
 async fn signed(serve: &Serve, size: u64) {
-    until("a checkpoint", async || latest(serve).await.is_some_and(|latest| latest.head().size == size)).await;
+    eventually("a checkpoint", async || latest(serve).await.is_some_and(|latest| latest.head().size == size)).await;
 }
 
 fn stop(serve: Serve) {

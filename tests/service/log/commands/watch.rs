@@ -5,8 +5,9 @@ use std::time::{Duration, SystemTime};
 
 use razz_dealer::evidence::Checkpoint;
 use support::command::{Ended, Running, Serve, command};
+use support::wait::{PATIENCE, eventually};
 
-use super::{Files, add_leaves, ends_with, latest, says, signed, stop, until};
+use super::{Files, add_leaves, ends_with, latest, says, signed, stop};
 
 fn name(size: u64) -> String {
     format!("out/{size:020}.checkpoint")
@@ -36,26 +37,26 @@ async fn it_waits_out_an_outage_and_an_older_checkpoint() {
     let mut watch = command(&args);
     watch.stderr(File::create(files.path("err")).expect("a file"));
     let watcher = Running::spawn(watch);
-    until("the first checkpoint", async || files.path(&name(2)).exists()).await;
+    eventually("the first checkpoint", async || files.path(&name(2)).exists()).await;
     assert_eq!(files.read(&name(2)).parse::<Checkpoint>().ok(), latest(&serve).await);
     assert_eq!(files.read("out/verifier-key"), files.read("x.db.tlog-key.pub"));
     says(&once(&files, &serve, &[], 3).err, &["another watcher"]);
 
     stop(serve);
-    until("the outage", async || files.read("err").contains("Trying again")).await;
+    eventually("the outage", async || files.read("err").contains("Trying again")).await;
     let key = files.arg("x.db.tlog-key");
     let serve_at = |database| {
         let args = ["serve", "--log-json", "--listen", &address, "--tlog-key-file", &key, "--database"];
         Serve::spawn(command(&[&args[..], &[&files.arg(database)]].concat()))
     };
     let older = serve_at("older.db");
-    until("the older checkpoint", async || files.read("err").contains("A failover can cause this")).await;
+    eventually("the older checkpoint", async || files.read("err").contains("A failover can cause this")).await;
     stop(older);
     let serve = serve_at("x.db");
     add_leaves(&serve, 1).await;
-    until("the next checkpoint", async || files.path(&name(3)).exists()).await;
+    eventually("the next checkpoint", async || files.path(&name(3)).exists()).await;
     watcher.signal("TERM");
-    let ended = watcher.ended(Duration::from_secs(20));
+    let ended = watcher.ended(PATIENCE);
     assert_eq!(ended.code, Some(0), "{}", files.read("err"));
     says(&ended.out, &["has only grown, to 3 entries"]);
     says(&files.read("err"), &["WARNING: there is no --verifier-key", files.read("out/verifier-key").trim_end()]);

@@ -9,6 +9,7 @@ use sqlx::{Connection, SqliteConnection, query, query_as, query_scalar, raw_sql}
 use support::house::Ground;
 use support::requests::{add_chips, collect_rake, leave_seat, player, withdraw};
 use support::scene::Scene;
+use support::wait::InTime;
 
 use super::{Reader, play, size};
 
@@ -71,7 +72,7 @@ async fn a_platform_that_is_stopped_anywhere_has_the_right_balances(ground: &Gro
     raw_sql(schema).execute(&mut books).await.expect("a schema");
     // Each life is one step longer until an entry is committed. So each entry is interrupted at each of its steps.
     let (mut steps, mut saved) = (0, String::new());
-    while live(&scene.client, &mut books, size, steps).await.is_none() {
+    while live(&scene.client, &mut books, size, steps).in_time("more entries").await.is_none() {
         let token: String = query_scalar("SELECT token FROM cursor").fetch_one(&mut books).await.expect("a token");
         steps = if token == saved { steps + 1 } else { 0 };
         saved = token;

@@ -12,6 +12,7 @@ use razz_dealer::ledger::TableId;
 use razz_dealer::pb::log_entry::Kind;
 use razz_dealer::pb::{self, TableChangeType as Type};
 use razz_dealer::store::postgres::{PostgresSettings, PostgresStore, migrate};
+use support::command::OutputInTime;
 use support::database;
 use support::fleet::{Fleet, shut_down};
 use support::house::{Ground, context};
@@ -152,7 +153,7 @@ async fn all_comes_once_and_resumes_anywhere(ground: &Ground) {
 async fn data_from_before_the_log_is_in_the_feed(ground: &Ground) {
     let unpack = |file: &str| {
         let file = support::root().join("tests/compat/00c8bfa").join(file);
-        Command::new("gunzip").arg("--stdout").arg(file).output().expect("gunzip").stdout
+        Command::new("gunzip").arg("--stdout").arg(file).output_in_time().expect("gunzip").stdout
     };
     let store = if let Ground::Server(fleet) = ground {
         let (url, dump) = (superuser(&fleet.database), unpack("postgres/database.sql.gz"));

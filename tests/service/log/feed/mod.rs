@@ -8,7 +8,6 @@ mod streams;
 
 use std::fmt::Write;
 use std::path::Path;
-use std::time::Duration;
 
 use razz_dealer::client::Client;
 use razz_dealer::pb;
@@ -17,11 +16,8 @@ use support::house::Ground;
 use support::requests::{deposit, settings, take_seat};
 use support::scene::Scene;
 use support::search::hex;
-use tokio::time::timeout;
+use support::wait::InTime;
 use tonic::{Status, Streaming};
-
-/// Longer than any wait on a busy machine.
-const PATIENCE: Duration = Duration::from_mins(1);
 
 /// An open stream.
 struct Reader(Streaming<pb::WatchLogResponse>);
@@ -36,7 +32,7 @@ impl Reader {
     }
 
     async fn message(&mut self) -> Result<pb::WatchLogResponse, Status> {
-        let message = timeout(PATIENCE, self.0.message()).await.expect("a message in time")?;
+        let message = self.0.message().in_time("a message").await?;
         let message = message.expect("the stream ends only with an error");
         assert!(message.entries.last().is_none_or(|last| last.resume_token == message.resume_token));
         Ok(message)
@@ -50,7 +46,7 @@ impl Reader {
                 entries.extend(self.message().await.expect("a message").entries);
             }
         };
-        timeout(PATIENCE, read).await.expect("all entries in time");
+        read.in_time("all entries").await;
         entries
     }
 
@@ -65,7 +61,7 @@ impl Reader {
                 }
             }
         };
-        let status = timeout(PATIENCE, read).await.expect("an end in time");
+        let status = read.in_time("an end").await;
         (entries, status)
     }
 }

@@ -6,9 +6,9 @@ use razz_dealer::pb::log_entry::Kind;
 use support::house::Ground;
 use support::http2::{Raw, framed};
 use support::scene::Scene;
-use tokio::time::timeout;
+use support::wait::InTime;
 
-use super::{PATIENCE, Reader, all, append, play, size, tamper, unknown_leaves};
+use super::{Reader, all, append, play, size, tamper, unknown_leaves};
 
 support::on_both!(from_now_leaves_out_the_past, readers_that_do_not_read_hold_nothing);
 
@@ -52,11 +52,11 @@ async fn readers_that_do_not_read_hold_nothing(ground: &Ground) {
     for _ in 0..8 {
         let mut call = raw.begin("razz.dealer.v1.LogService/WatchLog", &[]).await.expect("a call");
         call.request.send_data(framed(&pb::WatchLogRequest::default()), true).expect("sent");
-        let mut body = timeout(PATIENCE, call.answer).await.expect("in time").expect("an answer").into_body();
-        timeout(PATIENCE, body.data()).await.expect("in time").expect("the start of a page").expect("data");
+        let mut body = call.answer.in_time("an answer").await.expect("an answer").into_body();
+        body.data().in_time("an answer").await.expect("the start of a page").expect("data");
         stalled.push(body);
     }
-    timeout(PATIENCE, play(&mut scene, 1)).await.expect("play goes on");
+    play(&mut scene, 1).in_time("play to go on").await;
     assert!(all(&scene).await.iter().any(|entry| matches!(entry.kind, Some(Kind::Hand(_)))));
     drop((stalled, raw));
     scene.stop().await;

@@ -10,17 +10,18 @@ use support::database::tamper;
 use support::house::Ground;
 use support::requests::open_deck;
 use support::scene::Scene;
+use support::wait::{InTime, eventually};
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 
 use super::receiver::{OK, Post, Receiver};
-use super::{add_entries, secret, until};
+use super::{add_entries, secret};
 
 async fn metrics(serve: &Serve) -> String {
     let log = serve.log();
     let address = log.split_once("/metrics").and_then(|(before, _)| before.rsplit('/').next()).expect("an address");
     let (mut socket, mut page) = (tokio::net::TcpStream::connect(address).await.expect("it listens"), String::new());
     socket.write_all(b"GET /metrics HTTP/1.0\r\n\r\n").await.expect("sent");
-    socket.read_to_string(&mut page).await.expect("a page");
+    socket.read_to_string(&mut page).in_time("the end of the answer").await.expect("a page");
     page
 }
 
@@ -30,7 +31,7 @@ async fn shows(serve: &Serve, metric: &str, holds: fn(u64) -> bool) {
         let value = line.rsplit(' ').next().and_then(|value| value.parse().ok());
         line.starts_with(metric) && line.contains(r#"webhook="default""#) && value.is_some_and(holds)
     };
-    until(metric, async || metrics(serve).await.lines().any(is_it)).await;
+    eventually(metric, async || metrics(serve).await.lines().any(is_it)).await;
 }
 
 #[tokio::test(flavor = "multi_thread")]
@@ -72,7 +73,7 @@ async fn a_secret_is_changed_without_a_gap() {
     }
     assert_eq!(receiver.verified(&old), [true, true, true, false]);
     assert_eq!(receiver.verified(&new), [false, true, true, true]);
-    until("a warning", async || serve.log().contains("the old secrets stay in use")).await;
+    eventually("a warning", async || serve.log().contains("the old secrets stay in use")).await;
     assert!(!serve.log().contains(&new[6..20]));
 }
 
@@ -94,7 +95,7 @@ async fn only_a_2xx_counts_and_credentials_go_only_to_the_receiver() {
     assert!(time(&third) >= time(&second) + 3);
     assert_eq!(receiver.answer(OK).await.indexes(), [1]);
     shows(&serve, r#"razz_webhook_posts_total{outcome="failed""#, |posts| posts == 2).await;
-    until("the reason", async || serve.log().contains("HTTP status 429")).await;
+    eventually("the reason", async || serve.log().contains("HTTP status 429")).await;
     assert!(!metrics(&serve).await.contains("hidden") && !serve.log().contains("hidden"), "{}", serve.log());
 }
 
@@ -145,6 +146,6 @@ async fn a_restore_goes_on_with_new_ids_and_a_lost_cursor_stops_only_its_webhook
     let post = receiver.answer(OK).await;
     assert_eq!((post.path.as_str(), post.indexes()), ("/again", vec![0, 1, 2]));
     shows(&serve, "razz_webhook_lag_seconds", |seconds| seconds >= 1).await;
-    until("advice", async || serve.log().contains("Give the webhook a new name")).await;
+    eventually("advice", async || serve.log().contains("Give the webhook a new name")).await;
     assert!(receiver.is_idle());
 }

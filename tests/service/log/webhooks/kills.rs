@@ -6,6 +6,7 @@ use razz_dealer::pb;
 use razz_dealer::world::World;
 use support::command::Serve;
 use support::house::Ground;
+use support::wait::InTime;
 
 use super::receiver::{OK, Receiver};
 use super::{add_entries, secret};
@@ -76,8 +77,11 @@ async fn every_entry_arrives_in_order(ground: &Ground) {
 async fn feed(serve: &Serve, size: usize) -> Vec<pb::LogEntry> {
     let stream = serve.client().await.log.watch_log(pb::WatchLogRequest::default()).await;
     let (mut stream, mut entries) = (stream.expect("a stream").into_inner(), Vec::new());
-    while entries.len() < size {
-        entries.extend(stream.message().await.expect("no error").expect("a message").entries);
-    }
+    let wait = async {
+        while entries.len() < size {
+            entries.extend(stream.message().await.expect("no error").expect("a message").entries);
+        }
+    };
+    wait.in_time("all entries").await;
     entries
 }

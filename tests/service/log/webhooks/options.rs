@@ -1,8 +1,9 @@
 //! The options of webhooks. `config print` runs the checks of `serve`, and connects to nothing.
 
 use support::command::{Running, command};
+use support::wait::PATIENCE;
 
-use super::{PATIENCE, secret};
+use super::secret;
 
 #[test]
 fn mistakes_are_explained_and_no_credential_is_shown() {

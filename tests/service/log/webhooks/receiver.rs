@@ -6,8 +6,9 @@ use std::sync::Arc;
 
 use prost_reflect::{DescriptorPool, DynamicMessage};
 use razz_dealer::pb;
-use support::command::{Serve, command};
+use support::command::{OutputInTime, Serve, command};
 use support::house::Ground;
+use support::wait::InTime;
 use tempfile::TempDir;
 use tokio::io::{AsyncBufReadExt, AsyncReadExt, AsyncWriteExt, BufReader};
 use tokio::net::{TcpListener, TcpStream};
@@ -17,7 +18,7 @@ use tokio_rustls::rustls::pki_types::pem::PemObject;
 use tokio_rustls::rustls::pki_types::{CertificateDer, PrivateKeyDer};
 use tokio_rustls::rustls::{ServerConfig, crypto};
 
-use super::{PATIENCE, secret};
+use super::secret;
 
 pub const OK: &str = "204 No Content";
 
@@ -65,7 +66,7 @@ impl Receiver {
         let arguments = "req -x509 -newkey ec -pkeyopt ec_paramgen_curve:prime256v1 -nodes -days 2 -subj /CN=receiver \
                          -addext subjectAltName=IP:127.0.0.1 -addext basicConstraints=critical,CA:FALSE \
                          -out tls.crt -keyout tls.key";
-        Command::new("openssl").args(arguments.split(' ')).current_dir(&folder).output().expect("openssl");
+        Command::new("openssl").args(arguments.split(' ')).current_dir(&folder).output_in_time().expect("openssl");
         let certificate = CertificateDer::from_pem_file(folder.path().join("tls.crt")).expect("a certificate");
         let key = PrivateKeyDer::from_pem_file(folder.path().join("tls.key")).expect("a key");
         let tls = ServerConfig::builder_with_provider(Arc::new(crypto::ring::default_provider()));
@@ -105,7 +106,7 @@ impl Receiver {
     }
 
     pub async fn next(&mut self) -> (Post, Reply) {
-        let next = tokio::time::timeout(PATIENCE, self.posts.recv()).await.expect("a post in time");
+        let next = self.posts.recv().in_time("a post").await;
         next.inspect(|(post, _)| self.taken.push(post.clone())).expect("the receiver listens")
     }
 
@@ -125,7 +126,7 @@ impl Receiver {
         let posts: Vec<_> = self.taken.iter().map(|post| (&post.headers, &post.body)).collect();
         std::fs::write(&file, serde_json::to_vec(&posts).expect("JSON")).expect("written");
         let mut python = Command::new(tests.join("compat/python"));
-        let ended = python.arg(tests.join("service/log/webhooks/verify.py")).arg(secret).arg(file).output();
+        let ended = python.arg(tests.join("service/log/webhooks/verify.py")).arg(secret).arg(file).output_in_time();
         let ended = ended.expect("it runs");
         assert!(ended.status.success(), "{}", String::from_utf8_lossy(&ended.stderr));
         serde_json::from_slice(&ended.stdout).expect("a list")

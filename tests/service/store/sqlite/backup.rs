@@ -5,12 +5,12 @@ use std::fs;
 use std::os::unix::fs::PermissionsExt;
 use std::path::{Path, PathBuf};
 use std::process::Command;
-use std::time::Duration;
 
 use sqlx::Connection;
 use sqlx::types::Uuid;
-use support::command::{Running, Serve, program};
+use support::command::{OutputInTime, Running, Serve, program};
 use support::journal::{self, Records};
+use support::wait::eventually;
 
 use super::upgrade::write_old;
 use super::{ends, filled, open, place, plain, run, schema, stands, text};
@@ -22,14 +22,11 @@ fn names(folder: &Path) -> BTreeSet<PathBuf> {
 /// The hand that has ended last, as soon as a few have.
 async fn ended_hand(path: &Path) -> String {
     let mut conn = plain(path).await;
-    for _ in 0..1200 {
+    let hand = eventually("some hands to end", async || {
         let last = sqlx::query_scalar::<_, Uuid>("SELECT hand FROM hand_players WHERE ended > 3 ORDER BY ended DESC");
-        if let Some(hand) = last.fetch_optional(&mut conn).await.expect("any tool can read") {
-            return hand.to_string();
-        }
-        tokio::time::sleep(Duration::from_millis(50)).await;
-    }
-    panic!("no hands have ended");
+        last.fetch_optional(&mut conn).await.expect("any tool can read")
+    });
+    hand.await.to_string()
 }
 
 #[tokio::test]
@@ -128,6 +125,7 @@ async fn a_backup_that_fails_leaves_nothing() {
 
     // A limit on the size of files acts like a full disk.
     let script = r#"ulimit -f 80 && exec "$0" backup --database razz.db --out copy.db"#;
-    let full = Command::new("sh").args(["-c", script, &program()]).current_dir(&folder).output().expect("a shell");
+    let full =
+        Command::new("sh").args(["-c", script, &program()]).current_dir(&folder).output_in_time().expect("a shell");
     assert_eq!((full.status.code(), names(folder.path())), (Some(3), before), "{full:?}");
 }

@@ -8,6 +8,7 @@ use razz_dealer::fairness::{CardSecret, HandRef, hand_over};
 use serde_json::Value;
 use support::command::{Ended, Running, command};
 use support::forger::{self, Forged, HAND, view_of};
+use support::wait::PATIENCE;
 use tempfile::TempDir;
 
 use super::damaged::plain_hand;
@@ -33,7 +34,7 @@ impl Desk {
     fn verify(&self, args: &str, code: i32, says: &[&str]) -> String {
         let mut verify = command(&["verify"]);
         verify.args(args.split(' ')).current_dir(self.0.path()).env_remove("RAZZ_VERIFIER_KEY");
-        let Ended { code: found, out, err } = Running::spawn(verify).ended(std::time::Duration::from_mins(1));
+        let Ended { code: found, out, err } = Running::spawn(verify).ended(PATIENCE);
         let said = out + &err;
         assert_eq!(found, Some(code), "{args}: {said}");
         assert!(says.iter().all(|part| said.contains(part)), "{args}: {says:?} in {said}");

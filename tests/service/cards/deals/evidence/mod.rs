@@ -11,13 +11,14 @@ use razz_dealer::engine::{Event, Outcome, PlayerName, Viewer};
 use razz_dealer::fairness::Root;
 use razz_dealer::ledger::HandId;
 use sqlx::{Connection, SqliteConnection};
+use support::command::OutputInTime;
 use support::forger::{self, Forged, view_of};
 
 use crate::cards::players_page::verdict;
 
 /// `RAZZ_EVIDENCE_HANDS` asks for more.
 fn hands() -> usize {
-    std::env::var("RAZZ_EVIDENCE_HANDS").ok().and_then(|text| text.parse().ok()).unwrap_or(400)
+    std::env::var("RAZZ_EVIDENCE_HANDS").map_or(400, |text| text.parse().expect("a number"))
 }
 
 #[test]
@@ -61,7 +62,8 @@ async fn the_hands_of_the_release_are_proved() {
     let folder = tempfile::tempdir().expect("a folder");
     let packed = support::root().join("tests/compat/00c8bfa/sqlite/database.db.gz");
     let path = folder.path().join("release.db");
-    std::fs::write(&path, Command::new("gzip").arg("-dc").arg(packed).output().expect("gzip").stdout).expect("written");
+    std::fs::write(&path, Command::new("gzip").arg("-dc").arg(packed).output_in_time().expect("gzip").stdout)
+        .expect("written");
     let mut database = SqliteConnection::connect(&format!("sqlite:{}", path.display())).await.expect("a database");
     let query = sqlx::query_as("SELECT hand, bytes FROM hand_records ORDER BY hand, seq");
     let rows: Vec<(Vec<u8>, Vec<u8>)> = query.fetch_all(&mut database).await.expect("the records");
