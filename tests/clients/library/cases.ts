@@ -3,6 +3,17 @@
 import * as razz from "razz-dealer";
 import { Code, RazzError } from "razz-dealer";
 
+/** Only a test that fails waits this long. */
+const PATIENCE_MS = 120_000;
+
+export async function eventually(what: string, holds: () => boolean | Promise<boolean>): Promise<void> {
+  const deadline = performance.now() + PATIENCE_MS;
+  while (!(await holds())) {
+    if (performance.now() > deadline) throw new Error(`waited ${PATIENCE_MS} ms for ${what}`);
+    await new Promise((resolve) => setTimeout(resolve, 10));
+  }
+}
+
 export function same(actual: unknown, expected: unknown): void {
   const text = (value: unknown) => JSON.stringify(value, (_, part) => (typeof part === "bigint" ? `${part}n` : part));
   if (text(actual) !== text(expected)) throw new Error(`expected ${text(expected)}, got ${text(actual)}`);
@@ -107,9 +118,7 @@ const cases: Cases = {
 
   async "a report has pages and a period"({ direct, table, playerId }) {
     const tables = [await table(playerId), await table(playerId), await table(playerId)];
-    while ((await direct.listSessions({ playerId })).coverage?.pendingCount) {
-      await new Promise((resolve) => setTimeout(resolve, 50));
-    }
+    await eventually("the reports", async () => !(await direct.listSessions({ playerId })).coverage?.pendingCount);
     const until = (time: number) =>
       all(direct.each.listSessions({ playerId, pageSize: 2, endTime: razz.timestampFromDate(new Date(time)) }));
     same((await until(Date.now() + 86_400_000)).map(({ tableId }) => tableId).sort(), tables.sort());
@@ -169,7 +178,7 @@ const cases: Cases = {
 
   async "a retry waits as long as the dealer asks"({ connect, setup, retries }) {
     const client = connect("direct", { token: setup.player });
-    while (retries.length === 0) await client.listTables();
+    await eventually("a retry", () => client.listTables().then(() => retries.length > 0));
     same(retries.map((error) => [error.reason, some(error.retryAfterMs) > 0]), [["RATE_LIMITED", true]]);
   },
 
@@ -250,7 +259,10 @@ export async function run(url: string, more: Cases = {}): Promise<void> {
   for (const [name, test] of Object.entries({ ...cases, ...more })) {
     console.log(name);
     const scene = await makeScene(url);
-    await test(scene);
+    await new Promise((resolve, reject) => {
+      const timer = setTimeout(() => reject(new Error(`"${name}" does not end`)), 2 * PATIENCE_MS);
+      test(scene).finally(() => clearTimeout(timer)).then(resolve, reject);
+    });
     for (const client of scene.clients) client.close();
   }
 }

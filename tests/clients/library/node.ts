@@ -2,7 +2,7 @@
 
 import { mock } from "node:test";
 import { setTimeout } from "node:timers/promises";
-import { failure, run, same } from "./cases.js";
+import { eventually, failure, run, same } from "./cases.js";
 
 await run(String(process.env.STAGE), {
   async "TLS needs the right authority"({ connect, setup }) {
@@ -20,7 +20,11 @@ await run(String(process.env.STAGE), {
     mock.reset();
     await stage("mute");
     const deposit = client.deposit({ playerId, amount: 5n });
-    while (retries.length === 0) await setTimeout(10).then(() => ping());
+    await eventually("a retry", async () => {
+      await setTimeout(10);
+      if (retries.length === 0) ping();
+      return retries.length > 0;
+    });
     same([(await deposit).wallet?.balance, retries[0].message.includes("does not answer")], [5n, true]);
   },
 

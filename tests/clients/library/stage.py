@@ -16,6 +16,7 @@ import sqlite3
 import subprocess
 import sys
 import time
+from collections.abc import Callable
 from contextlib import ExitStack, closing, suppress
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 from pathlib import Path
@@ -24,8 +25,17 @@ from threading import Thread
 from uuid import UUID
 
 DEALER = os.environ["RAZZ_DEALER"]
+PATIENCE_SECONDS = 120
 CERTIFICATE = """req -x509 -newkey ec -pkeyopt ec_paramgen_curve:prime256v1 -pkeyopt ec_param_enc:named_curve -nodes
     -subj /CN=localhost -addext subjectAltName=IP:127.0.0.1 -out server.pem -keyout server.key"""
+
+
+def eventually(what: str, holds: Callable[[], object]) -> None:
+    deadline = time.monotonic() + PATIENCE_SECONDS
+    while not holds():
+        if time.monotonic() > deadline:
+            raise TimeoutError(f"waited {PATIENCE_SECONDS} s for {what}")
+        time.sleep(0.02)
 
 
 class Network:
@@ -87,7 +97,9 @@ class Stage:
         }
 
     def run(self, *command: str) -> str:
-        return subprocess.run(command, cwd=self.folder, check=True, capture_output=True, text=True).stdout
+        return subprocess.run(
+            command, cwd=self.folder, check=True, capture_output=True, text=True, timeout=PATIENCE_SECONDS
+        ).stdout
 
     def token(self, name: str, *roles: str) -> str:
         options = (f"--role={role}" for role in roles)
@@ -100,10 +112,10 @@ class Stage:
             process = subprocess.Popen(command, cwd=self.folder, env={}, stdout=output, stderr=output)
         self.stack.enter_context(process)
         self.stack.callback(process.kill)
-        while process.poll() is None:
-            if address := re.search(r"127\.0\.0\.1:\d+", log.read_text()):
-                return process, address[0]
-            time.sleep(0.02)
+        pattern = re.compile(r"127\.0\.0\.1:\d+")
+        eventually(f"the address of {command}", lambda: process.poll() is not None or pattern.search(log.read_text()))
+        if process.poll() is None and (address := pattern.search(log.read_text())):
+            return process, address[0]
         raise RuntimeError(log.read_text())
 
     def serve(self, address: str, *options: str) -> tuple[subprocess.Popen[bytes], str]:

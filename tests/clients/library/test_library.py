@@ -5,6 +5,7 @@ Each `type: ignore` is a test too: mypy fails if it finds no error there.
 
 import json
 import os
+import signal
 import unittest
 from collections.abc import Callable, Iterator
 from concurrent.futures import ThreadPoolExecutor
@@ -12,12 +13,13 @@ from contextlib import closing
 from datetime import datetime
 from http.client import HTTPConnection
 from threading import Timer
-from time import monotonic, sleep
+from time import monotonic
 from typing import Any
 from uuid import uuid4
 
 import razz.dealer.v1 as razz
 from grpc import StatusCode, ssl_channel_credentials
+from stage import PATIENCE_SECONDS, eventually
 
 
 def stage(path: str) -> dict[str, str]:
@@ -36,6 +38,10 @@ SETTINGS = razz.TableSettings(
 
 class Library(unittest.TestCase):
     def setUp(self) -> None:
+        # A deadline for all waits of a test. The traceback shows which one hangs.
+        signal.signal(signal.SIGALRM, lambda *_: self.fail("the test does not end"))
+        signal.alarm(2 * PATIENCE_SECONDS)
+        self.addCleanup(signal.alarm, 0)
         self.retries: list[razz.RazzError] = []
         self.direct = self.client("direct", on_retry=lambda _: None)
         self.player = str(uuid4())
@@ -81,8 +87,7 @@ class Library(unittest.TestCase):
 
     def test_a_report_has_pages(self) -> None:
         tables = [self.table(self.player) for _ in range(3)]
-        while self.direct.list_sessions(player_id=self.player).coverage.pending_count:
-            sleep(0.05)
+        eventually("the reports", lambda: not self.direct.list_sessions(player_id=self.player).coverage.pending_count)
         sessions = self.direct.each.list_sessions(player_id=self.player, page_size=2)
         self.assertCountEqual([session.table_id for session in sessions], tables)
 

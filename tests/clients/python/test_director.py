@@ -2,6 +2,7 @@
 
 import os
 import re
+import signal
 import subprocess
 import sys
 import time
@@ -50,6 +51,10 @@ class Ranking(unittest.TestCase):
 
 class Tournament(unittest.TestCase):
     def setUp(self):
+        # A deadline for all waits of a test. The traceback shows which one hangs.
+        signal.signal(signal.SIGALRM, lambda *_: self.fail("the test does not end"))
+        signal.alarm(300)
+        self.addCleanup(signal.alarm, 0)
         self.folder = Path(self.enterContext(TemporaryDirectory()))
         self.program = os.environ["RAZZ_DEALER"]
         self.address = "127.0.0.1:0"

@@ -20,10 +20,18 @@ export function defer(ending: () => unknown): void {
   endings.unshift(ending);
 }
 
+/** Fails a step that hangs, for example on a stream or a process that never ends. */
+function inTime(what: string, step: () => unknown): Promise<unknown> {
+  return new Promise((done, fail) => {
+    const timer = setTimeout(() => fail(new Error(`"${what}" does not end`)), 8 * PATIENCE_MS);
+    Promise.resolve().then(step).finally(() => clearTimeout(timer)).then(done, fail);
+  });
+}
+
 export function test(name: string, body: () => Promise<void>): void {
   nodeTest(name, async () => {
     const errors: unknown[] = [];
-    const attempt = (step: () => unknown) => Promise.resolve().then(step).catch((error) => errors.push(error));
+    const attempt = (step: () => unknown) => inTime(name, step).catch((error) => errors.push(error));
     await attempt(body);
     for (const ending of endings.splice(0)) await attempt(ending);
     for (const error of errors.slice(1)) console.error(error);
@@ -52,7 +60,8 @@ export function newFolder(): string {
 
 /** The output of a command of the program. */
 export function run(folder: string, ...words: string[]): string {
-  return execFileSync(PROGRAM, words, { cwd: folder, env: {}, encoding: "utf8", stdio: "pipe" }).trim();
+  const options = { cwd: folder, env: {}, timeout: PATIENCE_MS };
+  return execFileSync(PROGRAM, words, { ...options, encoding: "utf8", stdio: "pipe" }).trim();
 }
 
 /** A command of the program that keeps running. */
