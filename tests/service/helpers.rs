@@ -13,7 +13,9 @@ const SHORT: Duration = Duration::from_millis(20);
 async fn a_faulty_store_keeps_the_signed_log_and_the_check_of_durability() {
     let ground = Ground::server().await;
     let store = Faulty::new(ground.store().await, Fault::Waits, 0);
-    assert!(store.log().is_some() && store.wallet_lists().is_some());
+    let (log, parts) = (store.log().expect("the signed log"), store.parts());
+    assert!(parts.log_audit.and(parts.reports).and(parts.webhooks).and(parts.wallet_lists).is_some());
+    assert!(log.audit().and(log.reports()).and(log.webhooks()).and(store.wallet_lists()).is_some(), "older accessors");
     let (epoch, _) = store.wallet(&player(1)).await.expect("a wallet");
     store.confirm(epoch).await.expect("durable");
     store.close().await;

@@ -12,8 +12,9 @@ use razz_dealer::ledger::{HandId, Seq, TableId};
 use razz_dealer::record::{Micros, Sealed};
 use razz_dealer::store::{
     AuditReads, AuditedHand, Commit, DeckKeys, Epoch, HandEnd, HandLists, HandQuery, InPlay, ListedTable, LobbyFilter,
-    LogStore, OpenHand, Position, RecordsOf, RequestKey, Row, SealedDeck, SeenTable, Store, StoreError, StoredDeck,
-    StoredHand, StoredRecord, StoredTable, StoredTransfer, StoredWallet, Stray, Total, TransferQuery, WalletLists,
+    LogStore, OpenHand, Parts, Position, RecordsOf, RequestKey, Row, SealedDeck, SeenTable, Store, StoreError,
+    StoredDeck, StoredHand, StoredRecord, StoredTable, StoredTransfer, StoredWallet, Stray, Total, TransferQuery,
+    WalletLists,
 };
 use tokio::sync::oneshot;
 
@@ -222,6 +223,10 @@ impl Store for Connected {
 
     async fn moved(&self, seen: &[SeenTable]) -> Result<Vec<TableId>, StoreError> {
         self.read(self.store.moved(seen)).await
+    }
+
+    fn parts(&self) -> Parts<'_> {
+        self.store.parts()
     }
 
     fn wallet_lists(&self) -> Option<&dyn WalletLists> {

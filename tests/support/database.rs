@@ -159,9 +159,8 @@ pub struct Cluster {
 }
 
 impl Cluster {
-    /// Starts a server. If Postgres is not installed, it is installed first.
+    /// Starts a server.
     pub fn start() -> Cluster {
-        script("install", &[Path::new(".")]);
         Cluster::new("start", &[])
     }
 

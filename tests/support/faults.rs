@@ -12,8 +12,9 @@ use razz_dealer::ledger::{HandId, TableId};
 use razz_dealer::record::{Micros, Sealed, Seq};
 use razz_dealer::store::{
     AuditReads, AuditedHand, Commit, DeckKeys, Epoch, HandEnd, HandLists, HandQuery, InPlay, ListedTable, LobbyFilter,
-    LogStore, OpenHand, Position, RecordsOf, RequestKey, Row, SealedDeck, SeenTable, Store, StoreError, StoredDeck,
-    StoredHand, StoredRecord, StoredTable, StoredTransfer, StoredWallet, Stray, Total, TransferQuery, WalletLists,
+    LogStore, OpenHand, Parts, Position, RecordsOf, RequestKey, Row, SealedDeck, SeenTable, Store, StoreError,
+    StoredDeck, StoredHand, StoredRecord, StoredTable, StoredTransfer, StoredWallet, Stray, Total, TransferQuery,
+    WalletLists,
 };
 use razz_dealer::world::World;
 use tokio::sync::Notify;
@@ -267,6 +268,10 @@ impl Store for Faulty {
     async fn moved(&self, seen: &[SeenTable]) -> Result<Vec<TableId>, StoreError> {
         self.readable()?;
         self.store.moved(seen).await
+    }
+
+    fn parts(&self) -> Parts<'_> {
+        self.store.parts()
     }
 
     fn wallet_lists(&self) -> Option<&dyn WalletLists> {

@@ -1,11 +1,10 @@
-//! The deadlines of callers. The transport checks them too, but it answers `CANCELLED` without a reason.
+//! The deadlines of callers. The client has a timer too, but it gives no reason.
 
 use std::time::Duration;
 
 use tonic::codegen::http::HeaderMap;
 
-/// How much earlier than its deadline a call ends, at most. The timers of the transport and of the client must not be
-/// first.
+/// How much earlier than its deadline a call ends, at most. The client's timer should not be first.
 const MARGIN: Duration = Duration::from_millis(5);
 
 /// The timeout that the caller has set: up to eight digits and a unit.

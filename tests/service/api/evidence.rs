@@ -135,7 +135,7 @@ async fn quiet_openings_during_an_upgrade() {
     s.client.dealer.void_hand(void(&hand, "misdeal")).await.expect("voided");
     signed(&s).await;
     let quiet = Some(pb::OpenDeckOptions { quiet: true, request_id: fresh(), ..opening() });
-    let too_early = || refusal!("UPGRADE_NOT_FINISHED", "migrate --finish");
+    let too_early = || refusal!("UPGRADE_NOT_FINISHED", "a quiet opening needs", "migrate --finish");
     let rows = vec![
         (change!(audits.open_deck(pb::OpenDeckRequest { quiet: true, ..open_deck(&hand) })), too_early()),
         (read!(log.get_evidence(pb::GetEvidenceRequest { open_deck: quiet, ..evidence(&hand, "") })), too_early()),

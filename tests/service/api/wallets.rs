@@ -218,8 +218,12 @@ async fn what_older_dealers_do_not_know_waits_for_the_end_of_the_upgrade() {
             change!(tables.close_table(pb::CloseTableRequest { after_hand: true, ..close_table() })),
         ]
     };
-    let too_early = |call| (call, refusal!("UPGRADE_NOT_FINISHED", "migrate --finish"));
-    check_all(&mut s, calls().into_iter().map(too_early).collect()).await;
+    let features = "a currency, a reference, a currency, a reference, a currency, a tournament table, sit_out_limit, \
+                    sit_out_limit, a player's display_name, play_on, CloseTable with after_hand";
+    assert_eq!(features.split(", ").count(), calls().len());
+    let too_early =
+        |(call, feature)| (call, refusal!("UPGRADE_NOT_FINISHED", format!("{feature} needs"), "migrate --finish"));
+    check_all(&mut s, calls().into_iter().zip(features.split(", ")).map(too_early).collect()).await;
     let finish = ["migrate", "--finish", "--database", &ground.url()].map(str::to_owned);
     let finished = tokio::task::block_in_place(|| support::command::run(&finish.each_ref().map(String::as_str)));
     assert_eq!(finished.code, Some(0), "{}", finished.err);

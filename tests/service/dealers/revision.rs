@@ -7,7 +7,7 @@ use razz_dealer::pb::record as pb;
 use razz_dealer::record::Seq;
 use support::command;
 use support::database::run;
-use support::house::{Ground, House, TABLE, context, player, seat, settings};
+use support::house::{Ground, House, TABLE, context, key, player, seat, settings};
 
 support::on_both! {
     only_the_platform_takes_a_removal_back,
@@ -93,4 +93,18 @@ async fn the_new_rules_begin_with_the_first_hand_after_the_upgrade_is_finished()
     assert!(migrate(&["--finish"]).contains("finished") && !migrate(&[]).contains("--finish"), "it stays finished");
     house.close().await;
     ground.reconcile().await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn an_action_never_asks_whether_the_upgrade_is_finished() {
+    let ground = Ground::server().await;
+    let first = House::seated(&ground, settings(), 2).await;
+    let (hand, mut second) = (first.deal().await, House::over(&ground, key(1)).await);
+    run(&ground.url(), "DROP FUNCTION razz_oldest_dealer()").await;
+    second.play_out(hand).await;
+    second.play(TableRequest::Settle { hand: 1 }).await.expect("settled");
+    let asks = second.play(TableRequest::Deal { hand: 2 }).await.map(drop).expect_err("a deal does ask");
+    assert!(asks.to_string().contains("razz_oldest_dealer"), "{asks}");
+    first.close().await;
+    second.close().await;
 }

@@ -1,13 +1,13 @@
 //! R38 and R40: players act in time, or the dealer acts for them. Each turn is timed out once, whichever dealers live
 //! and whatever happens to them.
 
-mod alone;
 mod backlog;
 mod fair;
 mod idle;
 mod no_chips;
 mod room;
 mod tournament;
+mod unasked;
 
 use razz_dealer::dealer::DealerError;
 use razz_dealer::engine::{Action, Clock, TableCommand, TableEvent, TableSettings};

@@ -48,9 +48,13 @@ struct Scene {
 
 impl Scene {
     async fn start(more: &[&str]) -> Scene {
+        Scene::with_options(&[&LIMITS, more].concat()).await
+    }
+
+    async fn with_options(options: &[&str]) -> Scene {
         let fleet = Fleet::fresh().await;
         let relay = Relay::start(server_of(&fleet.database.dealer())).await;
-        let serve = fleet.serve_at(&relay.before(&fleet.database.dealer()), &[&LIMITS, more].concat());
+        let serve = fleet.serve_at(&relay.before(&fleet.database.dealer()), options);
         let mut client = serve.client().await;
         let mut table = Sixes::new(1, 20_000, AN_HOUR);
         seated(&mut client, &mut table).await;
@@ -106,7 +110,7 @@ impl Scene {
 
     /// Repeats a request until it is answered, as the caller is told to. The service recovers by itself.
     async fn repeat(&mut self, request: &Request) -> Done {
-        eventually_within(Duration::from_secs(15), "the service to recover", async || {
+        eventually_within(Duration::from_secs(10), "the service to recover", async || {
             let answer = request.send(&mut self.client).await;
             answer.inspect_err(|status| assert_eq!(status.code(), Code::Unavailable, "{request:?}: {status:?}"))
         })
@@ -130,6 +134,32 @@ impl Scene {
             "{status:?}"
         );
         millis
+    }
+
+    /// Sends an action, a deposit and a read four times each, all at once. Returns the milliseconds until each failed.
+    async fn twelve_calls_fail(&self, act: &Request, deposit: &Request) -> Vec<i64> {
+        let start = World::system().now();
+        let calls = (0..12).map(|number| {
+            let (mut client, table) = (self.client.clone(), self.table.clone());
+            let (act, deposit) = (act.clone(), deposit.clone());
+            tokio::spawn(async move {
+                let answer = match number % 3 {
+                    0 => act.send(&mut client).await.map(drop),
+                    1 => deposit.send(&mut client).await.map(drop),
+                    _ => table.hand(&mut client, "").await.map(drop),
+                };
+                (answer.expect_err("the database is silent"), (World::system().now() - start) / 1000)
+            })
+        });
+        let mut times = Vec::new();
+        for call in calls.collect::<Vec<_>>() {
+            let (status, millis) = call.in_time("an answer").await.expect("joined");
+            assert_eq!(status.code(), Code::Unavailable, "{status:?}");
+            let told = reason(&status);
+            assert!(["DATABASE_UNAVAILABLE", "OUTCOME_UNKNOWN", "CONFLICT"].contains(&told.as_str()), "{status:?}");
+            times.push(millis);
+        }
+        times
     }
 
     async fn look(&mut self) -> Result<pb::Hand, Status> {
@@ -239,30 +269,10 @@ async fn no_call_hangs_on_a_silent_database() {
         let Request::Act(asked) = &act else { panic!("the hand has just begun: {act:?}") };
         scene.misses_its_deadline(asked).await;
         // A call without a deadline ends within the limits of the settings, even if many callers ask for one table at
-        // once.
-        let start = World::system().now();
-        let calls = (0..12).map(|number| {
-            let (mut client, table) = (scene.client.clone(), scene.table.clone());
-            let (act, deposit) = (act.clone(), deposit.clone());
-            tokio::spawn(async move {
-                let answer = match number % 3 {
-                    0 => act.send(&mut client).await.map(drop),
-                    1 => deposit.send(&mut client).await.map(drop),
-                    _ => table.hand(&mut client, "").await.map(drop),
-                };
-                let millis = (World::system().now() - start) / 1000;
-                // Actions queue at their table, and each then waits for the database.
-                let limit = AT_MOST_MS + if number % 3 == 0 { QUEUE_MS } else { AT_MOST_MS };
-                assert!(millis <= limit, "call {number} of twelve took {millis} ms");
-                answer
-            })
-        });
-        let calls: Vec<_> = calls.collect();
-        for call in calls {
-            let status = call.in_time("an answer").await.expect("joined").expect_err("the database is silent");
-            assert_eq!(status.code(), Code::Unavailable, "{status:?}");
-            let told = reason(&status);
-            assert!(["DATABASE_UNAVAILABLE", "OUTCOME_UNKNOWN", "CONFLICT"].contains(&told.as_str()), "{status:?}");
+        // once. Actions queue at their table, and each then waits for the database.
+        for (number, millis) in scene.twelve_calls_fail(&act, &deposit).await.into_iter().enumerate() {
+            let limit = AT_MOST_MS + if number % 3 == 0 { QUEUE_MS } else { AT_MOST_MS };
+            assert!(millis <= limit, "call {number} of twelve took {millis} ms");
         }
         if connections_go_on {
             scene.relay.restore();
@@ -276,14 +286,18 @@ async fn no_call_hangs_on_a_silent_database() {
     scene.end().await;
 }
 
-support::alone!(more_commands_than_there_may_be_are_refused_at_once, a_call_ends_with_its_deadline);
+support::alone!(more_commands_than_there_may_be_are_refused_at_once, calls_to_a_silent_database_end_in_time);
 
-async fn a_call_ends_with_its_deadline() {
-    let mut scene = Scene::start(&[]).await;
+async fn calls_to_a_silent_database_end_in_time() {
+    let mut scene = Scene::with_options(&["--database-timeout-ms", "400", "--database-wait-ms", "500"]).await;
     scene.relay.stall();
-    let Request::Act(act) = scene.next() else { panic!("the hand has just begun") };
-    let millis = scene.misses_its_deadline(&act).await;
+    let (act, deposit) = (scene.next(), scene.deposit("silent"));
+    let Request::Act(asked) = &act else { panic!("the hand has just begun") };
+    let millis = scene.misses_its_deadline(asked).await;
     assert!((150..700).contains(&millis), "a deadline of 200 ms took {millis} ms");
+    // Twice the time of one call with these limits.
+    let times = scene.twelve_calls_fail(&act, &deposit).await;
+    assert!(times.iter().all(|millis| *millis <= 8_800), "twelve calls took {times:?} ms");
 }
 
 async fn more_commands_than_there_may_be_are_refused_at_once() {
