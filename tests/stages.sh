@@ -4,7 +4,7 @@
 # A stage names what it leaves out in lines that begin with "NOT RUN: ", or with "OPTIONAL: " if CI does not need it
 # either. The summary repeats them. If one script calls the other, only the outer one prints a summary.
 
-is_outer=false
+is_outer=false lanes=
 if [ -z "${RAZZ_STAGE_RESULTS-}" ]; then
     is_outer=true
     RAZZ_STAGE_RESULTS=$(mktemp -d)
@@ -37,23 +37,38 @@ run_stage() {
     echo "$1 $result $((SECONDS - began))" >>"$RAZZ_STAGE_RESULTS/list"
 }
 
+# Starts a command in a process group of its own, so that a signal to this script can stop all its processes.
+start_lane() {
+    set -m
+    (
+        set +m
+        if declare -F "$1" >/dev/null; then "$@"; else exec "$@"; fi
+    ) </dev/null &
+    set +m
+    lanes="$lanes $!"
+}
+
+wait_for_lanes() {
+    local job
+    for job in $lanes; do wait "$job"; done
+    lanes=
+}
+
+run_in_order() {
+    local name
+    for name in $1; do run_stage "$name" "$2"; done
+}
+
 # run_lanes "A B" "C": runs A and then B, beside C. A failed stage stops no other. The first lane prints as it runs.
 # Never test the result of this function: that would turn `set -e` off in the stages. Ask `all_passed`.
 run_lanes() {
-    local lane name job is_live=true
+    local lane is_live=true
     for lane in "$@"; do
         [ -n "$lane" ] || continue
-        # A process group for each lane, so that all its processes can be stopped.
-        set -m
-        (
-            set +m
-            for name in $lane; do run_stage "$name" $is_live; done
-        ) </dev/null &
-        set +m
-        lanes="${lanes-} $!" is_live=false
+        start_lane run_in_order "$lane" $is_live
+        is_live=false
     done
-    for job in ${lanes-}; do wait "$job"; done
-    lanes=
+    wait_for_lanes
 }
 
 # Those of these stages that the variable `chosen` has.
@@ -77,15 +92,16 @@ needs() {
 }
 
 print_summary() {
-    local name result seconds
+    local name result seconds lines
     printf '\n==> summary\n'
     while read -r name result seconds; do
         printf '%-10s %-10s %3d:%02d\n' "$name" "$result" $((seconds / 60)) $((seconds % 60))
-        grep -E '^(NOT RUN|OPTIONAL|FAILED|PROBLEM): |^test .* FAILED$' "$RAZZ_STAGE_RESULTS/$name.log" |
-            sed 's/^/    /' || true
+        lines='^(NOT RUN|OPTIONAL): '
+        [ "$result" != FAILED ] || lines=$lines'|^(FAILED|PROBLEM|[^ :]+:[0-9]+): |^test .* FAILED$'
+        grep -E "$lines" "$RAZZ_STAGE_RESULTS/$name.log" | sed 's/^/    /' || true
     done <"$RAZZ_STAGE_RESULTS/list"
     for name in ${chosen-}; do
-        grep -q "^$name " "$RAZZ_STAGE_RESULTS/list" || printf '%-10s not reached\n' "$name"
+        grep -q "^$name " "$RAZZ_STAGE_RESULTS/list" || printf '%-10s not finished\n' "$name"
     done
     printf '%-21s %3d:%02d\n' total $((SECONDS / 60)) $((SECONDS % 60))
 }
@@ -93,7 +109,8 @@ print_summary() {
 # The exit trap. With `is_strict=true`, an incomplete stage is an error. It calls `clean_up`, if the script has one.
 end_stages() {
     local code=$? job
-    for job in ${lanes-}; do kill -- "-$job" 2>/dev/null || true; done
+    for job in $lanes; do kill -- "-$job" 2>/dev/null || true; done
+    wait
     if declare -F clean_up >/dev/null; then clean_up; fi
     all_passed || [ "$code" -ne 0 ] || code=1
     $is_outer || exit "$code"
