@@ -198,7 +198,9 @@ pub fn open_deck(secret: &DeckSecret) -> OpenDeck {
 }
 
 pub fn record(events: Vec<Event>) -> HandRecord {
-    let origin = Origin { at: Micros(1_797_516_303_000_000), actor: "platform".into(), ..Origin::default() };
+    let is_of_clock = |event: &Event| matches!(event, Event::TimedOut { .. } | Event::ClockRestarted { .. });
+    let actor = if events.iter().any(is_of_clock) { "dealer" } else { "platform" }.into();
+    let origin = Origin { at: Micros(1_797_516_303_000_000), actor, ..Origin::default() };
     HandRecord { origin, start: None, events, proof: Proof::default() }
 }
 
