@@ -3,6 +3,7 @@
 //!
 //! Only this module turns events into stored bytes and back.
 
+mod actor;
 mod decode;
 mod encode;
 mod enums;
@@ -16,6 +17,7 @@ use crate::ledger::{HandId, TableId, Transfer};
 pub use crate::engine::Micros;
 pub use crate::ledger::Seq;
 
+pub(crate) use actor::{Actor, DEALER, PLAYER};
 pub use decode::{Fault, RecordError};
 pub(crate) use format::Record;
 

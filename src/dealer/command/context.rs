@@ -5,17 +5,14 @@ use sha2::{Digest, Sha256};
 use crate::dealer::error::DealerError;
 use crate::engine::{PlayerId, Viewer};
 use crate::ledger::HandId;
-use crate::record::{Micros, Origin, RequestHash};
+use crate::record::{self, DEALER, Micros, Origin, RequestHash};
 use crate::store::RequestKey;
 
 /// The longest request id, in bytes.
 pub const REQUEST_ID_MAX_BYTES: usize = 64;
 
-/// The actor of commands that nobody requested.
-pub(crate) const DEALER: &str = "dealer";
-
 /// The actor of a player's own requests begins with this. The player's id follows.
-pub const PLAYER: &str = "player:";
+pub const PLAYER: &str = record::PLAYER;
 
 /// A caller's id for one request: 1 to 64 printable ASCII characters.
 #[derive(Clone, PartialEq, Eq, Debug)]

@@ -3,12 +3,13 @@
 use std::sync::Arc;
 
 use super::context::RequestContext;
+use super::in_time::deferred_settlement;
 use super::request::TableRequest;
-use crate::dealer::error::DealerError;
-use crate::dealer::state::{CachedTable, Chance, HandAt, NextDeck, Queued, State};
+use crate::dealer::error::{DealerError, InvalidFields};
+use crate::dealer::state::{CachedTable, Chance, HandAt, NextDeck, Queued, State, Task};
 use crate::dealer::view::show;
 use crate::engine::{Asker, Command, Event, TableCommand, TableEvent};
-use crate::record::{Micros, Seq};
+use crate::record::{DEALER, Micros, Seq};
 
 /// The effect of a command.
 pub(super) enum Effect {
@@ -20,23 +21,58 @@ pub(super) enum Effect {
     Table(TableEvent),
 }
 
-/// `None` if everything is already as requested. `arrived` is when an action reached the dealer, if that is known.
+/// Returns the effect, and the time for its record. `None` if everything is already as requested, or a timer is not due
+/// any more. `arrived` is when an action reached the dealer, if that is known.
+///
+/// An audit judges a record by its time. So all that depends on the time uses this one reading of the clock.
 pub(super) async fn decide(
     state: &State,
     cached: &CachedTable,
     context: &RequestContext,
     request: &TableRequest,
     arrived: Option<Micros>,
-) -> Result<Option<Effect>, DealerError> {
+) -> Result<Option<(Effect, Micros)>, DealerError> {
+    let is_own = context.actor == DEALER;
+    if !is_own && matches!(request, TableRequest::TimeOut { .. } | TableRequest::RestartClock { .. }) {
+        let fields = vec![("actor".to_owned(), "the dealer, which alone runs the clock".to_owned())];
+        return Err(DealerError::Invalid(InvalidFields { fields }));
+    }
+    let decided = effect_of(state, cached, context, request, arrived).await?;
+    Ok(decided.filter(|(_, at)| !is_own || is_still_due(cached, request, *at)))
+}
+
+/// Whether the reason for a request of the dealer still holds. Since its timer fired, the request has waited for the
+/// table. Meanwhile a player may have come back or lost the connection, or the settings may have changed.
+fn is_still_due(cached: &CachedTable, request: &TableRequest, now: Micros) -> bool {
+    let due = cached.duty_of_hand().filter(|duty| cached.waits_until(*duty, now).is_none());
+    match request {
+        // A clock that was set back makes everything due, but it must not end a turn.
+        TableRequest::TimeOut { .. } => due.is_some_and(|duty| duty.at <= now),
+        TableRequest::RestartClock { .. } => due.is_some_and(|duty| duty.task == Task::TimeOut),
+        TableRequest::Settle { .. } => due.is_some() || deferred_settlement(cached).is_some(),
+        TableRequest::Deal { .. } => due.is_some(),
+        // The engine checks a chore itself. The others have no timer.
+        TableRequest::Table(_) | TableRequest::Update(_) | TableRequest::Act { .. } | TableRequest::Void { .. } => true,
+    }
+}
+
+async fn effect_of(
+    state: &State,
+    cached: &CachedTable,
+    context: &RequestContext,
+    request: &TableRequest,
+    arrived: Option<Micros>,
+) -> Result<Option<(Effect, Micros)>, DealerError> {
     let table = &cached.table;
-    let of_hand = |events: Vec<Event>| (!events.is_empty()).then_some(Effect::Hand(events));
+    let of_hand = |events: Vec<Event>| (!events.is_empty()).then(|| (Effect::Hand(events), state.now()));
     Ok(match request {
         TableRequest::Deal { hand } => {
             // Check this first, so that a refused command uses no random numbers.
             table.ready_to_deal(*hand)?;
             let revision = Box::pin(state.rules_revision()).await?;
             let next = state.next_deck(cached.id, *hand)?;
-            Some(Effect::Deal(table.deal_by(revision, next.at, *hand, &next.deck.deck, next.bond)?, Box::new(next)))
+            let (events, at) = (table.deal_by(revision, next.at, *hand, &next.deck.deck, next.bond)?, next.at);
+            Some((Effect::Deal(events, Box::new(next)), at))
         }
         TableRequest::Act { hand, player, action, expected_seq } => {
             let latest = to_act(cached, *hand)?;
@@ -46,7 +82,7 @@ pub(super) async fn decide(
             }
             let seat = latest.seat_of(player).ok_or(DealerError::NotInHand)?;
             let command = Command::Act { seat, action: *action, to: None };
-            Some(Effect::Hand(play(state, cached, latest, &command, arrived, false).await?))
+            Some(play(state, cached, latest, &command, arrived, false).await?)
         }
         TableRequest::TimeOut { hand, seq } => {
             let latest = to_act(cached, *hand)?;
@@ -57,7 +93,7 @@ pub(super) async fn decide(
             if is_expired && state.chance(cached, state.now(), Queued::default()) == Chance::Interrupted {
                 return Err(DealerError::Busy);
             }
-            Some(Effect::Hand(play(state, cached, latest, &Command::TimeOut, None, is_expired).await?))
+            Some(play(state, cached, latest, &Command::TimeOut, None, is_expired).await?)
         }
         TableRequest::RestartClock { hand, seq } => {
             let latest = to_act(cached, *hand)?;
@@ -70,15 +106,17 @@ pub(super) async fn decide(
         }
         TableRequest::Update(update) => {
             let settings = (update.apply)(&table.state().settings).map_err(DealerError::Invalid)?;
-            table.decide(&TableCommand::ChangeSettings(settings), state.now())?.map(Effect::Table)
+            let at = state.now();
+            table.decide(&TableCommand::ChangeSettings(settings), at)?.map(|event| (Effect::Table(event), at))
         }
         TableRequest::Table(command) => {
-            let event = table.decide_for(asker(state, context, command).await?, command, state.present())?;
+            let (asker, now) = (asker(state, context, command).await?, state.present());
+            let event = table.decide_for(asker, command, now)?;
             if let Some(TableEvent::DeckOpened { hand, .. }) = &event {
                 // If the deck cannot be loaded, do not record that it was opened.
                 Box::pin(show::opened_hand(state, cached, *hand)).await?;
             }
-            event.map(Effect::Table)
+            event.map(|event| (Effect::Table(event), now.at))
         }
     })
 }
@@ -111,7 +149,7 @@ fn check_seq(state: &State, hand: HandAt<'_>, expected: Seq, oldest: Seq) -> Res
     Err(DealerError::HandChanged { expected: expected.0, latest: hand.log.tip.seq.0, turn })
 }
 
-/// The events of an action or a time-out, with what the player has used of the time bank.
+/// The effect of an action or a time-out, with what the player has used of the time bank.
 async fn play(
     state: &State,
     cached: &CachedTable,
@@ -119,12 +157,13 @@ async fn play(
     command: &Command,
     arrived: Option<Micros>,
     is_expired: bool,
-) -> Result<Vec<Event>, DealerError> {
+) -> Result<(Effect, Micros), DealerError> {
     let deck = state.deck_of(hand).await?;
     let mut events = cached.table.play(&deck.deck, hand.number(), command)?;
+    let at = state.now();
     if cached.has_clock() {
         // The player does not pay for the time in which the action has waited for other commands.
-        let now = arrived.map_or_else(|| state.now(), |arrived| arrived.max(hand.moved_at));
+        let now = arrived.map_or(at, |arrived| arrived.max(hand.moved_at).min(at));
         let is_charged = |_: &Event| match state.chance(cached, now, state.timers.queued(cached.id)) {
             Chance::Fair => true,
             // The clock has judged this time-out before. A wait since then must not give the time bank back.
@@ -133,5 +172,5 @@ async fn play(
         };
         events.splice(0..0, cached.time_bank_used(now).filter(is_charged));
     }
-    Ok(events)
+    Ok((Effect::Hand(events), at))
 }

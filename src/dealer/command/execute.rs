@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use super::MAX_ATTEMPTS;
 use super::commit::commit;
-use super::context::{DEALER, RequestContext};
+use super::context::RequestContext;
 use super::decide::{Effect, decide};
 use super::in_time;
 use super::prepare::{prepare_deal, prepare_hand, prepare_table, transfer};
@@ -16,7 +16,7 @@ use crate::dealer::error::DealerError;
 use crate::dealer::state::{CachedTable, HandAt, Slot, State};
 use crate::engine::{Event, TableEvent};
 use crate::ledger::TableId;
-use crate::record::{Micros, Origin, RequestHash};
+use crate::record::{DEALER, Micros, Origin, RequestHash};
 use crate::store::StoreError;
 use crate::telemetry;
 
@@ -95,8 +95,8 @@ impl Command<'_> {
         {
             return Box::pin(self.repeated_or_wrong_hand(&cached, hand)).await;
         }
-        let mut effect = match decide(self.state, &cached, self.context, self.request, self.arrived).await {
-            Ok(Some(effect)) => effect,
+        let (mut effect, at) = match decide(self.state, &cached, self.context, self.request, self.arrived).await {
+            Ok(Some(decided)) => decided,
             no_effect => return Box::pin(self.without_effect(cached, no_effect.err())).await,
         };
         if depends_on_connection(&cached, &effect) && Box::pin(self.is_stale(&cached)).await? {
@@ -104,7 +104,7 @@ impl Command<'_> {
         }
         let settles = in_time::defer_settlement(self.state, &cached, self.request, &mut effect, *was_locked);
         let event = if let Effect::Table(event) = &effect { Some(event.clone()) } else { None };
-        match self.apply(&cached, effect, span).await {
+        match self.apply(&cached, effect, at, span).await {
             Ok(table) => Ok(Some(Done { table, is_new: true, event })),
             Err(DealerError::Store(StoreError::Busy)) if settles => {
                 *was_locked = true;
@@ -119,10 +119,10 @@ impl Command<'_> {
         &self,
         cached: &Arc<CachedTable>,
         effect: Effect,
+        at: Micros,
         span: telemetry::Step,
     ) -> Result<Arc<CachedTable>, DealerError> {
         let Command { dealer, state, context, .. } = *self;
-        let at = if let Effect::Deal(_, next) = &effect { next.at } else { state.now() };
         let origin = context.origin(self.hash, at);
         let (prepared, _wallet_guard) = match effect {
             Effect::Hand(events) => (prepare_hand(state, cached, origin, events).await?, None),
@@ -133,8 +133,8 @@ impl Command<'_> {
                     let key = transfer.wallet();
                     let guard = Box::pin(dealer.wallet_locks.lock(&key)).await?;
                     let (_, wallet) = state.store.wallet(&key).await?;
-                    // The wait for the wallet can take seconds.
-                    let origin = Origin { at: state.now(), ..origin };
+                    // The wait for the wallet can take seconds. A record is never older than its decision.
+                    let origin = Origin { at: state.now().max(at), ..origin };
                     let prepared = prepare_table(state, cached, context, origin, event, Some((transfer, &wallet)));
                     (Box::pin(prepared).await?, Some(guard))
                 }

@@ -21,7 +21,6 @@ mod tables;
 mod wallets;
 
 pub(super) use chores::chore_request;
-pub(super) use context::DEALER;
 pub use context::{PLAYER, REQUEST_ID_MAX_BYTES, RequestContext, RequestId};
 pub(crate) use decks::DeckRequest;
 pub(super) use execute::execute;

@@ -105,7 +105,7 @@ impl Dealer {
             }
             match perform(self, &cached, duty.task, timer.queued).await {
                 Ok(Outcome::Done | Outcome::Obsolete) => return Ok(()),
-                Ok(Outcome::AlreadyDone) => {
+                Ok(Outcome::NotDue) => {
                     state.timers.retry(table, now, timer, true);
                     return Ok(());
                 }

@@ -14,12 +14,12 @@ use tokio::runtime::Handle;
 use tokio::sync::Semaphore;
 
 use crate::dealer::Dealer;
-use crate::dealer::command::{DEALER, RequestContext, TableRequest, execute};
+use crate::dealer::command::{RequestContext, TableRequest, execute};
 use crate::dealer::error::{DealerError, isolated};
 use crate::dealer::view::TableAnswer;
 use crate::engine::{PlayerId, Seat, Settings, TableCommand, TableEvent};
 use crate::ledger::{Seq, TableId};
-use crate::record::TableRecord;
+use crate::record::{DEALER, TableRecord};
 
 /// A player who opens a new stream within this time stays connected. Streams end whenever a token expires.
 const GRACE: Duration = Duration::from_secs(1);

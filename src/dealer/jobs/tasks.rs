@@ -10,8 +10,8 @@ use crate::telemetry::{self, Expiry};
 pub(super) enum Outcome {
     /// This call did it. The commit has set the next timer.
     Done,
-    /// It was done before, perhaps by a commit with an unknown outcome. Then there is no timer yet.
-    AlreadyDone,
+    /// It is not due any more. A commit with an unknown outcome may have done it, so there may be no timer.
+    NotDue,
     /// Somebody else has changed the table, and has the next timer.
     Obsolete,
 }
@@ -33,7 +33,7 @@ pub(super) async fn perform(
             }
             Ok(Outcome::Done)
         }
-        Ok(_) => Ok(Outcome::AlreadyDone),
+        Ok(_) => Ok(Outcome::NotDue),
         Err(
             DealerError::HandChanged { .. }
             | DealerError::HandUnknown(_)

@@ -68,7 +68,7 @@ impl CachedTable {
     }
 
     /// What the dealer must do for the latest hand, or the next one.
-    fn duty_of_hand(&self) -> Option<Duty> {
+    pub fn duty_of_hand(&self) -> Option<Duty> {
         let table = &self.table;
         let Some(latest) = self.latest().filter(|latest| latest.is_open()) else { return self.next_deal() };
         match latest.waits_for() {

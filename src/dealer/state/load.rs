@@ -178,7 +178,9 @@ impl State {
 
     /// The same for a hand that is replayed already.
     pub fn loaded_hand(&self, played: PlayedHand, idle: Duration) -> LoadedHand {
-        let moved_at = Micros(self.now().0.saturating_sub(i64::try_from(idle.as_micros()).unwrap_or(i64::MAX)));
+        let stored_at = Micros(self.now().0.saturating_sub(i64::try_from(idle.as_micros()).unwrap_or(i64::MAX)));
+        // No timer may fire early by the times in the records, even if the clock jumped before the commit.
+        let moved_at = stored_at.max(played.log.at);
         let cached = CachedHand { log: played.log, moved_at, deck: OnceLock::new() };
         LoadedHand { table: played.start.table, hand: played.hand, cached }
     }

@@ -5,7 +5,8 @@ mod backlog;
 mod fair;
 mod idle;
 mod no_chips;
-mod room;
+mod overtaken;
+pub mod room;
 mod tournament;
 mod unasked;
 
@@ -14,7 +15,7 @@ use razz_dealer::engine::{Action, Clock, TableCommand, TableEvent, TableSettings
 
 use room::{Room, player, settings};
 
-fn with_clock(time_bank_ms: u32, reconnect_ms: u32) -> TableSettings {
+pub fn with_clock(time_bank_ms: u32, reconnect_ms: u32) -> TableSettings {
     let mut settings = settings();
     settings.hand.clock = Clock { time_to_act_ms: 15_000, time_bank_ms, reconnect_ms };
     settings

@@ -83,6 +83,8 @@ pub struct Data {
     pub position_millis: BTreeMap<TableId, i64>,
     /// The next command waits for this, and is then refused because the database is too busy.
     pub held: Option<Arc<Notify>>,
+    /// The next command waits for this, and is then carried out.
+    pub delayed: Option<Arc<Notify>>,
     /// The requests that led to records of hands. Each is there once.
     pub requests: BTreeSet<(HandId, String, String)>,
 }

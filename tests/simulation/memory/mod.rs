@@ -208,6 +208,10 @@ impl Store for MemoryStore {
     }
 
     async fn commit(&self, epoch: Epoch, commit: Commit) -> Result<(), StoreError> {
+        let delayed = self.data().delayed.take();
+        if let Some(released) = delayed {
+            released.notified().await;
+        }
         let held = self.data().held.take();
         if let Some(released) = held {
             released.notified().await;

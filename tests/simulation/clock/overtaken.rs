@@ -1,0 +1,72 @@
+//! A timer fires, and its command waits for the table. The command before it takes the reason away.
+
+use std::sync::Arc;
+
+use razz_dealer::engine::{Clock, TableCommand, TableSettings};
+use tokio::sync::Notify;
+
+use super::room::{Room, TABLE, player, settings};
+use super::{order, with_clock};
+
+/// Commits a change while the timer that is due after `millis` waits behind it.
+async fn overtake(room: &mut Room, millis: i64, change: TableCommand) {
+    let (context, dealer, released) = (room.context(), room.dealer(0), Arc::new(Notify::new()));
+    room.store.data().delayed = Some(Arc::clone(&released));
+    let timer = async {
+        room.pause(millis);
+        dealer.do_due().await
+    };
+    let release = async {
+        tokio::task::yield_now().await;
+        released.notify_one();
+    };
+    let (changed, fired, ()) = tokio::join!(dealer.change_table(TABLE, change, &context), timer, release);
+    assert!(changed.is_ok() && fired == 1, "{fired} timers, {changed:?}");
+}
+
+#[tokio::test]
+async fn a_player_who_comes_back_has_their_time() {
+    for time_to_act_ms in [15_000, 0] {
+        let mut settings = settings();
+        settings.hand.clock = Clock { time_to_act_ms, ..Clock::default() };
+        let mut room = Room::new(settings, 1, 3).await;
+        room.deal().await;
+        let [first, ..] = order(&room).await;
+        room.change(TableCommand::LeaveSeat { player: player(first), after_hand: true }).await;
+        overtake(&mut room, 0, TableCommand::SetSittingOut { player: player(first), sitting_out: false }).await;
+        room.wait(14_999).await;
+        assert_eq!(room.told(1), [""; 0]);
+        room.wait(1).await;
+        assert_eq!(room.told(1).contains(&format!("{first} timed out")), time_to_act_ms > 0);
+    }
+}
+
+/// If the timer is late, it would restart the clock.
+#[tokio::test]
+async fn a_player_who_loses_the_connection_has_the_reconnect_time() {
+    for late in [0, 500] {
+        let mut room = Room::new(with_clock(0, 20_000), 1, 3).await;
+        room.deal().await;
+        let [first, ..] = order(&room).await;
+        room.wait(14_500).await;
+        overtake(&mut room, 500 + late, TableCommand::SetConnected { player: player(first), connected: false }).await;
+        room.wait(19_999 - late).await;
+        assert_eq!(room.told(1), [""; 0]);
+        room.wait(1).await;
+        assert_eq!(room.told(1)[0], format!("{first} timed out"));
+    }
+}
+
+#[tokio::test]
+async fn a_deal_follows_the_new_pause() {
+    for deal_after_ms in [Some(10_000), None] {
+        let mut room = Room::new(TableSettings { deal_after_ms: Some(500), ..settings() }, 1, 2).await;
+        room.wait(0).await;
+        while room.go_on().await.view.legal.seat.is_some() {}
+        overtake(&mut room, 500, TableCommand::ChangeSettings(TableSettings { deal_after_ms, ..settings() })).await;
+        room.wait(9_499).await;
+        assert_eq!(room.hand().await.view.number, 1);
+        room.wait(1).await;
+        assert_eq!(room.hand().await.view.number, 1 + u64::from(deal_after_ms.is_some()));
+    }
+}
