@@ -25,8 +25,10 @@ fn main() -> Result<(), Box<dyn Error>> {
     std::fs::write(out.join("razz_descriptor.bin"), api.encode_file_descriptor_set())?;
     tonic_prost_build::configure().compile_fds(api.file_descriptor_set())?;
     add_default_methods(&out.join("razz.dealer.v1.rs"))?;
-    tonic_prost_build::configure()
-        .compile_fds(compiler([PathBuf::from("razz/record/v1/record.proto")])?.file_descriptor_set())?;
+    let records = compiler([PathBuf::from("razz/record/v1/record.proto")])?;
+    // For the test that changes every field of every record.
+    std::fs::write(out.join("record_descriptor.bin"), records.encode_file_descriptor_set())?;
+    tonic_prost_build::configure().compile_fds(records.file_descriptor_set())?;
     Ok(())
 }
 

@@ -1,43 +1,54 @@
 //! The check of a hand by itself: its records, the proof of its cards, and the results of its players.
 
+use super::conduct::SinceDeal;
 use super::walk::{Audit, in_words};
 use super::{Finding, Place};
-use crate::engine::{DeckOrigin, Event, Hand, Outcome};
+use crate::engine::{DeckOrigin, Event, Hand, Outcome, TableState};
 use crate::ledger::{PlayerResult, results};
 use crate::record::{HandRecord, OpenDeck, Stream, Tip};
 use crate::replay::{HandCards, PlayedHand};
 use crate::store::AuditedHand;
 
 impl Audit<'_> {
-    /// Replays a hand. `None` if a record is wrong.
-    pub(super) fn hand(&mut self, at: &Place, stored: &AuditedHand) -> Option<PlayedHand> {
+    /// Replays the next hand of a table. `None` if a record is wrong.
+    pub(super) fn hand(
+        &mut self,
+        at: &Place,
+        stored: &AuditedHand,
+        table: Option<&TableState>,
+        since: &mut SinceDeal,
+    ) -> Option<PlayedHand> {
+        let pause = self.next_deal(since, stored.number, table);
         let stream = Stream::Hand(stored.id);
         let (mut played, mut cards): (Option<PlayedHand>, Option<HandCards>) = (None, None);
         for row in &stored.records {
             self.count_record();
             let before = played.as_ref().map_or(Tip::default(), |played| played.log.tip);
             let was_over = played.as_ref().is_some_and(|played| played.hand.is_played_out());
+            let at = at.record(row.record.seq);
             let taken = match &mut played {
-                Some(played) => played.take(&row.record),
+                Some(played) => played.take_with(&row.record, |hand, record| since.check_move(&at, hand, record)),
                 None => PlayedHand::begin(stored.id, &row.record).map(|(first, record)| {
                     played = Some(first);
-                    record
+                    let is_due = table.map_or(Ok(()), |table| pause.check_deal(table, &record));
+                    let conduct = since.check_move(&at, &Hand::default(), &record).and(is_due);
+                    (record, conduct)
                 }),
             };
-            let record = match taken {
-                Ok(record) => record,
+            let (record, conduct) = match taken {
+                Ok(taken) => taken,
                 Err(wrong) => {
-                    self.wrong(at, &stream, before, &row.record, wrong);
+                    self.wrong(&at, &stream, before, &row.record, wrong);
                     return None;
                 }
             };
-            let at = at.record(row.record.seq);
+            since.see_hand(&played.as_ref()?.hand, &record);
             self.compare_origin(&at, &record.origin, row);
             match &mut cards {
                 Some(cards) => cards.take(&record),
                 None => cards = HandCards::begin(stored.id, &record),
             }
-            if let Err(what) = prove(&played.as_ref()?.hand, was_over, &record, cards.as_ref()) {
+            if let Err(what) = prove(&played.as_ref()?.hand, was_over, &record, cards.as_ref()).and(conduct) {
                 self.find(Finding::Replay { at, what });
             }
         }

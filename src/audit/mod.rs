@@ -4,6 +4,7 @@
 //! Others may play meanwhile. The row of a table or wallet says where it stands at one moment. Its records are replayed
 //! up to that moment, and never change after it.
 
+mod conduct;
 mod currency;
 mod deck;
 mod finding;

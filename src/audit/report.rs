@@ -51,6 +51,8 @@ pub struct Coverage {
     pub queued: u64,
     /// The hands that had not ended, and so had no leaf.
     pub open_hands: u64,
+    /// The early time-outs that are no finding, because their players were away at some point of the hand.
+    pub excused_time_outs: u64,
     /// The decks that were checked with their key.
     pub opened_decks: u64,
 }
@@ -96,6 +98,7 @@ impl Report {
         sum.is_hashed |= coverage.is_hashed;
         sum.checkpoints += coverage.checkpoints;
         sum.covered_leaves += coverage.covered_leaves;
+        sum.excused_time_outs += coverage.excused_time_outs;
         sum.queued += coverage.queued;
         sum.open_hands += coverage.open_hands;
         sum.opened_decks += coverage.opened_decks;

@@ -1,5 +1,6 @@
 //! The check of a table: its records with the hands in between, its transfers, and the row that says where it stands.
 
+use super::conduct::{SinceDeal, check_same_request};
 use super::deck::Unopened;
 use super::log::{Series, Trail};
 use super::resume::{after_hand, after_record};
@@ -49,12 +50,26 @@ struct Replay<'a> {
     open: Option<u64>,
     /// The latest hands, whose decks are read together.
     unopened: Vec<Unopened>,
+    since_deal: SinceDeal,
 }
 
 impl Replay<'_> {
     fn new(id: TableId, row: Option<&StoredTable>) -> Replay<'_> {
-        let (table, latest, last_hand, since, open, unopened) = Default::default();
-        Replay { id, row, table, currency: None, hands: 0, latest, last_hand, has_ended: false, since, open, unopened }
+        let (table, latest, last_hand, since, open, unopened, since_deal) = Default::default();
+        Replay {
+            id,
+            row,
+            table,
+            currency: None,
+            hands: 0,
+            latest,
+            last_hand,
+            has_ended: false,
+            since,
+            open,
+            unopened,
+            since_deal,
+        }
     }
 }
 
@@ -98,7 +113,7 @@ impl Audit<'_> {
             let mut moved = Vec::new();
             let belongs = |next: &StoredTransfer| table_seq(next) <= record_seq(&record);
             while let Some(next) = self.next(&at, &mut source.transfers, belongs).await? {
-                moved.push(next.transfer);
+                moved.push(next);
             }
             self.take_record(&mut replay, &record, &moved);
             let subject = Subject::Table { table: id, seq: record.record.seq };
@@ -107,6 +122,10 @@ impl Audit<'_> {
         while let Some(hand) = self.next(&at, &mut source.hands, |hand| hand.number <= last_number).await? {
             self.check_hand(&mut replay, &mut hand_leaves, hand).await?;
         }
+        if let Some(played) = replay.table.as_ref().filter(|_| replay.open.is_some()) {
+            self.see_newer_records(&mut replay.since_deal, id, played.tip.seq).await?;
+        }
+        self.judge_time_outs(&mut replay.since_deal);
         self.open_decks(id, std::mem::take(&mut replay.unopened)).await?;
         self.end_trail(record_leaves, None).await?;
         self.end_trail(hand_leaves, replay.open).await?;
@@ -131,7 +150,11 @@ impl Audit<'_> {
     ) -> Result<(), StoreError> {
         let (table, id, number) = (replay.id, stored.id, stored.number);
         self.untold.hands += 1;
-        let played = self.hand(&Place::hand(table, number, id), &stored);
+        let state = replay.table.as_ref().map(|played| played.table.state());
+        let played = self.hand(&Place::hand(table, number, id), &stored, state, &mut replay.since_deal);
+        if played.is_none() {
+            replay.since_deal.lose_hand();
+        }
         self.take_hand(replay, &stored, played.as_ref());
         let root = played.map(|played| Root(played.hand.opening().bond.root));
         // The row says whether the hand had ended, and so whether its leaf was stored, when the audit got here.
@@ -153,7 +176,8 @@ impl Audit<'_> {
     }
 
     /// Replays the next record, and compares it with its transfer.
-    fn take_record(&mut self, replay: &mut Replay<'_>, stored: &StoredRecord, moved: &[Transfer]) {
+    fn take_record(&mut self, replay: &mut Replay<'_>, stored: &StoredRecord, transfers: &[StoredTransfer]) {
+        let moved: Vec<Transfer> = transfers.iter().map(|stored| stored.transfer.clone()).collect();
         self.count_record();
         let (sealed, at) = (&stored.record, Place::table(replay.id));
         let next = match replay.table.clone() {
@@ -169,14 +193,22 @@ impl Audit<'_> {
                 self.compare_currency(&at, "its currency", named.as_str(), currency);
                 // The words name the currency, which a stored transfer has from the key of its wallet.
                 let expected = transfer_in(currency, replay.id, sealed.seq, &record.event);
-                self.compare(&at, "its transfer", &in_words(moved), &in_words(&expected));
-                replay.table = Some(table);
+                self.compare(&at, "its transfer", &in_words(&moved), &in_words(&expected));
+                let before = replay.table.replace(table).map(|before| before.table);
+                let own = transfers.iter().find(|stored| Some(&stored.transfer) == expected.as_ref());
+                let conduct = replay.since_deal.check_change(before.as_ref(), &record);
+                if let Err(what) = conduct.and_then(|()| check_same_request(&record, own)) {
+                    self.find(Finding::Replay { at, what });
+                }
             }
             Err(wrong) => {
                 let before = replay.table.as_ref().map_or(Tip::default(), |table| table.tip);
                 self.wrong(&at, &Stream::Table(replay.id), before, sealed, wrong);
-                replay.table = after_record(replay.id, replay.table.take(), sealed, moved);
+                replay.table = after_record(replay.id, replay.table.take(), sealed, &moved);
             }
+        }
+        if let Some(played) = &replay.table {
+            replay.since_deal.see(played.table.state());
         }
     }
 

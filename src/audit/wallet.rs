@@ -8,7 +8,7 @@ use crate::engine::{Chips, PlayerId};
 use crate::evidence::{Leaf, Subject};
 use crate::ledger::Transfer;
 use crate::record::{Sealed, Seq, Stream};
-use crate::replay::PlayedWallet;
+use crate::replay::{PlayedWallet, check_payment_actor};
 use crate::store::{StoreError, StoredTransfer, StoredWallet, TransferQuery, TransfersOf};
 
 impl Audit<'_> {
@@ -58,6 +58,12 @@ impl Audit<'_> {
                 // The row has no column for the reference.
                 let copy = Transfer { reference: record.transfer.reference.clone(), ..next.transfer.clone() };
                 self.compare(&at, "the transfer in its row", &copy, &record.transfer);
+                // A transfer at a table has the actor of the table's record.
+                if record.transfer.kind.table().is_none()
+                    && let Err(what) = check_payment_actor(&record.origin)
+                {
+                    self.find(Finding::Replay { at, what });
+                }
             }
             Err(wrong) => {
                 self.wrong(at, &Stream::Wallet(wallet.player.clone()), wallet.tip, sealed, wrong);

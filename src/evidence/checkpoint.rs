@@ -30,6 +30,11 @@ impl Checkpoint {
         self.head
     }
 
+    /// The keys that it claims to be signed with, as `NAME+ID`.
+    pub(crate) fn named_keys(&self) -> Vec<String> {
+        self.note.named_keys()
+    }
+
     /// Checks that one of these keys has signed it, and that no signature of them is false. A key counts only for the
     /// log that has its name. Returns the first key that has signed.
     ///

@@ -8,7 +8,7 @@ use base64::engine::general_purpose::STANDARD;
 
 use super::checkpoint::{Checkpoint, decimal};
 use super::note::Malformed;
-use super::tree::{MAX_PROOF_HASHES, TreeHash};
+use super::tree::{Head, MAX_PROOF_HASHES, TreeHash, inclusion_ranges};
 
 const HEADER: &str = "c2sp.org/tlog-proof@v1";
 
@@ -44,6 +44,27 @@ impl Inclusion {
     /// Whether the tree of the checkpoint has this leaf.
     pub fn proves(&self, leaf: &[u8]) -> bool {
         self.checkpoint.head().includes(self.index, leaf, &self.path)
+    }
+
+    /// The heads that a valid proof of this leaf fixes, the smallest first. `None` if it is not valid.
+    ///
+    /// The leaf and the hashes divide the tree into ranges, and there is a head where each range ends. So if two proofs
+    /// disagree on the hash of any range, they disagree on a head.
+    pub(super) fn proved_heads(&self, leaf: &[u8]) -> Option<Vec<Head>> {
+        let signed = self.proves(leaf).then(|| self.checkpoint.head())?;
+        let mut ranges: Vec<_> = inclusion_ranges(self.index, signed.size).into_iter().zip(self.path.clone()).collect();
+        ranges.push((self.index..self.index + 1, TreeHash::of_leaf(leaf)));
+        ranges.sort_unstable_by_key(|(range, _)| range.start);
+        // All but the last are full subtrees.
+        ranges.pop();
+        let mut subtrees = Vec::new();
+        let heads = ranges.into_iter().map(|(range, hash)| {
+            subtrees.push(hash);
+            let merged = subtrees.split_off(range.end.count_ones() as usize - 1);
+            subtrees.push(TreeHash::of_subtrees(&merged));
+            Head { size: range.end, root: TreeHash::of_subtrees(&subtrees) }
+        });
+        Some(heads.chain([signed]).collect())
     }
 }
 

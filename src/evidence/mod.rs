@@ -7,6 +7,7 @@ mod checkpoint;
 mod fields;
 mod file;
 mod inclusion;
+mod joined;
 mod json;
 mod leaf;
 mod note;
@@ -14,12 +15,15 @@ mod proof_file;
 mod read;
 pub mod tree;
 
+#[doc(hidden)]
+pub use check::answer;
 pub use check::first_word;
 pub(crate) use check::{CheckedHand, Deal, Failure, Logged, SealedCards, Trusted};
 pub use checkpoint::Checkpoint;
 pub use file::Evidence;
 pub(crate) use file::FORMAT as EVIDENCE_FORMAT;
 pub use inclusion::Inclusion;
+pub(crate) use joined::{Contradiction, Joined};
 pub(crate) use json::decode as decode_text;
 pub use leaf::{Leaf, LeafError, Subject};
 pub use note::{Malformed, SignatureError, Signer, Verifier};

@@ -58,6 +58,11 @@ impl Verifier {
         &self.name
     }
 
+    /// `NAME+ID`: enough to tell the keys of a house apart.
+    pub(crate) fn label(&self) -> String {
+        format!("{}+{}", self.name, hex::encode(self.id))
+    }
+
     /// Fails if a key was changed after its id was computed.
     fn check_id(&self, id: &str) -> Result<(), Malformed> {
         let matches = hex::encode(self.id).eq_ignore_ascii_case(id);
@@ -192,6 +197,11 @@ impl Note {
         let signatures = lines.split('\n').map(Signature::parse).collect::<Option<_>>();
         let signatures = signatures.ok_or(Malformed("a signature line: an em dash, a name, and base64"))?;
         Ok(Note { text: format!("{text}\n"), signatures })
+    }
+
+    /// The keys that its signatures name, as `NAME+ID`.
+    pub fn named_keys(&self) -> Vec<String> {
+        self.signatures.iter().map(|it| format!("{}+{}", it.name, hex::encode(it.key_id))).collect()
     }
 
     /// Checks all signatures that name this key. Those of other keys are ignored.

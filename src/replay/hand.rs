@@ -94,9 +94,19 @@ impl PlayedHand {
     /// # Errors
     /// [`Wrong`] if it does not follow from the records before. Then the hand must be dropped.
     pub fn take(&mut self, sealed: &Sealed) -> Result<HandRecord, Wrong> {
+        self.take_with(sealed, |_, _| ()).map(|(record, ())| record)
+    }
+
+    /// As [`PlayedHand::take`]. `inspect` sees the record with the hand as it was before.
+    pub(crate) fn take_with<T>(
+        &mut self,
+        sealed: &Sealed,
+        inspect: impl FnOnce(&Hand, &HandRecord) -> T,
+    ) -> Result<(HandRecord, T), Wrong> {
         let record = read(self.log.id, sealed, self.log.tip)?;
+        let inspected = inspect(&self.hand, &record);
         self.apply(sealed, &record)?;
-        Ok(record)
+        Ok((record, inspected))
     }
 
     fn apply(&mut self, sealed: &Sealed, record: &HandRecord) -> Result<(), Wrong> {

@@ -3,7 +3,7 @@
 use crate::engine::{Card, CardSet, Deck, Hand, Low, Player, Seat};
 
 /// The known cards of a deck. No position has two cards, and no card is at two positions.
-#[derive(Clone)]
+#[derive(Clone, PartialEq, Eq)]
 pub(crate) struct KnownDeck([Option<Card>; Card::COUNT]);
 
 /// Why cards cannot be from one deck.
@@ -16,9 +16,11 @@ pub(crate) enum Conflict {
 }
 
 impl KnownDeck {
+    pub(crate) const UNKNOWN: KnownDeck = KnownDeck([None; Card::COUNT]);
+
     /// From cards with their positions. A card may be named more than once. Positions outside the deck are ignored.
     pub(crate) fn of(cards: impl IntoIterator<Item = (u8, Card)>) -> Result<KnownDeck, Conflict> {
-        let mut known = KnownDeck([None; Card::COUNT]);
+        let mut known = KnownDeck::UNKNOWN;
         for (position, card) in cards {
             if known.0.get_mut(usize::from(position)).is_some_and(|slot| *slot.get_or_insert(card) != card) {
                 return Err(Conflict::TwoCards(position));
@@ -37,7 +39,7 @@ impl KnownDeck {
         self.0.get(usize::from(position)).copied().flatten()
     }
 
-    fn cards(&self) -> impl Iterator<Item = (u8, Card)> {
+    pub(crate) fn cards(&self) -> impl Iterator<Item = (u8, Card)> {
         (0..).zip(self.0).filter_map(|(position, card)| Some((position, card?)))
     }
 

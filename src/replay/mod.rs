@@ -1,18 +1,24 @@
 //! Replays records: from the stored bytes to the state of a hand, a table or a wallet. The dealer loads its state this
 //! way, and an audit checks the whole record with the same code.
 
+mod actors;
 mod cards;
 mod hand;
 mod known;
 mod referee;
 mod table;
+mod table_rules;
+mod timing;
 mod wallet;
 
+pub(crate) use actors::{check_hand_actor, check_payment_actor, check_table_actor};
 pub use cards::HandCards;
 pub use hand::{HandLog, PlayedHand, Requests};
 pub(crate) use known::{Conflict, KnownDeck};
-pub(crate) use referee::{Foul, FoulKind, check_play};
+pub(crate) use referee::{Foul, FoulKind, check_command, check_play};
 pub use table::PlayedTable;
+pub(crate) use table_rules::{check_change, check_deal};
+pub(crate) use timing::{CLOCK_SET_BACK, Mistimed, time_out_in};
 pub use wallet::PlayedWallet;
 
 use crate::ledger::Seq;

@@ -10,6 +10,8 @@ use crate::engine::{Action, Card, Chips, Command, Deck, Due, Event, Hand, Seat, 
 use crate::ledger::Seq;
 use crate::record::HandRecord;
 
+const NO_COMMAND: &str = "it is not the effect of a command";
+
 /// A record that the engine would not have written.
 #[derive(Clone, PartialEq, Eq, Debug, thiserror::Error)]
 #[error("record {}: {what}", .seq.0)]
@@ -46,14 +48,8 @@ pub(crate) fn check_play(records: &[HandRecord], known: &KnownDeck) -> Result<Ha
 
 fn check_record(mut hand: Hand, events: &[Event], known: &KnownDeck, deck: &Deck) -> Result<Hand, (FoulKind, String)> {
     let broken = |event: &Event, why: &dyn std::fmt::Display| (FoulKind::Rules, format!("{}: {why}", words(event)));
-    let (bank, events) = match events {
-        [bank @ Event::TimeBankUsed { .. }, rest @ ..] => (Some(bank), rest),
-        all => (None, all),
-    };
-    let is_turn = |command: &Command| matches!(command, Command::Act { .. } | Command::TimeOut);
-    let Some(command) = events.first().and_then(command_of).filter(|command| bank.is_none() || is_turn(command)) else {
-        return Err((FoulKind::Rules, "it is not the effect of a command".to_owned()));
-    };
+    let command = command_in(events).ok_or_else(|| (FoulKind::Rules, NO_COMMAND.to_owned()))?;
+    let (bank, events) = split_bank(events);
     if let Some(bank) = bank {
         hand.apply(bank).map_err(|why| broken(bank, &why))?;
     }
@@ -76,6 +72,50 @@ fn check_record(mut hand: Hand, events: &[Event], known: &KnownDeck, deck: &Deck
             Err(difference(&hand, due.get(at), events.get(at)))
         }
         None => replayed.map(|()| after),
+    }
+}
+
+/// The part of [`check_play`] that needs no cards, for events that a replay accepts: the next record of a hand is the
+/// effect of one command. Otherwise an action could hide in the record of another actor.
+pub(crate) fn check_command(hand: &Hand, events: &[Event]) -> Result<(), String> {
+    let is_at_rest = matches!(hand.due(), Due::Opening | Due::Bet(_) | Due::Choice(_) | Due::Settlement);
+    let command = command_in(events).filter(|_| is_at_rest).ok_or(NO_COMMAND)?;
+    let (mut events, mut settings) = (split_bank(events).1, &hand.opening().settings);
+    match &command {
+        Command::Deal(opening) => settings = &opening.settings,
+        Command::TimeOut => {
+            events = &events[1..];
+            let due = hand.action_on_time_out().map(|offer| offer.action);
+            if !matches!(events.first().and_then(command_of), Some(Command::Act { action, .. }) if Some(action) == due)
+            {
+                return Err(format!(
+                    "after this time-out, the action must be {} (R38)",
+                    due.map_or("none", Action::word)
+                ));
+            }
+        }
+        _ => {}
+    }
+    let needs_command = |pair: &&[Event]| match &pair[1] {
+        Event::HandShown { .. } => matches!(pair[0], Event::ShowOffered { .. }),
+        Event::HandSettled { .. } => settings.settle_after_ms > 0,
+        Event::TimeBankUsed { .. } => true,
+        event => command_of(event).is_some(),
+    };
+    let second = events.windows(2).find(needs_command);
+    second.map_or(Ok(()), |pair| Err(format!("{}, but that needs a record of its own", words(&pair[1]))))
+}
+
+/// The command that a record with these events claims to be the effect of.
+pub(super) fn command_in(events: &[Event]) -> Option<Command> {
+    let (bank, events) = split_bank(events);
+    command_of(events.first()?).filter(|it| bank.is_none() || matches!(it, Command::Act { .. } | Command::TimeOut))
+}
+
+const fn split_bank(events: &[Event]) -> (Option<&Event>, &[Event]) {
+    match events {
+        [bank @ Event::TimeBankUsed { .. }, rest @ ..] => (Some(bank), rest),
+        all => (None, all),
     }
 }
 

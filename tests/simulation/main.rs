@@ -2,7 +2,7 @@
 //! an answer is lost after the commit, a read is answered late, a dealer is killed, the database restarts, its clock
 //! jumps, a request is repeated. After each step, the chips of each currency add up (promise 2). Each acknowledged
 //! request is carried out exactly once. At the end, an audit finds nothing wrong, the signed log is whole (promise 5),
-//! and the tournament table has kept R42 to R45.
+//! each hand is proved, and the tournament table has kept R42 to R45.
 //!
 //! `RAZZ_SIMULATION_SEED` is the first seed. `RAZZ_SIMULATION_ACTIONS` says how many records the dealers make in all
 //! runs together: with 1, there is one run.
@@ -10,6 +10,7 @@
 mod caller;
 mod clock;
 mod fleet;
+mod forged;
 mod log;
 mod memory;
 mod scheduler;
@@ -23,8 +24,11 @@ use std::sync::Mutex;
 use std::sync::atomic::{AtomicU64, Ordering};
 
 use razz_dealer::audit;
+use razz_dealer::evidence::answer;
+use razz_dealer::fairness::Root;
 use razz_dealer::lab::players::Dice;
 use razz_dealer::record::{Hash, Seq, Stream, chain};
+use support::forger;
 use tokio::task::{JoinSet, LocalSet};
 
 use caller::Caller;
@@ -109,9 +113,21 @@ fn run(seed: u64, records: u64) -> (u64, Hash, BTreeSet<&'static str>) {
         // The clock may jump between a decision and its commit.
         let findings: Vec<_> = findings.iter().filter(|finding| !finding.contains("its time is")).collect();
         assert!(findings.is_empty(), "{findings:#?}");
+        verify_hands(&fleet);
         let hash = fingerprint(&fleet);
         (fleet.store.data().records, hash, met)
     })
+}
+
+/// The evidence of each hand is proved, and no warning blames a timer.
+fn verify_hands(fleet: &Fleet) {
+    let (data, keys) = (fleet.store.data(), [forger::signer().verifier().clone()]);
+    for id in &data.ended {
+        let records = data.hands[id].records.iter().map(|stored| stored.record.bytes.clone()).collect();
+        let (word, mut warnings) = answer(forger::signed(*id, records).to_json(Root([0; 32])).into(), &keys);
+        warnings.retain(|name| !["time runs backwards", "voided after the win"].contains(name));
+        assert_eq!((word, warnings), ("PROVED", vec![]), "hand {id}");
+    }
 }
 
 /// What happens to the dealers and the database now and then.
@@ -128,6 +144,9 @@ fn disturb(fleet: &Fleet, dice: &mut Dice, dealers: u64) {
         4 => fleet.restart_database(),
         5 => fleet.store.data().clock += 3_600_000_000,
         6 => fleet.store.data().clock -= 3_600_000_000,
+        // Dealers do not notice such a small step.
+        7..10 => fleet.store.data().clock += 30_000,
+        10..13 => fleet.store.data().clock -= 30_000,
         _ => fleet.store.data().clock += 150,
     }
 }

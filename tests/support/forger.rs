@@ -3,6 +3,7 @@
 
 use std::sync::Arc;
 
+use prost::Message;
 use razz_dealer::engine::{
     Clock, Command, DeckBond, DeckOrigin, Event, Hand, Micros, Opening, Seat, Table, TableEvent, Viewer, decide,
 };
@@ -11,6 +12,7 @@ use razz_dealer::evidence::{Checkpoint, Evidence, Frontier, Inclusion, Leaf, Sig
 use razz_dealer::fairness::{Commitment, DeckSecret, HandRef, OpenedDeck, OpenedFrom, SaltsKey, Seed};
 use razz_dealer::lab::players::Dice;
 use razz_dealer::ledger::{HandId, TableId};
+use razz_dealer::pb::record as pb;
 use razz_dealer::record::{HandRecord, HandStart, Hash, OpenDeck, Origin, Proof, Sealed, Stream, Tip};
 
 use crate::{played, world};
@@ -38,26 +40,38 @@ pub fn chained(hand: HandId, records: &[Vec<u8>]) -> Vec<Sealed> {
     records.iter().scan(Tip::default(), next).collect()
 }
 
-/// The evidence of any records, without hidden cards. The log has some other leaves too.
-pub fn signed(hand: HandId, records: Vec<Vec<u8>>) -> Evidence {
-    let first = records.first().and_then(|bytes| HandRecord::decode(bytes).ok());
-    let table = first.as_ref().and_then(|first| first.start).map_or(TABLE, |start| start.table);
-    let number = match first.as_ref().and_then(|first| first.events.first()) {
-        Some(Event::HandOpened(opening)) => opening.number,
+/// The leaf of any records, also of those that are no valid ones.
+pub fn leaf(hand: HandId, records: &[Vec<u8>]) -> Vec<u8> {
+    let first = records.first().and_then(|bytes| pb::HandRecord::decode(&bytes[..]).ok()).unwrap_or_default();
+    let table = first.start.and_then(|start| start.table_id.try_into().ok()).map_or(TABLE, TableId);
+    let number = match first.events.first().and_then(|event| event.kind.as_ref()) {
+        Some(pb::hand_event::Kind::HandOpened(opened)) => opened.number,
         _ => 1,
     };
-    let hash = chained(hand, &records).last().map(|last| last.hash).unwrap_or_default();
-    let leaf = Leaf { subject: Subject::Hand { table, number, hand }, hash }.encode();
+    let hash = chained(hand, records).last().map(|last| last.hash).unwrap_or_default();
+    Leaf { subject: Subject::Hand { table, number, hand }, hash }.encode()
+}
+
+/// The signed proof of one leaf in a log.
+pub fn inclusion(leaves: &[Vec<u8>], index: usize, signer: Signer) -> String {
     let head = |range: std::ops::Range<u64>| {
         let mut tree = Frontier::default();
-        for index in range {
-            tree.push(if index == 2 { &leaf } else { b"another leaf" });
+        for (_, leaf) in (0..).zip(leaves).filter(|(index, _)| range.contains(index)) {
+            tree.push(leaf);
         }
         tree.head()
     };
-    let path = inclusion_ranges(2, 5).into_iter().map(|range| head(range).root).collect();
-    let note = Checkpoint::sign(head(0..5), &[signer()]).expect("a key");
-    let ended = Inclusion::new(2, path, &note).expect("a checkpoint").to_string();
+    let (index, size) = (index as u64, leaves.len() as u64);
+    let path = inclusion_ranges(index, size).into_iter().map(|range| head(range).root).collect();
+    let note = Checkpoint::sign(head(0..size), &[signer]).expect("a key");
+    Inclusion::new(index, path, &note).expect("a checkpoint").to_string()
+}
+
+/// The evidence of any records, without hidden cards. The log has some other leaves too.
+pub fn signed(hand: HandId, records: Vec<Vec<u8>>) -> Evidence {
+    let mut leaves = vec![b"another leaf".to_vec(); 5];
+    leaves[2] = leaf(hand, &records);
+    let ended = inclusion(&leaves, 2, signer());
     Evidence { hand, player: None, records, ended, cards: vec![], sealed_cards: None, sealed_paths: vec![], deck: None }
 }
 

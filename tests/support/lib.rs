@@ -39,6 +39,7 @@ pub mod requests;
 pub mod scene;
 pub mod search;
 pub mod sixes;
+pub mod verifiers;
 pub mod wait;
 pub mod witness;
 pub mod world;

@@ -3,10 +3,25 @@
 use super::super::values::seat::Seat;
 use super::super::values::time::TimeUsed;
 use super::apply::Impossible;
-use super::event::Event;
+use super::betting::Offer;
+use super::event::{Action, Event};
 use super::{Due, Hand};
 
+/// A player who misses this many turns in a row is absent.
+const ABSENT: u8 = 2;
+
 impl Hand {
+    /// Whether the player in this seat has missed so many turns in a row that they are absent.
+    pub(crate) fn has_missed_turns(&self, seat: Seat) -> bool {
+        self.time_used(seat).missed_turns >= ABSENT
+    }
+
+    /// What the dealer does for the player to act (R38): the mildest legal action.
+    pub(crate) fn action_on_time_out(&self) -> Option<Offer> {
+        let legal = self.legal();
+        [Action::Check, Action::BringIn, Action::Muck, Action::Fold].into_iter().find_map(|action| legal.offer(action))
+    }
+
     /// What the player in this seat has used of the clock. If they were not dealt in, nothing has changed since the
     /// hand began.
     pub fn time_used(&self, seat: Seat) -> TimeUsed {
@@ -15,7 +30,7 @@ impl Hand {
     }
 
     /// What is left of a player's time bank, in milliseconds. The bank may have become smaller between two hands.
-    pub(in super::super) fn bank_left_ms(&self, seat: Seat) -> u32 {
+    pub(crate) fn bank_left_ms(&self, seat: Seat) -> u32 {
         self.opening().settings.clock.time_bank_ms.saturating_sub(self.time_used(seat).bank_ms)
     }
 

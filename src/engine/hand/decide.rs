@@ -126,16 +126,10 @@ impl Play<'_> {
         Ok(self.emit(event)?)
     }
 
-    /// R38: checks if the player may, else posts the bring-in, else folds; a hand that may be mucked is mucked.
     fn time_out(&mut self) -> Result<(), Refused> {
         let seat = self.hand.to_act()?;
-        let legal = self.hand.legal();
         self.emit(Event::TimedOut { seat, away: false })?;
-        let mild = [Action::Check, Action::BringIn, Action::Muck, Action::Fold];
-        match mild.into_iter().find_map(|action| legal.offer(action)) {
-            Some(offer) => self.take(seat, offer),
-            None => Ok(()),
-        }
+        self.hand.action_on_time_out().map_or(Ok(()), |offer| self.take(seat, offer))
     }
 
     fn settle(&mut self) -> Result<(), Refused> {

@@ -4,9 +4,6 @@ use super::super::values::seat::Seat;
 use super::super::values::time::{Micros, TimeUsed};
 use super::Table;
 
-/// A player who misses this many turns in a row is absent.
-const ABSENT: u8 = 2;
-
 /// How long the player to act may think, in microseconds.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct TurnTime {
@@ -36,15 +33,11 @@ impl Table {
         used.filter(|(_, used)| *used != TimeUsed::default()).collect()
     }
 
-    fn has_missed_turns(&self, seat: Seat) -> bool {
-        self.hand.time_used(seat).missed_turns >= ABSENT
-    }
-
     /// Whether the player has missed two turns in a row, and was not sat out for it yet.
     pub fn must_sit_out(&self, seat: Seat) -> bool {
         let occupant = self.state.seats[seat].as_ref();
         let is_new = occupant.is_some_and(|it| it.first_hand <= self.hands && it.absent_in != self.hands);
-        is_new && self.has_missed_turns(seat)
+        is_new && self.hand.has_missed_turns(seat)
     }
 
     /// Whether the dealer acts for this player at once (R38): they leave without playing on, or have missed two turns
@@ -52,8 +45,7 @@ impl Table {
     pub fn is_absent(&self, seat: Seat) -> bool {
         let Some(occupant) = &self.state.seats[seat] else { return false };
         let is_back = !self.must_sit_out(seat) && !occupant.sitting_out;
-        let sits_out = occupant.sitting_out && self.is_tournament();
-        occupant.leaving && !occupant.plays_on || sits_out || self.has_missed_turns(seat) && !is_back
+        self.state.is_away(seat) || self.hand.has_missed_turns(seat) && !is_back
     }
 
     /// How long the player to act may think, if the turn began at this time. `None` if there is no clock, or nobody has

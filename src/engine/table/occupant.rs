@@ -64,7 +64,7 @@ impl Occupant {
     }
 
     /// Whether the platform has removed the player, and the dealer acts for them.
-    pub(super) const fn is_barred(&self) -> bool {
+    pub(crate) const fn is_barred(&self) -> bool {
         self.removed && !self.plays_on
     }
 

@@ -125,6 +125,12 @@ impl TableState {
         self.settings.tournament.is_some() || self.settings.sit_out_limit_ms > 0
     }
 
+    /// Whether the dealer acts for this player at once, even if they have missed no turn (R38, R42).
+    pub(crate) fn is_away(&self, seat: Seat) -> bool {
+        let is_tournament = self.settings.tournament.is_some();
+        self.seats[seat].as_ref().is_some_and(|it| it.leaving && !it.plays_on || it.sitting_out && is_tournament)
+    }
+
     /// The least and the most that this player may sit down with. The maximum never keeps anybody from coming back.
     pub(in super::super) fn buy_in(&self, player: &PlayerId, now: Now) -> (Chips, Option<Chips>) {
         let left = self.departures.iter().find(|left| left.player == *player && now.since(left.at) < self.window());

@@ -9,8 +9,11 @@ use crate::replay::{Conflict, Foul, FoulKind, Wrong};
 pub(crate) enum Failure {
     #[error("the signature of the checkpoint is false")]
     FalseSignature,
-    #[error("none of your keys has signed it. The file is forged, or you need another key of the log {origin}")]
-    OtherKey { origin: String },
+    #[error(
+        "none of your keys has signed it, so nothing is proved. After a change of keys or a restore, you need the \
+         house's older key too. If the house has never published the key {named}, the file is forged"
+    )]
+    OtherKey { named: String },
     #[error("the proof does not show these records in the log: the file was changed, or the stored records were")]
     NotInLog,
     #[error(transparent)]
@@ -39,6 +42,10 @@ pub(crate) enum Failure {
     Conflict(#[from] Conflict),
     #[error(transparent)]
     Foul(#[from] Foul),
+    #[error(transparent)]
+    WrongActor(Wrong),
+    #[error("the house has signed two versions of {0}")]
+    TwoVersions(String),
 }
 
 impl Failure {
@@ -62,6 +69,8 @@ impl Failure {
             Failure::Foul(Foul { kind: FoulKind::Deal, .. }) => "WRONG_DEAL",
             Failure::Foul(Foul { kind: FoulKind::Payment, .. }) => "WRONG_PAYMENT",
             Failure::Foul(Foul { kind: FoulKind::Rules, .. }) => "AGAINST_RULES",
+            Failure::WrongActor(_) => "WRONG_ACTOR",
+            Failure::TwoVersions(_) => "TWO_VERSIONS",
         }
     }
 

@@ -6,6 +6,7 @@ use super::Failure;
 use crate::evidence::leaf::{Leaf, Subject};
 use crate::evidence::note::{SignatureError, Verifier};
 use crate::evidence::read::EvidenceFile;
+use crate::evidence::tree::Head;
 use crate::ledger::TableId;
 use crate::pb::record as pb;
 use crate::record::{Hash, Stream, Tip, chain};
@@ -13,6 +14,9 @@ use crate::record::{Hash, Stream, Tip, chain};
 /// Where a log has a hand.
 pub(crate) struct Logged {
     pub(crate) origin: String,
+    pub(crate) signers: Vec<String>,
+    /// The log at each size at which the proof fixes it.
+    pub(crate) heads: Vec<Head>,
     pub(crate) index: u64,
     /// The size of the checkpoint.
     pub(crate) size: u64,
@@ -21,14 +25,27 @@ pub(crate) struct Logged {
     pub(crate) last_hash: Hash,
 }
 
-pub(super) fn check(file: &EvidenceFile, keys: &[Verifier]) -> Result<Logged, Failure> {
-    let checkpoint = file.ended.checkpoint();
-    let origin = checkpoint.origin().to_owned();
-    match checkpoint.verify(keys) {
-        Err(SignatureError::Invalid) => return Err(Failure::FalseSignature),
-        Err(SignatureError::UnknownKey) if !keys.is_empty() => return Err(Failure::OtherKey { origin }),
-        Err(SignatureError::UnknownKey) | Ok(_) => {}
+impl EvidenceFile {
+    /// Check 1. Returns the keys that have signed, as `NAME+ID`. Without any key, nothing is checked.
+    pub(crate) fn signers(&self, keys: &[Verifier]) -> Result<Vec<String>, Failure> {
+        let (checkpoint, mut signers) = (self.ended.checkpoint(), Vec::new());
+        for key in keys {
+            match checkpoint.verify([key]) {
+                Ok(_) if !signers.contains(&key.label()) => signers.push(key.label()),
+                Err(SignatureError::Invalid) => return Err(Failure::FalseSignature),
+                Ok(_) | Err(SignatureError::UnknownKey) => {}
+            }
+        }
+        if signers.is_empty() && !keys.is_empty() {
+            return Err(Failure::OtherKey { named: checkpoint.named_keys().join(" or ") });
+        }
+        Ok(signers)
     }
+}
+
+pub(super) fn check(file: &EvidenceFile, keys: &[Verifier]) -> Result<Logged, Failure> {
+    let (checkpoint, signers) = (file.ended.checkpoint(), file.signers(keys)?);
+    let origin = checkpoint.origin().to_owned();
     let (table, number) = file.records.first().and_then(|first| table_and_number(first)).ok_or(Failure::NotInLog)?;
     let stream = Stream::Hand(file.hand);
     let last = file.records.iter().fold(Tip::default(), |tip, bytes| {
@@ -36,10 +53,16 @@ pub(super) fn check(file: &EvidenceFile, keys: &[Verifier]) -> Result<Logged, Fa
         Tip { seq, hash: chain(tip.hash, &stream, seq, bytes) }
     });
     let leaf = Leaf { subject: Subject::Hand { table, number, hand: file.hand }, hash: last.hash };
-    if !file.ended.proves(&leaf.encode()) {
-        return Err(Failure::NotInLog);
-    }
-    Ok(Logged { origin, index: file.ended.index(), size: checkpoint.head().size, table, last_hash: last.hash })
+    let heads = file.ended.proved_heads(&leaf.encode()).ok_or(Failure::NotInLog)?;
+    Ok(Logged {
+        origin,
+        signers,
+        heads,
+        index: file.ended.index(),
+        size: checkpoint.head().size,
+        table,
+        last_hash: last.hash,
+    })
 }
 
 /// Reads only what the leaf needs. So a changed record is `NOT_IN_LOG`, and only a signed one can be `BAD_RECORD`.

@@ -6,17 +6,20 @@ mod cards;
 mod failure;
 mod log;
 mod records;
+mod warning;
 
 pub(crate) use self::cards::{Deal, SealedCards};
 pub(crate) use self::failure::Failure;
 pub(crate) use self::log::Logged;
 use self::records::Records;
+use self::warning::{Warning, check_origins};
 use super::note::Verifier;
 use super::read::{AnyFile, EvidenceFile};
-use crate::engine::{Event, Hand, Micros, PlayerId, Seat, SeatSet};
+use crate::engine::{Hand, PlayerId, Seat, SeatSet};
 use crate::fairness::{CardSecret, Root};
 use crate::ledger::HandId;
-use crate::replay::{KnownDeck, check_play};
+use crate::record::{HandRecord, HandStart};
+use crate::replay::{KnownDeck, check_play, time_out_in};
 
 /// What the user has from other sources than the file.
 #[derive(Clone, Copy, Default)]
@@ -33,7 +36,8 @@ pub(crate) struct Trusted<'a> {
 pub(crate) struct CheckedHand {
     pub(crate) id: HandId,
     pub(crate) logged: Logged,
-    pub(crate) began_at: Micros,
+    pub(crate) start: HandStart,
+    pub(crate) records: Vec<HandRecord>,
     pub(crate) hand: Hand,
     pub(crate) deal: Deal,
     /// The cards that are revealed or proved.
@@ -45,8 +49,14 @@ pub(crate) struct CheckedHand {
     /// The seat of that player.
     pub(crate) own_seat: Option<Seat>,
     pub(crate) sealed: SealedCards,
-    /// The seats that the dealer has acted for.
-    pub(crate) timed_out: SeatSet,
+    pub(crate) warnings: Vec<Warning>,
+}
+
+impl CheckedHand {
+    /// The seats that the dealer has acted for: those that the records call away, or the others.
+    pub(crate) fn timed_out(&self, away: bool) -> SeatSet {
+        self.records.iter().filter_map(time_out_in).filter(|it| it.1 == away).map(|it| it.0).collect()
+    }
 }
 
 impl EvidenceFile {
@@ -63,11 +73,11 @@ impl EvidenceFile {
         let sealed = cards::open_sealed(self, &records, trusted.card_secret, &mut proved)?;
         let known = KnownDeck::of(records.revealed().chain(proved.iter().copied()))?;
         let hand = check_play(&records.all, &known)?;
-        let timed_out = |event: &Event| if let Event::TimedOut { seat, .. } = event { Some(*seat) } else { None };
+        let warnings = check_origins(&records.all)?;
         Ok(CheckedHand {
             id: self.hand,
             logged,
-            began_at: records.all[0].origin.at,
+            start: records.start,
             hand,
             deal,
             known,
@@ -75,18 +85,24 @@ impl EvidenceFile {
             player: self.player.clone(),
             own_seat: cards::own_seat(self, &records),
             sealed,
-            timed_out: records.seats_with(timed_out),
+            warnings,
+            records: records.all,
         })
     }
 }
 
 /// The first word of the answer to the bytes of an evidence file, or `UNREADABLE`. For tests and fuzzers.
 pub fn first_word(bytes: Vec<u8>, keys: &[Verifier]) -> &'static str {
-    let Ok(AnyFile::Evidence(file)) = AnyFile::read(bytes) else { return "UNREADABLE" };
+    answer(bytes, keys).0
+}
+
+/// As [`first_word`], with the names of the warnings.
+pub fn answer(bytes: Vec<u8>, keys: &[Verifier]) -> (&'static str, Vec<&'static str>) {
+    let Ok(AnyFile::Evidence(file)) = AnyFile::read(bytes) else { return ("UNREADABLE", Vec::new()) };
     match file.check(Trusted { keys, ..Trusted::default() }) {
-        Err(failure) if failure.is_newer_format() => "UNREADABLE",
-        Err(failure) => failure.name(),
-        Ok(_) if keys.is_empty() => "UNCHECKED",
-        Ok(_) => "PROVED",
+        Err(failure) if failure.is_newer_format() => ("UNREADABLE", Vec::new()),
+        Err(failure) => (failure.name(), Vec::new()),
+        Ok(_) if keys.is_empty() => ("UNCHECKED", Vec::new()),
+        Ok(checked) => ("PROVED", checked.warnings.iter().map(Warning::name).collect()),
     }
 }

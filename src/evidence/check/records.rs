@@ -6,13 +6,14 @@ use super::Failure;
 use crate::engine::{Card, DeckOrigin, Event, Opening, Seat, SeatSet};
 use crate::fairness::{HandRef, OpenedDeck, OpenedFrom, Root};
 use crate::ledger::{HandId, Seq};
-use crate::record::HandRecord;
+use crate::record::{HandRecord, HandStart};
 use crate::replay::{HandCards, Wrong};
 
 /// The records of a hand that has ended. Their play is not checked yet.
 pub(super) struct Records {
     pub(super) all: Vec<HandRecord>,
     pub(super) opening: Arc<Opening>,
+    pub(super) start: HandStart,
     pub(super) cards: HandCards,
 }
 
@@ -22,8 +23,9 @@ impl Records {
             HandRecord::decode(bytes).map_err(|why| Failure::BadRecord(Wrong::unread(Seq(seq), &why)))
         };
         let all = (1..).zip(stored).map(decode).collect::<Result<Vec<HandRecord>, Failure>>()?;
-        let (Some(Event::HandOpened(opening)), Some(mut cards)) =
-            all.first().map_or((None, None), |first| (first.events.first(), HandCards::begin(hand, first)))
+        let (Some(Event::HandOpened(opening)), Some(start), Some(mut cards)) = all
+            .first()
+            .map_or((None, None, None), |first| (first.events.first(), first.start, HandCards::begin(hand, first)))
         else {
             return Err(Failure::BadRecord(Wrong::new(Seq(1), &"it does not open the hand")));
         };
@@ -34,7 +36,7 @@ impl Records {
         all[1..].iter().for_each(|record| cards.take(record));
         match all.last().and_then(|last| last.events.last()) {
             Some(Event::HandSettled { .. } | Event::HandVoided { .. }) => {
-                Ok(Records { opening: Arc::clone(opening), cards, all })
+                Ok(Records { opening: Arc::clone(opening), start, cards, all })
             }
             _ => Err(Failure::NotEnded),
         }

@@ -4,5 +4,4 @@ mod deals;
 mod entropy;
 mod keys;
 mod leaks;
-pub mod players_page;
 mod sealed;

@@ -7,7 +7,7 @@ pub mod feed;
 mod openings;
 mod openings_quiet;
 mod repair;
-mod second_opinion;
+pub mod second_opinion;
 mod tree;
 mod turns;
 mod upgrade;

@@ -17,8 +17,6 @@ use serde_json::Value;
 use support::command::{OutputInTime, command, command_of};
 use tempfile::TempDir;
 
-use crate::cards::players_page;
-
 const PROVED: &str = "PROVED";
 /// Stands for an error on stderr, which has no first word.
 const UNREADABLE: &str = "UNREADABLE";
@@ -49,10 +47,8 @@ type Expected = (String, &'static str);
 /// Files, each with the answer that the specification gives.
 pub struct Cases {
     folder: TempDir,
-    /// Their answers do not depend on other files. The first one is true evidence.
-    alone: Vec<Expected>,
-    /// Each of these is true alone, but they contradict each other.
-    together: Vec<Expected>,
+    /// The first one is true evidence.
+    files: Vec<Expected>,
 }
 
 impl Cases {
@@ -63,35 +59,29 @@ impl Cases {
         fs::write(&card_key, SECRET_CARD_KEY).expect("written");
         fs::set_permissions(&card_key, Permissions::from_mode(0o600)).expect("private");
         let mut numbers = 1..;
-        let mut write = |(name, bytes, expected): Case| {
+        let write = |(name, bytes, expected): Case| {
             let name = format!("{:03}-{}.json", numbers.next().expect("a number"), name.replace(' ', "-"));
             fs::write(folder.path().join(&name), bytes).expect("written");
             (name, expected)
         };
         let case = |name: &str, file: &Value, expected| (name.to_owned(), file.to_string().into_bytes(), expected);
         let whole = real.iter().map(|(name, file)| case(name, file, PROVED));
-        let alone = whole.chain(damage::cases(&real)).chain(forgery::cases(&real)).map(&mut write).collect();
-        let fold = &real["fold"];
-        let together = [
-            case("lone card that was not dealt", &damage::undealt_card(&real["fold with deck"]), "NOT_DEALT"),
-            case("lone card", &fold["cards"][0], PROVED),
-            case("first version", fold, PROVED),
-            ("second version".to_owned(), forgery::second_version(fold), "TWO_VERSIONS"),
-        ];
-        Cases { alone, together: together.map(write).into(), folder }
+        let files = whole.chain(damage::cases(&real)).chain(forgery::cases(&real)).map(write).collect();
+        Cases { folder, files }
     }
 
-    /// Runs a verifier that takes `FILE... --verifier-key KEY --card-key FILE`, each time with many files.
+    /// Runs a verifier that takes `FILE... --verifier-key KEY --card-key FILE`.
     pub fn check(&self, verifier: impl Fn() -> Command) {
         let key = signer(1).verifier().to_string();
         let options = ["--verifier-key", &key, "--card-key", "card.key"];
         let with_key = |files: &[Expected], code| self.run(verifier().args(options), files, code);
-        let mut wrong = with_key(&self.together, 1);
+        let mut wrong = Vec::new();
         for code in 0..=2 {
-            let files: Vec<_> = self.alone.iter().filter(|(_, word)| code_of(word) == code).cloned().collect();
-            wrong.extend(with_key(&files, code));
+            let files: Vec<_> = self.files.iter().filter(|(_, word)| code_of(word) == code).cloned().collect();
+            // True files come from different logs of one name, so they contradict each other.
+            wrong.extend(files.chunks(if code == 0 { 1 } else { files.len() }).flat_map(|files| with_key(files, code)));
         }
-        let unchecked: Vec<_> = self.alone[..2].iter().map(|(name, _)| (name.clone(), "UNCHECKED")).collect();
+        let unchecked: Vec<_> = self.files[..2].iter().map(|(name, _)| (name.clone(), "UNCHECKED")).collect();
         wrong.extend(self.run(&mut verifier(), &unchecked, 2));
         assert!(wrong.is_empty(), "{:?}:\n{}", verifier(), wrong.join("\n"));
     }
@@ -124,7 +114,7 @@ fn code_of(word: &str) -> i32 {
     }
 }
 
-fn python(script: &str) -> Command {
+pub fn python(script: &str) -> Command {
     let path = support::root().join("tests/clients/python").join(script);
     command_of("python3", &["-BS", &path.display().to_string()])
 }
@@ -134,23 +124,23 @@ async fn both_verifiers_give_the_answers_of_the_specification() {
     let cases = Box::pin(Cases::write()).await;
     cases.check(|| python("verify_evidence.py"));
     cases.check(|| command(&["verify"]));
-    for (name, expected) in &cases.alone {
+    for (name, expected) in &cases.files {
         let file = fs::read(cases.folder.path().join(name)).expect("a file");
         // Like the players' page, this has no card key.
-        let word = players_page::verdict_with(&file, signer(1).verifier());
+        let (word, _) = support::verifiers::answer_with(&file, signer(1).verifier());
         assert!(word == *expected || (name.contains("sealed") && word == PROVED), "{name}: {word}");
     }
 
-    // The verifier of proofs passes evidence on. The one of evidence names its limit.
+    // The verifier of proofs passes evidence on.
     let key = signer(1).verifier().to_string();
-    let file = cases.folder.path().join(&cases.alone[0].0);
+    let file = cases.folder.path().join(&cases.files[0].0);
     let ended = python("verify_proof.py").args(["--verifier-key", &key, "--proof"]).arg(file).output_in_time();
     let out = String::from_utf8(ended.expect("it runs").stdout).expect("text");
-    assert!(out.starts_with(PROVED) && out.contains("Not checked: the rules of betting"), "{out}");
+    assert!(out.starts_with(PROVED) && out.contains("signed with the key"), "{out}");
 }
 
 #[test]
-fn python_says_that_a_lone_card_proves_no_seat() {
+pub fn python_says_that_a_lone_card_proves_no_seat() {
     let proof = support::root().join("tests/compat/00c8bfa/proofs/card.json");
     for script in [&["verify_proof.py", "--proof"][..], &["verify_evidence.py"]] {
         let ended = python(script[0]).args(&script[1..]).arg(&proof).output_in_time().expect("it runs");

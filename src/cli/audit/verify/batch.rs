@@ -4,19 +4,28 @@ use std::collections::BTreeMap;
 use std::fmt::Display;
 use std::path::{Path, PathBuf};
 
+use super::counts::Counts;
 use super::folders::Found;
 use super::{proofs, shorten, story};
-use crate::cli::exit::{CLEAN, FINDING, UNUSABLE};
 use crate::cli::output::warn;
-use crate::evidence::{AnyFile, CheckedHand, Deal, EvidenceFile, Failure, MAX_FILE_KIB, Proof, ProofFile, Trusted};
+use crate::evidence::{
+    AnyFile, CheckedHand, Contradiction, Deal, EvidenceFile, Failure, Joined, MAX_FILE_KIB, Proof, ProofFile, Trusted,
+};
 use crate::input;
-use crate::ledger::{HandId, TableId};
-use crate::record::Hash;
+use crate::ledger::HandId;
 use crate::text::for_terminal;
 
 const NEEDS_KEY: &str = "\
 nothing is proved, because the signature was not checked, and anybody can write such a file.
 Add --verifier-key with the verifier key that the house has published for its log.";
+
+const NEEDS_ROOT: &str = "\
+nothing is proved: nobody signs a proof file, so the key does not help, and anybody can write such a file.
+Name valid evidence of its hand too, or add --root with the deck_root that the service showed when the hand began.";
+
+const RESTORE: &str = "\
+Keep both files. Each is proved alone. An honest restore from a backup can cause this too: a hand that was open gets a
+second end, and new hands get the numbers of lost ones. Ask the house whether it has announced a restore.";
 
 /// Checks these files and folders, and returns the exit code.
 pub(super) fn run(paths: &[PathBuf], trusted: Trusted<'_>) -> u8 {
@@ -24,6 +33,9 @@ pub(super) fn run(paths: &[PathBuf], trusted: Trusted<'_>) -> u8 {
     let mut batch = Batch { trusted, ..Batch::default() };
     for (folder, error) in &found.errors {
         batch.unreadable(folder, error);
+    }
+    for path in &found.skipped {
+        warn(&format!("{}: skipped, because it is not a JSON file", name(path)));
     }
     // Proof files wait for the evidence of their hand.
     let mut proofs = Vec::new();
@@ -39,7 +51,7 @@ pub(super) fn run(paths: &[PathBuf], trusted: Trusted<'_>) -> u8 {
         batch.proof(path, file);
     }
     if found.files != paths || paths.len() > 1 {
-        say!("{}", batch.counts.summary(found.skipped));
+        say!("{}", batch.counts.summary(found.skipped.len()));
     }
     batch.counts.exit_code()
 }
@@ -48,17 +60,16 @@ pub(super) fn run(paths: &[PathBuf], trusted: Trusted<'_>) -> u8 {
 struct Batch<'a> {
     trusted: Trusted<'a>,
     counts: Counts,
-    /// The hands whose evidence is proved.
-    deals: BTreeMap<HandId, Deal>,
-    /// The last record of each of them and its file, by log, table and number.
-    versions: BTreeMap<(String, TableId, u64), (Hash, PathBuf)>,
+    /// The hands whose evidence is proved, with the keys that have signed it.
+    deals: BTreeMap<HandId, (Deal, Vec<String>)>,
+    joined: Joined<&'a Path>,
 }
 
 fn name(path: &Path) -> String {
     for_terminal(&path.to_string_lossy()).into_owned()
 }
 
-impl Batch<'_> {
+impl<'a> Batch<'a> {
     fn unreadable(&mut self, path: &Path, why: &dyn Display) {
         self.counts.unreadable += 1;
         warn(&format!("{}: {}", name(path), for_terminal(&shorten(why))));
@@ -69,12 +80,17 @@ impl Batch<'_> {
         say!("{check}: {}: {}", name(path), for_terminal(&shorten(why)));
     }
 
-    fn evidence(&mut self, path: &Path, file: &EvidenceFile) {
+    fn evidence(&mut self, path: &'a Path, file: &EvidenceFile) {
         match file.check(self.trusted) {
             Err(failure) if failure.is_newer_format() => {
                 self.unreadable(path, &format!("{failure}. Use a newer razz-dealer"));
             }
-            Err(failure) => self.refuse(path, failure.name(), &failure),
+            Err(failure) => {
+                self.refuse(path, failure.name(), &failure);
+                if let Some(signers) = file.signers(self.trusted.keys).ok().filter(|signers| !signers.is_empty()) {
+                    say!("{}", story::signed_with(&signers));
+                }
+            }
             Ok(_) if self.trusted.keys.is_empty() => {
                 self.counts.unchecked += 1;
                 say!("UNCHECKED: {}: {NEEDS_KEY}", name(path));
@@ -83,31 +99,48 @@ impl Batch<'_> {
         }
     }
 
-    fn accept(&mut self, path: &Path, checked: CheckedHand) {
-        let (logged, number) = (&checked.logged, checked.hand.number());
-        let first = self.versions.entry((logged.origin.clone(), logged.table, number));
-        let (hash, other) = first.or_insert_with(|| (logged.last_hash, path.to_owned()));
-        if *hash != logged.last_hash {
-            let why = format!("the house has signed another hand {number} of this table, in {}", other.display());
-            return self.refuse(path, "TWO_VERSIONS", &why);
+    fn accept(&mut self, path: &'a Path, checked: CheckedHand) {
+        if let Err(contradiction) = self.joined.add_hand(path, &checked) {
+            self.contradict(path, &contradiction);
+            return say!("{}", story::signed_with(&checked.logged.signers));
         }
         self.counts.proved += 1;
-        say!("PROVED: {}", name(path));
-        say!("{}", story::lines(&checked, self.trusted.root.is_some()).join("\n"));
-        self.deals.insert(checked.id, checked.deal);
+        for warning in &checked.warnings {
+            *self.counts.warnings.entry(warning.name()).or_default() += 1;
+        }
+        say!("PROVED: {}\n{}", name(path), story::lines(&checked, self.trusted.root.is_some()).join("\n"));
+        self.deals.insert(checked.id, (checked.deal, checked.logged.signers));
     }
 
-    fn proof(&mut self, path: &Path, mut file: ProofFile) {
-        let deal = self.deals.get(&HandId(file.of.0));
-        let root = deal.map(|deal| deal.root).or(self.trusted.root);
+    fn contradict(&mut self, path: &Path, Contradiction { others, failure }: &Contradiction<&Path>) {
+        self.counts.refused += 1;
+        let others = others.iter().map(|other| name(other)).collect::<Vec<_>>().join(", ");
+        say!("{}: {}: it cannot be true together with {others}: {failure}", failure.name(), name(path));
+        if matches!(failure, Failure::TwoVersions(_)) {
+            say!("{RESTORE}");
+        }
+    }
+
+    fn proof(&mut self, path: &'a Path, mut file: ProofFile) {
+        let signed = self.deals.get(&HandId(file.of.0));
+        let root = signed.map(|(deal, _)| deal.root).or(self.trusted.root);
         file.root = root.unwrap_or(file.root);
         if let Err(error) = file.verify() {
             return self.refuse(path, error.name(), &error);
         }
-        let seats = match deal.map(|deal| seats(&file, deal)).transpose() {
-            Ok(seats) => seats.unwrap_or_else(|| proofs::seats_not_checked(&file).into_iter().collect()),
-            Err(failure) => return self.refuse(path, failure.name(), &failure),
-        };
+        let mut lines = proofs::shown(&file);
+        match signed.map(|(deal, signers)| (seats(&file, deal), signers)) {
+            Some((Ok(seats), signers)) => lines.extend(seats.into_iter().chain([story::signed_with(signers)])),
+            Some((Err(failure), _)) => return self.refuse(path, failure.name(), &failure),
+            None => lines.extend(proofs::seats_not_checked(&file)),
+        }
+        if root.is_none() && !self.trusted.keys.is_empty() {
+            self.counts.unsigned += 1;
+            return say!("UNCHECKED: {}: {NEEDS_ROOT}", name(path));
+        }
+        if let Err(contradiction) = self.joined.add_proof(path, &file) {
+            return self.contradict(path, &contradiction);
+        }
         self.counts.proved += 1;
         if root.is_some() {
             say!("PROVED: {}", name(path));
@@ -115,7 +148,7 @@ impl Batch<'_> {
             self.counts.without_root += 1;
             say!("PROVED: {}: {}", name(path), proofs::ONLY_ITSELF);
         }
-        say!("{}", [proofs::shown(&file), seats].concat().join("\n"));
+        say!("{}", lines.join("\n"));
     }
 }
 
@@ -127,35 +160,4 @@ fn seats(file: &ProofFile, deal: &Deal) -> Result<Vec<String>, Failure> {
         None => Ok(format!("By the evidence of the hand, {card} was the common card.")),
     };
     cards.into_iter().map(line).collect()
-}
-
-#[derive(Default)]
-struct Counts {
-    proved: usize,
-    /// Of the proved ones.
-    without_root: usize,
-    refused: usize,
-    unchecked: usize,
-    unreadable: usize,
-}
-
-impl Counts {
-    fn summary(&self, skipped: usize) -> String {
-        let Counts { proved, without_root, refused, unchecked, unreadable } = *self;
-        let if_any = |count: usize, text: String| if count == 0 { String::new() } else { text };
-        format!(
-            "Summary: {proved} proved{}, {refused} false, {unreadable} unreadable{}{}.",
-            if_any(without_root, format!(" ({without_root} without a root to compare with)")),
-            if_any(unchecked, format!(", {unchecked} unchecked for lack of --verifier-key")),
-            if_any(skipped, format!(", {skipped} skipped as not JSON")),
-        )
-    }
-
-    const fn exit_code(&self) -> u8 {
-        match (self.refused, self.unreadable + self.unchecked) {
-            (0, 0) => CLEAN,
-            (0, _) => UNUSABLE,
-            _ => FINDING,
-        }
-    }
 }

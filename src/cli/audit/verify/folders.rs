@@ -10,8 +10,8 @@ pub(super) struct Found {
     pub(super) files: Vec<PathBuf>,
     /// Folders that cannot be listed, or have nothing to check.
     pub(super) errors: Vec<(PathBuf, io::Error)>,
-    /// How many entries of the folders are something else.
-    pub(super) skipped: usize,
+    /// The entries of the folders that are something else.
+    pub(super) skipped: Vec<PathBuf>,
 }
 
 impl Found {
@@ -46,7 +46,7 @@ impl Found {
                 // A link to a folder could lead in a circle.
                 Ok(found) if found.is_dir() && !path.is_symlink() => self.add_folder(&path),
                 // Reading a pipe or a device could take for ever.
-                Ok(found) if !found.is_file() || !may_be_json(&path) => self.skipped += 1,
+                Ok(found) if !found.is_file() || !may_be_json(&path) => self.skipped.push(path),
                 _ => self.files.push(path),
             }
         }

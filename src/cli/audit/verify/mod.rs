@@ -1,6 +1,7 @@
 //! `razz-dealer verify`: checks evidence files and proof files, offline.
 
 mod batch;
+mod counts;
 mod folders;
 mod proofs;
 mod story;
@@ -33,13 +34,16 @@ rules. It needs --verifier-key. `razz-dealer evidence` writes one.
 
 A proof file contains one card, the cards that a finished hand revealed, or a whole deck. It does not say who got them.
 Use --root with the deck_root that the service showed when the hand began, or name the evidence of the hand too.
-Otherwise the file is only checked against itself, and anybody can write such a file.
+Otherwise the file is only checked against itself, and anybody can write such a file: with a key, it is UNCHECKED.
+
+Files are also compared with each other. A line that begins with WARNING states a fact that can be fraud, such as an
+early time-out. It does not change the exit code.
 
 Files are JSON in UTF-8, or in UTF-16 with a byte order mark. An evidence file has at most 16 MiB. A proof file has at
 most 256 KiB and 16 levels of nesting.
 
 Exit codes: 0 all files are valid, 1 one is false (the first word is the reason), 2 wrong usage, a file cannot be read,
-or evidence is given without a key.
+or a file is UNCHECKED.
 docs/audit/check-a-deal.md explains what is proved. There is also an independent verifier in Python.")]
 pub(in crate::cli) struct Options {
     /// Evidence files, proof files, and folders with such files.

@@ -12,7 +12,8 @@ use crate::text::for_terminal;
 
 /// The lines for a hand that has passed all checks. `has_root` says whether the user gave the root.
 pub(super) fn lines(checked: &CheckedHand, has_root: bool) -> Vec<String> {
-    let mut lines = vec![own_cards(checked)];
+    let mut lines: Vec<String> = checked.warnings.iter().map(|warning| format!("WARNING: {warning}")).collect();
+    lines.push(own_cards(checked));
     lines.extend(payments(&checked.hand));
     let owner = checked.hand.opening().dealt_in.iter().find(|dealt| Some(dealt.seat) == checked.own_seat);
     lines.extend(owner.map(|dealt| format!("This is the file of {}.", name(dealt))));
@@ -23,6 +24,12 @@ pub(super) fn lines(checked: &CheckedHand, has_root: bool) -> Vec<String> {
     lines.push("Not proved:".to_owned());
     lines.extend(gaps(checked).into_iter().chain(limits(checked, has_root)).map(|line| format!("  - {line}")));
     lines
+}
+
+/// Names the keys of a valid signature. One of them may be stolen, so the reader must know.
+pub(super) fn signed_with(signers: &[String]) -> String {
+    let line = |key: &String| format!("The checkpoint is signed with the key {}.", for_terminal(key));
+    signers.iter().map(line).collect::<Vec<_>>().join("\n")
 }
 
 fn name(dealt: &DealtIn) -> String {
@@ -99,19 +106,21 @@ fn rake_rule(hand: &Hand) -> Option<String> {
     Some(format!(" ({} for each {} in the pot{})", rake.amount(), rake.step(), cap.unwrap_or_default()))
 }
 
-fn facts(checked: &CheckedHand) -> [String; 4] {
+fn facts(checked: &CheckedHand) -> [String; 5] {
     let CheckedHand { id, logged, hand, .. } = checked;
     let (stakes, rules) = (hand.stakes(), hand.rules());
     let is_preset = HouseRules { rake: None, ..*rules } == rules.preset.rules();
-    let began_at = Timestamp::from_second(checked.began_at.0.div_euclid(1_000_000));
+    let began_at = Timestamp::from_second(checked.records[0].origin.at.0.div_euclid(1_000_000));
     let dealt_at = began_at.map(|at| format!(", dealt at {at}")).unwrap_or_default();
+    let claim = if checked.warnings.is_empty() { "Every" } else { "Apart from the warnings, every" };
     let Logged { origin, index, size, table, .. } = logged;
     [
         format!("Hand {id} is number {} of table {table}{dealt_at}.", hand.number()),
         format!("It is entry {index} of the log {}, signed at size {size}.", for_terminal(origin)),
+        signed_with(&logged.signers),
         format!("The deck_root is {}.", checked.deal.root),
         format!(
-            "Every action and payment follows the rules: {}{}, bets {}/{}, ante {}, bring-in {}.",
+            "{claim} action and payment follows the rules: {}{}, bets {}/{}, ante {}, bring-in {}.",
             rules.preset.name(),
             if is_preset { "" } else { " with changes" },
             stakes.small_bet(),
@@ -137,7 +146,11 @@ fn seat_line(checked: &CheckedHand, dealt: &DealtIn) -> Option<String> {
         Showing::Mucked => "; mucked".to_owned(),
         Showing::Waiting | Showing::Offered => String::new(),
     };
-    let timed_out = if checked.timed_out.contains(seat) { "; timed out" } else { "" };
+    let timed_out = match [false, true].map(|away| checked.timed_out(away).contains(seat)) {
+        [true, _] => "; timed out",
+        [false, true] => "; timed out as away",
+        [false, false] => "",
+    };
     let (_, stack) = hand.stacks().into_iter().find(|(at, _)| *at == seat)?;
     Some(format!(
         "  Seat {seat}, {}: down {}, up {}{timed_out}{end}; stack {} -> {stack}",
@@ -192,17 +205,18 @@ fn limits(checked: &CheckedHand, has_root: bool) -> Vec<String> {
     };
     let root = "That the deck was fixed before the play. Add --root with the deck_root shown when the hand began.";
     let voided = matches!(hand.outcome(), Some(Outcome::Voided(_)));
-    let timed_out = seats(checked.timed_out.iter());
-    let clock = if hand.opening().settings.clock.is_on() { "" } else { " The table has no clock." };
+    let [late, away] = [false, true].map(|away| seats(checked.timed_out(away).iter()));
     let lines = [
         Some(random.to_owned()),
         Some("That the house kept the hidden cards secret.".to_owned()),
         (!has_root).then(|| root.to_owned()),
         voided.then(|| "That the house had a good reason to void the hand.".to_owned()),
-        timed_out
-            .map(|seats| format!("That time was up, or the player away, when the dealer acted for {seats}.{clock}")),
+        late.map(|seats| format!("That time was really up for {seats}. The house writes the times.")),
+        away.map(|seats| {
+            format!("That the player was away when the dealer acted for {seats}. `reconcile` checks that.")
+        }),
         Some("That these are the actions, stacks and rules that the players saw. Compare them.".to_owned()),
-        Some("That the house shows everybody the same log. A watcher of the log checks that.".to_owned()),
+        Some("That the house shows everybody the same log. A log watcher checks that.".to_owned()),
     ];
     lines.into_iter().flatten().collect()
 }

@@ -269,7 +269,10 @@ const CHIPS: &[Case] = &[
     (
         "who asked",
         |record| of_table("add", record, |record| record.origin.actor = "thief".into()),
-        &["record: table T, record 7: the actor in its row is tester, replay gives thief"],
+        &[
+            "record: table T, record 7: the actor in its row is tester, replay gives thief",
+            "replay: table T, record 7: the record of its transfer names another request",
+        ],
     ),
     (
         "a balance",

@@ -27,7 +27,7 @@ fn flip_last_byte(value: &mut Value) {
 }
 
 /// The proof of a card that was not dealt, from the deck in the file.
-pub fn undealt_card(file: &Value) -> Value {
+fn undealt_card(file: &Value) -> Value {
     let text = |field: &str| file["deck"][field].as_str().expect("a text");
     let seed = Seed::new(from_hex(text("seed")));
     let commitment = Commitment::new(HandRef(hand_id(text("hand_id")).0), &order(&seed), &SaltsKey::of(&seed));

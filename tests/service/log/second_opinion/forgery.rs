@@ -5,10 +5,9 @@ use std::sync::Arc;
 use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
 use razz_dealer::engine::{Award, Card, Chips, DeckOrigin, Event, Opening, Seat};
-use razz_dealer::evidence::{Checkpoint, Frontier, Inclusion, Leaf, Subject};
-use razz_dealer::ledger::TableId;
-use razz_dealer::record::{HandRecord, Hash, OpenDeck, Proof, Seq, Stream, chain};
+use razz_dealer::record::{HandRecord, OpenDeck, Proof};
 use serde_json::{Value, json};
+use support::forger;
 use support::sixes::hand_id;
 
 use super::hands::Real;
@@ -107,7 +106,6 @@ const EVENTS: &[Forgery<Records>] = &[
     ("rake that the table lacks", "side pots", |hand| opening(hand).settings.rules.rake = None, "WRONG_PAYMENT"),
     ("stacks swapped", SHOWDOWN, |hand| swap_chips(stacks(hand)), "WRONG_PAYMENT"),
     ("chip from nowhere", "fold", |hand| stacks(hand)[0].1 += ONE, "WRONG_PAYMENT"),
-    // This needs no rule of betting, so every verifier finds it.
     ("main pot not awarded", "side pots", erase_main_pot, "AGAINST_RULES"),
 ];
 
@@ -136,27 +134,11 @@ fn decoded(file: &Value) -> Records {
     stored(file).iter().map(|bytes| HandRecord::decode(bytes).expect("a record")).collect()
 }
 
-fn table_of(records: &[HandRecord]) -> TableId {
-    records[0].start.expect("a start").table
-}
-
-/// A valid file for the same hand, with other records.
-pub fn second_version(file: &Value) -> Vec<u8> {
-    let mut records = decoded(file);
-    records[0].origin.request_id.push('2');
-    signed(file, table_of(&records), &records.iter().map(HandRecord::encode).collect::<Vec<_>>())
-}
-
-/// The file with these records, and a signed log that has only their leaf.
-fn signed(file: &Value, table: TableId, records: &[Vec<u8>]) -> Vec<u8> {
-    let hand = hand_id(file["hand_id"].as_str().expect("an id"));
-    let next = |hash, (seq, bytes): (u64, &Vec<u8>)| chain(hash, &Stream::Hand(hand), Seq(seq), bytes);
-    let hash = (1..).zip(records).fold(Hash::default(), next);
-    let mut tree = Frontier::default();
-    tree.push(&Leaf { subject: Subject::Hand { table, number: 1, hand }, hash }.encode());
-    let note = Checkpoint::sign(tree.head(), &[signer(1)]).expect("a note");
+/// The file with these records, signed.
+fn signed(file: &Value, records: &[Vec<u8>]) -> Vec<u8> {
+    let leaf = forger::leaf(hand_id(file["hand_id"].as_str().expect("an id")), records);
     let mut file = file.clone();
-    file["ended"] = json!(Inclusion::new(0, Vec::new(), &note).expect("a proof").to_string());
+    file["ended"] = json!(forger::inclusion(&[leaf], 0, signer(1)));
     file["records"] = records.iter().map(|record| STANDARD.encode(record)).collect();
     file.to_string().into()
 }
@@ -164,20 +146,16 @@ fn signed(file: &Value, table: TableId, records: &[Vec<u8>]) -> Vec<u8> {
 pub fn cases(real: &Real) -> Vec<Case> {
     let of_events = EVENTS.iter().map(|&(name, base, change, expected)| {
         let mut records = decoded(&real[base]);
-        // Another table, so that it is not a second version of the real hand.
-        records[0].start.as_mut().expect("a start").table.0[0] ^= 1;
         change(&mut records);
-        (name, base, table_of(&records), records.iter().map(HandRecord::encode).collect(), expected)
+        (name, base, records.iter().map(HandRecord::encode).collect(), expected)
     });
     let of_bytes = BYTES.iter().map(|&(name, base, change, expected)| {
         let mut records = stored(&real[base]);
         change(&mut records[1]);
-        (name, base, table_of(&decoded(&real[base])), records, expected)
+        (name, base, records, expected)
     });
     let forged = of_events.chain(of_bytes);
     forged
-        .map(|(name, base, table, records, expected)| {
-            (format!("signed {name}"), signed(&real[base], table, &records), expected)
-        })
+        .map(|(name, base, records, expected)| (format!("signed {name}"), signed(&real[base], &records), expected))
         .collect()
 }

@@ -53,7 +53,7 @@ fn cards_of(forged: &mut Forged, own: Seat) -> Vec<String> {
 }
 
 /// The proof file of a position.
-fn card_proof(forged: &Forged, position: u8) -> String {
+pub(super) fn card_proof(forged: &Forged, position: u8) -> String {
     let commitment = forged.commitment();
     let cards = vec![commitment.card_proof(position).expect("a card")];
     let file = Evidence { cards, ..forged.evidence(&Viewer::Public) }.to_json(commitment.root());
@@ -145,12 +145,16 @@ fn it_takes_several_files_and_folders() {
     desk.write("undealt.json", &card_proof(&forged, 51));
     desk.write("false", &evidence.replace("index 2", "index 1"));
     desk.write("cut.json", &evidence[..100]);
-    forged.records[1].origin.actor = "dealer".into();
+    forged.records[1].origin.request_id = "another".into();
     desk.write("twin.json", &forged.json(&view_of(own)));
     let due = format!("was due to seat {own}.");
     let cases: [(&str, i32, &[&str]); 9] = [
-        ("good", 0, &[&due, "Summary: 2 proved, 0 false, 0 unreadable, 1 skipped as not JSON.\n"]),
-        ("good/card.json", 0, &["only checked against itself", "The seat was not checked"]),
+        (
+            "good",
+            0,
+            &[&due, "notes.txt: skipped", "Summary: 2 proved, 0 false, 0 unreadable, 1 skipped as not JSON.\n"],
+        ),
+        ("good/card.json", 2, &["UNCHECKED: good/card.json: ", "add --root"]),
         ("--proof undealt.json", 0, &["PROVED: but", "position 51: ", "The seat was not checked"]),
         ("undealt.json good", 1, &["NOT_DEALT: undealt.json: ", "2 proved, 1 false"]),
         ("good twin.json", 1, &["TWO_VERSIONS: twin.json: "]),
@@ -162,6 +166,7 @@ fn it_takes_several_files_and_folders() {
     for (args, code, says) in cases {
         desk.verify(&format!("{args} --verifier-key key"), code, says);
     }
+    desk.verify("good/card.json", 0, &["only checked against itself", "The seat was not checked"]);
 }
 
 #[test]

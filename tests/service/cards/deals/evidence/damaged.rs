@@ -1,21 +1,22 @@
 //! Evidence of an honest hand that somebody has changed, or only saved in another way.
 
 use razz_dealer::engine::{Outcome, Seat, Viewer};
-use razz_dealer::evidence::{Signer, first_word};
+use razz_dealer::evidence::{Signer, answer, first_word};
 use serde_json::{Value, json};
-use support::forger::{Forged, view_of};
-
-use crate::cards::players_page::verdict;
+use support::forger::{Forged, signer, view_of};
+use support::verifiers::verdict;
 
 type Change<'a> = &'a dyn Fn(&mut Value);
 
-/// A settled hand without a showdown and with a closed deck, and two of its seats.
+/// A settled hand without a showdown or a warning, and with a closed deck, and two of its seats.
 pub(super) fn plain_hand() -> (Forged, [Seat; 2]) {
     let plain = |forged: Forged| {
         let hand = forged.replayed().filter(|hand| hand.shown().count() == 0 && hand.rake_taken().units() > 0)?;
         let seats = [hand.players().next()?.0, hand.players().next_back()?.0];
         let is_settled = hand.outcome() == Some(&Outcome::Settled);
-        (is_settled && forged.records.len() > 5 && !hand.opening().settings.open_decks).then_some((forged, seats))
+        let has_warning = || !answer(forged.json(&Viewer::Public).into(), &[signer().verifier().clone()]).1.is_empty();
+        (is_settled && !has_warning() && forged.records.len() > 5 && !hand.opening().settings.open_decks)
+            .then_some((forged, seats))
     };
     Forged::randoms().find_map(plain).expect("a hand")
 }

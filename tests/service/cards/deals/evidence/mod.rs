@@ -3,6 +3,7 @@
 mod command;
 mod damaged;
 mod rigged;
+mod sets;
 
 use std::collections::BTreeSet;
 use std::process::Command;
@@ -13,8 +14,7 @@ use razz_dealer::ledger::HandId;
 use sqlx::{Connection, SqliteConnection};
 use support::command::OutputInTime;
 use support::forger::{self, Forged, view_of};
-
-use crate::cards::players_page::verdict;
+use support::verifiers::verdict;
 
 /// `RAZZ_EVIDENCE_HANDS` asks for more.
 fn hands() -> usize {

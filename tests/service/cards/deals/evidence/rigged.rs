@@ -4,8 +4,7 @@ use razz_dealer::engine::{Card, CardSet, Chips, Deck, DeckOrigin, Event, Low, Se
 use razz_dealer::fairness::{DeckSecret, SaltsKey};
 use razz_dealer::record::HandRecord;
 use support::forger::{self, Forged, HAND, view_of};
-
-use crate::cards::players_page::{verdict, verdict_of_betting};
+use support::verifiers::verdict;
 
 /// Changes a hand. `None` if the hand does not lend itself to it.
 type Rig = fn(&mut Forged) -> Option<()>;
@@ -137,7 +136,7 @@ const PROOFS: [(&str, &str, Rig); 5] = [
 ];
 
 /// Voids the hand after the deal.
-fn void_without_key(forged: &mut Forged) -> Option<()> {
+pub(super) fn void_without_key(forged: &mut Forged) -> Option<()> {
     forged.records.truncate(1);
     forged.records.push(forger::record(vec![Event::HandVoided { reason: "the key is lost".into() }]));
     forged.records[0].proof.nodes.is_empty().then_some(())
@@ -157,13 +156,13 @@ fn a_rigged_hand_is_false_although_it_is_signed() {
         for mut forged in rigged(rig) {
             forged.prove();
             assert!(forged.replayed().is_some(), "{what}");
-            assert_eq!(verdict_of_betting(&forged.json(&Viewer::Public)), "AGAINST_RULES", "{what}");
+            assert_eq!(verdict(forged.json(&Viewer::Public)), "AGAINST_RULES", "{what}");
         }
     }
     for (what, name, rig) in EVENTS {
         for mut forged in rigged(rig) {
             forged.prove();
-            assert_eq!(verdict_of_betting(&forged.json(&Viewer::Public)), name, "{what}");
+            assert_eq!(verdict(forged.json(&Viewer::Public)), name, "{what}");
         }
     }
     for (what, name, rig) in PROOFS {
@@ -218,7 +217,7 @@ fn a_hand_that_cannot_lose_is_not_mucked_even_if_its_cards_are_hidden() {
     for mut forged in rigged(first_to_show) {
         forged.prove();
         assert!(forged.replayed().is_some());
-        assert_eq!(verdict_of_betting(&forged.json(&Viewer::Public)), "AGAINST_RULES");
+        assert_eq!(verdict(forged.json(&Viewer::Public)), "AGAINST_RULES");
     }
 }
 

@@ -1,0 +1,178 @@
+//! The checks of who asked for a record, and of what the dealer did unasked: time-outs, absences and deals.
+//!
+//! A hand and its table have separate streams, and clocks can jump. So nothing says exactly when in a hand a player was
+//! away. They count as away if the table had them so at any point from the deal until the next deal.
+
+use super::rows::{PAGE, Rows};
+use super::walk::Audit;
+use super::{Finding, Place};
+use crate::engine::{Hand, Micros, Seat, SeatSet, Table, TableEvent, TableState};
+use crate::ledger::TableId;
+use crate::record::{HandRecord, Origin, Seq, TableRecord, WalletRecord};
+use crate::replay::{
+    CLOCK_SET_BACK, Mistimed, check_change, check_command, check_deal, check_hand_actor, check_table_actor, time_out_in,
+};
+use crate::store::{StoreError, StoredRecord, StoredTransfer};
+
+/// What has happened at a table since its latest deal.
+#[derive(Default)]
+pub(super) struct SinceDeal {
+    /// The number of that hand.
+    hand: u64,
+    /// The time of its latest record.
+    moved_at: Option<Micros>,
+    /// Whether one of its records cannot be replayed.
+    is_damaged: bool,
+    /// The shortest `deal_after`.
+    pause_ms: Option<u32>,
+    away: SeatSet,
+    connected: SeatSet,
+    /// The seats that have had two missed turns in a row.
+    missed_turns: SeatSet,
+    doubts: Vec<Doubt>,
+}
+
+/// A time-out that only the records of the table can justify.
+struct Doubt {
+    at: Place,
+    seat: Seat,
+    /// Two in a row, before this one.
+    has_missed_turns: bool,
+    claim: Claim,
+}
+
+enum Claim {
+    Away,
+    /// The time was not up. Version 0.1.0 wrote this if a player was away, and came back at that moment.
+    Early(Mistimed),
+    /// The time was up only if the player had a connection.
+    Connected(Mistimed),
+}
+
+impl SinceDeal {
+    /// Notes a state of the table.
+    pub fn see(&mut self, table: &TableState) {
+        self.pause_ms = self.pause_ms.into_iter().chain(table.settings.deal_after_ms).min();
+        for (seat, occupant) in table.seats.iter() {
+            // Whoever takes the seat later justifies nothing.
+            let Some(occupant) = occupant.as_ref().filter(|it| it.first_hand <= self.hand) else { continue };
+            if table.is_away(seat) {
+                self.away.insert(seat);
+            }
+            if !occupant.disconnected {
+                self.connected.insert(seat);
+            }
+        }
+    }
+
+    /// Notes the missed turns after a record of the hand. Only the deal and a time-out can add any.
+    pub fn see_hand(&mut self, hand: &Hand, record: &HandRecord) {
+        self.moved_at = Some(record.origin.at);
+        if record.start.is_some() || time_out_in(record).is_some() {
+            Seat::all().filter(|seat| hand.has_missed_turns(*seat)).for_each(|seat| self.missed_turns.insert(seat));
+        }
+    }
+
+    /// The rest of the hand is not known.
+    pub const fn lose_hand(&mut self) {
+        (self.is_damaged, self.moved_at) = (true, None);
+    }
+
+    /// Checks the first record of the hand after this one.
+    pub fn check_deal(&self, table: &TableState, first: &HandRecord) -> Result<(), String> {
+        check_deal(table, &first.origin, self.moved_at, self.pause_ms)
+    }
+
+    /// Checks the next record of the hand.
+    pub fn check_move(&mut self, at: &Place, hand: &Hand, record: &HandRecord) -> Result<(), String> {
+        check_command(hand, &record.events)?;
+        check_hand_actor(hand, record)?;
+        let Some(moved_at) = self.moved_at else { return Ok(()) };
+        let mistimed = |extra_ms| Mistimed::of(hand, moved_at, record, extra_ms);
+        if let Some((seat, is_away)) = time_out_in(record) {
+            let early = |extra_ms| mistimed(extra_ms).filter(|it| matches!(it, Mistimed::TimeOut { .. }));
+            let claim = is_away.then_some(Claim::Away).or_else(|| early(0).map(Claim::Early));
+            let claim = claim.or_else(|| early(hand.opening().settings.clock.reconnect_ms).map(Claim::Connected));
+            let has_missed_turns = hand.has_missed_turns(seat);
+            self.doubts.extend(claim.map(|claim| Doubt { at: at.clone(), seat, has_missed_turns, claim }));
+        }
+        match mistimed(0) {
+            Some(it @ (Mistimed::TimeBank { .. } | Mistimed::Settlement { .. })) => {
+                Err(format!("{it}. {CLOCK_SET_BACK}"))
+            }
+            // A clock can be set back. If the database has another time, that is a finding of its own.
+            Some(Mistimed::TimeOut { .. } | Mistimed::Backwards { .. }) | None => Ok(()),
+        }
+    }
+
+    /// Checks the next record of the table. `table` is `None` before the first one.
+    pub fn check_change(&self, table: Option<&Table>, record: &TableRecord) -> Result<(), String> {
+        check_table_actor(table.map_or(&record.state, Table::state), record)?;
+        let Some(table) = table else { return Ok(()) };
+        if let TableEvent::FoundAbsent { seat, hand } = record.event {
+            let is_new =
+                table.state().seats[seat].as_ref().is_some_and(|it| it.first_hand <= hand && it.absent_in < hand);
+            if !(self.is_damaged || is_new && hand == self.hand && self.missed_turns.contains(seat)) {
+                return Err(format!("it sits seat {seat} out for missed turns in hand {hand}, but that was not due"));
+            }
+        }
+        check_change(table, record)
+    }
+}
+
+/// One request makes the record of a table and that of its transfer.
+pub(super) fn check_same_request(record: &TableRecord, transfer: Option<&StoredTransfer>) -> Result<(), String> {
+    let Some(transfer) = transfer else { return Ok(()) };
+    // The check of the wallet names a record that cannot be read, and compares its time.
+    let Ok(WalletRecord { origin, .. }) = WalletRecord::decode(&transfer.stored.record.bytes) else { return Ok(()) };
+    let is_same = Origin { at: record.origin.at, ..origin } == record.origin;
+    if is_same { Ok(()) } else { Err("the record of its transfer names another request".to_owned()) }
+}
+
+impl Audit<'_> {
+    /// Begins with the next hand. Returns what has happened since the deal before.
+    pub(super) fn next_deal(&mut self, since: &mut SinceDeal, hand: u64, table: Option<&TableState>) -> SinceDeal {
+        self.judge_time_outs(since);
+        let before = std::mem::replace(since, SinceDeal { hand, ..SinceDeal::default() });
+        if let Some(table) = table {
+            since.see(table);
+        }
+        before
+    }
+
+    /// The latest hand was read after the row of its table. So its time-outs can depend on records after `seq`.
+    pub(super) async fn see_newer_records(
+        &mut self,
+        since: &mut SinceDeal,
+        table: TableId,
+        seq: Seq,
+    ) -> Result<(), StoreError> {
+        let (store, at, number) = (self.store, Place::table(table), |stored: &StoredRecord| stored.record.seq.0);
+        let mut newer = Rows::new(PAGE, number, |after, limit| store.table_records(table, Seq(after).max(seq), limit));
+        while !since.doubts.is_empty()
+            && let Some(stored) = self.next(&at, &mut newer, |_| true).await?
+        {
+            TableRecord::decode(&stored.record.bytes).iter().for_each(|record| since.see(&record.state));
+        }
+        Ok(())
+    }
+
+    /// Call it once all records of the table until the next deal were seen.
+    pub(super) fn judge_time_outs(&mut self, since: &mut SinceDeal) {
+        for Doubt { at, seat, has_missed_turns, claim } in std::mem::take(&mut since.doubts) {
+            let what = match (claim, has_missed_turns || since.away.contains(seat)) {
+                (Claim::Away, false) => format!("seat {seat} was timed out as away"),
+                (Claim::Early(early), false) => early.to_string(),
+                (Claim::Connected(early), false) if !since.connected.contains(seat) => {
+                    format!("{early} with the reconnect time")
+                }
+                (Claim::Early(_), true) => {
+                    self.report.coverage.excused_time_outs += 1;
+                    continue;
+                }
+                (Claim::Away | Claim::Connected(_), _) => continue,
+            };
+            self.find(Finding::Replay { at, what: format!("{what}. The player was at no time away in this hand") });
+        }
+    }
+}

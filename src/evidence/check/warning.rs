@@ -1,0 +1,71 @@
+//! Facts of a proved hand that can be fraud, and can have an innocent cause.
+
+use std::fmt;
+
+use super::Failure;
+use crate::engine::{Chips, DeckOrigin, Hand, Outcome, Seat};
+use crate::ledger::Seq;
+use crate::record::HandRecord;
+use crate::replay::{CLOCK_SET_BACK, Mistimed, Wrong, check_hand_actor};
+
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub(crate) enum Warning {
+    ScriptedDeck,
+    Mistimed(Seq, Mistimed),
+    /// With what each winner had won.
+    VoidedWin(Vec<(Seat, Chips)>),
+}
+
+/// Makes check 12 on records whose play is right, and returns their warnings.
+pub(super) fn check_origins(records: &[HandRecord]) -> Result<Vec<Warning>, Failure> {
+    let (mut hand, mut moved_at, mut warnings) = (Hand::default(), None, Vec::new());
+    for (seq, record) in (1..).map(Seq).zip(records) {
+        check_hand_actor(&hand, record).map_err(|why| Failure::WrongActor(Wrong::new(seq, &why)))?;
+        let mistimed = moved_at.replace(record.origin.at).and_then(|at| Mistimed::of(&hand, at, record, 0));
+        warnings.extend(mistimed.map(|mistimed| Warning::Mistimed(seq, mistimed)));
+        for event in &record.events {
+            hand.apply(event).map_err(|why| Failure::BadRecord(Wrong::new(seq, &why)))?;
+        }
+    }
+    if hand.opening().bond.origin == DeckOrigin::Scripted {
+        warnings.insert(0, Warning::ScriptedDeck);
+    }
+    if matches!(hand.outcome(), Some(Outcome::Voided(_))) && !hand.awards().is_empty() {
+        let shares = |seat| hand.awards().iter().flat_map(|award| &award.shares).filter(move |share| share.0 == seat);
+        let winners = Seat::all().filter(|seat| shares(*seat).next().is_some());
+        warnings.push(Warning::VoidedWin(winners.map(|seat| (seat, shares(seat).map(|it| it.1).sum())).collect()));
+    }
+    Ok(warnings)
+}
+
+impl Warning {
+    /// Its name, which is the same in every verifier.
+    pub(crate) const fn name(&self) -> &'static str {
+        match self {
+            Warning::ScriptedDeck => "scripted deck",
+            Warning::Mistimed(_, mistimed) => mistimed.name(),
+            Warning::VoidedWin(_) => "voided after the win",
+        }
+    }
+}
+
+impl fmt::Display for Warning {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "{}: ", self.name())?;
+        match self {
+            Warning::ScriptedDeck => {
+                f.write_str("the deck was not random: the house chose its order. Only a test or a demo should do that.")
+            }
+            Warning::Mistimed(Seq(seq), mistimed @ Mistimed::TimeOut { .. }) => write!(
+                f,
+                "record {seq}: {mistimed}. An honest dealer of version 0.1.0 did that if a player was away and came \
+                 back at that moment, as with LeaveSeat and SitIn. `reconcile` checks whether the player was away."
+            ),
+            Warning::Mistimed(Seq(seq), mistimed) => write!(f, "record {seq}: {mistimed}. {CLOCK_SET_BACK}."),
+            Warning::VoidedWin(winners) => {
+                let won: Vec<String> = winners.iter().map(|(seat, won)| format!("seat {seat} had won {won}")).collect();
+                write!(f, "{}, and nothing was paid. An operator may void a hand until it is settled.", won.join(", "))
+            }
+        }
+    }
+}

@@ -1,0 +1,98 @@
+//! What the evidence of a hand says about things that other files can speak of too.
+
+use std::fmt;
+
+use crate::engine::{CardKey, Chips, Currency, Hand, PlayerId, PlayerName, Seat, Settings, Stakes};
+use crate::evidence::check::CheckedHand;
+use crate::evidence::tree::TreeHash;
+use crate::ledger::{HandId, TableId};
+use crate::record::Hash;
+
+/// Stands for the origin of a log.
+pub(super) type LogId = usize;
+
+/// A table, and the number of one of its records.
+type TableAt = (TableId, u64);
+
+/// Something that has one value in a true history.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
+pub(super) enum Topic {
+    Hand(HandId),
+    /// The hand with this number.
+    Numbered(TableId, u64),
+    Currency(TableId),
+    TableRecord(TableAt),
+    Stakes(TableAt, Option<u32>),
+    Player(TableAt, Seat),
+    /// A seat after the hand with this number. Between two hands, only a record of the table can change it.
+    Stack(TableAt, Seat, u64),
+    Leaf(LogId, HandId),
+    /// The log at this size.
+    Root(LogId, u64),
+}
+
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub(super) enum Value {
+    LastRecord(Hash),
+    Currency(Currency),
+    /// Its hash, its settings without the stakes, and whether it has a tournament.
+    TableRecord(Box<(Hash, Settings, bool)>),
+    Stakes(Stakes),
+    Player(Box<(PlayerId, Option<CardKey>, Option<PlayerName>)>),
+    /// With the used time bank.
+    Stack(Chips, u32),
+    Index(u64),
+    Root(TreeHash),
+}
+
+/// All facts of a hand. Those that say the most come first, because an answer names the first contradiction.
+pub(super) fn of(checked: &CheckedHand, log: LogId) -> Vec<(Topic, Value)> {
+    let CheckedHand { id, logged, start, hand, .. } = checked;
+    let (table, opening, number) = (start.table, hand.opening(), hand.number());
+    let at = (table, start.table_tip.seq.0);
+    let mut facts = vec![
+        (Topic::Hand(*id), Value::LastRecord(logged.last_hash)),
+        (Topic::Numbered(table, number), Value::LastRecord(logged.last_hash)),
+    ];
+    facts.extend((number > 1).then(|| (Topic::Numbered(table, number - 1), Value::LastRecord(start.previous_hand))));
+    // The stakes of a tournament change without a record of the table.
+    let settings = Settings { stakes: *Hand::default().stakes(), ..opening.settings };
+    facts.extend([
+        (Topic::Currency(table), Value::Currency(opening.currency.clone())),
+        (
+            Topic::TableRecord(at),
+            Value::TableRecord(Box::new((start.table_tip.hash, settings, opening.level.is_some()))),
+        ),
+        (Topic::Stakes(at, opening.level), Value::Stakes(opening.settings.stakes)),
+    ]);
+    for (dealt, (seat, stack)) in opening.dealt_in.iter().zip(hand.stacks()) {
+        let player = Box::new((dealt.player.clone(), dealt.card_key.clone(), dealt.name.clone()));
+        let bank_ms = opening.time_used.iter().find(|(of, _)| *of == seat).map_or(0, |(_, used)| used.bank_ms);
+        facts.extend([
+            (Topic::Player(at, seat), Value::Player(player)),
+            (Topic::Stack(at, seat, number - 1), Value::Stack(dealt.stack, bank_ms)),
+            (Topic::Stack(at, seat, number), Value::Stack(stack, hand.time_used(seat).bank_ms)),
+        ]);
+    }
+    facts.extend(logged.heads.iter().rev().map(|head| (Topic::Root(log, head.size), Value::Root(head.root))));
+    facts.push((Topic::Leaf(log, *id), Value::Index(logged.index)));
+    facts
+}
+
+impl fmt::Display for Topic {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Topic::Hand(hand) => write!(f, "hand {hand}"),
+            Topic::Numbered(table, number) => write!(f, "hand {number} of table {table}"),
+            Topic::Currency(table) => write!(f, "the currency of table {table}"),
+            Topic::TableRecord((table, seq)) => write!(f, "record {seq} of table {table}, or of its settings"),
+            Topic::Stakes((table, _), _) => write!(f, "the stakes of table {table}"),
+            Topic::Player((table, _), seat) => write!(f, "the player in seat {seat} of table {table}"),
+            Topic::Stack((table, _), seat, number) => {
+                write!(f, "the stack or the time bank of seat {seat} after hand {number} of table {table}")
+            }
+            Topic::Leaf(_, hand) => write!(f, "the place of hand {hand} in its log"),
+            Topic::Root(_, size) => write!(f, "the first {size} entries of its log"),
+        }
+    }
+}

@@ -1,0 +1,96 @@
+//! Who may ask for what. A record names its actor, and so puts the blame on them.
+
+use super::referee::command_in;
+use crate::engine::{Command, Hand, LeaveCause, Occupant, PlayerId, Seat, TableEvent, TableState};
+use crate::record::{Actor, HandRecord, Origin, TableRecord};
+
+/// Those who may give a command.
+#[derive(Clone, Copy)]
+struct Entitled<'a> {
+    platform: bool,
+    dealer: bool,
+    player: Option<&'a PlayerId>,
+}
+
+const PLATFORM: Entitled = Entitled { platform: true, dealer: false, player: None };
+const DEALER: Entitled = Entitled { platform: false, dealer: true, player: None };
+const HOUSE: Entitled = Entitled { platform: true, dealer: true, player: None };
+
+impl Entitled<'_> {
+    fn check(self, origin: &Origin, what: &str) -> Result<(), String> {
+        let actor = Actor::of(&origin.actor);
+        let is_entitled = match actor {
+            Actor::Platform => self.platform,
+            Actor::Dealer => self.dealer,
+            Actor::Player(id) => self.player.is_some_and(|player| player.as_str() == id),
+        };
+        if !is_entitled {
+            let player = self.player.map(|player| Actor::Player(player.as_str()));
+            let all = [player, self.platform.then_some(Actor::Platform), self.dealer.then_some(Actor::Dealer)];
+            let all: Vec<String> = all.iter().flatten().map(ToString::to_string).collect();
+            return Err(format!("it says that {actor} asked for {what}, but only {} can", all.join(" or ")));
+        }
+        if actor != Actor::Platform && !origin.caller.is_empty() {
+            return Err(format!("it says that {actor} asked for {what}, but it names a platform's caller"));
+        }
+        Ok(())
+    }
+}
+
+/// Checks the actor of the next record of a hand.
+pub(crate) fn check_hand_actor(hand: &Hand, record: &HandRecord) -> Result<(), String> {
+    let (entitled, what) = match command_in(&record.events) {
+        Some(Command::Act { seat, .. }) => (Entitled { player: hand.player_id(seat), ..PLATFORM }, "this action"),
+        Some(Command::TimeOut) => (DEALER, "a time-out"),
+        Some(Command::RestartClock) => (DEALER, "a restart of the clock"),
+        Some(Command::Deal(_)) => (HOUSE, "the deal"),
+        Some(Command::Settle) => (HOUSE, "the settlement"),
+        Some(Command::Void { .. }) => (PLATFORM, "a void"),
+        // The referee refuses it.
+        None => return Ok(()),
+    };
+    entitled.check(&record.origin, what)
+}
+
+/// Checks the actor of the next record of a table.
+pub(crate) fn check_table_actor(table: &TableState, record: &TableRecord) -> Result<(), String> {
+    let occupant = |seat: &Seat| table.seats[*seat].as_ref();
+    let with_player_if = |seat: &Seat, may: bool| Entitled {
+        player: occupant(seat).filter(|_| may).map(|occupant| &occupant.player),
+        ..PLATFORM
+    };
+    // A player cannot leave a tournament (R45), or take back a removal (R38).
+    let is_cash = table.settings.tournament.is_none();
+    let is_barred = |seat: &Seat| occupant(seat).is_some_and(Occupant::is_barred);
+    let entitled = match &record.event {
+        TableEvent::TableCreated
+        | TableEvent::SettingsChanged(_)
+        | TableEvent::SeatTaken { .. }
+        | TableEvent::ChipsAdded { .. }
+        | TableEvent::Removed { .. }
+        | TableEvent::DeckOpened { .. }
+        | TableEvent::ClosesAfterHand => PLATFORM,
+        TableEvent::FoundAbsent { .. }
+        | TableEvent::RanOutOfChips { .. }
+        | TableEvent::SeatLeft { cause: LeaveCause::Idle | LeaveCause::Closed, .. } => DEALER,
+        TableEvent::ConnectionChanged { .. } | TableEvent::SeatLeft { cause: LeaveCause::Eliminated { .. }, .. } => {
+            HOUSE
+        }
+        TableEvent::RakeCollected { .. } | TableEvent::TableClosed => {
+            Entitled { dealer: table.closing || table.closed, ..PLATFORM }
+        }
+        TableEvent::SeatLeft { seat, cause: LeaveCause::Asked, .. } => {
+            Entitled { dealer: occupant(seat).is_some_and(|it| it.leaving), ..with_player_if(seat, is_cash) }
+        }
+        TableEvent::LeavesAfterHand { seat } => with_player_if(seat, is_cash),
+        TableEvent::LeavesAfterPlay { seat, removed } => with_player_if(seat, is_cash && !removed && !is_barred(seat)),
+        TableEvent::SatOut { seat, sitting_out } => with_player_if(seat, *sitting_out || !is_barred(seat)),
+        TableEvent::CardKeySet { seat, .. } => with_player_if(seat, true),
+    };
+    entitled.check(&record.origin, record.event.name())
+}
+
+/// Checks the actor of a deposit or a withdrawal.
+pub(crate) fn check_payment_actor(origin: &Origin) -> Result<(), String> {
+    PLATFORM.check(origin, "this transfer")
+}

@@ -1,0 +1,104 @@
+//! Checks that the rules of a table allow its records and its deals. A replay only checks that they add up.
+//!
+//! The records do not say at which point of a hand the table changed. So the table here has the whole of its latest
+//! hand, and a record passes if it was allowed before the settlement or after it.
+
+use super::timing::{CLOCK_SET_BACK, Span};
+use crate::engine::{Chips, LeaveCause, Micros, Occupant, PlayerId, Seat, Table, TableEvent, TableState};
+use crate::record::{Actor, Origin, TableRecord};
+
+/// Checks the next record of a table.
+pub(crate) fn check_change(table: &Table, record: &TableRecord) -> Result<(), String> {
+    let (state, hand, at) = (table.state(), table.hand(), record.origin.at);
+    // After damage, an audit goes on without the hand.
+    let has_hand = hand.number() + 1 == table.next_number();
+    let is_closed = match record.event {
+        TableEvent::SettingsChanged(_) | TableEvent::SeatTaken { .. } | TableEvent::ChipsAdded { .. } => {
+            state.closed || state.closing
+        }
+        TableEvent::SatOut { sitting_out: false, .. } => state.closed,
+        _ => false,
+    };
+    if is_closed {
+        return Err(format!("it has {}, but the table is closed", record.event.name()));
+    }
+    let seat_count = record.state.settings.seat_count;
+    let last_seat = record.state.seats.iter().rfind(|(_, occupant)| occupant.is_some()).map(|(seat, _)| seat);
+    match (&record.event, last_seat) {
+        (TableEvent::SettingsChanged(_) | TableEvent::SeatTaken { .. }, Some(seat)) if seat.number() > seat_count => {
+            Err(format!("somebody sits in seat {seat}, but the table has {seat_count} seats"))
+        }
+        (TableEvent::SeatTaken { player, chips, .. }, _) => check_buy_in(state, player, *chips, at),
+        (TableEvent::ChipsAdded { seat, chips, .. }, _) => {
+            let before = hand.player(*seat).map(|player| player.brought).or((!has_hand).then_some(Chips::ZERO));
+            let held = table.chips().seats[*seat];
+            check_most(before.map_or(held, |before| before.min(held)) + *chips, state.settings.max_buy_in)
+        }
+        (TableEvent::SeatLeft { seat, cause: LeaveCause::Idle, .. }, _) => check_idle(state, *seat, at),
+        (
+            TableEvent::LeavesAfterHand { seat }
+            | TableEvent::LeavesAfterPlay { seat, .. }
+            | TableEvent::Removed { seat },
+            _,
+        ) if has_hand && hand.player(*seat).is_none() => {
+            Err(format!("seat {seat} leaves after the hand, but it is not dealt in"))
+        }
+        (TableEvent::RakeCollected { chips }, _) if has_hand => {
+            let rake = table.chips().rake;
+            let is_all = *chips == rake || *chips + hand.rake_taken() == rake;
+            if is_all { Ok(()) } else { Err(format!("it collects {chips}, but the table has a rake of {rake}")) }
+        }
+        _ => Ok(()),
+    }
+}
+
+fn check_buy_in(state: &TableState, player: &PlayerId, chips: Chips, at: Micros) -> Result<(), String> {
+    let settings = &state.settings;
+    if chips < settings.min_buy_in {
+        return Err(format!("the stack is {chips}, but the minimum buy-in is {}", settings.min_buy_in));
+    }
+    let Some(left) = state.departures.iter().find(|left| left.player == *player) else {
+        return check_most(chips, settings.max_buy_in);
+    };
+    if chips < left.chips && Span::between(left.at, at).is_early_for(Span::of_ms([settings.return_window_ms])) {
+        return Err(format!("the stack is {chips}, but the player left with {} within the return window", left.chips));
+    }
+    check_most(chips, settings.max_buy_in.map(|most| most.max(left.chips)))
+}
+
+fn check_most(stack: Chips, most: Option<Chips>) -> Result<(), String> {
+    let exceeded = most.filter(|most| stack > *most);
+    exceeded.map_or(Ok(()), |most| Err(format!("the stack is at least {stack}, but the maximum buy-in is {most}")))
+}
+
+fn check_idle(state: &TableState, seat: Seat, at: Micros) -> Result<(), String> {
+    let since = state.seats[seat].as_ref().and_then(Occupant::idle_since);
+    let (took, limit) = (Span::between(since.unwrap_or(at), at), Span::of_ms([state.settings.sit_out_limit_ms]));
+    if took.is_short_of(limit) {
+        return Err(format!("seat {seat} was freed after {took}, but sit_out_limit is {limit}. {CLOCK_SET_BACK}"));
+    }
+    Ok(())
+}
+
+/// Checks that a hand could be dealt. `ended_at` is the end of the hand before. `pause_ms` is the shortest `deal_after`
+/// that the table has had since that hand began: version 0.1.0 let a timer fire although its setting had just changed.
+pub(crate) fn check_deal(
+    table: &TableState,
+    deal: &Origin,
+    ended_at: Option<Micros>,
+    pause_ms: Option<u32>,
+) -> Result<(), String> {
+    if table.closed {
+        return Err("it is dealt at a closed table".to_owned());
+    }
+    if Actor::of(&deal.actor) != Actor::Dealer {
+        return Ok(());
+    }
+    let pause = Span::of_ms([pause_ms.ok_or("the dealer dealt it unasked, but the table has no deal_after")?]);
+    match ended_at.map(|ended_at| Span::between(ended_at, deal.at)) {
+        Some(took) if took.is_early_for(pause) => {
+            Err(format!("the dealer dealt it after {took}, but deal_after is {pause}. {CLOCK_SET_BACK}"))
+        }
+        _ => Ok(()),
+    }
+}

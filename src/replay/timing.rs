@@ -1,0 +1,139 @@
+//! Compares the time of a record with the clocks of its hand (R38).
+//!
+//! A late record is never wrong, because the dealer may have been down (R40). An early one can have an innocent cause
+//! too, so each message gives the facts and that cause.
+
+use std::fmt;
+
+use crate::engine::{Event, Hand, Micros, Seat};
+use crate::record::{Actor, HandRecord};
+
+/// How much the clocks of two dealers may differ, in microseconds.
+const MARGIN: i64 = 10_000;
+
+/// Smaller steps back are normal: dealers read the clock of the database again and again.
+const STEP_BACK: Span = Span(-1_000_000);
+
+/// The innocent cause of most times that do not fit.
+pub(crate) const CLOCK_SET_BACK: &str = "That can also happen if the clock is set back";
+
+/// A length of time, in microseconds.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
+pub(crate) struct Span(i64);
+
+impl Span {
+    pub(crate) const fn between(from: Micros, until: Micros) -> Span {
+        Span(until.0.saturating_sub(from.0))
+    }
+
+    /// The sum of these milliseconds.
+    pub(crate) fn of_ms<const N: usize>(parts: [u32; N]) -> Span {
+        Span(parts.into_iter().map(i64::from).sum::<i64>() * 1000)
+    }
+
+    /// Whether it is shorter by more than two clocks can differ.
+    pub(crate) const fn is_short_of(self, due: Span) -> bool {
+        self.0.saturating_add(MARGIN) < due.0
+    }
+
+    /// Whether a timer has fired early. After a step back of the clock, the dealer does not wait for it to catch up.
+    pub(crate) const fn is_early_for(self, due: Span) -> bool {
+        self.0 >= 0 && self.is_short_of(due)
+    }
+}
+
+impl fmt::Display for Span {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let millis = self.0 / 1000;
+        match (millis / 1000, (millis % 1000).abs()) {
+            (0, _) => write!(f, "{millis} ms"),
+            (seconds, 0) => write!(f, "{seconds} s"),
+            (seconds, rest) => write!(f, "{seconds}.{rest:03} s"),
+        }
+    }
+}
+
+/// A record whose time does not fit its events. `took` counts from the record before.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub(crate) enum Mistimed {
+    /// `allowed` is `None` if the table has no clock.
+    TimeOut {
+        seat: Seat,
+        took: Span,
+        allowed: Option<Span>,
+    },
+    TimeBank {
+        seat: Seat,
+        took: Span,
+        free: Span,
+        charged: Span,
+    },
+    Settlement {
+        took: Span,
+        due: Span,
+    },
+    Backwards {
+        by: Span,
+    },
+}
+
+impl Mistimed {
+    /// Checks the next record of a hand whose latest one has the time `moved_at`. `extra_ms` is the reconnect time, if
+    /// the player to act is known to have had it.
+    pub(crate) fn of(hand: &Hand, moved_at: Micros, record: &HandRecord, extra_ms: u32) -> Option<Mistimed> {
+        let (settings, took) = (&hand.opening().settings, Span::between(moved_at, record.origin.at));
+        let (clock, to_act) = (settings.clock, settings.clock.time_to_act_ms);
+        if let Some((seat, false)) = time_out_in(record) {
+            let allowed = clock.is_on().then(|| Span::of_ms([to_act, extra_ms, hand.bank_left_ms(seat)]));
+            if allowed.is_none_or(|allowed| took.is_short_of(allowed)) {
+                return Some(Mistimed::TimeOut { seat, took, allowed });
+            }
+        }
+        let due = Span::of_ms([settings.settle_after_ms]);
+        match *record.events.first()? {
+            Event::TimeBankUsed { seat, millis } if took.is_short_of(Span::of_ms([to_act, millis])) => {
+                Some(Mistimed::TimeBank { seat, took, free: Span::of_ms([to_act]), charged: Span::of_ms([millis]) })
+            }
+            Event::HandSettled { .. } if Actor::of(&record.origin.actor) == Actor::Dealer && took.is_early_for(due) => {
+                Some(Mistimed::Settlement { took, due })
+            }
+            _ => (took < STEP_BACK).then(|| Mistimed::Backwards { by: Span::between(record.origin.at, moved_at) }),
+        }
+    }
+
+    /// The name of its warning, which is the same in every verifier.
+    pub(crate) const fn name(&self) -> &'static str {
+        match self {
+            Mistimed::TimeOut { .. } => "early time-out",
+            Mistimed::TimeBank { .. } => "time bank overcharged",
+            Mistimed::Settlement { .. } => "early settlement",
+            Mistimed::Backwards { .. } => "time runs backwards",
+        }
+    }
+}
+
+impl fmt::Display for Mistimed {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Mistimed::TimeOut { seat, took, allowed: Some(allowed) } => {
+                write!(f, "seat {seat} was timed out after {took}, but had {allowed}")
+            }
+            Mistimed::TimeOut { seat, took, allowed: None } => {
+                write!(f, "seat {seat} was timed out after {took}, but the table has no clock")
+            }
+            Mistimed::TimeBank { seat, took, free, charged } => {
+                write!(f, "seat {seat} lost {charged} of its time bank, but the turn took {took} and {free} were free")
+            }
+            Mistimed::Settlement { took, due } => {
+                write!(f, "the dealer settled the hand after {took}, but settle_after is {due}")
+            }
+            Mistimed::Backwards { by } => write!(f, "its time is {by} earlier than that of the record before"),
+        }
+    }
+}
+
+/// The seat that a record times out, and whether it calls the player away.
+pub(crate) fn time_out_in(record: &HandRecord) -> Option<(Seat, bool)> {
+    let time_out = |event: &Event| if let Event::TimedOut { seat, away } = *event { Some((seat, away)) } else { None };
+    record.events.iter().take(2).find_map(time_out)
+}

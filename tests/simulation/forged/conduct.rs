@@ -1,0 +1,191 @@
+//! Records that add up, but blame the wrong actor, come too early, or break a rule of their table.
+
+use razz_dealer::engine::{Event, Micros, TableEvent, TableSettings};
+use razz_dealer::record::{HandRecord, Origin, Stream, TableRecord, WalletRecord};
+
+use self::Rig::{Actor, Hand, Settings, Table};
+use super::{Forgery, Original};
+use crate::clock::room::chips;
+
+/// A change to the history. A function returns `None` if it does not apply to a record.
+enum Rig {
+    /// The first such record of a hand. It also gets the time of the record before.
+    Hand(fn(&mut HandRecord, Micros) -> Option<()>),
+    /// The first such record of a table.
+    Table(fn(&mut TableRecord) -> Option<()>),
+    /// The first record with this event or transfer gets this actor.
+    Actor(&'static str, &'static str),
+    /// The settings in all records of all tables.
+    Settings(fn(&mut TableSettings)),
+}
+
+const SECOND: i64 = 1_000_000;
+
+/// A player's first check becomes a time-out, a millisecond into the turn.
+fn time_out(record: &mut HandRecord, before: Micros, away: bool) -> Option<()> {
+    let Event::Checked { seat } = record.events[0] else { return None };
+    record.events.insert(0, Event::TimedOut { seat, away });
+    (record.origin.actor, record.origin.at) = ("dealer".into(), Micros(before.0 + 1_000));
+    Some(())
+}
+
+/// Moves a record back in time.
+fn sooner(origin: &mut Origin, micros: i64, is_it: bool) -> Option<()> {
+    is_it.then(|| origin.at.0 -= micros)
+}
+
+fn times_out(record: &HandRecord, number: u8) -> bool {
+    record.events.iter().any(|it| matches!(it, Event::TimedOut { seat, away: false } if seat.number() == number))
+}
+
+/// The rig, a part of the first finding, and the answer of the verifiers for the hand. Empty for none.
+const CASES: &[(Rig, &str, &str)] = &[
+    (Hand(|it, at| time_out(it, at, false)), "timed out after 1 ms, but had 25 s", "PROVED early time-out"),
+    (Hand(|it, at| time_out(it, at, true)), "was timed out as away. The player was at no time away", "PROVED"),
+    (Hand(|it, _| times_out(it, 1).then(|| it.origin.at.0 -= 10_000)), "", "PROVED"),
+    (Hand(|it, _| times_out(it, 1).then(|| it.origin.at.0 -= 10_001)), ".989 s, but had", "PROVED early time-out"),
+    (Hand(|it, _| times_out(it, 2).then(|| it.origin.at.0 -= SECOND)), "had 45 s with the reconnect time", "PROVED"),
+    (
+        Hand(|it, _| sooner(&mut it.origin, SECOND, it.events[0].name() == "TimeBankUsed")),
+        "lost 1.500 s of its time bank, but the turn took 15.500 s and 15 s were free",
+        "PROVED time bank overcharged",
+    ),
+    (
+        Hand(|it, _| sooner(&mut it.origin, SECOND, it.events[0].name() == "HandSettled")),
+        "settled the hand after 4 s, but settle_after is 5 s",
+        "PROVED early settlement",
+    ),
+    (Hand(|it, _| sooner(&mut it.origin, 30 * SECOND, it.start.is_none())), "", "PROVED time runs backwards"),
+    (
+        Hand(|it, _| {
+            let Event::Called { seat, .. } = it.events[0] else { return None };
+            it.events.insert(0, Event::TimedOut { seat, away: true });
+            it.origin.actor = "dealer".into();
+            Some(())
+        }),
+        "after this time-out, the action must be",
+        "AGAINST_RULES",
+    ),
+    (Hand(|it, _| times_out(it, 1).then(|| it.origin.caller = "lobby".into())), "a platform's caller", "WRONG_ACTOR"),
+    (
+        Hand(|it, _| {
+            let Event::Called { seat, .. } = it.events[0] else { return None };
+            it.origin.actor = format!("player:p{seat}");
+            Some(())
+        }),
+        "",
+        "PROVED",
+    ),
+    (Actor("Called", "another platform"), "", "PROVED"),
+    (Actor("Called", "player:p9"), "the player p9 asked for this action, but only the player p", "WRONG_ACTOR"),
+    (Actor("Folded", "dealer"), "the dealer asked for this action", "WRONG_ACTOR"),
+    (Actor("HandMucked", "dealer"), "the dealer asked for this action", "WRONG_ACTOR"),
+    (Actor("TimedOut", "platform"), "a platform asked for a time-out, but only the dealer can", "WRONG_ACTOR"),
+    (Actor("ClockRestarted", "player:p1"), "asked for a restart of the clock", "WRONG_ACTOR"),
+    (Actor("HandOpened", "player:p1"), "asked for the deal", "WRONG_ACTOR"),
+    (Actor("HandOpened", "dealer"), "the table has no deal_after", "PROVED"),
+    (Actor("HandSettled", "player:p1"), "asked for the settlement", "WRONG_ACTOR"),
+    (Actor("HandVoided", "dealer"), "asked for a void", "WRONG_ACTOR"),
+    (Actor("SettingsChanged", "player:p1"), "asked for SettingsChanged", ""),
+    (Actor("CardKeySet", "player:p1"), "", ""),
+    (Actor("CardKeySet", "player:p2"), "only the player p1 or a platform can", ""),
+    (Actor("SeatLeft", "dealer"), "the dealer asked for SeatLeft", ""),
+    (Actor("SeatLeft", "player:p4"), "the record of its transfer names another request", ""),
+    (Actor("LeavesAfterHand", "dealer"), "the dealer asked for LeavesAfterHand", ""),
+    (Actor("RakeCollected", "dealer"), "the dealer asked for RakeCollected", ""),
+    (Actor("FoundAbsent", "platform"), "a platform asked for FoundAbsent", ""),
+    (Actor("Deposit", "player:p1"), "the player p1 asked for this transfer", ""),
+    (
+        Table(|it| {
+            let TableEvent::CardKeySet { seat, .. } = it.event else { return None };
+            (it.event, it.origin.actor) = (TableEvent::FoundAbsent { seat, hand: 1 }, "dealer".into());
+            let player = it.state.seats[seat].as_mut()?;
+            (player.card_key, player.sitting_out, player.absent_in) = (None, true, 1);
+            player.sat_out_at = Some(it.origin.at);
+            Some(())
+        }),
+        "it sits seat 1 out for missed turns in hand 1, but that was not due",
+        "",
+    ),
+    (Settings(|it| it.sit_out_limit_ms *= 2), "freed after 600 s, but sit_out_limit is 1200 s", ""),
+    (Settings(|it| it.deal_after_ms = Some(4_000)), "dealt it after 3 s, but deal_after is 4 s", ""),
+    (Settings(|it| it.min_buy_in = chips(1_001)), "the stack is 1000, but the minimum buy-in is 1001", ""),
+    (Settings(|it| it.max_buy_in = Some(chips(1_100))), "at least 1200, but the maximum buy-in is 1100", ""),
+    (Settings(|it| it.max_buy_in = Some(chips(1_200))), "but the maximum buy-in is 1200", ""),
+];
+
+impl Rig {
+    fn apply(&self, Original { stream, record }: &Original, before: &mut Micros) -> Option<Vec<u8>> {
+        let blame = |name: &str, origin: &mut Origin| match self {
+            Actor(event, actor) => (*event == name).then(|| origin.actor = (*actor).into()),
+            _ => None,
+        };
+        match stream {
+            Stream::Hand(_) => {
+                let mut it = HandRecord::decode(&record.bytes).ok()?;
+                let before = std::mem::replace(before, it.origin.at);
+                if let Hand(rig) = self { rig(&mut it, before) } else { blame(it.events[0].name(), &mut it.origin) }?;
+                Some(it.encode())
+            }
+            Stream::Table(_) => {
+                let mut it = TableRecord::decode(&record.bytes).ok()?;
+                match self {
+                    Table(rig) => rig(&mut it)?,
+                    Settings(rig) => rig(&mut it.state.settings),
+                    _ => blame(it.event.name(), &mut it.origin)?,
+                }
+                Some(it.encode())
+            }
+            Stream::Wallet(_) => {
+                let mut it = WalletRecord::decode(&record.bytes).ok()?;
+                blame(&format!("{:?}", it.transfer.kind), &mut it.origin).map(|()| it.encode())
+            }
+        }
+    }
+
+    /// Rewrites the history. Returns the stream that it has changed.
+    fn forge(&self, house: &Forgery) -> Stream {
+        let (mut changed, mut before) = (None, Micros(0));
+        house.rewrite(|original| {
+            let bytes =
+                self.apply(original, &mut before).filter(|_| changed.is_none() || matches!(self, Settings(_)))?;
+            changed = Some(original.stream.clone());
+            Some(bytes)
+        });
+        changed.expect("the history has such a record")
+    }
+}
+
+#[tokio::test]
+async fn a_record_must_fit_its_actor_its_time_and_its_table() {
+    let (house, mut wrong) = (Forgery::new().await, Vec::new());
+    for (rig, finding, answer) in CASES {
+        let verified = house.verify(&rig.forge(&house));
+        let verified = verified.map(|(word, warnings)| [vec![word], warnings].concat().join(" ")).unwrap_or_default();
+        let found = house.reconcile().await.records.findings.first().map(ToString::to_string).unwrap_or_default();
+        if !found.contains(finding) || found.is_empty() != finding.is_empty() || verified != *answer {
+            wrong.push(format!("expected {finding:?} and {answer:?}, got {found:?} and {verified:?}"));
+        }
+    }
+    assert!(wrong.is_empty(), "{}", wrong.join("\n"));
+}
+
+/// Version 0.1.0 wrote this if the player came back while the time-out waited for the table.
+#[tokio::test]
+async fn an_early_time_out_of_a_player_who_was_away_is_counted_but_no_finding() {
+    let house = Forgery::new().await;
+    let after_missed_turns = Hand(|it, _| match &mut it.events[..] {
+        [Event::TimedOut { away, .. }, ..] => std::mem::take(away).then_some(()),
+        _ => None,
+    });
+    let while_leaving = Hand(|it, _| match &mut it.events[..] {
+        [Event::TimedOut { away, .. }, Event::Folded { .. }, ..] => std::mem::take(away).then_some(()),
+        _ => None,
+    });
+    for rig in [after_missed_turns, while_leaving] {
+        let (word, warnings) = house.verify(&rig.forge(&house)).expect("a hand");
+        assert_eq!((word, warnings.last()), ("PROVED", Some(&"early time-out")));
+        let report = house.reconcile().await;
+        assert_eq!((report.records.findings, report.coverage.excused_time_outs), (vec![], 1));
+    }
+}

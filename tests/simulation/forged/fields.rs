@@ -1,0 +1,165 @@
+//! No signed field is unchecked by accident. Each field of the descriptors is changed, in each kind of record that has
+//! it. The changes that pass must be those that the manual lists, each with its reason.
+//!
+//! With `RAZZ_FORGE_ALL`, each change is made in every record of the history, and nothing may be listed in vain.
+
+use std::collections::BTreeSet;
+
+use prost::Message;
+use prost_reflect::{DescriptorPool, DynamicMessage, FieldDescriptor, Kind, ReflectMessage, Value};
+use razz_dealer::record::{FORMAT, HandRecord, Stream, TableRecord, WalletRecord};
+
+use super::{Forgery, Original};
+
+const DESCRIPTORS: &[u8] = include_bytes!(concat!(env!("OUT_DIR"), "/record_descriptor.bin"));
+const PACKAGE: &str = "razz.record.v1";
+const MANUAL: &str = "docs/audit/signed-fields.md";
+
+/// A message with one changed field.
+struct Change {
+    /// As in `Wager.to`.
+    field: String,
+    /// The way to the field, and which of its changes this is.
+    path: String,
+    message: DynamicMessage,
+}
+
+fn name(field: &FieldDescriptor) -> String {
+    format!("{}.{}", field.parent_message().name(), field.name())
+}
+
+/// The values next to this one.
+fn neighbours(value: &Value) -> Vec<Value> {
+    match value {
+        Value::Bool(it) => vec![Value::Bool(!it)],
+        Value::I32(it) => [it + 1, it - 1].map(Value::I32).into(),
+        Value::I64(it) => [it + 1, it - 1].map(Value::I64).into(),
+        Value::U32(it) => [it + 1, it.wrapping_sub(1)].map(Value::U32).into(),
+        Value::U64(it) => [it + 1, it.wrapping_sub(1)].map(Value::U64).into(),
+        Value::EnumNumber(it) => [it + 1, it - 1].map(Value::EnumNumber).into(),
+        Value::String(it) => vec![Value::String(format!("{it}x"))],
+        Value::Bytes(it) if it.is_empty() => vec![Value::Bytes(vec![1; 32].into())],
+        Value::Bytes(it) => vec![Value::Bytes([&[it[0] ^ 1], &it[1..]].concat().into())],
+        Value::List(it) => vec![Value::List(it[1..].to_vec()), Value::List([&it[..1], it].concat())],
+        Value::Message(_) => Vec::new(),
+        other => panic!("add changes for {other:?}"),
+    }
+}
+
+/// All changes of one field, at any depth.
+fn changes(message: &DynamicMessage) -> Vec<Change> {
+    let mut all = Vec::new();
+    for field in message.descriptor().fields() {
+        let (value, is_set) = (message.get_field(&field), message.has_field(&field));
+        if !is_set && matches!(field.kind(), Kind::Message(_)) {
+            continue;
+        }
+        let mut add = |changed: String, path: String, value: Option<Value>| {
+            let mut message = message.clone();
+            match value {
+                Some(value) => message.set_field(&field, value),
+                None => message.clear_field(&field),
+            }
+            all.push(Change { field: changed, path: format!("{}.{path}", field.name()), message });
+        };
+        for (index, value) in neighbours(&value).into_iter().map(Some).chain(is_set.then_some(None)).enumerate() {
+            add(name(&field), format!("{is_set}{index}"), value);
+        }
+        for inner in value.as_message().into_iter().flat_map(changes) {
+            add(inner.field, inner.path, Some(Value::Message(inner.message)));
+        }
+        let items = value.as_list().unwrap_or_default();
+        for (index, item) in items.iter().enumerate() {
+            for inner in changes(item.as_message().expect("add changes for a list of such values")) {
+                let mut items = items.to_vec();
+                items[index] = Value::Message(inner.message);
+                add(inner.field, inner.path, Some(Value::List(items)));
+            }
+        }
+    }
+    all
+}
+
+/// The message of a record, and what happens in it. `None` if it cannot be read.
+fn kind_of(stream: &Stream, bytes: &[u8]) -> Option<(&'static str, String)> {
+    Some(match stream {
+        Stream::Hand(_) => ("HandRecord", HandRecord::decode(bytes).ok()?.events.first()?.name().to_owned()),
+        Stream::Table(_) => ("TableRecord", TableRecord::decode(bytes).ok()?.event.name().to_owned()),
+        Stream::Wallet(_) => {
+            ("WalletRecord", format!("{:?}", std::mem::discriminant(&WalletRecord::decode(bytes).ok()?.transfer.kind)))
+        }
+    })
+}
+
+/// The bytes of a change. A careful forger gives them the format that they need.
+fn bytes_of(stream: &Stream, change: &Change) -> Vec<u8> {
+    let with_format = |format| {
+        let mut message = change.message.clone();
+        message.set_field_by_name("format", Value::U32(format));
+        message.encode_to_vec()
+    };
+    let mut tries = (1..=FORMAT).filter(|_| !change.path.starts_with("format")).map(with_format);
+    tries.find(|bytes| kind_of(stream, bytes).is_some()).unwrap_or_else(|| change.message.encode_to_vec())
+}
+
+/// The fields in the first column of the table under this heading.
+fn listed(heading: &str) -> BTreeSet<String> {
+    let manual = std::fs::read_to_string(support::root().join(MANUAL)).expect("the manual");
+    let section = manual.split("\n## ").find(|section| section.starts_with(heading)).expect("the heading");
+    let mut fields = BTreeSet::new();
+    for cell in section.lines().filter_map(|row| row.split('|').nth(1)) {
+        // A name without a message has that of the name before.
+        let mut message = "";
+        for name in cell.split('`').skip(1).step_by(2) {
+            let field;
+            (message, field) = name.split_once('.').unwrap_or((message, name));
+            fields.insert(format!("{message}.{field}"));
+        }
+    }
+    fields
+}
+
+#[tokio::test]
+async fn a_changed_field_is_found_unless_the_manual_says_why_not() {
+    let (house, pool) = (Forgery::new().await, DescriptorPool::decode(DESCRIPTORS).expect("descriptors"));
+    let messages = pool.all_messages();
+    let mut untried: BTreeSet<String> =
+        messages.flat_map(|message| message.fields().map(|field| name(&field)).collect::<Vec<_>>()).collect();
+    let (mut tried, mut pass_reconcile, mut pass_verify) = (BTreeSet::new(), BTreeSet::new(), BTreeSet::new());
+    let is_long = std::env::var_os("RAZZ_FORGE_ALL").is_some();
+    for Original { stream, record } in &house.originals {
+        let (message, kind) = kind_of(stream, &record.bytes).expect("a record");
+        let message = pool.get_message_by_name(&format!("{PACKAGE}.{message}")).expect("a message");
+        let message = DynamicMessage::decode(message, &record.bytes[..]).expect("a record");
+        // Otherwise every change would be found, but for the wrong reason.
+        house.rewrite(|it| (it.record == *record).then(|| message.encode_to_vec()));
+        assert_eq!(house.reconcile().await.records.findings, []);
+        let honest = house.verify(stream);
+        assert!(honest.as_ref().is_none_or(|(word, _)| *word == "PROVED"), "{honest:?}");
+
+        for change in
+            changes(&message).into_iter().filter(|it| tried.insert((kind.clone(), it.path.clone())) || is_long)
+        {
+            untried.remove(&change.field);
+            house.rewrite(|it| (it.record == *record).then(|| bytes_of(stream, &change)));
+            let is_proved = honest.is_some() && house.verify(stream) == honest;
+            if house.reconcile().await.records.findings.is_empty() {
+                pass_reconcile.insert(change.field);
+            } else if is_proved {
+                pass_verify.insert(change.field);
+            }
+        }
+    }
+    assert_eq!(untried, BTreeSet::new(), "history.rs must make a record with each of these fields");
+    for (heading, passed) in [("What nothing", pass_reconcile), ("What only", &pass_verify - &listed("What nothing"))] {
+        let covers = |entry: &String, field: &String| {
+            entry == field
+                || heading == "What only" && entry.strip_suffix('*').is_some_and(|all| field.starts_with(all))
+        };
+        let listed = listed(heading);
+        let missing: Vec<_> = passed.iter().filter(|field| !listed.iter().any(|entry| covers(entry, field))).collect();
+        assert!(missing.is_empty(), "check {missing:?}, or list them in {MANUAL} under \"{heading}\"");
+        let found: Vec<_> = listed.iter().filter(|entry| !passed.iter().any(|field| covers(entry, field))).collect();
+        assert!(!is_long || found.is_empty(), "every change of {found:?} is found: remove them from {MANUAL}");
+    }
+}

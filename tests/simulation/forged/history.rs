@@ -1,0 +1,120 @@
+//! An honest history of a real dealer, with every kind of record. All its hands have ended.
+
+use std::sync::Arc;
+
+use razz_dealer::dealer::{Dealer, Decks, RequestContext, TableRequest};
+use razz_dealer::engine::Action::{self, Bet, Call, Complete, Raise};
+use razz_dealer::engine::TableCommand::{
+    AddChips, ChangeSettings, CloseAfterHand, CollectRake, LeaveAfterPlay, LeaveSeat, OpenDeck, SetCardKey,
+    SetConnected, SetSittingOut, TakeSeatAs,
+};
+use razz_dealer::engine::{
+    Currency, Level, Micros, PlayerName, Rake, Stakes, Street, TableSettings, Tournament, Viewer,
+};
+use razz_dealer::fairness::{CardSecret, SealingKey};
+use razz_dealer::ledger::TableId;
+use razz_dealer::world::World;
+
+use crate::clock::room::{Room, TABLE, chips, player, settings};
+use crate::clock::with_clock;
+use crate::memory::MemoryStore;
+
+pub async fn play() -> Arc<MemoryStore> {
+    let mut cash = with_clock(10_000, 20_000);
+    (cash.hand.settle_after_ms, cash.hand.open_decks) = (5_000, true);
+    cash.hand.rules.rake = Rake::new(chips(1), chips(5), [Some(chips(3)); 7], true).ok();
+    (cash.max_buy_in, cash.sit_out_limit_ms) = (Some(chips(2_000)), 600_000);
+    let mut room = Room::new(cash.clone(), 1, 8).await;
+    room.change(ChangeSettings(TableSettings { return_window_ms: 3_600_000, ..cash })).await;
+    room.deal().await;
+    while room.go_on().await.view.legal.seat.is_some() {}
+    room.wait(5_000).await;
+    change_seats(&mut room).await;
+    miss_turns(&mut room).await;
+    room.change(OpenDeck { hand: 1, auditor: "an auditor".into(), reason: "a complaint".into() }).await;
+    void_a_hand(&mut room).await;
+    leave_in_a_hand(&mut room).await;
+    lose_all_chips(&mut room).await;
+    room.store
+}
+
+async fn change_seats(room: &mut Room) {
+    for seat in 4..=8 {
+        room.change(LeaveSeat { player: player(seat), after_hand: false }).await;
+    }
+    let context = room.context();
+    room.dealer(0).withdraw(player(8), chips(100), &context).await.expect("a withdrawal");
+    room.dealer(0).deposit(player(4), chips(1_000), &context).await.expect("a deposit");
+    for command in [
+        CollectRake,
+        TakeSeatAs { seat: None, player: player(4), chips: chips(1_200), name: PlayerName::new("Di").expect("a name") },
+        AddChips { player: player(4), chips: chips(300) },
+        SetCardKey { player: player(1), card_key: Some(CardSecret::new([5; 32]).card_key()) },
+        SetConnected { player: player(2), connected: false },
+    ] {
+        room.change(command).await;
+    }
+}
+
+/// From fourth street on, nobody acts. Seat 2 has no connection, and seat 4 never comes back.
+async fn miss_turns(room: &mut Room) {
+    room.deal().await;
+    room.pause(60_000);
+    room.wait(17_000).await;
+    room.go_on().await;
+    room.wait(17_000).await;
+    while room.go_on().await.view.street == Street::Third {}
+    room.wait(300_000).await;
+    for seat in 1..=3 {
+        room.change(SetSittingOut { player: player(seat), sitting_out: false }).await;
+    }
+    room.wait(600_000).await;
+}
+
+async fn void_a_hand(room: &mut Room) {
+    let void = TableRequest::Void { hand: room.deal().await.view.number, reason: "a misdeal".into() };
+    room.change(SetConnected { player: player(2), connected: true }).await;
+    let context = room.context();
+    room.dealer(0).play(TABLE, &context, &void, &Viewer::Public).await.expect("voided");
+}
+
+/// Its deck is scripted. After a bet on fourth street, the two others leave.
+async fn leave_in_a_hand(room: &mut Room) {
+    let script = Decks::Scripted(Arc::new(|_, hand| Some(support::world::deck(1, hand))));
+    let store = Arc::clone(&room.store);
+    room.dealers[0] = Some(Arc::new(Dealer::new(store, World::scripted(0, 1, 9), SealingKey::new([1; 32]), script)));
+    let mut seen = room.deal().await;
+    for action in [Action::BringIn, Complete, Raise, Call, Call, Bet] {
+        seen = room.act(0, &seen, action).await.expect("it is legal");
+    }
+    let next = seen.view.legal.seat.expect("a turn").number();
+    let own = RequestContext { actor: format!("player:{}", player(next)), ..room.context() };
+    room.dealer(0).change_table(TABLE, LeaveSeat { player: player(next), after_hand: true }, &own).await.expect("left");
+    room.change(LeaveSeat { player: player(next % 3 + 1), after_hand: true }).await;
+    room.change(LeaveAfterPlay { player: player((next + 1) % 3 + 1) }).await;
+    room.wait(10_000).await;
+}
+
+/// The dealer deals by itself until the antes have ruined a player: at a cash table, and in a tournament.
+async fn lose_all_chips(room: &mut Room) {
+    let stakes = Stakes::new(chips(600), chips(700), chips(2_000)).expect("stakes");
+    let levels = [(Some(stakes), 3_600_000), (None, 1_000), (Some(stakes), 0)];
+    let levels = levels.map(|(stakes, length_ms)| Level { stakes, length_ms }).to_vec();
+    let tournament = Tournament::new(Micros(room.store.data().clock), levels).ok().map(Arc::new);
+    let mut both = TableSettings { deal_after_ms: Some(3_000), ..settings() };
+    (both.hand.stakes, both.currency) = (stakes, Currency::new("cup").expect("a currency"));
+    let cash = TableSettings { sit_out_limit_ms: 600_000, ..both.clone() };
+    for (id, settings) in [(2, cash), (3, TableSettings { tournament, ..both })] {
+        room.open_table(TableId([id; 16]), settings, 2).await;
+        room.wait(0).await;
+        let seen = room.go_on().await;
+        room.act(0, &seen, Action::Fold).await.expect("it is legal");
+        for _ in 0..20 {
+            room.wait(3_000).await;
+            while room.hand().await.view.legal.seat.is_some() {
+                room.go_on().await;
+            }
+        }
+        room.change(CloseAfterHand).await;
+    }
+}

@@ -1,0 +1,117 @@
+//! A house that changes a record of its history, hashes everything again, and signs it.
+
+mod conduct;
+mod fields;
+mod history;
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
+
+use prost::Message;
+use razz_dealer::audit::{Report, Scope, check};
+use razz_dealer::fairness::Root;
+use razz_dealer::pb::record as pb;
+use razz_dealer::record::{Hash, Micros, Sealed, Stream, Tip, WalletRecord};
+use razz_dealer::store::{RequestKey, StoredRecord};
+use support::{forger, verifiers};
+
+use crate::memory::MemoryStore;
+
+/// A record of the true history.
+struct Original {
+    stream: Stream,
+    record: Sealed,
+}
+
+struct Forgery {
+    store: Arc<MemoryStore>,
+    /// Each comes after those whose hashes it depends on.
+    originals: Vec<Original>,
+}
+
+impl Forgery {
+    async fn new() -> Forgery {
+        let store = Box::pin(history::play()).await;
+        let mut originals = Vec::new();
+        let data = store.data();
+        let mut add =
+            |stream, stored: &StoredRecord| originals.push(Original { stream, record: stored.record.clone() });
+        for (id, table) in &data.tables {
+            table.records.iter().for_each(|stored| add(Stream::Table(*id), stored));
+        }
+        for id in data.numbers.values() {
+            data.hands[id].records.iter().for_each(|stored| add(Stream::Hand(*id), stored));
+        }
+        for (key, wallet) in &data.wallets {
+            wallet.records.iter().for_each(|moved| add(Stream::Wallet(key.clone()), &moved.stored));
+        }
+        drop(data);
+        Forgery { store, originals }
+    }
+
+    /// Stores the true history, but with other bytes for those records that `change` returns any for. All hashes and
+    /// all copies beside the records are made to fit, so that only the contents of the records can give it away.
+    fn rewrite(&self, mut change: impl FnMut(&Original) -> Option<Vec<u8>>) {
+        let (data, mut tip, mut new_hashes) = (&mut *self.store.data(), Tip::default(), BTreeMap::new());
+        for original @ Original { stream, record } in &self.originals {
+            let index = usize::try_from(record.seq.0 - 1).expect("an index");
+            let mut bytes = change(original).unwrap_or_else(|| record.bytes.clone());
+            if index == 0 {
+                tip = Tip::default();
+                bytes = if matches!(stream, Stream::Hand(_)) { relinked(&bytes, &new_hashes) } else { bytes };
+            }
+            let sealed = Sealed::next(stream, tip, bytes);
+            tip = sealed.tip();
+            new_hashes.insert(record.hash.0.to_vec(), tip.hash);
+            let stored = match stream {
+                Stream::Table(id) => &mut data.tables.get_mut(id).expect("a table").records[index],
+                Stream::Hand(id) => {
+                    let hand = data.hands.get_mut(id).expect("a hand");
+                    data.tables.get_mut(&hand.table).expect("a table").last_hand = tip.hash;
+                    &mut hand.records[index]
+                }
+                Stream::Wallet(key) => {
+                    let wallet = data.wallets.get_mut(key).expect("a wallet");
+                    let copied = WalletRecord::decode(&sealed.bytes).or_else(|_| WalletRecord::decode(&record.bytes));
+                    (wallet.tip, wallet.records[index].transfer) = (tip, copied.expect("a record").transfer);
+                    &mut wallet.records[index].stored
+                }
+            };
+            let origin = AnyRecord::decode(&sealed.bytes[..]).expect("a record").origin.unwrap_or_default();
+            let request = stored.request.as_ref().map(|_| RequestKey { actor: origin.actor, id: origin.request_id });
+            *stored = StoredRecord { record: sealed, stored_at: Micros(origin.at_us), request };
+        }
+    }
+
+    async fn reconcile(&self) -> Report {
+        let (report, ended) = check(&*self.store, &Scope::default(), &mut |_| {}).await;
+        ended.expect("a whole audit");
+        report
+    }
+
+    /// The first word and the warnings of the verifiers. `None` if the stream is no hand.
+    fn verify(&self, stream: &Stream) -> Option<(&'static str, Vec<&'static str>)> {
+        let Stream::Hand(id) = stream else { return None };
+        let records = self.store.data().hands[id].records.iter().map(|stored| stored.record.bytes.clone()).collect();
+        let file = forger::signed(*id, records).to_json(Root([0; 32]));
+        Some(verifiers::answer_with(file.as_bytes(), forger::signer().verifier()))
+    }
+}
+
+/// What all kinds of records have in common.
+#[derive(Message)]
+struct AnyRecord {
+    #[prost(message, optional, tag = "2")]
+    origin: Option<pb::Origin>,
+}
+
+/// The first record of a hand, with the new hashes of what it continues.
+fn relinked(bytes: &[u8], new_hashes: &BTreeMap<Vec<u8>, Hash>) -> Vec<u8> {
+    let mut record = pb::HandRecord::decode(bytes).expect("a record");
+    for hash in record.start.iter_mut().flat_map(|start| [&mut start.table_hash, &mut start.previous_hand_hash]) {
+        if let Some(new) = new_hashes.get(hash) {
+            *hash = new.0.to_vec();
+        }
+    }
+    record.encode_to_vec()
+}
