@@ -378,7 +378,7 @@ def pass_on(args):
     except ModuleNotFoundError:
         print("this needs verify_evidence.py, open_cards.py and the folder evidence beside it", file=sys.stderr)
         return 2
-    return run(args.files or [args.proof], args.verifier_key, args.root, None)
+    return run(args.files or [args.proof], args.verifier_key, args.root, None, lone_proof=bool(args.proof))
 
 
 def main():

@@ -1,1 +1,1 @@
-"""The checks of docs/audit/evidence-format.md, written from the specification alone. verify_evidence.py runs them."""
+"""The checks of docs/audit/evidence-format.md. They share no code with the service. verify_evidence.py runs them."""

@@ -19,6 +19,13 @@ def spelled(position: int, card: int, salt: bytes) -> dict[str, Any]:
     return {"position": position, "card": in_words(card), "salt": salt.hex()}
 
 
+def cards_in(proof: dict[str, Any]) -> Known:
+    """The cards of a valid proof of any kind."""
+    if proof["kind"] == "deck":
+        return list(enumerate(map(card_of, proof["order"])))
+    return [(one["position"], card_of(one["card"])) for one in proof.get("cards", [proof])]
+
+
 def chunks(data: bytes, length: int) -> list[bytes]:
     return [data[at : at + length] for at in range(0, len(data), length)]
 
@@ -44,7 +51,7 @@ def check_deck(hand: Hand, order: list[str], secret: dict[str, str]) -> Known:
 
 
 def check_recorded_deck(hand: Hand, deck: Message) -> Known:
-    if deck.script:
+    if hasattr(deck, "script"):
         return check_deck(hand, list(map(in_words, deck.script.order)), {"salts_key": deck.script.salts_key.hex()})
     return check_deck(hand, list(map(in_words, order_of(deck.seed))), {"seed": deck.seed.hex()})
 
@@ -88,9 +95,9 @@ def check_cards(hand: Hand, file: Evidence, root: bytes | None, secret_key: byte
     """The known cards, by position."""
     revealed = check_revealed(hand)
     known = list(revealed)
-    for record in hand.records:
-        if record.deck:
-            known += check_recorded_deck(hand, record.deck)
+    # Only a settlement has a deck, and check 11 refuses a second one.
+    if decks := [record.deck for record in hand.records if record.deck]:
+        known += check_recorded_deck(hand, decks[-1])
     check(root in (None, hand.opened.root), "ROOT_MISMATCH", f"the hand has the root {hand.opened.root.hex()}")
     known += check_hidden(hand, file, revealed)
     if file.deck is not None:
@@ -98,6 +105,11 @@ def check_cards(hand: Hand, file: Evidence, root: bytes | None, secret_key: byte
         secret: dict[str, str] = {name: file.deck[name] for name in ("seed", "salts_key") if name in file.deck}
         known += check_deck(hand, file.deck["order"], secret)
     known += check_sealed(hand, file, secret_key)
+    return check_one_deck(known)
+
+
+def check_one_deck(known: Known) -> dict[int, int]:
+    """Check 10."""
     by_position = dict(known)
     check(len(by_position) == len(set(known)), "CARD_MISMATCH", "a position has two different cards")
     check(len(set(by_position.values())) == len(by_position), "REPEATED_CARD", "a card is at two positions")

@@ -118,32 +118,37 @@ def read_inclusion(text: str) -> Inclusion:
     return Inclusion(read_number(index.removeprefix("index ")), list(map(read_hash, path)), read_checkpoint(note))
 
 
-def check_signed(checkpoint: Checkpoint, keys: list[Key]) -> None:
-    results = [
-        ed25519.verify(key.public, checkpoint.text, signature.value)
+def check_signed(checkpoint: Checkpoint, keys: list[Key]) -> list[Key]:
+    """The keys that have signed."""
+    signed = [
+        (key, signature.value)
         for key in keys
         for signature in checkpoint.signatures
         if (signature.name, signature.key_id) == (key.name, key.id) and key.name == checkpoint.origin
     ]
-    check(results, "NOT_SIGNED", f"none of your keys has signed this checkpoint of {checkpoint.origin}")
-    check(all(results), "NOT_SIGNED", "the signature of the checkpoint is not valid")
+    check(signed, "NOT_SIGNED", f"none of your keys has signed this checkpoint of {checkpoint.origin}")
+    is_valid = all(ed25519.verify(key.public, checkpoint.text, signature) for key, signature in set(signed))
+    check(is_valid, "NOT_SIGNED", "the signature of the checkpoint is not valid")
+    return list(dict(signed))
 
 
-def root_from(leaf: bytes, index: int, size: int, path: list[bytes]) -> bytes | None:
-    """The root of a tree with this leaf at this index (RFC 6962, 2.1.1). None if the path has the wrong length."""
+def roots_from(leaf: bytes, index: int, size: int, path: list[bytes]) -> dict[int, bytes]:
+    """The roots of a tree with this leaf at this index (RFC 6962, 2.1.1), at each size at which the path fixes it."""
+    check(index < size and (size == 1) == (not path), "NOT_IN_LOG", "the inclusion proof does not fit the log's size")
     if size == 1:
-        return None if path else sha256(b"\x00", leaf)
-    if not path:
-        return None
+        return {1: sha256(b"\x00", leaf)}
     split = 1 << (size - 1).bit_length() - 1
     if index < split:
-        left = root_from(leaf, index, split, path[:-1])
-        return left and sha256(b"\x01", left, path[-1])
-    right = root_from(leaf, index - split, size - split, path[:-1])
-    return right and sha256(b"\x01", path[-1], right)
+        left = roots_from(leaf, index, split, path[:-1])
+        return left | {size: sha256(b"\x01", left[split], path[-1])}
+    right = roots_from(leaf, index - split, size - split, path[:-1])
+    return {split: path[-1]} | {split + count: sha256(b"\x01", path[-1], root) for count, root in right.items()}
 
 
-def check_included(leaf: bytes, inclusion: Inclusion) -> None:
+def check_included(leaf: bytes, inclusion: Inclusion) -> dict[int, bytes]:
+    """The roots of the log that the proof gives, by size."""
     index, path, checkpoint = inclusion
-    is_included = index < checkpoint.size and root_from(leaf, index, checkpoint.size, path) == checkpoint.root
+    roots = roots_from(leaf, index, checkpoint.size, path)
+    is_included = roots[checkpoint.size] == checkpoint.root
     check(is_included, "NOT_IN_LOG", f"these records are not leaf {index} of the log {checkpoint.origin}")
+    return roots

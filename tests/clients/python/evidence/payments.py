@@ -1,27 +1,16 @@
 """What a hand must pay: pots, rake, winners and shares."""
 
 from collections import Counter
-from itertools import combinations
 from typing import NamedTuple
 
-from verify_proof import check
-
 from .protobuf import Message
+from .records import Event, event_of
 from .schema import CLUBS_HIGH, HIGH_CARD
 
 
 class Pot(NamedTuple):
     amount: int
     contenders: list[int]
-
-
-class Award(NamedTuple):
-    """A PotAwarded. Each share is a seat and its chips."""
-
-    pot: int
-    amount: int
-    rake: int
-    shares: list[tuple[int, int]]
 
 
 def pots_of(put_in: dict[int, int], live: list[int]) -> list[Pot]:
@@ -50,19 +39,22 @@ def split_rake(rake: int, pots: list[Pot]) -> list[int]:
 
 def low(cards: list[int]) -> tuple[list[int], list[int]]:
     """The best five cards (R28): how often each rank occurs, then the ranks. A smaller value is a better hand."""
+    held = Counter(card // 4 for card in cards)
+    # Take one card of each rank before the second card of any.
+    best = sorted((copy, rank) for rank, count in held.items() for copy in range(count))[:5]
+    groups = sorted(((count, rank) for rank, count in Counter(rank for _, rank in best).items()), reverse=True)
+    return [count for count, _ in groups], [rank for _, rank in groups]
 
-    def value(ranks: tuple[int, ...]) -> tuple[list[int], list[int]]:
-        groups = sorted(((count, rank) for rank, count in Counter(ranks).items()), reverse=True)
-        return [count for count, _ in groups], [rank for _, rank in groups]
 
-    return min(map(value, combinations([card // 4 for card in cards], 5)))
+def suit_place(card: int, suit_order: int) -> int:
+    """0 for the highest suit (R11)."""
+    return card % 4 if suit_order == CLUBS_HIGH else 3 - card % 4
 
 
 def best_suits(cards: list[int], suit_order: int) -> list[int]:
-    """For each rank of the hand from the highest down, the best suit among the cards. 0 is the best."""
-    places = [0, 1, 2, 3] if suit_order == CLUBS_HIGH else [3, 2, 1, 0]
+    """For each rank of the hand from the highest down, the place of the best suit among the cards."""
     ranks = sorted(low(cards)[1], reverse=True)
-    return [min(places[card % 4] for card in cards if card // 4 == rank) for rank in ranks]
+    return [min(suit_place(card, suit_order) for card in cards if card // 4 == rank) for rank in ranks]
 
 
 def winners_of(pot: Pot, shown: dict[int, list[int]], rules: Message) -> list[int]:
@@ -70,19 +62,22 @@ def winners_of(pot: Pot, shown: dict[int, list[int]], rules: Message) -> list[in
     if len(pot.contenders) == 1:
         return pot.contenders
     lows = {seat: low(shown[seat]) for seat in pot.contenders if seat in shown}
-    check(lows, "AGAINST_RULES", "a contested pot is awarded, but no complete hand was shown for it")
     winners = [seat for seat, value in lows.items() if value == min(lows.values())]
     if rules.odd_chip == HIGH_CARD:
         winners.sort(key=lambda seat: best_suits(shown[seat], rules.suit_order))
     return winners
 
 
-def awards_of(pots: list[Pot], rake: int, shown: dict[int, list[int]], rules: Message) -> list[Award]:
+def by_seat(chips: dict[int, int]) -> list[Message]:
+    return [Message(seat=seat, chips=chips[seat]) for seat in sorted(chips)]
+
+
+def awards_of(pots: list[Pot], rake: int, shown: dict[int, list[int]], rules: Message) -> list[Event]:
     """The awards, the main pot first. `shown` has the seven cards of each seat that has shown."""
     awards = []
     for number, (pot, part) in enumerate(zip(pots, split_rake(rake, pots), strict=True)):
         winners = winners_of(pot, shown, rules)
         each, odd = divmod(pot.amount - part, len(winners))
-        shares = sorted((seat, each + (place < odd)) for place, seat in enumerate(winners))
-        awards.append(Award(number, pot.amount, part, shares))
+        shares = {seat: each + (place < odd) for place, seat in enumerate(winners)}
+        awards.append(event_of("pot_awarded", pot=number, amount=pot.amount, rake=part, shares=by_seat(shares)))
     return awards

@@ -1,157 +1,163 @@
-"""Check 11: the order of dealing, and the payments.
+"""Check 11. The referee plays the hand by docs/rules.md, and takes only the commands from the records.
 
-The rules of betting are not checked: whose turn it is, and what they may bet. AGAINST_RULES is only for events that no
-betting could lead to, such as half a street, a pot that is never paid, or a winner who mucks.
+The revisions of the rules differ in nothing that the events of one hand show.
 """
 
-from typing import NamedTuple
+from verify_proof import CARDS
 
-from verify_proof import CARDS, check
-
-from .payments import Award, awards_of, low, pots_of, rake_of
+from .betting import Round
+from .cursor import END, FACE_UP, Cursor
+from .payments import awards_of, by_seat, rake_of
 from .protobuf import Message
-from .records import Event, Hand
-
-THIRD, SEVENTH = 3, 7
-WAGERS = ("called", "brought_in", "completed", "bet_made", "raised")
-
-
-class Deal(NamedTuple):
-    """One card. The common card has no seat."""
-
-    seat: int | None
-    position: int
-    is_up: bool
-
-    def __str__(self) -> str:
-        receiver = "the table" if self.seat is None else f"seat {self.seat}"
-        return f"position {self.position} face {'up' if self.is_up else 'down'} to {receiver}"
+from .records import Event, Hand, event_of
+from .showdown import may_muck, opens_all_hands, yet_to_show
+from .table import SEVENTH, THIRD, Table
 
 
-def possible(holds: object, text: str) -> None:
-    check(holds, "AGAINST_RULES", text)
+class Voided(Exception):
+    """A void has ended the play (R39)."""
 
 
-class Play:
-    """The state of a hand after the events so far. `known` has the cards that are proved, by position."""
+class Referee:
+    def __init__(self, hand: Hand, known: dict[int, int]) -> None:
+        self.opened = hand.opened
+        self.table = Table(hand.opened, known)
+        self.cursor = Cursor(hand.records, self.table)
 
-    def __init__(self, opened: Message, known: dict[int, int]) -> None:
-        self.known = known
-        self.root: bytes = opened.root
-        self.rules = opened.settings.rules
-        self.stacks: dict[int, int] = {one.seat: one.stack for one in opened.dealt_in}
-        self.live = list(self.stacks)
-        self.shown: set[int] = set()
-        self.street = THIRD - 1
-        self.dealt: list[Deal] = []
-        self.cards_due: list[Deal] = []
-        self.put_in = dict.fromkeys(self.stacks, 0)
-        self.before_round = dict(self.put_in)
-        self.awards: list[Award] = []
-        self.awards_due: list[Award] = []
-        self.is_over = False
+    def play(self) -> None:
+        try:
+            self.check_players()
+            self.post_antes()
+            self.play_streets()
+            self.settle(self.award_pots())
+        except Voided:
+            self.table.stacks = dict(self.table.brought)
+        self.cursor.finish()
 
-    def apply(self, event: Event) -> None:
-        kind, body = event
-        seat = getattr(body, "seat", None)
-        possible(not self.is_over and kind != "hand_opened", f"{kind} is not due")
-        if kind in ("card_dealt", "common_card_dealt"):
-            self.deal(Deal(seat, body.position, body.card is not None))
-            return
-        if kind == "hand_shown":
-            self.show(body)
-        possible(not self.cards_due, "a card of the street is missing")
-        possible(not self.awards_due or kind == "pot_awarded", "a pot is not awarded")
-        possible(not self.awards or seat is None, f"{kind} follows the awards")
-        possible(seat is None or seat in self.stacks, f"seat {seat} was not dealt in")
-        if kind == "ante_posted":
-            self.wager(body.seat, self.put_in[body.seat] + body.amount)
-        elif kind in WAGERS:
-            self.wager(body.seat, self.before_round[body.seat] + body.to)
-        elif kind == "excess_returned":
-            self.wager(body.seat, self.put_in[body.seat] - body.amount)
-        elif kind == "folded":
-            possible(seat in self.live and len(self.live) > 1, f"seat {seat} cannot fold")
-            self.live.remove(body.seat)
-        elif kind == "pot_awarded":
-            self.award(body)
-        elif kind == "hand_settled":
-            self.settle(body)
-        self.is_over = kind in ("hand_settled", "hand_voided")
+    def check_players(self) -> None:
+        players = {one.player_id for one in self.opened.dealt_in if one.stack}
+        if not 2 <= len(players) == len(self.opened.dealt_in):
+            self.cursor.refuse("a hand needs two to eight different players with chips (R1)")
 
-    def wager(self, seat: int, total: int) -> None:
-        possible(0 <= total <= self.stacks[seat], f"seat {seat} cannot have put in {total}")
-        self.put_in[seat] = total
+    def post_antes(self) -> None:
+        antes = {seat: min(stack, self.table.settings.stakes.ante) for seat, stack in self.table.stacks.items()}
+        for seat, amount in antes.items():
+            if amount:
+                self.cursor.expect(event_of("ante_posted", seat=seat, amount=amount))
+                self.table.stacks[seat] -= amount
+        self.return_excess(antes)
 
-    def begin_street(self) -> None:
-        possible(self.street < SEVENTH and len(self.live) > 1 and not self.awards, "a card is dealt, but none is due")
-        self.street += 1
-        self.before_round = dict(self.put_in)
-        faces: list[tuple[int | None, bool]]
-        if self.street == THIRD:
-            faces = [(seat, is_up) for is_up in (False, False, True) for seat in self.live]
-        elif self.street == SEVENTH and CARDS - len(self.dealt) < len(self.live):
-            faces = [(None, True)]
+    def return_excess(self, wagers: dict[int, int]) -> None:
+        """R21."""
+        *_, second, highest = sorted(wagers, key=lambda seat: wagers[seat])
+        if excess := wagers[highest] - wagers[second]:
+            self.cursor.expect(event_of("excess_returned", seat=highest, amount=excess))
+            self.table.stacks[highest] += excess
+
+    def play_streets(self) -> None:
+        table = self.table
+        for street in range(THIRD, SEVENTH + 1):
+            table.street = street
+            self.deal_street()
+            self.play_round()
+            if len(table.live) == 1:
+                return
+            if street == SEVENTH or (len(table.with_chips()) <= 1 and opens_all_hands(table)):
+                for seat in yet_to_show(table):
+                    self.show_or_muck(seat)
+
+    def deal_street(self) -> None:
+        table = self.table
+        if table.street == THIRD:
+            for is_up in (False, False, True):
+                for seat in table.live:
+                    self.deal(seat, is_up)
+        elif table.street == SEVENTH and CARDS - len(table.dealt) < len(table.live):
+            self.deal(None, is_up=True)
         else:
-            faces = [(seat, self.street < SEVENTH or seat in self.shown) for seat in self.live]
-        self.cards_due = [Deal(seat, at, is_up) for at, (seat, is_up) in enumerate(faces, len(self.dealt))]
+            for seat in table.live:
+                self.deal(seat, is_up=table.street < SEVENTH or seat in table.shown)
 
-    def deal(self, found: Deal) -> None:
-        if not self.cards_due:
-            self.begin_street()
-        due = self.cards_due.pop(0)
-        check(found == due, "WRONG_DEAL", f"the record deals {found}, but {due} is due")
-        self.dealt.append(found)
+    def deal(self, seat: int | None, is_up: bool) -> None:
+        position = len(self.table.dealt)
+        card = self.table.known.get(position, FACE_UP) if is_up else None
+        if seat is None:
+            self.cursor.expect(event_of("common_card_dealt", position=position, card=card))
+        else:
+            self.cursor.expect(event_of("card_dealt", seat=seat, position=position, card=card))
+        self.table.dealt.append(seat)
 
-    def show(self, shown: Message) -> None:
-        down = [deal.position for deal in self.dealt if deal.seat == shown.seat and not deal.is_up]
-        found = [card.position for card in shown.cards]
-        check(found == down, "WRONG_DEAL", f"seat {shown.seat} shows the positions {found}, but was dealt {down}")
-        self.shown.add(shown.seat)
+    def play_round(self) -> None:
+        betting = Round(self.table)
+        for seat in betting.turns():
+            betting.take(self.turn(seat, betting.choices(seat)))
+        self.return_excess(betting.wagers)
 
-    def positions_of(self, seat: int) -> list[int]:
-        """With that of the common card, if the seat is live."""
-        return [deal.position for deal in self.dealt if deal.seat == seat or (deal.seat is None and seat in self.live)]
+    def show_or_muck(self, seat: int) -> None:
+        table = self.table
+        cards = [Message(position=at, card=table.known.get(at, FACE_UP)) for at in table.down_positions(seat)]
+        show = event_of("hand_shown", seat=seat, cards=cards)
+        if may_muck(table, seat):
+            self.cursor.expect(event_of("show_offered", seat=seat))
+            if self.turn(seat, [event_of("hand_mucked", seat=seat), show]) != show:
+                return
+        else:
+            self.cursor.expect(show)
+        table.shown.add(seat)
 
-    def cards_of(self, seat: int) -> list[int]:
-        """Only those that are known."""
-        return [self.known[position] for position in self.positions_of(seat) if position in self.known]
+    def next_command(self) -> None:
+        self.cursor.next_record()
+        if self.cursor.peek().kind == "hand_voided":
+            self.cursor.take()
+            raise Voided
 
-    def end_play(self) -> None:
-        pots = pots_of(self.put_in, self.live)
-        possible(pots and (len(self.live) == 1 or self.street == SEVENTH), "a pot is awarded before the play is over")
+    def turn(self, seat: int, choices: list[Event]) -> Event:
+        """What the seat does. After a time-out, that must be the first of the choices."""
+        cursor = self.cursor
+        self.next_command()
+        while cursor.peek().kind == "clock_restarted" and self.table.settings.time_to_act_ms:
+            cursor.expect(event_of("clock_restarted", seat=seat))
+            self.next_command()
+        if cursor.peek().kind == "time_bank_used":
+            self.use_bank(seat, cursor.peek().body.millis)
+        if cursor.peek().kind != "timed_out":
+            return cursor.expect_one_of(choices)
+        cursor.expect(event_of("timed_out", seat=seat, away=cursor.peek().body.away))
+        cursor.expect(choices[0])
+        return choices[0]
+
+    def use_bank(self, seat: int, millis: int) -> None:
+        settings = self.table.settings
+        left = max(0, settings.time_bank_ms - self.table.bank_used[seat]) if settings.time_to_act_ms else 0
+        self.cursor.expect(event_of("time_bank_used", seat=seat, millis=millis))
+        if not 1 <= millis <= left:
+            self.cursor.refuse(f"seat {seat} cannot use {millis} ms of a time bank of {left} ms")
+        self.table.bank_used[seat] += millis
+
+    def award_pots(self) -> int:
+        """Returns the rake."""
+        table, pots = self.table, self.table.pots()
         total = sum(pot.amount for pot in pots)
-        rake = rake_of(self.rules.rake, total, len(self.stacks), is_over_on_third=self.street == THIRD)
-        hands = {seat: self.cards_of(seat) for seat in self.live if len(self.cards_of(seat)) == SEVENTH}
-        self.awards = awards_of(pots, rake, {seat: hands[seat] for seat in hands if seat in self.shown}, self.rules)
-        for pot, award in zip(pots, self.awards, strict=True):
-            winner = award.shares[0][0]
-            for seat in set(pot.contenders) & set(hands) - self.shown - {winner}:
-                possible(low(hands[seat]) > low(hands[winner]), f"seat {seat} has mucked a hand that wins (R31)")
-        self.awards_due = list(self.awards)
+        rake = rake_of(table.rules.rake, total, len(table.brought), is_over_on_third=table.street == THIRD)
+        shown = {seat: table.cards_of(seat) for seat in table.shown}
+        for award in reversed(awards_of(pots, rake, shown, table.rules)):
+            self.cursor.expect(award)
+            table.won.update({share.seat: share.chips for share in award.body.shares})
+        return rake
 
-    def award(self, awarded: Message) -> None:
-        if not self.awards:
-            self.end_play()
-        possible(self.awards_due, "a pot is awarded, but none is left")
-        due = self.awards_due.pop()
-        found = Award(awarded.pot, awarded.amount, awarded.rake, [(one.seat, one.chips) for one in awarded.shares])
-        check(found == due, "WRONG_PAYMENT", f"the record has {found}, but {due} is due")
-
-    def won_by(self, seat: int) -> int:
-        return sum(chips for award in self.awards for winner, chips in award.shares if winner == seat)
-
-    def settle(self, settled: Message) -> None:
-        has_no_pot = len(self.live) == 1 and not any(self.put_in.values())
-        possible(self.awards or has_no_pot, "the hand is settled, but no pot was awarded")
-        stacks = [(seat, stack - self.put_in[seat] + self.won_by(seat)) for seat, stack in self.stacks.items()]
-        due = stacks, sum(award.rake for award in self.awards)
-        found = [(one.seat, one.chips) for one in settled.stacks], settled.rake
-        check(found == due, "WRONG_PAYMENT", f"the stacks and the rake are {found}, but {due} is due")
+    def settle(self, rake: int) -> None:
+        table = self.table
+        table.stacks = {seat: stack + table.won[seat] for seat, stack in table.stacks.items()}
+        settled = event_of("hand_settled", stacks=by_seat(table.stacks), rake=rake)
+        if table.settings.settle_after_ms or self.cursor.peek() == END:
+            self.next_command()
+            self.cursor.expect_one_of([settled])
+        else:
+            self.cursor.expect(settled)
 
 
-def check_play(hand: Hand, known: dict[int, int]) -> Play:
-    play = Play(hand.opened, known)
-    for event in hand.events[1:]:
-        play.apply(event)
-    return play
+def check_play(hand: Hand, known: dict[int, int]) -> Table:
+    """The table at the end of the hand."""
+    referee = Referee(hand, known)
+    referee.play()
+    return referee.table

@@ -7,7 +7,7 @@ from typing import NamedTuple
 from verify_proof import CARDS, Refused, Unreadable, check, sha256
 
 from .protobuf import Malformed, Message, decode, encode, validate
-from .schema import ANY_RECORD, HAND_RECORD
+from .schema import HAND_RECORD
 
 NEWEST_FORMAT = 4
 
@@ -23,6 +23,10 @@ class Event(NamedTuple):
     body: Message
 
 
+def event_of(kind: str, **fields: object) -> Event:
+    return Event(kind, Message(**fields))
+
+
 @dataclass(frozen=True)
 class Hand:
     """A hand that has ended, from valid records."""
@@ -35,6 +39,11 @@ class Hand:
     def opened(self) -> Message:
         return self.events[0].body
 
+    @property
+    def start(self) -> Message:
+        start: Message = self.records[0].start
+        return start
+
     def all_of(self, kind: str) -> list[Message]:
         return [event.body for event in self.events if event.kind == kind]
 
@@ -43,7 +52,7 @@ class Hand:
 
 
 def events_of(record: Message) -> list[Event]:
-    return [Event(kind, body) for event in record.events for kind, body in vars(event).items() if body is not None]
+    return [Event(kind, body) for event in record.events for kind, body in vars(event).items()]
 
 
 def has(record: Message, *kinds: str) -> bool:
@@ -61,19 +70,23 @@ def revealed_by(record: Message) -> list[Message]:
     return cards
 
 
-def leaf_of(hand_id: bytes, stored: list[bytes]) -> bytes:
-    """The leaf that the log must have for these records."""
-    try:
-        first = decode(HAND_RECORD, stored[0])
-    except Malformed as error:
-        raise Refused("NOT_IN_LOG", f"the first record cannot be read: {error}") from None
-    opened = first.events[0].hand_opened if first.events else None
-    if opened is None or first.start is None or len(first.start.table_id) != 16:
-        raise Refused("NOT_IN_LOG", "the first record does not open a hand at a table")
+def last_hash_of(hand_id: bytes, stored: list[bytes]) -> bytes:
     chained = bytes(32)
     for seq, record in enumerate(stored, 1):
         chained = sha256(b"razz.record.v1", chained, b"H\x10", hand_id, seq.to_bytes(8, "big"), record)
-    return b"".join([b"E\x10", first.start.table_id, opened.number.to_bytes(8, "big"), chained, hand_id])
+    return chained
+
+
+def leaf_of(hand_id: bytes, first_record: bytes, last_hash: bytes) -> bytes:
+    """The leaf that the log must have for these records."""
+    try:
+        first = decode(HAND_RECORD, first_record)
+    except Malformed as error:
+        raise Refused("NOT_IN_LOG", f"the first record cannot be read: {error}") from None
+    opened = getattr(first.events[0], "hand_opened", None) if first.events else None
+    if opened is None or first.start is None or len(first.start.table_id) != 16:
+        raise Refused("NOT_IN_LOG", "the first record does not open a hand at a table")
+    return b"".join([b"E\x10", first.start.table_id, opened.number.to_bytes(8, "big"), last_hash, hand_id])
 
 
 def raise_first(faults: dict[str, object]) -> None:
@@ -98,9 +111,7 @@ def oldest_format_of(opened: Message) -> int:
 
 def validate_opening(opened: Message) -> None:
     stakes, rake = opened.settings.stakes, opened.settings.rules.rake
-    seats = [one.seat for one in opened.dealt_in]
     faults = {
-        "it does not deal in 2 to 8 seats in order": len(seats) < 2 or not is_ascending(seats),
         "a player's id is not printable": any(not re.fullmatch(b"[!-~]+", one.player_id) for one in opened.dealt_in),
         "a display name is not valid": not all(is_name_or_empty(one.display_name.decode()) for one in opened.dealt_in),
         "the currency is not valid": not re.fullmatch(b"[a-z0-9_-]*", opened.currency),
@@ -112,18 +123,20 @@ def validate_opening(opened: Message) -> None:
 
 
 def read_record(seq: int, stored: bytes) -> Message:
-    if NEWEST_FORMAT < decode(ANY_RECORD, stored).format < 2**32:
-        raise Unreadable(f"record {seq} has a format above {NEWEST_FORMAT}; use a newer verifier")
     record = decode(HAND_RECORD, stored)
+    if record.format % 2**32 > NEWEST_FORMAT:
+        raise Unreadable(f"record {seq} has a format above {NEWEST_FORMAT}; use a newer verifier")
     validate(HAND_RECORD, record)
     openings = [body for kind, body in events_of(record) if kind == "hand_opened"]
     for opened in openings:
         validate_opening(opened)
     oldest_format = max(map(oldest_format_of, openings), default=1)
-    script = record.deck and record.deck.script
+    script = getattr(record.deck, "script", None)
+    opens = any(hasattr(event, "hand_opened") for event in record.events[:1])
     faults = {
         "it is not in the canonical encoding": encode(HAND_RECORD, record) != stored,
-        "it has no event": not record.events,
+        "it must have a start if it opens a hand, and only then": opens != (record.start is not None),
+        "the hash of the previous hand is all zeros": record.start and record.start.previous_hand_hash == bytes(32),
         "it does not have one salt for each revealed card": len(record.salts) != 16 * len(revealed_by(record)),
         "its format is not the oldest one that can hold it": record.format != oldest_format,
         "its deck has a byte that is no card": script and max(script.order) >= CARDS,
@@ -151,7 +164,10 @@ def read_hand(hand_id: bytes, stored: list[bytes]) -> Hand:
         except Malformed as error:
             raise Refused("BAD_RECORD", f"record {seq}: {error}") from None
     hand = Hand(hand_id, records, [event for record in records for event in events_of(record)])
-    check(hand.events[-1].kind in ("hand_settled", "hand_voided"), "NOT_ENDED", "the hand is not settled or voided")
+    check(hand.opened.number, "BAD_RECORD", "record 1: hands are numbered from 1")
+    check(is_ascending([one.seat for one in hand.opened.dealt_in]), "BAD_RECORD", "record 1: seats are not in order")
+    has_ended = records[-1].events and hand.events[-1].kind in ("hand_settled", "hand_voided")
+    check(has_ended, "NOT_ENDED", "the hand is not settled or voided")
     end_of_play = last_of_play(hand)
     for seq, record in enumerate(records, 1):
         may_open = has(record, "hand_settled") and hand.opened.settings.open_decks

@@ -13,7 +13,8 @@ ENUM_OF_2, ENUM_OF_4, ENUM_OF_5 = Number(range(1, 3)), Number(range(1, 5)), Numb
 TEXT, HASH, HASH_OR_EMPTY = Bytes(ANY_LENGTH, is_text=True), Bytes([32]), Bytes([0, 32])
 
 # The values of enums that a check depends on.
-SCRIPTED, CLUBS_HIGH, HIGH_CARD = 2, 2, 2
+SCRIPTED = CLUBS_HIGH = HIGH_CARD = NOT_HEADS_UP = ALL_SHOWN = 2
+LAST_AGGRESSOR, SEVENTH_STREET_THEN_SEAT, SEAT_ORDER, SEVENTH_STREET_THEN_BOARD = 1, 2, 3, 4
 
 RAKE: Schema = {
     1: Field("amount", CHIPS),
@@ -35,7 +36,11 @@ HOUSE_RULES: Schema = {
     11: Field("rake", RAKE, OPTIONAL),
     12: Field("preset", ENUM_OF_5),
 }
-STAKES: Schema = {1: Field("small_bet", CHIPS), 2: Field("ante", CHIPS), 3: Field("bring_in", CHIPS)}
+STAKES: Schema = {
+    1: Field("small_bet", Number(range(2, 10**15 // 2 + 1))),
+    2: Field("ante", CHIPS),
+    3: Field("bring_in", CHIPS),
+}
 SETTINGS: Schema = {
     1: Field("stakes", STAKES, REQUIRED),
     2: Field("rules", HOUSE_RULES, REQUIRED),
@@ -54,18 +59,19 @@ WAGER: Schema = OF_SEAT | {2: Field("to", CHIPS), 3: Field("all_in", BOOL)}
 OPEN_CARD: Schema = {1: Field("position", POSITION), 2: Field("card", CARD, REQUIRED)}
 DEALT_IN: Schema = OF_SEAT | {
     2: Field("player_id", Bytes(range(1, 65), is_text=True)),
-    3: Field("stack", Number(range(1, 10**15 + 1))),
+    3: Field("stack", CHIPS),
     4: Field("card_key", HASH_OR_EMPTY),
     5: Field("display_name", TEXT),
 }
+TIME_USED: Schema = OF_SEAT | {2: Field("bank_ms", UINT32), 3: Field("missed_turns", Number(range(256)))}
 HAND_OPENED: Schema = {
-    1: Field("number", Number(range(1, 2**64))),
+    1: Field("number", UINT64),
     2: Field("rules_revision", Number(range(1, 3))),
     3: Field("settings", SETTINGS, REQUIRED),
     4: Field("dealt_in", DEALT_IN, REPEATED),
     5: Field("deck_origin", ENUM_OF_2),
     6: Field("root", HASH),
-    7: Field("time_used", OF_SEAT | {2: Field("bank_ms", UINT32), 3: Field("missed_turns", UINT32)}, REPEATED),
+    7: Field("time_used", TIME_USED, REPEATED),
     8: Field("currency", Bytes(range(41), is_text=True)),
     9: Field("level", UINT32),
 }
@@ -117,9 +123,8 @@ HAND_START: Schema = {
     3: Field("table_hash", HASH),
     4: Field("previous_hand_hash", HASH_OR_EMPTY),
 }
-# What every format of a record has.
-ANY_RECORD: Schema = {1: Field("format", Number(range(1, 5)))}
-HAND_RECORD: Schema = ANY_RECORD | {
+HAND_RECORD: Schema = {
+    1: Field("format", Number(range(1, 5))),
     2: Field("origin", ORIGIN, REQUIRED),
     3: Field("events", HAND_EVENT, REPEATED),
     4: Field("salts", Bytes(ANY_LENGTH)),

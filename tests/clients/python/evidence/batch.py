@@ -1,0 +1,118 @@
+"""Gives the answer for each file: alone, and together with those that are proved already."""
+
+from collections.abc import Iterator
+from contextlib import contextmanager
+from pathlib import Path
+from typing import Any, NamedTuple
+from uuid import UUID
+
+import verify_proof
+from verify_proof import Refused, check
+
+from .cards import cards_in
+from .checks import check_evidence
+from .doubts import doubts_of
+from .file import MAX_BYTES, Evidence, parse_json, read_evidence
+from .folders import read
+from .joined import Contradiction, Joined
+from .log import Key, check_signed
+from .report import MAX_REASON, Report
+from .story import story_of
+
+NEEDS_KEY = "the signature was not checked, so anybody may have written this. Add --verifier-key."
+NEEDS_ROOT = "nobody signs a proof file, so anybody may have written this. Add the evidence of its hand, or --root."
+RESTORE = [
+    "Keep both files. Each is proved alone. An honest restore from a backup can cause this too: it gives an open hand",
+    "two ends, and reuses the numbers of lost hands. Ask the house whether it has announced a restore.",
+]
+
+
+class Trusted(NamedTuple):
+    """What the user brings to the check. With `needs_root`, a proof file is not proved by its own root."""
+
+    keys: list[Key]
+    root: bytes | None
+    secret_key: bytes | None
+    needs_root: bool
+
+
+class Deal(NamedTuple):
+    """What proved evidence says to the proof files of its hand. `seats` has the seat that got each position."""
+
+    root: bytes
+    seats: list[int | None]
+    signed_with: list[str]
+
+
+def check_dealt(proof: dict[str, Any], deal: Deal) -> Iterator[str]:
+    for position, _ in [] if proof["kind"] == "deck" else cards_in(proof):
+        check(position < len(deal.seats), "NOT_DEALT", f"position {position} was never dealt")
+        seat = deal.seats[position]
+        fate = "the common card" if seat is None else f"due to seat {seat}"
+        yield f"By the evidence of the hand, position {position} was {fate}."
+
+
+class Batch:
+    def __init__(self, trusted: Trusted, report: Report) -> None:
+        self.trusted = trusted
+        self.report = report
+        self.joined = Joined()
+        self.deals: dict[str, Deal] = {}
+        # The lines that name the keys of the current file, once its signature has passed.
+        self.signed_with: list[str] = []
+
+    def verify(self, paths: list[Path]) -> None:
+        """Proof files come last, because they are compared with the evidence of their hand."""
+        proofs = []
+        for path in paths:
+            with self.answering(path):
+                raw = read(path, MAX_BYTES)
+                value = parse_json(raw)
+                if isinstance(value, dict) and value.get("format") == "razz.proof.v1":
+                    proofs.append((path, verify_proof.parse(raw)))
+                else:
+                    self.evidence(path, read_evidence(value))
+        for path, proof in proofs:
+            with self.answering(path):
+                self.proof(path, proof)
+
+    @contextmanager
+    def answering(self, path: Path) -> Iterator[None]:
+        self.signed_with = []
+        try:
+            yield
+        except Refused as refused:
+            self.report.false(path, refused.name, str(refused)[:MAX_REASON], self.signed_with)
+        except Contradiction as found:
+            cause = RESTORE if found.name == "TWO_VERSIONS" else []
+            self.report.false(path, found.name, str(found), [*cause, *self.signed_with])
+        except (ValueError, OSError) as error:
+            self.report.unreadable(path, str(error))
+
+    def evidence(self, path: Path, file: Evidence) -> None:
+        keys, root, secret_key, _ = self.trusted
+        signers = check_signed(file.ended.checkpoint, keys) if keys else []
+        self.signed_with = [f"The checkpoint is signed with the key {key.name}+{key.id.hex()}." for key in signers]
+        checked = check_evidence(file, root, secret_key)
+        if not keys:
+            self.report.unchecked(path, "--verifier-key", NEEDS_KEY)
+            return
+        self.joined.add_hand(path, checked)
+        self.deals[str(file.hand_id)] = Deal(checked.hand.opened.root, checked.table.dealt, self.signed_with)
+        doubts = list(doubts_of(checked.hand, checked.table))
+        self.report.warnings.update(doubt.name for doubt in doubts)
+        self.report.proved(path, [*map(str, doubts), *self.signed_with, *story_of(checked)])
+
+    def proof(self, path: Path, proof: dict[str, Any]) -> None:
+        deal = self.deals.get(str(proof.get("hand_id")))
+        root = deal.root if deal else self.trusted.root
+        lines = verify_proof.verify(proof, root)
+        if deal:
+            lines = [line for line in lines if line != verify_proof.SEAT_NOT_CHECKED]
+            lines += [*check_dealt(proof, deal), *deal.signed_with]
+        if root is None and self.trusted.needs_root:
+            self.report.unchecked(path, "a root", NEEDS_ROOT)
+            return
+        self.joined.add_cards(path, UUID(proof["hand_id"]), root or bytes.fromhex(proof["root"]), cards_in(proof))
+        self.report.without_root += root is None
+        self.report.proved(path, lines if root else [verify_proof.ONLY_ITSELF, *lines])

@@ -1,0 +1,45 @@
+"""Finds and reads the files that the user names."""
+
+from pathlib import Path
+
+# White space, the byte order marks, and the zeros of UTF-16.
+BEFORE_JSON = b" \t\r\n\xef\xbb\xbf\xfe\xff\0"
+
+
+def read(path: Path, limit: int) -> bytes:
+    """Reads one byte more than the limit, so that the caller can tell a file that is too large."""
+    with path.open("rb") as file:
+        return file.read(limit + 1)
+
+
+def may_be_json(path: Path) -> bool:
+    """By its name or its first KiB, so that false evidence is found under any name."""
+    return path.suffix.lower() == ".json" or read(path, 1023).lstrip(BEFORE_JSON).startswith(b"{")
+
+
+class Found:
+    """A path that is no folder is taken as it is. In a folder, pipes, devices and links to folders are skipped."""
+
+    def __init__(self, paths: list[Path]) -> None:
+        self.files: list[Path] = []
+        self.skipped: list[Path] = []
+        self.errors: list[tuple[Path, str]] = []
+        for path in paths:
+            before = len(self.files), len(self.errors)
+            self.walk(path)
+            if before == (len(self.files), len(self.errors)):
+                self.errors.append((path, "the folder has no evidence file and no proof file"))
+
+    def walk(self, named: Path) -> None:
+        waiting = [named]
+        while waiting:
+            path = waiting.pop()
+            try:
+                if path.is_dir() and (path is named or not path.is_symlink()):
+                    waiting += sorted(path.iterdir(), reverse=True)
+                elif path is named or not path.exists() or (path.is_file() and may_be_json(path)):
+                    self.files.append(path)
+                else:
+                    self.skipped.append(path)
+            except OSError as error:
+                self.errors.append((path, str(error)))

@@ -1,0 +1,67 @@
+"""Prints the answers, and sums them up."""
+
+import sys
+from collections import Counter
+from pathlib import Path
+
+# A reason may quote a file.
+MAX_REASON = 500
+
+
+def printable(text: str) -> str:
+    return "".join(letter if letter.isprintable() else ascii(letter)[1:-1] for letter in text)
+
+
+def complain(text: str) -> None:
+    print(printable(text), file=sys.stderr)
+
+
+def say(*lines: str) -> None:
+    """Escapes what the terminal's encoding lacks."""
+    encoding = sys.stdout.encoding or "utf-8"
+    print("\n".join(map(printable, lines)).encode(encoding, "backslashreplace").decode(encoding))
+
+
+class Report:
+    def __init__(self) -> None:
+        self.counts: Counter[str] = Counter()
+        self.warnings: Counter[str] = Counter()
+        self.without_root = 0
+        # The unchecked files, by what they lack.
+        self.lacking: Counter[str] = Counter()
+
+    def proved(self, path: Path, lines: list[str]) -> None:
+        self.counts["proved"] += 1
+        say(f"PROVED: {path}", *lines)
+
+    def false(self, path: Path, name: str, why: str, lines: list[str]) -> None:
+        self.counts["false"] += 1
+        say(f"{name}: {path}: {why}", *lines)
+
+    def unchecked(self, path: Path, lack: str, why: str) -> None:
+        self.lacking[lack] += 1
+        say(f"UNCHECKED: {path}: {why}")
+
+    def unreadable(self, path: Path, why: str) -> None:
+        self.counts["unreadable"] += 1
+        complain(f"{path}: {why[:MAX_REASON]}")
+
+    def skipped(self, path: Path) -> None:
+        self.counts["skipped"] += 1
+        complain(f"{path}: skipped, because it is not a JSON file")
+
+    def summary(self) -> str:
+        parts = [f"{self.counts[name]} {name}" for name in ("proved", "false", "unreadable")]
+        if self.without_root:
+            parts[0] += f" ({self.without_root} without a root to compare with)"
+        parts += [f"{count} unchecked for lack of {lack}" for lack, count in self.lacking.items()]
+        if self.counts["skipped"]:
+            parts.append(f"{self.counts['skipped']} skipped as not JSON")
+        if self.warnings:
+            parts[-1] += "; warnings: " + ", ".join(f"{count} {name}" for name, count in sorted(self.warnings.items()))
+        return f"Summary: {', '.join(parts)}."
+
+    def exit_code(self) -> int:
+        if self.counts["false"]:
+            return 1
+        return 2 if self.counts["unreadable"] or self.lacking else 0
