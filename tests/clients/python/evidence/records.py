@@ -130,9 +130,9 @@ def read_record(seq: int, stored: bytes) -> Message:
     openings = [body for kind, body in events_of(record) if kind == "hand_opened"]
     for opened in openings:
         validate_opening(opened)
-    oldest_format = max(map(oldest_format_of, openings), default=1)
     script = getattr(record.deck, "script", None)
     opens = any(hasattr(event, "hand_opened") for event in record.events[:1])
+    oldest_format = oldest_format_of(openings[0]) if opens else 1
     faults = {
         "it is not in the canonical encoding": encode(HAND_RECORD, record) != stored,
         "it must have a start if it opens a hand, and only then": opens != (record.start is not None),
