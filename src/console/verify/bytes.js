@@ -14,7 +14,7 @@ export const toHex = (bytes) => Array.from(bytes, (byte) => byte.toString(16).pa
 /** @param {ArrayLike<number>} one @param {Bytes | number[]} other */
 export const same = (one, other) => one.length === other.length && other.every((value, at) => value === one[at]);
 
-/** @param {number[]} values */
+/** @param {unknown[]} values */
 export const areDistinct = (values) => new Set(values).size === values.length;
 
 /** Big-endian. @param {bigint | number} number */

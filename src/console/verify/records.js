@@ -37,6 +37,9 @@ export async function leafOf({ id, records }) {
   return concat("E", [16], start.tableId, u64(opening.number), hash, id);
 }
 
+/** In microseconds since 1970. @param {HandRecord} record */
+export const timeOf = ({ origin }) => BigInt.asIntN(64, origin.atUs);
+
 /** In the order of the salts. @param {HandRecord} record */
 export function revealedBy(record) {
   return record.events.flatMap(({ cardDealt, commonCardDealt, handShown }) => {
@@ -71,10 +74,11 @@ function oldestFormat({ currency, level, dealtIn, rulesRevision }) {
 /** @param {Bytes} stored */
 function validRecord(stored) {
   const record = /** @type {HandRecord} */ (decode(HAND_RECORD, stored, true));
-  const { events, salts, format, deck } = record;
+  const { events, salts, format, deck, start } = record;
   const openings = events.flatMap((event) => event.handOpened ?? []);
   openings.forEach(validateOpening);
   expect(events.length, "an event");
+  expect(!start === !events[0].handOpened, "a start if it opens the hand, and only then");
   expect(salts.length === 16 * revealedBy(record).length, "one salt for each revealed card");
   expect(format === Math.max(1, ...openings.map(oldestFormat)), "the oldest format that can hold it");
   expect(!deck || "seed" in deck || Math.max(...deck.script.order) < 52, "only cards in the deck");

@@ -6,28 +6,38 @@
  * The types have only what the page reads. Eight stacks add up to less than 2^53, so chips are exact as numbers.
  * @typedef {{ players: number, cap: number }} RakeCap
  * @typedef {{ amount: number, step: number, caps: RakeCap[], noneOnThirdStreet: number }} Rake
- * @typedef {{ suitOrder: number, oddChip: number, rake?: Rake }} Rules
- * @typedef {{ stakes: { smallBet: number, ante: number, bringIn: number }, rules: Rules, openDecks: number }} Settings
+ * @typedef {{ suitOrder: number, bringInMayFold: number, foldWithoutBet: number, maxRaises: number,
+ *   headsUpCap: number, firstToShow: number, losingHands: number, openAllInHands: number, oddChip: number,
+ *   rake?: Rake }} Rules
+ * @typedef {{ smallBet: number, ante: number, bringIn: number }} Stakes
+ * @typedef {{ stakes: Stakes, rules: Rules, settleAfterMs: number, openDecks: number, timeToActMs: number,
+ *   timeBankMs: number }} Settings
  * @typedef {{ seat: number, playerId: string, stack: number, displayName: string }} DealtIn
  * @typedef {{ number: bigint, rulesRevision: number, settings: Settings, dealtIn: DealtIn[], deckOrigin: number,
- *   root: Bytes, currency: string, level: number }} Opening
+ *   root: Bytes, timeUsed: { seat: number, bankMs: number }[], currency: string, level: number }} Opening
  * @typedef {{ position: number, card: number }} OpenCard
  * @typedef {{ seat: number, chips: number }} SeatChips
  * @typedef {{ pot: number, amount: number, rake: number, shares: SeatChips[] }} Award
- * @typedef {{ seat: number, to: number }} Wager
+ * @typedef {{ seat: number, to: number, allIn: number }} Wager
  * @typedef {{ seat: number, amount: number }} Amount
- * @typedef {Partial<{ handOpened: Opening, cardDealt: { seat: number, position: number, card?: number },
+ * @typedef {{ handOpened: Opening, cardDealt: { seat: number, position: number, card?: number },
  *   commonCardDealt: OpenCard, antePosted: Amount, excessReturned: Amount, called: Wager, broughtIn: Wager,
  *   completed: Wager, betMade: Wager, raised: Wager, folded: { seat: number }, handMucked: { seat: number },
  *   handShown: { seat: number, cards: OpenCard[] }, potAwarded: Award, handVoided: { reason: string },
- *   handSettled: { stacks: SeatChips[], rake: number } }>} HandEvent
+ *   handSettled: { stacks: SeatChips[], rake: number }, checked: { seat: number }, showOffered: { seat: number },
+ *   timedOut: { seat: number, away: number }, timeBankUsed: { seat: number, millis: number },
+ *   clockRestarted: { seat: number } }} Kinds
+ * @typedef {keyof Kinds} Kind
+ * @typedef {Partial<Kinds>} HandEvent It has exactly one kind.
+ * @typedef {{ atUs: bigint, actor: string, caller: string }} Origin
  * @typedef {{ seed: Bytes } | { script: { order: Bytes, saltsKey: Bytes } }} DeckSecret
- * @typedef {{ format: number, origin: { atUs: bigint }, events: HandEvent[], salts: Bytes, proofNodes: Bytes,
+ * @typedef {{ format: number, origin: Origin, events: HandEvent[], salts: Bytes, proofNodes: Bytes,
  *   deck?: DeckSecret, start?: { tableId: Bytes } }} HandRecord
  */
 
 /** The values of enums that a check depends on. */
-export const [SCRIPTED, CLUBS_HIGH, HIGH_CARD] = [2, 2, 2];
+export const [SCRIPTED, CLUBS_HIGH, HIGH_CARD, NOT_HEADS_UP, ALL_SHOWN] = [2, 2, 2, 2, 2];
+export const [LAST_AGGRESSOR, SEAT_ORDER, THEN_BOARD] = [1, 3, 4];
 
 /** @type {(least: number, most: number) => Scalar} */
 const range = (least, most) => ({ type: "number", allows: (value) => value >= least && value <= most });
@@ -102,7 +112,7 @@ const HAND_OPENED = [
   ["dealtIn", DEALT_IN, "repeated"],
   ["deckOrigin", range(1, 2)],
   ["root", sized(32)],
-  ["timeUsed", [["seat", SEAT], ["bankMs", UINT32], ["missedTurns", UINT32]], "repeated"],
+  ["timeUsed", [["seat", SEAT], ["bankMs", UINT32], ["missedTurns", range(0, 255)]], "repeated"],
   ["currency", TEXT],
   ["level", UINT32],
 ];

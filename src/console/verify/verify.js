@@ -1,9 +1,10 @@
 // All checks of docs/audit/evidence-format.md, in their order.
+import { checkActors } from "./actors.js";
 import { checkCards } from "./cards.js";
 import { readEvidence } from "./file.js";
 import { checkIncluded, checkSigned } from "./log.js";
-import { Play } from "./play.js";
 import { leafOf, readHand } from "./records.js";
+import { checkPlay } from "./referee.js";
 /** @import { Bytes } from "./bytes.js" */
 /** @import { Key } from "./log.js" */
 
@@ -16,7 +17,7 @@ export async function verify(bytes, keys, keptRoot) {
   await checkIncluded(file.ended, await leafOf(file));
   const hand = readHand(file);
   const { known, areOpenCardsProved } = await checkCards(hand, file, keptRoot);
-  const play = new Play(hand.opening, known);
-  for (const event of hand.events.slice(1)) play.apply(event);
+  const play = checkPlay(hand, known);
+  checkActors(hand);
   return { file, signer, hand, play, keptRoot, areOpenCardsProved };
 }

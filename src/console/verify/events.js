@@ -1,0 +1,63 @@
+// What the events of a hand say.
+/** @import { HandEvent, HandRecord, Kind, Kinds, SeatChips, Wager } from "./schema.js" */
+
+/** Stands for the card in an event that is due: see `eventText`. */
+export const ANY_CARD = -1;
+
+/** @param {HandEvent} event */
+export const kindOf = (event) => /** @type {Kind} */ (Object.keys(event)[0]);
+
+/** @param {HandEvent} event */
+export function seatOf(event) {
+  const [body] = Object.values(event);
+  return "seat" in body ? body.seat : null;
+}
+
+/** The event that tells the command of a record which has passed check 11. @param {HandRecord} record */
+export const commandOf = ({ events }) => events[events[0].timeBankUsed ? 1 : 0];
+
+/** @type {(verb: string) => (body: { seat: number }) => string} */
+const seatClause = (verb) => (body) => `seat ${body.seat} ${verb}`;
+/** @type {(verb: string) => (wager: Wager) => string} */
+const wagerClause = (verb) => (wager) => `seat ${wager.seat} ${verb} ${wager.to}${wager.allIn ? ", all-in" : ""}`;
+/** @type {(shares: SeatChips[], rake: number) => string} */
+const chipsText = (shares, rake) =>
+  `${shares.map(({ seat, chips }) => `${chips} for seat ${seat}`).join(", ")}, with a rake of ${rake}`;
+
+/** @type {{ [K in Kind]: (body: Kinds[K]) => string }} */
+const CLAUSES = {
+  handOpened: () => "the hand begins",
+  antePosted: ({ seat, amount }) => `seat ${seat} pays an ante of ${amount}`,
+  cardDealt: ({ seat, position, card }) =>
+    `seat ${seat} gets position ${position} of the deck, face ${card === undefined ? "down" : "up"}`,
+  commonCardDealt: ({ position }) => `position ${position} of the deck is the common card`,
+  folded: seatClause("folds"),
+  checked: seatClause("checks"),
+  called: wagerClause("calls"),
+  broughtIn: wagerClause("brings in"),
+  completed: wagerClause("completes to"),
+  betMade: wagerClause("bets"),
+  raised: wagerClause("raises to"),
+  excessReturned: ({ seat, amount }) => `seat ${seat} gets ${amount} back`,
+  timeBankUsed: seatClause("uses the time bank"),
+  timedOut: seatClause("is timed out"),
+  clockRestarted: seatClause("has its clock restarted"),
+  showOffered: seatClause("may show or muck"),
+  handShown: ({ seat, cards }) => `seat ${seat} shows positions ${cards.map(({ position }) => position).join(", ")}`,
+  handMucked: seatClause("mucks"),
+  potAwarded: ({ pot, amount, shares, rake }) =>
+    `${pot ? `side pot ${pot}` : "the main pot"} of ${amount} pays ${chipsText(shares, rake)}`,
+  handSettled: ({ stacks, rake }) => `the final stacks are ${chipsText(stacks, rake)}`,
+  handVoided: () => "the hand is voided",
+};
+
+/**
+ * Events are compared by this text, so it has every field that the rules decide. It names no card: check 10 has tied
+ * each card to its position.
+ * @param {HandEvent | undefined} event
+ */
+export function eventText(event) {
+  if (!event) return "nothing more happens";
+  const kind = kindOf(event);
+  return CLAUSES[kind](/** @type {never} */ (event[kind]));
+}

@@ -1,0 +1,164 @@
+// Check 11: plays the hand again by docs/rules.md, and takes only the players' choices from the records.
+// The two revisions of the rules give the same events within a hand.
+import { Round } from "./betting.js";
+import { areDistinct } from "./bytes.js";
+import { ANY_CARD } from "./events.js";
+import { check } from "./faults.js";
+import { awardsOf } from "./payments.js";
+import { Play, SEVENTH, setWager, THIRD } from "./play.js";
+import { mayMuck, opensAllHands, showing, showOrder } from "./showdown.js";
+import { Transcript } from "./transcript.js";
+/** @import { Deal, Player } from "./play.js" */
+/** @import { Hand } from "./records.js" */
+/** @import { HandEvent } from "./schema.js" */
+
+/** Who gets the cards of this street, and how. @param {Play} play @returns {Omit<Deal, "position">[]} */
+function facesOf({ live, street, dealt }) {
+  if (street === THIRD) return [false, false, true].flatMap((isUp) => live.map(({ seat }) => ({ seat, isUp })));
+  if (street === SEVENTH && 52 - dealt.length < live.length) return [{ isUp: true }];
+  return live.map(({ seat, hasShown }) => ({ seat, isUp: street < SEVENTH || hasShown }));
+}
+
+/** Its generators yield where the dealer waits for a command, so where a record ends. */
+class Referee {
+  /** @param {Play} play @param {Transcript} transcript */
+  constructor(play, transcript) {
+    this.play = play;
+    this.transcript = transcript;
+  }
+
+  /** @param {Hand} hand */
+  *run({ opening }) {
+    this.transcript.take({ handOpened: opening });
+    this.#postAntes();
+    yield* this.#playStreets();
+    if (this.play.live.length > 1) yield* this.#showDown();
+    this.#award();
+    yield* this.#settle();
+  }
+
+  #postAntes() {
+    const { ante } = this.play.settings.stakes;
+    if (!ante) return;
+    for (const player of this.play.players) {
+      setWager(player, Math.min(ante, player.stack));
+      this.transcript.take({ antePosted: { seat: player.seat, amount: player.wager } });
+    }
+    this.#endRound();
+  }
+
+  /** Returns what nobody has matched (R21). */
+  #endRound() {
+    const [top, second] = this.play.players.toSorted((a, b) => b.wager - a.wager);
+    const amount = top.wager - second.wager;
+    if (amount) this.transcript.take({ excessReturned: { seat: top.seat, amount } });
+    setWager(top, second.wager);
+    for (const player of this.play.players) player.wager = 0;
+  }
+
+  *#playStreets() {
+    const { play } = this;
+    for (; ; play.street++) {
+      this.#deal();
+      yield* this.#bet();
+      if (play.live.length === 1 || play.street === SEVENTH) return;
+      if (play.able.length <= 1 && opensAllHands(play)) yield* this.#showDown();
+    }
+  }
+
+  #deal() {
+    for (const { seat, isUp } of facesOf(this.play)) {
+      const position = this.play.dealt.length;
+      if (seat) this.transcript.take({ cardDealt: { seat, position, card: isUp ? ANY_CARD : undefined } });
+      else this.transcript.take({ commonCardDealt: { position, card: ANY_CARD } });
+      this.play.dealt.push({ seat, position, isUp });
+    }
+  }
+
+  *#bet() {
+    const round = new Round(this.play);
+    const first = this.play.street === THIRD ? this.play.highestCard : this.play.lowestBoard;
+    for (let player = round.nextFrom(first.seat); player; player = round.nextFrom(player.seat + 1)) {
+      round.apply(player, yield* this.#turn(player, round.actionsOf(player)));
+    }
+    this.#endRound();
+  }
+
+  /** Returns the action. @param {Player} player @param {HandEvent[]} legal The first is what a time-out does. */
+  *#turn(player, legal) {
+    const [{ transcript }, { seat }] = [this, player];
+    yield;
+    while (transcript.next?.clockRestarted) {
+      this.#takeOfClock({ clockRestarted: { seat } });
+      yield;
+    }
+    if (transcript.next?.timeBankUsed) this.#useBank(player, transcript.next.timeBankUsed.millis);
+    if (!transcript.next?.timedOut) return transcript.takeOneOf(legal);
+    transcript.take({ timedOut: { ...transcript.next.timedOut, seat } });
+    transcript.take(legal[0]);
+    return legal[0];
+  }
+
+  /** @param {HandEvent} due */
+  #takeOfClock(due) {
+    if (!this.play.settings.timeToActMs) throw this.transcript.foul("this table has no clock");
+    this.transcript.take(due);
+  }
+
+  /** @param {Player} player @param {number} millis */
+  #useBank(player, millis) {
+    const { seat, bankMs } = player;
+    if (!millis || millis > bankMs) throw this.transcript.foul(`seat ${seat} cannot use ${millis} of its ${bankMs} ms`);
+    this.#takeOfClock({ timeBankUsed: { seat, millis } });
+    player.bankMs -= millis;
+  }
+
+  *#showDown() {
+    for (const player of showOrder(this.play)) {
+      const [{ seat }, shown] = [player, showing(this.play, player)];
+      const hasChoice = mayMuck(this.play, player);
+      this.transcript.take(hasChoice ? { showOffered: { seat } } : shown);
+      const action = hasChoice ? yield* this.#turn(player, [{ handMucked: { seat } }, shown]) : shown;
+      player.hasShown = action === shown;
+    }
+  }
+
+  #award() {
+    for (const award of awardsOf(this.play).reverse()) {
+      this.transcript.take({ potAwarded: award });
+      this.play.rake += award.rake;
+      for (const player of this.play.players) {
+        player.won += award.shares.find(({ seat }) => seat === player.seat)?.chips ?? 0;
+      }
+    }
+  }
+
+  *#settle() {
+    const { settings, players, rake } = this.play;
+    const stacks = players.map(({ seat, stack, putIn, won }) => ({ seat, chips: stack - putIn + won }));
+    if (!settings.settleAfterMs && this.transcript.next) {
+      this.transcript.take({ handSettled: { stacks, rake } });
+    } else {
+      yield;
+      this.transcript.takeOneOf([{ handSettled: { stacks, rake } }]);
+    }
+  }
+}
+
+/** Returns the hand as it has ended. @param {Hand} hand @param {Map<number, number>} known Cards by position. */
+export function checkPlay(hand, known) {
+  const play = new Play(hand.opening, known);
+  check(areDistinct(play.players.map(({ playerId }) => playerId)), "AGAINST_RULES", "A player has two seats.");
+  const transcript = new Transcript(play);
+  const course = new Referee(play, transcript).run(hand);
+  let isOver = false;
+  for (const record of hand.records) {
+    transcript.begin(record);
+    if (isOver) throw transcript.foul("the hand is already over");
+    const handVoided = transcript.next?.handVoided;
+    if (handVoided) transcript.take({ handVoided });
+    isOver = Boolean(handVoided || course.next().done);
+    transcript.take(undefined);
+  }
+  return play;
+}
