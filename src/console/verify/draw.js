@@ -1,8 +1,14 @@
 // Draws a result. All text goes through `element`, so none becomes markup.
 import { toHex } from "./bytes.js";
+import { timeOutsOf } from "./events.js";
+import { amountText, stakesText, timeText } from "./phrases.js";
+import { timeOf } from "./records.js";
+import { WARNINGS } from "./warnings.js";
 import { whatIsNotProved, whatIsProved } from "./words.js";
 /** @import { Deal, Player } from "./play.js" */
+/** @import { Hand } from "./records.js" */
 /** @import { Checked } from "./verify.js" */
+/** @import { Warning } from "./warnings.js" */
 /** @import { Verdict } from "./words.js" */
 
 const RANK_SIGNS = "A 2 3 4 5 6 7 8 9 10 J Q K".split(" ");
@@ -23,9 +29,6 @@ function element(selector, ...children) {
   return made;
 }
 
-/** @param {number} chips */
-const amountText = (chips) => chips.toLocaleString("en");
-
 /** @param {Deal} deal @param {number | undefined} card */
 function drawCard({ seat, isUp }, card) {
   const drawn = element(isUp ? "span.card" : "span.card.down");
@@ -44,14 +47,21 @@ function drawCard({ seat, isUp }, card) {
   return drawn;
 }
 
+/** How the hand ended for a player who got no chips from it. @param {Hand} hand @param {Player} player */
+function fateOf({ events }, { seat, won, isLive }) {
+  if (won) return `had won ${amountText(won)}`;
+  if (timeOutsOf(events, seat).some(({ action }) => action.folded || action.handMucked)) return "timed out";
+  if (!isLive) return "folded";
+  return events.some((event) => event.handMucked?.seat === seat) ? "mucked" : "";
+}
+
 /** @param {Checked} checked @param {Player} player */
 function drawSeat({ file, hand, play }, player) {
-  const { seat, playerId, displayName, stack, putIn, won, isLive } = player;
+  const { seat, playerId, displayName, stack, putIn, won } = player;
   const isOwn = playerId === file.playerId;
   const head = element("div.holder", element("bdi", displayName || playerId));
   if (won && !hand.voided) head.append(element("span.tag.prize", `won ${amountText(won)}`));
-  else if (!isLive) head.append(element("small", "folded"));
-  else if (hand.events.some((event) => event.handMucked?.seat === seat)) head.append(element("small", "mucked"));
+  else head.append(element("small", fateOf(hand, player)));
   const stacks = `stack ${amountText(stack)} → ${amountText(hand.voided ? stack : stack - putIn + won)}`;
   const about = [`${isOwn ? "Your seat" : "Seat"} ${seat}`, displayName && playerId, stacks].filter(Boolean);
   const cards = play.dealsOf(player).map((deal) => drawCard(deal, play.known.get(deal.position)));
@@ -63,13 +73,14 @@ const drawPanel = (title, ...content) => element("section.panel", element("h2", 
 
 /** @param {Checked} checked */
 function drawFacts({ file, hand, play }) {
-  const { smallBet, ante, bringIn } = hand.opening.settings.stakes;
+  const { stakes, timeToActMs } = hand.opening.settings;
   const facts = {
     Hand: file.handId,
-    Dealt: new Date(Number(hand.records[0].origin.atUs / 1000n)).toUTCString(),
-    Stakes: `${amountText(smallBet)}/${amountText(2 * smallBet)}, ante ${ante}, bring-in ${bringIn}`,
+    Dealt: new Date(Number(timeOf(hand.records[0]) / 1000n)).toUTCString(),
+    Stakes: stakesText(stakes),
+    "Time to act": timeToActMs ? timeText(timeToActMs) : "no clock",
     Currency: hand.opening.currency,
-    Rake: hand.voided ? "" : amountText(play.rake),
+    "Rake taken": hand.voided ? "" : amountText(play.rake),
     "Voided because": hand.voided?.reason ?? "",
     "Deck root": toHex(hand.root),
     Log: `${file.ended.origin}, entry ${file.ended.index}`,
@@ -89,11 +100,20 @@ export function drawHand(checked) {
   return [drawPanel("The cards", seats, legend), element("div.columns", proved, notProved), drawFacts(checked)];
 }
 
+/** @param {Warning} warning */
+function drawWarning({ name, facts }) {
+  const drawn = element("p", element("b", facts), " ", WARNINGS[name].cause);
+  drawn.dataset.warning = name;
+  return drawn;
+}
+
 /** @param {Verdict} verdict @param {string[]} notes */
-export function drawVerdict({ word, tone, title, lines }, notes) {
-  const sign = element("span.sign", { good: "✓", warn: "?", bad: "✕" }[tone]);
+export function drawVerdict({ word, tone, title, lines, warnings = [] }, notes) {
+  const sign = element("span.sign", { good: "✓", warn: warnings.length ? "!" : "?", bad: "✕" }[tone]);
   sign.setAttribute("aria-hidden", "true");
-  const text = element("div", element("h2", title), ...lines.map((line) => element("p", line)));
+  const text = element("div", element("h2", title));
+  for (const warning of warnings) text.append(drawWarning(warning));
+  text.append(...lines.map((line) => element("p", line)));
   text.append(element("small", word, ...notes.flatMap((note) => [" · ", element("bdi", note)])));
   const drawn = element(`section.verdict.${tone}`, sign, text);
   drawn.dataset.verdict = word;

@@ -16,6 +16,11 @@ export function seatOf(event) {
 /** The event that tells the command of a record which has passed check 11. @param {HandRecord} record */
 export const commandOf = ({ events }) => events[events[0].timeBankUsed ? 1 : 0];
 
+/** Each time-out of a seat, with what the dealer did for it. @param {HandEvent[]} events @param {number} seat */
+export function timeOutsOf(events, seat) {
+  return events.flatMap(({ timedOut }, at) => (timedOut?.seat === seat ? { ...timedOut, action: events[at + 1] } : []));
+}
+
 /** @type {(verb: string) => (body: { seat: number }) => string} */
 const seatClause = (verb) => (body) => `seat ${body.seat} ${verb}`;
 /** @type {(verb: string) => (wager: Wager) => string} */

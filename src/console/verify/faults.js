@@ -1,4 +1,4 @@
-// The two ways in which a file fails.
+// The ways in which a file fails.
 
 /** The input does not have its format, so nothing can be said about the hand. */
 export class Unreadable extends Error {}
@@ -9,6 +9,14 @@ export class Refused extends Error {
   constructor(word, reason) {
     super(reason);
     this.word = word;
+  }
+}
+
+/** The file names other keys than the given ones. It may well be honest. */
+export class OtherKey extends Refused {
+  /** @param {string[]} labels */
+  constructor(labels) {
+    super("NOT_SIGNED", `The file asks for the key ${labels.join(" or ")}, which this page was not given.`);
   }
 }
 

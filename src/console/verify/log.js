@@ -1,6 +1,6 @@
 // Keys, checkpoints and inclusion proofs: docs/audit/log-format.md, and checks 1 and 2.
 import { fromBase64, same, sha256, toHex, utf8 } from "./bytes.js";
-import { check, expect } from "./faults.js";
+import { check, expect, OtherKey } from "./faults.js";
 /** @import { Bytes } from "./bytes.js" */
 
 /** @typedef {{ name: string, id: Bytes, publicKey: Bytes }} Key */
@@ -23,6 +23,12 @@ function readNumber(text) {
 function readKeyName(text) {
   expect(/^[^\p{White_Space}\p{Cc}+]+$/u.test(text) && utf8(text).length <= 255, "a key name of 1 to 255 bytes");
   return text;
+}
+
+/** The keys in a pasted text, without comments, quotation marks and commas. @param {string} text */
+export function splitKeys(text) {
+  const plain = text.replace(/(^|\s)(#|\/\/).*/g, "").replace(/(\+[A-Za-z0-9+/]{44})[\p{QMark}`,;]+/gu, "$1 ");
+  return plain.match(/[^\s\p{QMark}`>,;]\S*/gu) ?? [];
 }
 
 /** No error quotes the text: it may be the secret key. @param {string} text @returns {Promise<Key>} */
@@ -69,19 +75,23 @@ export function readInclusion(text) {
 /** @param {Bytes} publicKey */
 export const importKey = (publicKey) => crypto.subtle.importKey("raw", publicKey, "Ed25519", false, ["verify"]);
 
-/** Returns a key that has signed. @param {Inclusion} inclusion @param {Key[]} keys */
+/** Each key once, as `NAME+ID`. @param {{ name: string, id: Bytes }[]} keys */
+const labelsOf = (keys) => [...new Set(keys.map(({ name, id }) => `${name}+${toHex(id)}`))];
+
+/** Returns the labels of the keys that have signed. @param {Inclusion} inclusion @param {Key[]} keys */
 export async function checkSigned({ origin, signed, signatures }, keys) {
-  /** @type {Key | undefined} */
-  let signer;
+  const own = signatures.filter(({ name }) => name === origin);
+  check(own.length, "NOT_SIGNED", "It has no signature of the log that it names.");
+  const signers = [];
   for (const key of keys.filter(({ name }) => name === origin)) {
-    for (const { value } of signatures.filter(({ name, id }) => name === key.name && same(id, key.id))) {
+    for (const { value } of own.filter(({ id }) => same(id, key.id))) {
       const isValid = await crypto.subtle.verify("Ed25519", await importKey(key.publicKey), value, signed);
-      check(isValid, "NOT_SIGNED", "The signature is not valid.");
-      signer = key;
+      check(isValid, "NOT_SIGNED", `The signature of the key ${labelsOf([key])} does not match.`);
+      signers.push(key);
     }
   }
-  check(signer, "NOT_SIGNED", "The file has no signature of this key.");
-  return signer;
+  if (!signers.length) throw new OtherKey(labelsOf(own));
+  return labelsOf(signers);
 }
 
 /**

@@ -36,6 +36,8 @@ const MODULES: &[(&str, &str)] = &[
     ("transcript.js", include_str!("transcript.js")),
     ("referee.js", include_str!("referee.js")),
     ("actors.js", include_str!("actors.js")),
+    ("phrases.js", include_str!("phrases.js")),
+    ("warnings.js", include_str!("warnings.js")),
     ("verify.js", include_str!("verify.js")),
     ("words.js", include_str!("words.js")),
     ("draw.js", include_str!("draw.js")),

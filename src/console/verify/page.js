@@ -1,13 +1,14 @@
 // Takes the key, the root and the file from the player, and checks again whenever one of them changes.
-import { fromBase64, fromHex, toHex } from "./bytes.js";
+import { fromBase64, fromHex } from "./bytes.js";
 import { drawHand, drawVerdict } from "./draw.js";
 import { expect, Unreadable } from "./faults.js";
 import { MAX_FILE_BYTES } from "./json.js";
-import { importKey, readKey } from "./log.js";
+import { importKey, readKey, splitKeys } from "./log.js";
 import { verify } from "./verify.js";
-import { verdictOf, verdictOfError } from "./words.js";
+import { verdictOf, verdictOfSeveral } from "./words.js";
 /** @import { Bytes } from "./bytes.js" */
 /** @import { Key } from "./log.js" */
+/** @import { Outcome } from "./verify.js" */
 
 /** @param {string} id */
 const part = (id) => /** @type {HTMLElement} */ (document.getElementById(id));
@@ -45,28 +46,29 @@ function markField(field, read) {
   part(`${field.id}-error`).textContent = read.status === "rejected" ? read.reason.message : "";
 }
 
+/** @param {File} file @param {Key[]} keys @param {Bytes | null} root @returns {Promise<Outcome>} */
+function outcomeOf(file, keys, root) {
+  const start = file.slice(0, MAX_FILE_BYTES + 1);
+  return start.arrayBuffer().then(
+    (buffer) => verify(new Uint8Array(buffer), keys, root),
+    () => ({ signers: [], error: new Unreadable("It is a folder, or it has changed since you chose it.") }),
+  );
+}
+
 /** @param {File[]} files @param {Key[]} keys @param {Bytes | null} root */
 async function resultOf(files, keys, root) {
-  const notes = files.map(({ name }) => name);
-  try {
-    expect(files.length === 1, "one file at a time");
-    const start = files[0].slice(0, MAX_FILE_BYTES + 1);
-    const buffer = await start.arrayBuffer().catch(() => {
-      throw new Unreadable("It is a folder, or it has changed since you chose it.");
-    });
-    const checked = await verify(new Uint8Array(buffer), keys, root);
-    const { signer } = checked;
-    if (signer) notes.push(`key ${signer.name}+${toHex(signer.id)}, from ${isKeyFromLink ? "the link" : "you"}`);
-    // Cards that nobody has signed would look like a result.
-    return [drawVerdict(verdictOf(checked), notes), ...(signer ? drawHand(checked) : [])];
-  } catch (error) {
-    return [drawVerdict(verdictOfError(error), notes)];
-  }
+  if (files.length > 1) return [drawVerdict(verdictOfSeveral(files.length), [])];
+  const outcome = await outcomeOf(files[0], keys, root);
+  const { signers, checked } = outcome;
+  const notes = signers.map((label) => `log signed with the key ${label}, from ${isKeyFromLink ? "the link" : "you"}`);
+  // Cards that nobody has signed would look like a result.
+  const hand = checked && signers.length ? drawHand(checked) : [];
+  return [drawVerdict(verdictOf(outcome), [files[0].name, ...notes]), ...hand];
 }
 
 async function refresh() {
   const turn = ++newest;
-  const texts = keyField.value.match(/\S+/g) ?? [];
+  const texts = splitKeys(keyField.value);
   const source = texts.length ? (isKeyFromLink ? "link" : "player") : "nobody";
   for (const name of ["link", "player", "nobody"]) part(`from-${name}`).hidden = name !== source;
   part("answer").replaceChildren(chosen.length ? "Checking…" : "");

@@ -1,12 +1,21 @@
 // What a result means, in the words of a player.
-import { Refused, Unreadable } from "./faults.js";
-/** @import { Checked } from "./verify.js" */
+import { timeOutsOf } from "./events.js";
+import { OtherKey, Refused, Unreadable } from "./faults.js";
+import { listText, rakeText, seatText, stakesText } from "./phrases.js";
+import { WARNINGS } from "./warnings.js";
+/** @import { Hand } from "./records.js" */
+/** @import { HandEvent } from "./schema.js" */
+/** @import { Checked, Outcome } from "./verify.js" */
+/** @import { Warning } from "./warnings.js" */
 
-/** @typedef {{ word: string, tone: "good" | "warn" | "bad", title: string, lines: string[] }} Verdict */
+/**
+ * @typedef {{ word: string, tone: "good" | "warn" | "bad", title: string, lines: string[],
+ *   warnings?: Warning[] }} Verdict
+ */
 
 /** @type {Record<string, string>} */
 const MEANINGS = {
-  NOT_SIGNED: "This key did not sign the file. Either it is the wrong key, or the file is forged or damaged.",
+  NOT_SIGNED: "The file has no valid signature. It was damaged or forged.",
   NOT_IN_LOG: "The hand in this file is not the one in the log. The file was changed or damaged.",
   BAD_RECORD: "A record of the hand is not valid.",
   NOT_ENDED: "The hand has no end.",
@@ -17,10 +26,32 @@ const MEANINGS = {
   WRONG_DEAL: "A seat got a card that was not due to it.",
   WRONG_PAYMENT: "The chips were not paid as they were due.",
   AGAINST_RULES: "Something happened that the rules of Razz do not allow.",
+  WRONG_ACTOR: "Something was done at the request of somebody who had no right to ask for it.",
 };
 
+/** @param {number} count @returns {Verdict} */
+export function verdictOfSeveral(count) {
+  const lines = [
+    `None of these ${count} files was checked. Drop them one after the other.`,
+    "The command razz-dealer verify takes many files at once, and also compares them with each other.",
+  ];
+  return { word: "UNREADABLE", tone: "warn", title: "This page checks one file at a time", lines };
+}
+
+/** @param {OtherKey} error @returns {Verdict} */
+function verdictOfOtherKey({ word, message }) {
+  const lines = [
+    message,
+    "If the house has changed its keys or restored a backup since this hand, you need its older published key. " +
+      "Paste it above. You can paste several keys.",
+    "Use only keys that the house publishes for everybody. If this one is not among them, do not trust the file.",
+  ];
+  return { word, tone: "warn", title: "Nothing is proved: this file needs another key", lines };
+}
+
 /** @param {unknown} error @returns {Verdict} */
-export function verdictOfError(error) {
+function verdictOfError(error) {
+  if (error instanceof OtherKey) return verdictOfOtherKey(error);
   if (error instanceof Refused) {
     const meaning = MEANINGS[error.word] ?? "The proof of the cards does not hold.";
     const advice = "Keep this file, and download it once more. If that one fails too, ask the house or its auditor.";
@@ -46,17 +77,53 @@ function aboutOwnCards({ file, play }) {
   return `The down cards of your seat ${own.seat} are not proved. ${reason}.`;
 }
 
+/** @param {HandEvent} action */
+function forcedText({ checked, broughtIn, handMucked }) {
+  if (checked) return "checked";
+  if (broughtIn) return "posted the bring-in";
+  return handMucked ? "mucked" : "gave up the hand";
+}
+
+/** @param {Hand} hand */
+function aboutTimeOuts({ opening, events }) {
+  return opening.dealtIn.flatMap(({ seat }) => {
+    const timeOuts = timeOutsOf(events, seat);
+    if (!timeOuts.length) return [];
+    const actions = listText(timeOuts.map(({ action }) => forcedText(action)));
+    const line = `${seatText(opening, seat)} was timed out, and the dealer ${actions} for them.`;
+    if (!timeOuts.some(({ away }) => away)) return line;
+    return `${line} The dealer need not wait for a player who is away. That they were away is only the house's word.`;
+  });
+}
+
+/** @param {Hand} hand */
+function aboutStakes({ opening: { settings, dealtIn } }) {
+  const terms = `${stakesText(settings.stakes)}, and ${rakeText(settings.rules.rake, dealtIn.length)}`;
+  return `Checked against the stakes in the file: ${terms}. Compare them with those of your table.`;
+}
+
 /** @param {Checked} checked @returns {Verdict} */
-export function verdictOf(checked) {
-  if (!checked.signer) {
-    const lines = ["The file agrees with itself, but anybody can write such a file. Paste the house's key above."];
-    return { word: "UNCHECKED", tone: "warn", title: "Not checked yet: the key is missing", lines };
+function verdictOfProved(checked) {
+  const { hand, warnings } = checked;
+  const summary = hand.voided
+    ? "The hand does not count: every player kept the chips that they began it with."
+    : "The order of dealing, the bets and the winnings follow the rules.";
+  const lines = [summary, ...aboutTimeOuts(hand), aboutStakes(hand), aboutOwnCards(checked)];
+  if (warnings.length) {
+    const title = `Signed by the house, but ${listText(warnings.map(({ name }) => WARNINGS[name].matter))}`;
+    return { word: "PROVED", tone: "warn", title, lines, warnings };
   }
-  const [title, summary] = checked.hand.voided
-    ? ["Proved: this hand was voided", "It paid nothing, and every player kept their stack."]
-    : ["Proved: this hand was dealt and paid correctly", "Each card shown here was the one due to its seat."];
-  const lines = [`${summary} The rules of betting were not checked.`, aboutOwnCards(checked)];
+  const title = `Proved: this hand was ${hand.voided ? "voided" : "dealt and paid correctly"}`;
   return { word: "PROVED", tone: "good", title, lines };
+}
+
+/** @param {Outcome} outcome @returns {Verdict} */
+export function verdictOf({ signers, checked, error }) {
+  if (!checked) return verdictOfError(error);
+  if (signers.length) return verdictOfProved(checked);
+  const lines = ["The file agrees with itself, but anybody can write such a file. Paste the house's key above."];
+  const title = "Not checked yet: the key is missing";
+  return { word: "UNCHECKED", tone: "warn", title, lines, warnings: checked.warnings };
 }
 
 /** @param {Checked} checked */
@@ -67,6 +134,7 @@ export function whatIsProved({ hand, play, keptRoot, areOpenCardsProved }) {
     keptRoot && "That deck has the root that you kept.",
     "The cards were dealt from the top, in seat order. None was skipped.",
     play.known.size === 52 && "The deck has each of the 52 cards once.",
+    "The antes, the bring-in and all bets had the right size. Each action was allowed, and came in its turn.",
     !hand.voided && "The pots, the rake and the winners follow from the recorded bets and cards.",
   ].filter((line) => typeof line === "string");
 }
@@ -75,13 +143,14 @@ export function whatIsProved({ hand, play, keptRoot, areOpenCardsProved }) {
 export function whatIsNotProved({ file, hand, play, keptRoot, areOpenCardsProved }) {
   const script = hand.isScripted ? " This deck was scripted: the house did choose it." : "";
   return [
-    "The rules of betting: whose turn it was, and what they could bet. This page does not check them.",
+    "That the stakes, rules and stacks in the file are those that you saw at the table.",
     `That the house did not choose the order of the deck.${script}`,
     !keptRoot && "That the deck stayed the same during play. For that, enter the deck root from the start of the hand.",
     !areOpenCardsProved && "That the open cards come from the deck. The hand was voided without its key.",
     file.sealedCards && "The sealed cards. razz-dealer verify --card-key opens and checks them.",
     play.known.size < 52 && "What the hidden cards are, also in mucked hands, and that the deck has each card once.",
     "That the players chose the recorded actions, and that nobody else saw their cards.",
+    "That the recorded times are true, and that the dealer allowed extra time after a lost connection.",
     "That the house shows the same log to everybody.",
   ].filter((line) => typeof line === "string");
 }
