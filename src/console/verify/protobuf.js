@@ -10,7 +10,8 @@ import { expect } from "./faults.js";
  * @typedef {Field[]} Schema Field 1 comes first, and no number is skipped.
  */
 
-const [VARINT, FIXED_64, LENGTH, FIXED_32] = [0, 1, 2, 5];
+const [VARINT, FIXED_64, LENGTH, GROUP, END_OF_GROUP, FIXED_32] = [0, 1, 2, 3, 4, 5];
+const MAX_GROUP_DEPTH = 100;
 const NO_BYTES = new Uint8Array();
 
 /** @param {Bytes} bytes @param {boolean} isStrict */
@@ -30,13 +31,19 @@ function entriesOf(bytes, isStrict) {
     expect(at <= bytes.length, "a whole field");
     return bytes.subarray(at - length, at);
   };
+  const lengthOf = (/** @type {number} */ wire) =>
+    wire === LENGTH ? Number(varint()) : ({ [FIXED_64]: 8, [FIXED_32]: 4 }[wire] ?? 0);
   const entries = [];
-  while (at < bytes.length) {
+  // No valid record has a group. But one that has is still protobuf, so it can be in the log.
+  const groups = [];
+  while (at < bytes.length || groups.length) {
     const tag = Number(varint());
-    const wire = tag & 7;
-    expect(tag >= 8 && tag < 2 ** 32 && [VARINT, FIXED_64, LENGTH, FIXED_32].includes(wire), "a tag");
-    const value = wire === VARINT ? varint() : take(wire === LENGTH ? Number(varint()) : wire === FIXED_64 ? 8 : 4);
-    entries.push({ number: tag >>> 3, wire, value });
+    const [number, wire] = [tag >>> 3, tag & 7];
+    expect(tag >= 8 && tag < 2 ** 32 && wire <= FIXED_32, "a tag");
+    const value = wire === VARINT ? varint() : take(lengthOf(wire));
+    if (!groups.length) entries.push({ number, wire, value });
+    if (wire === GROUP) expect(groups.push(number) <= MAX_GROUP_DEPTH, "fewer nested groups");
+    if (wire === END_OF_GROUP) expect(groups.pop() === number, "the end of an open group");
   }
   return entries;
 }
@@ -47,23 +54,24 @@ const isVarint = (kind) => !Array.isArray(kind) && (kind.type === "number" || ki
 /** @param {bigint | Bytes} value */
 const sizeOf = (value) => (typeof value === "bigint" ? Number(value) : value.length);
 
-/** @param {Field} field @param {bigint | Bytes} value @param {boolean} isStrict */
-function decodeValue([name, kind], value, isStrict) {
-  if (Array.isArray(kind)) return decode(kind, /** @type {Bytes} */ (value), isStrict);
+/** @param {Field} field @param {bigint | Bytes} value @param {boolean} isStrict @param {unknown} [earlier] */
+function decodeValue([name, kind], value, isStrict, earlier) {
+  if (Array.isArray(kind)) return decode(kind, /** @type {Bytes} */ (value), isStrict, earlier);
   expect(!isStrict || kind.allows(sizeOf(value)), `${name} in its range`);
-  if (typeof value === "bigint") return kind.type === "bigint" ? value : Number(value);
+  if (typeof value === "bigint") return kind.type === "bigint" ? value : Number(isStrict ? value : value % 2n ** 32n);
   return kind.type === "text" ? toText(value) : value;
 }
 
 /**
  * @param {Schema} schema @param {Bytes} bytes
- * @param {boolean} isStrict Takes only the canonical encoding, with each value in its range.
+ * @param {boolean} isStrict Takes only the canonical encoding, with each value in its range. Otherwise a `number` is
+ *   cut to 32 bits, as protobuf reads `format`, and the last kind of a oneof counts.
+ * @param {unknown} [earlier] A message that occurs twice is merged into its earlier value.
  * @returns {unknown}
  */
-export function decode(schema, bytes, isStrict) {
-  /** @type {Record<string, unknown>} */
-  const message = {};
-  for (const [name, , label] of schema) if (label === "repeated") message[name] = [];
+export function decode(schema, bytes, isStrict, earlier = {}) {
+  const message = /** @type {Record<string, unknown>} */ (earlier);
+  for (const [name, , label] of schema) if (label === "repeated") message[name] ??= [];
   let last = 0;
   for (const { number, wire, value } of entriesOf(bytes, isStrict)) {
     const field = schema.at(number - 1);
@@ -74,9 +82,10 @@ export function decode(schema, bytes, isStrict) {
     const isInOrder = label === "repeated" ? number >= last : number > last;
     expect(!isStrict || (isInOrder && (label || sizeOf(value))), "the canonical encoding");
     last = number;
-    const [before, decoded] = [message[name], decodeValue(field, value, isStrict)];
-    if (Array.isArray(before)) before.push(decoded);
-    else message[name] = decoded;
+    const before = message[name];
+    if (!isStrict && label === "oneof") for (const other of Object.keys(message)) delete message[other];
+    if (Array.isArray(before)) before.push(decodeValue(field, value, isStrict));
+    else message[name] = decodeValue(field, value, isStrict, before);
   }
   // The records have no message with a oneof beside other fields.
   if (schema[0][2] === "oneof") expect(!isStrict || Object.keys(message).length === 1, "exactly one kind");

@@ -1,8 +1,8 @@
 // The records of a hand: their chain, their leaf in the log, and checks 3 to 5.
-import { concat, sha256, u64 } from "./bytes.js";
+import { concat, same, sha256, u64 } from "./bytes.js";
 import { check, expect, Refused, Unreadable } from "./faults.js";
 import { decode } from "./protobuf.js";
-import { ANY_RECORD, HAND_RECORD, SCRIPTED } from "./schema.js";
+import { HAND_RECORD, SCRIPTED } from "./schema.js";
 /** @import { Bytes } from "./bytes.js" */
 /** @import { Evidence } from "./file.js" */
 /** @import { HandRecord, Opening } from "./schema.js" */
@@ -54,7 +54,6 @@ const ascend = (numbers) => numbers.every((number, at) => at === 0 || numbers[at
 /** @param {Opening} opening */
 function validateOpening({ dealtIn, currency, settings }) {
   const [{ smallBet, ante, bringIn }, { rake }] = [settings.stakes, settings.rules];
-  expect(dealtIn.length >= 2 && ascend(dealtIn.map(({ seat }) => seat)), "2 to 8 seats in order");
   for (const { playerId, displayName: name } of dealtIn) {
     expect(/^[!-~]{1,64}$/.test(playerId), "a valid player id");
     expect([...name].length <= 40 && !NOT_IN_NAME.test(name) && !INVISIBLE.test(name), "a valid display name");
@@ -75,31 +74,36 @@ function oldestFormat({ currency, level, dealtIn, rulesRevision }) {
 function validRecord(stored) {
   const record = /** @type {HandRecord} */ (decode(HAND_RECORD, stored, true));
   const { events, salts, format, deck, start } = record;
-  const openings = events.flatMap((event) => event.handOpened ?? []);
-  openings.forEach(validateOpening);
-  expect(events.length, "an event");
-  expect(!start === !events[0].handOpened, "a start if it opens the hand, and only then");
+  for (const { handOpened } of events) if (handOpened) validateOpening(handOpened);
+  const first = events.at(0)?.handOpened;
+  expect(!start === !first, "a start if it opens the hand, and only then");
+  expect(!start || !same(start.previousHandHash, new Uint8Array(32)), "no hash of zeros for the previous hand");
   expect(salts.length === 16 * revealedBy(record).length, "one salt for each revealed card");
-  expect(format === Math.max(1, ...openings.map(oldestFormat)), "the oldest format that can hold it");
+  expect(format === (first ? oldestFormat(first) : 1), "the oldest format that can hold it");
   expect(!deck || "seed" in deck || Math.max(...deck.script.order) < 52, "only cards in the deck");
   return record;
 }
 
 /** @param {Bytes} stored @param {number} index */
 function readRecord(stored, index) {
-  const { format } = recordOr("BAD_RECORD", index, () => decode(ANY_RECORD, stored, false));
-  const isNewer = format > NEWEST_FORMAT && format < 2 ** 32;
-  expect(!isNewer, `records up to format ${NEWEST_FORMAT}. Get a newer copy of this page`);
-  return recordOr("BAD_RECORD", index, () => validRecord(stored));
+  try {
+    return recordOr("BAD_RECORD", index, () => validRecord(stored));
+  } catch (error) {
+    const { format } = recordOr("BAD_RECORD", index, () => decode(HAND_RECORD, stored, false));
+    expect(format <= NEWEST_FORMAT, `records up to format ${NEWEST_FORMAT}. Get a newer copy of this page`);
+    throw error;
+  }
 }
 
 /** @param {Evidence} file */
 export function readHand(file) {
   const records = file.records.map(readRecord);
   const events = records.flatMap((record) => record.events);
-  const [opening, last] = [events[0].handOpened, events[events.length - 1]];
+  const [opening, last] = [events[0].handOpened, records.at(-1)?.events.at(-1)];
   check(opening, "BAD_RECORD", "The first event does not open a hand.");
-  check(last.handSettled || last.handVoided, "NOT_ENDED", "The hand is neither settled nor voided.");
+  check(opening.number, "BAD_RECORD", "Hands are numbered from 1.");
+  check(ascend(opening.dealtIn.map(({ seat }) => seat)), "BAD_RECORD", "The seats are not in order.");
+  check(last?.handSettled || last?.handVoided, "NOT_ENDED", "The hand is neither settled nor voided.");
   let live = opening.dealtIn.length;
   const endOfPlay = records.find((record) => {
     live -= record.events.filter((event) => event.folded).length;

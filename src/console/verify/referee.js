@@ -117,6 +117,9 @@ class Referee {
     for (const player of showOrder(this.play)) {
       const [{ seat }, shown] = [player, showing(this.play, player)];
       const hasChoice = mayMuck(this.play, player);
+      if (!hasChoice && this.transcript.next?.showOffered?.seat === seat) {
+        throw this.transcript.foul("the dealer must show this hand, so it cannot be mucked");
+      }
       this.transcript.take(hasChoice ? { showOffered: { seat } } : shown);
       const action = hasChoice ? yield* this.#turn(player, [{ handMucked: { seat } }, shown]) : shown;
       player.hasShown = action === shown;
@@ -145,10 +148,17 @@ class Referee {
   }
 }
 
+/** R1. @param {Player[]} players */
+function checkPlayers(players) {
+  check(players.length >= 2, "AGAINST_RULES", "A hand needs two players.");
+  check(players.every(({ stack }) => stack > 0), "AGAINST_RULES", "A player without chips is dealt in.");
+  check(areDistinct(players.map(({ playerId }) => playerId)), "AGAINST_RULES", "A player has two seats.");
+}
+
 /** Returns the hand as it has ended. @param {Hand} hand @param {Map<number, number>} known Cards by position. */
 export function checkPlay(hand, known) {
   const play = new Play(hand.opening, known);
-  check(areDistinct(play.players.map(({ playerId }) => playerId)), "AGAINST_RULES", "A player has two seats.");
+  checkPlayers(play.players);
   const transcript = new Transcript(play);
   const course = new Referee(play, transcript).run(hand);
   let isOver = false;

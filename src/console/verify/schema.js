@@ -32,7 +32,7 @@
  * @typedef {{ atUs: bigint, actor: string, caller: string }} Origin
  * @typedef {{ seed: Bytes } | { script: { order: Bytes, saltsKey: Bytes } }} DeckSecret
  * @typedef {{ format: number, origin: Origin, events: HandEvent[], salts: Bytes, proofNodes: Bytes,
- *   deck?: DeckSecret, start?: { tableId: Bytes } }} HandRecord
+ *   deck?: DeckSecret, start?: { tableId: Bytes, previousHandHash: Bytes } }} HandRecord
  */
 
 /** The values of enums that a check depends on. */
@@ -45,8 +45,8 @@ const range = (least, most) => ({ type: "number", allows: (value) => value >= le
 const sized = (...lengths) => ({ type: "bytes", allows: (length) => lengths.includes(length) });
 /** @type {(size: number) => Scalar} */
 const blocks = (size) => ({ type: "bytes", allows: (length) => length % size === 0 });
-/** @type {(least: number) => Scalar} */
-const uint64From = (least) => ({ type: "bigint", allows: (value) => value >= least });
+/** @type {Scalar} */
+const INT64 = { type: "bigint", allows: () => true };
 /** @type {Scalar} */
 const TEXT = { type: "text", allows: () => true };
 const [BOOL, UINT32, SEAT, CHIPS] = [range(0, 1), range(0, 2 ** 32 - 1), range(1, 8), range(0, 1e15)];
@@ -74,7 +74,7 @@ const HOUSE_RULES = [
   ["preset", range(1, 5)],
 ];
 /** @type {Schema} */
-const STAKES = [["smallBet", CHIPS], ["ante", CHIPS], ["bringIn", CHIPS]];
+const STAKES = [["smallBet", range(2, 5e14)], ["ante", CHIPS], ["bringIn", CHIPS]];
 /** @type {Schema} */
 const SETTINGS = [
   ["stakes", STAKES, "required"],
@@ -100,13 +100,13 @@ const OPEN_CARD = [["position", range(0, 51)], ["card", range(0, 51), "required"
 const DEALT_IN = [
   ["seat", SEAT],
   ["playerId", TEXT],
-  ["stack", range(1, 1e15)],
+  ["stack", CHIPS],
   ["cardKey", sized(0, 32)],
   ["displayName", TEXT],
 ];
 /** @type {Schema} */
 const HAND_OPENED = [
-  ["number", uint64From(1)],
+  ["number", INT64],
   ["rulesRevision", range(1, 2)],
   ["settings", SETTINGS, "required"],
   ["dealtIn", DEALT_IN, "repeated"],
@@ -144,7 +144,7 @@ const HAND_EVENT = [
 ];
 /** @type {Schema} */
 const ORIGIN = [
-  ["atUs", uint64From(0)],
+  ["atUs", INT64],
   ["actor", TEXT],
   ["requestId", TEXT],
   ["requestHash", sized(32)],
@@ -159,12 +159,10 @@ const DECK_SECRET = [
 /** @type {Schema} */
 const HAND_START = [
   ["tableId", sized(16)],
-  ["tableSeq", uint64From(0)],
+  ["tableSeq", INT64],
   ["tableHash", sized(32)],
   ["previousHandHash", sized(0, 32)],
 ];
-/** @type {Schema} */
-export const ANY_RECORD = [["format", range(1, 4)]];
 /** @type {Schema} */
 export const HAND_RECORD = [
   ["format", range(1, 4)],
