@@ -6,11 +6,12 @@
 use super::rows::{PAGE, Rows};
 use super::walk::Audit;
 use super::{Finding, Place};
-use crate::engine::{Hand, Micros, Seat, SeatSet, Table, TableEvent, TableState};
+use crate::engine::{Event, Hand, Micros, Seat, SeatSet, Table, TableEvent, TableState};
 use crate::ledger::TableId;
 use crate::record::{HandRecord, Origin, Seq, TableRecord, WalletRecord};
 use crate::replay::{
-    CLOCK_SET_BACK, Mistimed, check_change, check_command, check_deal, check_hand_actor, check_table_actor, time_out_in,
+    CLOCK_SET_BACK, Mistimed, check_change, check_command, check_deal, check_hand_actor, check_opening,
+    check_table_actor, time_out_in,
 };
 use crate::store::{StoreError, StoredRecord, StoredTransfer};
 
@@ -80,6 +81,9 @@ impl SinceDeal {
 
     /// Checks the first record of the hand after this one.
     pub fn check_deal(&self, table: &TableState, first: &HandRecord) -> Result<(), String> {
+        if let Some(Event::HandOpened(opening)) = first.events.first() {
+            check_opening(opening)?;
+        }
         check_deal(table, &first.origin, self.moved_at, self.pause_ms)
     }
 

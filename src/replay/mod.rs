@@ -17,7 +17,7 @@ pub use hand::{HandLog, PlayedHand, Requests};
 pub(crate) use known::{Conflict, KnownDeck};
 pub(crate) use referee::{Foul, FoulKind, check_command, check_play};
 pub use table::PlayedTable;
-pub(crate) use table_rules::{check_change, check_deal};
+pub(crate) use table_rules::{check_change, check_deal, check_opening};
 pub(crate) use timing::{CLOCK_SET_BACK, Mistimed, time_out_in};
 pub use wallet::PlayedWallet;
 

@@ -6,7 +6,7 @@
 use std::sync::Arc;
 
 use super::known::KnownDeck;
-use crate::engine::{Action, Card, Chips, Command, Deck, Due, Event, Hand, Seat, decide};
+use crate::engine::{Action, Card, Chips, Command, Deck, Due, Event, Hand, Refused, Seat, decide};
 use crate::ledger::Seq;
 use crate::record::HandRecord;
 
@@ -57,7 +57,11 @@ fn check_record(mut hand: Hand, events: &[Event], known: &KnownDeck, deck: &Deck
     let replayed = events.iter().try_for_each(|event| after.apply(event).map_err(|why| broken(event, &why)));
     // Play stops at an offer to muck, so a record has at most one. Hidden cards get the benefit of the doubt.
     let worst = if let Due::Choice(seat) = after.due() { Some(known.worst_for(&after, seat)) } else { None };
-    let mut due = decide(&hand, worst.as_ref().unwrap_or(deck), &command).map_err(|why| broken(&events[0], &why))?;
+    let mut due = decide(&hand, worst.as_ref().unwrap_or(deck), &command).map_err(|why| match why {
+        Refused::Rejected(why) => broken(&events[0], &why),
+        // Here the record is at fault, and not the engine.
+        Refused::Broken(why) => broken(&events[0], &why),
+    })?;
     // Only the table knows who is away.
     if let (Some(Event::TimedOut { away, .. }), Event::TimedOut { away: claimed, .. }) = (due.first_mut(), &events[0]) {
         *away = *claimed;

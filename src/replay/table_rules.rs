@@ -4,7 +4,7 @@
 //! hand, and a record passes if it was allowed before the settlement or after it.
 
 use super::timing::{CLOCK_SET_BACK, Span};
-use crate::engine::{Chips, LeaveCause, Micros, Occupant, PlayerId, Seat, Table, TableEvent, TableState};
+use crate::engine::{Chips, LeaveCause, Micros, Occupant, Opening, PlayerId, Seat, Table, TableEvent, TableState};
 use crate::record::{Actor, Origin, TableRecord};
 
 /// Checks the next record of a table.
@@ -76,6 +76,18 @@ fn check_idle(state: &TableState, seat: Seat, at: Micros) -> Result<(), String> 
     let (took, limit) = (Span::between(since.unwrap_or(at), at), Span::of_ms([state.settings.sit_out_limit_ms]));
     if took.is_short_of(limit) {
         return Err(format!("seat {seat} was freed after {took}, but sit_out_limit is {limit}. {CLOCK_SET_BACK}"));
+    }
+    Ok(())
+}
+
+/// Checks that some table could open this hand.
+pub(crate) fn check_opening(opening: &Opening) -> Result<(), &'static str> {
+    let Opening { number, dealt_in, time_used, settings, level, .. } = opening;
+    if *number == 0 || !dealt_in.is_sorted_by(|a, b| a.seat < b.seat) || !time_used.is_sorted_by(|a, b| a.0 < b.0) {
+        return Err("hands are numbered from 1, and each list names its seats once and in order");
+    }
+    if level.is_some() && (settings.rules.rake.is_some() || settings.stakes.ante().is_zero()) {
+        return Err("a hand of a tournament has an ante and no rake (R43, R45)");
     }
     Ok(())
 }

@@ -102,7 +102,11 @@ export function readHand(file) {
   const [opening, last] = [events[0].handOpened, records.at(-1)?.events.at(-1)];
   check(opening, "BAD_RECORD", "The first event does not open a hand.");
   check(opening.number, "BAD_RECORD", "Hands are numbered from 1.");
-  check(ascend(opening.dealtIn.map(({ seat }) => seat)), "BAD_RECORD", "The seats are not in order.");
+  for (const seats of [opening.dealtIn, opening.timeUsed]) {
+    check(ascend(seats.map(({ seat }) => seat)), "BAD_RECORD", "The seats are not in order.");
+  }
+  const { stakes, rules } = opening.settings;
+  check(!opening.level || (stakes.ante && !rules.rake), "BAD_RECORD", "A tournament has an ante and no rake.");
   check(last?.handSettled || last?.handVoided, "NOT_ENDED", "The hand is neither settled nor voided.");
   let live = opening.dealtIn.length;
   const endOfPlay = records.find((record) => {

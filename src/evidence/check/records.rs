@@ -7,7 +7,7 @@ use crate::engine::{Card, DeckOrigin, Event, Opening, Seat, SeatSet};
 use crate::fairness::{HandRef, OpenedDeck, OpenedFrom, Root};
 use crate::ledger::{HandId, Seq};
 use crate::record::{HandRecord, HandStart};
-use crate::replay::{HandCards, Wrong};
+use crate::replay::{HandCards, Wrong, check_opening};
 
 /// The records of a hand that has ended. Their play is not checked yet.
 pub(super) struct Records {
@@ -29,10 +29,7 @@ impl Records {
         else {
             return Err(Failure::BadRecord(Wrong::new(Seq(1), &"it does not open the hand")));
         };
-        if opening.number == 0 || !opening.dealt_in.is_sorted_by(|one, next| one.seat < next.seat) {
-            let what = "hands are numbered from 1, and players are listed in seat order";
-            return Err(Failure::BadRecord(Wrong::new(Seq(1), &what)));
-        }
+        check_opening(opening).map_err(|what| Failure::BadRecord(Wrong::new(Seq(1), &what)))?;
         all[1..].iter().for_each(|record| cards.take(record));
         match all.last().and_then(|last| last.events.last()) {
             Some(Event::HandSettled { .. } | Event::HandVoided { .. }) => {

@@ -100,7 +100,7 @@ fn opening(opened: &pb::HandOpened) -> Read<Opening> {
         let missed_turns = u8::try_from(used.missed_turns).map_err(|_| fault("missed_turns", "at most 255"))?;
         Ok((seat("seat", used.seat)?, TimeUsed { bank_ms: used.bank_ms, missed_turns }))
     };
-    if opened.rules_revision > RULES_REVISION {
+    if !(1..=RULES_REVISION).contains(&opened.rules_revision) {
         return Err(fault("hand_opened.rules_revision", "a revision that this format has"));
     }
     Ok(Opening {

@@ -1,4 +1,4 @@
-//! `razz-dealer verify` and the verifier in Python, which was written from the specification alone, give the same
+//! `razz-dealer verify` and the verifier in Python, which shares no code with it, give the same
 //! answer for real evidence and for damaged files.
 //!
 //! To test another verifier on the same files, write them with [`Cases::write`], and pass its command to

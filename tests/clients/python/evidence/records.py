@@ -165,7 +165,10 @@ def read_hand(hand_id: bytes, stored: list[bytes]) -> Hand:
             raise Refused("BAD_RECORD", f"record {seq}: {error}") from None
     hand = Hand(hand_id, records, [event for record in records for event in events_of(record)])
     check(hand.opened.number, "BAD_RECORD", "record 1: hands are numbered from 1")
-    check(is_ascending([one.seat for one in hand.opened.dealt_in]), "BAD_RECORD", "record 1: seats are not in order")
+    for seats in (hand.opened.dealt_in, hand.opened.time_used):
+        check(is_ascending([one.seat for one in seats]), "BAD_RECORD", "record 1: seats are not in order")
+    fits_tournament = hand.opened.settings.stakes.ante and hand.opened.settings.rules.rake is None
+    check(not hand.opened.level or fits_tournament, "BAD_RECORD", "record 1: a tournament has an ante and no rake")
     has_ended = records[-1].events and hand.events[-1].kind in ("hand_settled", "hand_voided")
     check(has_ended, "NOT_ENDED", "the hand is not settled or voided")
     end_of_play = last_of_play(hand)

@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
-use razz_dealer::engine::{Award, Card, Chips, DeckOrigin, Event, Opening, Seat};
+use razz_dealer::engine::{Award, Card, Chips, DeckOrigin, Event, Opening, Seat, TimeUsed};
 use razz_dealer::record::{HandRecord, OpenDeck, Proof};
 use serde_json::{Value, json};
 use support::forger;
@@ -86,6 +86,14 @@ const EVENTS: &[Forgery<Records>] = &[
     ("settled without the key", OPEN, |hand| last_proof(hand).deck = None, PROVED),
     ("voided without the key", "void", |hand| last_proof(hand).nodes.clear(), PROVED),
     ("salt missing", SHOWDOWN, |hand| hand[0].proof.salts.truncate(2), "BAD_RECORD"),
+    ("revision 0", SHOWDOWN, |hand| opening(hand).rules_revision = 0, "BAD_RECORD"),
+    (
+        "two time banks",
+        SHOWDOWN,
+        |hand| opening(hand).time_used = vec![(seat(1), TimeUsed::default()); 2],
+        "BAD_RECORD",
+    ),
+    ("rake in a tournament", "side pots", |hand| opening(hand).level = Some(1), "BAD_RECORD"),
     ("open hand", SHOWDOWN, |hand| hand.truncate(3), "NOT_ENDED"),
     ("early nodes", SHOWDOWN, |hand| hand[1].proof.nodes.push([0; 32]), "MISPLACED_PROOF"),
     ("deck at a closed table", OPEN, |hand| opening(hand).settings.open_decks = false, "MISPLACED_PROOF"),
