@@ -11,6 +11,7 @@ use std::path::{Path, PathBuf};
 
 use zeroize::Zeroizing;
 
+use crate::evidence::saved;
 use crate::fairness::{KEY_BYTES, SealingKey, SealingKeys};
 use crate::world::{NoEntropy, World};
 
@@ -143,8 +144,8 @@ pub fn from_text(name: &str, text: &str) -> Result<SealingKeys, KeyFileError> {
 
 fn parse(path: &Path, text: &[u8]) -> Result<SealingKeys, KeyFileError> {
     let damaged = |what| KeyFileError::Damaged { path: path.to_owned(), what };
-    let text = std::str::from_utf8(text).map_err(|_| damaged("it is not text"))?;
-    let lines = text.lines().filter(|line| !line.trim().is_empty());
+    let text = saved::text(text);
+    let lines = text.lines().map(str::trim).filter(|line| !line.is_empty());
     let mut keys = lines.map(|line| parse_line(path, line)).collect::<Result<Vec<_>, _>>()?.into_iter();
     let current = keys.next().ok_or_else(|| damaged("it contains no key"))?;
     Ok(SealingKeys::new(current, keys))

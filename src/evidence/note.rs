@@ -12,8 +12,8 @@ use zeroize::Zeroizing;
 
 /// The first byte of an encoded key.
 const ALGORITHM: u8 = 1;
-const SECRET_PREFIX: &str = "PRIVATE+KEY+";
-const SIGNATURE_PREFIX: &str = "\u{2014} ";
+pub(super) const SECRET_PREFIX: &str = "PRIVATE+KEY+";
+pub(super) const SIGNATURE_PREFIX: &str = "\u{2014} ";
 
 const MAX_NAME_BYTES: usize = 255;
 const MAX_SIGNATURES: usize = 100;

@@ -8,7 +8,7 @@ use anyhow::{Context, anyhow, bail, ensure};
 use zeroize::Zeroizing;
 
 use super::{KeyFileError, read, write_new};
-use crate::evidence::{Signer, Verifier};
+use crate::evidence::{Signer, Verifier, saved};
 use crate::world::World;
 
 pub(super) const PREFIX: &str = "PRIVATE+KEY+";
@@ -45,8 +45,7 @@ pub(crate) fn load(path: &Path) -> anyhow::Result<Option<Vec<Signer>>> {
 }
 
 fn parse(bytes: &[u8]) -> anyhow::Result<Vec<Signer>> {
-    let text = std::str::from_utf8(bytes).ok().context("it is not text in UTF-8")?.trim_start_matches('\u{feff}');
-    let keys: Vec<Signer> = text.split_whitespace().map(parse_key).collect::<Result<_, _>>()?;
+    let keys: Vec<Signer> = saved::text(bytes).split_whitespace().map(parse_key).collect::<Result<_, _>>()?;
     ensure!(!keys.is_empty(), "it contains no key");
     Ok(keys)
 }

@@ -5,7 +5,7 @@ pub(super) mod database;
 pub(super) mod house;
 pub(super) mod log_keys;
 pub(super) mod sealing;
-mod verifier_keys;
+pub(super) mod verifier_keys;
 pub(super) mod zone;
 
 pub(super) use verifier_keys::VerifierKeys;

@@ -1,0 +1,168 @@
+//! Keys and checkpoints as people save them: in any usual encoding, and changed by editors and mail.
+//!
+//! This only guesses the original text. The id of a key and the signature of a checkpoint decide whether it is right.
+
+use base64::Engine;
+use base64::engine::general_purpose::STANDARD;
+use zeroize::Zeroizing;
+
+use super::checkpoint::Checkpoint;
+use super::note::{Malformed, SECRET_PREFIX, SIGNATURE_PREFIX, Verifier};
+use super::tree::TreeHash;
+
+/// The bytes 0x80 to 0x9f of Windows-1252. The others are those of Latin-1.
+const WINDOWS_1252: &str = "€\u{81}‚ƒ„…†‡ˆ‰Š‹Œ\u{8d}Ž\u{8f}\u{90}‘’“”•–—˜™š›œ\u{9d}žŸ";
+/// Byte order marks that were read as Windows-1252.
+const MISREAD_MARKS: [&str; 3] = ["ï»¿", "ÿþ", "þÿ"];
+/// A key id and an Ed25519 signature.
+const SIGNATURE_BYTES: usize = 68;
+
+/// Decodes UTF-8, UTF-16 or Windows-1252. Lines end with a line feed, and invisible marks are dropped.
+pub(crate) fn text(bytes: &[u8]) -> Zeroizing<String> {
+    // A buffer that grows would leave copies of a secret key in memory.
+    let mut text = Zeroizing::new(String::with_capacity(3 * bytes.len()));
+    let mut previous = ' ';
+    let add = |letter| {
+        match letter {
+            '\0' | '\u{1a}' | '\u{200b}' | '\u{feff}' => return,
+            '\n' if previous == '\r' => {}
+            '\r' => text.push('\n'),
+            _ => text.push(letter),
+        }
+        previous = letter;
+    };
+    if let Some(unit) = utf16_order(bytes) {
+        let letters = char::decode_utf16(bytes.as_chunks().0.iter().copied().map(unit));
+        letters.map(|letter| letter.unwrap_or(char::REPLACEMENT_CHARACTER)).for_each(add);
+    } else {
+        let chunks = bytes.utf8_chunks().map(|chunk| (chunk.valid().chars(), chunk.invalid().iter().copied()));
+        chunks.flat_map(|(valid, other)| valid.chain(other.map(from_windows_1252))).for_each(add);
+    }
+    text
+}
+
+/// Keys and checkpoints are mostly ASCII, so the zeros show the byte order. `None` if the text is not all UTF-16:
+/// PowerShell appends UTF-16 to any file.
+fn utf16_order(bytes: &[u8]) -> Option<fn([u8; 2]) -> u16> {
+    if !bytes.contains(&0) || bytes.split(|byte| !byte.is_ascii_graphic()).any(|word| word.len() >= 32) {
+        return None;
+    }
+    let zeros = |first| bytes.iter().skip(first).step_by(2).filter(|byte| **byte == 0).count();
+    Some(if zeros(0) > zeros(1) { u16::from_be_bytes } else { u16::from_le_bytes })
+}
+
+fn from_windows_1252(byte: u8) -> char {
+    WINDOWS_1252.chars().nth(byte.wrapping_sub(0x80).into()).unwrap_or(byte.into())
+}
+
+/// Strips indentation, the marks of a quoted mail, and quotation marks.
+fn unquoted(text: &str) -> &str {
+    let text = MISREAD_MARKS.iter().fold(text, |text, mark| text.trim_start_matches(mark));
+    text.trim_matches(|letter: char| letter.is_whitespace() || "<>|\"'`“”‘’".contains(letter))
+}
+
+/// The verifier keys in a text, at least one. `#` begins a comment.
+///
+/// # Errors
+/// If a key is damaged or secret. Also if several keys stand among other words, which may say that one was stolen.
+pub(crate) fn verifier_keys(text: &str) -> Result<Vec<Verifier>, Malformed> {
+    let (mut keys, mut has_other_words) = (Vec::new(), false);
+    'lines: for line in text.lines() {
+        for word in line.split_whitespace() {
+            // A name can have any punctuation.
+            if let Ok(key) = word.parse() {
+                keys.push(key);
+                continue;
+            }
+            for part in word.split([',', ';']).map(|part| unquoted(part.trim_end_matches('.'))) {
+                if part.starts_with('#') {
+                    continue 'lines;
+                } else if part.starts_with(SECRET_PREFIX) || part.matches('+').count() >= 2 {
+                    keys.push(part.parse()?);
+                } else {
+                    has_other_words |= part.contains(char::is_alphanumeric);
+                }
+            }
+        }
+    }
+    match keys.len() {
+        0 if text.trim().is_empty() => Err(Malformed("a verifier key, but it is empty")),
+        0 => Err(Malformed("a verifier key: NAME+ID+KEY, with an Ed25519 key")),
+        2.. if has_other_words => Err(Malformed("only the keys that you trust: put # before all other text")),
+        _ => Ok(keys),
+    }
+}
+
+/// A checkpoint whose signature is not checked yet.
+pub(crate) struct Restored {
+    pub checkpoint: Checkpoint,
+    /// Its note, in the strict format.
+    pub note: String,
+}
+
+impl Restored {
+    fn of(note: String) -> Result<Restored, Malformed> {
+        Ok(Restored { checkpoint: note.parse()?, note })
+    }
+}
+
+struct Word<'a> {
+    text: &'a str,
+    line: usize,
+}
+
+/// Each checkpoint in a text, or what is wrong with it. A text without any gives one error.
+pub(crate) fn checkpoints(text: &str) -> Vec<Result<Restored, Malformed>> {
+    if let Some(intact) = intact(text) {
+        return vec![Ok(intact)];
+    }
+    let lines: Vec<&str> = text.lines().map(unquoted).collect();
+    let mut words = Vec::new();
+    for (line, text) in lines.iter().enumerate() {
+        words.extend(text.split_whitespace().map(|text| Word { text, line }));
+    }
+    let (mut found, mut rest) = (Vec::new(), &words[..]);
+    while let Some(start) = rest.windows(3).rposition(is_head) {
+        found.push(restore(&rest[start..], &lines));
+        rest = &rest[..start];
+    }
+    if found.is_empty() || rest.iter().any(is_signature) {
+        found.push(Err(Malformed("a checkpoint: the name of a log, a size, a root and a signature")));
+    }
+    found.reverse();
+    found
+}
+
+/// A text that is one note needs no guess, whatever its name and its extensions are.
+fn intact(text: &str) -> Option<Restored> {
+    let found = Restored::of(text.trim().lines().flat_map(|line| [line.trim_end(), "\n"]).collect()).ok()?;
+    let origin = found.checkpoint.origin();
+    let is_single = found.note.lines().filter(|line| line.ends_with(origin)).count() == 1;
+    (is_single && found.note.contains(&format!("\n{SIGNATURE_PREFIX}{origin} "))).then_some(found)
+}
+
+/// Whether three words are an origin, a size and a root.
+fn is_head(words: &[Word<'_>]) -> bool {
+    words[1].text.bytes().all(|byte| byte.is_ascii_digit()) && TreeHash::from_base64(words[2].text).is_some()
+}
+
+fn is_signature(word: &Word<'_>) -> bool {
+    STANDARD.decode(word.text).is_ok_and(|bytes| bytes.len() >= SIGNATURE_BYTES)
+}
+
+/// Builds a note from the three words of a head, and the signatures among the words after them.
+fn restore(words: &[Word<'_>], lines: &[&str]) -> Result<Restored, Malformed> {
+    let (origin, size, root) = (words[0].text, words[1].text, &words[2]);
+    let signatures: Vec<_> = words[3..].windows(2).filter(|pair| is_signature(&pair[1])).collect();
+    let first = signatures.first().ok_or(Malformed("a line with a name and a whole signature after the root"))?;
+    let extensions = lines[root.line..first[0].line].iter().skip(1).take_while(|line| !line.is_empty());
+    let mut note: String = [origin, size, root.text].iter().chain(extensions).flat_map(|line| [*line, "\n"]).collect();
+    note.push('\n');
+    for pair in signatures {
+        // What is left of the dash may touch the name.
+        let is_dash = |start: &str| !start.contains(|letter: char| letter.is_ascii_alphanumeric());
+        let name = if pair[0].text.strip_suffix(origin).is_some_and(is_dash) { origin } else { pair[0].text };
+        note.extend([SIGNATURE_PREFIX, name, " ", pair[1].text, "\n"]);
+    }
+    Restored::of(note)
+}
