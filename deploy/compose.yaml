@@ -91,6 +91,7 @@ services:
       target: dealer
     command: [console, --connect, "envoy:50051", --listen, "0.0.0.0:8080"]
     environment:
+      # From .env: the current key and the old ones, with spaces between them.
       RAZZ_VERIFIER_KEY:
       TZ: ${CONSOLE_TIME_ZONE:-UTC}
     init: true

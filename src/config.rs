@@ -95,7 +95,7 @@ pub struct ServeConfig {
 
     /// The keys that sign the log.
     #[command(flatten)]
-    pub log_keys: LogKeysConfig,
+    pub log_keys: HouseKeysConfig,
 
     /// Where the feed is posted.
     #[command(flatten)]
@@ -146,6 +146,20 @@ pub struct KeysConfig {
     #[arg(long, env = "RAZZ_KEY_FILE", value_name = "PATH", value_delimiter = ':',
           value_parser = PathBufValueParser::new().try_map(key_path))]
     pub key_file: Vec<PathBuf>,
+}
+
+/// The current and the old keys of the log.
+#[derive(Clone, Debug, clap::Args)]
+#[doc(hidden)]
+pub struct HouseKeysConfig {
+    #[command(flatten)]
+    pub(crate) signing: LogKeysConfig,
+
+    /// A verifier key from before a rotation or a new log, or a file with such keys. The console and its link to the
+    /// players' page need it for older evidence. For several keys, repeat the option, or put spaces between them. Those
+    /// in the `.tlog-key.pub` file of an SQLite database need no option. Never give a key that was stolen.
+    #[arg(long, env = "RAZZ_OLD_VERIFIER_KEY", value_name = "KEY", hide_env_values = true, value_parser = public_key)]
+    pub(crate) old_verifier_key: Vec<String>,
 }
 
 /// The keys that sign the log. Keep them away from the owner of the database.
@@ -205,6 +219,11 @@ pub(crate) fn has_secret_key(text: &str) -> bool {
 /// Refuses a key in the place of its file, because messages name the file.
 pub(crate) fn key_path(path: PathBuf) -> Result<PathBuf, &'static str> {
     if has_secret_key(&path.to_string_lossy()) { Err("expected the path of a key file, not the key") } else { Ok(path) }
+}
+
+/// Refuses a secret key, which `config print` would show.
+fn public_key(text: &str) -> Result<String, &'static str> {
+    if has_secret_key(text) { Err("expected a verifier key, not the secret key") } else { Ok(text.to_owned()) }
 }
 
 /// Reads a switch from the environment. An empty value means off, because scripts often pass on unset variables.

@@ -66,6 +66,8 @@ console:
   enabled: false
   # The zone of its times and days, such as Europe/Berlin.
   timeZone: UTC
+  # The verifier keys from before a rotation or a new log. Older evidence needs them. Never list a stolen key.
+  oldVerifierKeys: []
 
 # Other environment variables, such as RAZZ_CACHE_MIB: "512". `razz-dealer serve --help` lists them.
 settings: {}

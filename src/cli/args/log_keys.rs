@@ -5,9 +5,10 @@ use std::{fs, io};
 
 use anyhow::{Context, ensure};
 
+use super::verifier_keys;
 use crate::cli::files;
 use crate::config::{DatabaseUrl, LogKeysConfig};
-use crate::evidence::{Signer, Verifier};
+use crate::evidence::{Signer, Verifier, saved};
 use crate::{input, keyfile};
 
 /// The keys from `--tlog-key-file`. Empty without the option.
@@ -52,7 +53,7 @@ fn of_one_log(keys: Vec<Signer>) -> anyhow::Result<Vec<Signer>> {
 pub(in crate::cli) struct DefaultKey {
     /// The secret key.
     pub secret: PathBuf,
-    /// Its verifier key.
+    /// The verifier keys of the house: the current ones, and then the older ones.
     pub public: PathBuf,
     permit: PathBuf,
 }
@@ -92,28 +93,38 @@ impl DefaultKey {
         }
     }
 
-    /// Writes the verifier keys to their file, unless it has them. Those that it had before move to `FILE.old`,
-    /// because older evidence verifies only with them.
-    pub fn publish(&self, keys: &[Signer]) -> anyhow::Result<()> {
-        let lines = verifier_lines(keys);
-        let old = input::read_text(&self.public).unwrap_or_default();
-        for key in old.lines().filter(|key| key.parse::<Verifier>().is_ok() && !lines.contains(key)) {
-            self.archive(key)?;
-        }
-        if old == lines { Ok(()) } else { write(&self.public, &lines) }
+    /// The verifier keys that were ever published here, unless somebody has deleted them.
+    pub fn published(&self) -> anyhow::Result<Vec<Verifier>> {
+        Ok(verifier_keys::distinct([keys_in(&self.old())?, keys_in(&self.public)?].concat()))
     }
 
-    fn archive(&self, key: &str) -> anyhow::Result<()> {
-        let path = self.public.with_added_extension("old");
-        let kept = path.exists().then(|| input::read_text(&path)).transpose();
-        let kept = kept.with_context(|| format!("file {}", path.display()))?.unwrap_or_default();
-        let keys: Vec<&str> = kept.lines().filter(|other| *other != key).chain([key]).collect();
-        write(&path, &(keys.join("\n") + "\n"))
+    /// Puts these keys first in the file of verifier keys. The others stay, because older evidence verifies only with
+    /// them. `FILE.old` lists those alone.
+    pub fn publish(&self, keys: &[Signer]) -> anyhow::Result<()> {
+        let mut old = self.published()?;
+        old.retain(|old| keys.iter().all(|key| key.verifier() != old));
+        let old = verifier_keys::lines(&old);
+        for (path, text) in [(&self.public, verifier_lines(keys) + &old), (&self.old(), old)] {
+            if !verifier_keys::text_if_any(path).is_ok_and(|there| there == text) {
+                write(path, &text)?;
+            }
+        }
+        Ok(())
+    }
+
+    fn old(&self) -> PathBuf {
+        self.public.with_added_extension("old")
     }
 }
 
+/// A damaged line does not cost the other keys.
+fn keys_in(path: &Path) -> anyhow::Result<Vec<Verifier>> {
+    let text = verifier_keys::text_if_any(path).with_context(|| format!("file {}", path.display()))?;
+    Ok(text.lines().flat_map(saved::verifier_keys).flatten().collect())
+}
+
 fn verifier_lines(keys: &[Signer]) -> String {
-    keys.iter().map(|key| key.verifier().to_string() + "\n").collect()
+    verifier_keys::lines(keys.iter().map(Signer::verifier))
 }
 
 fn write(path: &Path, text: &str) -> anyhow::Result<()> {

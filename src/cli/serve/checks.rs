@@ -3,10 +3,10 @@
 use anyhow::{Context, anyhow};
 
 use super::{connections, console, process, telemetry_settings, webhooks};
-use crate::cli::args::{database, house, log_keys, sealing};
+use crate::cli::args::{database, house, log_keys, sealing, verifier_keys};
 use crate::cli::output::in_words;
 use crate::config::{DatabaseUrl, IdentityConfig, ServeConfig};
-use crate::evidence::Signer;
+use crate::evidence::{Signer, Verifier};
 use crate::fairness::SealingKeys;
 use crate::grpc::Callers;
 use crate::identity::{ClaimRules, TokenRules};
@@ -25,6 +25,7 @@ pub(in crate::cli) struct Checked {
     pub keys: Option<SealingKeys>,
     /// The configured keys of the log. Without any, the key file next to an SQLite file is used.
     pub log_keys: Vec<Signer>,
+    pub old_verifier_keys: Vec<Verifier>,
     pub callers: Callers,
     pub receivers: Vec<Receiver>,
 }
@@ -121,7 +122,9 @@ pub(in crate::cli) fn find(config: &ServeConfig) -> Result<Checked, Vec<Mistake>
         // If there is no file yet, it is created later.
         mistakes.missing(keyfile::load(&path));
     }
-    let log_keys = mistakes.missing(log_keys::configured(&config.log_keys)).unwrap_or_default();
+    let log_keys = mistakes.missing(log_keys::configured(&config.log_keys.signing)).unwrap_or_default();
+    let old = config.log_keys.old_verifier_key.iter().filter(|value| !value.trim().is_empty());
+    let old_verifier_keys = mistakes.missing(verifier_keys::load("--old-verifier-key", old)).unwrap_or_default();
     if let Some(url) = &database {
         mistakes.missing(house::check_not_lost(url, !matches!(keys, Some(None))));
     }
@@ -137,7 +140,7 @@ pub(in crate::cli) fn find(config: &ServeConfig) -> Result<Checked, Vec<Mistake>
     let receivers = mistakes.missing(webhooks::receivers(&config.webhooks)).unwrap_or_default();
     match (database, owner, keys, callers, mistakes.0.len()) {
         (Some(database), Some(owner), Some(keys), Some(callers), 0) => {
-            Ok(Checked { database, owner, keys, log_keys, callers, receivers })
+            Ok(Checked { database, owner, keys, log_keys, old_verifier_keys, callers, receivers })
         }
         _ => Err(mistakes.0),
     }

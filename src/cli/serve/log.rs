@@ -6,9 +6,10 @@ use std::time::Duration;
 use anyhow::{Context, bail};
 
 use crate::cli::args::log_keys::DefaultKey;
+use crate::cli::args::verifier_keys;
 use crate::cli::output::in_words;
 use crate::config::DatabaseUrl;
-use crate::evidence::Signer;
+use crate::evidence::{Signer, Verifier};
 use crate::keyfile;
 use crate::store::Store;
 use crate::tlog::{Log, LogError};
@@ -26,7 +27,14 @@ pub(super) async fn prepare(
     world: &World,
 ) -> Vec<Signer> {
     match DefaultKey::of(url) {
-        _ if !keys.is_empty() => {}
+        Some(default) if !keys.is_empty() => {
+            // A key that was given by mistake must not become one of the house.
+            let latest = Log::new(Arc::clone(store), Vec::new()).checkpoint(0).await;
+            if latest.is_ok_and(|latest| latest.checkpoint.verify(keys.iter().map(Signer::verifier)).is_ok()) {
+                publish(&default, &keys);
+            }
+        }
+        None if !keys.is_empty() => {}
         Some(default) => match set_up(&default, store, world).await {
             Ok(found) => keys = found,
             Err(error) => tracing::error!("this dealer does not sign the log, and play goes on: {}", in_words(&error)),
@@ -55,10 +63,28 @@ async fn set_up(default: &DefaultKey, store: &Arc<dyn Store>, world: &World) -> 
         default.set_started()?;
         tracing::info!(key_file = %default.secret.display(), "started the signed log with a new key: back it up");
     }
-    if let Err(error) = default.publish(&keys) {
+    publish(default, &keys);
+    Ok(keys)
+}
+
+fn publish(default: &DefaultKey, keys: &[Signer]) {
+    if let Err(error) = default.publish(keys) {
         tracing::warn!("the verifier key cannot be written: {}", in_words(&error));
     }
-    Ok(keys)
+}
+
+/// The keys that check the evidence of the house: those that sign, the given old ones, and those that are published
+/// beside an SQLite file. Logs the old ones. None comes from the database, whose owner could add a key.
+pub(super) fn house_keys(url: &DatabaseUrl, signers: &[Signer], old: Vec<Verifier>) -> Vec<Verifier> {
+    let published = DefaultKey::of(url).map_or(Ok(Vec::new()), |default| default.published()).unwrap_or_else(|error| {
+        tracing::warn!("the old verifier keys cannot be read: {}", in_words(&error));
+        Vec::new()
+    });
+    let keys = verifier_keys::distinct(signers.iter().map(Signer::verifier).cloned().chain(old).chain(published));
+    for key in keys.iter().skip(signers.len()) {
+        tracing::info!(old_verifier_key = %key, "an old key still checks evidence");
+    }
+    keys
 }
 
 /// Creates a key, unless another one has signed this database. Then a new log must be a person's decision.

@@ -51,7 +51,7 @@ pub(super) async fn run(config: &ServeConfig) -> anyhow::Result<u8> {
 }
 
 async fn serve(config: &ServeConfig, checked: Checked) -> anyhow::Result<u8> {
-    let Checked { database: url, owner, keys, log_keys, callers, receivers } = checked;
+    let Checked { database: url, owner, keys, log_keys, old_verifier_keys, callers, receivers } = checked;
     let world = World::system();
     process::warn_about_access(config);
     process::survive_file_size_limit()?;
@@ -83,6 +83,7 @@ async fn serve(config: &ServeConfig, checked: Checked) -> anyhow::Result<u8> {
         reads: connections::reads(config),
     };
     let log_keys = log::prepare(&url, log_keys, &store, &world).await;
+    let house_keys = log::house_keys(&url, &log_keys, old_verifier_keys);
     let dealer = Dealer::with_limits(Arc::clone(&store), world, keys, Decks::OsEntropy, limits);
     let dealer = Arc::new(dealer.with_log_keys(log_keys));
     let webhooks = webhooks::start(&config.webhooks, receivers, dealer.log()).await?;
@@ -104,7 +105,7 @@ async fn serve(config: &ServeConfig, checked: Checked) -> anyhow::Result<u8> {
         told.store(true, Ordering::Relaxed);
         _ = closing.send(());
     };
-    let stop = with_console(console, dealer.log().verifiers().cloned().collect(), stop);
+    let stop = with_console(console, house_keys, stop);
     tokio::select! {
         served = grpc::serve_calls(incoming, Arc::clone(&dealer), Some(writable), Box::pin(stop)) => served?,
         () = jobs => {}

@@ -4,7 +4,10 @@ logKey: razz-log-key
 webhooks: {books: razz-webhook-books, fraud_desk: razz-webhook-fraud}
 access: {tokenKeys: razz-token-keys, clientCa: razz-clients, probeCertificate: razz-probe}
 tls: {issuer: {name: razz-ca, kind: Issuer}, internalNames: true, names: [razz.example]}
-console: {enabled: true, timeZone: Europe/Berlin}
+console:
+  enabled: true
+  timeZone: Europe/Berlin
+  oldVerifierKeys: [poker.example/razz/1+24e5b570+AcqE0iGKxWIRBuDaLYY1DzwMf4RSjfNUefBcCeT9ZCEe]
 settings: {RAZZ_CACHE_MIB: "512"}
 monitoring: {enabled: true, labels: {release: prometheus}, runbooks: https://wiki.example/alerts.md}
 nodeSelector: {pool: poker}

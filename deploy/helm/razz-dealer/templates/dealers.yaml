@@ -87,6 +87,10 @@ spec:
               value: 0.0.0.0:8080
             - name: TZ
               value: {{ .Values.console.timeZone | default "UTC" | quote }}
+            {{- with .Values.console.oldVerifierKeys }}
+            - name: RAZZ_OLD_VERIFIER_KEY
+              value: {{ join " " . | quote }}
+            {{- end }}
             {{- end }}
             {{- if .Values.access.trustCallers }}
             - name: RAZZ_TRUST_CALLERS

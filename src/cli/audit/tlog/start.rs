@@ -5,7 +5,7 @@ use anyhow::Context;
 use crate::cli::args::house;
 use crate::cli::args::log_keys::{self, DefaultKey};
 use crate::cli::exit::{CLEAN, FINDING};
-use crate::cli::output::warn;
+use crate::cli::output::{in_words, warn};
 use crate::config::{DatabaseUrl, LogKeysConfig, PostgresConfig};
 use crate::text::for_terminal;
 use crate::tlog::{Log, LogError};
@@ -59,6 +59,7 @@ pub(super) async fn run(args: &StartArgs) -> anyhow::Result<u8> {
             if let Ok(before) = before {
                 let old = for_terminal(before.checkpoint.origin());
                 say!("It replaces the log {old}. Give the new key to all dealers, and tell the watchers.");
+                say!("Older evidence needs the verifier key of {old}: keep it published, also in each console.");
             }
         }
         Ok(false) => say!("{url}: the log {origin} was already started"),
@@ -73,8 +74,12 @@ pub(super) async fn run(args: &StartArgs) -> anyhow::Result<u8> {
     }
     if let Some(default) = DefaultKey::of(&url) {
         default.set_started()?;
-        if args.keys.files().next().is_none() {
-            default.publish(&keys)?;
+        match default.publish(&keys) {
+            // The option is also for a folder that takes no new files.
+            Err(error) if args.keys.files().next().is_some() => {
+                warn(&format!("warning: the verifier key cannot be written: {}", in_words(&error)));
+            }
+            published => published?,
         }
     }
     Ok(CLEAN)
