@@ -1,6 +1,7 @@
 //! Commands that show, export and check past hands.
 
 pub mod cards;
+mod checkpoint_files;
 pub(super) mod evidence;
 pub mod export;
 mod opening;

@@ -2,70 +2,105 @@
 
 use std::path::{Path, PathBuf};
 
-use anyhow::Context;
+use anyhow::{Context, ensure};
 
 use crate::cli::args::VerifierKeys;
-use crate::evidence::{Checkpoint, Head, Verifier};
-use crate::input;
-
-/// A checkpoint has some 200 bytes. Witnesses may add signatures.
-const MAX_KIB: usize = 128;
+use crate::cli::audit::checkpoint_files::{self as files, Kept};
+use crate::cli::output::warn;
+use crate::evidence::{Head, Verifier};
+use crate::text::for_terminal;
 
 /// How much of a request of 64 KiB the checkpoints may fill.
 const REQUEST_BYTES: usize = 60 * 1024;
 
-/// A checkpoint with a valid signature.
-pub(super) struct Kept {
-    pub head: Head,
-    note: String,
+/// What the files and folders of `--checkpoint` have.
+#[derive(Default)]
+pub(super) struct Checkpoints {
+    /// Those with a valid signature, the smallest first, and each tree once.
+    pub kept: Vec<Kept>,
+    /// A line for each file that is left out.
+    pub skipped: Vec<String>,
 }
 
-/// The checkpoints in these files and folders, the smallest first, and each tree once.
-pub(super) fn read(paths: &[PathBuf], keys: &VerifierKeys) -> anyhow::Result<Vec<Kept>> {
-    if paths.is_empty() {
-        return Ok(Vec::new());
-    }
-    let keys = keys.load()?;
-    anyhow::ensure!(!keys.is_empty(), "--checkpoint needs --verifier-key, the public key of the log");
-    let mut kept = Vec::new();
-    for path in paths {
-        for file in files(path).with_context(|| format!("folder {}", path.display()))? {
-            kept.push(verified(&file, &keys).with_context(|| format!("checkpoint {}", file.display()))?);
+impl Checkpoints {
+    pub fn read(paths: &[PathBuf], keys: &VerifierKeys) -> anyhow::Result<Checkpoints> {
+        let mut found = Checkpoints::default();
+        if paths.is_empty() {
+            return Ok(found);
         }
+        let keys = keys.load()?;
+        ensure!(!keys.is_empty(), "--checkpoint needs --verifier-key, the public key of the log");
+        let added = paths.iter().try_for_each(|path| {
+            if path.is_dir() { found.add_folder(path, &keys) } else { found.add_all(path, files::read(path), &keys) }
+        });
+        for line in &found.skipped {
+            warn(&format!("warning: {line}"));
+        }
+        added?;
+        found.kept.sort_by_key(|kept| (kept.checkpoint.head().size, kept.checkpoint.head().root.0));
+        found.kept.dedup_by_key(|kept| kept.checkpoint.head());
+        Ok(found)
     }
-    kept.sort_by_key(|kept| (kept.head.size, kept.head.root.0));
-    kept.dedup_by_key(|kept| kept.head);
-    Ok(kept)
-}
 
-/// The file itself, or the checkpoints in a folder.
-fn files(path: &Path) -> anyhow::Result<Vec<PathBuf>> {
-    if !path.is_dir() {
-        return Ok(vec![path.to_owned()]);
+    fn add_folder(&mut self, folder: &Path, keys: &[Verifier]) -> anyhow::Result<()> {
+        let (before, name) = (self.kept.len(), format!("folder {}", for_terminal(&folder.to_string_lossy())));
+        for path in files::list(folder).with_context(|| name.clone())? {
+            if path.parent() == Some(folder) && files::is_named_checkpoint(&path) {
+                self.add_all(&path, files::read_listed(&path), keys)?;
+            } else if files::is_of_alarm(folder, &path) {
+                // The watcher has refused the dealer's note. It would confirm the rewritten log.
+                self.skipped.push(format!("{} is skipped: it belongs to a log watcher's alarm", files::about(&path)));
+            } else {
+                let (kept, skipped) = files::sift(&path, |checkpoint| Ok(checkpoint.verify(keys).map(drop)?));
+                self.kept.extend(kept);
+                self.skipped.extend(skipped);
+            }
+        }
+        ensure!(
+            self.kept.len() > before,
+            "{name}: expected files named *.checkpoint, as `razz-dealer tlog watch` writes them, or other files with \
+             checkpoints of this key"
+        );
+        Ok(())
     }
-    let mut files = path.read_dir()?.map(|entry| Ok(entry?.path())).collect::<anyhow::Result<Vec<_>>>()?;
-    // Hidden files are those that macOS adds to a copy, or drafts.
-    let is_hidden = |file: &Path| file.file_name().is_some_and(|name| name.as_encoded_bytes().starts_with(b"."));
-    files.retain(|file| file.extension().is_some_and(|extension| extension == "checkpoint") && !is_hidden(file));
-    anyhow::ensure!(!files.is_empty(), "expected files named *.checkpoint, as `razz-dealer tlog watch` writes them");
-    files.sort();
-    Ok(files)
+
+    /// Adds what was read from a file that must have only valid checkpoints.
+    fn add_all(&mut self, path: &Path, read: Vec<anyhow::Result<Kept>>, keys: &[Verifier]) -> anyhow::Result<()> {
+        let context = || format!("checkpoint {}", for_terminal(&path.to_string_lossy()));
+        for kept in read {
+            let kept = kept.with_context(context)?;
+            kept.checkpoint.verify(keys).with_context(context)?;
+            self.kept.push(kept);
+        }
+        Ok(())
+    }
+
+    pub fn heads(&self) -> Vec<Head> {
+        self.kept.iter().map(|kept| kept.checkpoint.head()).collect()
+    }
+
+    /// The notes that fit into a request. A watcher's newest checkpoint vouches for its older ones, but not for files
+    /// that somebody has added. So those get room first.
+    pub fn for_request(&self) -> Vec<String> {
+        // Each has a tag and a length too.
+        let longest = self.kept.iter().map(|kept| kept.note.len() + 4).max().unwrap_or(1);
+        let room = REQUEST_BYTES / longest;
+        let size = |kept: &Kept| kept.checkpoint.head().size;
+        let (mut watched, mut added) = (Vec::new(), Vec::new());
+        for of_size in self.kept.chunk_by(|one, next| size(one) == size(next)) {
+            match of_size {
+                [kept] if kept.path.ends_with(files::name_of(size(kept))) => watched.push(kept),
+                others => added.extend(others),
+            }
+        }
+        let mut notes = spread(&added, room - watched.len().min(room / 2));
+        notes.extend(spread(&watched, room.saturating_sub(notes.len())));
+        notes
+    }
 }
 
-fn verified(file: &Path, keys: &[Verifier]) -> anyhow::Result<Kept> {
-    let text = String::from_utf8(input::read_up_to(file, MAX_KIB)?).ok().context("expected text in UTF-8")?;
-    // Editors and mail change the ends of lines. The signature decides whether this gives the signed text again.
-    let lines: Vec<&str> = text.trim_start_matches('\u{feff}').trim().lines().map(str::trim_end).collect();
-    let note = lines.join("\n") + "\n";
-    let checkpoint: Checkpoint = note.parse()?;
-    checkpoint.verify(keys)?;
-    Ok(Kept { head: checkpoint.head(), note })
-}
-
-/// The notes that fit into a request: the largest tree, and others at even distances.
-pub(super) fn for_request(kept: &[Kept]) -> Vec<String> {
-    // Each has a tag and a length too.
-    let longest = kept.iter().map(|kept| kept.note.len() + 4).max().unwrap_or(1);
-    let step = kept.len().div_ceil((REQUEST_BYTES / longest).max(1)).max(1);
+/// The note of the largest tree, and others at even distances, up to `count` in all.
+fn spread(kept: &[&Kept], count: usize) -> Vec<String> {
+    let step = kept.len().div_ceil(count.max(1)).max(1);
     kept.iter().rev().step_by(step).map(|kept| kept.note.clone()).collect()
 }

@@ -12,7 +12,7 @@ use clap::builder::{OsStringValueParser, TypedValueParser};
 use clap::parser::ValueSource;
 use clap::{ArgMatches, FromArgMatches};
 
-use self::checkpoints::Kept;
+use self::checkpoints::Checkpoints;
 use self::outcome::Outcome;
 use self::progress::Meter;
 use crate::audit::{self, Progress, Scope};
@@ -81,8 +81,8 @@ pub(in crate::cli) struct Options {
     connect: Option<Address>,
     #[command(flatten)]
     access: AccessArgs,
-    /// Compare the log with this checkpoint, which was kept outside the database. It can also be a folder of `tlog
-    /// watch`, and the option can be repeated. It needs --verifier-key.
+    /// Compare the log with this checkpoint, which was kept outside the database. It can also be a folder, as of
+    /// `tlog watch`: all files in it are read. The option can be repeated. It needs --verifier-key.
     #[arg(long, value_name = "PATH")]
     checkpoint: Vec<PathBuf>,
     #[command(flatten)]
@@ -139,7 +139,7 @@ impl clap::Args for Typed {
 /// # Errors
 /// If the database cannot be opened, or fails.
 pub async fn run(args: ReconcileArgs) -> anyhow::Result<u8> {
-    check_database(&args, &[], None).await
+    check_database(&args, &Checkpoints::default(), None).await
 }
 
 /// As [`run`], with all options.
@@ -150,10 +150,10 @@ pub(in crate::cli) async fn run_with(options: Options) -> anyhow::Result<u8> {
         _ => {}
     }
     // Before the audit begins, so that the log has all leaves that they cover.
-    let kept = checkpoints::read(&options.checkpoint, &options.verifier_keys)?;
+    let outside = Checkpoints::read(&options.checkpoint, &options.verifier_keys)?;
     match &options.connect {
-        Some(address) => ask_service(address, &options, &kept).await,
-        None => check_database(&options.args, &kept, options.deck_keys()?).await,
+        Some(address) => ask_service(address, &options, &outside).await,
+        None => check_database(&options.args, &outside, options.deck_keys()?).await,
     }
 }
 
@@ -179,9 +179,9 @@ impl Options {
     }
 }
 
-async fn check_database(args: &ReconcileArgs, kept: &[Kept], keys: Option<SealingKeys>) -> anyhow::Result<u8> {
+async fn check_database(args: &ReconcileArgs, outside: &Checkpoints, keys: Option<SealingKeys>) -> anyhow::Result<u8> {
     let url = DatabaseUrl::parse(&args.database)?;
-    let checkpoints = kept.iter().map(|kept| kept.head).collect();
+    let checkpoints = outside.heads();
     let scope = Scope { only: args.table, checkpoints, keys, salt: World::system().random()?, shares_store: false };
     let store = match database::open(&url, &args.postgres, database::Mode::Read).await {
         Err(error) if matches!(error.downcast_ref(), Some(StoreError::Held)) => {
@@ -202,13 +202,13 @@ async fn check_database(args: &ReconcileArgs, kept: &[Kept], keys: Option<Sealin
     ended
         .map_err(|source| audit::Unfinished { so_far: report.into(), source })
         .with_context(|| format!("database {url}"))?;
-    Ok(outcome.print_summary(args, kept.len(), scope.keys.is_some()))
+    Ok(outcome.print_summary(args, outside.kept.len(), scope.keys.is_some()))
 }
 
-async fn ask_service(address: &Address, options: &Options, kept: &[Kept]) -> anyhow::Result<u8> {
+async fn ask_service(address: &Address, options: &Options, outside: &Checkpoints) -> anyhow::Result<u8> {
     let request = pb::ReconcileRequest {
         table_id: options.args.table.map(|table| table.to_string()).unwrap_or_default(),
-        checkpoints: checkpoints::for_request(kept),
+        checkpoints: outside.for_request(),
         check_decks: options.check_decks || !options.keys.key_file.is_empty(),
     };
     let check_decks = request.check_decks;
@@ -230,11 +230,11 @@ async fn ask_service(address: &Address, options: &Options, kept: &[Kept]) -> any
     outcome::print_findings(&findings, options.args.json);
     let (summary, records) = ended?.context("the service ended the check without a summary")?;
     let outcome = Outcome { findings, summary, records, chips: summary.total_chips.into(), currencies };
-    let code = outcome.print_summary(&options.args, kept.len(), check_decks);
+    let code = outcome.print_summary(&options.args, outside.kept.len(), check_decks);
     // An older service ignores what it does not know. Exit code 0 would claim checks that nobody made.
     let compared = summary.coverage.map(|coverage| coverage.checkpoint_count);
     let is_ignored =
-        (compared.unwrap_or(0) == 0 && !kept.is_empty()) || (compared.is_none() && options.insists_on_decks());
+        (compared.unwrap_or(0) == 0 && !outside.kept.is_empty()) || (compared.is_none() && options.insists_on_decks());
     anyhow::ensure!(
         !is_ignored || !outcome.findings.is_empty(),
         "the service at {address} is too old to check checkpoints or decks: upgrade it, or use --database"

@@ -1,32 +1,25 @@
 //! The folder of a watcher: the checkpoints that it has accepted, the keys that have signed them, and its alarms.
 
+use std::collections::BTreeSet;
 use std::fs::{self, File, TryLockError};
-use std::io::{self, ErrorKind};
+use std::io;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
-use anyhow::{Context, ensure};
+use anyhow::Context;
 
+use crate::cli::args::verifier_keys;
+use crate::cli::audit::checkpoint_files::{self, ALARMS, COMPARED, EXTENSION, KEYS, Kept, about};
 use crate::cli::files;
-use crate::evidence::{Checkpoint, Verifier};
+use crate::evidence::{Checkpoint, Verifier, saved};
 use crate::input;
 use crate::text::for_message;
 use crate::tlog::watcher::Alarm;
-
-const EXTENSION: &str = "checkpoint";
-const KEYS: &str = "verifier-key";
-const ALARMS: &str = "alarms";
 
 /// So many of the newest checkpoints stay. Each one vouches for all before it, so of the older ones only one in each
 /// [`SPACING`] stays. Those show when an entry was first signed.
 const RECENT: usize = 100;
 const SPACING: Duration = Duration::from_hours(1);
-
-/// A checkpoint in the folder.
-pub(super) struct Kept {
-    pub checkpoint: Checkpoint,
-    pub path: PathBuf,
-}
 
 /// A folder that no other watcher uses.
 pub(super) struct Folder {
@@ -59,63 +52,83 @@ impl Folder {
     }
 
     fn checkpoint_path(&self, size: u64) -> PathBuf {
-        self.path.join(format!("{size:020}.{EXTENSION}"))
+        self.path.join(checkpoint_files::name_of(size))
     }
 
     /// The keys that have signed accepted checkpoints.
     pub fn keys(&self) -> anyhow::Result<Vec<Verifier>> {
         let path = self.keys_path();
-        let text = match input::read_text(&path) {
-            Err(error) if error.kind() == ErrorKind::NotFound => String::new(),
-            read => read.with_context(|| about(&path))?,
-        };
-        let words = text.trim_start_matches('\u{feff}').split_whitespace();
-        words.map(str::parse).collect::<Result<_, _>>().with_context(|| about(&path))
+        let text = verifier_keys::text_if_any(&path).with_context(|| about(&path))?;
+        if text.trim().is_empty() { Ok(Vec::new()) } else { saved::verifier_keys(&text).with_context(|| about(&path)) }
     }
 
     pub fn set_keys(&self, keys: &[Verifier]) -> anyhow::Result<()> {
-        write(&self.keys_path(), &keys.iter().map(|key| key.to_string() + "\n").collect::<String>())
+        write(&self.keys_path(), &verifier_keys::lines(keys))
     }
 
-    /// The largest checkpoint. Its signature is not checked.
-    pub fn newest(&self) -> anyhow::Result<Option<Kept>> {
-        let Some((size, path)) = self.checkpoints()?.pop() else { return Ok(None) };
-        let read = || anyhow::Ok(read_note(&path)?.parse::<Checkpoint>()?);
-        let checkpoint = read().with_context(|| format!("{} is damaged: restore it, or move it away", about(&path)))?;
-        let right = checkpoint.head().size;
-        ensure!(right == size, "{}: its size is {right}, so name it {right}.{EXTENSION}", about(&path));
-        Ok(Some(Kept { checkpoint, path }))
+    /// The trees that an earlier run has found to be of one history. Without this list, they are compared again.
+    pub fn compared(&self) -> BTreeSet<String> {
+        input::read_text(self.path.join(COMPARED)).unwrap_or_default().lines().map(str::to_owned).collect()
     }
 
-    /// The files of all checkpoints with their sizes, the smallest first.
-    fn checkpoints(&self) -> anyhow::Result<Vec<(u64, PathBuf)>> {
-        let context = || format!("folder {}", self.path.display());
-        let mut found = Vec::new();
-        for entry in fs::read_dir(&self.path).with_context(context)? {
-            let path = entry.with_context(context)?.path();
-            let stem = path.file_stem().unwrap_or_default().to_string_lossy();
-            // Copies from macOS come with hidden files such as `._1.checkpoint`.
-            if path.extension().is_some_and(|extension| extension == EXTENSION) && !stem.starts_with('.') {
-                let advice = "name it by the size in its second line, as in 42.checkpoint";
-                found.push((stem.parse().ok().with_context(|| format!("{}: {advice}", about(&path)))?, path));
-            }
-        }
+    pub fn set_compared(&self, trees: &BTreeSet<String>) -> anyhow::Result<()> {
+        write(&self.path.join(COMPARED), &trees.iter().flat_map(|tree| [tree, "\n"]).collect::<String>())
+    }
+
+    /// All files that may have checkpoints.
+    pub fn files(&self) -> anyhow::Result<Vec<PathBuf>> {
+        let mut paths =
+            checkpoint_files::list(&self.path).with_context(|| format!("folder {}", self.path.display()))?;
+        paths.retain(|path| !checkpoint_files::is_of_alarm(&self.path, path));
+        Ok(paths)
+    }
+
+    /// The checkpoint to continue from: that in the file with the largest number, whose signature is not checked. If no
+    /// file has a number, the largest one of these keys outside subfolders.
+    pub fn newest(&self, keys: &[Verifier]) -> anyhow::Result<Option<Kept>> {
+        let found: Vec<Kept> = if let Some((_, path)) = self.numbered()?.pop() {
+            let read: anyhow::Result<_> = checkpoint_files::read_listed(&path).into_iter().collect();
+            read.with_context(|| format!("{} is damaged: restore it, or move it away", about(&path)))?
+        } else {
+            let paths = self.files()?.into_iter().filter(|path| path.parent() == Some(&self.path));
+            let read = paths.flat_map(|path| checkpoint_files::read_listed(&path)).flatten();
+            read.filter(|kept| kept.checkpoint.verify(keys).is_ok()).collect()
+        };
+        Ok(found.into_iter().max_by_key(|kept| kept.checkpoint.head().size))
+    }
+
+    /// The files named `NUMBER.checkpoint` with their numbers, the smallest first.
+    fn numbered(&self) -> anyhow::Result<Vec<(u64, PathBuf)>> {
+        let mut paths = self.files()?;
+        paths.retain(|path| path.parent() == Some(&self.path) && checkpoint_files::is_named_checkpoint(path));
+        let with_number = |path: PathBuf| Some((path.file_stem()?.to_str()?.parse().ok()?, path));
+        let mut found: Vec<_> = paths.into_iter().filter_map(with_number).collect();
         found.sort();
         Ok(found)
     }
 
-    /// Adds a checkpoint that extends all others. It is on the disk before an older one is deleted.
+    /// Adds a checkpoint. A file that somebody else has put under its name stays: it may prove a fork.
     pub fn keep(&self, checkpoint: Checkpoint, note: &str) -> anyhow::Result<Kept> {
-        let path = self.checkpoint_path(checkpoint.head().size);
-        write(&path, note)?;
-        // Only the one that has just stopped being recent can go. So wrong times of files cannot thin out the past.
-        let all = self.checkpoints()?;
-        if let [.., (_, before), (_, candidate)] = &all[..all.len().saturating_sub(RECENT)]
-            && time_between(before, candidate).is_some_and(|time| time < SPACING)
-        {
-            fs::remove_file(candidate).with_context(|| about(candidate))?;
+        let mut path = self.checkpoint_path(checkpoint.head().size);
+        if path.exists() && !input::read(&path).is_ok_and(|there| there == note.as_bytes()) {
+            path.set_extension(format!("{}.{EXTENSION}", hex::encode(&checkpoint.head().root.0[..8])));
         }
-        Ok(Kept { checkpoint, path })
+        write(&path, note)?;
+        Ok(Kept { checkpoint, note: note.to_owned(), path })
+    }
+
+    /// Deletes old checkpoints after `added` new ones. The newest one must extend all others.
+    pub fn thin_out(&self, added: usize) -> anyhow::Result<()> {
+        // Only those that have just stopped being recent can go. So wrong times of files cannot thin out the past.
+        for newer in (RECENT..RECENT + added).rev() {
+            let all = self.numbered()?;
+            if let [.., (_, before), (_, candidate)] = &all[..all.len().saturating_sub(newer)]
+                && time_between(before, candidate).is_some_and(|time| time < SPACING)
+            {
+                fs::remove_file(candidate).with_context(|| about(candidate))?;
+            }
+        }
+        Ok(())
     }
 
     /// Keeps both notes of an alarm, and returns their folder. A repeated alarm only replaces its latest note, so a
@@ -130,7 +143,7 @@ impl Folder {
         }
         create_folder(&self.alarms_path()).and_then(|()| create_folder(&folder)).with_context(|| about(&finding))?;
         if let Some(kept) = kept {
-            write(&folder.join("kept.note"), &read_note(&kept.path).with_context(|| about(&kept.path))?)?;
+            write(&folder.join("kept.note"), &kept.note)?;
         }
         if let Some(note) = offered {
             write(&folder.join("offered.note"), note)?;
@@ -138,17 +151,6 @@ impl Folder {
         write(&finding, &format!("{}\n", for_message(&alarm.to_string())))?;
         Ok(folder)
     }
-}
-
-fn about(path: &Path) -> String {
-    format!("file {}", path.display())
-}
-
-/// The note of another watcher may have come by mail, which changes the ends of lines. Its signature decides whether
-/// this gives the signed text again.
-fn read_note(path: &Path) -> io::Result<String> {
-    let text = input::read_text(path)?;
-    Ok(text.trim_start_matches('\u{feff}').trim().lines().flat_map(|line| [line.trim_end(), "\n"]).collect())
 }
 
 fn create_folder(path: &Path) -> io::Result<()> {

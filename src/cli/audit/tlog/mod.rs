@@ -1,5 +1,6 @@
 //! `razz-dealer tlog`: the key, the start and the checkpoints of the signed log.
 
+mod backlog;
 mod checkpoint;
 mod folder;
 mod service;

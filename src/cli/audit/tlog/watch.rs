@@ -6,9 +6,11 @@ use std::time::Duration;
 use anyhow::{Context, ensure};
 use tokio::time::sleep;
 
-use super::folder::{Folder, Kept};
+use super::backlog::Backlog;
+use super::folder::Folder;
 use super::service::{Reply, Service, ServiceArgs};
 use crate::cli::args::VerifierKeys;
+use crate::cli::audit::checkpoint_files::{Kept, about};
 use crate::cli::exit::{CLEAN, FINDING, UNAVAILABLE};
 use crate::cli::output::{in_words, warn};
 use crate::cli::signals::{run_until_signal, stop_signal};
@@ -19,6 +21,8 @@ use crate::tlog::watcher::{Alarm, Answer, Verdict, judge};
 
 /// The pause between two questions while the log seems to be behind.
 const RETRY: Duration = Duration::from_secs(1);
+/// How often one poll tries to compare a file with the log.
+const ATTEMPTS: usize = 10;
 
 /// Options of `tlog watch`.
 #[derive(Clone, Debug, clap::Args)]
@@ -63,6 +67,15 @@ pub(super) async fn run(args: &WatchArgs) -> anyhow::Result<u8> {
     }
 }
 
+/// How a poll has ended.
+enum Polled {
+    InOrder,
+    /// A file could not be compared with the log, for this reason.
+    Unfinished(String),
+    /// The answer does not continue this checkpoint.
+    Alarm(Alarm, Answer, Option<Box<Kept>>),
+}
+
 struct Watcher<'a> {
     args: &'a WatchArgs,
     service: Service,
@@ -71,7 +84,12 @@ struct Watcher<'a> {
     trusted: Vec<Verifier>,
     /// The keys in the folder.
     remembered: Vec<Verifier>,
+    /// Another key that has signed the last answer.
+    unknown_signer: Option<Verifier>,
     kept: Option<Kept>,
+    backlog: Backlog,
+    /// How many checkpoints were written since the log was last in order.
+    added: usize,
     /// Whether the last answer was in order. If so, an unchanged log is not worth a line.
     is_in_order: bool,
     /// The last warning. It is not repeated while its cause lasts.
@@ -80,12 +98,25 @@ struct Watcher<'a> {
 
 impl<'a> Watcher<'a> {
     fn new(args: &'a WatchArgs, given: Vec<Verifier>, service: Service, folder: Folder) -> anyhow::Result<Self> {
-        let (remembered, kept) = (folder.keys()?, folder.newest()?);
+        let remembered = folder.keys()?;
         let trusted = if given.is_empty() { remembered.clone() } else { given };
+        let kept = folder.newest(&trusted)?;
         if folder.alarms_path().exists() {
             warn(&format!("warning: {} has the alarms of earlier runs", folder.alarms_path().display()));
         }
-        let watcher = Watcher { args, service, folder, trusted, remembered, kept, is_in_order: false, warned: None };
+        let watcher = Watcher {
+            args,
+            service,
+            folder,
+            trusted,
+            remembered,
+            unknown_signer: None,
+            kept,
+            backlog: Backlog::default(),
+            added: 0,
+            is_in_order: false,
+            warned: None,
+        };
         if !watcher.trusted.is_empty() {
             watcher.check_kept(&watcher.trusted)?;
         }
@@ -94,9 +125,9 @@ impl<'a> Watcher<'a> {
 
     /// A damaged file in the folder must not pass for a fork of the log.
     fn check_kept(&self, keys: &[Verifier]) -> anyhow::Result<()> {
-        let Some(Kept { checkpoint, path }) = &self.kept else { return Ok(()) };
+        let Some(Kept { checkpoint, path, .. }) = &self.kept else { return Ok(()) };
         let advice = "give its --verifier-key, or watch another log in another folder";
-        let context = || format!("file {} cannot be verified ({advice})", path.display());
+        let context = || format!("{} cannot be verified ({advice})", about(path));
         checkpoint.verify(keys.iter().chain(&self.remembered)).map(drop).with_context(context)
     }
 
@@ -104,7 +135,7 @@ impl<'a> Watcher<'a> {
         let (mut has_answered, mut waited_seconds) = (false, 0);
         loop {
             let mut pause = Duration::from_secs(self.args.interval.into());
-            match self.service.ask(self.kept.as_ref().map_or(0, |kept| kept.checkpoint.head().size)).await {
+            match self.service.ask(self.kept_size()).await {
                 // A refusal of the first call is a mistake in the options. A later one may be an expired token.
                 Err(error) if self.args.once || !(has_answered || error.chain().any(is_unavailable)) => {
                     return Err(error);
@@ -112,20 +143,86 @@ impl<'a> Watcher<'a> {
                 Err(error) => self.report_trouble(&in_words(&error)),
                 Ok(reply) => {
                     has_answered = true;
-                    match self.take(&reply)? {
-                        None if self.args.once => return Ok(CLEAN),
-                        None => waited_seconds = 0,
+                    match self.poll(reply).await? {
+                        Polled::InOrder if self.args.once => return Ok(CLEAN),
+                        Polled::InOrder => waited_seconds = 0,
+                        Polled::Unfinished(why) if self.args.once => {
+                            warn(&why);
+                            return Ok(UNAVAILABLE);
+                        }
+                        Polled::Unfinished(why) => self.report_trouble(&why),
                         // Only answers use up the grace: the outage of a failover does not.
-                        Some(alarm) if alarm.may_be_transient() && waited_seconds < self.args.grace => {
+                        Polled::Alarm(alarm, ..) if alarm.may_be_transient() && waited_seconds < self.args.grace => {
                             self.report_trouble(&format!("{alarm}. A failover can cause this for a moment"));
                             (pause, waited_seconds) = (RETRY, waited_seconds + 1);
                         }
-                        Some(alarm) => return Ok(self.raise(&alarm, reply.answer).await),
+                        Polled::Alarm(alarm, answer, kept) => {
+                            return Ok(self.raise(&alarm, answer, kept.as_deref()).await);
+                        }
                     }
                 }
             }
             sleep(pause).await;
         }
+    }
+
+    fn kept_size(&self) -> u64 {
+        self.kept.as_ref().map_or(0, |kept| kept.checkpoint.head().size)
+    }
+
+    fn is_newest(&self, checkpoint: &Checkpoint) -> bool {
+        self.kept.as_ref().is_some_and(|kept| kept.checkpoint.head() == checkpoint.head())
+    }
+
+    /// Takes a reply, and compares the other checkpoints in the folder with the log. Only then is the log in order.
+    async fn poll(&mut self, reply: Reply) -> anyhow::Result<Polled> {
+        let is_first = self.kept.is_none();
+        if let Some(alarm) = self.take(&reply)? {
+            return Ok(Polled::Alarm(alarm, reply.answer, self.kept.clone().map(Box::new)));
+        }
+        let Some(kept) = &self.kept else { return Ok(Polled::InOrder) };
+        self.backlog.scan(&self.folder, kept.checkpoint.origin(), &[&self.trusted[..], &self.remembered].concat())?;
+        while let Some(other) = self.backlog.first().cloned() {
+            match self.compare(other).await? {
+                Polled::InOrder => self.backlog.confirm_first(&self.folder)?,
+                trouble => return Ok(trouble),
+            }
+        }
+        self.folder.thin_out(self.added)?;
+        self.report_order(is_first);
+        Ok(Polled::InOrder)
+    }
+
+    /// Has the dealer prove that the newest checkpoint extends another one. A proof that leads anywhere else is not
+    /// enough: a dealer with two histories could answer each question from the one that fits.
+    async fn compare(&mut self, other: Kept) -> anyhow::Result<Polled> {
+        if self.is_newest(&other.checkpoint) {
+            return Ok(Polled::InOrder);
+        }
+        let mut why = String::new();
+        for attempt in 0..ATTEMPTS {
+            // If the log grows meanwhile, two questions at the same moment get the same checkpoint.
+            let newest = async { if attempt == 0 { None } else { self.service.ask(self.kept_size()).await.ok() } };
+            let (reply, newest) = tokio::join!(self.service.ask(other.checkpoint.head().size), newest);
+            if let Some(newest) = newest
+                && let Some(alarm) = self.take(&newest)?
+            {
+                return Ok(Polled::Alarm(alarm, newest.answer, self.kept.clone().map(Box::new)));
+            }
+            why = match reply.map(|reply| (judge(Some(&other.checkpoint), &self.trusted, &reply.answer), reply)) {
+                Ok((Err(alarm), reply)) => return Ok(Polled::Alarm(alarm, reply.answer, Some(Box::new(other)))),
+                Ok((Ok(Verdict::Grown(offered) | Verdict::Unchanged(offered)), _)) if self.is_newest(&offered) => {
+                    return Ok(Polled::InOrder);
+                }
+                Ok(_) => "the dealer shows different checkpoints at the same time".to_owned(),
+                // It may limit the calls per second.
+                Err(error) => {
+                    sleep(RETRY).await;
+                    in_words(&error)
+                }
+            };
+        }
+        Ok(Polled::Unfinished(format!("{} cannot be compared with the log: {why}", about(&other.path))))
     }
 
     /// Judges a reply, and keeps its checkpoint if it is new. Returns what is wrong with it.
@@ -139,19 +236,12 @@ impl<'a> Watcher<'a> {
             (Err(alarm), _) => return Ok(Some(alarm)),
             (Ok(Verdict::Grown(checkpoint)), Answer::Signed { note, .. }) => {
                 self.remember_signers(&checkpoint, &reply.named_keys)?;
-                let (kept, is_first) = (self.folder.keep(checkpoint, note)?, self.kept.is_none());
-                let (origin, size) = (kept.checkpoint.origin(), kept.checkpoint.head().size);
-                let how = if is_first { "has" } else { "has only grown, to" };
-                say!("The log {origin} {how} {size} entries: {}", kept.path.display());
+                let kept = self.folder.keep(checkpoint, note)?;
+                self.backlog.add_own(&kept.path);
                 self.kept = Some(kept);
-                self.is_in_order = true;
+                self.added += 1;
             }
-            (Ok(Verdict::Unchanged(checkpoint)), _) => {
-                self.remember_signers(&checkpoint, &reply.named_keys)?;
-                if !std::mem::replace(&mut self.is_in_order, true) {
-                    say!("The log {} is unchanged, with {} entries.", checkpoint.origin(), checkpoint.head().size);
-                }
-            }
+            (Ok(Verdict::Unchanged(checkpoint)), _) => self.remember_signers(&checkpoint, &reply.named_keys)?,
             (Ok(_), _) if self.args.once => return Err(LogError::NotSigned.into()),
             (Ok(_), _) => self.report_trouble(&LogError::NotSigned.to_string()),
         }
@@ -178,14 +268,27 @@ impl<'a> Watcher<'a> {
             self.remembered.extend(new);
             self.folder.set_keys(&self.remembered)?;
         }
-        match named.iter().filter(has_signed).find(|key| !self.remembered.contains(key)) {
+        self.unknown_signer = named.iter().filter(has_signed).find(|key| !self.remembered.contains(key)).cloned();
+        Ok(())
+    }
+
+    fn report_order(&mut self, is_first: bool) {
+        let Some(kept) = &self.kept else { return };
+        let (origin, size) = (kept.checkpoint.origin(), kept.checkpoint.head().size);
+        if self.added > 0 {
+            let how = if is_first { "has" } else { "has only grown, to" };
+            say!("The log {origin} {how} {size} entries: {}", kept.path.display());
+        } else if !self.is_in_order {
+            say!("The log {origin} is unchanged, with {size} entries.");
+        }
+        (self.added, self.is_in_order) = (0, true);
+        match &self.unknown_signer {
             Some(key) => self.warn_once(format!(
                 "the log is also signed with {key}. If the house is rotating its key to this one, add it with \
                  --verifier-key before the old one stops signing"
             )),
             None => self.warned = None,
         }
-        Ok(())
     }
 
     fn report_trouble(&mut self, trouble: &str) {
@@ -201,8 +304,11 @@ impl<'a> Watcher<'a> {
     }
 
     /// Reports an alarm and keeps its notes. Returns the exit code, which a full disk must not change.
-    async fn raise(&self, alarm: &Alarm, mut answer: Answer) -> u8 {
+    async fn raise(&self, alarm: &Alarm, mut answer: Answer, kept: Option<&Kept>) -> u8 {
         warn(&format!("ALARM: {alarm}"));
+        if let Some(kept) = kept {
+            warn(&format!("the kept checkpoint is in {}", about(&kept.path)));
+        }
         // A dealer that cannot make the proof may still show its checkpoint.
         if let Answer::Forked(_) = answer
             && let Ok(reply) = self.service.ask(0).await
@@ -210,7 +316,7 @@ impl<'a> Watcher<'a> {
             answer = reply.answer;
         }
         let offered = if let Answer::Signed { note, .. } = &answer { Some(note.as_str()) } else { None };
-        match self.folder.keep_alarm(alarm, self.kept.as_ref(), offered) {
+        match self.folder.keep_alarm(alarm, kept, offered) {
             Ok(folder) => warn(&format!("the proof is in {}. Keep it, and ask the house to explain", folder.display())),
             Err(error) => warn(&format!("the proof cannot be kept: {}", in_words(&error))),
         }
