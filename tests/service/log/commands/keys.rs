@@ -36,12 +36,12 @@ fn a_new_log_keeps_the_old_verifier_keys() {
     serve();
     let mut old = String::new();
     for name in ["second", "third"] {
-        old += &files.read("x.db.tlog-key.pub");
+        old += &ends_with(&["tlog", "verifier-key", &files.arg("x.db.tlog-key")], 0).out;
         fs::remove_file(files.path("x.db.tlog-key")).expect("removed");
         let new = files.new_key("x.db.tlog-key", name);
         ends_with(&["tlog", "start", "--database", &files.arg("x.db")], 0);
         serve();
-        assert_eq!(files.read("x.db.tlog-key.pub").trim_end(), new);
+        assert_eq!(files.read("x.db.tlog-key.pub"), format!("{new}\n{old}"));
         assert_eq!(files.read("x.db.tlog-key.pub.old"), old);
     }
 }
@@ -61,7 +61,7 @@ fn no_mistake_prints_a_secret_key() {
     let serve = ["serve", "--listen", "127.0.0.1:0", "--database", &database];
     let (start, print) = (["tlog", "start", "--database", &database], ["config", "print"]);
     let checkpoint = ["tlog", "checkpoint", "--connect", "127.0.0.1:1"];
-    let table: [(&[&str], &[&str], &str); 16] = [
+    let table: [(&[&str], &[&str], &str); 18] = [
         (&serve, &["--tlog-key-file", &secret], "not the key"),
         (&serve, &["--key-file", &secret], "not the key"),
         (&print, &["--tlog-key-file", &deck_secret], "not the key"),
@@ -72,6 +72,8 @@ fn no_mistake_prints_a_secret_key() {
         (&serve, &["--tlog-key-file", &none], "tlog new-key"),
         (&serve, &["--tlog-key-file", &both], "the same name"),
         (&start, &["--tlog-key-file", &key, "--tlog-key-file", &other], "the same name"),
+        (&print, &["--old-verifier-key", &secret], "not the secret key"),
+        (&serve, &["--old-verifier-key", &key], "this is the secret key"),
         (&start, &[], "no key to sign with"),
         (&checkpoint, &["--verifier-key", &secret], "this is the secret key"),
         (&checkpoint, &["--verifier-key", &key], "this is the secret key"),

@@ -1,6 +1,8 @@
 //! The commands of the log, and what `serve` does for it.
 
 mod keys;
+mod old_keys;
+mod saved;
 mod serve;
 mod verdicts;
 mod watch;

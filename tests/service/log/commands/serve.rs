@@ -73,7 +73,8 @@ async fn only_a_key_that_has_never_signed_starts_the_log() {
             logs(&serve, "the checkpoint was erased").await;
             assert_eq!(latest(&serve).await, None, "{what}");
         }
-        assert_eq!(files.read(PUBLIC), ends_with(&["tlog", "verifier-key", &files.arg(KEY)], 0).out, "{what}");
+        let (key, old) = (ends_with(&["tlog", "verifier-key", &files.arg(KEY)], 0).out, original.read(PUBLIC));
+        assert_eq!(files.read(PUBLIC), if key == old { key } else { key + &old }, "{what}");
     }
 }
 

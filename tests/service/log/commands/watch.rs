@@ -103,7 +103,7 @@ async fn a_restore_is_an_alarm_until_the_log_is_started_anew() {
     raises(&serve, "origin", "the origin of the log has changed").await;
     fs::rename(files.path("out"), files.path("old")).expect("moved");
     once(&files, &serve, &["--verifier-key", &key], 0);
-    assert_eq!(files.read("out/verifier-key"), files.read("x.db.tlog-key.pub"));
+    assert_eq!(files.read("out/verifier-key"), key + "\n");
 }
 
 #[tokio::test(flavor = "multi_thread")]
@@ -117,8 +117,6 @@ async fn a_damaged_folder_is_no_alarm() {
     let table = [
         (name(2), note.replace("\n1\n", "\n2\n"), "cannot be verified"),
         (name(2), note[..40].to_owned(), "is damaged"),
-        (name(2), note.clone(), "name it 1.checkpoint"),
-        ("out/theirs.checkpoint".to_owned(), note, "name it by the size"),
     ];
     for (file, text, message) in table {
         fs::write(files.path(&file), text).expect("written");
@@ -132,7 +130,7 @@ async fn of_old_checkpoints_one_in_an_hour_stays() {
     let files = Files::new();
     let serve = grown(&files, 103, 103).await;
     once(&files, &serve, &[], 0);
-    // Only the newest file is read. These are 25 minutes apart.
+    // These empty files are 25 minutes apart.
     for size in 0..103 {
         let file = File::create(files.path(&name(size))).expect("a file");
         file.set_modified(SystemTime::UNIX_EPOCH + Duration::from_mins(25 * size)).expect("its time");
