@@ -107,7 +107,7 @@ impl<'a> Audit<'a> {
     }
 
     /// The log contradicts the rest of the database.
-    pub fn find_in_log(&mut self, at: Place, what: String) {
+    pub fn add_log_finding(&mut self, at: Place, what: String) {
         self.log_findings += 1;
         if self.log_findings <= LOG_FINDINGS {
             self.report.log.push(LogFinding { witness: Witness::Database, at, what });

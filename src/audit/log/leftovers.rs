@@ -20,7 +20,7 @@ impl Audit<'_> {
             for (id, bytes) in &page {
                 after = *id;
                 let Ok(Leaf { subject, .. }) = Leaf::decode(bytes) else {
-                    self.find_in_log(
+                    self.add_log_finding(
                         Place::default(),
                         format!("the leaf with the id {id} in the queue cannot be read"),
                     );
@@ -36,7 +36,10 @@ impl Audit<'_> {
                 };
                 lengths.insert(series, length);
                 if number > length {
-                    self.find_in_log(place_of(&subject), "it is missing, but it is in the queue of the log".to_owned());
+                    self.add_log_finding(
+                        place_of(&subject),
+                        "it is missing, but it is in the queue of the log".to_owned(),
+                    );
                 }
             }
             if page.len() < LEAVES as usize {
@@ -66,7 +69,7 @@ impl Audit<'_> {
         }
         if self.compared != self.hashed {
             let what = "some of its leaves belong to no table or wallet, or its index `tlog_keys` is wrong";
-            self.find_in_log(Place::default(), what.to_owned());
+            self.add_log_finding(Place::default(), what.to_owned());
         }
         Ok(())
     }

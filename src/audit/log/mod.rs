@@ -34,7 +34,7 @@ impl Audit<'_> {
         let Some(log) = self.store.log() else { return Ok(None) };
         match log.state().await {
             Err(StoreError::Corrupt(what)) => {
-                self.find_in_log(Place::default(), format!("{what}, so the log cannot be checked"));
+                self.add_log_finding(Place::default(), format!("{what}, so the log cannot be checked"));
                 Ok(None)
             }
             state => state.map(Some),

@@ -72,7 +72,7 @@ impl Audit<'_> {
         }
         let Some(first) = leaves.first() else {
             if self.log.is_some() {
-                self.find_in_log(place_of(&record.subject), "it is not in the log".to_owned());
+                self.add_log_finding(place_of(&record.subject), "it is not in the log".to_owned());
             }
             return Ok(());
         };
@@ -83,18 +83,18 @@ impl Audit<'_> {
                 }
                 _ => format!("it differs from {}, which has the hash {}", name(&entry.stored), entry.leaf.hash),
             };
-            self.find_in_log(place_of(&record.subject), what);
+            self.add_log_finding(place_of(&record.subject), what);
         }
         for again in &leaves[1..] {
             let what = format!("it is logged twice: in {}, and in {}", name(&first.stored), name(&again.stored));
-            self.find_in_log(place_of(&record.subject), what);
+            self.add_log_finding(place_of(&record.subject), what);
         }
         match (trail.previous, first.stored.index) {
             (_, None) => self.report.coverage.queued += 1,
             (Some(previous), Some(index)) if index < previous => {
                 let what =
                     format!("it is out of order: it has leaf {index}, but the one before it has leaf {previous}");
-                self.find_in_log(place_of(&record.subject), what);
+                self.add_log_finding(place_of(&record.subject), what);
             }
             _ => {}
         }
@@ -110,7 +110,7 @@ impl Audit<'_> {
             }
             let how =
                 if open == Some(entry.number) { "it is open, but its end is" } else { "it is missing, but it is" };
-            self.find_in_log(place_of(&entry.leaf.subject), format!("{how} in {}", name(&entry.stored)));
+            self.add_log_finding(place_of(&entry.leaf.subject), format!("{how} in {}", name(&entry.stored)));
         }
         Ok(())
     }
@@ -123,7 +123,7 @@ impl Audit<'_> {
                 leaves.push(entry);
             } else {
                 let what = format!("it is missing, but it is in {}", name(&entry.stored));
-                self.find_in_log(place_of(&entry.leaf.subject), what);
+                self.add_log_finding(place_of(&entry.leaf.subject), what);
             }
         }
         Ok(leaves)

@@ -75,7 +75,7 @@ impl Audit<'_> {
         match log.state.checkpoint.as_deref().map(str::parse::<Checkpoint>) {
             Some(Ok(checkpoint)) => heads.push((checkpoint.head(), Source::StoredCheckpoint)),
             Some(Err(why)) => {
-                self.find_in_log(Place::default(), format!("the stored checkpoint cannot be read: {why}"));
+                self.add_log_finding(Place::default(), format!("the stored checkpoint cannot be read: {why}"));
             }
             None => {}
         }
@@ -86,7 +86,7 @@ impl Audit<'_> {
 
     fn gap(&mut self, missing: Range<u64>) {
         if !missing.is_empty() {
-            self.find_in_log(Place::default(), format!("there is a gap at {}", in_words(&missing)));
+            self.add_log_finding(Place::default(), format!("there is a gap at {}", in_words(&missing)));
         }
     }
 
@@ -94,7 +94,7 @@ impl Audit<'_> {
         match Leaf::decode(bytes) {
             Ok(leaf) if self.includes(&Series::of(&leaf.subject).0) => self.hashed.add(self.scope.salt, *index, bytes),
             Ok(_) => {}
-            Err(why) => self.find_in_log(Place::default(), format!("leaf {index} cannot be read: {why}")),
+            Err(why) => self.add_log_finding(Place::default(), format!("leaf {index} cannot be read: {why}")),
         }
     }
 
@@ -109,7 +109,7 @@ impl Audit<'_> {
             for subtree in expected.into_iter().filter(|subtree| !stored.contains(subtree)) {
                 let how = if stored.iter().any(|one| one.index == subtree.index) { "is wrong" } else { "is missing" };
                 let what = format!("the stored hash of {} {how}", in_words(&leaves_of(subtree)));
-                self.find_in_log(Place::default(), what);
+                self.add_log_finding(Place::default(), what);
             }
         }
         Ok(())
@@ -126,7 +126,7 @@ impl Audit<'_> {
             let size = log.store.state().await?.head.size;
             for leaves in beyond.iter().map(leaves_of).filter(|leaves| leaves.end > size) {
                 let what = format!("there is a hash of {}, but the stored head has {size} leaves", in_words(&leaves));
-                self.find_in_log(Place::default(), what);
+                self.add_log_finding(Place::default(), what);
             }
         }
         Ok(())
