@@ -4,9 +4,7 @@ use std::collections::BTreeMap;
 
 use super::walk::Audit;
 use super::{Finding, Place};
-use crate::engine::{Currency, TableState};
-use crate::ledger::TableId;
-use crate::record::Seq;
+use crate::engine::Currency;
 use crate::store::StoreError;
 
 impl Audit<'_> {
@@ -33,25 +31,5 @@ impl Audit<'_> {
         if found != first.as_str() {
             self.compare(at, of, &in_words(found), &in_words(first.as_str()));
         }
-    }
-
-    /// Compares the columns of a table's row with its currency, and with its state after the record `seq`.
-    pub(super) async fn compare_columns(
-        &mut self,
-        table: TableId,
-        currency: &Currency,
-        seq: Seq,
-        state: &TableState,
-    ) -> Result<(), StoreError> {
-        let (Some(reads), at) = (self.reads, Place::table(table)) else { return Ok(()) };
-        let columns = reads.table_columns(table).await;
-        let Some(Some(columns)) = self.readable(&at, columns)? else { return Ok(()) };
-        self.compare_currency(&at, "the currency in its row", &columns.currency, currency);
-        // The table may have moved on since it was replayed.
-        if u64::try_from(columns.seq) == Ok(seq.0) {
-            self.compare(&at, "`leaving` in its row", &columns.leaving, &state.has_leavers());
-            self.compare(&at, "`frees_seats` in its row", &columns.frees_seats, &state.frees_seats());
-        }
-        Ok(())
     }
 }

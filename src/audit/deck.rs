@@ -3,7 +3,8 @@
 use super::rows::PAGE;
 use super::walk::Audit;
 use super::{Finding, Place};
-use crate::fairness::{HandRef, Root, SaltedDeck, SealError, SealingKeys, sealed_with};
+use crate::engine::{DeckBond, DeckOrigin};
+use crate::fairness::{DeckSecret, HandRef, SaltedDeck, SealError, SealingKeys, sealed_with};
 use crate::ledger::TableId;
 use crate::record::HandRecord;
 use crate::replay::{Foul, KnownDeck, check_play};
@@ -13,7 +14,7 @@ use crate::store::{AuditedHand, LogAudit, SealedDeck, StoreError};
 pub(super) struct Unopened {
     pub stored: AuditedHand,
     /// The commitment in its first record. `None` if the hand cannot be replayed.
-    pub root: Option<Root>,
+    pub bond: Option<DeckBond>,
 }
 
 impl<'a> Audit<'a> {
@@ -44,15 +45,15 @@ impl<'a> Audit<'a> {
         let Some((keys, reads)) = self.opener().filter(|_| !hands.is_empty()) else { return Ok(()) };
         let decks = reads.decks_of(&hands.iter().map(|hand| hand.stored.id).collect::<Vec<_>>()).await;
         let Some(decks) = self.readable(&Place::table(table), decks)? else { return Ok(()) };
-        for Unopened { stored, root } in hands {
+        for Unopened { stored, bond } in hands {
             let at = Place::hand(table, stored.number, stored.id);
             let deck = decks.iter().find(|(id, _)| *id == stored.id).ok_or_else(|| "it is missing".to_owned());
-            let opened = deck.and_then(|(_, deck)| open(keys, &stored, root, deck));
+            let opened = deck.and_then(|(_, deck)| open(keys, &stored, bond, deck));
             self.report.coverage.opened_decks += u64::from(!matches!(opened, Ok(None)));
             match opened {
                 Err(what) => self.find(Finding::Deck { at, what }),
                 // A finding about an open hand could tell a player something about hidden cards.
-                Ok(Some(deck)) if root.is_some() && !stored.results.is_empty() => self.referee(at, &stored, &deck),
+                Ok(Some(deck)) if bond.is_some() && !stored.results.is_empty() => self.referee(at, &stored, &deck),
                 Ok(_) => {}
             }
             self.share_thread().await;
@@ -86,21 +87,31 @@ fn check_envelope(deck: &SealedDeck) -> Result<(), String> {
     }
 }
 
-/// Opens a deck, and compares it with the root. `None` if its key is not among these.
+/// Opens a deck, and compares it with the first record. `None` if its key is not among these.
 fn open(
     keys: &SealingKeys,
     hand: &AuditedHand,
-    root: Option<Root>,
+    bond: Option<DeckBond>,
     sealed: &SealedDeck,
 ) -> Result<Option<SaltedDeck>, String> {
     check_envelope(sealed)?;
-    let deck = match keys.open(hand.id.0, hand.number, &sealed.sealed) {
-        Ok(secret) => secret.dealt(),
+    let secret = match keys.open(hand.id.0, hand.number, &sealed.sealed) {
+        Ok(secret) => secret,
         Err(SealError::WrongKey { .. }) => return Ok(None),
         Err(error) => return Err(error.to_string()),
     };
-    if root.is_some_and(|root| root != deck.commit(HandRef(hand.id.0)).root()) {
+    let deck = secret.dealt();
+    let Some(bond) = bond else { return Ok(Some(deck)) };
+    if bond.root != deck.commit(HandRef(hand.id.0)).root().0 {
         return Err("it was replaced by a deck that does not have the root in the first record".to_owned());
     }
-    Ok(Some(deck))
+    match (secret, bond.origin) {
+        (DeckSecret::Script { .. }, DeckOrigin::OsEntropy) => {
+            Err("it is a script, but the first record calls it random".to_owned())
+        }
+        (DeckSecret::Seed(_), DeckOrigin::Scripted) => {
+            Err("it comes from a seed, but the first record calls it scripted".to_owned())
+        }
+        _ => Ok(Some(deck)),
+    }
 }

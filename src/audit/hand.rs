@@ -57,6 +57,8 @@ impl Audit<'_> {
             return None;
         };
         self.compare(at, "the number", &stored.number, &played.hand.number());
+        self.compare_id_time(at, stored, &played);
+        self.report.coverage.scripted_hands += u64::from(played.hand.opening().bond.origin == DeckOrigin::Scripted);
         // A hand that is open may have ended before its results were read.
         if !played.hand.is_open() {
             let expected = results(&played.hand);

@@ -23,6 +23,7 @@ enum Job {
     Wallet(Row<String, StoredWallet>),
     Envelopes,
     Strays,
+    Ends,
     Total,
     Tree,
     Queue,
@@ -65,7 +66,7 @@ impl Audit<'_> {
         self.tell();
         self.all_tables().await?;
         self.all_wallets().await?;
-        self.run_all(vec![Job::Envelopes, Job::Strays, Job::Total, Job::Tree, Job::Queue]).await?;
+        self.run_all(vec![Job::Envelopes, Job::Strays, Job::Ends, Job::Total, Job::Tree, Job::Queue]).await?;
         self.unclaimed_leaves().await
     }
 
@@ -138,6 +139,7 @@ impl Audit<'_> {
             }
             Job::Envelopes => self.envelopes().await,
             Job::Strays => self.strays().await,
+            Job::Ends => self.shared_ends().await,
             Job::Total => self.totals().await,
             Job::Tree => self.tree().await,
             Job::Queue => self.queue().await,

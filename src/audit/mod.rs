@@ -9,12 +9,14 @@ mod currency;
 mod deck;
 mod finding;
 mod hand;
+mod hand_columns;
 mod jobs;
 mod log;
 mod report;
 mod resume;
 mod rows;
 mod table;
+mod table_columns;
 mod walk;
 mod wallet;
 

@@ -55,6 +55,8 @@ pub struct Coverage {
     pub excused_time_outs: u64,
     /// The decks that were checked with their key.
     pub opened_decks: u64,
+    /// The hands whose first record says that the deck was scripted.
+    pub scripted_hands: u64,
 }
 
 /// Something that is wrong with the log.
@@ -102,6 +104,7 @@ impl Report {
         sum.queued += coverage.queued;
         sum.open_hands += coverage.open_hands;
         sum.opened_decks += coverage.opened_decks;
+        sum.scripted_hands += coverage.scripted_hands;
     }
 }
 

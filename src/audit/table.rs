@@ -2,6 +2,7 @@
 
 use super::conduct::{SinceDeal, check_same_request};
 use super::deck::Unopened;
+use super::hand_columns::WakeTimes;
 use super::log::{Series, Trail};
 use super::resume::{after_hand, after_record};
 use super::rows::{PAGE, Rows};
@@ -9,7 +10,6 @@ use super::walk::{Audit, in_words};
 use super::{Finding, Place};
 use crate::engine::{Currency, PlayerId, Seat};
 use crate::evidence::{Leaf, Subject};
-use crate::fairness::Root;
 use crate::ledger::{HandId, PlayerResult, TableId, Transfer, transfer_in};
 use crate::record::{HandRecord, Hash, Seq, Stream, Tip};
 use crate::replay::{PlayedHand, PlayedTable};
@@ -51,11 +51,12 @@ struct Replay<'a> {
     /// The latest hands, whose decks are read together.
     unopened: Vec<Unopened>,
     since_deal: SinceDeal,
+    wake_times: WakeTimes,
 }
 
 impl Replay<'_> {
     fn new(id: TableId, row: Option<&StoredTable>) -> Replay<'_> {
-        let (table, latest, last_hand, since, open, unopened, since_deal) = Default::default();
+        let (table, latest, last_hand, since, open, unopened, since_deal, wake_times) = Default::default();
         Replay {
             id,
             row,
@@ -69,6 +70,7 @@ impl Replay<'_> {
             open,
             unopened,
             since_deal,
+            wake_times,
         }
     }
 }
@@ -136,6 +138,7 @@ impl Audit<'_> {
                 self.compare_columns(id, currency, played.tip.seq, played.table.state()).await?;
             }
         }
+        self.hand_columns(id, &replay.wake_times).await?;
         self.untold.tables += 1;
         let table = replay.table.map_or(Hash::default(), |table| table.tip.hash);
         Ok(replay.latest.map_or(table, |latest| latest.1))
@@ -156,7 +159,8 @@ impl Audit<'_> {
             replay.since_deal.lose_hand();
         }
         self.take_hand(replay, &stored, played.as_ref());
-        let root = played.map(|played| Root(played.hand.opening().bond.root));
+        replay.wake_times.add(number, played.as_ref());
+        let bond = played.map(|played| played.hand.opening().bond);
         // The row says whether the hand had ended, and so whether its leaf was stored, when the audit got here.
         if replay.row.map_or(stored.results.is_empty(), |row| row.latest == Some(LatestHand { id, is_open: true })) {
             replay.open = Some(number);
@@ -166,7 +170,7 @@ impl Audit<'_> {
             self.follow(leaves, &Leaf { subject, hash: last.record.hash }).await?;
         }
         if self.opener().is_some() {
-            replay.unopened.push(Unopened { stored, root });
+            replay.unopened.push(Unopened { stored, bond });
         }
         if replay.unopened.len() >= HANDS as usize {
             self.open_decks(table, std::mem::take(&mut replay.unopened)).await?;

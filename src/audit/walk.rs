@@ -5,12 +5,12 @@ use std::fmt::Display;
 use super::log::{Fingerprint, Log};
 use super::rows::{PAGE, Rows};
 use super::{Finding, LogFinding, Place, Progress, Report, Scope, Witness};
-use crate::record::{Origin, Sealed, Stream, Tip};
+use crate::record::{Micros, Origin, Sealed, Stream, Tip};
 use crate::replay::Wrong;
 use crate::store::{LogAudit, Store, StoreError, StoredRecord};
 
 /// How far the time of a record may be from the time at which the database stored it, in microseconds.
-const CLOCK_GAP: u64 = 5_000_000;
+pub(super) const CLOCK_GAP: u64 = 5_000_000;
 
 /// How many differences from the log are named for one table or wallet. One changed record changes all later hashes.
 const LOG_FINDINGS: u64 = 100;
@@ -175,12 +175,17 @@ impl<'a> Audit<'a> {
         }
     }
 
+    /// Compares a time with the one at which the database stored it.
+    pub fn compare_time(&mut self, at: &Place, time: Micros, stored_at: Micros) {
+        let gap = time.0.abs_diff(stored_at.0);
+        if gap > CLOCK_GAP {
+            self.find(Finding::Time { at: at.clone(), seconds: gap.saturating_add(500_000) / 1_000_000 });
+        }
+    }
+
     /// Compares a record with its time and its request as the database has them.
     pub fn compare_origin(&mut self, at: &Place, origin: &Origin, stored: &StoredRecord) {
-        let gap = origin.at.0.abs_diff(stored.stored_at.0);
-        if gap > CLOCK_GAP {
-            self.find(Finding::Time { at: at.clone(), seconds: (gap + 500_000) / 1_000_000 });
-        }
+        self.compare_time(at, origin.at, stored.stored_at);
         if let Some(request) = &stored.request {
             self.compare(at, "the actor in its row", &request.actor, &origin.actor);
             self.compare(at, "the request id in its row", &request.id, &origin.request_id);

@@ -3,9 +3,12 @@
 use std::collections::BTreeSet;
 
 use super::{LatestHand, SealedDeck};
-use crate::engine::{Currency, PerSeat, PlayerId};
+use crate::engine::{Currency, PerSeat, PlayerId, Settings};
 use crate::ledger::{HandId, PlayerResult, TableId, Transfer};
 use crate::record::{Hash, Sealed, Stream};
+
+/// A turn that is longer than this can be looked at before its end, in milliseconds.
+const LONG_TURN_MS: u32 = 60_000;
 
 /// The whole effect of a command.
 #[derive(Clone, PartialEq, Eq, Debug)]
@@ -50,6 +53,19 @@ pub struct Deal {
     pub wake_after_ms: u32,
     /// The end of the hand, if nobody can act in it and it is settled at once.
     pub end: Option<End>,
+}
+
+/// After this time without a move, something may have been left undone in a hand. Turns within the time to act are not
+/// looked at. Long turns are, so that a hand that is played out is settled soon.
+///
+/// An audit expects this value of all stored hands, also those of earlier releases.
+pub(crate) fn wake_after_ms(settings: &Settings) -> u32 {
+    let (clock, settle_after) = (settings.clock, settings.settle_after_ms);
+    if !clock.is_on() {
+        return settle_after;
+    }
+    let turn = clock.time_to_act_ms.saturating_add(clock.reconnect_ms);
+    if settle_after == 0 { turn } else { turn.min(settle_after.max(LONG_TURN_MS)) }
 }
 
 /// The end of a hand. It is refused if the hand is over or has a record with this number. Changes to the table since

@@ -1,9 +1,11 @@
-//! What an audit reads to check the log, the decks and the currencies.
+//! What an audit reads to check the log, the decks, the currencies, and the columns beside the records.
 
 use std::collections::BTreeMap;
 use std::ops::Range;
 
 use async_trait::async_trait;
+use sqlx::types::Uuid;
+use sqlx::{ColumnIndex, Decode, FromRow, Row, Type};
 
 use super::{SealedDeck, StoreError, StoredLeaf, Total};
 use crate::ledger::{HandId, TableId};
@@ -17,24 +19,73 @@ pub struct KnownLeaf {
     pub bytes: Vec<u8>,
 }
 
-/// The columns of a table's row by which the database guards its currency, and dealers find their work.
+/// The columns of a table's row by which the database guards it, the lobby lists it, and dealers find their work. Those
+/// without a comment are the fields of [`super::TableChange`].
 #[derive(Clone, PartialEq, Eq, Debug)]
+#[expect(clippy::struct_excessive_bools, reason = "they are columns")]
 pub struct TableColumns {
     /// The number of the record that they are copied from.
     pub seq: i64,
     /// As it is stored, so it may not be a valid name.
     pub currency: String,
-    /// See [`super::TableChange::leaving`].
+    pub small_bet: i64,
+    pub seat_count: i64,
+    pub closed: bool,
+    pub deal_after: Option<i64>,
     pub leaving: bool,
-    /// See [`super::TableChange::frees_seats`].
     pub frees_seats: bool,
+    /// `hand_open` or `wake_after` is set, but `hand` is not.
+    pub lacks_hand: bool,
+    /// In microseconds since 1970.
+    pub created_at: i64,
+    /// When record 1 was stored.
+    pub first_stored_at: Option<i64>,
+    /// The lowest number of its records.
+    pub first_seq: Option<i64>,
+    /// The record that changed the bank last. Only SQLite has it.
+    pub bank_seq: Option<i64>,
+    /// The last record with a transfer, if there is a `bank_seq`.
+    pub transfer_seq: Option<i64>,
 }
 
-impl From<(i64, String, bool, bool)> for TableColumns {
-    fn from((seq, currency, leaving, frees_seats): (i64, String, bool, bool)) -> TableColumns {
-        TableColumns { seq, currency, leaving, frees_seats }
-    }
+/// The columns by which an export and a dealer's timer find a hand.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub struct HandColumns {
+    pub hand: Uuid,
+    pub number: i64,
+    /// See [`super::Deal::wake_after_ms`]. Postgres keeps it only for the latest hand of a table.
+    pub wake_after: Option<i64>,
+    /// The lowest `ended` of its results. `None` while it is open.
+    pub min_ended: Option<i64>,
+    /// The highest one.
+    pub max_ended: Option<i64>,
+    /// The number at which exports stop. `None` if the store has no counter of ends, or this role may not read it.
+    pub last_end: Option<i64>,
 }
+
+/// Reads a struct from the columns with the names of its fields, in either store.
+macro_rules! from_row {
+    ($name:ident: $($field:ident)+) => {
+        impl<'r, R: Row> FromRow<'r, R> for $name
+        where
+            &'static str: ColumnIndex<R>,
+            bool: Decode<'r, R::Database> + Type<R::Database>,
+            i64: Decode<'r, R::Database> + Type<R::Database>,
+            String: Decode<'r, R::Database> + Type<R::Database>,
+            Uuid: Decode<'r, R::Database> + Type<R::Database>,
+        {
+            fn from_row(row: &'r R) -> sqlx::Result<$name> {
+                Ok($name { $($field: row.try_get(stringify!($field))?,)+ })
+            }
+        }
+    };
+}
+
+from_row! {
+    TableColumns: seq currency small_bet seat_count closed deal_after leaving frees_seats lacks_hand created_at
+    first_stored_at first_seq bank_seq transfer_seq
+}
+from_row! { HandColumns: hand number wake_after min_ended max_ended last_end }
 
 /// The reads of an audit that has a log to check.
 #[async_trait]
@@ -62,6 +113,14 @@ pub trait LogAudit: Send + Sync {
 
     /// `None` if there is no such table.
     async fn table_columns(&self, table: TableId) -> Result<Option<TableColumns>, StoreError>;
+
+    /// The hands of a table after this number and id, in that order.
+    async fn hand_columns(
+        &self,
+        table: TableId,
+        after: (i64, HandId),
+        limit: u32,
+    ) -> Result<Vec<HandColumns>, StoreError>;
 }
 
 pub(super) fn known_leaves(rows: Vec<(Option<i64>, Vec<u8>)>) -> Vec<KnownLeaf> {

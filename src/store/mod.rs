@@ -33,6 +33,7 @@ use crate::ledger::{HandId, TableId};
 use crate::record::{Hash, Micros, Sealed, Seq, Tip};
 
 pub use audit_reads::{AuditReads, AuditedHand, Row, StoredRecord, StoredTransfer, StoredWallet, Stray, Total};
+pub(crate) use commit::wake_after_ms;
 pub use commit::{Act, Commit, Deal, End, NewTransfer, RequestKey, TableChange};
 pub use deck_keys::{DeckKeys, SealedDeck, StoredDeck};
 pub use error::StoreError;
@@ -40,6 +41,7 @@ pub use hand_lists::{HandEnd, HandLists, HandQuery, RecordsOf};
 pub use lists::{ListedTable, LobbyFilter, TransferQuery, TransfersOf};
 #[doc(hidden)]
 pub use log::{Advance, LinkedRecord, LogStore, StoredLeaf, StoredLog};
+pub(crate) use log_audit::{HandColumns, TableColumns};
 #[doc(hidden)]
 pub use log_audit::{KnownLeaf, LogAudit};
 #[doc(hidden)]

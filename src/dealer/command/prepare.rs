@@ -4,14 +4,11 @@ use super::context::RequestContext;
 use super::proof::proof;
 use crate::dealer::error::DealerError;
 use crate::dealer::state::{CachedHand, CachedTable, NextDeck, State};
-use crate::engine::{Chips, Event, PlayerId, Settings, TableEvent};
+use crate::engine::{Chips, Event, PlayerId, TableEvent};
 use crate::fairness::DeckSecret;
 use crate::ledger::{HandId, Transfer, results, transfer_in};
 use crate::record::{HandRecord, HandStart, Origin, Sealed, Stream, TableRecord, WalletRecord};
-use crate::store::{Act, Commit, Deal, End, LatestHand, NewTransfer, StoredWallet, TableChange};
-
-/// A turn that is longer than this can be looked at before its end, in milliseconds.
-const LONG_TURN_MS: u32 = 60_000;
+use crate::store::{Act, Commit, Deal, End, LatestHand, NewTransfer, StoredWallet, TableChange, wake_after_ms};
 
 /// A commit, and the table after it.
 pub(super) type Prepared = (Commit, CachedTable);
@@ -149,17 +146,6 @@ pub(super) fn table_change(
         currency: next.table.state().settings.currency.clone(),
         frees_seats: next.table.state().frees_seats(),
     }
-}
-
-/// After this time without a move, something may have been left undone in a hand. Turns within the time to act are not
-/// looked at. Long turns are, so that a hand that is played out is settled soon.
-fn wake_after_ms(settings: &Settings) -> u32 {
-    let (clock, settle_after) = (settings.clock, settings.settle_after_ms);
-    if !clock.is_on() {
-        return settle_after;
-    }
-    let turn = clock.time_to_act_ms.saturating_add(clock.reconnect_ms);
-    if settle_after == 0 { turn } else { turn.min(settle_after.max(LONG_TURN_MS)) }
 }
 
 /// The end of the latest hand.

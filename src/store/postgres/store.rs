@@ -230,6 +230,10 @@ impl AuditReads for PostgresStore {
                 }
             }
         }
+        for (what, missing, sql) in audit::STRAY_RECORDS {
+            let names: Vec<(String,)> = self.pool.read_slowly(sqlx::query_as(sql).bind(i64::from(limit))).await?;
+            strays.extend(names.into_iter().map(|(name,)| Stray { what: format!("{what} {name}"), missing }));
+        }
         Ok(strays)
     }
 

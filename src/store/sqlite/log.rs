@@ -20,7 +20,7 @@ use crate::store::{Advance, LinkedRecord, LogAudit, LogStore, Store, StoreError,
 impl LogStore for SqliteStore {
     async fn state(&self) -> Result<StoredLog, StoreError> {
         let sql = "SELECT size, root, checkpoint, (SELECT coalesce(max(n) + 1, 0) FROM tlog_leaves), false, ? \
-                   FROM tlog_head";
+                   FROM tlog_head WHERE one = 1";
         state_of(self.connection.lock().await.rows(query_as(sql).bind(EPOCH.0)).await?.pop())
     }
 

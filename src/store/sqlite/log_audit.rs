@@ -11,7 +11,7 @@ use super::SqliteStore;
 use super::audit_reads::CurrencyTotal;
 use crate::ledger::{HandId, TableId};
 use crate::store::log::{bigint, leaves_of};
-use crate::store::log_audit::{TableColumns, known_leaves};
+use crate::store::log_audit::{HandColumns, TableColumns, known_leaves};
 use crate::store::{KnownLeaf, LogAudit, SealedDeck, StoreError, StoredLeaf, Total};
 
 /// The key is the expression of the index `tlog_keys`.
@@ -55,8 +55,17 @@ impl LogAudit for SqliteStore {
     }
 
     async fn table_columns(&self, table: TableId) -> Result<Option<TableColumns>, StoreError> {
-        let query = query_as("SELECT seq, currency, leaving, frees_seats FROM tables WHERE id = ?").bind(table);
-        let row: Option<(i64, String, bool, bool)> = self.connection.lock().await.rows(query).await?.pop();
-        Ok(row.map(TableColumns::from))
+        let query = query_as(include_str!("table_columns.sql")).bind(table);
+        Ok(self.connection.lock().await.rows(query).await?.pop())
+    }
+
+    async fn hand_columns(
+        &self,
+        table: TableId,
+        after: (i64, HandId),
+        limit: u32,
+    ) -> Result<Vec<HandColumns>, StoreError> {
+        let query = query_as(include_str!("hand_columns.sql")).bind(table).bind(after.0).bind(after.1).bind(limit);
+        self.connection.lock().await.rows(query).await
     }
 }

@@ -51,9 +51,16 @@ const OF_TABLES: [(&str, &str); 2] = [
     ),
 ];
 
-/// The keys that have transfers but no wallet, at most `?1`.
-const OF_WALLETS: &str = "SELECT DISTINCT player FROM wallet_records AS found \
-                          WHERE NOT EXISTS (SELECT 1 FROM wallets WHERE wallets.player = found.player) LIMIT ?1";
+/// The keys with transfers that no wallet leads to, at most `?1`.
+const OF_WALLETS: [(&str, &str, &str); 2] = [
+    (
+        "transfers",
+        "wallet",
+        "SELECT DISTINCT player FROM wallet_records AS found \
+         WHERE NOT EXISTS (SELECT 1 FROM wallets WHERE wallets.player = found.player) LIMIT ?1",
+    ),
+    ("transfers before record 1", "chain", "SELECT DISTINCT player FROM wallet_records WHERE seq < 1 LIMIT ?1"),
+];
 
 /// Finds them all, at most `limit` of each kind.
 pub(super) async fn find(connection: &Mutex<Connection>, limit: u32) -> Result<Vec<Stray>, StoreError> {
@@ -68,9 +75,10 @@ pub(super) async fn find(connection: &Mutex<Connection>, limit: u32) -> Result<V
         let stray = |(table,)| Stray { what: format!("{what} of table {table}"), missing: "table" };
         strays.extend(tables.into_iter().map(stray));
     }
-    let keys: Vec<(String,)> = connection.rows(query_as(OF_WALLETS).bind(limit)).await?;
-    let stray = |(key,)| Stray { what: format!("transfers of {key}"), missing: "wallet" };
-    strays.extend(keys.into_iter().map(stray));
+    for (what, missing, sql) in OF_WALLETS {
+        let keys: Vec<(String,)> = connection.rows(query_as(sql).bind(limit)).await?;
+        strays.extend(keys.into_iter().map(|(key,)| Stray { what: format!("{what} of {key}"), missing }));
+    }
     Ok(strays)
 }
 

@@ -4,7 +4,7 @@ use razz_dealer::engine::Seat;
 use razz_dealer::record::{Micros, Origin, Sealed};
 
 use super::{Books, HandRows};
-use crate::house::key;
+use crate::house::{AN_HOUR, key};
 
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum Dialect {
@@ -85,20 +85,24 @@ impl Books {
             let (state, chips) = (row.table.state(), row.table.chips());
             let player = |seat: Seat| or_null(state.seats[seat].as_ref().map(|one| format!("'{}'", one.player)));
             let seats = Seat::all().map(|seat| format!("{}, {}", player(seat), chips.seats[seat].units()));
+            let transfers = self.wallet_records.iter().filter_map(|(transfer, ..)| transfer.kind.table());
+            let bank_seq = transfers.filter(|(table, _)| table == id).map(|(_, seq)| seq.0).max().unwrap_or(0);
             let values = [
                 format!("{}, {}, {}, 10, 8, false, false", sql.id(id.0), row.tip.seq.0, sql.bytes(&row.tip.hash.0)),
                 (row.table.next_number() - 1).to_string(),
                 or_null(row.latest.map(|(hand, _)| sql.id(hand.0))),
                 or_null(row.latest.map(|(_, hash)| sql.bytes(&hash.0))),
                 format!("{}, {}", chips.rake.units(), chips.total().units()),
+                sql.time(state.created_at),
+                sql.pick(bank_seq.to_string(), row.latest.map_or(0, |_| AN_HOUR).to_string()),
             ];
             values.into_iter().chain(seats).collect::<Vec<_>>().join(", ")
         });
-        replace("tables", &format!("{columns}, {seats}"), rows)
+        replace("tables", &format!("{columns}, created_at, {}, {seats}", sql.pick("bank_seq", "wake_after")), rows)
     }
 
     fn write_hands(&self, sql: Dialect) -> String {
-        let (column, value) = sql.pick((", wake_after", ", 0"), ("", ""));
+        let (column, value) = sql.pick((", wake_after", format!(", {AN_HOUR}")), ("", String::new()));
         let key_id = sql.bytes(&key(1).id().0);
         let hands = self.hands.iter().map(|HandRows { id, table, number, sealed_deck, .. }| {
             format!("{}, {}, {number}, {key_id}, {}{value}", sql.id(id.0), sql.id(table.0), sql.bytes(sealed_deck))
@@ -117,6 +121,7 @@ impl Books {
             replace("hands", &format!("hand, table_id, number, key_id, sealed{column}"), hands),
             replace("hand_records", &format!("hand, {RECORD}"), records),
             replace("hand_players", "hand, seat, player, put_in, won, rake, ended", results),
+            sql.pick(String::new(), format!("SELECT setval('hand_ends', {});", self.hands.len().max(1))),
         ]
         .concat()
     }

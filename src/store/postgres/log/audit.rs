@@ -9,7 +9,7 @@ use sqlx::types::Uuid;
 
 use crate::ledger::{HandId, TableId};
 use crate::store::log::{bigint, leaves_of};
-use crate::store::log_audit::{TableColumns, known_leaves};
+use crate::store::log_audit::{HandColumns, TableColumns, known_leaves};
 use crate::store::postgres::PostgresStore;
 use crate::store::postgres::read::audit;
 use crate::store::postgres::values::uuid;
@@ -62,6 +62,15 @@ impl LogAudit for PostgresStore {
     }
 
     async fn table_columns(&self, table: TableId) -> Result<Option<TableColumns>, StoreError> {
-        Ok(self.pool.read(|| audit::table_columns(table)).await?.pop().map(TableColumns::from))
+        Ok(self.pool.read(|| audit::table_columns(table)).await?.pop())
+    }
+
+    async fn hand_columns(
+        &self,
+        table: TableId,
+        after: (i64, HandId),
+        limit: u32,
+    ) -> Result<Vec<HandColumns>, StoreError> {
+        self.pool.read(|| audit::hand_columns(table, after, limit)).await
     }
 }

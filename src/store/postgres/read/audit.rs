@@ -7,7 +7,9 @@ use crate::ledger::{HandId, PlayerResult, Seq, TableId};
 use crate::record::Micros;
 use crate::store::postgres::link::pool::Rows;
 use crate::store::postgres::values::{chips, from_i32, player, sealed, stored_seat, tip, to_i32, uuid, wallet_key};
-use crate::store::{AuditedHand, RequestKey, Row, StoreError, StoredRecord, StoredWallet, Total};
+use crate::store::{
+    AuditedHand, HandColumns, RequestKey, Row, StoreError, StoredRecord, StoredWallet, TableColumns, Total,
+};
 
 /// A record of a table: its number, hash, bytes, time, actor and request id.
 pub(crate) type TableRecordRow = (i32, Vec<u8>, Vec<u8>, i64, String, String);
@@ -124,8 +126,7 @@ pub(crate) fn wallet_row((name, seq, hash, balance): (String, i32, Vec<u8>, i64)
 /// How many hands are looked at by one statement.
 const STRAYS_PAGE: i64 = 10_000;
 
-/// What can belong to nothing, what it should belong to, and the statement that looks at the next hands. Transfers
-/// always have a wallet and a table: the schema sees to that.
+/// What can belong to nothing, what it should belong to, and the statement that looks at the next hands.
 pub(crate) const STRAYS: [(&str, &str, &str); 3] = [
     (
         "records",
@@ -145,6 +146,23 @@ pub(crate) const STRAYS: [(&str, &str, &str); 3] = [
         "SELECT hand, EXISTS (SELECT FROM tables WHERE id = table_id) \
          FROM (SELECT hand, table_id FROM hands WHERE hand > $1 ORDER BY hand LIMIT $2) AS page ORDER BY hand",
     ),
+];
+
+/// The same for tables and wallets, whose foreign keys the owner can turn off. Each statement names at most `$1`.
+pub(crate) const STRAY_RECORDS: [(&str, &str, &str); 3] = [
+    (
+        "records of table",
+        "table",
+        "SELECT DISTINCT table_id::text FROM table_records \
+         WHERE NOT EXISTS (SELECT FROM tables WHERE id = table_id) LIMIT $1",
+    ),
+    (
+        "transfers of",
+        "wallet",
+        "SELECT DISTINCT player FROM wallet_records AS found \
+         WHERE NOT EXISTS (SELECT FROM wallets WHERE wallets.player = found.player) LIMIT $1",
+    ),
+    ("transfers before record 1 of", "chain", "SELECT DISTINCT player FROM wallet_records WHERE seq < 1 LIMIT $1"),
 ];
 
 /// The next hands, and whether they have what they should belong to.
@@ -169,6 +187,11 @@ pub(crate) fn total_of((_, deposited, in_wallets, at_tables): TotalRow) -> Resul
     Ok(Total { deposited: sum(deposited)?, in_wallets: sum(in_wallets)?, at_tables: sum(at_tables)? })
 }
 
-pub(crate) fn table_columns(table: TableId) -> Rows<(i64, String, bool, bool)> {
-    sqlx::query_as("SELECT seq::bigint, currency, leaving, frees_seats FROM tables WHERE id = $1").bind(uuid(table.0))
+pub(crate) fn table_columns(table: TableId) -> Rows<TableColumns> {
+    sqlx::query_as(include_str!("sql/table_columns.sql")).bind(uuid(table.0))
+}
+
+pub(crate) fn hand_columns(table: TableId, (number, hand): (i64, HandId), limit: u32) -> Rows<HandColumns> {
+    let query = sqlx::query_as(include_str!("sql/hand_columns.sql")).bind(uuid(table.0));
+    query.bind(number).bind(uuid(hand.0)).bind(i64::from(limit))
 }

@@ -170,6 +170,7 @@ const WALLETS: &[Case] = &[
         &[
             "record: table T, record 1: its transfer is 60 from p1-of-1 to seat 1",
             "record: table T, record 7: its transfer is nothing, replay gives 60 from p1-of-1",
+            "record: table T: `bank_seq` in its row is 7, replay gives 6",
             "record: wallet of p1-of-1, record 4: the transfer in its row is 60 from p1-of-1",
         ],
     ),
@@ -177,6 +178,7 @@ const WALLETS: &[Case] = &[
         "DELETE FROM wallet_records WHERE table_seq = 7",
         &[
             "record: table T, record 7: its transfer is nothing, replay gives 60 from p1-of-1",
+            "record: table T: `bank_seq` in its row is 7, replay gives 6",
             "record: wallet of p1-of-1: the last record is 4 with the hash",
             "balance: wallet of p1-of-1: the balance is 40, replay gives 100",
             "record: wallet of p1-of-1, record 4: it is missing, but it is in leaf",
@@ -243,7 +245,11 @@ const HANDS: &[Case] = &[
     (
         "INSERT INTO hand_players \
             SELECT :H4, seat, player, put_in, won, rake, ended FROM hand_players WHERE hand = :H2",
-        &["record: table T: the latest hand is open, but it has an end"],
+        &[
+            "record: table T: the latest hand is open, but it has an end",
+            "record: hand H4: `ended` in its results is 2, but the hand before has 3",
+            "record: database: `ended` is 2 for both",
+        ],
     ),
 ];
 

@@ -1,7 +1,7 @@
 //! With the keys, an audit opens each deck. Without them, it cannot tell a destroyed deck from a good one.
 
 use razz_dealer::audit::Scope;
-use razz_dealer::fairness::{DeckSecret, SealingKey, Seed, seal};
+use razz_dealer::fairness::{DeckSecret, SaltsKey, SealingKey, Seed, seal};
 use razz_dealer::ledger::HandId;
 use razz_dealer::record::Micros;
 use support::books::table_id;
@@ -22,12 +22,17 @@ async fn decks_are_opened(mut owner: Owner) {
     destroyed[100] ^= 1;
     let unreadable = ["table 0101* hand 2 (*): its deck cannot be read: it was changed, or it is the deck of another"];
     let replaced = ["table 0101* hand 2 (*): *it was replaced by a deck that does not have the root"];
+    // The same cards and salts, and so the same root.
+    let seed = Seed::new([3; 32]);
+    let script = DeckSecret::Script { salts: SaltsKey::of(&seed), deck: DeckSecret::Seed(seed).dealt().deck };
+    let scripted = ["table 0101* hand 2 (*): *it is a script, but the first record calls it random"];
     // The key, the deck, the findings, and how many of the three decks are checked.
-    let cases: [(u8, Vec<u8>, &[&str], u64); 5] = [
+    let cases: [(u8, Vec<u8>, &[&str], u64); 6] = [
         (1, sealed(&key(1), hand, 2, 3), &[], 3),
         (1, destroyed, &unreadable, 3),
         (1, sealed(&key(1), HandId::default(), 2, 3), &unreadable, 3),
         (1, sealed(&key(1), hand, 2, 4), &replaced, 3),
+        (1, seal(&key(1), [0; 24], hand.0, 2, &script), &scripted, 3),
         (2, sealed(&key(2), hand, 2, 4), &[], 2),
     ];
     owner.write(&books, &books, &books).await;

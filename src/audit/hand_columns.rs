@@ -1,0 +1,118 @@
+//! The check of the columns by which lists, exports and a dealer's timer find a hand.
+//!
+//! No record has `ended`, the number of a hand's end. So this checks what an export needs to list each hand once: the
+//! hand has one number within the export's range, the numbers of a table rise, and no two hands share one.
+
+use std::collections::BTreeMap;
+
+use super::rows::PAGE;
+use super::table_columns::capped;
+use super::walk::{Audit, CLOCK_GAP};
+use super::{Finding, Place};
+use crate::ledger::{HandId, TableId};
+use crate::replay::PlayedHand;
+use crate::store::{AuditedHand, HandColumns, HandQuery, StoreError, wake_after_ms};
+
+/// How many ends are read at a time.
+const ENDS: u32 = 4 * PAGE;
+
+/// The `wake_after` that the records of a table's hands give.
+#[derive(Default)]
+pub(super) struct WakeTimes {
+    /// By the number of the first hand that has it. `None` for hands that cannot be replayed.
+    changes: BTreeMap<u64, Option<u32>>,
+    /// The number of the last hand that was replayed.
+    last: u64,
+}
+
+impl WakeTimes {
+    pub fn add(&mut self, number: u64, played: Option<&PlayedHand>) {
+        let wake_after = played.map(|played| wake_after_ms(&played.hand.opening().settings));
+        if self.of(self.last) != wake_after {
+            self.changes.insert(number, wake_after);
+        }
+        self.last = number;
+    }
+
+    fn of(&self, number: u64) -> Option<u32> {
+        self.changes.range(..=number).next_back()?.1.filter(|_| number <= self.last)
+    }
+}
+
+impl Audit<'_> {
+    /// Lists filter and sort hands by the time in their ids.
+    pub(super) fn compare_id_time(&mut self, at: &Place, stored: &AuditedHand, played: &PlayedHand) {
+        let in_id = stored.id.began_at();
+        // The time of the record was compared already.
+        if let Some(first) = stored.records.first()
+            && in_id.0.abs_diff(played.log.began_at.0) > CLOCK_GAP
+        {
+            self.compare_time(at, in_id, first.stored_at);
+        }
+    }
+
+    /// Checks all hands of a table, also those with a number that the replay does not reach.
+    pub(super) async fn hand_columns(&mut self, table: TableId, wake_times: &WakeTimes) -> Result<(), StoreError> {
+        let Some(reads) = self.reads else { return Ok(()) };
+        let (mut after, mut end_before) = ((i64::MIN, HandId::default()), 0);
+        loop {
+            let page = reads.hand_columns(table, after, PAGE).await;
+            let page = self.readable(&Place::table(table), page)?.unwrap_or_default();
+            for columns in &page {
+                let (id, number) = (HandId(columns.hand.into_bytes()), u64::try_from(columns.number).unwrap_or(0));
+                let at = Place::hand(table, number, id);
+                if let Err(what) = check_number(columns.number, after.0).and_then(|()| check_end(columns, end_before)) {
+                    self.find(Finding::Record { at: at.clone(), what });
+                }
+                if let Some((found, expected)) = columns.wake_after.zip(wake_times.of(number)) {
+                    self.compare(&at, "its `wake_after`", &capped(found), &capped(expected));
+                }
+                (after, end_before) = ((columns.number, id), columns.min_ended.unwrap_or(end_before));
+            }
+            if page.len() < PAGE as usize {
+                return Ok(());
+            }
+        }
+    }
+
+    /// Finds hands that share the number of their ends. An export that stops after one of them misses the other.
+    pub(super) async fn shared_ends(&mut self) -> Result<(), StoreError> {
+        let (all, mut after) = (HandQuery::everything(), 0);
+        while self.reads.is_some() {
+            let page = self.store.ends(&all, after, u64::MAX, ENDS).await;
+            let page = self.readable(&Place::default(), page)?.unwrap_or_default();
+            for same in page.chunk_by(|one, next| one.number == next.number) {
+                if let [one, other, ..] = same {
+                    let what = format!("`ended` is {} for both hand {} and hand {}", one.number, one.hand, other.hand);
+                    self.find(Finding::Record { at: Place::default(), what });
+                }
+            }
+            let Some(last) = page.get(ENDS as usize - 1) else { break };
+            // The page may end between two hands of one number. So the next one begins with that number again.
+            after = last.number.saturating_sub(1).max(after + 1);
+        }
+        Ok(())
+    }
+}
+
+fn check_number(number: i64, before: i64) -> Result<(), String> {
+    if number < 1 {
+        Err(format!("it has number {number}, but hands count from 1"))
+    } else if number == before {
+        Err("another hand has the same number".to_owned())
+    } else {
+        Ok(())
+    }
+}
+
+fn check_end(columns: &HandColumns, before: i64) -> Result<(), String> {
+    let Some((ended, highest)) = columns.min_ended.zip(columns.max_ended) else { return Ok(()) };
+    let objection = match columns.last_end {
+        _ if highest != ended => format!("also {highest}"),
+        _ if ended < 1 => "exports begin at 1".to_owned(),
+        Some(last) if ended > last => format!("exports stop at {last}, the value of `hand_ends`"),
+        _ if ended <= before => format!("the hand before has {before}"),
+        _ => return Ok(()),
+    };
+    Err(format!("`ended` in its results is {ended}, but {objection}"))
+}

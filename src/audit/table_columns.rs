@@ -1,0 +1,62 @@
+//! The check of the columns by which the lobby lists a table, and dealers find their work at it.
+
+use super::walk::{Audit, in_words};
+use super::{Finding, Place};
+use crate::engine::{Currency, TableState};
+use crate::ledger::TableId;
+use crate::record::{Micros, Seq};
+use crate::store::{StoreError, TableColumns};
+
+impl Audit<'_> {
+    /// Compares the columns of a table's row with its currency, and with its state after the record `seq`.
+    pub(super) async fn compare_columns(
+        &mut self,
+        table: TableId,
+        currency: &Currency,
+        seq: Seq,
+        state: &TableState,
+    ) -> Result<(), StoreError> {
+        let (Some(reads), at) = (self.reads, Place::table(table)) else { return Ok(()) };
+        let columns = reads.table_columns(table).await;
+        let Some(Some(columns)) = self.readable(&at, columns)? else { return Ok(()) };
+        self.compare_currency(&at, "the currency in its row", &columns.currency, currency);
+        // A record that has come since the replay has written these columns again.
+        if u64::try_from(columns.seq) == Ok(seq.0) {
+            self.compare_with_state(&at, &columns, state);
+        }
+        if let Some(stored_at) = columns.first_stored_at {
+            self.compare_time(&at, Micros(columns.created_at), Micros(stored_at));
+        }
+        if let Some(bank_seq) = columns.bank_seq {
+            self.compare(&at, "`bank_seq` in its row", &bank_seq, &columns.transfer_seq.unwrap_or(0));
+        }
+        if let Some(first) = columns.first_seq.filter(|first| *first < 1) {
+            let what = format!("there is a record {first}, but the first one should be 1");
+            self.find(Finding::Record { at: at.clone(), what });
+        }
+        if columns.lacks_hand {
+            let what = "`hand_open` or `wake_after` is set in its row, but it has no hand".to_owned();
+            self.find(Finding::Record { at, what });
+        }
+        Ok(())
+    }
+
+    fn compare_with_state(&mut self, at: &Place, columns: &TableColumns, state: &TableState) {
+        let settings = &state.settings;
+        self.compare(at, "`small_bet` in its row", &columns.small_bet, &settings.hand.stakes.small_bet().units());
+        self.compare(at, "`seat_count` in its row", &columns.seat_count, &settings.seat_count.into());
+        self.compare(at, "`closed` in its row", &columns.closed, &state.closed);
+        self.compare(at, "`leaving` in its row", &columns.leaving, &state.has_leavers());
+        self.compare(at, "`frees_seats` in its row", &columns.frees_seats, &state.frees_seats());
+        // Postgres gets it with the second record. Until then, nobody sits at the table.
+        if columns.seq > 1 || columns.deal_after.is_some() {
+            let (found, expected) = (columns.deal_after.map(capped), settings.deal_after_ms.map(capped));
+            self.compare(at, "`deal_after` in its row", &in_words(found), &in_words(expected));
+        }
+    }
+}
+
+/// A number of milliseconds as far as Postgres can hold it.
+pub(super) fn capped(millis: impl Into<i64>) -> i64 {
+    millis.into().min(i32::MAX.into())
+}
