@@ -105,7 +105,8 @@ test("an owner runs a club through every form", async () => {
   // The request waits until the bar is there.
   await tab.route("/audit/reconcile", (route) => tab.waitForSelector("progress").then(() => route.continue()));
   await click(tab, "Run the check");
-  await shows(tab, "#outcome", /Everything agrees.*2 hands, 1 table, 3 wallets and 2 decks/);
+  await shows(tab, "#outcome", /No findings.*2 hands, 1 table, 3 wallets and 2 decks/);
+  await shows(tab, "#outcome", /Not checked:.*reports of rake.*positions of webhooks/s);
   await follow(tab, "Sign out");
   await tab.goto("/");
   await shows(tab, "h1", "Sign in");

@@ -42,7 +42,7 @@ test("the pages of a full room pass axe, are small, and fit a phone", async () =
   await inspect(tab, "deck-full");
   await tab.goto("/audit");
   await click(tab, "Run the check");
-  await shows(tab, "#outcome", "Everything agrees");
+  await shows(tab, "#outcome", "No findings");
   await inspect(tab, "audit-full");
 
   await tab.goto("/do/withdraw");

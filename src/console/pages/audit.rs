@@ -85,7 +85,7 @@ pub async fn reconcile(visit: &Arc<Visit>) -> Answer {
         findings.extend(message.findings);
         findings.truncate(MAX_FINDINGS);
         if let Some(summary) = message.summary {
-            return Some((last(outcome(&summary, &findings)), None));
+            return Some((last(outcome(&summary, &findings, &message.not_checked)), None));
         }
         let progress = json!({ "checked": message.records_checked, "total": message.records_total });
         Some((format!("{progress}\n"), Some((visit, stream, findings))))
@@ -93,21 +93,29 @@ pub async fn reconcile(visit: &Arc<Visit>) -> Answer {
     Ok(http::stream(LINES, lines))
 }
 
-fn outcome(summary: &pb::ReconcileSummary, findings: &[pb::Finding]) -> Markup {
+fn outcome(summary: &pb::ReconcileSummary, findings: &[pb::Finding], not_checked: &[String]) -> Markup {
     let is_clean = summary.finding_count == 0;
+    let coverage = summary.coverage.unwrap_or_default();
+    let scripted = coverage.scripted_hand_count.unwrap_or(0);
     html! {
         p.notice.good[is_clean].bad[!is_clean] {
-            b { @if is_clean { "Everything agrees" } @else { (count(summary.finding_count, "finding")) } ". " }
+            b { @if is_clean { "No findings" } @else { (count(summary.finding_count, "finding")) } ". " }
             "Checked: " (count(summary.hand_count, "hand")) ", " (count(summary.table_count, "table")) ", "
             (count(summary.wallet_count, "wallet")) " and "
-            (count(summary.coverage.unwrap_or_default().opened_deck_count, "deck")) "."
+            (count(coverage.opened_deck_count, "deck")) "."
         }
+        @if scripted > 0 { p.notice.warn { "Not random: " (count(scripted, "hand")) " with a scripted deck." } }
         @for finding in findings {
             p {
                 (words::sentence(&finding.text)) " "
                 @if !finding.hand_id.is_empty() { a href={ "/hands/" (finding.hand_id) } { "See the hand" } }
                 @else if !finding.table_id.is_empty() { a href={ "/tables/" (finding.table_id) } { "See the table" } }
             }
+        }
+        p { b { "Not checked:" } }
+        ul {
+            @for what in not_checked { li { (words::sentence(what)) } }
+            @if not_checked.is_empty() { li { "The service is too old to say what it leaves out." } }
         }
         p.muted {
             @if findings.len() == MAX_FINDINGS { "Only the first " (MAX_FINDINGS) " findings are shown. " }

@@ -3,6 +3,7 @@
 
 mod answer;
 mod audit;
+pub(crate) mod audit_words;
 mod checkpoint;
 mod clock;
 mod event;

@@ -8,6 +8,7 @@ use tonic::Status;
 
 use crate::audit::{self, Progress, Scope};
 use crate::dealer::{Dealer, DealerError};
+use crate::grpc::convert::audit_words::AuditInputs;
 use crate::grpc::{convert, status};
 use crate::pb;
 use crate::world::World;
@@ -59,6 +60,13 @@ async fn run(dealer: &Dealer, scope: &Scope, sender: &mpsc::Sender<Answer>) {
     let totals = convert::currency_totals(&report);
     let mut totals =
         totals.chunks(TOTALS).map(|some| pb::ReconcileResponse { currency_totals: some.to_vec(), ..progress.clone() });
+    let summary = convert::audit_summary(&report);
+    let inputs = AuditInputs {
+        is_one_table: scope.only.is_some(),
+        checkpoints: scope.checkpoints.len(),
+        has_keys: scope.keys.is_some(),
+        is_command: false,
+    };
     let last = match (ended, scope.only) {
         (Err(error), _) => Err(DealerError::from(error).into()),
         // A table that the log knows was erased. That is a finding, and no mistake of the caller.
@@ -67,7 +75,8 @@ async fn run(dealer: &Dealer, scope: &Scope, sender: &mpsc::Sender<Answer>) {
             return;
         }
         (Ok(_), _) => Ok(pb::ReconcileResponse {
-            summary: Some(convert::audit_summary(&report)),
+            summary: Some(summary),
+            not_checked: inputs.not_checked(&summary),
             ..totals.next_back().unwrap_or_else(|| progress.clone())
         }),
     };

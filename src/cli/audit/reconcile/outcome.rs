@@ -7,6 +7,7 @@ use serde_json::json;
 use super::ReconcileArgs;
 use crate::audit::Report;
 use crate::cli::exit::{CLEAN, FINDING};
+use crate::grpc::audit_words::{AuditInputs, checked, count};
 use crate::text::{for_json, for_terminal};
 use crate::{grpc, pb};
 
@@ -63,9 +64,10 @@ impl Outcome {
     /// Prints the summary, and returns the exit code. `checkpoints` and `has_keys` say what the check was given.
     pub fn print_summary(&self, args: &ReconcileArgs, checkpoints: usize, has_keys: bool) -> u8 {
         let pb::ReconcileSummary { table_count, hand_count, wallet_count, finding_count, .. } = self.summary;
-        let not_checked = self.not_checked(args.table.is_some(), checkpoints, has_keys);
+        let inputs = AuditInputs { is_one_table: args.table.is_some(), checkpoints, has_keys, is_command: true };
+        let not_checked = inputs.not_checked(&self.summary);
+        let coverage = self.summary.coverage.unwrap_or_default();
         if args.json {
-            let coverage = self.summary.coverage.unwrap_or_default();
             let mut summary = json!({
                 "tables": table_count,
                 "hands": hand_count,
@@ -81,6 +83,7 @@ impl Outcome {
                 "open_hands": coverage.open_hand_count,
                 "decks_opened": coverage.opened_deck_count,
                 "decks_not_opened": hand_count - coverage.opened_deck_count,
+                "scripted_hands": coverage.scripted_hand_count,
                 "not_checked": not_checked,
             });
             for (currency, chips) in &self.currencies {
@@ -88,11 +91,14 @@ impl Outcome {
             }
             say!("{}", for_json(&summary.to_string()));
         } else {
-            for what in self.checked() {
+            for what in checked(&coverage) {
                 say!("checked: {what}");
             }
             for what in not_checked {
                 say!("not checked: {what}");
+            }
+            if let Some(scripted @ 1..) = coverage.scripted_hand_count {
+                say!("not random: {} with a scripted deck", count(scripted, "hand"));
             }
             for (currency, chips) in &self.currencies {
                 say!("currency {}: {chips} chips", for_terminal(currency));
@@ -104,63 +110,5 @@ impl Outcome {
             say!("{counts}, {} chips: {}", self.chips, count(finding_count, "finding"));
         }
         if self.findings.is_empty() { CLEAN } else { FINDING }
-    }
-
-    fn checked(&self) -> Vec<String> {
-        let coverage = self.summary.coverage.unwrap_or_default();
-        let (leaves, covered) = (count(coverage.leaf_count, "leaf"), coverage.covered_leaf_count);
-        let checkpoints = count(coverage.checkpoint_count, "checkpoint");
-        lines([
-            (coverage.log_hashed, format!("the log, which has {leaves}")),
-            (coverage.checkpoint_count > 0, format!("{checkpoints} from outside, confirming {covered} of {leaves}")),
-            (coverage.opened_deck_count > 0, count(coverage.opened_deck_count, "deck")),
-        ])
-    }
-
-    fn not_checked(&self, is_one_table: bool, checkpoints: usize, has_keys: bool) -> Vec<String> {
-        let others = (is_one_table, "other tables, the wallets, and the sum of all chips".to_owned());
-        let Some(coverage) = self.summary.coverage else {
-            return lines([
-                others,
-                (true, "the log, checkpoints and decks: the service is too old for that".to_owned()),
-            ]);
-        };
-        let uncovered = coverage.leaf_count - coverage.covered_leaf_count;
-        let left_out = i64::try_from(checkpoints).unwrap_or(i64::MAX) - coverage.checkpoint_count;
-        let unopened = self.summary.hand_count - coverage.opened_deck_count;
-        let why_unopened = if has_keys { "sealed with a key that was not given" } else { "no --key-file was given" };
-        let rewrite = "a rewrite of the records together with the log";
-        lines([
-            others,
-            (!coverage.log_hashed, "the hashes of the log".to_owned()),
-            (checkpoints == 0, format!("{rewrite}: no --checkpoint from outside was given")),
-            (checkpoints > 0 && uncovered > 0, format!("{} that no checkpoint confirms", count(uncovered, "leaf"))),
-            (left_out > 0, format!("{left_out} of {}", count(left_out + coverage.checkpoint_count, "checkpoint"))),
-            (
-                coverage.queued_leaf_count > 0,
-                format!(
-                    "{} against a checkpoint: still in the queue of the log",
-                    count(coverage.queued_leaf_count, "leaf")
-                ),
-            ),
-            (
-                coverage.open_hand_count > 0,
-                format!("{} against the log: only ended hands are in it", count(coverage.open_hand_count, "open hand")),
-            ),
-            (unopened > 0, format!("{}: {why_unopened}", count(unopened, "deck"))),
-        ])
-    }
-}
-
-/// The lines whose conditions hold.
-fn lines<const N: usize>(lines: [(bool, String); N]) -> Vec<String> {
-    lines.into_iter().filter_map(|(applies, line)| applies.then_some(line)).collect()
-}
-
-fn count(number: i64, name: &str) -> String {
-    match (number, name) {
-        (1, _) => format!("1 {name}"),
-        (_, "leaf") => format!("{number} leaves"),
-        _ => format!("{number} {name}s"),
     }
 }

@@ -30,6 +30,7 @@ async fn the_command_tells_by_its_exit_code() {
     let played = Played::new().await;
     let path = played.copy();
     ends(&reconcile(&path, &[]), 0, &["2 tables, 4 hands, 5 wallets, ", " chips: 0 findings\n"]);
+    ends(&reconcile(&path, &[]), 0, &["not checked: the reports", "not checked: the positions of webhooks"]);
     ends(&reconcile(&path, &["--table", &TABLE.to_string()]), 0, &["1 table, 4 hands, 0 wallets, ", ": 0 findings\n"]);
     ends(&reconcile(&path, &["--table", "nine"]), 2, &["expected the id of a table"]);
     ends(&reconcile(&path, &["--table", NOBODY]), 1, &["there is no such table\n", ": 1 finding\n"]);
@@ -113,6 +114,7 @@ async fn asked(serve: &Serve, table_id: &str) -> Result<(Vec<pb::Finding>, pb::R
     while let Some(answer) = answers.message().in_time("a message").await? {
         assert_eq!(summary, None, "something comes after the summary");
         assert!(answer.records_checked <= answer.records_total, "{answer:?}");
+        assert_eq!(answer.not_checked.iter().any(|what| what.contains("report rebuild")), answer.summary.is_some());
         findings.extend(answer.findings);
         summary = answer.summary;
     }

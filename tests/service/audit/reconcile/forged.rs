@@ -5,14 +5,17 @@ use std::path::Path;
 use std::sync::Arc;
 
 use razz_dealer::audit::{Scope, check};
-use razz_dealer::engine::{Event, Opening, TableEvent};
+use razz_dealer::engine::{DeckOrigin, Event, Opening, TableEvent};
 use razz_dealer::record::{HandRecord, HandStart, Hash, OpenDeck, Sealed, Seq, Stream, TableRecord, Tip, WalletRecord};
 use razz_dealer::store::sqlite::SqliteStore;
 use razz_dealer::store::{AuditReads, Store, TransferQuery, TransfersOf};
+use support::command::run;
 use support::database::tamper;
 use support::model::{chips, player, seat};
 
-use super::played::{Played, TABLE, are_expected};
+use super::asked::ends;
+use super::played::{Played, TABLE, are_expected, audited};
+use super::service::key_file;
 
 /// A record to be forged. Those of hands come with the number of the hand.
 enum Record<'a> {
@@ -293,6 +296,29 @@ async fn in_records(played: &Played, path: &Path, scope: &Scope) -> Vec<String> 
     store.close().await;
     ended.expect("a whole audit");
     played.names.in_words(&report.records.findings)
+}
+
+/// The fourth hand is open, so the log does not have it.
+#[tokio::test(flavor = "multi_thread")]
+async fn a_hand_that_admits_a_script_is_counted() {
+    let played = Played::new().await;
+    let path = played.copy();
+    forge(&path, |record| of_opening(4, record, |opening| opening.bond.origin = DeckOrigin::Scripted)).await;
+    let (url, keys) = (format!("sqlite:{}", path.display()), key_file(path.parent().expect("a folder")));
+    let reconcile = |more: &[&str]| run(&[&["reconcile", "--database", &url], more].concat());
+    ends(&reconcile(&[]), 0, &["\nnot random: 1 hand with a scripted deck\n"]);
+    ends(&reconcile(&["--json"]), 0, &[r#""scripted_hands":1"#]);
+    ends(&reconcile(&["--key-file", &keys]), 1, &["it comes from a seed, but the first record calls it scripted"]);
+}
+
+/// A list of that day would not have the hand.
+#[tokio::test(flavor = "multi_thread")]
+async fn the_id_of_a_hand_has_its_time() {
+    let played = Played::new().await;
+    let path = played.damaged("UPDATE hand_records SET stored_at = stored_at + 86400000000 WHERE hand = :H4").await;
+    forge(&path, |record| of_hand(4, record, |record| record.origin.at.0 += 86_400_000_000)).await;
+    let findings = played.names.in_words(&audited(&path, None).await.findings);
+    assert!(are_expected(&findings, &["time: hand H4: its time is 864"]), "{findings:?}");
 }
 
 #[tokio::test(flavor = "multi_thread")]

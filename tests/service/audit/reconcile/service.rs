@@ -15,7 +15,7 @@ use super::checkpoints::file;
 use super::owner::{Owner, history, signer};
 
 /// The key that the forger seals decks with.
-fn key_file(folder: &std::path::Path) -> String {
+pub fn key_file(folder: &std::path::Path) -> String {
     let path =
         file(folder, "deck.key", &format!("razz-dealer-key v1 {} {}\n", support::house::key(1).id(), "01".repeat(32)));
     std::fs::set_permissions(&path, std::os::unix::fs::PermissionsExt::from_mode(0o600)).expect("a private file");
@@ -119,4 +119,5 @@ async fn a_slow_and_old_service_gives_progress_and_no_false_verdict() {
     let ended = Running::from(child).ended(PATIENCE);
     assert_eq!(ended.code, Some(2));
     assert!(ended.out.starts_with("not checked: the log, checkpoints and decks"));
+    assert!(ended.out.contains("not checked: scripted decks, and the columns of lists"));
 }

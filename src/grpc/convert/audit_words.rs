@@ -1,0 +1,97 @@
+//! Says how far an audit reaches. The command, the call and the console name the same things.
+
+use crate::pb;
+
+/// What is stored, but compared with nothing. The limits in `docs/audit/check-the-records.md` list the columns.
+const NEVER_CHECKED: [&str; 3] = [
+    "the reports of rake, sessions and pairs: run `razz-dealer report rebuild` before you pay by them",
+    "the order of different tables in exports and in the queue of the log, and differences in time of up to 5 s",
+    "the positions of webhooks, the lists of old keys and of migrations, and the signature of the stored checkpoint",
+];
+
+const OLD_SERVICE: &str =
+    "scripted decks, and the columns of lists, exports and timers: the service is too old for that";
+
+/// What was checked besides the records.
+pub fn checked(coverage: &pb::ReconcileCoverage) -> Vec<String> {
+    let (leaves, covered) = (count(coverage.leaf_count, "leaf"), coverage.covered_leaf_count);
+    let checkpoints = count(coverage.checkpoint_count, "checkpoint");
+    lines([
+        (coverage.log_hashed, format!("the log, which has {leaves}")),
+        (coverage.checkpoint_count > 0, format!("{checkpoints} from outside, confirming {covered} of {leaves}")),
+        (coverage.opened_deck_count > 0, count(coverage.opened_deck_count, "deck")),
+    ])
+}
+
+/// What an audit was given.
+#[derive(Clone, Copy)]
+pub struct AuditInputs {
+    pub is_one_table: bool,
+    pub checkpoints: usize,
+    pub has_keys: bool,
+    /// The sentences may name the options of `reconcile`.
+    pub is_command: bool,
+}
+
+impl AuditInputs {
+    /// What an audit with these inputs has left out.
+    pub fn not_checked(self, summary: &pb::ReconcileSummary) -> Vec<String> {
+        let is_old = summary.coverage.is_none_or(|coverage| coverage.scripted_hand_count.is_none());
+        let always = is_old.then_some(OLD_SERVICE).into_iter().chain(NEVER_CHECKED).map(str::to_owned);
+        self.left_out(summary).into_iter().chain(always).collect()
+    }
+
+    fn left_out(self, summary: &pb::ReconcileSummary) -> Vec<String> {
+        let AuditInputs { is_one_table, checkpoints, has_keys, is_command } = self;
+        let others = (is_one_table, "other tables, the wallets, and the sum of all chips".to_owned());
+        let Some(coverage) = summary.coverage else {
+            return lines([
+                others,
+                (true, "the log, checkpoints and decks: the service is too old for that".to_owned()),
+            ]);
+        };
+        let uncovered = coverage.leaf_count - coverage.covered_leaf_count;
+        let left_out = i64::try_from(checkpoints).unwrap_or(i64::MAX) - coverage.checkpoint_count;
+        let unopened = summary.hand_count - coverage.opened_deck_count;
+        let (no_keys, checkpoint) = if is_command {
+            ("no --key-file was given", "--checkpoint")
+        } else {
+            ("that check was not asked for", "checkpoint")
+        };
+        let why_unopened = if has_keys { "sealed with a key that was not given" } else { no_keys };
+        let rewrite = "a rewrite of the records together with the log";
+        lines([
+            others,
+            (!coverage.log_hashed, "the hashes of the log".to_owned()),
+            (checkpoints == 0, format!("{rewrite}: no {checkpoint} from outside was given")),
+            (checkpoints > 0 && uncovered > 0, format!("{} that no checkpoint confirms", count(uncovered, "leaf"))),
+            (left_out > 0, format!("{left_out} of {}", count(left_out + coverage.checkpoint_count, "checkpoint"))),
+            (
+                coverage.queued_leaf_count > 0,
+                format!(
+                    "{} against a checkpoint: still in the queue of the log",
+                    count(coverage.queued_leaf_count, "leaf")
+                ),
+            ),
+            (
+                coverage.open_hand_count > 0,
+                format!("{} against the log: only ended hands are in it", count(coverage.open_hand_count, "open hand")),
+            ),
+            (unopened > 0, format!("{}: {why_unopened}", count(unopened, "deck"))),
+        ])
+    }
+}
+
+/// The lines whose conditions hold.
+fn lines<const N: usize>(lines: [(bool, String); N]) -> Vec<String> {
+    lines.into_iter().filter_map(|(applies, line)| applies.then_some(line)).collect()
+}
+
+/// A number with its noun.
+pub fn count(number: i64, name: &str) -> String {
+    match (number, name) {
+        (1, _) => format!("1 {name}"),
+        (_, "leaf") => format!("{number} leaves"),
+        _ => format!("{number} {name}s"),
+    }
+}
