@@ -3,8 +3,10 @@
 
 mod asked;
 mod checkpoints;
+mod columns;
 mod damage;
 mod decks;
+mod filled;
 mod forged;
 mod log;
 mod moving;

@@ -1,0 +1,189 @@
+//! Nothing is unchecked by accident: a change to any column is found, unless the manual says why it is not.
+
+use std::collections::BTreeSet;
+
+use support::books::Dialect;
+use support::house::Ground;
+use support::on_both;
+
+use super::filled::{Column, Filled};
+use super::played::{TABLE, are_expected};
+
+on_both!(plausible_values_and_added_rows_are_named);
+
+const DERIVED: &str = "Counted from the signed log. `razz-dealer report rebuild` counts again.";
+const KEYS: &str = "No record says which keys were replaced.";
+
+/// The columns that no audit checks: their table, their names, and why.
+const UNCHECKED: &[(&str, &str, &str)] = &[
+    ("report_rake", "currency kind is_day start name rake hands", DERIVED),
+    ("report_hands", "n at table_seq number table_id hand currency facts", DERIVED),
+    ("report_seats", "currency player n at table_id table_seq kind chips", DERIVED),
+    ("report_cursor", "version generation size root unreadable only_row", DERIVED),
+    (
+        "webhooks",
+        "name size root post_end failures holder not_before behind_since",
+        "Only the receiver knows what it has got.",
+    ),
+    ("deck_keys", "key_id retired", KEYS),
+    ("old_keys", "key_id retired_at", KEYS),
+    ("tlog_head", "checkpoint", "Its size and root are checked. Its name and signature need the log's key."),
+    ("tlog_queue", "id", "The order of leaves is checked once they are in the signed log."),
+    (
+        "_sqlx_migrations",
+        "version description installed_on success checksum execution_time",
+        "No record says how the schema was made.",
+    ),
+];
+
+#[tokio::test(flavor = "multi_thread")]
+async fn every_column_is_checked_or_listed() {
+    let (file, server) = (Ground::file(), Ground::server().await);
+    let (in_file, in_server) = tokio::join!(change_each_column(&file), change_each_column(&server));
+    let listed =
+        UNCHECKED.iter().flat_map(|(table, names, _)| names.split(' ').map(move |name| format!("{table}.{name}")));
+    let gone: Vec<String> = listed.filter(|name| !in_file.contains(name) && !in_server.contains(name)).collect();
+    assert_eq!(gone, [""; 0], "listed, but in neither schema");
+
+    let manual = std::fs::read_to_string(support::root().join("docs/audit/check-the-records.md")).expect("the manual");
+    let (_, limits) = manual.split_once("\n### Columns that are not checked\n").expect("the section");
+    let rows: Vec<&str> =
+        limits.lines().take_while(|line| !line.starts_with('#')).filter(|line| line.starts_with("| `")).collect();
+    let row =
+        |(table, names, why): &(&str, &str, &str)| format!("| `{table}` | {} | {why} |", names.replace(' ', ", "));
+    assert_eq!(rows, UNCHECKED.iter().map(row).collect::<Vec<_>>());
+}
+
+/// Changes each column in the first row of its table, and then deletes that row. Returns the names of all columns.
+async fn change_each_column(ground: &Ground) -> BTreeSet<String> {
+    let mut filled = Filled::new(ground).await;
+    let (all, mut wrong) = (filled.columns().await, Vec::new());
+    for columns in all.chunk_by(|one, next| one.table == next.table) {
+        let table = &columns[0].table;
+        let key: Vec<&str> = columns.iter().filter(|column| column.is_key).map(|column| &*column.name).collect();
+        let first_row = format!("({key}) IN (SELECT {key} FROM {table} ORDER BY {key} LIMIT 1)", key = key.join(", "));
+        let updates = columns
+            .iter()
+            .map(|column| (format!("UPDATE {table} SET {} = {}", column.name, other_value(column)), is_listed(column)));
+        for (change, is_listed) in updates.chain([(format!("DELETE FROM {table}"), columns.iter().all(is_listed))]) {
+            let findings = filled.findings_after(table, &format!("{change} WHERE {first_row}"), None).await;
+            match (findings.first(), is_listed) {
+                (None, false) => wrong.push(format!("{change}: neither found nor listed")),
+                (Some(finding), true) => wrong.push(format!("{change}: listed, but found as {finding}")),
+                _ => {}
+            }
+        }
+    }
+    assert!(wrong.is_empty(), "{:?}: {wrong:#?}", filled.dialect);
+    filled.close().await;
+    all.iter().map(|column| format!("{}.{}", column.table, column.name)).collect()
+}
+
+fn is_listed(column: &Column) -> bool {
+    UNCHECKED.iter().any(|(table, names, _)| *table == column.table && names.split(' ').any(|name| name == column.name))
+}
+
+/// An expression whose value differs from that of the column. Times move by more than the tolerance.
+fn other_value(Column { name, kind, .. }: &Column) -> String {
+    let value = match kind.as_str() {
+        "boolean" => "NOT @",
+        "integer" if name.ends_with("_at") => "coalesce(@, 0) + 60000000",
+        // SQLite stores booleans as numbers, and the next number of a key is taken.
+        "smallint" | "integer" | "bigint" | "real" => "CASE @ WHEN 1 THEN 0 ELSE coalesce(@, 0) + 1000 END",
+        "timestamp with time zone" => "coalesce(@, now()) + interval '1 minute'",
+        "text" | "timestamp" => "'x' || coalesce(@, '')",
+        // The end of an id, so that a hand stays in its month.
+        "uuid" => "overlay(coalesce(@, gen_random_uuid())::text PLACING 'abcdefabcdef' FROM 25)::uuid",
+        "bytea" => r"overlay(coalesce(@, '') PLACING '\xabcdef' FROM 3)",
+        "blob" => "unhex(substr(hex(@), 1, 4) || 'abcdef' || substr(hex(@), 11))",
+        other => panic!("how does a value of the type {other} change?"),
+    };
+    value.replace('@', name)
+}
+
+/// A table of the schema, a change to it, and the beginning of its only finding.
+type Case = (&'static str, &'static str, &'static str);
+
+/// The check of the table `T` alone finds these too.
+const AT_THE_TABLE: &[Case] = &[
+    (
+        "hand_players",
+        "UPDATE hand_players SET ended = 0 WHERE hand = :H1",
+        "record: hand H1: `ended` in its results is 0, but exports begin at 1",
+    ),
+    (
+        "hand_players",
+        "UPDATE hand_players SET ended = 3 - ended WHERE ended < 3",
+        "record: hand H2: `ended` in its results is 1, but the hand before has 2",
+    ),
+    (
+        "hand_players",
+        "UPDATE hand_players SET ended = 9 WHERE hand = :H3 AND seat = 2",
+        "record: hand H3: `ended` in its results is 3, but also 9",
+    ),
+    ("tables", "UPDATE tables SET closed = true WHERE id = :T", "record: table T: `closed` in its row is true"),
+    (
+        "table_records",
+        "INSERT INTO table_records (table_id, seq, actor, request_id, hash, bytes) \
+         SELECT table_id, -1, actor, 'next', hash, bytes FROM table_records WHERE table_id = :T AND seq = 2",
+        "record: table T: there is a record -1, but the first one should be 1",
+    ),
+];
+
+const ELSEWHERE: &[Case] = &[
+    ("hand_players", "UPDATE hand_players SET ended = 2 WHERE ended = 4", "record: database: `ended` is 2 for both"),
+    ("tables", "UPDATE tables SET hand_open = true WHERE hand IS NULL", "record: table 0002*: `hand_open` or"),
+    (
+        "table_records",
+        "INSERT INTO table_records (table_id, seq, actor, request_id, hash, bytes) \
+         SELECT :H1, 1, actor, request_id, hash, bytes FROM table_records LIMIT 1",
+        "stray: records of table H1: the table is missing",
+    ),
+    (
+        "wallet_records",
+        "INSERT INTO wallet_records (player, seq, actor, request_id, amount, table_id, table_seq, seat, hash, bytes) \
+         SELECT 'house', 0, actor, request_id, 5, :T, 0, 0, hash, bytes FROM wallet_records LIMIT 1",
+        "stray: transfers before record 1 of house",
+    ),
+    (
+        "wallet_records",
+        "INSERT INTO wallet_records (player, seq, actor, request_id, amount, table_id, table_seq, seat, hash, bytes) \
+         SELECT 'thief', 1, actor, request_id, 5, :T, 0, 0, hash, bytes FROM wallet_records LIMIT 1",
+        "stray: transfers of thief: the wallet is missing",
+    ),
+];
+
+async fn plausible_values_and_added_rows_are_named(ground: &Ground) {
+    let mut filled = Filled::new(ground).await;
+    let of_store: &[Case] = match filled.dialect {
+        Dialect::Sqlite => &[
+            ("hands", "UPDATE hands SET wake_after = 0 WHERE hand = :H4", "record: hand H4: its `wake_after` is 0,"),
+            (
+                "hands",
+                "INSERT INTO hands SELECT randomblob(16), :T, 0, 0, key_id, sealed FROM hands LIMIT 1",
+                "record: table T hand 0 *: it has number 0",
+            ),
+        ],
+        Dialect::Postgres => &[
+            ("tables", "UPDATE tables SET wake_after = 0 WHERE id = :T", "record: hand H4: its `wake_after` is 0,"),
+            (
+                "hands",
+                "INSERT INTO hands SELECT razz_first_id(now()), :T, 0, key_id, sealed FROM hands LIMIT 1",
+                "record: table T hand 0 *: it has number 0",
+            ),
+            (
+                "hand_players",
+                "UPDATE hand_players SET ended = 5 WHERE hand = :H3",
+                "record: hand H3: `ended` in its results is 5, but exports stop at 4",
+            ),
+        ],
+    };
+    let at_the_table = [AT_THE_TABLE, of_store].concat();
+    for (cases, only) in [(ELSEWHERE, None), (&at_the_table, None), (&at_the_table, Some(TABLE))] {
+        for (table, change, expected) in cases {
+            let findings = filled.findings_after(table, change, only).await;
+            assert!(are_expected(&findings, &[expected]), "{change}\nleads to {findings:#?}\nand not to {expected}");
+        }
+    }
+    filled.close().await;
+}
