@@ -202,7 +202,7 @@ async fn check_database(args: &ReconcileArgs, outside: &Checkpoints, keys: Optio
     ended
         .map_err(|source| audit::Unfinished { so_far: report.into(), source })
         .with_context(|| format!("database {url}"))?;
-    Ok(outcome.print_summary(args, outside.kept.len(), scope.keys.is_some()))
+    Ok(outcome.print_summary(args, outside, scope.keys.is_some()))
 }
 
 async fn ask_service(address: &Address, options: &Options, outside: &Checkpoints) -> anyhow::Result<u8> {
@@ -230,7 +230,7 @@ async fn ask_service(address: &Address, options: &Options, outside: &Checkpoints
     outcome::print_findings(&findings, options.args.json);
     let (summary, records) = ended?.context("the service ended the check without a summary")?;
     let outcome = Outcome { findings, summary, records, chips: summary.total_chips.into(), currencies };
-    let code = outcome.print_summary(&options.args, outside.kept.len(), check_decks);
+    let code = outcome.print_summary(&options.args, outside, check_decks);
     // An older service ignores what it does not know. Exit code 0 would claim checks that nobody made.
     let compared = summary.coverage.map(|coverage| coverage.checkpoint_count);
     let is_ignored =

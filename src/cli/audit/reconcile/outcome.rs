@@ -5,6 +5,7 @@ use std::collections::BTreeMap;
 use serde_json::json;
 
 use super::ReconcileArgs;
+use super::checkpoints::Checkpoints;
 use crate::audit::Report;
 use crate::cli::exit::{CLEAN, FINDING};
 use crate::grpc::audit_words::{AuditInputs, checked, count};
@@ -62,10 +63,11 @@ impl Outcome {
     }
 
     /// Prints the summary, and returns the exit code. `checkpoints` and `has_keys` say what the check was given.
-    pub fn print_summary(&self, args: &ReconcileArgs, checkpoints: usize, has_keys: bool) -> u8 {
+    pub fn print_summary(&self, args: &ReconcileArgs, checkpoints: &Checkpoints, has_keys: bool) -> u8 {
         let pb::ReconcileSummary { table_count, hand_count, wallet_count, finding_count, .. } = self.summary;
-        let inputs = AuditInputs { is_one_table: args.table.is_some(), checkpoints, has_keys, is_command: true };
-        let not_checked = inputs.not_checked(&self.summary);
+        let is_one_table = args.table.is_some();
+        let inputs = AuditInputs { is_one_table, checkpoints: checkpoints.kept.len(), has_keys, is_command: true };
+        let not_checked = [inputs.not_checked(&self.summary), checkpoints.skipped.clone()].concat();
         let coverage = self.summary.coverage.unwrap_or_default();
         if args.json {
             let mut summary = json!({

@@ -175,7 +175,10 @@ async fn each_skipped_file_is_named() {
         house.put(name, content);
     }
     std::os::unix::fs::symlink(".", house.files.path("out/circle")).expect("a link");
-    for ended in house.both(0) {
+    let both = house.both(0);
+    let summary: serde_json::Value = both[0].out.parse().expect("one object");
+    says(&summary["not_checked"].to_string(), &table.each_ref().map(|row| row.2));
+    for ended in both {
         says(&ended.err, &table.each_ref().map(|row| row.2));
         says(&ended.err, &["circle is skipped: it is a link to a folder"]);
         assert!(!ended.err.contains('\u{1b}'));
