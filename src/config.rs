@@ -95,7 +95,13 @@ pub struct ServeConfig {
 
     /// The keys that sign the log.
     #[command(flatten)]
-    pub log_keys: HouseKeysConfig,
+    pub log_keys: LogKeysConfig,
+
+    /// A verifier key from before a rotation or a new log, or a file with such keys. The console and its link to the
+    /// players' page need it for older evidence. For several keys, repeat the option, or put spaces between them. Those
+    /// in the `.tlog-key.pub` file of an SQLite database need no option. Never give a key that was stolen.
+    #[arg(long, env = "RAZZ_OLD_VERIFIER_KEY", value_name = "KEY", hide_env_values = true, value_parser = public_key)]
+    pub old_verifier_key: Vec<String>,
 
     /// Where the feed is posted.
     #[command(flatten)]
@@ -146,20 +152,6 @@ pub struct KeysConfig {
     #[arg(long, env = "RAZZ_KEY_FILE", value_name = "PATH", value_delimiter = ':',
           value_parser = PathBufValueParser::new().try_map(key_path))]
     pub key_file: Vec<PathBuf>,
-}
-
-/// The current and the old keys of the log.
-#[derive(Clone, Debug, clap::Args)]
-#[doc(hidden)]
-pub struct HouseKeysConfig {
-    #[command(flatten)]
-    pub(crate) signing: LogKeysConfig,
-
-    /// A verifier key from before a rotation or a new log, or a file with such keys. The console and its link to the
-    /// players' page need it for older evidence. For several keys, repeat the option, or put spaces between them. Those
-    /// in the `.tlog-key.pub` file of an SQLite database need no option. Never give a key that was stolen.
-    #[arg(long, env = "RAZZ_OLD_VERIFIER_KEY", value_name = "KEY", hide_env_values = true, value_parser = public_key)]
-    pub(crate) old_verifier_key: Vec<String>,
 }
 
 /// The keys that sign the log. Keep them away from the owner of the database.

@@ -11,6 +11,7 @@ use crate::cli::bytes::{from_hex, in_base64, read_bytes};
 use crate::cli::exit::{CLEAN, FINDING};
 use crate::cli::files::{Draft, PRIVATE};
 use crate::engine::Seat;
+use crate::evidence::saved;
 use crate::fairness::{CardSecret, HandRef, Revealed, take_over};
 use crate::input;
 use crate::text::for_terminal;
@@ -79,8 +80,8 @@ fn new_key(path: &Path) -> anyhow::Result<u8> {
 /// Reads the file with a player's secret key.
 pub(super) fn read_secret(path: &Path) -> anyhow::Result<CardSecret> {
     let context = || format!("key file {}", path.display());
-    let text = Zeroizing::new(input::read_text(path).with_context(context)?);
-    let bytes = from_hex(text.strip_suffix('\n').unwrap_or(&text)).filter(|bytes| bytes.len() == 32);
+    let text = saved::text(&Zeroizing::new(input::read(path).with_context(context)?));
+    let bytes = from_hex(text.trim()).filter(|bytes| bytes.len() == 32);
     let bytes =
         Zeroizing::new(bytes.with_context(|| format!("{}: expected 64 lower-case hexadecimal digits", context()))?);
     let mut key = Zeroizing::new([0; 32]);

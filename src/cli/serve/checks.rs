@@ -122,8 +122,8 @@ pub(in crate::cli) fn find(config: &ServeConfig) -> Result<Checked, Vec<Mistake>
         // If there is no file yet, it is created later.
         mistakes.missing(keyfile::load(&path));
     }
-    let log_keys = mistakes.missing(log_keys::configured(&config.log_keys.signing)).unwrap_or_default();
-    let old = config.log_keys.old_verifier_key.iter().filter(|value| !value.trim().is_empty());
+    let log_keys = mistakes.missing(log_keys::configured(&config.log_keys)).unwrap_or_default();
+    let old = config.old_verifier_key.iter().filter(|value| !value.trim().is_empty());
     let old_verifier_keys = mistakes.missing(verifier_keys::load("--old-verifier-key", old)).unwrap_or_default();
     if let Some(url) = &database {
         mistakes.missing(house::check_not_lost(url, !matches!(keys, Some(None))));

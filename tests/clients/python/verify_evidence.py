@@ -12,7 +12,7 @@ from pathlib import Path
 
 from evidence.batch import Batch, Trusted
 from evidence.folders import Found, read
-from evidence.keys import keys_in
+from evidence.keys import keys_in, text_of
 from evidence.report import Report, complain
 from verify_proof import copied, exactly
 
@@ -39,7 +39,7 @@ def run(
         trusted = Trusted(
             keys=[key for argument in keys for key in keys_in(argument)],
             root=None if root is None else exactly(32, copied(root).hex()),
-            secret_key=None if card_key is None else exactly(32, read(card_key, 66).decode().strip()),
+            secret_key=None if card_key is None else exactly(32, text_of(read(card_key, 1024)).strip()),
             needs_root=bool(keys) and not lone_proof,
         )
     except (ValueError, OSError) as error:

@@ -173,10 +173,11 @@ fn both_read_the_same(args: &[&str; 8]) {
     let key = fs::read_to_string(args[1]).expect("the key");
     for (text, code) in [
         (format!("{key}\n"), 0),
-        (format!("{key}\n\n"), 2),
-        (format!("{key}\r\n"), 2),
-        (format!(" {key}"), 2),
-        (format!("\u{feff}{key}"), 2),
+        (format!("{key}\n\n"), 0),
+        (format!("{key}\r\n"), 0),
+        (format!(" {key}"), 0),
+        (format!("\u{feff}{key}"), 0),
+        (key.chars().flat_map(|digit| [digit, '\0']).collect(), 0),
         (format!("{key}00"), 2),
         (hex(&[0xab; 32]).to_uppercase(), 2),
         (hex(&[0xab; 32]), 1),

@@ -86,6 +86,7 @@ impl Outcome {
                 "decks_opened": coverage.opened_deck_count,
                 "decks_not_opened": hand_count - coverage.opened_deck_count,
                 "scripted_hands": coverage.scripted_hand_count,
+                "time_outs_excused": coverage.excused_time_out_count,
                 "not_checked": not_checked,
             });
             for (currency, chips) in &self.currencies {

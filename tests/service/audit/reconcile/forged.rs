@@ -347,6 +347,9 @@ async fn with_the_keys_each_record_is_decided_again() {
     };
     forge(&path, forgery).await;
     let findings = in_records(&played, &path, &scope).await;
-    let expected = ["replay: hand H2, record *: seat * calls *, but by the rules seat * folds"];
+    let expected = [
+        "replay: hand H2, record *: after this time-out, the action must be fold",
+        "replay: hand H2, record *: seat * calls *, but by the rules seat * folds",
+    ];
     assert!(are_expected(&findings, &expected), "{findings:#?}");
 }
