@@ -11,10 +11,10 @@ use super::walk::{Audit, CLOCK_GAP};
 use super::{Finding, Place};
 use crate::ledger::{HandId, TableId};
 use crate::replay::PlayedHand;
-use crate::store::{AuditedHand, HandColumns, HandQuery, StoreError, wake_after_ms};
+use crate::store::{AuditedHand, HandColumns, StoreError, wake_after_ms};
 
-/// How many ends are read at a time.
-const ENDS: u32 = 4 * PAGE;
+/// How many results are read at a time.
+const RESULTS: u32 = 10 * PAGE;
 
 /// The `wake_after` that the records of a table's hands give.
 #[derive(Default)]
@@ -77,19 +77,19 @@ impl Audit<'_> {
 
     /// Finds hands that share the number of their ends. An export that stops after one of them misses the other.
     pub(super) async fn shared_ends(&mut self) -> Result<(), StoreError> {
-        let (all, mut after) = (HandQuery::everything(), 0);
-        while self.reads.is_some() {
-            let page = self.store.ends(&all, after, u64::MAX, ENDS).await;
+        let Some(reads) = self.reads else { return Ok(()) };
+        let mut next = Some(1);
+        while let Some(first) = next {
+            let page = reads.ends_from(first, RESULTS).await;
             let page = self.readable(&Place::default(), page)?.unwrap_or_default();
-            for same in page.chunk_by(|one, next| one.number == next.number) {
-                if let [one, other, ..] = same {
-                    let what = format!("`ended` is {} for both hand {} and hand {}", one.number, one.hand, other.hand);
+            for same in page.chunk_by(|one, other| one.0 == other.0) {
+                if let [(ended, one), (_, other), ..] = same {
+                    let what = format!("`ended` is {ended} for both hand {one} and hand {other}");
                     self.find(Finding::Record { at: Place::default(), what });
                 }
             }
-            let Some(last) = page.get(ENDS as usize - 1) else { break };
             // The page may end between two hands of one number. So the next one begins with that number again.
-            after = last.number.saturating_sub(1).max(after + 1);
+            next = page.last().zip(first.checked_add(1)).map(|((last, _), least)| least.max(*last));
         }
         Ok(())
     }

@@ -121,7 +121,15 @@ pub trait LogAudit: Send + Sync {
         after: (i64, HandId),
         limit: u32,
     ) -> Result<Vec<HandColumns>, StoreError>;
+
+    /// The numbers of ends from `first` on, in order, each with its hand. The limit counts results, and not hands.
+    async fn ends_from(&self, first: i64, limit: u32) -> Result<Vec<(i64, Uuid)>, StoreError>;
 }
+
+/// For [`LogAudit::ends_from`]. With the limit outside, Postgres would read all later results for each page.
+pub(super) const ENDS_FROM: &str = "SELECT DISTINCT ended, hand FROM ( \
+                                        SELECT ended, hand FROM hand_players WHERE ended >= $1 ORDER BY ended LIMIT $2 \
+                                    ) AS page ORDER BY ended, hand";
 
 pub(super) fn known_leaves(rows: Vec<(Option<i64>, Vec<u8>)>) -> Vec<KnownLeaf> {
     // No checkpoint covers a negative index, so such a row is not in the log.

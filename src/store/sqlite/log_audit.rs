@@ -6,12 +6,13 @@ use std::ops::Range;
 use async_trait::async_trait;
 use serde_json::Value;
 use sqlx::query_as;
+use sqlx::types::Uuid;
 
 use super::SqliteStore;
 use super::audit_reads::CurrencyTotal;
 use crate::ledger::{HandId, TableId};
 use crate::store::log::{bigint, leaves_of};
-use crate::store::log_audit::{HandColumns, TableColumns, known_leaves};
+use crate::store::log_audit::{ENDS_FROM, HandColumns, TableColumns, known_leaves};
 use crate::store::{KnownLeaf, LogAudit, SealedDeck, StoreError, StoredLeaf, Total};
 
 /// The key is the expression of the index `tlog_keys`.
@@ -67,5 +68,9 @@ impl LogAudit for SqliteStore {
     ) -> Result<Vec<HandColumns>, StoreError> {
         let query = query_as(include_str!("hand_columns.sql")).bind(table).bind(after.0).bind(after.1).bind(limit);
         self.connection.lock().await.rows(query).await
+    }
+
+    async fn ends_from(&self, first: i64, limit: u32) -> Result<Vec<(i64, Uuid)>, StoreError> {
+        self.connection.lock().await.rows(query_as(ENDS_FROM).bind(first).bind(limit)).await
     }
 }

@@ -9,7 +9,7 @@ use sqlx::types::Uuid;
 
 use crate::ledger::{HandId, TableId};
 use crate::store::log::{bigint, leaves_of};
-use crate::store::log_audit::{HandColumns, TableColumns, known_leaves};
+use crate::store::log_audit::{ENDS_FROM, HandColumns, TableColumns, known_leaves};
 use crate::store::postgres::PostgresStore;
 use crate::store::postgres::read::audit;
 use crate::store::postgres::values::uuid;
@@ -72,5 +72,9 @@ impl LogAudit for PostgresStore {
         limit: u32,
     ) -> Result<Vec<HandColumns>, StoreError> {
         self.pool.read(|| audit::hand_columns(table, after, limit)).await
+    }
+
+    async fn ends_from(&self, first: i64, limit: u32) -> Result<Vec<(i64, Uuid)>, StoreError> {
+        self.pool.read(|| query_as(ENDS_FROM).bind(first).bind(i64::from(limit))).await
     }
 }
