@@ -95,13 +95,13 @@ class Batch:
         self.signed_with = [f"The checkpoint is signed with the key {key.name}+{key.id.hex()}." for key in signers]
         checked = check_evidence(file, root, secret_key)
         if not keys:
-            self.report.unchecked(path, "--verifier-key", NEEDS_KEY)
+            self.report.unchecked(path, NEEDS_KEY)
             return
         self.joined.add_hand(path, checked)
         self.deals[str(file.hand_id)] = Deal(checked.hand.opened.root, checked.table.dealt, self.signed_with)
         doubts = list(doubts_of(checked.hand, checked.table))
         self.report.warnings.update(doubt.name for doubt in doubts)
-        self.report.proved(path, [*map(str, doubts), *self.signed_with, *story_of(checked)])
+        self.report.proved(path, [*map(str, doubts)], [*self.signed_with, *story_of(checked)])
 
     def proof(self, path: Path, proof: dict[str, Any]) -> None:
         deal = self.deals.get(str(proof.get("hand_id")))
@@ -111,8 +111,7 @@ class Batch:
             lines = [line for line in lines if line != verify_proof.SEAT_NOT_CHECKED]
             lines += [*check_dealt(proof, deal), *deal.signed_with]
         if root is None and self.trusted.needs_root:
-            self.report.unchecked(path, "a root", NEEDS_ROOT)
+            self.report.unchecked(path, NEEDS_ROOT)
             return
         self.joined.add_cards(path, UUID(proof["hand_id"]), root or bytes.fromhex(proof["root"]), cards_in(proof))
-        self.report.without_root += root is None
-        self.report.proved(path, lines if root else [verify_proof.ONLY_ITSELF, *lines])
+        self.report.proved(path, [], lines if root else [verify_proof.ONLY_ITSELF, *lines])

@@ -26,24 +26,21 @@ class Report:
     def __init__(self) -> None:
         self.counts: Counter[str] = Counter()
         self.warnings: Counter[str] = Counter()
-        self.without_root = 0
-        # The unchecked files, by what they lack.
-        self.lacking: Counter[str] = Counter()
 
-    def proved(self, path: Path, lines: list[str]) -> None:
+    def proved(self, path: Path, warnings: list[str], lines: list[str]) -> None:
         self.counts["proved"] += 1
-        say(f"PROVED: {path}", *lines)
+        say(f"PROVED: {path}", *warnings, *(f"  {line}" for line in lines))
 
     def false(self, path: Path, name: str, why: str, lines: list[str]) -> None:
         self.counts["false"] += 1
-        say(f"{name}: {path}: {why}", *lines)
+        say(f"{name}: {path}: {why}", *(f"  {line}" for line in lines))
 
-    def unchecked(self, path: Path, lack: str, why: str) -> None:
-        self.lacking[lack] += 1
+    def unchecked(self, path: Path, why: str) -> None:
+        self.counts["unusable"] += 1
         say(f"UNCHECKED: {path}: {why}")
 
     def unreadable(self, path: Path, why: str) -> None:
-        self.counts["unreadable"] += 1
+        self.counts["unusable"] += 1
         complain(f"{path}: {why[:MAX_REASON]}")
 
     def skipped(self, path: Path) -> None:
@@ -51,17 +48,15 @@ class Report:
         complain(f"{path}: skipped, because it is not a JSON file")
 
     def summary(self) -> str:
-        parts = [f"{self.counts[name]} {name}" for name in ("proved", "false", "unreadable")]
-        if self.without_root:
-            parts[0] += f" ({self.without_root} without a root to compare with)"
-        parts += [f"{count} unchecked for lack of {lack}" for lack, count in self.lacking.items()]
-        if self.counts["skipped"]:
-            parts.append(f"{self.counts['skipped']} skipped as not JSON")
+        proved, false, unusable, skipped = (self.counts[name] for name in ("proved", "false", "unusable", "skipped"))
+        text = f"{proved + false + unusable} files: {proved} proved, {false} false, {unusable} unreadable or unchecked"
+        if skipped:
+            text += f"; {skipped} skipped as not JSON"
         if self.warnings:
-            parts[-1] += "; warnings: " + ", ".join(f"{count} {name}" for name, count in sorted(self.warnings.items()))
-        return f"Summary: {', '.join(parts)}."
+            text += "; warnings: " + ", ".join(f"{count} {name}" for name, count in sorted(self.warnings.items()))
+        return text
 
     def exit_code(self) -> int:
         if self.counts["false"]:
             return 1
-        return 2 if self.counts["unreadable"] or self.lacking else 0
+        return 2 if self.counts["unusable"] else 0

@@ -175,6 +175,6 @@ fn warnings_stand_under_the_verdict_and_are_counted() {
     let says = ["PROVED: 0.json\nWARNING: ", "WARNING: early time-out: record ", "0.1.0", &won, &key];
     for out in check(&[&file], &["PROVED"]) {
         assert!(says.iter().all(|part| out.contains(part)), "{says:?} in {out}");
-        assert!(out.ends_with(", 1 voided after the win.\n"), "{out}");
+        assert!(out.lines().last().is_some_and(|summary| summary.contains(", 1 voided after the win")), "{out}");
     }
 }
