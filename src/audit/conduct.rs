@@ -156,7 +156,9 @@ impl Audit<'_> {
         while !since.doubts.is_empty()
             && let Some(stored) = self.next(&at, &mut newer, |_| true).await?
         {
-            TableRecord::decode(&stored.record.bytes).iter().for_each(|record| since.see(&record.state));
+            if let Ok(record) = TableRecord::decode(&stored.record.bytes) {
+                since.see(&record.state);
+            }
         }
         Ok(())
     }
@@ -176,7 +178,7 @@ impl Audit<'_> {
                 }
                 (Claim::Away | Claim::Connected(_), _) => continue,
             };
-            self.find(Finding::Replay { at, what: format!("{what}. The player was at no time away in this hand") });
+            self.find(Finding::Replay { at, what: format!("{what}. By the records, the player was not away") });
         }
     }
 }

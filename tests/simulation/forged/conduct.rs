@@ -41,7 +41,7 @@ fn times_out(record: &HandRecord, number: u8) -> bool {
 /// The rig, a part of the first finding, and the answer of the verifiers for the hand. Empty for none.
 const CASES: &[(Rig, &str, &str)] = &[
     (Hand(|it, at| time_out(it, at, false)), "timed out after 1 ms, but had 25 s", "PROVED early time-out"),
-    (Hand(|it, at| time_out(it, at, true)), "was timed out as away. The player was at no time away", "PROVED"),
+    (Hand(|it, at| time_out(it, at, true)), "was timed out as away. By the records, the player was not", "PROVED"),
     (Hand(|it, _| times_out(it, 1).then(|| it.origin.at.0 -= 10_000)), "", "PROVED"),
     (Hand(|it, _| times_out(it, 1).then(|| it.origin.at.0 -= 10_001)), ".989 s, but had", "PROVED early time-out"),
     (Hand(|it, _| times_out(it, 2).then(|| it.origin.at.0 -= SECOND)), "had 45 s with the reconnect time", "PROVED"),
