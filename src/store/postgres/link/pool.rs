@@ -206,7 +206,7 @@ impl Pool {
         }
     }
 
-    fn drop_idle(&self) {
+    pub fn drop_idle(&self) {
         self.idle.lock().clear();
     }
 

@@ -37,6 +37,10 @@ pub(super) async fn write(pool: &Pool) -> Result<(), StoreError> {
         transaction.rollback().await
     });
     let written = written.await;
+    if written.is_ok() {
+        // The other sessions may have begun while the role was read-only, and would stay so.
+        pool.drop_idle();
+    }
     pool.give_back(borrowed, &written);
     written.map_err(Failure::of_read)
 }
