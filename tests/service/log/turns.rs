@@ -191,7 +191,7 @@ async fn no_dealer_signs_a_log_that_it_knows_to_be_rewritten() {
         (hash_again.clone(), Stops, Stops),
         (format!("{hash_again}, checkpoint = NULL"), Stops, OnlyHashes),
         ("UPDATE tlog_head SET checkpoint = NULL".to_owned(), OnlyHashes, OnlyHashes),
-        ("UPDATE tlog_head SET checkpoint = replace(checkpoint, size::text, '1' || size)".to_owned(), Stops, Stops),
+        ("UPDATE tlog_head SET checkpoint = regexp_replace(checkpoint, '\n', '\n1')".to_owned(), Stops, Stops),
         // A failover can lose the newest head.
         (
             "UPDATE tlog_head SET (size, root, checkpoint) = (SELECT size, root, checkpoint FROM old_head)".to_owned(),
