@@ -3,14 +3,15 @@
 //! A hand and its table have separate streams, and clocks can jump. So nothing says exactly when in a hand a player was
 //! away. They count as away if the table had them so at any point from the deal until the next deal.
 
+use super::order::Order;
 use super::rows::{PAGE, Rows};
-use super::walk::Audit;
+use super::walk::{Audit, CLOCK_GAP};
 use super::{Finding, Place};
 use crate::engine::{Event, Hand, Micros, Seat, SeatSet, Table, TableEvent, TableState};
 use crate::ledger::TableId;
 use crate::record::{HandRecord, Origin, Seq, TableRecord, WalletRecord};
 use crate::replay::{
-    CLOCK_SET_BACK, Mistimed, check_change, check_command, check_deal, check_hand_actor, check_opening,
+    CAME_BACK, CLOCK_SET_BACK, Mistimed, check_change, check_command, check_deal, check_hand_actor, check_opening,
     check_table_actor, time_out_in,
 };
 use crate::store::{StoreError, StoredRecord, StoredTransfer};
@@ -31,6 +32,8 @@ pub(super) struct SinceDeal {
     /// The seats that have had two missed turns in a row.
     missed_turns: SeatSet,
     doubts: Vec<Doubt>,
+    /// This alone reaches back beyond the deal.
+    pub order: Order,
 }
 
 /// A time-out that only the records of the table can justify.
@@ -104,8 +107,7 @@ impl SinceDeal {
             Some(it @ (Mistimed::TimeBank { .. } | Mistimed::Settlement { .. })) => {
                 Err(format!("{it}. {CLOCK_SET_BACK}"))
             }
-            // A clock can be set back. If the database has another time, that is a finding of its own.
-            Some(Mistimed::TimeOut { .. } | Mistimed::Backwards { .. }) | None => Ok(()),
+            _ => Ok(()),
         }
     }
 
@@ -127,17 +129,18 @@ impl SinceDeal {
 /// One request makes the record of a table and that of its transfer.
 pub(super) fn check_same_request(record: &TableRecord, transfer: Option<&StoredTransfer>) -> Result<(), String> {
     let Some(transfer) = transfer else { return Ok(()) };
-    // The check of the wallet names a record that cannot be read, and compares its time.
+    // The check of the wallet names a record that cannot be read.
     let Ok(WalletRecord { origin, .. }) = WalletRecord::decode(&transfer.stored.record.bytes) else { return Ok(()) };
-    let is_same = Origin { at: record.origin.at, ..origin } == record.origin;
-    if is_same { Ok(()) } else { Err("the record of its transfer names another request".to_owned()) }
+    let is_same = origin.at.0.abs_diff(record.origin.at.0) <= CLOCK_GAP
+        && Origin { at: record.origin.at, ..origin } == record.origin;
+    if is_same { Ok(()) } else { Err("the record of its transfer names another request or time".to_owned()) }
 }
 
 impl Audit<'_> {
     /// Begins with the next hand. Returns what has happened since the deal before.
     pub(super) fn next_deal(&mut self, since: &mut SinceDeal, hand: u64, table: Option<&TableState>) -> SinceDeal {
         self.judge_time_outs(since);
-        let before = std::mem::replace(since, SinceDeal { hand, ..SinceDeal::default() });
+        let before = std::mem::replace(since, SinceDeal { hand, order: since.order, ..SinceDeal::default() });
         if let Some(table) = table {
             since.see(table);
         }
@@ -172,8 +175,8 @@ impl Audit<'_> {
                 (Claim::Connected(early), false) if !since.connected.contains(seat) => {
                     format!("{early} with the reconnect time")
                 }
-                (Claim::Early(_), true) => {
-                    self.report.coverage.excused_time_outs += 1;
+                (Claim::Early(early), true) => {
+                    self.warn(&at, &format!("{early}. The player was away in this hand. {CAME_BACK}"));
                     continue;
                 }
                 (Claim::Away | Claim::Connected(_), _) => continue,

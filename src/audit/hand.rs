@@ -43,6 +43,7 @@ impl Audit<'_> {
                 }
             };
             since.see_hand(&played.as_ref()?.hand, &record);
+            self.warn_of_order(&at, since.order.step_in_hand(&record));
             self.compare_origin(&at, &record.origin, row);
             match &mut cards {
                 Some(cards) => cards.take(&record),

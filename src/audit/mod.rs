@@ -12,6 +12,7 @@ mod hand;
 mod hand_columns;
 mod jobs;
 mod log;
+mod order;
 mod report;
 mod resume;
 mod rows;

@@ -8,6 +8,9 @@ use crate::evidence::Head;
 use crate::fairness::SealingKeys;
 use crate::ledger::TableId;
 
+/// One step back of the clock gives a warning at every busy table.
+const MAX_WARNINGS: usize = 1_000;
+
 /// What an audit checks.
 #[derive(Clone, Debug, Default)]
 pub struct Scope {
@@ -32,6 +35,8 @@ pub struct Report {
     pub currencies: BTreeMap<String, i128>,
     /// Where the log differs from the records, from itself, or from a checkpoint.
     pub log: Vec<LogFinding>,
+    /// The first warnings: facts that can be fraud, and can have an innocent cause.
+    pub warnings: Vec<String>,
     /// How far the checks reach.
     pub coverage: Coverage,
 }
@@ -51,8 +56,8 @@ pub struct Coverage {
     pub queued: u64,
     /// The hands that had not ended, and so had no leaf.
     pub open_hands: u64,
-    /// The early time-outs that are no finding, because their players were away at some point of the hand.
-    pub excused_time_outs: u64,
+    /// All warnings, also those that the report does not list.
+    pub warnings: u64,
     /// The decks that were checked with their key.
     pub opened_decks: u64,
     /// The hands whose first record says that the deck was scripted.
@@ -80,6 +85,10 @@ pub enum Witness {
 }
 
 impl Report {
+    pub(super) fn list_warnings(&mut self, more: impl IntoIterator<Item = String>) {
+        self.warnings.extend(more.into_iter().take(MAX_WARNINGS - self.warnings.len()));
+    }
+
     /// Counts chips of a currency.
     pub(super) fn add_chips(&mut self, currency: &str, chips: i128) {
         match currency {
@@ -89,18 +98,19 @@ impl Report {
     }
 
     /// Adds the report of another part of the audit, without its progress.
-    pub(super) fn merge(&mut self, Report { records, currencies, log, coverage }: Report) {
+    pub(super) fn merge(&mut self, Report { records, currencies, log, warnings, coverage }: Report) {
         self.records.chips += records.chips;
         for (currency, chips) in currencies {
             self.add_chips(&currency, chips);
         }
         self.records.findings.extend(records.findings);
         self.log.extend(log);
+        self.list_warnings(warnings);
         let sum = &mut self.coverage;
         sum.is_hashed |= coverage.is_hashed;
         sum.checkpoints += coverage.checkpoints;
         sum.covered_leaves += coverage.covered_leaves;
-        sum.excused_time_outs += coverage.excused_time_outs;
+        sum.warnings += coverage.warnings;
         sum.queued += coverage.queued;
         sum.open_hands += coverage.open_hands;
         sum.opened_decks += coverage.opened_decks;

@@ -198,6 +198,7 @@ impl Audit<'_> {
                 // The words name the currency, which a stored transfer has from the key of its wallet.
                 let expected = transfer_in(currency, replay.id, sealed.seq, &record.event);
                 self.compare(&at, "its transfer", &in_words(&moved), &in_words(&expected));
+                self.warn_of_order(&at, replay.since_deal.order.step_at_table(table.table.hand(), &record));
                 let before = replay.table.replace(table).map(|before| before.table);
                 let own = transfers.iter().find(|stored| Some(&stored.transfer) == expected.as_ref());
                 let conduct = replay.since_deal.check_change(before.as_ref(), &record);

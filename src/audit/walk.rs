@@ -106,6 +106,12 @@ impl<'a> Audit<'a> {
         }
     }
 
+    /// Something can be fraud, and can have an innocent cause.
+    pub fn warn(&mut self, at: &Place, what: &str) {
+        self.report.coverage.warnings += 1;
+        self.report.list_warnings([format!("{at}: {what}")]);
+    }
+
     /// The log contradicts the rest of the database.
     pub fn add_log_finding(&mut self, at: Place, what: String) {
         self.log_findings += 1;

@@ -8,7 +8,7 @@ use crate::engine::{Chips, PlayerId};
 use crate::evidence::{Leaf, Subject};
 use crate::ledger::Transfer;
 use crate::record::{Sealed, Seq, Stream};
-use crate::replay::{PlayedWallet, check_payment_actor};
+use crate::replay::{PlayedWallet, Timeline, check_payment_actor};
 use crate::store::{StoreError, StoredTransfer, StoredWallet, TransferQuery, TransfersOf};
 
 impl Audit<'_> {
@@ -20,10 +20,10 @@ impl Audit<'_> {
         let seq = |stored: &StoredTransfer| stored.stored.record.seq.0;
         let mut transfers = Rows::new(PAGE, seq, |after, limit| store.transfers(&all, Some(Seq(after)), limit));
         let last = row.map_or(u64::MAX, |row| row.tip.seq.0);
-        let mut wallet = PlayedWallet::empty(player.clone());
+        let (mut wallet, mut timeline) = (PlayedWallet::empty(player.clone()), Timeline::default());
         let mut trail = Trail::new(Series::Wallet(player.clone()));
         while let Some(next) = self.next(&at, &mut transfers, |next| seq(next) <= last).await? {
-            self.take_transfer(&at, &mut wallet, &next);
+            self.take_transfer(&at, &mut wallet, &mut timeline, &next);
             let Sealed { seq, hash, .. } = next.stored.record;
             self.follow(&mut trail, &Leaf { subject: Subject::Wallet { player: player.clone(), seq }, hash }).await?;
         }
@@ -48,13 +48,14 @@ impl Audit<'_> {
     }
 
     /// Replays the next transfer, and compares it with the copy beside it.
-    fn take_transfer(&mut self, at: &Place, wallet: &mut PlayedWallet, next: &StoredTransfer) {
+    fn take_transfer(&mut self, at: &Place, wallet: &mut PlayedWallet, timeline: &mut Timeline, next: &StoredTransfer) {
         self.count_record();
         let sealed = &next.stored.record;
         match wallet.take(sealed) {
             Ok(record) => {
                 let at = at.record(sealed.seq);
                 self.compare_origin(&at, &record.origin, &next.stored);
+                self.warn_of_order(&at, timeline.step(record.origin.at));
                 // The row has no column for the reference.
                 let copy = Transfer { reference: record.transfer.reference.clone(), ..next.transfer.clone() };
                 self.compare(&at, "the transfer in its row", &copy, &record.transfer);

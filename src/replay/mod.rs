@@ -18,7 +18,7 @@ pub(crate) use known::{Conflict, KnownDeck};
 pub(crate) use referee::{Foul, FoulKind, check_command, check_play};
 pub use table::PlayedTable;
 pub(crate) use table_rules::{check_change, check_deal, check_opening};
-pub(crate) use timing::{CLOCK_SET_BACK, Mistimed, time_out_in};
+pub(crate) use timing::{CAME_BACK, CLOCK_SET_BACK, Mistimed, Timeline, time_out_in};
 pub use wallet::PlayedWallet;
 
 use crate::ledger::Seq;

@@ -12,10 +12,14 @@ use crate::record::{Actor, HandRecord};
 const MARGIN: i64 = 10_000;
 
 /// Smaller steps back are normal: dealers read the clock of the database again and again.
-const STEP_BACK: Span = Span(-1_000_000);
+const STEP_BACK: Span = Span(1_000_000);
 
 /// The innocent cause of most times that do not fit.
 pub(crate) const CLOCK_SET_BACK: &str = "That can also happen if the clock is set back";
+
+/// The innocent cause of an early time-out.
+pub(crate) const CAME_BACK: &str = "An honest dealer of version 0.1.0 did that if a player was away and came back at \
+                                    that moment, as with LeaveSeat and SitIn";
 
 /// A length of time, in microseconds.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
@@ -50,6 +54,19 @@ impl fmt::Display for Span {
             (seconds, 0) => write!(f, "{seconds} s"),
             (seconds, rest) => write!(f, "{seconds}.{rest:03} s"),
         }
+    }
+}
+
+/// The latest time of records that were made one after the other. So many small steps back add up.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Default)]
+pub(crate) struct Timeline(Option<Micros>);
+
+impl Timeline {
+    /// Adds the time of the next record. After a step back, it goes on from there.
+    pub(crate) fn step(&mut self, at: Micros) -> Option<Mistimed> {
+        let back = self.0.map(|latest| Span::between(at, latest)).filter(|by| *by > STEP_BACK);
+        self.0 = if back.is_some() { Some(at) } else { self.0.max(Some(at)) };
+        back.map(|by| Mistimed::Backwards { by })
     }
 }
 
@@ -97,7 +114,7 @@ impl Mistimed {
             Event::HandSettled { .. } if Actor::of(&record.origin.actor) == Actor::Dealer && took.is_early_for(due) => {
                 Some(Mistimed::Settlement { took, due })
             }
-            _ => (took < STEP_BACK).then(|| Mistimed::Backwards { by: Span::between(record.origin.at, moved_at) }),
+            _ => None,
         }
     }
 
@@ -127,7 +144,7 @@ impl fmt::Display for Mistimed {
             Mistimed::Settlement { took, due } => {
                 write!(f, "the dealer settled the hand after {took}, but settle_after is {due}")
             }
-            Mistimed::Backwards { by } => write!(f, "its time is {by} earlier than that of the record before"),
+            Mistimed::Backwards { by } => write!(f, "its time is {by} earlier than that of a record before it"),
         }
     }
 }

@@ -85,7 +85,7 @@ pub async fn reconcile(visit: &Arc<Visit>) -> Answer {
         findings.extend(message.findings);
         findings.truncate(MAX_FINDINGS);
         if let Some(summary) = message.summary {
-            return Some((last(outcome(&summary, &findings, &message.not_checked)), None));
+            return Some((last(outcome(&summary, &findings, &message.warnings, &message.not_checked)), None));
         }
         let progress = json!({ "checked": message.records_checked, "total": message.records_total });
         Some((format!("{progress}\n"), Some((visit, stream, findings))))
@@ -93,7 +93,12 @@ pub async fn reconcile(visit: &Arc<Visit>) -> Answer {
     Ok(http::stream(LINES, lines))
 }
 
-fn outcome(summary: &pb::ReconcileSummary, findings: &[pb::Finding], not_checked: &[String]) -> Markup {
+fn outcome(
+    summary: &pb::ReconcileSummary,
+    findings: &[pb::Finding],
+    warnings: &[String],
+    not_checked: &[String],
+) -> Markup {
     let is_clean = summary.finding_count == 0;
     let coverage = summary.coverage.unwrap_or_default();
     let scripted = coverage.scripted_hand_count.unwrap_or(0);
@@ -111,6 +116,10 @@ fn outcome(summary: &pb::ReconcileSummary, findings: &[pb::Finding], not_checked
                 @if !finding.hand_id.is_empty() { a href={ "/hands/" (finding.hand_id) } { "See the hand" } }
                 @else if !finding.table_id.is_empty() { a href={ "/tables/" (finding.table_id) } { "See the table" } }
             }
+        }
+        @if coverage.warning_count > 0 {
+            p.notice.warn { (count(coverage.warning_count, "warning")) ". Listed: " (warnings.len()) "." }
+            @for what in warnings { p { (words::sentence(what)) } }
         }
         p { b { "Not checked:" } }
         ul {

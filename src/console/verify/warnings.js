@@ -64,19 +64,23 @@ function earlySettlement({ opening, record, tookMs }) {
   return { name: "early settlement", facts };
 }
 
-/** @param {Step} step @returns {Warning | null} */
-function stepBack({ record, tookMs }) {
-  if (tookMs >= -1000) return null;
-  const jump = `The time jumps back by ${timeText(-tookMs)} where ${eventText(commandOf(record))}.`;
+/** @param {HandRecord} record @param {bigint} latest @returns {Warning | null} */
+function stepBack(record, latest) {
+  const backMs = Number(latest - timeOf(record)) / 1000;
+  if (backMs <= 1000) return null;
+  const jump = `The time jumps back by ${timeText(backMs)} where ${eventText(commandOf(record))}.`;
   return { name: "time runs backwards", facts: `${jump} That could hide an early time-out.` };
 }
 
 /** @param {Hand} hand @returns {Generator<Warning>} */
 function* warningsOfTime({ opening, records }) {
   const banks = Object.fromEntries(opening.dealtIn.map(({ seat }) => [seat, bankOf(opening, seat)]));
+  let latest = timeOf(records[0]);
   for (const [before, record] of records.slice(1).entries()) {
     const step = { opening, record, banks, tookMs: Number(timeOf(record) - timeOf(records[before])) / 1000 };
-    const warning = earlyTimeOut(step) ?? overchargedBank(step) ?? earlySettlement(step) ?? stepBack(step);
+    const back = stepBack(record, latest);
+    if (back || timeOf(record) > latest) latest = timeOf(record);
+    const warning = earlyTimeOut(step) ?? overchargedBank(step) ?? earlySettlement(step) ?? back;
     if (warning) yield warning;
     const used = record.events[0].timeBankUsed;
     if (used) banks[used.seat] -= used.millis;

@@ -3,7 +3,6 @@
 use std::sync::Arc;
 
 use super::context::RequestContext;
-use super::in_time::deferred_settlement;
 use super::request::TableRequest;
 use crate::dealer::error::{DealerError, InvalidFields};
 use crate::dealer::state::{CachedTable, Chance, HandAt, NextDeck, Queued, State, Task};
@@ -49,7 +48,7 @@ fn is_still_due(cached: &CachedTable, request: &TableRequest, now: Micros) -> bo
         // A clock that was set back makes everything due, but it must not end a turn.
         TableRequest::TimeOut { .. } => due.is_some_and(|duty| duty.at <= now),
         TableRequest::RestartClock { .. } => due.is_some_and(|duty| duty.task == Task::TimeOut),
-        TableRequest::Settle { .. } => due.is_some() || deferred_settlement(cached).is_some(),
+        TableRequest::Settle { .. } => due.is_some() || cached.table.hand().opening().settings.settle_after_ms == 0,
         TableRequest::Deal { .. } => due.is_some(),
         // The engine checks a chore itself. The others have no timer.
         TableRequest::Table(_) | TableRequest::Update(_) | TableRequest::Act { .. } | TableRequest::Void { .. } => true,

@@ -41,7 +41,7 @@ pub enum Impossible {
         event: &'static str,
     },
     /// The opening breaks R1.
-    #[error("a hand is opened with {0} players, or with a seat or player twice, or without chips")]
+    #[error("a hand needs 2 to 8 different players, each with a seat and chips, but these {0} are not")]
     Opening(usize),
 }
 

@@ -6,7 +6,7 @@ use super::Failure;
 use crate::engine::{Chips, DeckOrigin, Hand, Outcome, Seat};
 use crate::ledger::Seq;
 use crate::record::HandRecord;
-use crate::replay::{CLOCK_SET_BACK, Mistimed, Wrong, check_hand_actor};
+use crate::replay::{CAME_BACK, CLOCK_SET_BACK, Mistimed, Timeline, Wrong, check_hand_actor};
 
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub(crate) enum Warning {
@@ -19,10 +19,12 @@ pub(crate) enum Warning {
 /// Makes check 12 on records whose play is right, and returns their warnings.
 pub(super) fn check_origins(records: &[HandRecord]) -> Result<Vec<Warning>, Failure> {
     let (mut hand, mut moved_at, mut warnings) = (Hand::default(), None, Vec::new());
+    let mut timeline = Timeline::default();
     for (seq, record) in (1..).map(Seq).zip(records) {
         check_hand_actor(&hand, record).map_err(|why| Failure::WrongActor(Wrong::new(seq, &why)))?;
         let mistimed = moved_at.replace(record.origin.at).and_then(|at| Mistimed::of(&hand, at, record, 0));
-        warnings.extend(mistimed.map(|mistimed| Warning::Mistimed(seq, mistimed)));
+        let step_back = timeline.step(record.origin.at);
+        warnings.extend(mistimed.or(step_back).map(|mistimed| Warning::Mistimed(seq, mistimed)));
         for event in &record.events {
             hand.apply(event).map_err(|why| Failure::BadRecord(Wrong::new(seq, &why)))?;
         }
@@ -56,11 +58,9 @@ impl fmt::Display for Warning {
             Warning::ScriptedDeck => {
                 f.write_str("the deck was not random: the house chose its order. Only a test or a demo should do that.")
             }
-            Warning::Mistimed(Seq(seq), mistimed @ Mistimed::TimeOut { .. }) => write!(
-                f,
-                "record {seq}: {mistimed}. An honest dealer of version 0.1.0 did that if a player was away and came \
-                 back at that moment, as with LeaveSeat and SitIn. `reconcile` checks whether the player was away."
-            ),
+            Warning::Mistimed(Seq(seq), mistimed @ Mistimed::TimeOut { .. }) => {
+                write!(f, "record {seq}: {mistimed}. {CAME_BACK}. `reconcile` checks whether the player was away.")
+            }
             Warning::Mistimed(Seq(seq), mistimed) => write!(f, "record {seq}: {mistimed}. {CLOCK_SET_BACK}."),
             Warning::VoidedWin(winners) => {
                 let won: Vec<String> = winners.iter().map(|(seat, won)| format!("seat {seat} had won {won}")).collect();

@@ -52,7 +52,7 @@ fn coverage(coverage: &Coverage) -> pb::ReconcileCoverage {
         queued_leaf_count: count(coverage.queued),
         open_hand_count: count(coverage.open_hands),
         opened_deck_count: count(coverage.opened_decks),
-        excused_time_out_count: count(coverage.excused_time_outs),
+        warning_count: count(coverage.warnings),
         scripted_hand_count: Some(count(coverage.scripted_hands)),
     }
 }

@@ -12,9 +12,6 @@ const NEVER_CHECKED: [&str; 3] = [
 const OLD_SERVICE: &str =
     "actors, time-outs, scripted decks, and the columns of lists, exports and timers: the service is too old for that";
 
-const EXCUSE: &str =
-    "the player was away in that hand, and version 0.1.0 could time out a player who had just come back";
-
 /// What was checked besides the records.
 pub fn checked(coverage: &pb::ReconcileCoverage) -> Vec<String> {
     let (leaves, covered) = (count(coverage.leaf_count, "leaf"), coverage.covered_leaf_count);
@@ -55,7 +52,6 @@ impl AuditInputs {
         };
         let uncovered = coverage.leaf_count - coverage.covered_leaf_count;
         let left_out = i64::try_from(checkpoints).unwrap_or(i64::MAX) - coverage.checkpoint_count;
-        let excused = coverage.excused_time_out_count;
         let unopened = summary.hand_count - coverage.opened_deck_count;
         let (no_keys, checkpoint) = if is_command {
             ("no --key-file was given", "--checkpoint")
@@ -81,7 +77,6 @@ impl AuditInputs {
                 coverage.open_hand_count > 0,
                 format!("{} against the log: only ended hands are in it", count(coverage.open_hand_count, "open hand")),
             ),
-            (excused > 0, format!("{}: {EXCUSE}", count(excused, "early time-out"))),
             (unopened > 0, format!("{}: {why_unopened}", count(unopened, "deck"))),
         ])
     }

@@ -76,6 +76,7 @@ async fn run(dealer: &Dealer, scope: &Scope, sender: &mpsc::Sender<Answer>) {
         }
         (Ok(_), _) => Ok(pb::ReconcileResponse {
             summary: Some(summary),
+            warnings: report.warnings.clone(),
             not_checked: inputs.not_checked(&summary),
             ..totals.next_back().unwrap_or_else(|| progress.clone())
         }),

@@ -19,6 +19,7 @@ enum Rig {
     Settings(fn(&mut TableSettings)),
 }
 
+const WARNING: &str = "if the clock is set back (a warning)";
 const SECOND: i64 = 1_000_000;
 
 /// A player's first check becomes a time-out, a millisecond into the turn.
@@ -38,7 +39,7 @@ fn times_out(record: &HandRecord, number: u8) -> bool {
     record.events.iter().any(|it| matches!(it, Event::TimedOut { seat, away: false } if seat.number() == number))
 }
 
-/// The rig, a part of the first finding, and the answer of the verifiers for the hand. Empty for none.
+/// The rig, a part of the first finding or else warning, and the answer of the verifiers for the hand. Empty for none.
 const CASES: &[(Rig, &str, &str)] = &[
     (Hand(|it, at| time_out(it, at, false)), "timed out after 1 ms, but had 25 s", "PROVED early time-out"),
     (Hand(|it, at| time_out(it, at, true)), "was timed out as away. By the records, the player was not", "PROVED"),
@@ -55,7 +56,12 @@ const CASES: &[(Rig, &str, &str)] = &[
         "settled the hand after 4 s, but settle_after is 5 s",
         "PROVED early settlement",
     ),
-    (Hand(|it, _| sooner(&mut it.origin, 30 * SECOND, it.start.is_none())), "", "PROVED time runs backwards"),
+    (Hand(|it, _| sooner(&mut it.origin, 30 * SECOND, it.start.is_none())), WARNING, "PROVED time runs backwards"),
+    (Table(|it| sooner(&mut it.origin, 900 * SECOND, it.event.name() == "DeckOpened")), WARNING, ""),
+    // The deal after it would be older.
+    (Table(|it| sooner(&mut it.origin, -2 * SECOND, it.event.name() == "SettingsChanged")), WARNING, ""),
+    // It would be older than the deal before it.
+    (Table(|it| sooner(&mut it.origin, 2 * SECOND, it.event.name() == "LeavesAfterHand")), WARNING, ""),
     (
         Hand(|it, _| {
             let Event::Called { seat, .. } = it.events[0] else { return None };
@@ -162,7 +168,10 @@ async fn a_record_must_fit_its_actor_its_time_and_its_table() {
     for (rig, finding, answer) in CASES {
         let verified = house.verify(&rig.forge(&house));
         let verified = verified.map(|(word, warnings)| [vec![word], warnings].concat().join(" ")).unwrap_or_default();
-        let found = house.reconcile().await.records.findings.first().map(ToString::to_string).unwrap_or_default();
+        let report = house.reconcile().await;
+        let warning = report.warnings.first().map(|warning| format!("{warning} (a warning)"));
+        let found = report.records.findings.first().map(ToString::to_string).or(warning).unwrap_or_default();
+        assert_eq!(found.ends_with(WARNING), *finding == WARNING, "expected {finding:?}, got {found:?}");
         if !found.contains(finding) || found.is_empty() != finding.is_empty() || verified != *answer {
             wrong.push(format!("expected {finding:?} and {answer:?}, got {found:?} and {verified:?}"));
         }
@@ -172,7 +181,7 @@ async fn a_record_must_fit_its_actor_its_time_and_its_table() {
 
 /// Version 0.1.0 wrote this if the player came back while the time-out waited for the table.
 #[tokio::test]
-async fn an_early_time_out_of_a_player_who_was_away_is_counted_but_no_finding() {
+async fn an_early_time_out_of_a_player_who_was_away_is_only_a_warning() {
     let house = Forgery::new().await;
     let after_missed_turns = Hand(|it, _| match &mut it.events[..] {
         [Event::TimedOut { away, .. }, ..] => std::mem::take(away).then_some(()),
@@ -186,6 +195,20 @@ async fn an_early_time_out_of_a_player_who_was_away_is_counted_but_no_finding() 
         let (word, warnings) = house.verify(&rig.forge(&house)).expect("a hand");
         assert_eq!((word, warnings.last()), ("PROVED", Some(&"early time-out")));
         let report = house.reconcile().await;
-        assert_eq!((report.records.findings, report.coverage.excused_time_outs), (vec![], 1));
+        assert_eq!((report.records.findings, report.coverage.warnings), (vec![], 1));
+        assert!(report.warnings[0].contains("The player was away in this hand"), "{:?}", report.warnings);
     }
+}
+
+#[tokio::test]
+async fn small_steps_back_add_up() {
+    let house = Forgery::new().await;
+    let first = &house.originals.iter().find(|it| matches!(it.stream, Stream::Hand(_))).expect("a hand").stream;
+    house.rewrite(|Original { stream, record }| {
+        let mut it = HandRecord::decode(&record.bytes).ok().filter(|_| stream == first)?;
+        it.origin.at.0 -= [0, 0, 600_000, 1_200_000, 1_800_000].get(usize::try_from(record.seq.0).ok()?)?;
+        Some(it.encode())
+    });
+    assert_eq!(house.verify(first), Some(("PROVED", vec!["time runs backwards"])));
+    assert!(matches!(&house.reconcile().await.warnings[..], [one] if one.contains("record 3: its time is 1.200 s")));
 }

@@ -133,7 +133,8 @@ async fn a_changed_field_is_found_unless_the_manual_says_why_not() {
         let message = DynamicMessage::decode(message, &record.bytes[..]).expect("a record");
         // Otherwise every change would be found, but for the wrong reason.
         house.rewrite(|it| (it.record == *record).then(|| message.encode_to_vec()));
-        assert_eq!(house.reconcile().await.records.findings, []);
+        let report = house.reconcile().await;
+        assert_eq!((report.records.findings, report.warnings), (vec![], vec![]));
         let honest = house.verify(stream);
         assert!(honest.as_ref().is_none_or(|(word, _)| *word == "PROVED"), "{honest:?}");
 

@@ -221,15 +221,15 @@ async fn ask_service(address: &Address, options: &Options, outside: &Checkpoints
             findings.extend(answer.findings);
             currencies.extend(answer.currency_totals.into_iter().map(|sum| (sum.currency, sum.total_chips.into())));
             if let Some(summary) = answer.summary {
-                return Ok(Some((summary, answer.records_checked.unsigned_abs())));
+                return Ok(Some((summary, answer.records_checked.unsigned_abs(), answer.warnings)));
             }
         }
         Ok(None)
     };
     let ended = meter.show_during(answers).await.map_err(|status| client::explain_loss(status, address));
     outcome::print_findings(&findings, options.args.json);
-    let (summary, records) = ended?.context("the service ended the check without a summary")?;
-    let outcome = Outcome { findings, summary, records, chips: summary.total_chips.into(), currencies };
+    let (summary, records, warnings) = ended?.context("the service ended the check without a summary")?;
+    let outcome = Outcome { findings, warnings, summary, records, chips: summary.total_chips.into(), currencies };
     let code = outcome.print_summary(&options.args, outside, check_decks);
     // An older service ignores what it does not know. Exit code 0 would claim checks that nobody made.
     let compared = summary.coverage.map(|coverage| coverage.checkpoint_count);

@@ -15,6 +15,7 @@ use crate::{grpc, pb};
 /// The result of a check.
 pub(super) struct Outcome {
     pub findings: Vec<pb::Finding>,
+    pub warnings: Vec<String>,
     pub summary: pb::ReconcileSummary,
     pub records: u64,
     /// The message has only 64 bits for them.
@@ -55,6 +56,7 @@ impl Outcome {
         let (findings, summary) = (grpc::audit_findings(report), grpc::audit_summary(report));
         Outcome {
             findings,
+            warnings: report.warnings.clone(),
             summary,
             records: report.records.progress.records,
             chips: report.records.chips,
@@ -86,7 +88,8 @@ impl Outcome {
                 "decks_opened": coverage.opened_deck_count,
                 "decks_not_opened": hand_count - coverage.opened_deck_count,
                 "scripted_hands": coverage.scripted_hand_count,
-                "time_outs_excused": coverage.excused_time_out_count,
+                "warnings": self.warnings,
+                "warning_count": coverage.warning_count,
                 "not_checked": not_checked,
             });
             for (currency, chips) in &self.currencies {
@@ -94,6 +97,12 @@ impl Outcome {
             }
             say!("{}", for_json(&summary.to_string()));
         } else {
+            for what in &self.warnings {
+                say!("warning: {}", for_terminal(what));
+            }
+            if coverage.warning_count > 0 {
+                say!("warnings: {}, of which {} are listed", coverage.warning_count, self.warnings.len());
+            }
             for what in checked(&coverage) {
                 say!("checked: {what}");
             }

@@ -3,7 +3,7 @@
 use jiff::Timestamp;
 
 use crate::engine::{
-    Card, Chips, DealtIn, DeckOrigin, Hand, HouseRules, Low, Outcome, Player, Seat, Showing, low_in_words,
+    Card, Chips, DealtIn, DeckOrigin, Event, Hand, HouseRules, Low, Outcome, Player, Seat, Showing, low_in_words,
 };
 use crate::evidence::{CheckedHand, Logged, SealedCards};
 use crate::history::Named;
@@ -205,12 +205,15 @@ fn limits(checked: &CheckedHand, has_root: bool) -> Vec<String> {
     };
     let root = "That the deck was fixed before the play. Add --root with the deck_root shown when the hand began.";
     let voided = matches!(hand.outcome(), Some(Outcome::Voided(_)));
+    let restarts = checked.records.iter().filter(|it| matches!(it.events[..], [Event::ClockRestarted { .. }])).count();
     let [late, away] = [false, true].map(|away| seats(checked.timed_out(away).iter()));
     let lines = [
         Some(random.to_owned()),
         Some("That the house kept the hidden cards secret.".to_owned()),
         (!has_root).then(|| root.to_owned()),
         voided.then(|| "That the house had a good reason to void the hand.".to_owned()),
+        (restarts > 0)
+            .then(|| format!("That an outage caused each restart of a player's clock. Restarts: {restarts}.")),
         late.map(|seats| format!("That time was really up for {seats}. The house writes the times.")),
         away.map(|seats| {
             format!("That the player was away when the dealer acted for {seats}. `reconcile` checks that.")

@@ -1,7 +1,7 @@
 """The warnings: facts of a proved hand that can be fraud, and can have an innocent cause."""
 
 from collections.abc import Iterator
-from itertools import islice, pairwise
+from itertools import pairwise
 from typing import NamedTuple
 
 from .actors import DEALER, actor_of, command_of
@@ -57,16 +57,19 @@ def about_record(record: Message, settings: Message, took: int, bank_used: dict[
     if kind == "hand_settled" and actor_of(record) == DEALER and took >= 0 and is_before(settings.settle_after_ms):
         facts = f"the dealer settled after {in_ms(took)}, but settle_after is {settings.settle_after_ms} ms"
         yield Doubt("early settlement", facts, SET_BACK)
-    if took < -MAX_STEP_BACK_US:
-        yield Doubt("time runs backwards", f"it is {in_ms(-took)} older than the record before", SET_BACK)
 
 
 def about_time(hand: Hand) -> Iterator[Doubt]:
     """Each record gets only the first warning that applies."""
-    bank_used = bank_used_before(hand.opened)
+    bank_used, latest = bank_used_before(hand.opened), time_of(hand.records[0])
     for seq, (before, record) in enumerate(pairwise(hand.records), 2):
-        took = time_of(record) - time_of(before)
-        for doubt in islice(about_record(record, hand.opened.settings, took, bank_used), 1):
+        took, back = time_of(record) - time_of(before), latest - time_of(record)
+        doubts = list(about_record(record, hand.opened.settings, took, bank_used))
+        if back > MAX_STEP_BACK_US:
+            doubts.append(Doubt("time runs backwards", f"it is {in_ms(back)} older than a record before it", SET_BACK))
+        if not 0 <= back <= MAX_STEP_BACK_US:
+            latest = time_of(record)
+        for doubt in doubts[:1]:
             yield doubt._replace(facts=f"record {seq}: {doubt.facts}")
         if bank := bank_event(record):
             bank_used[bank.seat] += bank.millis

@@ -119,5 +119,5 @@ async fn a_slow_and_old_service_gives_progress_and_no_false_verdict() {
     let ended = Running::from(child).ended(PATIENCE);
     assert_eq!(ended.code, Some(2));
     assert!(ended.out.starts_with("not checked: the log, checkpoints and decks"));
-    assert!(ended.out.contains("not checked: scripted decks, and the columns of lists"));
+    assert!(ended.out.contains("not checked: actors, time-outs, scripted decks, and the columns of lists"));
 }
