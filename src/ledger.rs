@@ -23,6 +23,11 @@ impl HandId {
         HandId(id)
     }
 
+    /// Whether the hand began over 28 days ago. Its month may then be on a slow disk, or locked for maintenance.
+    pub(crate) fn is_old(self, now: Micros) -> bool {
+        now.0.saturating_sub(self.began_at().0) > 28 * 24 * 60 * 60 * 1_000_000
+    }
+
     /// When the hand began, exact to the millisecond.
     pub fn began_at(self) -> Micros {
         let mut millis = [0; 8];

@@ -1,7 +1,7 @@
 //! The check of the columns by which lists, exports and a dealer's timer find a hand.
 //!
 //! No record has `ended`, the number of a hand's end. So this checks what an export needs to list each hand once: the
-//! hand has one number within the export's range, the numbers of a table rise, and no two hands share one.
+//! hand has one number that was given out, the numbers of a table rise, and no two hands share one.
 
 use std::collections::BTreeMap;
 
@@ -110,7 +110,7 @@ fn check_end(columns: &HandColumns, before: i64) -> Result<(), String> {
     let objection = match columns.last_end {
         _ if highest != ended => format!("also {highest}"),
         _ if ended < 1 => "exports begin at 1".to_owned(),
-        Some(last) if ended > last => format!("exports stop at {last}, the value of `hand_ends`"),
+        Some(last) if ended > last => format!("`hand_ends` is at {last}: after a move, run `migrate`"),
         _ if ended <= before => format!("the hand before has {before}"),
         _ => return Ok(()),
     };

@@ -4,6 +4,9 @@ use std::fmt;
 use std::io::{ErrorKind, Write};
 use std::sync::atomic::{AtomicBool, Ordering};
 
+use tracing::instrument::WithSubscriber;
+use tracing_subscriber::fmt::format::debug_fn;
+
 use crate::client::answer_in;
 use crate::text::for_message;
 
@@ -39,4 +42,14 @@ pub fn in_words(error: &anyhow::Error) -> String {
         None => cause.to_string().split('\n').map(for_message).collect::<Vec<_>>().join("\n  "),
     });
     words.collect::<Vec<_>>().join(": ")
+}
+
+/// Prints the warnings that this work logs, such as why it waits. Only `serve` has log lines otherwise.
+pub(super) fn with_warnings<T>(work: impl Future<Output = T>) -> impl Future<Output = T> {
+    let fields = debug_fn(|line, field, value| match field.name() {
+        "message" => write!(line, "razz-dealer: warning: {value:?}"),
+        name => write!(line, " {name}={value:?}"),
+    });
+    let lines = tracing_subscriber::fmt().without_time().with_level(false).with_target(false).fmt_fields(fields);
+    work.with_subscriber(lines.with_writer(std::io::stderr).with_env_filter("razz_dealer=warn").finish())
 }

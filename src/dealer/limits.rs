@@ -7,6 +7,8 @@ use tokio::sync::{Mutex, MutexGuard, OwnedSemaphorePermit, Semaphore, SemaphoreP
 
 use super::cancel::check_cancelled;
 use super::error::{Crowd, DealerError};
+use crate::ledger::HandId;
+use crate::record::Micros;
 
 /// The resources that a dealer may use.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -15,7 +17,8 @@ pub struct Limits {
     pub cache_bytes: usize,
     /// The number of commands in progress at one time.
     pub commands: u32,
-    /// The number of reads that use the store at one time. Other reads wait, so that commands are not delayed.
+    /// The number of reads that use the store at one time. Other reads wait, so that commands are not delayed. Lists
+    /// and reports each have as many again.
     pub reads: u32,
 }
 
@@ -59,11 +62,34 @@ pub(super) async fn lock<T>(mutex: &Mutex<T>) -> Result<MutexGuard<'_, T>, Deale
     tokio::time::timeout(LOCK_TIMEOUT, mutex.lock()).await.map_err(|_| DealerError::Busy)
 }
 
-/// The permits that all tables share.
+/// The permits and the queue of one kind of reads.
+struct Readers {
+    waiting: Quota,
+    running: Semaphore,
+}
+
+impl Readers {
+    fn new(limits: &Limits) -> Readers {
+        let running = Semaphore::new(limits.reads.max(1) as usize);
+        Readers { waiting: Quota::new(Crowd::Reads, WAITING_READS), running }
+    }
+
+    /// Waits for a permit. If the caller is gone by then, nothing is read.
+    async fn acquire(&self) -> Result<SemaphorePermit<'_>, DealerError> {
+        let _waiting = self.waiting.try_acquire()?;
+        // The semaphore is never closed.
+        let permit = self.running.acquire().await.map_err(|_| DealerError::Busy)?;
+        check_cancelled()?;
+        Ok(permit)
+    }
+}
+
+/// The permits that all tables share. Lists and reports have their own: they can be slow, and the game must not wait.
 pub(super) struct Permits {
     commands: Quota,
-    waiting_reads: Quota,
-    reads: Semaphore,
+    reads: Readers,
+    lists: Readers,
+    reports: Readers,
     reconciliations: Arc<Semaphore>,
     search: Mutex<()>,
 }
@@ -72,8 +98,9 @@ impl Permits {
     pub fn new(limits: &Limits) -> Permits {
         Permits {
             commands: Quota::new(Crowd::Commands, limits.commands),
-            waiting_reads: Quota::new(Crowd::Reads, WAITING_READS),
-            reads: Semaphore::new(limits.reads.max(1) as usize),
+            reads: Readers::new(limits),
+            lists: Readers::new(limits),
+            reports: Readers::new(limits),
             reconciliations: Arc::new(Semaphore::new(1)),
             search: Mutex::default(),
         }
@@ -83,13 +110,23 @@ impl Permits {
         self.commands.try_acquire()
     }
 
-    /// Waits for a permit to read from the store. If the caller is gone by then, nothing is read.
+    /// Waits for a permit to read what the game needs: tables, the lobby, recent hands and balances.
     pub async fn read(&self) -> Result<SemaphorePermit<'_>, DealerError> {
-        let _waiting = self.waiting_reads.try_acquire()?;
-        // The semaphore is never closed.
-        let permit = self.reads.acquire().await.map_err(|_| DealerError::Busy)?;
-        check_cancelled()?;
-        Ok(permit)
+        self.reads.acquire().await
+    }
+
+    /// Waits for a permit to read the past: lists, exports, evidence and the feed.
+    pub async fn list(&self) -> Result<SemaphorePermit<'_>, DealerError> {
+        self.lists.acquire().await
+    }
+
+    /// Waits for a permit to read one hand. `now` is the time of the store.
+    pub async fn hand(&self, hand: HandId, now: Option<Micros>) -> Result<SemaphorePermit<'_>, DealerError> {
+        if now.is_some_and(|now| hand.is_old(now)) { self.list().await } else { self.read().await }
+    }
+
+    pub async fn report(&self) -> Result<SemaphorePermit<'_>, DealerError> {
+        self.reports.acquire().await
     }
 
     /// Waits for the permit to search for suspicious pairs. A search keeps a core busy, so only one runs at a time.

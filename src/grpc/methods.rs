@@ -3,7 +3,7 @@
 use std::collections::HashMap;
 use std::sync::LazyLock;
 
-use Kind::{Export, Health, HealthWatch, List, Read, Reflection, Report, Unary, Watch};
+use Kind::{Export, Figures, Health, HealthWatch, List, Lobby, Read, Reflection, Report, Unary, Watch};
 
 use crate::identity::Role;
 use crate::identity::Role::{Auditor, Cashier, Operator, Platform, Player};
@@ -31,11 +31,11 @@ const METHODS: &[(&str, Kind, &[Role])] = &[
     ("LogService/GetCheckpoint", Read, EVERYBODY),
     ("LogService/GetEvidence", List, READERS),
     ("LogService/WatchLog", Watch, STAFF),
-    ("ReportService/GetBooks", List, &[Platform, Cashier, Auditor, Operator]),
-    ("ReportService/GetPairReport", List, STAFF),
-    ("ReportService/GetRakeReport", List, STAFF),
-    ("ReportService/ListSessions", List, READERS),
-    ("ReportService/ListSuspiciousPairs", List, STAFF),
+    ("ReportService/GetBooks", Figures, &[Platform, Cashier, Auditor, Operator]),
+    ("ReportService/GetPairReport", Figures, STAFF),
+    ("ReportService/GetRakeReport", Figures, STAFF),
+    ("ReportService/ListSessions", Figures, READERS),
+    ("ReportService/ListSuspiciousPairs", Figures, STAFF),
     ("ReportService/RebuildReports", Unary, &[Operator]),
     ("ServerService/GetServerInfo", Read, EVERYBODY),
     ("ServerService/ListDeckKeys", Unary, &[Operator]),
@@ -44,7 +44,7 @@ const METHODS: &[(&str, Kind, &[Role])] = &[
     ("TableService/CreateTable", Unary, &[Platform]),
     ("TableService/GetTable", Read, READERS),
     ("TableService/LeaveSeat", Unary, &[Platform, Player]),
-    ("TableService/ListTables", List, READERS),
+    ("TableService/ListTables", Lobby, READERS),
     ("TableService/SetConnected", Unary, &[Platform]),
     ("TableService/SitIn", Unary, &[Platform, Player]),
     ("TableService/SitOut", Unary, &[Platform, Player]),
@@ -87,8 +87,12 @@ pub(super) enum Kind {
     Unary,
     /// A read with a short answer.
     Read,
-    /// A read with a long answer.
+    /// A read with a long answer, which the game needs.
+    Lobby,
+    /// A read of the past with a long answer. It ends with its caller.
     List,
+    /// The same for the reports, which can take minutes.
+    Figures,
     /// An endless stream of short messages.
     Watch,
     /// A finite stream of long messages.

@@ -6,6 +6,8 @@ use crate::ledger::TableId;
 use crate::record::{Micros, Sealed, Seq, Tip};
 
 /// Which tables to list. A table must match everything that is set.
+///
+/// The stakes of a tournament change with time alone. So a store cannot compare them, and leaves that to the dealer.
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
 pub struct LobbyFilter {
     /// Only tables with fewer players than seats.

@@ -59,7 +59,7 @@ pub struct HandColumns {
     pub min_ended: Option<i64>,
     /// The highest one.
     pub max_ended: Option<i64>,
-    /// The number at which exports stop. `None` if the store has no counter of ends, or this role may not read it.
+    /// The last number that was given out. `None` if the store has no counter of ends, or this role may not read it.
     pub last_end: Option<i64>,
 }
 

@@ -18,6 +18,9 @@ const POSTGRES: &[(i64, &str, &str)] = &[
     (9, "wallet_lists", include_str!("../../migrations/postgres/0009_wallet_lists.sql")),
     (10, "webhooks", include_str!("../../migrations/postgres/0010_webhooks.sql")),
     (11, "reports", include_str!("../../migrations/postgres/0011_reports.sql")),
+    (12, "lobby_indexes", include_str!("../../migrations/postgres/0012_lobby_indexes.sql")),
+    (13, "default_wallets", include_str!("../../migrations/postgres/0013_default_wallets.sql")),
+    (14, "sequences", include_str!("../../migrations/postgres/0014_sequences.sql")),
 ];
 
 const SQLITE: &[(i64, &str, &str)] = &[
@@ -27,6 +30,7 @@ const SQLITE: &[(i64, &str, &str)] = &[
     (9, "currencies", include_str!("../../migrations/sqlite/0009_currencies.sql")),
     (10, "webhooks", include_str!("../../migrations/sqlite/0010_webhooks.sql")),
     (11, "reports", include_str!("../../migrations/sqlite/0011_reports.sql")),
+    (14, "list_indexes", include_str!("../../migrations/sqlite/0014_list_indexes.sql")),
 ];
 
 /// Lines that begin like this are not run. They need CREATEROLE even if the role exists, so `migrate` creates the

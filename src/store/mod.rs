@@ -9,6 +9,7 @@ mod commit;
 mod deck_keys;
 mod error;
 mod hand_lists;
+mod hand_search;
 mod lists;
 mod log;
 mod log_audit;

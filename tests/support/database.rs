@@ -46,7 +46,7 @@ pub fn url(server: &str, role: Option<&str>, database: &str) -> String {
 /// Runs SQL statements in the database at this URL.
 pub async fn run(url: &str, sql: &str) {
     let mut conn = PgConnection::connect(url).await.expect("the server");
-    sqlx::raw_sql(AssertSqlSafe(sql)).execute(&mut conn).await.unwrap_or_else(|error| panic!("{sql}: {error}"));
+    sqlx::raw_sql(AssertSqlSafe(sql)).execute(&mut conn).await.unwrap_or_else(|error| panic!("{sql:.999}: {error}"));
     conn.close().await.expect("closed");
 }
 
@@ -162,6 +162,16 @@ impl Cluster {
     /// Starts a server.
     pub fn start() -> Cluster {
         Cluster::new("start", &[])
+    }
+
+    /// Starts a server of the version in `RAZZ_TEST_NEWER_POSTGRES`, if that is set.
+    pub fn newer() -> Cluster {
+        Cluster::new("newer", &[])
+    }
+
+    /// The folder with the programs of its version.
+    pub fn programs(&self) -> String {
+        script("programs", &[&self.folder])
     }
 
     /// Starts a standby of this server. From now on, commits wait for it.

@@ -23,6 +23,7 @@ use tempfile::TempDir;
 use tokio::task::JoinHandle;
 
 use crate::command::Serve;
+use crate::database::{self, Database, tamper};
 use crate::fleet::Fleet;
 
 pub const TABLE: TableId = TableId([3; 16]);
@@ -77,6 +78,17 @@ impl Ground {
         let reconciled = audit::reconcile(&*store, None, &mut |_| {}).await.expect("reconciled");
         assert_eq!(reconciled.findings, []);
         store.close().await;
+    }
+
+    /// Runs SQL that the guards of the database would refuse.
+    pub async fn damage(&self, sql: &str) {
+        match self {
+            Ground::File(_) => tamper(self.url().as_ref(), sql).await,
+            Ground::Server(fleet) => {
+                let url = database::url(&Database::server(), None, fleet.database.name());
+                database::run(&url, &format!("SET session_replication_role = replica; {sql}")).await;
+            }
+        }
     }
 
     /// The URL with which the service connects.

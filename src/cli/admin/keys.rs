@@ -9,6 +9,7 @@ use serde_json::json;
 use crate::cli::args::database::{self, Mode};
 use crate::cli::args::sealing;
 use crate::cli::exit::{CLEAN, FINDING};
+use crate::cli::output::with_warnings;
 use crate::config::{DatabaseUrl, KeysConfig, PostgresConfig};
 use crate::fairness::{self, KeyId, SealingKeys};
 use crate::keyfile;
@@ -215,7 +216,7 @@ async fn rewrap(store: &dyn Store, keys: &SealingKeys) -> anyhow::Result<u8> {
 }
 
 async fn retire(store: &dyn Store, id: KeyId, is_current: bool) -> anyhow::Result<u8> {
-    match store.retire_key(&id.0).await {
+    match with_warnings(store.retire_key(&id.0)).await {
         Ok(()) => {
             say!("key {id} is retired. No deck uses it. Only older backups need its file.");
             Ok(CLEAN)

@@ -2,6 +2,7 @@
 
 use crate::cli::args::database::upgrade;
 use crate::cli::exit::CLEAN;
+use crate::cli::output::with_warnings;
 use crate::config::DatabaseUrl;
 use crate::store::postgres::{Migrated, Upgraded};
 
@@ -19,11 +20,18 @@ pub struct MigrateArgs {
 
 pub(in crate::cli) async fn run(args: &MigrateArgs) -> anyhow::Result<u8> {
     let url = DatabaseUrl::parse(&args.database)?;
-    let Upgraded { schema: Migrated { from, to }, is_finished } = upgrade(&url, args.finish).await?;
+    let Upgraded { schema: Migrated { from, to }, is_finished, repaired } =
+        with_warnings(upgrade(&url, args.finish)).await?;
     if from == to {
         say!("{url}: the schema already has version {to}");
     } else {
         say!("{url}: the schema was updated from version {from} to {to}");
+    }
+    if repaired.rights {
+        say!("The rights of the schema were not complete. They are restored.");
+    }
+    if repaired.sequences {
+        say!("A sequence was behind its table, as after logical replication. It now continues after the last row.");
     }
     if !is_finished {
         say!("Old and new dealers can serve together. When the old ones are gone, run `razz-dealer migrate --finish`.");

@@ -39,7 +39,10 @@ pub(in crate::cli) async fn open(
     warn_about(url);
     Ok(match url {
         DatabaseUrl::Sqlite(path) => Arc::new(Box::pin(open_file(path, mode)).await.with_context(context)?),
-        DatabaseUrl::Postgres(url) => Arc::new(PostgresStore::open(settings(url, config)).await.with_context(context)?),
+        DatabaseUrl::Postgres(url) => {
+            let store = PostgresStore::open(settings(url, config)).await.with_context(context)?;
+            Arc::new(if mode == Mode::Read { store.without_game() } else { store })
+        }
     })
 }
 

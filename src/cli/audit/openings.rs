@@ -1,10 +1,12 @@
 //! `razz-dealer openings`: lists who opened which deck, when and why.
 
+use std::collections::BTreeSet;
+
 use uuid::Uuid;
 
 use super::source::{Source, SourceArgs};
 use crate::cli::args::database::Mode;
-use crate::cli::exit::CLEAN;
+use crate::cli::exit::{CLEAN, FINDING};
 use crate::cli::output::warn;
 use crate::pb;
 use crate::text::{for_history, for_message};
@@ -15,7 +17,8 @@ use crate::text::{for_history, for_message};
 This needs the role auditor. Each opening is one line, the newest first. `by` is the person whom the request has named.
 `caller` is the name in its token or certificate, if the service has checked it.
 
-Exit codes: 0 all are listed, 2 wrong usage or no such table or hand, 3 the service or the database is unavailable.")]
+Exit codes: 0 all are listed, 1 a record is damaged, 2 wrong usage or no such table or hand,
+3 the service or the database is unavailable.")]
 pub(in crate::cli) struct OpeningsArgs {
     #[command(flatten)]
     source: SourceArgs,
@@ -32,26 +35,31 @@ pub(in crate::cli) async fn run(args: &OpeningsArgs) -> anyhow::Result<u8> {
     let mut source = args.source.open(Mode::Read).await?;
     let listed = list(args, &mut source).await;
     source.close().await;
-    if listed? == 0 {
+    let (count, damaged) = listed?;
+    if count == 0 {
         warn("no opening of a deck was found");
     }
-    Ok(CLEAN)
+    for table in &damaged {
+        warn(&format!("table {table} has a damaged record, so an opening may be missing"));
+    }
+    Ok(if damaged.is_empty() { CLEAN } else { FINDING })
 }
 
-/// Prints all pages, and returns how many openings they had.
-async fn list(args: &OpeningsArgs, source: &mut Source) -> anyhow::Result<usize> {
+/// Prints all pages. Returns how many openings they had, and the tables with damaged records.
+async fn list(args: &OpeningsArgs, source: &mut Source) -> anyhow::Result<(usize, BTreeSet<String>)> {
     let id = |id: Option<Uuid>| id.map(|id| id.to_string()).unwrap_or_default();
     let mut ask =
         pb::ListDeckOpeningsRequest { table_id: id(args.table), hand_id: id(args.hand), ..Default::default() };
-    let mut count = 0;
+    let (mut count, mut damaged) = (0, BTreeSet::new());
     loop {
         let page = source.list_deck_openings(ask.clone()).await?;
         for opening in &page.openings {
             say!("{}", for_message(&line(opening)));
         }
         count += page.openings.len();
+        damaged.extend(page.damaged_table_ids);
         if page.next_page_token.is_empty() {
-            return Ok(count);
+            return Ok((count, damaged));
         }
         ask.page_token = page.next_page_token;
     }

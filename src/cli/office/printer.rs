@@ -11,7 +11,7 @@ use super::options::Format;
 use super::service::{List, Pages};
 use super::times::Period;
 use crate::cli::args::zone;
-use crate::cli::exit::CLEAN;
+use crate::cli::exit::{CLEAN, FINDING};
 use crate::cli::output::{warn, write};
 use crate::text::{for_json, for_message};
 
@@ -110,7 +110,10 @@ impl Frame {
         }
         printer.finish(pages.has_more());
         warn_if_cut(&pages);
-        Ok(CLEAN)
+        for id in &pages.damaged {
+            warn(&format!("{id} is left out, because it cannot be read: `razz-dealer reconcile` says why"));
+        }
+        Ok(if pages.damaged.is_empty() { CLEAN } else { FINDING })
     }
 }
 

@@ -81,7 +81,8 @@ impl Service {
 
     /// Reads the first page of a list. Returns that answer without its rows, and the list of at most `limit` rows.
     pub async fn list<L: List>(&self, request: L, limit: usize) -> anyhow::Result<(L::Answer, Pages<'_, L>)> {
-        let mut pages = Pages { service: self, request, rows: Vec::new(), token: String::new(), left: limit };
+        let mut pages =
+            Pages { service: self, request, rows: Vec::new(), token: String::new(), damaged: Vec::new(), left: limit };
         let first = pages.fetch().await?;
         Ok((first, pages))
     }
@@ -101,6 +102,8 @@ pub(super) struct Pages<'a, L: List> {
     /// Read, and not returned yet.
     rows: Vec<L::Row>,
     token: String,
+    /// The ids of the rows that the service could not read.
+    pub damaged: Vec<String>,
     /// How many more rows the limit allows.
     left: usize,
 }
@@ -127,6 +130,7 @@ impl<L: List> Pages<'_, L> {
         let size = i32::try_from(self.left.saturating_add(1)).unwrap_or(PAGE_SIZE).min(PAGE_SIZE);
         let mut answer = self.service.call(self.request.page(size, take(&mut self.token))).await?;
         (self.rows, self.token) = L::take_page(&mut answer);
+        self.damaged.extend_from_slice(L::damaged(&answer));
         Ok(answer)
     }
 }
@@ -146,10 +150,18 @@ pub(super) trait List: Call {
 
     /// The rows, and the token of the next page.
     fn take_page(answer: &mut Self::Answer) -> (Vec<Self::Row>, String);
+
+    /// The ids of the rows that a page leaves out.
+    fn damaged(_answer: &Self::Answer) -> &[String] {
+        &[]
+    }
 }
 
 macro_rules! calls {
-    ($($request:ident => $answer:ident $([$rows:ident: $row:ident])?, $service:ident.$method:ident;)+) => {$(
+    ($(
+        $request:ident => $answer:ident $([$rows:ident: $row:ident $(, $damaged:ident)?])?,
+        $service:ident.$method:ident;
+    )+) => {$(
         impl Call for pb::$request {
             type Answer = pb::$answer;
 
@@ -168,13 +180,17 @@ macro_rules! calls {
             fn take_page(answer: &mut pb::$answer) -> (Vec<pb::$row>, String) {
                 (take(&mut answer.$rows), take(&mut answer.next_page_token))
             }
+
+            $(fn damaged(answer: &pb::$answer) -> &[String] {
+                &answer.$damaged
+            })?
         })?
     )+};
 }
 
 calls! {
-    ListTablesRequest => ListTablesResponse [tables: TableSummary], tables.list_tables;
-    ListHandsRequest => ListHandsResponse [hands: HandSummary], histories.list_hands;
+    ListTablesRequest => ListTablesResponse [tables: TableSummary, damaged_table_ids], tables.list_tables;
+    ListHandsRequest => ListHandsResponse [hands: HandSummary, damaged_hand_ids], histories.list_hands;
     ListWalletsRequest => ListWalletsResponse [wallets: Wallet], wallets.list_wallets;
     GetRakeReportRequest => GetRakeReportResponse [rows: RakeReportRow], reports.get_rake_report;
     ListSessionsRequest => ListSessionsResponse [sessions: PlayerSession], reports.list_sessions;

@@ -22,6 +22,15 @@ pub fn problem(problem: &Problem) -> Markup {
     html! { p.notice.bad role="alert" { (words::sentence(&problem.message)) } }
 }
 
+/// Names the hands or tables that a list could not read.
+pub fn damaged(noun: &str, ids: &[String]) -> Markup {
+    html! {
+        @for id in ids {
+            p.notice.bad role="alert" { "This list is not complete: " (noun) " " code { (id) } " cannot be read." }
+        }
+    }
+}
+
 /// A table of rows, or the words for none. A heading that begins with `#` is that of numbers.
 pub fn list<const N: usize>(headings: [&str; N], rows: impl Iterator<Item = [Markup; N]>, none: &str) -> Markup {
     let rows: Vec<_> = rows.collect();

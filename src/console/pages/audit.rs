@@ -60,6 +60,7 @@ async fn openings(visit: &Visit) -> Answer<Markup> {
     let is_whole = page.next_page_token.is_empty() && !visit.params.has("opened-decks");
     let none = if is_whole { "No deck was opened." } else { "No deck was opened in this part of the log." };
     Ok(html! {
+        (parts::damaged("a record of table", &page.damaged_table_ids))
         (parts::list(["Hand", "Table", "Opened", "By", "Reason"], page.openings.iter().map(row), none))
         (links::pager(visit, "opened-decks", &page.next_page_token))
     })

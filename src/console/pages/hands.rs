@@ -58,6 +58,7 @@ pub async fn list(visit: &Visit, names: &TableNames, filter: pb::HandFilter, pag
     let last = if player.is_empty() { "#Rake" } else { "#Result" };
     let headings = ["Hand", "Began", "Table", "Stakes", "Winner", "#Pot", last];
     Ok(html! {
+        (parts::damaged("hand", &page.damaged_hand_ids))
         (parts::list(headings, page.hands.iter().map(row), "No hands."))
         (links::pager(visit, "hands", &page.next_page_token))
     })

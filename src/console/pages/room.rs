@@ -39,6 +39,7 @@ async fn tables(visit: &Visit) -> Answer<Markup> {
     let usual = pb::ListTablesRequest { all_currencies: true, page_size: 25, ..Default::default() };
     let page = call!(visit, tables.list_tables(pb::ListTablesRequest { page_token, include_closed, ..usual }))?;
     let list = html! {
+        (parts::damaged("table", &page.damaged_table_ids))
         (lobby::list(visit, &page.tables, "No table is open."))
         (links::pager(visit, "tables", &page.next_page_token))
         p.muted {

@@ -33,7 +33,7 @@ impl Dealer {
     /// # Errors
     /// [`DealerError::HandUnknown`] if there are none at all.
     pub(crate) async fn hand_records(&self, hand: HandId, skip: u64, limit: u32) -> Result<RecordPage, DealerError> {
-        let _permit = self.state.permits.read().await?;
+        let _permit = self.state.permits.list().await?;
         let stored = self.state.store.hand(hand).await?.records;
         if stored.is_empty() {
             return Err(DealerError::HandUnknown(hand));

@@ -16,8 +16,9 @@ use crate::store::{HandEnd, HandQuery, StoreError};
 /// How many hands are read at one time.
 const PAGE: usize = 20;
 
-/// How many hands are searched at one time.
-const SEARCH: u32 = 1_000;
+/// How many hands the first search finds, and any search at most. A search may have to read all hands of a player or a
+/// currency to find those that ended first. So each finds more than the one before, and there are few of them.
+const SEARCH: (u32, u32) = (250, 32_000);
 
 /// How many tables are cached.
 const TABLES: usize = 10_000;
@@ -36,6 +37,8 @@ pub struct Export {
     until: Option<u64>,
     /// Hands that were found, and come next.
     found: VecDeque<HandEnd>,
+    /// How many hands the next search finds. 0 if there are no more.
+    search: u32,
     /// A cache: each table as it was at its last exported hand. `None` if the tables are not looked up.
     tables: Option<BTreeMap<TableId, TableAtDeal>>,
     is_over: bool,
@@ -97,7 +100,7 @@ impl Dealer {
     /// Begins an export, or continues one from its cursor. It includes all hands that are over at its first page.
     pub fn begin_export(&self, query: HandQuery, viewer: Viewer, from: HandEnd) -> Export {
         let (found, tables) = (VecDeque::new(), Some(BTreeMap::new()));
-        Export { query, viewer, cursor: from, until: None, found, tables, is_over: false }
+        Export { query, viewer, cursor: from, until: None, found, search: SEARCH.0, tables, is_over: false }
     }
 
     /// The next hands of an export, as its viewer may see them. A page can be empty. `None` after the last one.
@@ -113,6 +116,7 @@ impl Dealer {
         if page.is_err() {
             // The cursor must not pass hands that the caller did not get.
             (export.cursor, export.found, export.is_over) = (before, VecDeque::new(), false);
+            export.search = SEARCH.0;
         }
         page
     }
@@ -122,60 +126,50 @@ impl Dealer {
         if export.is_over {
             return Ok(None);
         }
-        let _permit = self.state.permits.read().await?;
+        let _permit = self.state.permits.list().await?;
         let until = if let Some(until) = export.until {
             until
         } else {
             self.check_export_cursor(export.cursor).await?;
             *export.until.insert(self.state.store.last_end().await?)
         };
-        if export.found.is_empty() {
-            export.found = self.state.store.ends(&export.query, export.cursor.number, until, SEARCH).await?.into();
+        if export.found.is_empty() && export.search > 0 {
+            let found = self.state.store.ends(&export.query, export.cursor.number, until, export.search).await?;
+            export.search = if found.len() < export.search as usize { 0 } else { SEARCH.1.min(export.search * 4) };
+            export.found = found.into();
         }
         let page: Vec<HandEnd> = export.found.drain(..export.found.len().min(PAGE)).collect();
         export.is_over = page.is_empty();
         let ids: Vec<HandId> = page.iter().map(|end| end.hand).collect();
-        let mut records: Option<BTreeMap<_, _>> = match self.state.store.records_of(&ids).await {
-            // One damaged row fails the read of all. Then each hand is read alone.
-            Err(StoreError::Corrupt(_)) => None,
-            records => Some(records?.into_iter().collect()),
-        };
         let mut hands = Vec::with_capacity(page.len());
-        for end in page {
-            let records = records.as_mut().map(|records| records.remove(&end.hand).unwrap_or_default());
+        for (end, records) in page.into_iter().zip(self.records_of_each(&ids).await?) {
             match self.exported(export, end.hand, records).await {
                 Err(DealerError::HandUnknown(_)) => {
                     export.is_over = true;
                     break;
                 }
                 Err(error) if !is_damage(&error) => return Err(error),
-                hand => hands.extend(hand.transpose().map(|hand| (end, hand))),
+                hand => hands.push((end, hand)),
             }
             export.cursor = end;
         }
         Ok(Some(hands))
     }
 
-    /// A hand that has ended, from its records if they were read already. `None` if it is archived.
+    /// A hand that has ended.
     async fn exported(
         &self,
         export: &mut Export,
         id: HandId,
-        records: Option<Vec<Sealed>>,
-    ) -> Result<Option<ExportedHand>, DealerError> {
-        let records = match records {
-            Some(records) => records,
-            None => self.state.store.hand(id).await?.records,
-        };
-        if records.is_empty() && self.may_be_archived(id) {
-            return Ok(None);
-        }
+        records: Result<Vec<Sealed>, DealerError>,
+    ) -> Result<ExportedHand, DealerError> {
+        let records = records?;
         let history = self.history_of(id, &records, Duration::ZERO, &export.viewer).await?;
         if history.hand.ended_at.is_none() {
             return Err(DealerError::Corrupt(format!("hand {id}: its last record is missing")));
         }
         let (Some(tables), Some(first)) = (&mut export.tables, records.first()) else {
-            return Ok(Some(history.into()));
+            return Ok(history.into());
         };
         let (table, tip) = (history.hand.table, HandRecord::decode(&first.bytes)?.start.map(|start| start.table_tip));
         let at_deal = match tables.remove(&table).filter(|cached| Some(cached.tip) == tip) {
@@ -187,7 +181,7 @@ impl Dealer {
         }
         let (table_name, seat_count) = (Arc::clone(&at_deal.name), at_deal.seat_count);
         tables.insert(table, at_deal);
-        Ok(Some(ExportedHand { history: HandHistory { table_name, ..history }, seat_count }))
+        Ok(ExportedHand { history: HandHistory { table_name, ..history }, seat_count })
     }
 
     /// A table as it was at one of its records.

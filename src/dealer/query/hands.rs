@@ -46,7 +46,7 @@ impl Dealer {
         if let Some(found) = self.state.cache.locate(hand) {
             return Ok(found);
         }
-        let _permit = self.state.permits.read().await?;
+        let _permit = self.state.permits.hand(hand, self.state.store.now()).await?;
         let stored = self.state.load_hand(hand).await?;
         Ok((stored.get().table, stored.get().number()))
     }
@@ -56,7 +56,7 @@ impl Dealer {
     /// # Errors
     /// If there is no such hand.
     pub async fn hand(&self, hand: HandId, viewer: &Viewer) -> Result<HandAnswer, DealerError> {
-        let _permit = self.state.permits.read().await?;
+        let _permit = self.state.permits.hand(hand, self.state.store.now()).await?;
         let mut cached = self.state.snapshot_with_hand(hand).await?;
         let stored = if cached.is_none() { Some(self.state.load_hand(hand).await?) } else { None };
         let stored = stored.as_ref().map(LoadedHand::get);

@@ -1,5 +1,6 @@
 //! Past hands: step by step, and in lists.
 
+use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -13,7 +14,7 @@ use crate::history::{GameEvent, KnownCards, of_records};
 use crate::ledger::{HandId, PlayerResult, results};
 use crate::record::Sealed;
 use crate::replay::PlayedHand;
-use crate::store::HandQuery;
+use crate::store::{HandQuery, StoreError};
 
 /// A hand with all that happened in it.
 #[derive(Clone, Debug)]
@@ -84,23 +85,36 @@ impl Dealer {
         after: Option<HandId>,
         limit: u32,
     ) -> Result<HandPage, DealerError> {
+        Ok(self.hand_page(query, after, limit).await?.0)
+    }
+
+    /// As [`Dealer::list_hands`], with the damaged hands that the page leaves out.
+    pub(crate) async fn hand_page(
+        &self,
+        query: &HandQuery,
+        after: Option<HandId>,
+        limit: u32,
+    ) -> Result<(HandPage, Vec<HandId>), DealerError> {
         let ids = {
-            let _permit = self.state.permits.read().await?;
+            let _permit = self.state.permits.list().await?;
             self.state.store.hands(query, after, limit).await?
         };
         let next = ids.last().copied().filter(|_| ids.len() >= limit as usize);
-        let mut hands: Vec<ListedHand> = Vec::with_capacity(ids.len());
+        let (mut hands, mut damaged) = (Vec::with_capacity(ids.len()), Vec::new());
         for ids in ids.chunks(BATCH) {
             let read = {
-                let _permit = self.state.permits.read().await?;
-                self.state.store.records_of(ids).await?
+                let _permit = self.state.permits.list().await?;
+                self.records_of_each(ids).await?
             };
             // Replaying takes a while, so other calls go first.
             yield_now().await;
-            for (id, records) in read.into_iter().rev() {
-                match self.listed(id, &records) {
+            for (&id, records) in ids.iter().zip(read) {
+                match records.and_then(|records| self.listed(id, &records)) {
                     Ok(listed) => hands.push(listed),
-                    Err(error) => tracing::error!(hand = %id, %error, "a hand cannot be listed"),
+                    Err(error) => {
+                        tracing::error!(hand = %id, %error, "a hand cannot be listed");
+                        damaged.push(id);
+                    }
                 }
             }
         }
@@ -109,7 +123,32 @@ impl Dealer {
             let is_in = |player: &PlayerId| listed.results.iter().any(|result| result.player == *player);
             query.player.as_ref().is_none_or(is_in)
         });
-        Ok(HandPage { hands, next })
+        Ok((HandPage { hands, next }, damaged))
+    }
+
+    /// The records of each hand, or its damage.
+    pub(super) async fn records_of_each(
+        &self,
+        ids: &[HandId],
+    ) -> Result<Vec<Result<Vec<Sealed>, DealerError>>, DealerError> {
+        let store = &self.state.store;
+        let mut all: Option<BTreeMap<_, _>> = match store.records_of(ids).await {
+            // One damaged row fails the read of all. Then each hand is read alone.
+            Err(StoreError::Corrupt(_)) => None,
+            records => Some(records?.into_iter().collect()),
+        };
+        let mut each = Vec::with_capacity(ids.len());
+        for &id in ids {
+            let records = match &mut all {
+                Some(all) => Ok(all.remove(&id)),
+                None => store.records_of(&[id]).await.map(|mut one| one.pop().map(|(_, records)| records)),
+            };
+            each.push(match records {
+                Err(damage @ StoreError::Corrupt(_)) => Err(damage.into()),
+                records => records?.ok_or_else(|| DealerError::Corrupt(format!("hand {id}: its records are missing"))),
+            });
+        }
+        Ok(each)
     }
 
     fn listed(&self, id: HandId, records: &[Sealed]) -> Result<ListedHand, DealerError> {
@@ -123,7 +162,7 @@ impl Dealer {
     /// # Errors
     /// If there is no such hand, or it cannot be read.
     pub async fn hand_history(&self, id: HandId, viewer: &Viewer) -> Result<HandHistory, DealerError> {
-        let _permit = self.state.permits.read().await?;
+        let _permit = self.state.permits.hand(id, self.state.store.now()).await?;
         // Always from the records: the events and the hand must be of the same moment.
         let stored = self.state.store.hand(id).await?;
         if stored.records.is_empty() {

@@ -3,6 +3,7 @@
 //! No column says what kind a table's record is, so records are read backwards and decoded: those of one table by their
 //! seq, and those of all tables in the order of the log. One call reads only a limited part.
 
+use std::collections::BTreeSet;
 use std::ops::Range;
 use std::sync::Arc;
 use std::time::Duration;
@@ -56,6 +57,8 @@ pub(crate) struct OpeningPage {
     pub next: Option<u64>,
     /// Whether decks can be opened quietly.
     pub allows_quiet: bool,
+    /// The tables with a record that cannot be read. It may have been an opening.
+    pub damaged: BTreeSet<TableId>,
 }
 
 /// Where to look. A cursor is a seq of the table, or without one an index in the log.
@@ -65,11 +68,11 @@ struct Search {
     cursors: Range<u64>,
 }
 
-/// A record of a table, with its cursor.
-type Found = (u64, TableId, Sealed);
+/// A record of a table, with its cursor. `None` if it is missing.
+type Found = (u64, TableId, Option<Sealed>);
 
 impl Dealer {
-    /// The openings before a cursor, newest first. A record that cannot be read is left out and logged.
+    /// The openings before a cursor, newest first.
     ///
     /// # Errors
     /// If the table or hand of the filter is unknown, or the store fails.
@@ -80,16 +83,17 @@ impl Dealer {
         limit: u32,
     ) -> Result<OpeningPage, DealerError> {
         let (Search { table, number, cursors }, allows_quiet) = {
-            let _permit = self.state.permits.read().await?;
+            let _permit = self.state.permits.list().await?;
             (self.search_for(filter, before).await?, self.state.allows_quiet_openings().await?)
         };
         let (mut openings, mut end) = (Vec::new(), cursors.end.min(before.unwrap_or(u64::MAX)));
+        let mut damaged = BTreeSet::new();
         for _ in 0..MAX_BATCHES {
             if end <= cursors.start {
                 break;
             }
             yield_now().await;
-            let _permit = self.state.permits.read().await?;
+            let _permit = self.state.permits.list().await?;
             let batch = cursors.start.max(end.saturating_sub(BATCH.into()))..end;
             end = batch.start;
             let records = match table {
@@ -98,14 +102,18 @@ impl Dealer {
             };
             for (cursor, table, record) in records.into_iter().rev() {
                 let is_wanted = |opening: &DeckOpening| number.is_none_or(|number| number == opening.number);
-                let Some(opening) = opening_in(table, &record).filter(is_wanted) else { continue };
+                let Some((seq, record)) = record.and_then(|sealed| Some((sealed.seq, decoded(table, &sealed)?))) else {
+                    damaged.insert(table);
+                    continue;
+                };
+                let Some(opening) = opening_in(table, seq, record).filter(is_wanted) else { continue };
                 if openings.len() >= limit as usize {
-                    return Ok(OpeningPage { openings, next: Some(cursor + 1), allows_quiet });
+                    return Ok(OpeningPage { openings, next: Some(cursor + 1), allows_quiet, damaged });
                 }
                 openings.push(DeckOpening { hand: self.state.store.hand_id(table, opening.number).await?, ..opening });
             }
         }
-        Ok(OpeningPage { openings, next: (end > cursors.start).then_some(end), allows_quiet })
+        Ok(OpeningPage { openings, next: (end > cursors.start).then_some(end), allows_quiet, damaged })
     }
 
     async fn search_for(&self, filter: OpeningFilter, before: Option<u64>) -> Result<Search, DealerError> {
@@ -151,8 +159,8 @@ impl Dealer {
     async fn records_of_table(&self, table: TableId, seqs: Range<u64>) -> Result<Vec<Found>, DealerError> {
         let count = u32::try_from(seqs.end - seqs.start).unwrap_or(BATCH);
         let stored = self.state.store.table_records(table, Seq(seqs.start - 1), count).await?;
-        let found = stored.into_iter().map(|stored| (stored.record.seq.0, table, stored.record));
-        Ok(found.filter(|(seq, ..)| seqs.contains(seq)).collect())
+        let mut records = stored.into_iter().map(|stored| stored.record).peekable();
+        Ok(seqs.map(|seq| (seq, table, records.next_if(|record| record.seq.0 == seq))).collect())
     }
 
     async fn records_in_log(&self, indexes: Range<u64>) -> Result<Vec<Found>, DealerError> {
@@ -165,15 +173,18 @@ impl Dealer {
             }
         }
         let records = places.into_iter().zip(log.records(&subjects).await?);
-        Ok(records.filter_map(|((index, table), linked)| Some((index, table, linked?.record))).collect())
+        Ok(records.map(|((index, table), linked)| (index, table, linked.map(|linked| linked.record))).collect())
     }
 }
 
+fn decoded(table: TableId, sealed: &Sealed) -> Option<TableRecord> {
+    let seq = sealed.seq.0;
+    let unread = |error: &_| tracing::error!(%table, seq, %error, "a record cannot be searched for an opening");
+    TableRecord::decode(&sealed.bytes).inspect_err(unread).ok()
+}
+
 /// The opening that a record holds, without the id of its hand.
-fn opening_in(table: TableId, sealed: &Sealed) -> Option<DeckOpening> {
-    let seq = sealed.seq;
-    let unread = |error: &_| tracing::error!(%table, seq = seq.0, %error, "a record cannot be searched for an opening");
-    let TableRecord { origin, event, .. } = TableRecord::decode(&sealed.bytes).inspect_err(unread).ok()?;
+fn opening_in(table: TableId, seq: Seq, TableRecord { origin, event, .. }: TableRecord) -> Option<DeckOpening> {
     let TableEvent::DeckOpened { hand, auditor, reason, quiet } = event else { return None };
     Some(DeckOpening { table, seq, number: hand, hand: None, auditor, reason, quiet, origin })
 }

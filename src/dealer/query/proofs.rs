@@ -32,7 +32,7 @@ impl Dealer {
     /// # Errors
     /// If there is no such hand, or its deck cannot be read.
     pub async fn card_proofs(&self, hand: HandId, viewer: &Viewer) -> Result<CardProofs, DealerError> {
-        let _permit = self.state.permits.read().await?;
+        let _permit = self.state.permits.hand(hand, self.state.store.now()).await?;
         match self.state.snapshot_with_hand(hand).await?.as_ref().and_then(|cached| cached.latest()) {
             Some(latest) => self.proofs_of(latest, viewer).await,
             None => self.proofs_of(self.state.load_hand(hand).await?.get(), viewer).await,

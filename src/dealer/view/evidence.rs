@@ -31,7 +31,7 @@ impl HandEvidence {
         id: HandId,
         viewer: &Viewer,
     ) -> Result<HandEvidence, DealerError> {
-        let _permit = state.permits.read().await?;
+        let _permit = state.permits.list().await?;
         let records = state.store.hand(id).await?.records;
         check_viewer(state, id, &records, viewer).await?;
         let loaded = state.replay_hand(id, &records, Duration::ZERO)?;

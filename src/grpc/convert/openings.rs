@@ -28,6 +28,7 @@ pub fn deck_openings(request: &pb::ListDeckOpeningsRequest, page: OpeningPage) -
         openings: page.openings.into_iter().map(deck_opening).collect(),
         next_page_token: page.next.map(|next| token(token_kind(request), &next.to_be_bytes())).unwrap_or_default(),
         quiet_available: page.allows_quiet,
+        damaged_table_ids: page.damaged.iter().map(ToString::to_string).collect(),
     }
 }
 

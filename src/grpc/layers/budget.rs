@@ -108,17 +108,16 @@ where
             // The requests of reflection are a stream that may stay open. Together they have the size limit of one.
             let request = request.map(|body| RequestBody::limit(body, &budget, kind != Kind::Reflection));
             let answered = match (kind, &counted) {
-                (Kind::List, Some(counted)) => {
+                (Kind::Lobby | Kind::List | Kind::Figures, Some(counted)) => {
                     // A slow client must not keep others waiting who have the same name or address.
                     let request = match whole(request).await {
                         Ok(request) => request,
                         Err(status) => return Ok(status::with_reason(status.into_http())),
                     };
-                    let permit = counted.begin_list().await;
-                    finish(inner.call(request).inspect(move |_| drop(permit))).await
+                    let permit = counted.begin_list(kind).await;
+                    run(kind, inner.call(request).inspect(move |_| drop(permit))).await
                 }
-                (Kind::List | Kind::Read, _) => finish(inner.call(request)).await,
-                _ => Some(inner.call(request).await),
+                _ => run(kind, inner.call(request)).await,
             };
             let Some(answered) = answered.transpose()? else {
                 return Ok(status::fault().into_http());
@@ -135,10 +134,13 @@ where
     }
 }
 
-/// Runs a read in its own task. If the client cancels the call, the read keeps its permits until the database is done.
-/// `None` if it has panicked.
-async fn finish<T: Send + 'static>(read: impl Future<Output = T> + Send + 'static) -> Option<T> {
-    to_the_end(async move { Ok(read.await) }).await.ok()
+/// Runs a call. A read of the game gets its own task: if the client cancels the call, it keeps its permits until the
+/// database is done. Slow reads end with the call, and the store ends their statements. `None` after a panic.
+async fn run<T: Send + 'static>(kind: Kind, call: impl Future<Output = T> + Send + 'static) -> Option<T> {
+    match kind {
+        Kind::Read | Kind::Lobby => to_the_end(async move { Ok(call.await) }).await.ok(),
+        _ => Some(call.await),
+    }
 }
 
 /// Waits until the whole request has arrived.
@@ -306,6 +308,6 @@ mod tests {
         let list = service_fn(|_| ready(Ok::<_, Infallible>(Response::new(Body::empty()))));
         let service = BudgetLayer(Some(Arc::clone(&callers))).layer(list);
         let _unread = service.oneshot(request(LIST, &Peer::default())).await.expect("an answer");
-        assert!(callers.begin(None, None, false).expect("a call").begin_list().now_or_never().is_some());
+        assert!(callers.begin(None, None, false).expect("a call").begin_list(kind).now_or_never().is_some());
     }
 }

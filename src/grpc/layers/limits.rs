@@ -9,6 +9,7 @@ use std::time::Duration;
 use parking_lot::Mutex;
 use tokio::sync::{OwnedSemaphorePermit, Semaphore};
 
+use crate::grpc::methods::Kind;
 use crate::grpc::net::admission::Owner;
 use crate::identity::Caller;
 use crate::world::Stopwatch;
@@ -45,7 +46,8 @@ pub struct Allowances {
 struct Usage {
     calls: AtomicU32,
     streams: AtomicU32,
-    lists: Arc<Semaphore>,
+    /// For the lobby, for reports, and for other lists. So none of them waits for another kind.
+    lists: [Arc<Semaphore>; 3],
     /// When the calls so far would be over at the highest rate, in microseconds since the start.
     spent_until: AtomicU64,
 }
@@ -55,7 +57,7 @@ impl Usage {
         Usage {
             calls: AtomicU32::new(0),
             streams: AtomicU32::new(0),
-            lists: Arc::new(Semaphore::new(lists as usize)),
+            lists: std::array::from_fn(|_| Arc::new(Semaphore::new(lists as usize))),
             spent_until: AtomicU64::new(0),
         }
     }
@@ -89,10 +91,16 @@ pub(super) struct ListPermit {
 }
 
 impl Counted {
-    /// Waits until the caller may have another list.
-    pub async fn begin_list(&self) -> ListPermit {
+    /// Waits until the caller may have another list of this kind.
+    pub async fn begin_list(&self, kind: Kind) -> ListPermit {
+        let [lobby, figures, others] = &self.usage.lists;
+        let limit = match kind {
+            Kind::Lobby => lobby,
+            Kind::Figures => figures,
+            _ => others,
+        };
         // The semaphore is never closed.
-        let permit = Arc::clone(&self.usage.lists).acquire_owned().await.ok();
+        let permit = Arc::clone(limit).acquire_owned().await.ok();
         ListPermit { _permit: permit, _usage: Arc::clone(&self.usage) }
     }
 }
@@ -230,7 +238,7 @@ mod tests {
         for (name, is_player, most) in [("lobby", false, 3), ("ann", true, 1), ("bob", true, 1)] {
             let call = |_| callers.begin(Some(&caller(name, is_player)), None, false).expect("a call");
             let calls: Vec<_> = (0..100).map(call).collect();
-            let lists: Vec<_> = calls.iter().map_while(|call| call.begin_list().now_or_never()).collect();
+            let lists: Vec<_> = calls.iter().map_while(|call| call.begin_list(Kind::List).now_or_never()).collect();
             assert_eq!(lists.len(), most, "{name}");
             held.push(lists);
         }

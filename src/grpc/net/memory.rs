@@ -15,14 +15,17 @@ use crate::grpc::methods::Kind;
 pub(super) const MAX_CALLS: u32 = 128;
 /// The same for lists. Further ones wait in the service.
 const MAX_LISTS: usize = 4;
+/// How many of them can be other lists than the lobby, and how many of those can be reports. So a slower kind always
+/// leaves room for a quicker one.
+const MAX_SLOW_LISTS: (usize, usize) = (3, 2);
 
 /// Streams at one time on one connection. They may last for hours, and other calls must not wait for them.
 const MAX_STREAMS: usize = 100;
 /// The same for streams with long messages.
 const MAX_LONG_STREAMS: usize = 4;
 
-/// The largest buffer of a long answer: a page of 1,000 tables with eight players each.
-const LONG_ANSWER_BYTES: usize = 2 * 1024 * 1024;
+/// The largest buffer of a long answer. A page ends before it has this size.
+pub(in crate::grpc) const LONG_ANSWER_BYTES: usize = 2 * 1024 * 1024;
 /// The largest buffer of any other answer: the proof of a whole deck.
 const SHORT_ANSWER_BYTES: usize = 32 * 1024;
 /// The headers of a request, once they are read.
@@ -59,7 +62,8 @@ pub(in crate::grpc) struct Budget {
     period: AtomicUsize,
     /// Unread answers of all connections.
     total_unread: Arc<AtomicUsize>,
-    lists: Arc<Semaphore>,
+    /// A report needs a permit of all three, another list of the last two, and the lobby of the last.
+    lists: [Arc<Semaphore>; 3],
     streams: Arc<Semaphore>,
     long_streams: Arc<Semaphore>,
 }
@@ -71,7 +75,16 @@ impl Default for Budget {
 }
 
 /// Held by a list or a stream until its whole answer is read.
-pub(in crate::grpc) type Permit = Option<Arc<OwnedSemaphorePermit>>;
+pub(in crate::grpc) type Permit = Option<Arc<[OwnedSemaphorePermit]>>;
+
+async fn acquire_all(limits: &[Arc<Semaphore>]) -> Permit {
+    let mut permits = Vec::new();
+    for limit in limits {
+        // The semaphore is never closed.
+        permits.extend(Arc::clone(limit).acquire_owned().await);
+    }
+    Some(permits.into())
+}
 
 /// A call in progress. If this is dropped before [`Cancellable::answered`], the client has cancelled the call.
 pub(in crate::grpc) struct Cancellable(Option<Arc<Budget>>);
@@ -107,7 +120,7 @@ impl Budget {
             unread: Default::default(),
             period: AtomicUsize::new(0),
             total_unread,
-            lists: Arc::new(Semaphore::new(MAX_LISTS)),
+            lists: [MAX_SLOW_LISTS.1, MAX_SLOW_LISTS.0, MAX_LISTS].map(|most| Arc::new(Semaphore::new(most))),
             streams: Arc::new(Semaphore::new(MAX_STREAMS)),
             long_streams: Arc::new(Semaphore::new(MAX_LONG_STREAMS)),
         }
@@ -119,14 +132,15 @@ impl Budget {
     /// If it is one more stream than the connection may have.
     pub async fn begin_call(&self, kind: Kind) -> Result<Permit, TooManyStreams> {
         let (streams, limit) = match kind {
-            // The semaphore is never closed.
-            Kind::List => return Ok(Arc::clone(&self.lists).acquire_owned().await.ok().map(Arc::new)),
+            Kind::Figures => return Ok(acquire_all(&self.lists).await),
+            Kind::List => return Ok(acquire_all(&self.lists[1..]).await),
+            Kind::Lobby => return Ok(acquire_all(&self.lists[2..]).await),
             Kind::Watch => (&self.streams, MAX_STREAMS),
             Kind::Export | Kind::Reflection => (&self.long_streams, MAX_LONG_STREAMS),
             Kind::Unary | Kind::Read | Kind::Report | Kind::Health | Kind::HealthWatch => return Ok(None),
         };
         let permit = Arc::clone(streams).try_acquire_owned().map_err(|_| TooManyStreams(limit))?;
-        Ok(Some(Arc::new(permit)))
+        Ok(Some(Arc::from([permit])))
     }
 
     /// Counts bytes of an incomplete request. `false` if the connection has too many of them.

@@ -4,6 +4,7 @@ use std::sync::Arc;
 
 use tonic::{Request, Response, Status};
 
+use super::pieces::page;
 use super::reconcile;
 use crate::dealer::{Dealer, DeckRequest, RequestContext};
 use crate::grpc::access;
@@ -38,8 +39,11 @@ impl AuditService for Auditing {
         let (filter, size, before) =
             (convert::opening_filter(&request), convert::page_size(request.page_size), convert::opening_page(&request))
                 .all()?;
-        let page = self.0.deck_openings(filter, before, size).await?;
-        Ok(Response::new(convert::deck_openings(&request, page)))
+        let request = &request;
+        page(size, |size| async move {
+            Ok(convert::deck_openings(request, self.0.deck_openings(filter, before, size).await?))
+        })
+        .await
     }
 
     async fn get_hand_records(

@@ -5,7 +5,7 @@ use std::sync::Arc;
 use tonic::{Request, Response, Status};
 
 use super::export;
-use super::pieces::each;
+use super::pieces::{each, page};
 use crate::dealer::{Dealer, DealerError};
 use crate::grpc::convert::{self, All};
 use crate::grpc::{access, status};
@@ -27,10 +27,16 @@ impl HistoryService for Histories {
             convert::page_size(request.page_size),
         )
             .all()?;
-        let page = self.0.list_hands(&query, after, size).await?;
-        let hands = each(&page.hands, convert::hand_summary).await;
-        let next_page_token = page.next.map(convert::hand_token).unwrap_or_default();
-        Ok(Response::new(pb::ListHandsResponse { hands, next_page_token }))
+        let query = &query;
+        page(size, |size| async move {
+            let (page, damaged) = self.0.hand_page(query, after, size).await?;
+            Ok(pb::ListHandsResponse {
+                hands: each(&page.hands, convert::hand_summary).await,
+                next_page_token: page.next.map(convert::hand_token).unwrap_or_default(),
+                damaged_hand_ids: damaged.iter().map(ToString::to_string).collect(),
+            })
+        })
+        .await
     }
 
     async fn get_hand_history(

@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use tonic::{Request, Response, Status};
 
-use super::pieces::each;
+use super::pieces::{each, page};
 use super::wallet::wallet_after;
 use crate::dealer::{Dealer, DealerError, RequestContext, TableChanged, to_the_end};
 use crate::engine::{PlayerId, Rejection, TableCommand, TableEvent, Viewer};
@@ -81,12 +81,16 @@ impl TableService for Tables {
             convert::page_size(request.page_size),
         )
             .all()?;
-        let lobby = self.0.lobby(&filter, before, size).await?;
-        let now = self.0.time();
-        Ok(Response::new(pb::ListTablesResponse {
-            tables: each(&lobby.tables, |table| convert::table_summary(table, now)).await,
-            next_page_token: lobby.next.map(convert::lobby_token).unwrap_or_default(),
-        }))
+        let (filter, now) = (&filter, self.0.time());
+        page(size, |size| async move {
+            let (lobby, damaged) = self.0.lobby_page(filter, before, size, now).await?;
+            Ok(pb::ListTablesResponse {
+                tables: each(&lobby.tables, |table| convert::table_summary(table, now)).await,
+                next_page_token: lobby.next.map(convert::lobby_token).unwrap_or_default(),
+                damaged_table_ids: damaged.iter().map(ToString::to_string).collect(),
+            })
+        })
+        .await
     }
 
     async fn update_table(

@@ -7,6 +7,7 @@ use sqlx::types::Uuid;
 
 use super::PostgresStore;
 use super::link::pool::Rows;
+use super::link::waits;
 use super::values::{from_i32, uuid};
 use crate::ledger::{HandId, TableId};
 use crate::store::{DeckKeys, SealedDeck, StoreError, StoredDeck};
@@ -57,7 +58,7 @@ impl DeckKeys for PostgresStore {
     async fn keys_in_use(&self) -> Result<Vec<(Vec<u8>, u64)>, StoreError> {
         let sql = "SELECT key_id, count(*) FROM tables JOIN hands ON hands.hand = tables.hand \
                    WHERE hand_open AND NOT closed GROUP BY key_id ORDER BY key_id";
-        let rows: Vec<(Vec<u8>, i64)> = self.pool.read(|| sqlx::query_as(sql)).await?;
+        let rows: Vec<(Vec<u8>, i64)> = self.office.lists.read(|| sqlx::query_as(sql)).await?;
         Ok(rows.into_iter().map(|(key, count)| (key, count.unsigned_abs())).collect())
     }
 
@@ -72,16 +73,11 @@ impl DeckKeys for PostgresStore {
             // An earlier attempt may have been interrupted after it had forbidden the key.
             return self.allow(key_id).await;
         }
-        let forbid =
-            "UPDATE deck_keys SET retired = true WHERE key_id = $1 RETURNING pg_current_xact_id()::text::bigint";
-        let Some((forbidden,)) = self.pool.write(sqlx::query_as(forbid).bind(key_id.to_vec())).await?.pop() else {
+        let forbid = "UPDATE deck_keys SET retired = true WHERE key_id = $1 RETURNING 1::bigint";
+        if self.pool.write(sqlx::query_as::<_, (i64,)>(forbid).bind(key_id.to_vec())).await?.is_empty() {
             return Err(StoreError::KeyUnknown);
-        };
-        let sql = "SELECT pg_snapshot_xmin(pg_current_snapshot())::text::bigint";
-        let oldest = || sqlx::query_as::<_, (i64,)>(sql);
-        while self.pool.read(oldest).await?.pop().is_none_or(|(oldest,)| oldest <= forbidden) {
-            tokio::time::sleep(std::time::Duration::from_millis(20)).await;
         }
+        waits::for_writers_of(&self.pool, "hands").await?;
         if self.is_needed(key_id).await? { self.allow(key_id).await } else { Ok(()) }
     }
 }
@@ -97,7 +93,8 @@ impl PostgresStore {
     /// Whether a deck is sealed with the key. This can read all hands, so it has no timeout.
     async fn is_needed(&self, key_id: &[u8]) -> Result<bool, StoreError> {
         let sql = "SELECT EXISTS (SELECT FROM hands WHERE key_id = $1)";
-        let found: Vec<(bool,)> = self.pool.read_slowly(sqlx::query_as(sql).bind(key_id.to_vec())).await?;
-        Ok(found == [(true,)])
+        let search = self.office.lists.read_slowly::<(bool,)>(sqlx::query_as(sql).bind(key_id.to_vec()));
+        let notice = "still searching all hands for this key: if it waits for a lock, pg_stat_activity shows that";
+        Ok(waits::with_notice(notice, search).await? == [(true,)])
     }
 }

@@ -9,7 +9,8 @@ const POOLER: &str = "if a pooler such as pgbouncer shares connections between t
 
 /// What to do if the role does not have the right to do something.
 const ROLES: &str = "for `migrate`, `keys rewrap`, `keys retire` and `tlog start --repair`, the role must own the \
-                     schema. For all else, it must be a member of razz_dealer";
+                     schema. For all else, it must be a member of razz_dealer. After a restore without rights, run \
+                     `migrate` as the owner";
 
 /// What to do about a certificate that libpq takes, but rustls does not.
 const CERTIFICATE: &str = "The server needs an X.509 version 3 certificate that has its host name in subjectAltName \
@@ -29,7 +30,7 @@ const TLS_ADVICE: [(&str, &str); 6] = [
 
 /// Why a statement failed.
 #[derive(Clone, Debug)]
-pub(super) enum Failure {
+pub(in crate::store) enum Failure {
     /// A constraint refused it. Nothing was done.
     Refused(StoreError),
     /// Another session was faster, or both waited for each other. Nothing was done, and it can be tried again.

@@ -27,18 +27,21 @@ mod write;
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
+use tokio::sync::Semaphore;
 use tokio::task::AbortHandle;
 
 pub use migrate::{Migrated, migrate};
 pub(crate) use migrate::{Upgraded, upgrade};
 pub use settings::PostgresSettings;
 
+use crate::ledger::HandId;
 use crate::record::Micros;
 use crate::store::StoreError;
 use crate::world::Stopwatch;
 use clock::Clock;
 use error::Failure;
 use link::endpoint::Endpoint;
+use link::office::Office;
 use link::pool::Pool;
 use link::servers::Servers;
 use notify::Notifier;
@@ -56,7 +59,9 @@ pub(crate) fn check_urls(settings: &PostgresSettings) -> Result<(), StoreError> 
 
 /// A store in a Postgres database.
 pub struct PostgresStore {
+    /// For the game.
     pool: Arc<Pool>,
+    office: Office,
     writers: Writers,
     clock: Clock,
     notifier: Arc<Notifier>,
@@ -81,7 +86,7 @@ impl PostgresStore {
         servers.find_primary().await?;
         let (pool, writers) = (Arc::new(Pool::new(Arc::clone(&servers))), Writers::start(&servers));
         let (clock, notifier) = (Clock::default(), Arc::default());
-        let mut store = PostgresStore { pool, writers, clock, notifier, tasks: Vec::new() };
+        let mut store = PostgresStore { office: Office::new(&pool), pool, writers, clock, notifier, tasks: Vec::new() };
         let monitor = |index| tokio::spawn(Arc::clone(&servers).monitor(index)).abort_handle();
         let monitored = if servers.settings.needs_primary { servers.settings.urls.len() } else { 1 };
         store.tasks.extend((0..monitored).map(monitor));
@@ -93,6 +98,17 @@ impl PostgresStore {
             store.tasks.push(tokio::spawn(Arc::clone(&store.notifier).run(servers)).abort_handle());
         }
         Ok(store)
+    }
+
+    /// For a command that serves no game: its lists and audits may use all connections.
+    pub(crate) fn without_game(mut self) -> PostgresStore {
+        self.office.lists = self.pool.share(vec![Arc::new(Semaphore::new(Semaphore::MAX_PERMITS))]);
+        self
+    }
+
+    /// The connections that read a hand.
+    fn pool_for(&self, hand: HandId) -> &Arc<Pool> {
+        if self.clock.now().is_some_and(|now| hand.is_old(now)) { &self.office.lists } else { &self.pool }
     }
 
     /// Sets the clock to the time of the database.

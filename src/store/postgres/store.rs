@@ -17,6 +17,7 @@ use crate::ledger::{HandId, Seq, TableId};
 use crate::record::{Micros, Sealed, Tip};
 use crate::store::batch::check;
 use crate::store::hand_lists::by_hand;
+use crate::store::hand_search;
 use crate::store::{
     AuditReads, AuditedHand, Commit, Epoch, HandEnd, HandLists, HandQuery, InPlay, ListedTable, LobbyFilter, LogStore,
     OpenHand, Parts, Position, RecordsOf, RequestKey, Row, SealedDeck, SeenTable, Store, StoreError, StoredHand,
@@ -45,7 +46,7 @@ impl Store for PostgresStore {
     }
 
     async fn hand(&self, hand: HandId) -> Result<StoredHand, StoreError> {
-        let rows = self.pool.read(|| state::hand(hand)).await?;
+        let rows = self.pool_for(hand).read(|| state::hand(hand)).await?;
         let idle = rows.last().map_or(Duration::ZERO, |(.., age)| state::duration(*age));
         let records = rows.into_iter().map(|(seq, hash, bytes, _)| sealed((seq, hash, bytes)));
         Ok(StoredHand { records: records.collect::<Result<_, _>>()?, idle })
@@ -76,7 +77,7 @@ impl Store for PostgresStore {
         after: Option<Seq>,
         limit: u32,
     ) -> Result<Vec<StoredTransfer>, StoreError> {
-        let rows = self.pool.read(|| lists::transfers(query, after, limit)).await?;
+        let rows = self.office.lists.read(|| lists::transfers(query, after, limit)).await?;
         rows.into_iter().map(lists::TransferRow::stored).collect()
     }
 
@@ -86,7 +87,10 @@ impl Store for PostgresStore {
         before: Option<(Micros, TableId)>,
         limit: u32,
     ) -> Result<Vec<Row<(Micros, TableId), ListedTable>>, StoreError> {
-        let rows = self.pool.read(|| lists::lobby(filter, before, limit)).await?;
+        let query = || lists::lobby(filter, before, limit);
+        // The few tables of a player are found by their ids, and then sorted.
+        let rows =
+            if filter.player.is_some() { self.pool.read(query).await? } else { self.pool.read_in_order(query).await? };
         Ok(rows.into_iter().map(lists::LobbyRow::row).collect())
     }
 
@@ -113,7 +117,7 @@ impl Store for PostgresStore {
     }
 
     async fn deck(&self, hand: HandId) -> Result<Option<SealedDeck>, StoreError> {
-        let row = self.pool.read(|| state::deck(hand)).await?.pop();
+        let row = self.pool_for(hand).read(|| state::deck(hand)).await?.pop();
         Ok(row.map(|(key_id, sealed)| SealedDeck { key_id, sealed }))
     }
 
@@ -200,16 +204,16 @@ impl AuditReads for PostgresStore {
     }
 
     async fn hands_of(&self, table: TableId, after: u64, limit: u32) -> Result<Vec<AuditedHand>, StoreError> {
-        let hands = self.pool.read(|| audit::hands_of(table, after, limit)).await?;
+        let hands = self.office.lists.read(|| audit::hands_of(table, after, limit)).await?;
         let ids: Vec<Uuid> = hands.iter().map(|(hand, _)| *hand).collect();
         if ids.is_empty() {
             return Ok(Vec::new());
         }
-        audit::audited(&hands, self.pool.read(|| audit::contents(&ids)).await?)
+        audit::audited(&hands, self.office.lists.read(|| audit::contents(&ids)).await?)
     }
 
     async fn wallets(&self, after: Option<&str>, limit: u32) -> Result<Vec<Row<String, StoredWallet>>, StoreError> {
-        let rows = self.pool.read(|| audit::wallets(after, limit)).await?;
+        let rows = self.office.lists.read(|| audit::wallets(after, limit)).await?;
         Ok(rows.into_iter().map(audit::wallet_row).collect())
     }
 
@@ -218,7 +222,7 @@ impl AuditReads for PostgresStore {
         for (what, missing, sql) in audit::STRAYS {
             let (mut after, mut found) = (Uuid::nil(), 0);
             loop {
-                let page = self.pool.read(|| audit::strays(sql, after)).await?;
+                let page = self.office.lists.read(|| audit::strays(sql, after)).await?;
                 let Some((last, _)) = page.last() else { break };
                 after = *last;
                 for (hand, _) in page.iter().filter(|(_, belongs)| !belongs) {
@@ -231,7 +235,8 @@ impl AuditReads for PostgresStore {
             }
         }
         for (what, missing, sql) in audit::STRAY_RECORDS {
-            let names: Vec<(String,)> = self.pool.read_slowly(sqlx::query_as(sql).bind(i64::from(limit))).await?;
+            let names: Vec<(String,)> =
+                self.office.lists.read_slowly(sqlx::query_as(sql).bind(i64::from(limit))).await?;
             strays.extend(names.into_iter().map(|(name,)| Stray { what: format!("{what} {name}"), missing }));
         }
         Ok(strays)
@@ -239,30 +244,27 @@ impl AuditReads for PostgresStore {
 
     async fn total(&self) -> Result<Total, StoreError> {
         // It reads all deposits and withdrawals.
-        self.pool.read_slowly(audit::total()).await?.pop().map_or(Ok(Total::default()), audit::total_of)
+        self.office.lists.read_slowly(audit::total()).await?.pop().map_or(Ok(Total::default()), audit::total_of)
     }
 }
 
 #[async_trait]
 impl HandLists for PostgresStore {
     async fn hands(&self, query: &HandQuery, after: Option<HandId>, limit: u32) -> Result<Vec<HandId>, StoreError> {
-        hand_lists::search(&self.pool, self.now(), query, after, limit).await
+        hand_lists::search(&self.office.lists, self.now(), query, after, limit).await
     }
 
     async fn last_end(&self) -> Result<u64, StoreError> {
-        hand_lists::last_end(&self.pool).await
+        hand_lists::last_end(&self.office.lists).await
     }
 
     async fn ends(&self, query: &HandQuery, after: u64, until: u64, limit: u32) -> Result<Vec<HandEnd>, StoreError> {
-        let rows = self.pool.read(|| hand_lists::ends(query, [after, until], limit)).await?;
-        let end =
-            |(number, hand): (i64, Uuid)| HandEnd { number: number.unsigned_abs(), hand: HandId(hand.into_bytes()) };
-        Ok(rows.into_iter().map(end).collect())
+        hand_search::ended(&self.office.lists, query, [after, until], limit).await
     }
 
     async fn records_of(&self, hands: &[HandId]) -> Result<Vec<RecordsOf>, StoreError> {
         let ids: Vec<Uuid> = hands.iter().map(|hand| uuid(hand.0)).collect();
-        let rows = self.pool.read(|| audit::records_of_hands(&ids)).await?;
+        let rows = self.office.lists.read(|| audit::records_of_hands(&ids)).await?;
         let record = |(hand, seq, hash, bytes, _): audit::HandRecordRow| {
             Ok((HandId(hand.into_bytes()), sealed((seq, hash, bytes))?))
         };

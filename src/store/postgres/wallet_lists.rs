@@ -1,4 +1,4 @@
-//! Lists that cover several wallets. Each condition repeats the expression of its index in `0009_wallet_lists.sql`.
+//! Lists that cover several wallets. Each condition repeats the expression of its index.
 
 use async_trait::async_trait;
 use sqlx::AssertSqlSafe;
@@ -21,15 +21,18 @@ fn wallets(filter: &WalletFilter, after: Option<&PlayerId>, limit: u32) -> Rows<
         WalletFilter::Owner(owner) => (OF_OWNER, owner.as_str()),
         WalletFilter::Currency(currency) if currency.is_default() => ("strpos(player, ' ') = 0", ""),
         WalletFilter::Currency(currency) => {
-            ("strpos(player, ' ') > 0 AND split_part(player, ' ', 2) = $1", currency.as_str())
+            ("strpos(player, ' ') > 0 AND split_part(player, ' ', 2) = ANY (ARRAY[$1])", currency.as_str())
         }
         WalletFilter::All => ("true", ""),
     };
     // With OFFSET, the planner first finds the few wallets of a player, and does not search all wallets in their order.
     let fence = if matches!(filter, WalletFilter::Owner(_)) { "OFFSET 0" } else { "" };
+    // With ANY, the currency stays in the sort order. So the planner cannot walk the wallets of all currencies.
+    let is_named = matches!(filter, WalletFilter::Currency(currency) if !currency.is_default());
+    let order = if is_named { "split_part(player, ' ', 2), player" } else { "player" };
     let sql = format!(
         "SELECT player, seq, hash, balance FROM (SELECT * FROM wallets WHERE {condition} {fence}) AS found \
-         WHERE player > $2 ORDER BY player LIMIT $3"
+         WHERE player > $2 ORDER BY {order} LIMIT $3"
     );
     let after = after.map_or("", PlayerId::as_str).to_owned();
     sqlx::query_as(AssertSqlSafe(sql)).bind(value.to_owned()).bind(after).bind(i64::from(limit))
@@ -70,7 +73,7 @@ impl WalletLists for PostgresStore {
         after: Option<&PlayerId>,
         limit: u32,
     ) -> Result<Vec<StoredWallet>, StoreError> {
-        let rows = self.pool.read(|| wallets(filter, after, limit)).await?;
+        let rows = self.office.lists.read_in_order(|| wallets(filter, after, limit)).await?;
         let wallet = |(key, seq, hash, balance): (String, _, _, _)| {
             Ok(StoredWallet { player: wallet_key(&key)?, tip: tip(seq, hash)?, balance })
         };
@@ -83,6 +86,6 @@ impl WalletLists for PostgresStore {
         after: Option<&TransferCursor>,
         limit: u32,
     ) -> Result<Vec<StoredTransfer>, StoreError> {
-        self.pool.read(|| transfers(query, after, limit)).await?.into_iter().map(TransferRow::stored).collect()
+        self.office.lists.read(|| transfers(query, after, limit)).await?.into_iter().map(TransferRow::stored).collect()
     }
 }

@@ -37,12 +37,12 @@ impl AuditReads for SqliteStore {
     }
 
     async fn strays(&self, limit: u32) -> Result<Vec<Stray>, StoreError> {
-        strays::find(&self.connection, limit).await
+        strays::find(self, limit).await
     }
 
     async fn total(&self) -> Result<Total, StoreError> {
         let query = query_as(concat!(include_str!("total.sql"), "HAVING currency = ''"));
-        Ok(self.connection.lock().await.rows(query).await?.pop().unwrap_or_default())
+        Ok(self.read_aside(query).await?.pop().unwrap_or_default())
     }
 }
 

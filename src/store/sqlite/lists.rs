@@ -27,12 +27,7 @@ pub(super) fn lobby(
     let bought_in = "AND tables.id IN (SELECT table_id FROM wallet_records \
                      WHERE player >= ?6 AND player < ?6 || '!' AND table_id IS NOT NULL)";
     let bought_in = if filter.player.is_some() { bought_in } else { "" };
-    let in_currency = match filter.currencies.only() {
-        None => "",
-        // The index of currencies is partial, so SQLite uses it only if the text has its condition.
-        Some(currency) if !currency.is_default() => "AND tables.currency = ?8 AND tables.currency <> ''",
-        Some(_) => "AND tables.currency = ?8",
-    };
+    let in_currency = filter.currencies.only().map_or("", |_| "AND tables.currency = ?8");
     let sql =
         format!("{LOBBY} {open} {bought_in} {in_currency} ORDER BY tables.created_at DESC, tables.id DESC LIMIT ?7");
     let (created_at, id) = before.unwrap_or((END_OF_TIME, TableId([u8::MAX; 16])));

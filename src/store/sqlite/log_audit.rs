@@ -26,7 +26,7 @@ impl LogAudit for SqliteStore {
     async fn first_leaves(&self, indexes: Range<u64>, limit: u32) -> Result<Vec<StoredLeaf>, StoreError> {
         let sql = "SELECT n, leaf FROM tlog_leaves WHERE n >= ? AND n < ? ORDER BY n LIMIT ?";
         let query = query_as(sql).bind(bigint(indexes.start)).bind(bigint(indexes.end)).bind(limit);
-        leaves_of(self.connection.lock().await.rows(query).await?)
+        leaves_of(self.read_aside(query).await?)
     }
 
     async fn leaves_by_key(
@@ -36,7 +36,7 @@ impl LogAudit for SqliteStore {
         limit: u32,
     ) -> Result<Vec<KnownLeaf>, StoreError> {
         let query = query_as(BY_KEY).bind(keys.start).bind(keys.end).bind(limit);
-        Ok(known_leaves(self.connection.lock().await.rows(query).await?))
+        Ok(known_leaves(self.read_aside(query).await?))
     }
 
     async fn queued(&self, _after: i64, _limit: u32) -> Result<Vec<(i64, Vec<u8>)>, StoreError> {
@@ -46,18 +46,18 @@ impl LogAudit for SqliteStore {
     async fn decks_of(&self, hands: &[HandId]) -> Result<Vec<(HandId, SealedDeck)>, StoreError> {
         let sql = "SELECT hand, key_id, sealed FROM json_each(?) CROSS JOIN hands ON hand = unhex(value)";
         let asked = hands.iter().map(|hand| hex::encode(hand.0)).collect::<Value>().to_string();
-        let rows = self.connection.lock().await.rows(query_as(sql).bind(asked)).await?;
+        let rows = self.read_aside(query_as(sql).bind(asked)).await?;
         Ok(rows.into_iter().map(|(hand, key_id, sealed)| (hand, SealedDeck { key_id, sealed })).collect())
     }
 
     async fn totals(&self) -> Result<BTreeMap<String, Total>, StoreError> {
-        let rows = self.connection.lock().await.rows(query_as(include_str!("total.sql"))).await?;
+        let rows = self.read_aside(query_as(include_str!("total.sql"))).await?;
         Ok(rows.into_iter().map(|CurrencyTotal(currency, total)| (currency, total)).collect())
     }
 
     async fn table_columns(&self, table: TableId) -> Result<Option<TableColumns>, StoreError> {
         let query = query_as(include_str!("table_columns.sql")).bind(table);
-        Ok(self.connection.lock().await.rows(query).await?.pop())
+        Ok(self.read_aside(query).await?.pop())
     }
 
     async fn hand_columns(
@@ -67,10 +67,10 @@ impl LogAudit for SqliteStore {
         limit: u32,
     ) -> Result<Vec<HandColumns>, StoreError> {
         let query = query_as(include_str!("hand_columns.sql")).bind(table).bind(after.0).bind(after.1).bind(limit);
-        self.connection.lock().await.rows(query).await
+        self.read_aside(query).await
     }
 
     async fn ends_from(&self, first: i64, limit: u32) -> Result<Vec<(i64, Uuid)>, StoreError> {
-        self.connection.lock().await.rows(query_as(ENDS_FROM).bind(first).bind(limit)).await
+        self.read_aside(query_as(ENDS_FROM).bind(first).bind(limit)).await
     }
 }

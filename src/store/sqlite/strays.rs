@@ -1,9 +1,8 @@
 //! Finds rows that belong to no hand, table or wallet. The service never leaves any, so somebody has changed the file.
 
 use sqlx::query_as;
-use tokio::sync::Mutex;
 
-use super::connection::Connection;
+use super::SqliteStore;
 use crate::ledger::{HandId, TableId};
 use crate::store::{StoreError, Stray};
 
@@ -63,33 +62,31 @@ const OF_WALLETS: [(&str, &str, &str); 2] = [
 ];
 
 /// Finds them all, at most `limit` of each kind.
-pub(super) async fn find(connection: &Mutex<Connection>, limit: u32) -> Result<Vec<Stray>, StoreError> {
+pub(super) async fn find(store: &SqliteStore, limit: u32) -> Result<Vec<Stray>, StoreError> {
     let mut strays = Vec::new();
     for (what, missing, sql) in OF_HANDS {
-        let hands = hands(connection, sql, limit).await?;
+        let hands = hands(store, sql, limit).await?;
         strays.extend(hands.into_iter().map(|hand| Stray { what: format!("{what} of hand {hand}"), missing }));
     }
-    let mut connection = connection.lock().await;
     for (what, sql) in OF_TABLES {
-        let tables: Vec<(TableId,)> = connection.rows(query_as(sql).bind(limit)).await?;
+        let tables: Vec<(TableId,)> = store.read_aside(query_as(sql).bind(limit)).await?;
         let stray = |(table,)| Stray { what: format!("{what} of table {table}"), missing: "table" };
         strays.extend(tables.into_iter().map(stray));
     }
     for (what, missing, sql) in OF_WALLETS {
-        let keys: Vec<(String,)> = connection.rows(query_as(sql).bind(limit)).await?;
+        let keys: Vec<(String,)> = store.read_aside(query_as(sql).bind(limit)).await?;
         strays.extend(keys.into_iter().map(|(key,)| Stray { what: format!("{what} of {key}"), missing }));
     }
     Ok(strays)
 }
 
-async fn hands(connection: &Mutex<Connection>, sql: &'static str, limit: u32) -> Result<Vec<HandId>, StoreError> {
+async fn hands(store: &SqliteStore, sql: &'static str, limit: u32) -> Result<Vec<HandId>, StoreError> {
     let (mut found, mut after) = (Vec::new(), None);
     loop {
-        let mut connection = connection.lock().await;
-        let next: Option<(HandId,)> = connection.rows(query_as(NEXT_STEP).bind(after)).await?.pop();
+        let next: Option<(HandId,)> = store.read_aside(query_as(NEXT_STEP).bind(after)).await?.pop();
         let next = next.map(|(hand,)| hand);
         let query = query_as(sql).bind(after).bind(next).bind(limit);
-        found.extend(connection.rows(query).await?.into_iter().map(|(hand,): (HandId,)| hand));
+        found.extend(store.read_aside(query).await?.into_iter().map(|(hand,): (HandId,)| hand));
         if next.is_none() || found.len() >= limit as usize {
             found.truncate(limit as usize);
             return Ok(found);

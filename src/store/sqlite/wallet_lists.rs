@@ -43,19 +43,26 @@ impl WalletLists for SqliteStore {
     ) -> Result<Vec<StoredTransfer>, StoreError> {
         let (follows, direction) = if query.oldest_first { (">", "ASC") } else { ("<", "DESC") };
         let order = format!("ORDER BY stored_at {direction}, player {direction}, seq {direction}");
-        // The inner query reads only an index.
+        // Takes a page from the index of each wallet, and merges them.
         let sql = format!(
-            "SELECT * FROM wallet_records WHERE rowid IN ( \
+            "SELECT page.* FROM (SELECT player AS key FROM wallets WHERE {OF_OWNER}) \
+             CROSS JOIN wallet_records AS page WHERE page.rowid IN ( \
                  SELECT rowid FROM wallet_records \
-                 WHERE {OF_OWNER} AND stored_at >= ?2 AND stored_at < ?3 \
-                     AND (?4 IS NULL OR (stored_at, player, seq) {follows} (?4, ?5, ?6)) \
+                 WHERE player = key AND stored_at >= ?2 AND stored_at < ?3 \
+                     AND (?4 IS NULL OR (+stored_at, +player, +seq) {follows} (?4, ?5, ?6)) \
                  {order} LIMIT ?7 \
-             ) {order}"
+             ) {order} LIMIT ?7"
         );
+        let (from, until) = (query.from.unwrap_or(Micros(0)), query.until.unwrap_or(Micros(i64::MAX)));
+        let (from, until) = match after.map(|after| after.stored_at) {
+            Some(at) if query.oldest_first => (from.max(at), until),
+            Some(at) => (from, until.min(Micros(at.0.saturating_add(1)))),
+            None => (from, until),
+        };
         let rows = query_as(AssertSqlSafe(sql))
             .bind(query.owner.as_str())
-            .bind(query.from.unwrap_or(Micros(0)))
-            .bind(query.until.unwrap_or(Micros(i64::MAX)))
+            .bind(from)
+            .bind(until)
             .bind(after.map(|after| after.stored_at))
             .bind(after.map(|after| after.wallet.as_str()))
             .bind(after.map(|after| after.seq))

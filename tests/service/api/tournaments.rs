@@ -1,14 +1,17 @@
 //! Tournament tables, names and closing after the hand, over the wire. The simulation has all that needs a clock.
 
+use prost::Message;
 use prost_types::{Duration, Timestamp};
 use razz_dealer::client::reason;
 use razz_dealer::pb;
+use support::house::Ground;
 use support::requests::{
     AN_HOUR, OTHER, STAKES, close_table, create, deal, deposit, leave_seat, settings, take_seat, update,
 };
 use support::scene::Scene;
 use tonic::Status;
 use tonic_types::StatusExt;
+use uuid::Uuid;
 
 /// In the year 2286.
 const LATER: Option<Timestamp> = Some(Timestamp { seconds: 10_000_000_000, nanos: 0 });
@@ -140,4 +143,49 @@ async fn without_an_open_hand_one_call_pays_everybody_and_closes_the_table() {
         assert_eq!(s.balances().await.iter().sum::<i64>(), total);
         s.stop().await;
     }
+}
+
+support::on_both!(the_lobby_goes_by_the_present_level);
+
+/// The pages of a lobby, each with the names of its tables.
+async fn lobby(scene: &mut Scene, mut request: pb::ListTablesRequest) -> Vec<Vec<String>> {
+    let mut pages = Vec::new();
+    while pages.is_empty() || !request.page_token.is_empty() {
+        let page = scene.client.tables.list_tables(request.clone()).await.expect("a page").into_inner();
+        assert!(page.encoded_len() <= 2 << 20, "{} bytes", page.encoded_len());
+        pages.push(page.tables.into_iter().map(|table| table.settings.expect("settings").display_name).collect());
+        request.page_token = page.next_page_token;
+    }
+    pages
+}
+
+async fn the_lobby_goes_by_the_present_level(ground: &Ground) {
+    let mut scene = Scene::over(ground.store().await).await;
+    let now = scene.store.now().map_or(1_750_000_000, |now| now.0 / 1_000_000);
+    for (id, (name, minutes)) in (1..).zip([("before", -30), ("break", 90), ("first", 30), ("last", 150)]) {
+        let mut settings = pb::TableSettings { display_name: name.to_owned(), ..cup() };
+        schedule(&mut settings).start_time = Some(Timestamp { seconds: now - minutes * 60, nanos: 0 });
+        scene.client.tables.create_table(create(&Uuid::from_u128(id).to_string(), settings)).await.expect("a table");
+    }
+    for (min_small_bet, max_small_bet, names) in [(0, 10, ["first", "before"]), (11, 20, ["last", "break"])] {
+        let usual = pb::ListTablesRequest { all_currencies: true, page_size: 1, ..Default::default() };
+        let pages = lobby(&mut scene, pb::ListTablesRequest { min_small_bet, max_small_bet, ..usual }).await;
+        assert_eq!(pages.concat(), names);
+        assert_eq!(pages[..2], names.map(|name| [name]), "pages are full");
+    }
+    scene.stop().await;
+}
+
+#[tokio::test]
+async fn pages_of_long_schedules_end_by_bytes() {
+    let (mut scene, mut settings) = (Scene::start().await, cup());
+    let stakes = Some(pb::Stakes { small_bet: 4 << 30, ante: Some(1 << 30), bring_in: 2 << 30 });
+    schedule(&mut settings).levels = vec![pb::Level { stakes, duration: AN_HOUR }; 200];
+    for id in 1..=1_000 {
+        let settings = pb::TableSettings { display_name: id.to_string(), ..settings.clone() };
+        scene.client.tables.create_table(create(&Uuid::from_u128(id).to_string(), settings)).await.expect("a table");
+    }
+    let all = pb::ListTablesRequest { all_currencies: true, page_size: 1_000, ..Default::default() };
+    assert!(lobby(&mut scene, all).await.concat().into_iter().eq((1..=1_000).rev().map(|id| id.to_string())));
+    scene.stop().await;
 }

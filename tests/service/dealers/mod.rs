@@ -2,5 +2,7 @@
 
 mod many;
 mod migrate;
+mod office;
 mod races;
 mod revision;
+mod sequences;

@@ -15,6 +15,7 @@ mod pooled;
 mod postgres;
 mod postgres_owner;
 mod requests;
+mod search;
 mod sqlite;
 mod streams;
 mod transfers;

@@ -36,8 +36,9 @@ fn matches(filter: &LobbyFilter, table: &TableRow) -> bool {
     (filter.closed || !table.is_closed)
         && filter.currencies.only().is_none_or(|currency| table.currency == *currency)
         && (!filter.free_seat || players.len() < usize::from(table.seat_count))
-        && filter.min_small_bet.map(Chips::units).is_none_or(|least| table.small_bet >= least)
-        && filter.max_small_bet.map(Chips::units).is_none_or(|most| table.small_bet <= most)
+        && (table.frees_seats && !table.currency.is_default()
+            || filter.min_small_bet.map(Chips::units).is_none_or(|least| table.small_bet >= least)
+                && filter.max_small_bet.map(Chips::units).is_none_or(|most| table.small_bet <= most))
         && filter.player.as_ref().is_none_or(|player| players.contains(&player))
 }
 

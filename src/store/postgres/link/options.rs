@@ -1,5 +1,7 @@
 //! The settings of a session.
 
+use std::time::Duration;
+
 use sqlx::postgres::PgConnectOptions;
 
 use crate::store::postgres::settings::PostgresSettings;
@@ -72,4 +74,48 @@ pub(crate) fn begin(settings: &PostgresSettings) -> String {
     );
     let settings = SESSION_SETTINGS.iter().skip(1).map(|(name, value)| format!("; SET LOCAL {name} = {value}"));
     std::iter::once(sql).chain(settings).collect()
+}
+
+/// See [`check_client`].
+pub(super) const CLIENT_CHECK_INTERVAL: Duration = Duration::from_millis(200);
+
+/// Makes the server end a statement when its connection is closed. On other systems, Postgres refuses this setting.
+pub(super) fn check_client(settings: &PostgresSettings) -> String {
+    let (interval, is_local) = (CLIENT_CHECK_INTERVAL.as_millis(), settings.pooler);
+    format!(
+        "SELECT set_config('client_connection_check_interval', '{interval}', {is_local}) \
+         WHERE version() ~ 'linux|darwin|bsd'"
+    )
+}
+
+/// How a read is run.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum Reading {
+    Usual,
+    /// Without a sort. With old statistics, the planner would read and sort all rows for one page.
+    InOrder,
+    Slow,
+}
+
+impl Reading {
+    pub fn timeout(self, settings: &PostgresSettings) -> Duration {
+        if self == Reading::Slow { Duration::from_hours(1) } else { settings.statement_timeout }
+    }
+
+    /// Begins its transaction. `None` if the settings of the session will do.
+    pub fn begin(self, settings: &PostgresSettings, checks_client: bool) -> Option<String> {
+        let timeout = self.timeout(settings).as_millis();
+        let own = match self {
+            Reading::Usual if !settings.pooler => return None,
+            Reading::Usual => String::new(),
+            // It locks no row, so the server need not be strict with a busy dealer.
+            Reading::InOrder => format!(
+                "SET LOCAL enable_sort = off; SET LOCAL enable_incremental_sort = off; \
+                 SET LOCAL idle_in_transaction_session_timeout = {timeout}"
+            ),
+            Reading::Slow => format!("SET LOCAL statement_timeout = {timeout}; SET LOCAL lock_timeout = {timeout}"),
+        };
+        let check = if checks_client && settings.pooler { check_client(settings) } else { String::new() };
+        Some(format!("{}; {own}; {check}", begin(settings)))
+    }
 }

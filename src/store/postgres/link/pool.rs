@@ -7,19 +7,25 @@ use parking_lot::Mutex;
 use sqlx::postgres::{PgArguments, PgRow};
 use sqlx::query::{Query, QueryAs};
 use sqlx::{AssertSqlSafe, Connection as _, Execute as _, FromRow, Postgres};
-use tokio::sync::{OwnedSemaphorePermit, Semaphore};
+use tokio::sync::{OwnedSemaphorePermit, Semaphore, oneshot};
+use tokio::time::{sleep, timeout};
 
-use super::options::{Workload, begin};
+use super::options::{CLIENT_CHECK_INTERVAL, Reading, Workload, begin, check_client};
 use super::servers::{Servers, Session};
 use crate::store::StoreError;
 use crate::store::postgres::error::Failure;
-use crate::store::postgres::settings::PostgresSettings;
 use crate::store::postgres::warnings::with_warning;
 use crate::telemetry::in_current_call;
 use crate::world::Stopwatch;
 
 /// A connection that was idle for longer is checked before a read. A firewall may have dropped it silently.
 const IDLE: Duration = Duration::from_secs(5);
+
+/// How long a statement waits for its share of the pool.
+const SHARE_TIMEOUT: Duration = Duration::from_secs(10);
+
+/// How long a read of a share goes on without its caller. Most end by then, and keep their connections.
+const GRACE: Duration = Duration::from_millis(250);
 
 /// A statement with its values, and the rows that it gives.
 pub(crate) type Rows<T> = QueryAs<'static, Postgres, T, PgArguments>;
@@ -53,8 +59,10 @@ fn decoded<T: Decoded>(rows: Result<Vec<PgRow>, Failure>) -> Result<Vec<T>, Stor
 pub(crate) struct Pool {
     pub servers: Arc<Servers>,
     /// Each with the time since its last use.
-    idle: Mutex<Vec<(Session, Stopwatch)>>,
+    idle: Arc<Mutex<Vec<(Session, Stopwatch)>>>,
     permits: Arc<Semaphore>,
+    /// The further limits of a share. The whole pool has none.
+    limits: Vec<Arc<Semaphore>>,
 }
 
 /// A connection in use. If it is dropped in the middle of its use, it is closed.
@@ -66,12 +74,28 @@ pub(crate) struct Borrowed {
 impl Pool {
     pub fn new(servers: Arc<Servers>) -> Pool {
         let permits = Arc::new(Semaphore::new(servers.settings.connections.max(1) as usize));
-        Pool { servers, idle: Mutex::default(), permits }
+        Pool { servers, idle: Arc::default(), permits, limits: Vec::new() }
+    }
+
+    /// The same connections, for statements that also need a permit of each limit. Its reads end with their callers.
+    pub fn share(&self, limits: Vec<Arc<Semaphore>>) -> Arc<Pool> {
+        let Pool { servers, idle, permits, .. } = self;
+        Arc::new(Pool { servers: Arc::clone(servers), idle: Arc::clone(idle), permits: Arc::clone(permits), limits })
+    }
+
+    async fn enter_share(&self) -> Result<Vec<OwnedSemaphorePermit>, Failure> {
+        let mut permits = Vec::new();
+        for limit in &self.limits {
+            let permit = timeout(SHARE_TIMEOUT, Arc::clone(limit).acquire_owned()).await;
+            // The semaphore is never closed.
+            permits.extend(permit.map_err(|_| Failure::NotDone(StoreError::Busy))?);
+        }
+        Ok(permits)
     }
 
     /// Opens the first connection.
     pub async fn start(&self) -> Result<(), Failure> {
-        let opened = tokio::time::timeout(self.servers.start_timeout(), self.servers.connect(Workload::Reads)).await;
+        let opened = timeout(self.servers.start_timeout(), self.servers.connect(Workload::Reads)).await;
         let mut session = opened.map_err(|_| self.servers.no_connection_in_time("it does not answer"))??;
         self.servers.check_stalled(&mut session).await?;
         self.idle.lock().push((session, Stopwatch::start()));
@@ -83,40 +107,57 @@ impl Pool {
         self: &Arc<Pool>,
         query: impl Fn() -> Rows<T> + Send + Sync,
     ) -> Result<Vec<T>, StoreError> {
-        decoded(self.read_with_retry(&|| untyped(query())).await)
+        decoded(self.read_with_retry(&|| untyped(query()), Reading::Usual).await)
+    }
+
+    /// As [`Pool::read`], for a page that an index has in the right order.
+    pub async fn read_in_order<T: Decoded>(
+        self: &Arc<Pool>,
+        query: impl Fn() -> Rows<T> + Send + Sync,
+    ) -> Result<Vec<T>, StoreError> {
+        decoded(self.read_with_retry(&|| untyped(query()), Reading::InOrder).await)
     }
 
     async fn read_with_retry(
         self: &Arc<Pool>,
         query: &(dyn Fn() -> Result<Statement, sqlx::Error> + Sync),
+        how: Reading,
     ) -> Result<Vec<PgRow>, Failure> {
-        let first = self.try_read(query()?).await;
-        if matches!(first, Err(Failure::Lost(_))) { self.try_read(query()?).await } else { first }
+        let first = self.try_read(query()?, how).await;
+        if matches!(first, Err(Failure::Lost(_))) { self.try_read(query()?, how).await } else { first }
     }
 
     /// Runs a read that may take an hour.
-    pub async fn read_slowly<T: Decoded>(&self, query: Rows<T>) -> Result<Vec<T>, StoreError> {
-        // As behind a pooler, the transaction sets its own timeout.
-        let settings = PostgresSettings {
-            pooler: true,
-            statement_timeout: Duration::from_hours(1),
-            ..self.servers.settings.clone()
-        };
-        decoded(async { self.read_over(self.borrow(false).await?, untyped(query)?, &settings).await }.await)
+    pub async fn read_slowly<T: Decoded>(self: &Arc<Pool>, query: Rows<T>) -> Result<Vec<T>, StoreError> {
+        decoded(async { self.try_read(untyped(query)?, Reading::Slow).await }.await)
     }
 
-    async fn try_read(self: &Arc<Pool>, query: Statement) -> Result<Vec<PgRow>, Failure> {
-        let borrowed = self.borrow(false).await?;
-        let pool = Arc::clone(self);
-        // In its own task, so that it ends even if the caller stops waiting. Otherwise its connection would be closed,
-        // and a new one costs the server more than the read.
-        let read = async move { pool.read_over(borrowed, query, &pool.servers.settings).await };
-        let read = tokio::spawn(in_current_call(read)).await;
-        read.unwrap_or_else(|error| Err(Failure::Lost(error.to_string())))
+    /// The read has its own task, so that it can finish if the caller stops waiting. Otherwise its connection would be
+    /// closed, and a new one costs the server more than a quick read.
+    async fn try_read(self: &Arc<Pool>, query: Statement, how: Reading) -> Result<Vec<PgRow>, Failure> {
+        let share = self.enter_share().await?;
+        let (pool, borrowed) = (Arc::clone(self), self.borrow(false).await?);
+        let (_caller, caller_gone) = oneshot::channel::<()>();
+        let read = async move {
+            let abandoned = async {
+                let _ = caller_gone.await;
+                sleep(GRACE).await;
+            };
+            tokio::select! {
+                biased;
+                rows = pool.read_over(borrowed, query, how) => return rows,
+                () = abandoned, if !share.is_empty() => {}
+            }
+            // The connection is closed now. Its session counts for the share until the server has noticed that.
+            sleep(CLIENT_CHECK_INTERVAL).await;
+            Err(unreachable("the caller is gone"))
+        };
+        tokio::spawn(in_current_call(read)).await.unwrap_or_else(|error| Err(Failure::Lost(error.to_string())))
     }
 
     /// Runs a write that adds no record, in a transaction of its own.
     pub async fn write<T: Decoded>(&self, query: Rows<T>) -> Result<Vec<T>, StoreError> {
+        let _share = self.enter_share().await.map_err(Failure::of_read)?;
         let mut borrowed = self.borrow_checked().await.map_err(Failure::of_read)?;
         let (settings, session) = (&self.servers.settings, &mut borrowed.session);
         let done = with_warning(async {
@@ -132,19 +173,15 @@ impl Pool {
     }
 
     /// Runs a read on this connection, and gives it back.
-    async fn read_over(
-        &self,
-        mut borrowed: Borrowed,
-        query: Statement,
-        settings: &PostgresSettings,
-    ) -> Result<Vec<PgRow>, Failure> {
-        let session = &mut borrowed.session;
-        let answer = self.servers.with_timeout(session.server, settings.statement_timeout, async {
-            if !settings.pooler {
-                return query.fetch_all(&mut session.conn).await;
+    async fn read_over(&self, mut borrowed: Borrowed, query: Statement, how: Reading) -> Result<Vec<PgRow>, Failure> {
+        let (settings, session, is_share) = (&self.servers.settings, &mut borrowed.session, !self.limits.is_empty());
+        let answer = self.servers.with_timeout(session.server, how.timeout(settings), async {
+            if is_share && !settings.pooler && !std::mem::replace(&mut session.checks_client, true) {
+                sqlx::raw_sql(AssertSqlSafe(check_client(settings))).execute(&mut session.conn).await?;
             }
-            let mut transaction = session.conn.begin_with(AssertSqlSafe(begin(settings))).await?;
-            let answer = query.persistent(false).fetch_all(&mut *transaction).await?;
+            let Some(begin) = how.begin(settings, is_share) else { return query.fetch_all(&mut session.conn).await };
+            let mut transaction = session.conn.begin_with(AssertSqlSafe(begin)).await?;
+            let answer = query.persistent(!settings.pooler).fetch_all(&mut *transaction).await?;
             transaction.rollback().await?;
             Ok(answer)
         });
@@ -164,7 +201,7 @@ impl Pool {
     /// Without the check, the connection may have broken while it was idle.
     async fn borrow(&self, checked: bool) -> Result<Borrowed, Failure> {
         let limit = self.servers.settings.acquire_timeout;
-        if let Ok(found) = tokio::time::timeout(limit, self.take_or_connect(checked)).await {
+        if let Ok(found) = timeout(limit, self.take_or_connect(checked)).await {
             return found;
         }
         self.drop_idle();
@@ -186,7 +223,7 @@ impl Pool {
     /// Whether a connection answers, in time to open another one.
     async fn answers(&self, session: &mut Session) -> bool {
         let limit = self.servers.settings.acquire_timeout / 2;
-        matches!(tokio::time::timeout(limit, session.conn.ping()).await, Ok(Ok(())))
+        matches!(timeout(limit, session.conn.ping()).await, Ok(Ok(())))
     }
 
     /// A function of its own, so that no loop holds the lock.
@@ -214,10 +251,10 @@ impl Pool {
     pub async fn close(&self) {
         // Reads whose callers are gone may still be in progress.
         let all = self.permits.acquire_many(self.servers.settings.connections.max(1));
-        let _ = tokio::time::timeout(self.servers.settings.acquire_timeout, all).await;
+        let _ = timeout(self.servers.settings.acquire_timeout, all).await;
         self.permits.close();
         while let Some((session, _)) = self.pop() {
-            let closed = tokio::time::timeout(self.servers.settings.acquire_timeout, session.conn.close());
+            let closed = timeout(self.servers.settings.acquire_timeout, session.conn.close());
             if let Ok(Err(error)) = closed.await {
                 tracing::debug!(%error, "a database connection did not close cleanly");
             }

@@ -1,5 +1,7 @@
 //! Which of several servers is the primary. This decides from their last answers, and does no I/O.
 
+use std::collections::{BTreeMap, BTreeSet};
+
 use crate::store::StoreError;
 
 /// A server that accepts and confirms commits.
@@ -7,6 +9,9 @@ use crate::store::StoreError;
 pub(super) struct Confirmed {
     /// When it was started, in microseconds since 1970.
     pub start: i64,
+    /// Its system identifier, which its standbys share. `pg_upgrade` and a move by logical replication or a dump give
+    /// a new one, and begin at timeline 1 again. So timelines compare only within one system.
+    pub system: i64,
     /// This grows whenever a standby is promoted. So a former primary has a lower one than its successor.
     pub timeline: i64,
     /// Whether its commits wait for a standby.
@@ -49,6 +54,8 @@ pub(super) enum Status {
     Primary,
     /// It was the primary before another one took over, and still confirms commits.
     Former,
+    /// It belongs to a system that the database has moved away from.
+    Left,
     /// It claims to be the primary, and so does another server.
     Rival,
     Unfit(Unfit),
@@ -61,13 +68,17 @@ pub(super) struct Cluster {
     pub servers: Vec<Option<Result<Confirmed, Unfit>>>,
     /// The status that was last logged for each.
     pub logged: Vec<Option<Status>>,
-    /// The newest timeline that any server has confirmed a commit on.
-    newest: i64,
+    /// For each system, the newest timeline that any server has confirmed a commit on.
+    newest: BTreeMap<i64, i64>,
+    /// The systems that were ever in use.
+    used: BTreeSet<i64>,
+    /// The index and the system of the server that was in use last.
+    last: (usize, i64),
 }
 
 impl Cluster {
     pub fn new(count: usize) -> Cluster {
-        Cluster { servers: vec![None; count], logged: vec![None; count], newest: 0 }
+        Cluster { servers: vec![None; count], logged: vec![None; count], ..Cluster::default() }
     }
 
     /// The servers that accept commits.
@@ -81,21 +92,36 @@ impl Cluster {
     /// The server to use from now on. A former primary is never used again, even if it is the only one that answers. If
     /// several servers claim to be the primary, the one in use stays, and no other is chosen.
     pub fn choose(&mut self, in_use: Option<Primary>) -> Option<Primary> {
-        self.newest = self.confirmed().map(|(_, server)| server.timeline).fold(self.newest, i64::max);
-        let latest = self.confirmed().filter(|(_, server)| server.timeline == self.newest);
-        match latest.map(|(at, _)| at).collect::<Vec<_>>().as_slice() {
-            [one] => Some(*one),
-            several => in_use.filter(|server| several.contains(server)),
+        for server in self.servers.iter().flatten().flatten() {
+            let newest = self.newest.entry(server.system).or_default();
+            *newest = server.timeline.max(*newest);
         }
+        let latest = self.confirmed().filter(|(at, server)| self.outdated(at.index, server).is_none());
+        let (chosen, server) = match latest.collect::<Vec<_>>().as_slice() {
+            [one] => *one,
+            several => *several.iter().find(|(at, _)| Some(*at) == in_use)?,
+        };
+        self.used.insert(server.system);
+        self.last = (chosen.index, server.system);
+        Some(chosen)
+    }
+
+    /// Why a server may lack commits. An earlier system at the address of the latest one is no accident: an operator
+    /// has taken an upgrade back.
+    fn outdated(&self, index: usize, server: &Confirmed) -> Option<Status> {
+        if self.newest.get(&server.system).is_some_and(|newest| server.timeline < *newest) {
+            return Some(Status::Former);
+        }
+        (self.used.contains(&server.system) && index != self.last.0 && server.system != self.last.1)
+            .then_some(Status::Left)
     }
 
     /// The status of a server. `None` if it has not answered yet.
     pub fn status(&self, index: usize, in_use: Option<Primary>) -> Option<Status> {
         self.servers[index].as_ref().map(|answer| match answer {
             Err(unfit) => Status::Unfit(unfit.clone()),
-            Ok(server) if server.timeline < self.newest => Status::Former,
             Ok(server) if in_use == Some(Primary { index, start: server.start }) => Status::Primary,
-            Ok(_) => Status::Rival,
+            Ok(server) => self.outdated(index, server).unwrap_or(Status::Rival),
         })
     }
 }
@@ -104,12 +130,15 @@ impl Cluster {
 mod tests {
     use super::{Cluster, Confirmed, Primary, Unfit};
 
-    /// The answers of two servers. A number is the timeline of a primary, 0 is a standby, and -1 is no answer.
+    /// The answers of two servers. A number is the timeline of a primary, 0 is a standby, and -1 is no answer. The
+    /// tens are its system.
     fn answers(timelines: [i64; 2]) -> Vec<Option<Result<Confirmed, Unfit>>> {
         let answer = |timeline| match timeline {
             -1 => None,
             0 => Some(Err(Unfit::Standby)),
-            timeline => Some(Ok(Confirmed { start: 7, timeline, is_synchronous: true })),
+            timeline => {
+                Some(Ok(Confirmed { start: 7, system: timeline / 10, timeline: timeline % 10, is_synchronous: true }))
+            }
         };
         timelines.into_iter().map(answer).collect()
     }
@@ -117,7 +146,7 @@ mod tests {
     /// What the servers answer one after the other, and which one is used then.
     #[test]
     fn the_primary_is_the_server_with_the_newest_timeline() {
-        let cases: [&[([i64; 2], Option<usize>)]; 7] = [
+        let cases: [&[([i64; 2], Option<usize>)]; _] = [
             &[([1, 0], Some(0)), ([-1, 0], None), ([-1, 2], Some(1)), ([1, 2], Some(1))],
             // The former primary is back, and the new one is not there.
             &[([1, 0], Some(0)), ([1, 2], Some(1)), ([1, -1], None), ([1, 2], Some(1))],
@@ -127,6 +156,13 @@ mod tests {
             &[([1, 1], None), ([1, 0], Some(0)), ([1, 1], Some(0)), ([-1, 1], Some(1))],
             &[([-1, -1], None), ([0, 0], None)],
             &[([2, 1], Some(0))],
+            // An upgrade after a failover, and a failover after it.
+            &[([0, 3], Some(1)), ([-1, -1], None), ([0, 11], Some(1)), ([12, 11], Some(0)), ([-1, 11], None)],
+            // A server of the old system comes back beside the new one, or in its place.
+            &[([3, 0], Some(0)), ([-1, 11], Some(1)), ([3, 11], Some(1)), ([3, -1], None), ([-1, 3], Some(1))],
+            // A higher timeline of another system says nothing.
+            &[([1, -1], Some(0)), ([1, 15], Some(0))],
+            &[([1, 15], None)],
             &[([1, -1], Some(0)), ([1, 0], Some(0))],
         ];
         for case in cases {

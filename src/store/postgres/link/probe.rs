@@ -24,11 +24,21 @@ pub(super) struct Probe<'a> {
     conn: Option<PgConnection>,
     /// Runs since a commit of this probe got no answer.
     unconfirmed: Option<Stopwatch>,
+    /// The system identifier, and the start of the server that it was read from.
+    system: Option<(i64, i64)>,
 }
 
 impl<'a> Probe<'a> {
     pub const fn new(settings: &'a PostgresSettings, endpoint: &'a Endpoint, budget: &'a Budget) -> Probe<'a> {
-        Probe { settings, endpoint, budget, connect_timeout: settings.acquire_timeout, conn: None, unconfirmed: None }
+        Probe {
+            settings,
+            endpoint,
+            budget,
+            connect_timeout: settings.acquire_timeout,
+            conn: None,
+            unconfirmed: None,
+            system: None,
+        }
     }
 
     /// Reads the state of the server, and checks that it confirms a commit.
@@ -43,11 +53,16 @@ impl<'a> Probe<'a> {
             self.conn = Some(conn);
             return Err(if timeline.is_some() { Unfit::Unconfirmed } else { Unfit::Standby });
         };
+        let system = match self.system {
+            Some((system, of_start)) if of_start == start => system,
+            _ => self.step(questions::system(&mut conn)).await?,
+        };
+        self.system = Some((system, start));
         let confirmed = tokio::time::timeout(self.settings.statement_timeout, questions::confirm(&mut conn)).await;
         self.unconfirmed = (!matches!(confirmed, Ok(Ok(_)))).then(Stopwatch::start);
         confirmed.map_err(|_| Unfit::Unconfirmed)?.map_err(|error| Unfit::Failed(no_connection(&error)))?;
         self.conn = Some(conn);
-        Ok(Confirmed { start, timeline, is_synchronous })
+        Ok(Confirmed { start, system, timeline, is_synchronous })
     }
 
     /// Reads the writes that are in progress, and releases the permits of abandoned sessions that have ended.

@@ -30,6 +30,16 @@ pub(super) async fn state(conn: &mut PgConnection) -> Result<(i64, Option<i64>, 
     ask(conn, include_str!("sql/server_state.sql")).await
 }
 
+/// The system identifier of the server. 0 if the role may not read it, or a hosted server has none.
+pub(super) async fn system(conn: &mut PgConnection) -> Result<i64, sqlx::Error> {
+    match ask(conn, "SELECT system_identifier FROM pg_control_system()").await {
+        Err(sqlx::Error::Database(error)) if matches!(error.code().as_deref(), Some("42501" | "42883" | "0A000")) => {
+            Ok(0)
+        }
+        answer => answer.map(|(system,)| system),
+    }
+}
+
 /// The writes that are in progress on the server.
 pub(super) async fn activity(conn: &mut PgConnection) -> Result<Activity, sqlx::Error> {
     let asked = Stopwatch::start();

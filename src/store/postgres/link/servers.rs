@@ -60,6 +60,8 @@ pub(crate) struct Session {
     pub conn: PgConnection,
     pub server: Primary,
     pub permit: Permit,
+    /// Whether [`super::options::check_client`] has run.
+    pub checks_client: bool,
 }
 
 impl Servers {
@@ -185,7 +187,7 @@ impl Servers {
             match opened {
                 Ok(mut conn) => {
                     if self.is_same_start(server, &mut conn).await {
-                        return Ok(Session { conn, server, permit });
+                        return Ok(Session { conn, server, permit, checks_client: false });
                     }
                 }
                 Err(error) if !self.settings.needs_primary || !matches!(error, StoreError::Unreachable(_)) => {
@@ -319,8 +321,17 @@ impl Servers {
                 }
             }
             Some(Status::Former) => {
-                tracing::error!(server, "this server is a former primary, and is not used: make it a standby");
+                tracing::error!(
+                    server,
+                    "this server is a former primary, and is not used: make it a standby of the new one. If it is a \
+                     restored backup that is meant to serve, restart the dealers instead"
+                );
             }
+            Some(Status::Left) => tracing::error!(
+                server,
+                "this server is not used: the database has moved from it to another cluster, so its data may be out of \
+                 date. Stop it. To go back to it, stop the other cluster and restart the dealers"
+            ),
             Some(Status::Rival) => tracing::error!(server, "this server is not used: another one is the primary too"),
             Some(Status::Unfit(Unfit::Standby)) => tracing::info!(server, "this server of the database is a standby"),
             Some(Status::Unfit(why)) => tracing::warn!(server, %why, "this server of the database cannot be used"),

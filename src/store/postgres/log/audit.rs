@@ -30,7 +30,7 @@ impl LogAudit for PostgresStore {
     async fn first_leaves(&self, indexes: Range<u64>, limit: u32) -> Result<Vec<StoredLeaf>, StoreError> {
         let sql = "SELECT n, leaf FROM tlog_leaves WHERE n >= $1 AND n < $2 ORDER BY n LIMIT $3";
         let query = || query_as(sql).bind(bigint(indexes.start)).bind(bigint(indexes.end)).bind(i64::from(limit));
-        leaves_of(self.pool.read(query).await?)
+        leaves_of(self.office.lists.read(query).await?)
     }
 
     async fn leaves_by_key(
@@ -41,28 +41,28 @@ impl LogAudit for PostgresStore {
     ) -> Result<Vec<KnownLeaf>, StoreError> {
         let sql = if with_queue { BY_KEY_WITH_QUEUE } else { BY_KEY };
         let query = || query_as(sql).bind(keys.start.clone()).bind(keys.end.clone()).bind(i64::from(limit));
-        Ok(known_leaves(self.pool.read(query).await?))
+        Ok(known_leaves(self.office.lists.read(query).await?))
     }
 
     async fn queued(&self, after: i64, limit: u32) -> Result<Vec<(i64, Vec<u8>)>, StoreError> {
         let sql = "SELECT id, leaf FROM tlog_queue WHERE id > $1 ORDER BY id LIMIT $2";
-        self.pool.read(|| query_as(sql).bind(after).bind(i64::from(limit))).await
+        self.office.lists.read(|| query_as(sql).bind(after).bind(i64::from(limit))).await
     }
 
     async fn decks_of(&self, hands: &[HandId]) -> Result<Vec<(HandId, SealedDeck)>, StoreError> {
         let ids: Vec<Uuid> = hands.iter().map(|hand| uuid(hand.0)).collect();
         let deck = |(hand, key_id, sealed): (Uuid, _, _)| (HandId(hand.into_bytes()), SealedDeck { key_id, sealed });
-        Ok(self.pool.read(|| audit::decks_of(&ids)).await?.into_iter().map(deck).collect())
+        Ok(self.office.lists.read(|| audit::decks_of(&ids)).await?.into_iter().map(deck).collect())
     }
 
     async fn totals(&self) -> Result<BTreeMap<String, Total>, StoreError> {
         // It reads all deposits and withdrawals.
-        let rows = self.pool.read_slowly(audit::totals()).await?;
+        let rows = self.office.lists.read_slowly(audit::totals()).await?;
         rows.into_iter().map(|row| Ok((row.0.clone(), audit::total_of(row)?))).collect()
     }
 
     async fn table_columns(&self, table: TableId) -> Result<Option<TableColumns>, StoreError> {
-        Ok(self.pool.read(|| audit::table_columns(table)).await?.pop())
+        Ok(self.office.lists.read(|| audit::table_columns(table)).await?.pop())
     }
 
     async fn hand_columns(
@@ -71,10 +71,10 @@ impl LogAudit for PostgresStore {
         after: (i64, HandId),
         limit: u32,
     ) -> Result<Vec<HandColumns>, StoreError> {
-        self.pool.read(|| audit::hand_columns(table, after, limit)).await
+        self.office.lists.read(|| audit::hand_columns(table, after, limit)).await
     }
 
     async fn ends_from(&self, first: i64, limit: u32) -> Result<Vec<(i64, Uuid)>, StoreError> {
-        self.pool.read(|| query_as(ENDS_FROM).bind(first).bind(i64::from(limit))).await
+        self.office.lists.read(|| query_as(ENDS_FROM).bind(first).bind(i64::from(limit))).await
     }
 }

@@ -1,19 +1,28 @@
 //! Lists of hands.
+//!
+//! Each statement must read one index in its order, whatever the statistics say. With `column = value`, the planner may
+//! walk the primary key and filter it. `= ANY` keeps the column in the sort order, which only the right index has.
 
-use std::collections::BTreeSet;
+use std::ops::{Range, RangeInclusive};
 use std::sync::Arc;
 use std::time::Duration;
 
-use sqlx::AssertSqlSafe;
+use async_trait::async_trait;
+use jiff::tz::Offset;
+use jiff::{Timestamp, ToSpan};
+use sqlx::query_as;
 use sqlx::types::Uuid;
 
-use crate::engine::Currency;
-use crate::ledger::HandId;
+use super::lists::time;
+use crate::engine::{Currency, PlayerId};
+use crate::ledger::{HandId, TableId};
 use crate::record::Micros;
-use crate::store::postgres::link::pool::{Pool, Rows};
+use crate::store::hand_search::{self, Facts, Found, HandIndexes, TableKey};
+use crate::store::log::bigint;
+use crate::store::postgres::link::pool::Pool;
+use crate::store::postgres::link::waits;
 use crate::store::postgres::values::uuid;
-use crate::store::{HandQuery, StoreError};
-use crate::world::Stopwatch;
+use crate::store::{HandEnd, HandQuery, StoreError};
 
 /// How far the first search reaches: about two months, in microseconds.
 const NEAR: i64 = 60 * 24 * 60 * 60 * 1_000_000;
@@ -21,105 +30,130 @@ const NEAR: i64 = 60 * 24 * 60 * 60 * 1_000_000;
 /// How long to wait for transactions that end hands. They take some milliseconds.
 const END_TIMEOUT: Duration = Duration::from_secs(10);
 
-/// How long to wait before looking again.
-const POLL_INTERVAL: Duration = Duration::from_millis(2);
-
+/// Searches the latest months first, and then the rest. A statement is planned for every month that it may read, and
+/// with many years this takes longer than the search.
 pub(crate) async fn search(
     pool: &Arc<Pool>,
     now: Option<Micros>,
     query: &HandQuery,
     after: Option<HandId>,
     limit: u32,
-) -> Result<Vec<HandId>, StoreError> {
+) -> Found<HandId> {
     let (first, end) = query.ids(after);
-    if first >= end {
-        return Ok(Vec::new());
-    }
+    let newest = now.unwrap_or_default().min(end.began_at());
+    let middle = HandId::first_at(Micros(newest.0 - NEAR)).min(end).max(first);
     let mut found = Vec::new();
-    for ids in spans((first, end), now) {
+    for ids in [middle..end, first..middle.min(end)] {
         let missing = limit.saturating_sub(u32::try_from(found.len()).unwrap_or(u32::MAX));
-        if missing > 0 && ids.0 < ids.1 {
-            let rows = pool.read(|| hands(query, ids, missing)).await?;
-            found.extend(rows.into_iter().map(|(hand,)| HandId(hand.into_bytes())));
+        if missing > 0 && !ids.is_empty() {
+            found.extend(hand_search::newest(pool, query, ids, missing).await?);
         }
     }
     Ok(found)
 }
 
+/// Not the value of the sequence: in a copy by logical replication, that has begun again.
 pub(crate) async fn last_end(pool: &Arc<Pool>) -> Result<u64, StoreError> {
-    let sql = "SELECT CASE WHEN is_called THEN last_value ELSE 0 END FROM hand_ends";
-    let last = pool.read(|| sqlx::query_as::<_, (i64,)>(sql)).await?.pop();
+    let sql = "SELECT ended FROM hand_players WHERE ended > 0 ORDER BY ended DESC LIMIT 1";
+    let last = pool.read_in_order(|| query_as::<_, (i64,)>(sql)).await?.pop();
     // Earlier numbers may belong to transactions that are not committed yet.
-    let (waiting, mut pending) = (Stopwatch::start(), ending(pool).await?);
-    while !pending.is_empty() {
-        if waiting.elapsed() > END_TIMEOUT {
-            return Err(StoreError::Busy);
-        }
-        tokio::time::sleep(POLL_INTERVAL).await;
-        let now = ending(pool).await?;
-        pending.retain(|transaction| now.contains(transaction));
-    }
+    let committed = tokio::time::timeout(END_TIMEOUT, waits::for_writers_of(pool, "hand_players"));
+    committed.await.map_err(|_| StoreError::Busy)??;
     Ok(last.map_or(0, |(last,)| last.unsigned_abs()))
 }
 
-/// The transactions that may be ending hands at this moment.
-async fn ending(pool: &Arc<Pool>) -> Result<BTreeSet<String>, StoreError> {
-    let rows = pool.read(|| sqlx::query_as::<_, (String,)>(include_str!("sql/ending.sql"))).await?;
-    Ok(rows.into_iter().map(|(transaction,)| transaction).collect())
+/// The first id of a partition: that of this hand, or a later one.
+fn month_of(hand: HandId, later: i32) -> Option<HandId> {
+    let day = Offset::UTC.to_datetime(Timestamp::from_microsecond(hand.began_at().0).ok()?).date();
+    let first = day.first_of_month().checked_add(later.months()).ok()?;
+    Some(HandId::first_at(Micros(Offset::UTC.to_timestamp(first.into()).ok()?.as_microsecond())))
 }
 
-/// Ids from the first one on and before the second one.
-type Ids = (HandId, HandId);
-
-/// Where to search: first in the latest months, then in the rest. A statement is planned for every month that it may
-/// read, and with many years this takes longer than the search.
-fn spans((first, end): Ids, now: Option<Micros>) -> [Ids; 2] {
-    let newest = now.unwrap_or_default().min(end.began_at());
-    let middle = HandId::first_at(Micros(newest.0 - NEAR)).clamp(first, end);
-    [(middle, end), (first, middle)]
+const fn hand(id: Uuid) -> HandId {
+    HandId(id.into_bytes())
 }
 
-/// Adds the condition that the hand of the row `listed` has a currency, which is bound to `parameter`. It is part of
-/// the text, because Postgres makes a join only of a subquery that stands outside of any `OR`.
-fn in_currency(sql: &str, currency: Option<&Currency>, parameter: &str) -> AssertSqlSafe<String> {
-    let hands = "FROM hands JOIN tables ON id = table_id WHERE hands.hand >= $1 AND hands.hand < $2";
-    let condition = match currency {
-        None => String::new(),
-        // A lookup for each row keeps the order of the index. A hand that has lost its table is not hidden.
-        Some(currency) if currency.is_default() => {
-            format!("AND (SELECT currency <> '' {hands} AND hands.hand = listed.hand) IS NOT TRUE")
-        }
-        // The currency of a tournament has few tables, and then the planner starts from those.
-        Some(_) => format!("AND hand IN (SELECT hands.hand {hands} AND currency = {parameter})"),
-    };
-    AssertSqlSafe(sql.replace("/* in currency */", &condition))
+const fn table(id: Uuid) -> TableId {
+    TableId(id.into_bytes())
 }
 
-fn hands(query: &HandQuery, (first, end): Ids, limit: u32) -> Rows<(Uuid,)> {
-    let sql = match query.player {
-        None => include_str!("sql/hands.sql"),
-        Some(_) => include_str!("sql/hands_of_player.sql"),
-    };
-    let (player, currency) = (query.player.as_ref(), query.currency());
-    sqlx::query_as(in_currency(sql, currency, "$6"))
-        .bind(uuid(first.0))
-        .bind(uuid(end.0))
-        .bind(i64::from(limit))
-        .bind(query.table.map(|table| uuid(table.0)))
-        .bind(player.map(|player| player.as_str().to_owned()))
-        .bind(currency.map(|currency| currency.as_str().to_owned()))
-}
+#[async_trait]
+impl HandIndexes for Arc<Pool> {
+    async fn by_time(&self, player: Option<&PlayerId>, ids: &Range<HandId>, limit: u32) -> Found<HandId> {
+        let sql = if player.is_some() {
+            "SELECT hand FROM hand_players WHERE player = ANY (ARRAY[$4]) AND hand >= $1 AND hand < $2 \
+             ORDER BY player DESC, hand DESC LIMIT $3"
+        } else {
+            "SELECT hand FROM hands WHERE hand >= $1 AND hand < $2 ORDER BY hand DESC LIMIT $3"
+        };
+        let query = || query_as(sql).bind(uuid(ids.start.0)).bind(uuid(ids.end.0)).bind(i64::from(limit));
+        let rows = self.read_in_order(|| query().bind(player.map(ToString::to_string))).await?;
+        Ok(rows.into_iter().map(|(id,)| hand(id)).collect())
+    }
 
-pub(crate) fn ends(query: &HandQuery, numbers: [u64; 2], limit: u32) -> Rows<(i64, Uuid)> {
-    let (first, end) = query.ids(None);
-    let [after, until] = numbers.map(|number| i64::try_from(number).unwrap_or(i64::MAX));
-    sqlx::query_as(in_currency(include_str!("sql/ended_hands.sql"), query.currency(), "$8"))
-        .bind(uuid(first.0))
-        .bind(uuid(end.0))
-        .bind(after)
-        .bind(until)
-        .bind(i64::from(limit))
-        .bind(query.player.as_ref().map(|player| player.as_str().to_owned()))
-        .bind(query.table.map(|table| uuid(table.0)))
-        .bind(query.currency().map(|currency| currency.as_str().to_owned()))
+    async fn at_tables(&self, tables: &[(TableId, HandId)], first: HandId, limit: u32) -> Found<(TableId, HandId)> {
+        let sql = "SELECT id, hand FROM unnest($1, $2) AS asked (id, before), LATERAL ( \
+                       SELECT hand FROM hands \
+                       WHERE table_id = ANY (ARRAY[id]) AND hand < before AND hand >= $3 AND hand < $4 \
+                       ORDER BY table_id DESC, hand DESC LIMIT $5 \
+                   ) AS newest";
+        let (ids, ends): (Vec<_>, Vec<_>) = tables.iter().map(|(id, before)| (uuid(id.0), uuid(before.0))).unzip();
+        let query =
+            || query_as(sql).bind(ids.clone()).bind(ends.clone()).bind(uuid(first.0)).bind(ends.iter().max().copied());
+        let rows = self.read_in_order(|| query().bind(i64::from(limit))).await?;
+        Ok(rows.into_iter().map(|(at, id)| (table(at), hand(id))).collect())
+    }
+
+    async fn by_end(&self, numbers: &RangeInclusive<u64>, ids: &Range<HandId>, limit: u32) -> Found<HandEnd> {
+        // Only whole months are left out. Rows that a filter drops would not count towards the limit.
+        let (first, end) = (month_of(ids.start, 0).unwrap_or(ids.start), month_of(ids.end, 1).unwrap_or(ids.end));
+        let sql = "SELECT ended, hand FROM hand_players WHERE ended BETWEEN $1 AND $2 AND hand >= $3 AND hand < $4 \
+                   ORDER BY ended LIMIT $5";
+        let query = || query_as(sql).bind(bigint(*numbers.start())).bind(bigint(*numbers.end()));
+        let rows: Vec<(i64, Uuid)> =
+            self.read_in_order(|| query().bind(uuid(first.0)).bind(uuid(end.0)).bind(i64::from(limit))).await?;
+        Ok(rows.into_iter().map(|(number, id)| HandEnd { number: number.unsigned_abs(), hand: hand(id) }).collect())
+    }
+
+    async fn tables_in(&self, currency: &Currency, before: Option<TableKey>, limit: u32) -> Found<TableKey> {
+        let sql = "SELECT (extract(epoch FROM created_at) * 1000000)::bigint, id FROM tables \
+                   WHERE currency = ANY (ARRAY[$1]) \
+                       AND ($2 IS NULL \
+                           OR (created_at, id) < (timestamptz 'epoch' + $2 * interval '1 microsecond', $3)) \
+                   ORDER BY currency DESC, created_at DESC, id DESC LIMIT $4";
+        let (at, id) = before.map(|(at, id)| (time(at), uuid(id.0))).unzip();
+        let query = || query_as(sql).bind(currency.as_str().to_owned()).bind(at).bind(id).bind(i64::from(limit));
+        Ok(self.read_in_order(query).await?.into_iter().map(|(at, id)| (Micros(at), table(id))).collect())
+    }
+
+    async fn tables_of(&self, wallet: &PlayerId, before: Option<TableId>, limit: u32) -> Found<TableId> {
+        let sql = "SELECT table_id FROM wallet_records \
+                   WHERE player = ANY (ARRAY[$1]) AND table_id IS NOT NULL AND ($2 IS NULL OR table_id < $2) \
+                   ORDER BY player DESC, table_id DESC LIMIT $3";
+        let query =
+            || query_as(sql).bind(wallet.as_str().to_owned()).bind(before.map(|id| uuid(id.0))).bind(i64::from(limit));
+        Ok(self.read_in_order(query).await?.into_iter().map(|(id,)| table(id)).collect())
+    }
+
+    async fn open_hands_of(&self, player: &PlayerId) -> Found<HandId> {
+        let rows = self
+            .read(|| query_as(include_str!("sql/open_hands_of_player.sql")).bind(player.as_str().to_owned()))
+            .await?;
+        Ok(rows.into_iter().map(|(id,)| hand(id)).collect())
+    }
+
+    async fn facts(&self, hands: &[HandId], player: Option<&PlayerId>) -> Found<Facts> {
+        let ids: Vec<Uuid> = hands.iter().map(|hand| uuid(hand.0)).collect();
+        let query = || {
+            query_as(include_str!("sql/hand_facts.sql"))
+                .bind(ids.clone())
+                .bind(ids.first().copied())
+                .bind(ids.last().copied())
+        };
+        let rows: Vec<(_, Option<Uuid>, _, _)> = self.read(|| query().bind(player.map(ToString::to_string))).await?;
+        let rows = rows.into_iter();
+        Ok(rows
+            .map(|(id, at, currency, ended)| Facts { hand: hand(id), table: at.map(table), currency, ended })
+            .collect())
+    }
 }

@@ -174,7 +174,7 @@ async fn plausible_values_and_added_rows_are_named(ground: &Ground) {
             (
                 "hand_players",
                 "UPDATE hand_players SET ended = 5 WHERE hand = :H3",
-                "record: hand H3: `ended` in its results is 5, but exports stop at 4",
+                "record: hand H3: `ended` in its results is 5, but `hand_ends` is at 4",
             ),
         ],
     };

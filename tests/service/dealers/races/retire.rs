@@ -1,13 +1,15 @@
 //! Retiring a key while hands are dealt.
 
+use std::process::Stdio;
 use std::sync::Arc;
 
 use razz_dealer::dealer::TableRequest;
 use razz_dealer::store::StoreError;
 use sqlx::{AssertSqlSafe, Connection, PgConnection};
-use support::database::run;
+use support::command::{command, lines_in_time, wait};
+use support::database::{Database, run};
 use support::house::{Ground, House, key, settings};
-use support::wait::{InTime, eventually};
+use support::wait::{InTime, PATIENCE, eventually};
 
 /// The search for decks that need the key can take an hour. Here it waits for last month's decks, which another session
 /// has locked. Meanwhile hands are dealt and ended as ever.
@@ -50,4 +52,26 @@ async fn retiring_a_key_delays_no_deal() {
     house.deal().await;
     house.close().await;
     owner.close().await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn retiring_a_key_waits_only_for_writers_of_decks_and_names_them() {
+    let (ground, old) = (Ground::server().await, key(2).id().to_string());
+    run(&ground.url(), &format!("INSERT INTO deck_keys VALUES (decode('{old}', 'hex'), false)")).await;
+    let mut sessions = Vec::new();
+    for url in [Database::server(), ground.url(), ground.url()] {
+        let mut session = PgConnection::connect(&url).await.expect("the server");
+        sqlx::raw_sql("BEGIN; SELECT pg_current_xact_id()").execute(&mut session).await.expect("a transaction");
+        sessions.push(session);
+    }
+    let mut writer = sessions.pop().expect("a session");
+    sqlx::raw_sql("LOCK hands IN ROW EXCLUSIVE MODE").execute(&mut writer).await.expect("as an insert does");
+    let pid: i32 = sqlx::query_scalar("SELECT pg_backend_pid()").fetch_one(&mut writer).await.expect("its pid");
+
+    let mut retire = command(&["keys", "retire", &old, "--database", &ground.url()]);
+    let mut retire = retire.stderr(Stdio::piped()).spawn().expect("the command");
+    let mut warnings = lines_in_time(retire.stderr.take().expect("a pipe"));
+    assert!(warnings.any(|line| line.starts_with("razz-dealer: warning: ") && line.contains(&format!("pid {pid} "))));
+    writer.close().await.expect("released");
+    assert!(wait(&mut retire, PATIENCE).success());
 }

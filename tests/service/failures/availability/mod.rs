@@ -2,6 +2,7 @@
 //! themselves.
 
 mod failover;
+mod moves;
 mod pooled;
 mod recovery;
 mod sessions;

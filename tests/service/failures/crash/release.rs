@@ -1,4 +1,4 @@
-//! A rolling upgrade from a real build of the release 0.1.0, under load (promises 2 and 5). `tests/upgrade/release`
+//! A rolling upgrade from a real build of a release, under load (promises 2 and 5). `tests/upgrade/release`
 //! builds it and runs this test.
 
 use std::process::Command;
@@ -64,8 +64,8 @@ async fn no_call_fails_in_an_upgrade_from_the_release() {
     let serve = |version: Version, number: usize| {
         let (addr, url, key) = (addrs[number].to_string(), fleet.database.dealer(), fleet.key_file());
         let mut serve = version(&["serve", "--listen", &addr, "--database", &url, "--key-file", &key, "--log-json"]);
-        // The release ignores this variable.
-        serve.env("RAZZ_TLOG_KEY_FILE", fleet.path("tlog-key"));
+        // The first release ignores this variable.
+        serve.envs(Some(("RAZZ_TLOG_KEY_FILE", fleet.path("tlog-key"))).filter(|(_, file)| file.exists()));
         Serve::spawn(serve)
     };
     let replace = |old: Serve, version, number| {
@@ -80,6 +80,7 @@ async fn no_call_fails_in_an_upgrade_from_the_release() {
     let mut load = Running::spawn(release(&[&load[..], &["--journal", &written]].concat()));
 
     play_on(&fleet, &mut load).await;
+    let has_old_rules = hands(&fleet).await.1 == 0;
     succeed(&fleet, command, &["migrate"]);
     start_log(fleet.database.store().await, &fleet.path("tlog-key")).await;
     let witness = Witness::of(&addrs);
@@ -91,7 +92,8 @@ async fn no_call_fails_in_an_upgrade_from_the_release() {
     let (first, second) = (replace(first, command, 0), replace(second, command, 1));
     play_on(&fleet, &mut load).await;
     succeed(&fleet, release, &["reconcile"]);
-    assert_eq!(hands(&fleet).await.1, 0);
+    let (old, new) = hands(&fleet).await;
+    assert_eq!(if has_old_rules { new } else { old }, 0, "the rules of the release stay in force");
     succeed(&fleet, command, &["migrate", "--finish"]);
     play_on(&fleet, &mut load).await;
 

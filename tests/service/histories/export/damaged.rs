@@ -4,22 +4,11 @@ use razz_dealer::client::{fact, reason};
 use razz_dealer::engine::{Action, Settings};
 use razz_dealer::pb::{self, ExportFormat};
 use support::command::run;
-use support::database::{self, Database, tamper};
-use support::house::{Ground, House, act, settings};
+use support::house::{Ground, House, TABLE, act, settings};
 use support::on_both;
+use support::scene::Scene;
 
 use super::{keyed_house, names_in, parts};
-
-/// Runs SQL that the guards of the database would refuse.
-async fn damage(ground: &Ground, sql: &str) {
-    match ground {
-        Ground::File(_) => tamper(ground.url().as_ref(), sql).await,
-        Ground::Server(fleet) => {
-            let url = database::url(&Database::server(), None, fleet.database.name());
-            database::run(&url, &format!("SET session_replication_role = replica; {sql}")).await;
-        }
-    }
-}
 
 async fn all_other_hands_are_exported(ground: &Ground) {
     let mut house = keyed_house(ground).await;
@@ -39,7 +28,7 @@ async fn all_other_hands_are_exported(ground: &Ground) {
         of(3),
         of(5)
     );
-    damage(ground, &sql).await;
+    ground.damage(&sql).await;
     let bad = [&ids[0], &ids[2], &ids[4]];
     let folder = tempfile::tempdir().expect("a folder");
     let export = |source: [&str; 2], format: &str, name: &str| {
@@ -59,6 +48,11 @@ async fn all_other_hands_are_exported(ground: &Ground) {
     let serve = ground.serve();
     let address = serve.addr().to_string();
     assert_eq!(formats.map(|format| export(["--connect", &address], format, &format!("{format}-asked"))), read);
+    let listed = run(&["hands", "--connect", &address]);
+    // A hand that has lost only its last records is listed as it is stored.
+    let unread = |id| [bad[0], bad[2]].contains(&id);
+    let is_named = |id| (listed.out.contains(id), listed.err.contains(id)) == (!unread(id), unread(id));
+    assert!(listed.code == Some(1) && ids.iter().all(is_named), "{}{}", listed.out, listed.err);
     let mut client = serve.client().await;
     let request = |resume_token: &str| pb::ExportHandsRequest {
         format: ExportFormat::Csv.into(),
@@ -76,7 +70,35 @@ async fn all_other_hands_are_exported(ground: &Ground) {
     assert!(rest.is_empty() && status.is_none(), "{status:?}");
 }
 
-on_both!(all_other_hands_are_exported);
+async fn lists_name_a_damaged_table(ground: &Ground) {
+    House::seated(ground, settings(), 2).await.close().await;
+    let table = TABLE.to_string();
+    for change in ["UPDATE table_records SET bytes = hash", "DELETE FROM table_records"] {
+        ground.damage(&format!("{change} WHERE seq = 3")).await;
+        let serve = ground.serve();
+        for command in [&["tables"][..], &["openings"], &["openings", "--table", &table]] {
+            let ended = run(&[command, &["--connect", &serve.addr().to_string()]].concat());
+            assert!(ended.code == Some(1) && ended.err.contains(&table), "{change}, {command:?}: {}", ended.err);
+        }
+        serve.terminate();
+    }
+}
+
+on_both!(all_other_hands_are_exported, lists_name_a_damaged_table);
+
+#[tokio::test(flavor = "multi_thread")]
+async fn an_old_hand_without_records_is_named_too() {
+    let ground = Ground::file();
+    // The time of a scene lies in 2025.
+    let mut scene = Scene::over(ground.store().await).await;
+    scene.seat_three(pb::RulesPreset::Club, true).await;
+    let hand = scene.deal().await;
+    let id = scene.play_out(hand).await.hand_id;
+    scene.stop().await;
+    ground.damage("DELETE FROM hand_records").await;
+    let ended = run(&["export", "--database", &ground.url(), "--format", "csv", "--out", "-"]);
+    assert!(ended.code == Some(2) && ended.err.contains(&id), "{}", ended.err);
+}
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_missing_key_leaves_no_empty_file() {

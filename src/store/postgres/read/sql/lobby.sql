@@ -7,9 +7,11 @@ LEFT JOIN table_records AS last ON last.table_id = id AND last.seq = tables.seq
 LEFT JOIN table_records AS before ON before.table_id = id AND before.seq = tables.seq - 1
 WHERE (created_at, id) < (timestamptz 'epoch' + $1 * interval '1 microsecond', $2)
     AND (NOT closed OR $3)
-    AND ($4 IS NULL OR small_bet >= $4) AND ($5 IS NULL OR small_bet <= $5)
+    -- The last condition holds for every tournament.
+    AND (($4 IS NULL OR small_bet >= $4) AND ($5 IS NULL OR small_bet <= $5) OR frees_seats AND currency <> '')
     AND (NOT $6 OR num_nonnulls(p1, p2, p3, p4, p5, p6, p7, p8) < seat_count)
-    AND ($9 IS NULL OR currency = $9)
+    -- With ANY, the currency stays in the sort order. So the planner cannot walk the tables of all currencies.
+    AND ($9 IS NULL OR currency = ANY (ARRAY[$9]))
     AND ($7 IS NULL OR $7 IN (p1, p2, p3, p4, p5, p6, p7, p8)
         -- Whoever sits at a table has bought in there, from one of their wallets.
         AND id = ANY (ARRAY(
@@ -18,5 +20,5 @@ WHERE (created_at, id) < (timestamptz 'epoch' + $1 * interval '1 microsecond', $
                 SELECT player FROM wallets WHERE split_part(player, ' ', 1) = $7 AND strpos(player, ' ') > 0
             ))
         )))
-ORDER BY created_at DESC, id DESC
+ORDER BY CASE WHEN $9 IS NOT NULL THEN currency END DESC, created_at DESC, id DESC
 LIMIT $8

@@ -25,7 +25,7 @@ WITH asked AS MATERIALIZED (
         s1 = s1 + d1, s2 = s2 + d2, s3 = s3 + d3, s4 = s4 + d4, s5 = s5 + d5, s6 = s6 + d6, s7 = s7 + d7, s8 = s8 + d8
     FROM ready JOIN last USING (hand) WHERE tables.id = ready.table_id
 ), numbered AS MATERIALIZED (
-    SELECT hand, nextval('hand_ends') AS ended FROM last
+    SELECT hand, razz_next('hand_ends') AS ended FROM last
 ), results AS (
     INSERT INTO hand_players (hand, seat, player, put_in, won, rake, ended)
     SELECT hand, seat, player, put_in, won, result.rake, ended

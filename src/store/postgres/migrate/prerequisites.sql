@@ -1,11 +1,13 @@
--- What the first migration needs: the right to create tables, and both roles. Roles belong to the whole server, so they
--- may exist already, and then no right to create them is needed.
+-- What migrations need: the right to create tables, and both roles. Roles belong to the whole server. So they may exist
+-- already, and then no right to create them is needed. And a dump that is restored on another server lacks them.
 DO $$
 DECLARE
     roles   text[] := ARRAY['razz_dealer', 'razz_cashier'];
     missing text;
 BEGIN
-    IF to_regnamespace('public') IS NULL OR NOT has_schema_privilege('public', 'CREATE') THEN
+    IF to_regnamespace('public') IS NULL
+        OR to_regclass('_sqlx_migrations') IS NULL AND NOT has_schema_privilege('public', 'CREATE')
+    THEN
         RAISE EXCEPTION USING ERRCODE = 'RZ002', MESSAGE = format(
             'permission denied: the role %1$I may not create tables in the schema public. As the owner of the '
             'database, run `CREATE SCHEMA IF NOT EXISTS public; ALTER SCHEMA public OWNER TO %1$I`', current_user);

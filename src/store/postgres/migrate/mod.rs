@@ -1,5 +1,7 @@
 //! The schema. Its owner creates it and brings it up to date. Dealers only check it.
 
+mod repair;
+
 use std::sync::{Arc, LazyLock};
 use std::time::Duration;
 
@@ -10,8 +12,10 @@ use super::error::Failure;
 use super::link::options::Workload;
 use super::link::pool::{Pool, Rows};
 use super::link::servers::Servers;
+use super::link::waits::with_notice;
 use super::settings::PostgresSettings;
 use crate::store::{StoreError, migrations};
+use repair::Repaired;
 
 static MIGRATIONS: LazyLock<Migrator> = LazyLock::new(|| {
     let mut migrator = migrations::postgres();
@@ -43,7 +47,8 @@ pub struct Migrated {
 }
 
 /// Brings the schema to the version that this build needs. The role in the URL will own it. A newer schema stays as
-/// it is. Dealers of the schema before can go on, until `migrate --finish`.
+/// it is. Dealers of the schema before can go on, until `migrate --finish`. It also restores the rights and sequences
+/// that a copy of a database has lost.
 ///
 /// # Errors
 /// `NewerFormat` if this build is too old for the schema, `Unreachable` or `Unusable` if the database refuses.
@@ -58,6 +63,7 @@ pub(crate) struct Upgraded {
     pub schema: Migrated,
     /// Whether older dealers are shut out, so that the rules and formats of this build are in force.
     pub is_finished: bool,
+    pub repaired: Repaired,
 }
 
 /// As [`migrate`]. With `finish`, and in a new database, it also shuts out all dealers that are older than this build.
@@ -77,11 +83,14 @@ pub(crate) async fn upgrade(settings: &PostgresSettings, finish: bool) -> Result
 
 /// A migration that must lock a table gives up soon, because dealers wait behind it. So it is tried again.
 async fn step_when_unlocked(conn: &mut PgConnection, finish: bool) -> Result<Upgraded, StoreError> {
-    for _ in 0..LOCK_ATTEMPTS {
+    for attempt in 1..=LOCK_ATTEMPTS {
         match step(conn, finish).await {
             // A dropped transaction is rolled back, and its locks are released, only when the connection is used.
             Err(StoreError::Busy) => conn.ping().await.map_err(failed)?,
             done => return done,
+        }
+        if attempt == 2 {
+            tracing::warn!("another session keeps a table locked: trying again, up to {LOCK_ATTEMPTS} times");
         }
         tokio::time::sleep(LOCK_PAUSE).await;
     }
@@ -91,7 +100,8 @@ async fn step_when_unlocked(conn: &mut PgConnection, finish: bool) -> Result<Upg
 
 /// Runs the next migration, and commits it: the next one must not hold its locks. A new database gets all at once.
 async fn step(conn: &mut PgConnection, finish: bool) -> Result<Upgraded, StoreError> {
-    let mut transaction = conn.begin_with(BEGIN).await.map_err(failed)?;
+    let begin = with_notice("waiting for another `migrate` of this database", conn.begin_with(BEGIN));
+    let mut transaction = begin.await.map_err(failed)?;
     let schema = run_migrations(&mut transaction).await?;
     let (known, (oldest,)) =
         (migrations::newest(&MIGRATIONS), oldest_dealer().fetch_one(&mut *transaction).await.map_err(failed)?);
@@ -102,9 +112,10 @@ async fn step(conn: &mut PgConnection, finish: bool) -> Result<Upgraded, StoreEr
         );
         sqlx::raw_sql(AssertSqlSafe(sql)).execute(&mut *transaction).await.map_err(failed)?;
     }
+    let repaired = if schema.to == known { repair::run(&mut transaction).await? } else { Repaired::default() };
     sqlx::raw_sql("DEALLOCATE ALL").execute(&mut *transaction).await.map_err(failed)?;
     transaction.commit().await.map_err(failed)?;
-    Ok(Upgraded { schema, is_finished: finishes || oldest >= known })
+    Ok(Upgraded { schema, is_finished: finishes || oldest >= known, repaired })
 }
 
 fn failed(error: sqlx::Error) -> StoreError {
@@ -114,7 +125,7 @@ fn failed(error: sqlx::Error) -> StoreError {
     }
 }
 
-/// The errors of `first_migration.sql` say what to do.
+/// The errors of `prerequisites.sql` say what to do.
 fn missing_right(error: sqlx::Error) -> StoreError {
     match error.as_database_error().filter(|error| error.code().as_deref() == Some("RZ002")) {
         Some(error) => StoreError::Unusable(error.message().to_owned()),
@@ -133,9 +144,7 @@ async fn run_migrations(conn: &mut PgConnection) -> Result<Migrated, StoreError>
         let (oldest,) = oldest_dealer().fetch_one(&mut *conn).await.map_err(failed)?;
         return check_newer(from, oldest).map(|()| Migrated { from, to: from });
     }
-    if from == 0 {
-        sqlx::raw_sql(include_str!("first_migration.sql")).execute(&mut *conn).await.map_err(missing_right)?;
-    }
+    sqlx::raw_sql(include_str!("prerequisites.sql")).execute(&mut *conn).await.map_err(missing_right)?;
     let next = MIGRATIONS.iter().map(|migration| migration.version).find(|&version| from > 0 && version > from);
     let to = next.unwrap_or(newest);
     match MIGRATIONS.run_direct(Some(to), conn, false).await {
@@ -208,6 +217,11 @@ pub(super) async fn check_schema(pool: &Arc<Pool>) -> Result<(), StoreError> {
     }
     if pool.read(oldest_dealer).await?.pop().is_some_and(|(oldest,)| oldest < migrations::newest(&MIGRATIONS)) {
         tracing::warn!("the upgrade is not finished: when all dealers are new, run `razz-dealer migrate --finish`");
+    }
+    if pool.read(self::version).await? == [(migrations::newest(&MIGRATIONS),)]
+        && let Some((needed,)) = pool.read(repair::missing_rights).await?.first()
+    {
+        tracing::warn!(needed, "the rights of the schema are not complete: run `razz-dealer migrate` as its owner");
     }
     if is_owner {
         tracing::warn!("the role of this dealer owns the schema: use one that is only a member of razz_dealer");

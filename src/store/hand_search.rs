@@ -1,0 +1,258 @@
+//! Finds a page of hands without reading all hands that do not match.
+//!
+//! No index covers every filter: a hand has its currency only through its table, and exports go by the ends of hands.
+//! Which index is the shortest way depends on the data. So a search walks all that apply, in turns, until one of them
+//! completes the page. It costs a few times the shortest way, and each statement reads a limited number of rows.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::ops::{Range, RangeInclusive};
+
+use async_trait::async_trait;
+
+use super::{HandEnd, HandQuery, StoreError};
+use crate::engine::{Currency, Micros, PlayerId};
+use crate::ledger::{HandId, TableId};
+
+/// The most rows of a step. Steps begin with the size of the page, and double.
+const MAX_STEP: u32 = 4_096;
+/// The most results of a hand.
+const SEATS: u32 = 8;
+
+/// When a table was created, and its id.
+pub(super) type TableKey = (Micros, TableId);
+
+/// What a filter asks about a hand.
+pub(super) struct Facts {
+    pub hand: HandId,
+    pub table: Option<TableId>,
+    /// A hand that has lost its table has the default currency, so that it is not hidden.
+    pub currency: String,
+    /// The number of its end. `None` if it is open, or the player that was asked for has no result in it.
+    pub ended: Option<i64>,
+}
+
+/// The indexes of a store. Each method reads about as many rows as it returns.
+#[async_trait]
+pub(super) trait HandIndexes: Sync {
+    /// Hands, newest first: all, or those in which the player has a result.
+    async fn by_time(&self, player: Option<&PlayerId>, ids: &Range<HandId>, limit: u32) -> Found<HandId>;
+
+    /// The newest hands from `first` on at each table, before the id beside it. The limit is for each table.
+    async fn at_tables(&self, tables: &[(TableId, HandId)], first: HandId, limit: u32) -> Found<(TableId, HandId)>;
+
+    /// The end of each result, in order. It may leave out hands with other ids.
+    async fn by_end(&self, numbers: &RangeInclusive<u64>, ids: &Range<HandId>, limit: u32) -> Found<HandEnd>;
+
+    /// The tables of a currency, newest first.
+    async fn tables_in(&self, currency: &Currency, before: Option<TableKey>, limit: u32) -> Found<TableKey>;
+
+    /// The table of each transfer of a wallet, by falling id.
+    async fn tables_of(&self, wallet: &PlayerId, before: Option<TableId>, limit: u32) -> Found<TableId>;
+
+    /// The open hands at the tables where a player sits.
+    async fn open_hands_of(&self, player: &PlayerId) -> Found<HandId>;
+
+    /// The facts of these hands, which are sorted.
+    async fn facts(&self, hands: &[HandId], player: Option<&PlayerId>) -> Found<Facts>;
+}
+
+pub(super) type Found<T> = Result<Vec<T>, StoreError>;
+
+/// See [`super::HandLists::hands`].
+pub(super) async fn newest(
+    store: &dyn HandIndexes,
+    query: &HandQuery,
+    ids: Range<HandId>,
+    limit: u32,
+) -> Found<HandId> {
+    let mut search = Search::new(store, query, ids, Page::Newest(BTreeSet::new()), limit);
+    if let Some(player) = &query.player {
+        // Before the results, so that a hand which ends meanwhile is not missed.
+        search.examine(store.open_hands_of(player).await?, None).await?;
+    }
+    Ok(search.run().await?.into_iter().map(|end| end.hand).collect())
+}
+
+/// See [`super::HandLists::ends`].
+pub(super) async fn ended(store: &dyn HandIndexes, query: &HandQuery, numbers: [u64; 2], limit: u32) -> Found<HandEnd> {
+    let ((first, end), [after, until]) = (query.ids(None), numbers);
+    let page = Page::Ended { numbers: after.saturating_add(1)..=until, found: BTreeMap::new() };
+    Search::new(store, query, first..end, page, limit).run().await
+}
+
+/// The best matches so far.
+enum Page {
+    Newest(BTreeSet<HandId>),
+    Ended {
+        /// The ends that are not examined yet, and can still get onto the page.
+        numbers: RangeInclusive<u64>,
+        /// In a damaged database, hands share a number. A page has all of them, because the next begins after it.
+        found: BTreeMap<u64, BTreeSet<HandId>>,
+    },
+}
+
+struct Search<'a> {
+    store: &'a dyn HandIndexes,
+    query: &'a HandQuery,
+    limit: u32,
+    page: Page,
+    /// The hands that are not examined yet, and can still get onto the page. Every walk narrows this for the others.
+    ids: Range<HandId>,
+    /// The tables that may have more matches, each with the oldest hand that was examined there.
+    tables: Vec<(TableId, HandId)>,
+    last_table: Option<TableKey>,
+    has_all_tables: bool,
+}
+
+impl<'a> Search<'a> {
+    fn new(store: &'a dyn HandIndexes, query: &'a HandQuery, ids: Range<HandId>, page: Page, limit: u32) -> Search<'a> {
+        let (tables, has_all_tables) = (Vec::from_iter(query.table.map(|id| (id, ids.end))), query.table.is_some());
+        Search { store, query, limit, page, ids, tables, last_table: None, has_all_tables }
+    }
+
+    async fn run(mut self) -> Found<HandEnd> {
+        let (query, mut step) = (self.query, self.limit.min(MAX_STEP));
+        let time_narrows = matches!(self.page, Page::Newest(_)) || query.from.is_some() || query.until.is_some();
+        let walks_time = query.player.is_some() || query.table.is_none() && time_narrows;
+        let walks_tables = query.table.is_some() || query.currency().is_some();
+        while !self.is_done() {
+            self.step_by_end(step).await?;
+            if walks_time && !self.is_done() {
+                self.step_by_time(step).await?;
+            }
+            if walks_tables && !self.is_done() {
+                self.step_by_tables(step).await?;
+            }
+            step = (step * 2).min(MAX_STEP);
+        }
+        Ok(match self.page {
+            Page::Newest(found) => found.into_iter().rev().map(|hand| HandEnd { number: 0, hand }).collect(),
+            Page::Ended { found, .. } => found
+                .into_iter()
+                .flat_map(|(number, hands)| hands.into_iter().map(move |hand| HandEnd { number, hand }))
+                .collect(),
+        })
+    }
+
+    fn is_done(&self) -> bool {
+        let has_no_ends = matches!(&self.page, Page::Ended { numbers, .. } if numbers.is_empty());
+        self.limit == 0 || self.ids.is_empty() || has_no_ends
+    }
+
+    async fn step_by_end(&mut self, step: u32) -> Result<(), StoreError> {
+        let Page::Ended { numbers, .. } = &self.page else { return Ok(()) };
+        let mut limit = (step + 1) * SEATS;
+        // The rows may stop among those of one number. So the walk goes on at that number, which must be a later one.
+        let (mut ends, next) = loop {
+            let ends = self.store.by_end(numbers, &self.ids, limit).await?;
+            match ends.get(limit as usize - 1).map(|last| last.number) {
+                Some(next) if next == *numbers.start() => limit *= 2,
+                next => break (ends, next),
+            }
+        };
+        ends.dedup();
+        // Small tables have fewer results. Hands beyond the step are not worth their facts yet.
+        let next = ends.get(step as usize).map(|end| end.number).filter(|next| next > numbers.start()).or(next);
+        let hands = ends.iter().filter(|end| next.is_none_or(|next| end.number < next)).map(|end| end.hand);
+        self.examine(hands.collect(), self.query.player.as_ref()).await?;
+        match (&mut self.page, next) {
+            (Page::Ended { numbers, .. }, Some(next)) => *numbers = next..=*numbers.end(),
+            _ => self.ids.end = self.ids.start,
+        }
+        Ok(())
+    }
+
+    async fn step_by_time(&mut self, step: u32) -> Result<(), StoreError> {
+        let player = self.query.player.as_ref();
+        let hands = self.store.by_time(player, &self.ids, step).await?;
+        let next = hands.get(step as usize - 1).copied();
+        self.examine(hands, player).await?;
+        self.ids.end = next.unwrap_or(self.ids.start);
+        Ok(())
+    }
+
+    async fn step_by_tables(&mut self, step: u32) -> Result<(), StoreError> {
+        let room = step.saturating_sub(count(&self.tables));
+        if !self.has_all_tables && room > 0 {
+            self.add_tables(room).await?;
+        }
+        for (_, before) in &mut self.tables {
+            *before = self.ids.end.min(*before);
+        }
+        let each = step.div_ceil(count(&self.tables).max(1));
+        let mut hands = self.store.at_tables(&self.tables, self.ids.start, each).await?;
+        self.examine(hands.iter().map(|(_, hand)| *hand).collect(), self.query.player.as_ref()).await?;
+        hands.sort_unstable();
+        let full = hands.chunk_by(|one, next| one.0 == next.0).filter(|of_table| count(of_table) == each);
+        self.tables = full.map(|of_table| of_table[0]).filter(|(_, oldest)| *oldest > self.ids.start).collect();
+        if self.has_all_tables {
+            self.ids.end = self.tables.iter().map(|(_, before)| *before).max().unwrap_or(self.ids.start);
+        }
+        Ok(())
+    }
+
+    async fn add_tables(&mut self, limit: u32) -> Result<(), StoreError> {
+        let Some(currency) = self.query.currency() else { return Ok(()) };
+        let mut keys = match &self.query.player {
+            None => self.store.tables_in(currency, self.last_table, limit).await?,
+            // Whoever has played at a table has bought in there.
+            Some(player) => {
+                let (wallet, before) = (player.wallet_key(currency), self.last_table.map(|(_, id)| id));
+                self.store.tables_of(&wallet, before, limit).await?.into_iter().map(|id| (Micros(0), id)).collect()
+            }
+        };
+        (self.has_all_tables, self.last_table) = (count(&keys) < limit, keys.last().copied());
+        keys.dedup();
+        self.tables.extend(keys.into_iter().map(|(_, id)| (id, self.ids.end)));
+        Ok(())
+    }
+
+    /// Adds the hands that match, and in which `player` has a result.
+    async fn examine(&mut self, mut hands: Vec<HandId>, player: Option<&PlayerId>) -> Result<(), StoreError> {
+        hands.retain(|hand| self.ids.contains(hand));
+        if hands.is_empty() {
+            return Ok(());
+        }
+        hands.sort_unstable();
+        for facts in self.store.facts(&hands, player).await? {
+            if self.query.table.is_none_or(|table| facts.table == Some(table))
+                && self.query.currency().is_none_or(|currency| facts.currency == currency.as_str())
+                && (player.is_none() || facts.ended.is_some())
+            {
+                self.add(&facts);
+            }
+        }
+        Ok(())
+    }
+
+    /// Once the page is full, only better matches than its last one are searched for.
+    fn add(&mut self, facts: &Facts) {
+        let limit = self.limit as usize;
+        match &mut self.page {
+            Page::Newest(found) => {
+                found.insert(facts.hand);
+                if found.len() > limit {
+                    found.pop_first();
+                }
+                if let Some(oldest) = found.first().filter(|_| found.len() == limit) {
+                    self.ids.start = *oldest;
+                }
+            }
+            Page::Ended { numbers, found } => {
+                let number = facts.ended.and_then(|number| u64::try_from(number).ok());
+                let Some(number) = number.filter(|number| numbers.contains(number)) else { return };
+                found.entry(number).or_default().insert(facts.hand);
+                if found.len() > limit {
+                    found.pop_last();
+                }
+                if let Some((last, _)) = found.last_key_value().filter(|_| found.len() == limit) {
+                    *numbers = *numbers.start()..=*last;
+                }
+            }
+        }
+    }
+}
+
+fn count<T>(rows: &[T]) -> u32 {
+    u32::try_from(rows.len()).unwrap_or(u32::MAX)
+}

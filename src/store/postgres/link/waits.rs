@@ -1,0 +1,47 @@
+//! Waiting for other sessions.
+
+use std::collections::BTreeSet;
+use std::pin::pin;
+use std::sync::Arc;
+use std::time::Duration;
+
+use tokio::time::{sleep, timeout};
+
+use super::pool::Pool;
+use crate::store::StoreError;
+use crate::world::Stopwatch;
+
+/// After this time, the operator hears why a command waits.
+const NOTICE_AFTER: Duration = Duration::from_secs(2);
+
+/// The shortest and the longest time between two looks. Most transactions take some milliseconds.
+const POLL_INTERVAL: (Duration, Duration) = (Duration::from_millis(2), Duration::from_millis(200));
+
+/// Logs a warning if the work takes long.
+pub(crate) async fn with_notice<T>(notice: &str, work: impl Future<Output = T>) -> T {
+    let mut work = pin!(work);
+    if let Ok(done) = timeout(NOTICE_AFTER, &mut work).await {
+        return done;
+    }
+    tracing::warn!("{notice}");
+    work.await
+}
+
+/// Waits for the transactions that may be writing to a table now. A statement locks its table before it takes its
+/// snapshot, so all later ones see what was committed before this call.
+pub(crate) async fn for_writers_of(pool: &Arc<Pool>, table: &'static str) -> Result<(), StoreError> {
+    let (waiting, mut pending, mut has_warned) = (Stopwatch::start(), writers(pool, table).await?, false);
+    while let Some((_, who)) = pending.first() {
+        if waiting.elapsed() > NOTICE_AFTER && !std::mem::replace(&mut has_warned, true) {
+            tracing::warn!("waiting for a transaction that writes to the table `{table}`: {who}");
+        }
+        sleep((waiting.elapsed() / 10).clamp(POLL_INTERVAL.0, POLL_INTERVAL.1)).await;
+        let now = writers(pool, table).await?;
+        pending.retain(|transaction| now.contains(transaction));
+    }
+    Ok(())
+}
+
+async fn writers(pool: &Arc<Pool>, table: &'static str) -> Result<BTreeSet<(String, String)>, StoreError> {
+    Ok(pool.read(|| sqlx::query_as(include_str!("sql/writers.sql")).bind(table)).await?.into_iter().collect())
+}

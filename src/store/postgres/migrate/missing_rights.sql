@@ -1,0 +1,43 @@
+-- The statements that restore the rights which the migrations have set. `pg_restore --no-acl` loses them. A test
+-- compares the result with a new database, so a migration that grants something must add it here.
+WITH on_tables (privilege, names) AS (VALUES
+    ('SELECT', '_sqlx_migrations tables table_records hand_records hands hand_players wallets wallet_records deck_keys '
+        'tlog_queue tlog_leaves tlog_hashes tlog_head webhooks report_cursor report_hands report_seats report_rake'),
+    ('INSERT', 'tlog_hashes webhooks report_hands report_seats report_rake'),
+    ('UPDATE', 'webhooks')
+), on_columns (privilege, relation, names) AS (VALUES
+    ('INSERT', 'tables', 'id seq hash small_bet seat_count closed currency frees_seats'),
+    ('UPDATE', 'tables', 'seq hash small_bet seat_count closed deal_after leaving hands hand hand_open wake_after '
+        'last_hash p1 p2 p3 p4 p5 p6 p7 p8 s1 s2 s3 s4 s5 s6 s7 s8 rake frees_seats'),
+    ('INSERT', 'table_records', 'table_id seq actor request_id hash bytes'),
+    ('INSERT', 'hand_records', 'hand seq hash bytes'),
+    ('INSERT', 'hands', 'hand table_id number key_id sealed'),
+    ('INSERT', 'hand_players', 'hand seat player put_in won rake ended'),
+    ('INSERT', 'wallet_records', 'player seq actor request_id amount table_id table_seq seat hash bytes'),
+    ('UPDATE', 'tlog_head', 'size root checkpoint'),
+    ('UPDATE', 'report_cursor', 'size root unreadable'),
+    ('UPDATE', 'report_rake', 'rake hands')
+), on_functions (name, is_for_dealers) AS (VALUES
+    ('razz_move_chips()', false), ('razz_check_hand()', false), ('razz_refuse()', false), ('razz_queue_leaf()', false),
+    ('razz_make_months(integer)', true), ('razz_tlog_append(integer)', true),
+    ('razz_clear_reports(bigint, bigint)', true), ('razz_mend_sequences()', true), ('razz_next(regclass)', true)
+)
+SELECT format('REVOKE EXECUTE ON FUNCTION %s FROM PUBLIC', name)
+FROM on_functions WHERE has_function_privilege('public', name, 'EXECUTE')
+UNION ALL
+SELECT format('GRANT EXECUTE ON FUNCTION %s TO razz_dealer', name)
+FROM on_functions
+WHERE is_for_dealers AND (
+    has_function_privilege('public', name, 'EXECUTE') OR NOT has_function_privilege('razz_dealer', name, 'EXECUTE')
+)
+UNION ALL
+SELECT format('GRANT %s ON %I TO razz_dealer', privilege, name)
+FROM on_tables, string_to_table(names, ' ') AS name WHERE NOT has_table_privilege('razz_dealer', name, privilege)
+UNION ALL
+SELECT format('GRANT %s (%I) ON %I TO razz_dealer', privilege, name, relation)
+FROM on_columns, string_to_table(names, ' ') AS name
+WHERE NOT has_column_privilege('razz_dealer', relation, name, privilege)
+UNION ALL
+SELECT format('GRANT %s ON SEQUENCE hand_ends TO razz_dealer', privilege)
+FROM unnest(ARRAY['USAGE', 'SELECT']) AS privilege
+WHERE NOT has_sequence_privilege('razz_dealer', 'hand_ends', privilege)

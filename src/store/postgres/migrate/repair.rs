@@ -1,0 +1,33 @@
+//! Restores what a copy of a database can lack: its rights, and the positions of its sequences.
+
+use sqlx::{AssertSqlSafe, PgConnection};
+
+use super::failed;
+use crate::store::StoreError;
+use crate::store::postgres::link::pool::Rows;
+
+/// What was wrong with a database, and is right now.
+#[derive(Clone, Copy, Debug, Default)]
+pub(crate) struct Repaired {
+    pub rights: bool,
+    pub sequences: bool,
+}
+
+/// The statements that would restore the rights. It fits only the schema of this build.
+pub(super) fn missing_rights() -> Rows<(String,)> {
+    sqlx::query_as(include_str!("missing_rights.sql"))
+}
+
+/// Changes nothing in a sound database, so then the role need not be the owner.
+pub(super) async fn run(conn: &mut PgConnection) -> Result<Repaired, StoreError> {
+    let missing = missing_rights().fetch_all(&mut *conn).await.map_err(failed)?;
+    for (statement,) in &missing {
+        sqlx::raw_sql(AssertSqlSafe(statement.as_str())).execute(&mut *conn).await.map_err(failed)?;
+    }
+    // For another role than the owner, Postgres only warns.
+    if let Some((statement,)) = missing_rights().fetch_all(&mut *conn).await.map_err(failed)?.first() {
+        return Err(StoreError::Unusable(format!("it needs `{statement}`: run `migrate` as the owner of the schema")));
+    }
+    let sequences = sqlx::query_scalar("SELECT razz_mend_sequences()").fetch_one(conn).await.map_err(failed)?;
+    Ok(Repaired { rights: !missing.is_empty(), sequences })
+}

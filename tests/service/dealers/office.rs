@@ -1,0 +1,99 @@
+//! The office never stops the game: its reads have permits of their own, and end with their callers.
+
+use razz_dealer::client::Client;
+use razz_dealer::pb;
+use sqlx::{AssertSqlSafe, Connection, PgConnection};
+use support::fleet::Fleet;
+use support::pooler::Pooler;
+use support::requests::{TABLE, create, deal, deposit, get_table, leave_seat, player, settings, take_seat, void};
+use support::wait::{InTime, eventually};
+use tokio::task::JoinSet;
+use tonic::Status;
+
+/// What another session has locked, and the calls that wait for it. `@` is last month.
+const CASES: [(&str, &[&str]); 4] = [
+    ("report_rake", &["rake"]),
+    ("hands_@", &["hands", "reconcile"]),
+    ("hand_players_@", &["export"]),
+    ("hands_@, report_rake, report_seats", &["hands", "rake", "sessions", "reconcile"]),
+];
+
+async fn ask(mut client: Client, call: &str) -> Result<(), Status> {
+    let sessions = pb::ListSessionsRequest { player_id: player(1), ..Default::default() };
+    let export = pb::ExportHandsRequest { format: pb::ExportFormat::Csv.into(), ..Default::default() };
+    match call {
+        "rake" => client.reports.get_rake_report(pb::GetRakeReportRequest::default()).await.map(drop),
+        "sessions" => client.reports.list_sessions(sessions).await.map(drop),
+        "hands" => client.histories.list_hands(pb::ListHandsRequest::default()).await.map(drop),
+        "export" => client.histories.export_hands(export).await?.into_inner().message().await.map(drop),
+        _ => {
+            let mut answers = client.audits.reconcile(pb::ReconcileRequest::default()).await?.into_inner();
+            while answers.message().await?.is_some() {}
+            Ok(())
+        }
+    }
+}
+
+async fn play(client: &mut Client, number: i32) -> Result<(), Status> {
+    client.tables.list_tables(pb::ListTablesRequest::default()).await?;
+    client.wallets.get_wallet(pb::GetWalletRequest { player_id: player(1), ..Default::default() }).await?;
+    client.tables.take_seat(take_seat(2, 500)).await?;
+    let hand = client.dealer.deal(deal(number)).await?.into_inner().hand.expect("a hand");
+    client.tables.get_table(get_table(TABLE)).await?;
+    client.dealer.void_hand(void(&hand.hand_id, "a test")).await?;
+    client.tables.leave_seat(leave_seat(2)).await.map(drop)
+}
+
+/// How many reads wait for this session. The job that counts the reports waits too, but it writes.
+async fn waiting(holder: &mut PgConnection) -> i64 {
+    let sql = "SELECT count(*) FROM pg_locks \
+               WHERE NOT granted AND mode = 'AccessShareLock' AND pg_backend_pid() = ANY (pg_blocking_pids(pid))";
+    sqlx::query_scalar(sql).fetch_one(holder).await.expect("the locks")
+}
+
+async fn play_beside_waiting_reads(fleet: &Fleet, url: &str, options: &[&str], cases: &[(&str, &[&'static str])]) {
+    // With this timeout, no statement ends by itself.
+    let serve = fleet.serve_at(url, &[options, &["--database-timeout-ms", "600000"]].concat());
+    let mut client = serve.client().await;
+    client.tables.create_table(create(TABLE, settings(pb::RulesPreset::Club))).await.expect("a table");
+    for number in 1..=2 {
+        client.wallets.deposit(deposit(number, 500)).await.expect("a deposit");
+    }
+    client.tables.take_seat(take_seat(1, 500)).await.expect("a seat");
+    play(&mut client, 1).await.expect("a hand");
+    for (number, (tables, calls)) in (2..).zip(cases) {
+        let mut holder = PgConnection::connect(&fleet.database.owner()).await.expect("the server");
+        let month = "SELECT to_char(now() AT TIME ZONE 'UTC' - interval '1 month', 'YYYY_MM')";
+        let month: String = sqlx::query_scalar(month).fetch_one(&mut holder).await.expect("a month");
+        let lock = format!("BEGIN; LOCK {}", tables.replace('@', &month));
+        sqlx::raw_sql(AssertSqlSafe(lock)).execute(&mut holder).await.expect("locked");
+        let mut callers = JoinSet::new();
+        for caller in [client.clone(), serve.client().await, serve.client().await] {
+            for call in calls.repeat(4) {
+                callers.spawn(ask(caller.clone(), call));
+            }
+        }
+        eventually("the calls to reach the lock", async || waiting(&mut holder).await > 0).await;
+        play(&mut client, number).in_time(tables).await.expect(tables);
+        if *calls == ["rake"] {
+            ask(client.clone(), "hands").in_time("a list beside the reports").await.expect("a list");
+        }
+        callers.shutdown().await;
+        eventually(&format!("the reads of {tables} to end"), async || waiting(&mut holder).await == 0).await;
+        holder.close().await.expect("released");
+        ask(client.clone(), calls[0]).await.expect("an answer without the lock");
+    }
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn the_game_goes_on_beside_waiting_reads() {
+    let fleet = Fleet::fresh().await;
+    play_beside_waiting_reads(&fleet, &fleet.database.dealer(), &[], &CASES).await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn reads_end_with_their_callers_behind_a_pooler() {
+    let (fleet, pooler) = (Fleet::fresh().await, Pooler::start());
+    let url = pooler.through(&fleet.database.dealer());
+    play_beside_waiting_reads(&fleet, &url, &["--database-pooler"], &CASES[..1]).await;
+}

@@ -1,0 +1,137 @@
+//! Searches in made-up hands. They have only the rows that lists read.
+
+mod costs;
+
+use std::collections::BTreeSet;
+use std::fmt::Write;
+
+use razz_dealer::engine::{Currencies, Currency, Micros};
+use razz_dealer::ledger::{HandId, TableId};
+use razz_dealer::store::{HandEnd, HandQuery};
+use razz_dealer::world::World;
+use support::house::Ground;
+use support::model::player;
+use support::on_both;
+
+on_both!(every_filter_finds_the_same_as_a_plain_search);
+
+struct Made {
+    id: HandId,
+    ended: u64,
+    table: u32,
+    currency: &'static str,
+    players: [&'static str; 2],
+}
+
+fn table(number: u32) -> TableId {
+    TableId(u128::from(number).to_be_bytes())
+}
+
+fn only(currency: &str) -> Currencies {
+    Currencies::One(Currency::new(currency).unwrap_or_default())
+}
+
+fn matches<'a>(hands: &'a [Made], query: &HandQuery) -> impl Iterator<Item = &'a Made> {
+    let (first, end) = query.ids(None);
+    hands.iter().filter(move |hand| {
+        query.currency().is_none_or(|asked| asked.as_str() == hand.currency)
+            && query.player.as_ref().is_none_or(|asked| hand.players.contains(&asked.as_str()))
+            && query.table.is_none_or(|asked| asked == table(hand.table))
+            && (first..end).contains(&hand.id)
+    })
+}
+
+/// Stores the hands, their tables and a buy-in for each seat. Then so many closed tournaments with a wallet each.
+async fn fill(ground: &Ground, hands: &[Made], tournaments: u32) {
+    let (blob, hash, column, value) = match ground {
+        Ground::File(_) => ("x", "zeroblob(32)", ", wake_after", ", 0"),
+        Ground::Server(_) => ("", "sha256('')", "", ""),
+    };
+    let id = |bytes: [u8; 16]| format!("{blob}'{:032x}'", u128::from_be_bytes(bytes));
+    let key = |name: &str, currency: &str| format!("{name} {currency}").trim().to_owned();
+    let mut sql = "BEGIN;".to_owned();
+    let mut insert = |into: &str, rows: Vec<String>| {
+        for rows in rows.chunks(1_000) {
+            write!(sql, "INSERT INTO {into} VALUES ({});", rows.join("), (")).expect("text");
+        }
+    };
+    let cups = (1_000..1_000 + tournaments).map(|number| (number, format!("cup-{}", number % 2), true));
+    let tables: BTreeSet<_> = hands.iter().map(|it| (it.table, it.currency.to_owned(), false)).chain(cups).collect();
+    let row = |(at, currency, closed): &(_, _, _)| {
+        format!("{}, 1, {hash}, 10, 8, {closed}, false, '{currency}'", id(table(*at).0))
+    };
+    insert(
+        "tables (id, seq, hash, small_bet, seat_count, closed, leaving, currency)",
+        tables.iter().map(row).collect(),
+    );
+    let seats = hands.iter().flat_map(|hand| hand.players.map(|name| (name, hand.currency, hand.table)));
+    let seats: BTreeSet<_> = seats.collect();
+    let row = |(seq, &(name, currency, at)): (u32, _)| {
+        format!("'{}', {seq}, '', '', -1, {}, {seq}, 1, {hash}, {hash}", key(name, currency), id(table(at).0))
+    };
+    let columns = "player, seq, actor, request_id, amount, table_id, table_seq, seat, hash, bytes";
+    insert(&format!("wallet_records ({columns})"), (1..).zip(&seats).map(row).collect());
+    let of_cups = (0..tournaments).map(|number| format!("{number} cup-{}", number * 2 / tournaments));
+    let wallets: BTreeSet<_> = seats.iter().map(|(name, currency, _)| key(name, currency)).chain(of_cups).collect();
+    insert(
+        "wallets (player, seq, hash, balance)",
+        wallets.iter().map(|key| format!("'{key}', 1, {hash}, 0")).collect(),
+    );
+    let row = |(number, hand): (u32, &Made)| {
+        format!("{}, {}, {number}, {blob}'', {blob}''{value}", id(hand.id.0), id(table(hand.table).0))
+    };
+    insert(&format!("hands (hand, table_id, number, key_id, sealed{column})"), (1..).zip(hands).map(row).collect());
+    let row =
+        |it: &Made, seat: usize| format!("{}, {seat}, '{}', 0, 0, 0, {}", id(it.id.0), it.players[seat - 1], it.ended);
+    let rows = hands.iter().flat_map(|hand| [row(hand, 1), row(hand, 2)]).collect();
+    insert("hand_players (hand, seat, player, put_in, won, rake, ended)", rows);
+    ground.store().await.close().await;
+    ground.damage(&(sql + "COMMIT")).await;
+}
+
+async fn every_filter_finds_the_same_as_a_plain_search(ground: &Ground) {
+    let (dice, now) = (World::scripted(0, 0, 5), World::system().now());
+    let made = |number: u8| {
+        let [at, one, other, late]: [u8; 4] = dice.random().expect("dice");
+        let table = u32::from(at % 3 + number / 20);
+        Made {
+            // Over 27 days, so mostly in two months.
+            id: HandId::first_at(Micros(now - i64::from(120 - number) * 19_000_000_000)),
+            // Out of order, with gaps, and some twice, as older dealers left them after a move.
+            ended: if (60..72).contains(&number) { 7 } else { u64::from(number) * 2 + u64::from(late % 40) + 1 },
+            table,
+            currency: ["", "play", "cup", "play"][table as usize % 4],
+            players: [if one < 200 { "ann" } else { "bob" }, if other < 30 { "cid" } else { "dan" }],
+        }
+    };
+    let hands: Vec<Made> = (0..120).map(made).collect();
+    fill(ground, &hands, 0).await;
+    let store = ground.store().await;
+    for case in 0..72 {
+        let query = HandQuery {
+            currencies: [only(""), only("play"), only("cup"), Currencies::All][case % 4].clone(),
+            player: [None, Some("ann"), Some("cid")][case / 4 % 3].map(player),
+            table: [None, Some(table(3))][case / 12 % 2],
+            from: (case >= 24).then(|| hands[50].id.began_at()),
+            until: (case >= 48).then(|| hands[90].id.began_at()),
+        };
+        let newest: Vec<_> = matches(&hands, &query).map(|hand| hand.id).collect();
+        let mut ends: Vec<_> = matches(&hands, &query).map(|it| HandEnd { number: it.ended, hand: it.id }).collect();
+        ends.retain(|end| end.number <= 230);
+        ends.sort_by_key(|end| end.number);
+        let limit = [1, 2, 3, 7, 20][case % 5];
+        let mut before = None;
+        for page in newest.rchunks(limit as usize).chain([&[][..]]) {
+            let found = store.hands(&query, before, limit).await.expect("a page");
+            assert!(found.iter().rev().eq(page), "{query:?} in pages of {limit}");
+            before = found.last().copied();
+        }
+        let (numbers, mut after) = (ends.chunk_by(|one, next| one.number == next.number).collect::<Vec<_>>(), 0);
+        for page in numbers.chunks(limit as usize).chain([&[][..]]) {
+            let found = store.ends(&query, after, 230, limit).await.expect("a page");
+            assert_eq!(found, page.concat(), "{query:?} in pages of {limit}");
+            after = found.last().map_or(0, |end| end.number);
+        }
+    }
+    store.close().await;
+}
