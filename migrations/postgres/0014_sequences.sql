@@ -1,34 +1,33 @@
 -- Logical replication copies rows, but not sequences. If they began again, exports would miss hands, and leaves would
 -- enter the signed log in the wrong order. So each session checks them before it takes its first number.
 
--- Moves each sequence up to the highest number in use. Returns whether one was behind.
-CREATE FUNCTION razz_mend_sequences() RETURNS boolean LANGUAGE plpgsql SECURITY DEFINER
+-- Moves a sequence up to the highest number in use. Returns whether it was behind.
+CREATE FUNCTION razz_mend_sequence(counter regclass) RETURNS boolean LANGUAGE plpgsql SECURITY DEFINER
 SET search_path = public, pg_temp SET lock_timeout = '100ms' SET jit = off AS $$
 DECLARE
     -- A higher number is damage, and would use up the sequence.
-    most       constant bigint := 2 ^ 62;
-    last_end   bigint;
-    counter    regclass;
-    used       bigint;
-    was_behind boolean := false;
+    most constant bigint := 2 ^ 62;
+    used bigint;
 BEGIN
-    BEGIN
-        SELECT max(ended) INTO last_end FROM hand_players WHERE ended < most;
-    EXCEPTION WHEN lock_not_available THEN
-        -- Maintenance of an old month must not stop the game. With a value, the planner does not lock that month.
-        EXECUTE 'SELECT max(ended) FROM hand_players WHERE ended < $1 AND hand >= $2' INTO last_end
-        USING most, razz_first_id(date_trunc('month', now(), 'UTC'));
-    END;
-    FOR counter, used IN VALUES
-        ('hand_ends', last_end), ('tlog_queue_id_seq', (SELECT max(id) FROM tlog_queue WHERE id < most))
-    LOOP
-        CONTINUE WHEN used IS NULL OR used <= coalesce(pg_sequence_last_value(counter), 0);
-        -- Another session may have mended it, and taken numbers since. So look again, under a lock.
-        PERFORM pg_advisory_xact_lock(hashtext('razz_mend_sequences'));
-        PERFORM setval(counter, used) WHERE used > coalesce(pg_sequence_last_value(counter), 0);
-        was_behind := true;
-    END LOOP;
-    RETURN was_behind;
+    CASE counter
+    WHEN 'tlog_queue_id_seq'::regclass THEN
+        SELECT max(id) INTO used FROM tlog_queue WHERE id < most;
+    WHEN 'hand_ends'::regclass THEN
+        BEGIN
+            SELECT max(ended) INTO used FROM hand_players WHERE ended < most;
+        EXCEPTION WHEN lock_not_available THEN
+            -- Maintenance of an old month must not stop the game. With a value, the planner does not lock that month.
+            EXECUTE 'SELECT max(ended) FROM hand_players WHERE ended < $1 AND hand >= $2' INTO used
+            USING most, razz_first_id(date_trunc('month', now(), 'UTC'));
+        END;
+    END CASE;
+    IF used IS NULL OR used <= coalesce(pg_sequence_last_value(counter), 0) THEN
+        RETURN false;
+    END IF;
+    -- Another session may have mended it, and taken numbers since. So look again, under a lock.
+    PERFORM pg_advisory_xact_lock(hashtext('razz_mend_sequence'));
+    PERFORM setval(counter, used) WHERE used > coalesce(pg_sequence_last_value(counter), 0);
+    RETURN true;
 END
 $$;
 
@@ -41,7 +40,7 @@ DECLARE
     number  bigint := CASE WHEN last IS NOT NULL THEN nextval(counter) END;
 BEGIN
     IF last IS NULL OR number <= last THEN
-        PERFORM public.razz_mend_sequences();
+        PERFORM public.razz_mend_sequence(counter);
         number := nextval(counter);
     END IF;
     RETURN set_config(setting, number::text, false);
@@ -63,5 +62,5 @@ BEGIN
 END
 $$;
 
-REVOKE EXECUTE ON FUNCTION razz_mend_sequences(), razz_next(regclass) FROM PUBLIC;
-GRANT EXECUTE ON FUNCTION razz_mend_sequences(), razz_next(regclass) TO razz_dealer;
+REVOKE EXECUTE ON FUNCTION razz_mend_sequence(regclass), razz_next(regclass) FROM PUBLIC;
+GRANT EXECUTE ON FUNCTION razz_mend_sequence(regclass), razz_next(regclass) TO razz_dealer;

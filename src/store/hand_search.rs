@@ -15,6 +15,8 @@ use crate::ledger::{HandId, TableId};
 
 /// The most rows of a step. Steps begin with the size of the page, and double.
 const MAX_STEP: u32 = 4_096;
+/// The most tables of a step. In Postgres, each costs a lookup in every month.
+const MAX_TABLES: u32 = 256;
 /// The most results of a hand.
 const SEATS: u32 = 8;
 
@@ -172,7 +174,7 @@ impl<'a> Search<'a> {
     }
 
     async fn step_by_tables(&mut self, step: u32) -> Result<(), StoreError> {
-        let room = step.saturating_sub(count(&self.tables));
+        let room = step.min(MAX_TABLES).saturating_sub(count(&self.tables));
         if !self.has_all_tables && room > 0 {
             self.add_tables(room).await?;
         }

@@ -20,7 +20,7 @@ WITH on_tables (privilege, names) AS (VALUES
 ), on_functions (name, is_for_dealers) AS (VALUES
     ('razz_move_chips()', false), ('razz_check_hand()', false), ('razz_refuse()', false), ('razz_queue_leaf()', false),
     ('razz_make_months(integer)', true), ('razz_tlog_append(integer)', true),
-    ('razz_clear_reports(bigint, bigint)', true), ('razz_mend_sequences()', true), ('razz_next(regclass)', true)
+    ('razz_clear_reports(bigint, bigint)', true), ('razz_mend_sequence(regclass)', true), ('razz_next(regclass)', true)
 )
 SELECT format('REVOKE EXECUTE ON FUNCTION %s FROM PUBLIC', name)
 FROM on_functions WHERE has_function_privilege('public', name, 'EXECUTE')

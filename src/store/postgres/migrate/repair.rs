@@ -28,6 +28,7 @@ pub(super) async fn run(conn: &mut PgConnection) -> Result<Repaired, StoreError>
     if let Some((statement,)) = missing_rights().fetch_all(&mut *conn).await.map_err(failed)?.first() {
         return Err(StoreError::Unusable(format!("it needs `{statement}`: run `migrate` as the owner of the schema")));
     }
-    let sequences = sqlx::query_scalar("SELECT razz_mend_sequences()").fetch_one(conn).await.map_err(failed)?;
-    Ok(Repaired { rights: !missing.is_empty(), sequences })
+    let sql = "SELECT razz_mend_sequence('hand_ends'), razz_mend_sequence('tlog_queue_id_seq')";
+    let (ends, queue): (bool, bool) = sqlx::query_as(sql).fetch_one(conn).await.map_err(failed)?;
+    Ok(Repaired { rights: !missing.is_empty(), sequences: ends || queue })
 }
