@@ -23,6 +23,7 @@ class GeneratedPackage(BuildHookInterface):
         if protoc.main(["protoc", f"-I{self.root}", f"-I{standard}", *plugins, *map(str, protos)]) != 0:
             raise RuntimeError("protoc failed")
         package = out / PACKAGE
+        run_path(str(Path(self.root, "python/portable.py")))["make_portable"](package)
         # So `import razz.dealer.v1 as razz` has all names.
         modules = sorted(file.stem for file in package.glob("*.py")) + ["client"]
         run_path(str(Path(self.root, "python/generate.py")))["write_client"](out / "api", package / "client")

@@ -13,32 +13,33 @@ HEAD = '''"""Generated from the protos."""
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Iterator, Mapping
+from collections.abc import Iterable, {Async}Iterator, Mapping
 from datetime import datetime, timedelta
 
 {imports}
 
-from .calls import Caller, Stream, build
+from .{prefix}calls import {Async}Caller, {Async}Stream
+from .requests import build
 
 
-class Each:
+class {Async}Each:
     """The items of all pages of a list. A page is fetched when it is needed."""
 
-    def __init__(self, caller: Caller) -> None:
+    def __init__(self, caller: {Async}Caller) -> None:
         self._caller = caller
 {lists}
 
-class Client(Caller):
-    """All calls of a dealer. Threads can share a client."""
+class {Async}Client({Async}Caller):
+    """All calls of a dealer. {users} can share a client."""
 
     @property
-    def each(self) -> Each:
-        """The items of all pages: `for hand in client.each.list_hands()`."""
-        return Each(self)
+    def each(self) -> {Async}Each:
+        """The items of all pages: `{for} hand in client.each.list_hands()`."""
+        return {Async}Each(self)
 {calls}'''
 
 METHOD = """
-    def {name}(
+    {define} {name}(
         self,
         request: {request} | None = None,
         /,
@@ -50,7 +51,18 @@ METHOD = """
         return {body}
 """
 
-# The constructors of messages convert these.
+# The words in which the two clients differ.
+BLOCKING = {"prefix": "", "Async": "", "def": "def", "for": "for", "await": "", "users": "Threads"}
+ASYNCIO = {
+    "prefix": "async_",
+    "Async": "Async",
+    "def": "async def",
+    "for": "async for",
+    "await": "await ",
+    "users": "The tasks of one event loop",
+}
+
+# `build` converts these.
 NATIVE = {"google.protobuf.Timestamp": " | datetime", "google.protobuf.Duration": " | timedelta"}
 
 
@@ -85,10 +97,11 @@ def parameter_type(field: Any) -> str:
     return item_type(field) + (NATIVE.get(message.full_name, "") if message else "")
 
 
-def method_code(method: Any, comment: str, result: str, body: str) -> str:
+def method_code(method: Any, comment: str, result: str, body: str, define: str = "def") -> str:
     fields = method.input_type.fields
     path = f"/{method.containing_service.full_name}/{method.name}"
     return METHOD.format(
+        define=define,
         name=re.sub(r"(?<!^)(?=[A-Z])", "_", method.name).lower(),
         request=class_name(method.input_type),
         parameters="".join(f"\n        {field.name}: {parameter_type(field)} | None = None," for field in fields),
@@ -107,31 +120,37 @@ def methods(file: Any, pool: Any) -> Iterator[tuple[Any, str]]:
             yield method, comments[file.SERVICE_FIELD_NUMBER, index, service.METHOD_FIELD_NUMBER, method.index].strip()
 
 
-def write_client(descriptors: Path, out: Path) -> None:
-    files = FileDescriptorSet.FromString(descriptors.read_bytes()).file
-    pool = DescriptorPool()
+def client_code(files: Any, pool: Any, words: dict[str, str]) -> str:
     calls = lists = ""
     names: set[str] = set()
     for file in files:
-        pool.Add(file)
         for method, comment in methods(file, pool):
             if method.client_streaming or method.name in names:
                 raise ValueError(f"{method.full_name}: a call needs a single request, and a name that no other has")
             names.add(method.name)
             response = class_name(method.output_type)
             if method.server_streaming:
-                calls += method_code(method, comment, f"Stream[{response}]", "self._stream({})")
+                calls += method_code(method, comment, f"{words['Async']}Stream[{response}]", "self._stream({})")
             else:
-                calls += method_code(method, comment, response, "self._call({})")
+                calls += method_code(method, comment, response, words["await"] + "self._call({})", words["def"])
             if "next_page_token" in method.output_type.fields_by_name:
                 items = next(field for field in method.output_type.fields if field.is_repeated)
-                body = f"(item for page in self._caller._pages({{}}) for item in page.{items.name})"
-                lists += method_code(method, comment, f"Iterator[{item_type(items)}]", body)
+                body = f"(item {words['for']} page in self._caller._pages({{}}) for item in page.{items.name})"
+                lists += method_code(method, comment, f"{words['Async']}Iterator[{item_type(items)}]", body)
 
-    shutil.copytree(Path(__file__).with_name("client"), out, ignore=shutil.ignore_patterns("__pycache__", ".*"))
     used = [file.name for file in files if alias(file.name) in calls + lists]
     imports = "\n".join(f"import {module(file)} as {alias(file)}" for file in used)
-    (out / "methods.py").write_text(HEAD.format(imports=imports, lists=lists, calls=calls), encoding="utf-8")
+    return HEAD.format(imports=imports, lists=lists, calls=calls, **words)
+
+
+def write_client(descriptors: Path, out: Path) -> None:
+    files = FileDescriptorSet.FromString(descriptors.read_bytes()).file
+    pool = DescriptorPool()
+    for file in files:
+        pool.Add(file)
+    shutil.copytree(Path(__file__).with_name("client"), out, ignore=shutil.ignore_patterns("__pycache__", ".*"))
+    for words in (BLOCKING, ASYNCIO):
+        (out / f"{words['prefix']}methods.py").write_text(client_code(files, pool, words), encoding="utf-8")
     values = pool.FindEnumTypeByName("razz.dealer.v1.ErrorReason").values
     reasons = [value.name.removeprefix("ERROR_REASON_") for value in values if value.number]
     (out / "reasons.py").write_text(f"from typing import Literal\n\nReason = Literal{reasons}\n")

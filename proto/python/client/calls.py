@@ -1,66 +1,21 @@
-"""Carries out calls, lists and streams. The generated `methods.py` gives them names and types."""
+"""Carries out calls, lists and streams, and blocks. The generated `methods.py` gives them names and types."""
 
-import logging
-import math
-from collections.abc import Callable, Generator, Iterator, MutableSequence
-from contextlib import closing, suppress
-from threading import Event, Timer
+from collections.abc import Callable, Generator, Iterator
+from contextlib import closing, contextmanager, suppress
+from threading import Event, Lock, Timer
 from time import monotonic
 from typing import Any, TypeVar
-from uuid import uuid4
 
 import grpc
 from google.protobuf.message import Message
 
-from .errors import RazzError, cancelled
-from .link import Link
-from .retry import Backoff
+from .errors import RazzError, cancelled, silent
+from .link import Headers, Link
+from .options import Options, log_retry
+from .state import StreamState, turn_page
 
 M = TypeVar("M", bound=Message)
 C = TypeVar("C", bound="Caller")
-
-
-def build(kind: type[M], request: M | None, /, **fields: Any) -> M:
-    """A message that the library may change: a copy of `request`, in which `fields` are replaced."""
-    message = kind()
-    if request is not None:
-        message.CopyFrom(request)
-    for name, value in fields.items():
-        if value is None:
-            continue
-        message.ClearField(name)
-        # The errors of protobuf do not name the field.
-        try:
-            message.MergeFrom(kind(**{name: value}))
-        except (TypeError, AttributeError) as error:
-            expected = type_name(getattr(message, name))
-            raise TypeError(f"{name}: expected {expected}, got {type_name(value)}: {error}") from None
-        except ValueError as error:
-            raise ValueError(f"{name}: {error}") from None
-    return message
-
-
-def type_name(value: object) -> str:
-    return "list" if isinstance(value, MutableSequence) else type(value).__name__
-
-
-def identify(request: Any) -> str | None:
-    """Gives a command a `request_id` unless it has one. That of `GetEvidence` is in a nested message."""
-    if hasattr(request, "request_id"):
-        request.request_id = request.request_id or str(uuid4())
-        return str(request.request_id)
-    nested = (identify(value) for _, value in request.ListFields() if isinstance(value, Message))
-    return next(filter(None, nested), None)
-
-
-def seconds(name: str, value: float) -> float:
-    if not 0 < value <= 86_400:
-        raise ValueError(f"{name} must be above 0 and at most 86400 seconds, not {value}")
-    return value
-
-
-def log_retry(error: RazzError) -> None:
-    logging.getLogger("razz.dealer").info("retrying after %s", error)
 
 
 class Cancellation(Event):
@@ -117,13 +72,15 @@ class Caller:
         silence: After so many seconds without a message, a stream resumes on a new connection.
         on_retry: Gets each error that is retried. It can raise an exception to end the call.
         """
-        self._link = Link(address, token, tls)
-        self._timeout, self._silence = seconds("timeout", timeout), seconds("silence", silence)
+        self._link = Link(address, tls, grpc.insecure_channel, grpc.secure_channel)
+        self._options = Options(timeout, silence, callable(token))
+        self._token, self._token_lock = token, Lock()
         self._on_retry = on_retry
 
     def close(self) -> None:
         """Cancels all calls and streams, and closes the connections."""
-        self._link.close()
+        for channel in self._link.close():
+            channel.close()
 
     def __enter__(self: C) -> C:
         return self
@@ -131,95 +88,81 @@ class Caller:
     def __exit__(self, *_: object) -> None:
         self.close()
 
-    def _limit(self, timeout: float | None) -> float:
-        return self._timeout if timeout is None else seconds("timeout", timeout)
+    def _authorize(self) -> Headers:
+        with self._token_lock:
+            if (headers := self._link.headers) or self._token is None:
+                return headers
+            return self._link.use_token(self._token() if callable(self._token) else self._token)
 
-    def _pause(self, error: RazzError, delay: float | None, deadline: float, stop: Event) -> None:
+    @contextmanager
+    def _attempt(self) -> Iterator[tuple[grpc.Channel, Headers]]:
+        lease = self._link.acquire(self._authorize())
+        try:
+            yield lease.channel, lease.headers
+        except (grpc.RpcError, RazzError) as cause:
+            raise self._link.fail(lease, cause) from None
+        except ValueError:
+            # That is how gRPC refuses a channel that another thread has just closed.
+            if self._link.closed.is_set():
+                raise cancelled() from None
+            raise
+        finally:
+            if self._link.release(lease):
+                lease.channel.close()
+
+    def _pause(self, error: RazzError, delay: float | None, stop: Event) -> None:
         """Waits for the next attempt, or raises the error if there is none."""
         if stop.is_set() or self._link.closed.is_set():
             raise cancelled() from None
-        if delay is None or monotonic() + delay >= deadline:
+        if delay is None:
             raise error
         self._on_retry(error)
         if stop.wait(delay):
             raise cancelled() from None
 
     def _call(self, path: str, request: Message, response: type[M], timeout: float | None) -> M:
-        deadline, backoff = monotonic() + self._limit(timeout), Backoff(self._link.can_renew_token)
-        request_id, is_unknown = identify(request), False
-        try:
+        state = self._options.start_call(request, timeout, monotonic())
+        with state.reporting_outcome():
             while True:
                 try:
-                    with self._link.attempt() as (channel, headers):
+                    with self._attempt() as (channel, headers):
                         send = channel.unary_unary(path, type(request).SerializeToString, response.FromString)
-                        return send(request, timeout=deadline - monotonic(), metadata=headers)
+                        return send(request, timeout=state.deadline - monotonic(), metadata=headers)
                 except RazzError as error:
-                    error.request_id = request_id
-                    is_unknown |= error.reason in (None, "OUTCOME_UNKNOWN", "INTERNAL")
-                    self._pause(error, backoff.after(error), deadline, self._link.closed)
-        except RazzError as error:
-            error.request_id, error.outcome_unknown = request_id, is_unknown and request_id is not None
-            raise
+                    self._pause(error, state.delay_after(error, monotonic()), self._link.closed)
 
-    def _pages(self, path: str, request: Any, response: type[M], timeout: float | None) -> Iterator[M]:
-        while True:
-            page: Any = self._call(path, request, response, timeout)
-            request.page_token = page.next_page_token
+    def _pages(self, path: str, request: Message, response: type[M], timeout: float | None) -> Iterator[M]:
+        has_more = True
+        while has_more:
+            page = self._call(path, request, response, timeout)
+            has_more = turn_page(request, page)
             yield page
-            # An empty page is not the end.
-            if not request.page_token:
-                return
 
     def _stream(self, path: str, request: Message, response: type[M], timeout: float | None) -> Stream[M]:
-        stop = Cancellation()
-        return Stream(self._resume(path, request, response, self._limit(timeout), stop), stop)
+        state, stop = self._options.start_stream(path, request, timeout), Cancellation()
+        return Stream(self._resume(state, response, stop), stop)
 
-    def _resume(
-        self, path: str, request: Any, response: type[Message], patience: float, stop: Cancellation
-    ) -> Generator[Any, None, None]:
-        name = path.rpartition("/")[2]
-        backoff, deadline, can_repeat = Backoff(self._link.can_renew_token), math.inf, True
-        while True:
-            messages = self._read(path, request, response, stop)
+    def _resume(self, state: StreamState, response: type[M], stop: Cancellation) -> Generator[M, None, None]:
+        while not state.is_complete:
             try:
-                with closing(messages):
-                    for message in held_back(messages) if name == "ExportHands" else messages:
-                        backoff, deadline = Backoff(self._link.can_renew_token), math.inf
-                        if name.startswith("Watch"):
-                            # The address is right, so wait for the dealer through any outage.
-                            patience = math.inf
-                        if hasattr(request, "resume_token"):
-                            request.resume_token = message.resume_token or request.resume_token
-                        elif name != "Reconcile" or message.findings or message.currency_totals:
-                            # Only progress may come twice.
-                            can_repeat = False
-                        yield message
-                        if name == "Reconcile" and message.HasField("summary"):
+                with closing(self._read(state, response, stop)) as messages:
+                    for message in messages:
+                        yield from state.on_message(message)
+                        if state.is_complete:
                             return
-                if name not in ("WatchTable", "WatchLog", "Reconcile"):
-                    return
-                raise RazzError(grpc.StatusCode.UNAVAILABLE, "the stream ended early")
+                yield from state.on_end()
             except RazzError as error:
-                delay = backoff.after(error) if can_repeat else None
-                # Each message of these has the whole state. The feed or an export would deliver everything twice.
-                can_start_over = name in ("WatchTable", "WatchHand") and request.resume_token
-                if error.reason == "RESUME_TOKEN_INVALID" and can_start_over:
-                    request.resume_token, delay = "", 0
-                deadline = min(deadline, monotonic() + patience)
-                self._pause(error, delay, deadline, stop)
+                yield from state.on_error(error)
+                self._pause(error, state.delay_after(error, monotonic()), stop)
 
-    def _read(
-        self, path: str, request: Message, response: type[Message], stop: Cancellation
-    ) -> Generator[Any, None, None]:
+    def _read(self, state: StreamState, response: type[M], stop: Cancellation) -> Generator[M, None, None]:
         """One attempt of a stream."""
-        with self._link.attempt() as (channel, headers):
-            send = channel.unary_stream(path, type(request).SerializeToString, response.FromString)
-            call = stop.call = send(request, metadata=headers)
-            # A stream that cannot resume has no heartbeat either.
-            silence = self._silence if hasattr(request, "resume_token") else None
+        with self._attempt() as (channel, headers):
+            send = channel.unary_stream(state.path, type(state.request).SerializeToString, response.FromString)
+            call = stop.call = send(state.request, metadata=headers)
             try:
                 while not stop.is_set():
-                    if (message := receive(call, silence)) is None:
+                    if (message := receive(call, state.silence)) is None:
                         return
                     yield message
             except grpc.RpcError:
@@ -242,21 +185,7 @@ def receive(call: Any, silence: float | None) -> Any:
         return next(call, None)
     except grpc.RpcError:
         if monotonic() - began >= silence:
-            raise RazzError(grpc.StatusCode.UNAVAILABLE, f"the stream was silent for {silence} seconds") from None
+            raise silent(silence) from None
         raise
     finally:
         timer.cancel()
-
-
-def held_back(parts: Iterator[M]) -> Iterator[M]:
-    """Gives the last part of an export only with its status. Resuming after that part would hide a DATA_LOSS."""
-    held: list[M] = []
-    try:
-        for part in parts:
-            yield from held
-            held = [part]
-    except RazzError as error:
-        if error.reason:
-            yield from held
-        raise
-    yield from held

@@ -41,7 +41,8 @@ class RazzError(Exception):
 def unpack(cause: grpc.RpcError) -> RazzError:
     error = RazzError(cause.code(), cause.details() or "")
     status = status_pb2.Status()
-    trailers = dict(cast("list[tuple[str, bytes]] | None", cause.trailing_metadata()) or ())
+    # The metadata of grpc.aio looks like a mapping to `dict`, but iterates over pairs.
+    trailers = dict(iter(cast("list[tuple[str, bytes]] | None", cause.trailing_metadata()) or ()))
     # A proxy may send anything.
     with suppress(DecodeError):
         status.ParseFromString(trailers.get("grpc-status-details-bin", b""))
@@ -55,6 +56,10 @@ def unpack(cause: grpc.RpcError) -> RazzError:
         elif detail.Unpack(turn := Turn()):
             error.turn = turn
     return error
+
+
+def silent(seconds: float | None) -> RazzError:
+    return RazzError(grpc.StatusCode.UNAVAILABLE, f"the stream was silent for {seconds} seconds")
 
 
 def cancelled() -> RazzError:

@@ -1,10 +1,10 @@
 """What each attempt needs: a connection and a token."""
 
 import re
-from collections.abc import Callable, Iterator
-from contextlib import contextmanager
+from collections.abc import Callable
 from dataclasses import dataclass
-from threading import Event, Lock, RLock
+from threading import Event, RLock
+from typing import Generic, TypeVar
 
 import grpc
 
@@ -25,18 +25,37 @@ OPTIONS = (
 )
 
 Headers = tuple[tuple[str, str], ...]
+Channel = TypeVar("Channel")
 
 
 @dataclass(eq=False)
-class Connection:
-    channel: grpc.Channel
+class Connection(Generic[Channel]):
+    channel: Channel
     calls: int = 0
     is_retired: bool = False
 
 
-class Link:
+@dataclass
+class Lease(Generic[Channel]):
+    """What one attempt has borrowed."""
+
+    connection: Connection[Channel]
+    headers: Headers
+
+    @property
+    def channel(self) -> Channel:
+        return self.connection.channel
+
+
+class Link(Generic[Channel]):
+    """It never waits, so both clients use it. They fetch the token and close the channels."""
+
     def __init__(
-        self, address: str, token: str | Callable[[], str] | None, tls: grpc.ChannelCredentials | None
+        self,
+        address: str,
+        tls: grpc.ChannelCredentials | None,
+        insecure_channel: Callable[..., Channel],
+        secure_channel: Callable[..., Channel],
     ) -> None:
         parts = re.fullmatch(r"(?:(https?)://)?([\w.-]+|\[[\w:.]+\])(:\d+)?/?", address)
         if not parts or not (parts[1] or parts[3]):
@@ -45,55 +64,21 @@ class Link:
             raise ValueError("with tls, the address must begin with https://")
         self._tls = (tls or grpc.ssl_channel_credentials()) if parts[1] == "https" else None
         self._target = parts[2] + (parts[3] or (":443" if self._tls else ":80"))
-        self._token = token
-        self._headers: Headers = ()
-        self._token_lock = Lock()
-        self._connections: list[Connection] = []
+        self._insecure_channel, self._secure_channel = insecure_channel, secure_channel
+        self.headers: Headers = ()
+        self._connections: list[Connection[Channel]] = []
         # Reentrant, because the garbage collector can end an abandoned stream at any point.
         self._lock = RLock()
         self.closed = Event()
-        self.can_renew_token = callable(token)
 
-    @contextmanager
-    def attempt(self) -> Iterator[tuple[grpc.Channel, Headers]]:
-        """Lends a connection and a token. If one of them causes a failure, it is not lent again."""
-        headers = self._authorize()
-        connection = self._acquire()
-        try:
-            yield connection.channel, headers
-        except (grpc.RpcError, RazzError) as cause:
-            error = cause if isinstance(cause, RazzError) else unpack(cause)
-            if error.code == grpc.StatusCode.UNAUTHENTICATED and self._headers is headers:
-                self._headers = ()
-            if error.reason is None or (error.reason == "OVERLOADED" and error.retry_after is None):
-                connection.is_retired = True
-            raise error from None
-        except ValueError:
-            # That is how gRPC refuses a channel that another thread has just closed.
-            if self.closed.is_set():
-                raise cancelled() from None
-            raise
-        finally:
-            self._release(connection)
+    def use_token(self, token: str) -> Headers:
+        token = token.strip()
+        if not re.fullmatch(r"[!-~]+", token):
+            raise ValueError("the token must be one word of ASCII characters, without 'Bearer'")
+        headers = self.headers = (("authorization", f"Bearer {token}"),)
+        return headers
 
-    def close(self) -> None:
-        with self._lock:
-            self.closed.set()
-            connections = list(self._connections)
-        for connection in connections:
-            connection.channel.close()
-
-    def _authorize(self) -> Headers:
-        with self._token_lock:
-            headers = self._headers
-            if not headers and self._token is not None:
-                token = (self._token() if callable(self._token) else self._token).strip()
-                if not re.fullmatch(r"[!-~]+", token):
-                    raise ValueError("the token must be one word of ASCII characters, without 'Bearer'")
-                headers = self._headers = (("authorization", f"Bearer {token}"),)
-            return headers
-
-    def _acquire(self) -> Connection:
+    def acquire(self, headers: Headers) -> Lease[Channel]:
         with self._lock:
             if self.closed.is_set():
                 raise cancelled()
@@ -101,18 +86,35 @@ class Link:
             connection = next(usable, None)
             if connection is None:
                 connection = Connection(
-                    grpc.secure_channel(self._target, self._tls, OPTIONS)
+                    self._secure_channel(self._target, self._tls, OPTIONS)
                     if self._tls
-                    else grpc.insecure_channel(self._target, OPTIONS)
+                    else self._insecure_channel(self._target, OPTIONS)
                 )
                 self._connections.append(connection)
             connection.calls += 1
-            return connection
+            return Lease(connection, headers)
 
-    def _release(self, connection: Connection) -> None:
+    def fail(self, lease: Lease[Channel], cause: grpc.RpcError | RazzError) -> RazzError:
+        """Unpacks an error. If the connection or the token has caused it, that is not lent again."""
+        error = cause if isinstance(cause, RazzError) else unpack(cause)
+        if error.code == grpc.StatusCode.UNAUTHENTICATED and self.headers is lease.headers:
+            self.headers = ()
+        if error.reason is None or (error.reason == "OVERLOADED" and error.retry_after is None):
+            lease.connection.is_retired = True
+        return error
+
+    def release(self, lease: Lease[Channel]) -> bool:
+        """Returns whether the channel must be closed now."""
+        connection = lease.connection
         with self._lock:
             connection.calls -= 1
             if connection.calls or not connection.is_retired:
-                return
+                return False
             self._connections.remove(connection)
-        connection.channel.close()
+            return True
+
+    def close(self) -> list[Channel]:
+        """Lends nothing more, and returns the channels to close."""
+        with self._lock:
+            self.closed.set()
+            return [connection.channel for connection in list(self._connections)]

@@ -1,0 +1,227 @@
+"""Carries out calls, lists and streams with asyncio. The generated `async_methods.py` gives them names and types."""
+
+import asyncio
+from collections.abc import AsyncGenerator, AsyncIterator, Awaitable, Callable
+from contextlib import aclosing
+from inspect import isawaitable
+from time import monotonic
+from typing import Any, TypeVar
+from weakref import WeakSet
+
+import grpc
+import grpc.aio
+from google.protobuf.message import Message
+
+from .errors import RazzError, cancelled, silent
+from .link import Headers, Lease, Link
+from .options import Options, log_retry
+from .scope import Scope
+from .state import StreamState, turn_page
+
+M = TypeVar("M", bound=Message)
+C = TypeVar("C", bound="AsyncCaller")
+
+
+class AsyncStream(AsyncIterator[M]):
+    """The messages of a stream. It begins at the first read. Leaving an `async with` block closes it."""
+
+    def __init__(self, messages: AsyncGenerator[M, None], scope: Scope) -> None:
+        self._messages, self._scope = messages, scope
+        self._is_reading = self._was_interrupted = False
+
+    async def __anext__(self) -> M:
+        if self._is_reading:
+            raise RuntimeError("another task reads this stream: give each task a stream of its own")
+        # The generator has ended, and half an export would look complete.
+        if self._was_interrupted:
+            raise cancelled()
+        self._is_reading = True
+        try:
+            return await anext(self._messages)
+        except asyncio.CancelledError:
+            self._was_interrupted = True
+            raise
+        finally:
+            self._is_reading = False
+
+    def cancel(self) -> None:
+        """Any task may call this. The reader gets a `RazzError` with the code CANCELLED."""
+        self._scope.cancel()
+
+    async def aclose(self) -> None:
+        """Ends the stream, as leaving an `async with` block does."""
+        self.cancel()
+        # That returns the connection. A task that is reading returns it itself.
+        if not self._is_reading:
+            await self._messages.aclose()
+
+    async def __aenter__(self) -> "AsyncStream[M]":
+        return self
+
+    async def __aexit__(self, *_: object) -> None:
+        await self.aclose()
+
+
+class AsyncCaller:
+    def __init__(
+        self,
+        address: str = "127.0.0.1:50051",
+        *,
+        token: str | Callable[[], str | Awaitable[str]] | None = None,
+        tls: grpc.ChannelCredentials | None = None,
+        timeout: float = 30,
+        silence: float = 45,
+        on_retry: Callable[[RazzError], object] = log_retry,
+    ) -> None:
+        """Connects at the first call, and then belongs to that event loop.
+
+        address: HOST:PORT, or https://HOST:PORT for TLS.
+        token: A token, or a function that gives a fresh one. It is called again when the dealer refuses the last.
+        tls: For your own authority, or a client certificate.
+        timeout: The seconds for a call, with all its attempts.
+        silence: After so many seconds without a message, a stream resumes on a new connection.
+        on_retry: Gets each error that is retried. It can raise an exception to end the call.
+
+        Both functions can be async. They run in the event loop, so they must not block.
+        """
+        self._link = Link(address, tls, grpc.aio.insecure_channel, grpc.aio.secure_channel)
+        self._options = Options(timeout, silence, callable(token))
+        self._token, self._token_lock = token, asyncio.Lock()
+        self._on_retry = on_retry
+        self._scopes: WeakSet[Scope] = WeakSet()
+        self._loop: asyncio.AbstractEventLoop | None = None
+
+    async def close(self) -> None:
+        """Cancels all calls and streams, and closes the connections."""
+        for scope in list(self._scopes):
+            scope.cancel()
+        for channel in self._link.close():
+            await channel.close(None)
+
+    async def __aenter__(self: C) -> C:
+        return self
+
+    async def __aexit__(self, *_: object) -> None:
+        await self.close()
+
+    def _scope(self) -> Scope:
+        scope = Scope(self._link.closed.is_set())
+        self._scopes.add(scope)
+        return scope
+
+    async def _authorize(self) -> Headers:
+        async with self._token_lock:
+            if self._link.headers or self._token is None:
+                return self._link.headers
+            token = self._token() if callable(self._token) else self._token
+            return self._link.use_token(await token if isawaitable(token) else token)
+
+    async def _acquire(self, scope: Scope, limit: float) -> Lease[grpc.aio.Channel]:
+        self._loop = self._loop or asyncio.get_running_loop()
+        if self._loop is not asyncio.get_running_loop():
+            raise RuntimeError("this client belongs to another event loop: make an AsyncClient for each loop")
+        scope.check()
+        headers = self._link.headers
+        if not headers and self._token is not None:
+            headers = await scope.wait(self._authorize, limit, late_token)
+        return self._link.acquire(headers)
+
+    async def _release(self, lease: Lease[grpc.aio.Channel], scope: Scope) -> None:
+        scope.end_call()
+        if self._link.release(lease):
+            await lease.channel.close(None)
+
+    async def _pause(self, error: RazzError, delay: float | None, scope: Scope) -> None:
+        """Waits for the next attempt, or raises the error if there is none."""
+        scope.check()
+        if delay is None:
+            raise error
+
+        async def report_and_sleep() -> None:
+            if isawaitable(report := self._on_retry(error)):
+                await report
+            await asyncio.sleep(delay)
+
+        await scope.wait(report_and_sleep)
+
+    async def _call(self, path: str, request: Message, response: type[M], timeout: float | None) -> M:
+        state, scope = self._options.start_call(request, timeout, monotonic()), self._scope()
+        with state.reporting_outcome():
+            while True:
+                try:
+                    return await self._send(path, request, response, state.deadline, scope)
+                except RazzError as error:
+                    await self._pause(error, state.delay_after(error, monotonic()), scope)
+
+    async def _send(self, path: str, request: Message, response: type[M], deadline: float, scope: Scope) -> M:
+        """One attempt of a call."""
+        lease = await self._acquire(scope, deadline - monotonic())
+        try:
+            send: Any = lease.channel.unary_unary(path, type(request).SerializeToString, response.FromString)
+            call = scope.call = send(request, timeout=deadline - monotonic(), metadata=lease.headers)
+            answer: M | None = await scope.wait(lambda: call)
+            return decoded(answer)
+        except (grpc.RpcError, RazzError) as cause:
+            raise self._link.fail(lease, cause) from None
+        finally:
+            await self._release(lease, scope)
+
+    async def _pages(self, path: str, request: Message, response: type[M], timeout: float | None) -> AsyncIterator[M]:
+        has_more = True
+        while has_more:
+            page = await self._call(path, request, response, timeout)
+            has_more = turn_page(request, page)
+            yield page
+
+    def _stream(self, path: str, request: Message, response: type[M], timeout: float | None) -> AsyncStream[M]:
+        state, scope = self._options.start_stream(path, request, timeout), self._scope()
+        return AsyncStream(self._resume(state, response, self._options.limit(timeout), scope), scope)
+
+    async def _resume(
+        self, state: StreamState, response: type[M], token_limit: float, scope: Scope
+    ) -> AsyncGenerator[M, None]:
+        while not state.is_complete:
+            try:
+                async with aclosing(self._read(state, response, token_limit, scope)) as messages:
+                    async for message in messages:
+                        for ready in state.on_message(message):
+                            yield ready
+                        if state.is_complete:
+                            return
+                for ready in state.on_end():
+                    yield ready
+            except RazzError as error:
+                for ready in state.on_error(error):
+                    yield ready
+                await self._pause(error, state.delay_after(error, monotonic()), scope)
+
+    async def _read(
+        self, state: StreamState, response: type[M], token_limit: float, scope: Scope
+    ) -> AsyncGenerator[M, None]:
+        """One attempt of a stream. Only its waits count as silence, not the time that the reader takes."""
+        lease, request = await self._acquire(scope, token_limit), state.request
+        try:
+            send: Any = lease.channel.unary_stream(state.path, type(request).SerializeToString, response.FromString)
+            call = scope.call = send(request, metadata=lease.headers)
+            while True:
+                message = await scope.wait(call.read, state.silence, lambda: silent(state.silence))
+                if message is grpc.aio.EOF:
+                    return
+                yield decoded(message)
+        except (grpc.RpcError, RazzError) as cause:
+            # The connection of a cancelled stream is still good.
+            scope.check()
+            raise self._link.fail(lease, cause) from None
+        finally:
+            await self._release(lease, scope)
+
+
+def late_token() -> RazzError:
+    return RazzError(grpc.StatusCode.DEADLINE_EXCEEDED, "the token did not come in time")
+
+
+def decoded(message: M | None) -> M:
+    """For bytes that are no message, grpc.aio gives None and no error."""
+    if message is None:
+        raise RazzError(grpc.StatusCode.INTERNAL, "the answer could not be decoded")
+    return message

@@ -1,0 +1,33 @@
+"""The options that both clients have."""
+
+import logging
+
+from google.protobuf.message import Message
+
+from .errors import RazzError
+from .state import CallState, StreamState
+
+
+def log_retry(error: RazzError) -> None:
+    logging.getLogger("razz.dealer").info("retrying after %s", error)
+
+
+def seconds(name: str, value: float) -> float:
+    if not 0 < value <= 86_400:
+        raise ValueError(f"{name} must be above 0 and at most 86400 seconds, not {value}")
+    return value
+
+
+class Options:
+    def __init__(self, timeout: float, silence: float, can_renew_token: bool) -> None:
+        self._timeout, self._silence = seconds("timeout", timeout), seconds("silence", silence)
+        self._can_renew_token = can_renew_token
+
+    def limit(self, timeout: float | None) -> float:
+        return self._timeout if timeout is None else seconds("timeout", timeout)
+
+    def start_call(self, request: Message, timeout: float | None, now: float) -> CallState:
+        return CallState(request, now + self.limit(timeout), self._can_renew_token)
+
+    def start_stream(self, path: str, request: Message, timeout: float | None) -> StreamState:
+        return StreamState(path, request, self.limit(timeout), self._silence, self._can_renew_token)

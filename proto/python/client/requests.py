@@ -1,0 +1,58 @@
+"""Makes the request of a call from its arguments."""
+
+from collections.abc import MutableSequence
+from datetime import datetime, timedelta
+from typing import Any, TypeVar
+from uuid import uuid4
+
+from google.protobuf.duration_pb2 import Duration
+from google.protobuf.message import Message
+from google.protobuf.timestamp_pb2 import Timestamp
+
+M = TypeVar("M", bound=Message)
+
+
+def build(kind: type[M], request: M | None, /, **fields: Any) -> M:
+    """A message that the library may change: a copy of `request`, in which `fields` are replaced."""
+    message = kind()
+    if request is not None:
+        message.CopyFrom(request)
+    for name, value in fields.items():
+        if value is None:
+            continue
+        message.ClearField(name)
+        # The errors of protobuf do not name the field.
+        try:
+            message.MergeFrom(kind(**{name: convert_time(value)}))
+        except (TypeError, AttributeError) as error:
+            expected = type_name(getattr(message, name))
+            raise TypeError(f"{name}: expected {expected}, got {type_name(value)}: {error}") from None
+        except ValueError as error:
+            raise ValueError(f"{name}: {error}") from None
+    return message
+
+
+def convert_time(value: object) -> object:
+    """The constructors of older versions of protobuf do not do this."""
+    if isinstance(value, datetime):
+        timestamp = Timestamp()
+        timestamp.FromDatetime(value)
+        return timestamp
+    if isinstance(value, timedelta):
+        duration = Duration()
+        duration.FromTimedelta(value)
+        return duration
+    return value
+
+
+def type_name(value: object) -> str:
+    return "list" if isinstance(value, MutableSequence) else type(value).__name__
+
+
+def identify(request: Any) -> str | None:
+    """Gives a command a `request_id` unless it has one. That of `GetEvidence` is in a nested message."""
+    if hasattr(request, "request_id"):
+        request.request_id = request.request_id or str(uuid4())
+        return str(request.request_id)
+    nested = (identify(value) for _, value in request.ListFields() if isinstance(value, Message))
+    return next(filter(None, nested), None)
