@@ -4,6 +4,7 @@ import type { DescMethod, DescMethodStreaming, DescMethodUnary, MessageInitShape
 import { create, fromBinary, type MessageShape, toBinary } from "@bufbuild/protobuf";
 import { Caller, type CallOptions, type ClientOptions } from "./calls.js";
 import { type Methods, methods } from "./gen/api.js";
+import type { ItemFields } from "./gen/lists.js";
 import { checkCallOptions, checkMessage } from "./input.js";
 import type { Connect } from "./link.js";
 
@@ -12,7 +13,8 @@ type Answer<N extends Name> = MessageShape<Methods[N]["output"]>;
 type Method<N extends Name, R> = (request?: MessageInitShape<Methods[N]["input"]>, options?: CallOptions) => R;
 type Result<N extends Name> = Methods[N]["methodKind"] extends "unary" ? Promise<Answer<N>> : Items<Answer<N>>;
 type Items<T> = AsyncGenerator<T, void>;
-type Item<Page> = Extract<Page[Exclude<keyof Page, "$unknown">], unknown[]>[number];
+type ItemField<Page> = Page extends { $typeName: keyof ItemFields } ? ItemFields[Page["$typeName"]] : never;
+type Item<Page> = Extract<Page[ItemField<Page> & keyof Page], unknown[]>[number];
 type IfList<N extends Name> = Answer<N> extends { nextPageToken: string } ? N : never;
 
 /** All calls of a dealer. */

@@ -1,7 +1,7 @@
 // Generates the messages, and a list of all services, when the package is built.
 
 import { execFileSync } from "node:child_process";
-import { cpSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { cpSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 
 const API = "razz/dealer/v1";
@@ -25,14 +25,25 @@ try {
 
 const lines = [];
 const services = [];
+const lists = [];
 for (const proto of protos) {
   const module = `./${proto.replace(".proto", "_pb.js")}`;
   lines.push(`export * from "${module}";`);
-  for (const [, service] of readFileSync(proto, "utf8").matchAll(/^service (\w+)/gm)) {
+  const source = readFileSync(proto, "utf8");
+  for (const [, service] of source.matchAll(/^service (\w+)/gm)) {
     lines.push(`import { ${service} } from "${module}";`);
     services.push(service);
+  }
+  // The items of a page are its first repeated field. Types have no order of fields, so they need its name.
+  for (const [, name, body] of source.matchAll(/^message (\w+) \{$(.*?)^\}/gms)) {
+    const field = /^ {2}repeated \S+ (\w+)/m.exec(body)?.[1].replace(/_(.)/g, (_, letter) => letter.toUpperCase());
+    if (field && body.includes("string next_page_token =")) lists.push(`"razz.dealer.v1.${name}": "${field}"`);
   }
 }
 lines.push(`export type Methods = ${services.map((service) => `(typeof ${service})["method"]`).join(" & ")};`);
 lines.push(`export const methods: Methods = { ${services.map((service) => `...${service}.method`).join(", ")} };`);
 writeFileSync(`${OUT}/api.ts`, `${lines.join("\n")}\n`);
+writeFileSync(`${OUT}/lists.ts`, `export type ItemFields = { ${lists.join("; ")} };\n`);
+
+mkdirSync("gen/cjs", { recursive: true });
+writeFileSync("gen/cjs/package.json", '{ "type": "commonjs", "sideEffects": false }\n');

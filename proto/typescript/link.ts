@@ -9,11 +9,12 @@ const CALLS_PER_CONNECTION = 100;
 
 export type Token = string | (() => string | Promise<string>);
 export type Connect = () => { transport: Transport; close?: () => void };
+type Metadata = Record<string, string>;
 type Connection = ReturnType<Connect> & { calls: number; isRetired: boolean };
 
 interface Attempt {
   transport: Transport;
-  headers: HeadersInit;
+  headers: Metadata;
   signal: AbortSignal;
   /** Unpacks an error. If the connection or the token has caused it, that is not lent again. */
   fail(cause: unknown): RazzError;
@@ -26,7 +27,7 @@ export function baseUrl(address: string): string {
   throw new TypeError(`the address must be HOST:PORT or https://HOST:PORT, not ${JSON.stringify(address)}`);
 }
 
-async function authorize(source?: Token): Promise<HeadersInit> {
+async function authorize(source?: Token): Promise<Metadata> {
   if (source === undefined) return {};
   const token = (typeof source === "function" ? await source() : source).trim();
   if (!/^[!-~]+$/.test(token)) throw new TypeError("the token must be one word of ASCII characters, without 'Bearer'");
@@ -36,7 +37,7 @@ async function authorize(source?: Token): Promise<HeadersInit> {
 export class Link {
   private readonly connections = new Set<Connection>();
   /** A promise, so that concurrent calls ask for one token together. */
-  private headers?: Promise<HeadersInit>;
+  private headers?: Promise<Metadata>;
 
   constructor(
     private readonly connect: Connect,
@@ -45,7 +46,7 @@ export class Link {
 
   /** Lends a connection and a token. */
   async attempt(scope: Scope, limitMs: number): Promise<Attempt> {
-    let pending: Promise<HeadersInit> | undefined;
+    let pending: Promise<Metadata> | undefined;
     const forgetToken = () => {
       if (this.headers === pending) this.headers = undefined;
     };

@@ -1,6 +1,7 @@
 // The entry point for Node: gRPC.
+//
+// With bundler resolution, TypeScript cannot tell Node from a browser, so both get these types.
 
-import type { SecureContextOptions } from "node:tls";
 import { createGrpcTransport } from "@connectrpc/connect-node";
 import type { ClientOptions } from "./calls.js";
 import { type Client, makeClient } from "./client.js";
@@ -9,6 +10,10 @@ import { baseUrl } from "./link.js";
 import { Session } from "./session.js";
 
 export * from "./common.js";
+
+// biome-ignore lint/suspicious/noTsIgnore: The error exists only in some projects of users.
+/** @ts-ignore A project for browsers lacks this module. Only a doc comment is kept in the declarations. */
+type SecureContextOptions = import("node:tls").SecureContextOptions;
 
 export interface NodeOptions extends ClientOptions {
   /** For your own authority (`ca`), or a client certificate (`cert` and `key`). */
