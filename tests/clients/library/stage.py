@@ -89,7 +89,7 @@ class Stage:
             "direct": self.address,
             "faulty": self.network.address,
             "lossy": self.start(sys.executable, str(Path(__file__).resolve().parents[1] / "lossy.py"), self.address)[1],
-            "tls": "https://" + self.serve("127.0.0.1:0", *tls)[1],
+            "tls": "https://" + self.serve("127.0.0.1:0", *tls, "--platform-streams=1")[1],
             "ca": (self.folder / "server.pem").read_text(),
             "staff": self.token("staff", "platform", "cashier", "operator"),
             "auditor": self.token("auditor", "auditor"),

@@ -13,7 +13,7 @@ from contextlib import closing
 from datetime import datetime
 from http.client import HTTPConnection
 from threading import Timer
-from time import monotonic
+from time import monotonic, sleep
 from typing import Any
 from uuid import uuid4
 
@@ -36,19 +36,28 @@ SETTINGS = razz.TableSettings(
 )
 
 
+def set_deadline(test: unittest.TestCase) -> None:
+    """For all waits of a test. The traceback shows which one hangs."""
+    signal.signal(signal.SIGALRM, lambda *_: test.fail("the test does not end"))
+    signal.alarm(2 * PATIENCE_SECONDS)
+    test.addCleanup(signal.alarm, 0)
+
+
 class Library(unittest.TestCase):
+    kind: type = razz.Client
+
+    def connect(self, address: str, **options: Any) -> razz.Client:
+        return razz.Client(address, **options)
+
     def setUp(self) -> None:
-        # A deadline for all waits of a test. The traceback shows which one hangs.
-        signal.signal(signal.SIGALRM, lambda *_: self.fail("the test does not end"))
-        signal.alarm(2 * PATIENCE_SECONDS)
-        self.addCleanup(signal.alarm, 0)
+        set_deadline(self)
         self.retries: list[razz.RazzError] = []
         self.direct = self.client("direct", on_retry=lambda _: None)
         self.player = str(uuid4())
 
     def client(self, route: str, **options: Any) -> razz.Client:
         defaults: dict[str, Any] = {"token": SETUP["staff"], "on_retry": self.retries.append}
-        client = razz.Client(SETUP[route], **(defaults | options))
+        client = self.connect(SETUP[route], **(defaults | options))
         self.addCleanup(client.close)
         return client
 
@@ -74,7 +83,7 @@ class Library(unittest.TestCase):
     def test_each_call_has_a_typed_method(self) -> None:
         servicers = [kind for name, kind in vars(razz).items() if name.endswith("Servicer")]
         calls = {name.lower() for kind in servicers for name in vars(kind) if name[0] != "_"}
-        self.assertEqual({name.replace("_", "") for name in vars(razz.Client) if name[0] != "_"}, calls | {"each"})
+        self.assertEqual({name.replace("_", "") for name in vars(self.kind) if name[0] != "_"}, calls | {"each"})
         with self.assertRaises(TypeError):
             self.direct.deposit(amount="5")  # type: ignore[arg-type]
         with self.assertRaises(TypeError):
@@ -92,7 +101,7 @@ class Library(unittest.TestCase):
         self.assertCountEqual([session.table_id for session in sessions], tables)
 
     def test_wrong_options_are_refused(self) -> None:
-        self.assertRaisesRegex(ValueError, "HOST:PORT", razz.Client, "localhost")
+        self.assertRaisesRegex(ValueError, "HOST:PORT", self.connect, "localhost")
         self.assertRaisesRegex(ValueError, "https", self.client, "direct", tls=ssl_channel_credentials())
         self.assertRaisesRegex(ValueError, "timeout", self.direct.get_server_info, timeout=0)
         self.assertRaisesRegex(ValueError, "Bearer", self.client("direct", token="Bearer a").get_server_info)
@@ -222,6 +231,15 @@ class Library(unittest.TestCase):
         self.assertEqual([json.loads(line)["hand"]["handId"] for line in lines], hands)
         self.assertEqual((error.code, error.metadata["hand_ids"]), (StatusCode.DATA_LOSS, damaged))
         self.assertTrue(self.retries)
+
+        # The status arrives while this reader has not yet taken the parts before it.
+        export = client.export_hands(format=razz.EXPORT_FORMAT_JSON_LINES, filter=razz.HandFilter(table_id=table))
+        slowly: list[str] = []
+        with self.assertRaisesRegex(razz.RazzError, str(error.reason)):
+            for part in export:
+                slowly += part.text.splitlines()
+                sleep(0.1)
+        self.assertEqual(slowly, lines)
 
         self.retries.clear()
         stage(f"lose/{damaged}")
