@@ -4,6 +4,7 @@ mod database_url;
 mod file;
 mod identity;
 mod limits;
+mod proxy;
 mod tls;
 mod webhooks;
 
@@ -18,6 +19,8 @@ pub(crate) use file::load_file;
 pub use file::{FileMistake, FileOption, read_file};
 pub use identity::{IdentityConfig, TokenConfig};
 pub use limits::LimitsConfig;
+#[doc(hidden)]
+pub use proxy::ProxyConfig;
 pub use tls::TlsConfig;
 #[doc(hidden)]
 pub use webhooks::WebhooksConfig;
@@ -106,6 +109,10 @@ pub struct ServeConfig {
     /// Where the feed is posted.
     #[command(flatten)]
     pub webhooks: WebhooksConfig,
+
+    /// The route of outgoing HTTPS.
+    #[command(flatten)]
+    pub proxy: ProxyConfig,
 
     /// Memory for cached tables, in MiB. When it is full, the least recently used tables are dropped. They are loaded
     /// again when needed.

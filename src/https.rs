@@ -1,5 +1,7 @@
 //! A small HTTPS client, with limits for time and size. Only posts to an `http` URL go without TLS.
 
+mod proxy;
+
 use std::error::Error;
 use std::sync::Arc;
 use std::time::Duration;
@@ -8,13 +10,17 @@ use http_body_util::{BodyExt, Full, LengthLimitError, Limited};
 use hyper::body::Bytes;
 use hyper::header::{ACCEPT, CONTENT_LENGTH, HeaderValue, LOCATION, TRANSFER_ENCODING, USER_AGENT};
 use hyper::http::{request, response};
-use hyper::{Request, Response, StatusCode};
+use hyper::{Request, Response, StatusCode, Uri};
 use hyper_rustls::{HttpsConnector, HttpsConnectorBuilder};
-use hyper_util::client::legacy::Client;
 use hyper_util::client::legacy::connect::HttpConnector;
+use hyper_util::client::legacy::connect::proxy::Tunnel;
+use hyper_util::client::legacy::{Builder, Client, ResponseFuture};
 use hyper_util::rt::TokioExecutor;
 use tokio_rustls::rustls::{self, ClientConfig, RootCertStore};
 use url::Url;
+
+use crate::trust::{SIGNATURE_ADVICE, Verifier};
+pub(crate) use proxy::Proxy;
 
 /// Some firewalls refuse requests without it.
 const AGENT: &str = concat!(env!("CARGO_PKG_NAME"), "/", env!("CARGO_PKG_VERSION"));
@@ -28,16 +34,16 @@ const DRAIN_TIMEOUT: Duration = Duration::from_millis(100);
 /// Why a request failed. The message never has the URL, which may hold a secret.
 #[derive(Debug, thiserror::Error)]
 pub(crate) enum HttpsError {
-    #[error("this system has no root certificates: install them, or name a PEM file in SSL_CERT_FILE")]
-    NoRoots,
+    #[error("{0}")]
+    NoRoots(String),
     #[error("the URL is not valid")]
     BadUrl,
-    #[error("TLS failed: {0}. If the server has a private authority, name its PEM file in SSL_CERT_FILE")]
-    Tls(rustls::Error),
+    #[error("TLS failed: {0}")]
+    Tls(String),
     #[error("the server cannot be reached: {0}")]
     Unreachable(String),
-    #[error("the server did not answer within {} seconds", .0.as_secs())]
-    Timeout(Duration),
+    #[error("the server did not answer within {0}")]
+    Timeout(String),
     #[error("the answer is longer than {0} bytes")]
     TooLong(usize),
     #[error("the server answered with HTTP status {0}")]
@@ -61,7 +67,7 @@ impl HttpsError {
         // The `source` of an I/O error skips the error that it wraps.
         let wrapped = error.downcast_ref::<std::io::Error>().and_then(std::io::Error::get_ref);
         match (error.downcast_ref::<rustls::Error>(), wrapped, error.source()) {
-            (Some(tls), _, _) => HttpsError::Tls(tls.clone()),
+            (Some(tls), _, _) => HttpsError::Tls(format!("{tls}. {}", tls_advice(tls))),
             (_, Some(cause), _) => HttpsError::of(cause),
             (_, _, Some(cause)) => HttpsError::of(cause),
             _ => HttpsError::Unreachable(error.to_string()),
@@ -69,56 +75,102 @@ impl HttpsError {
     }
 }
 
-/// It trusts the authorities of the system, or those in `SSL_CERT_FILE`.
+fn tls_advice(error: &rustls::Error) -> &'static str {
+    let text = error.to_string();
+    if text.contains("UnsupportedSignatureAlgorithm") {
+        SIGNATURE_ADVICE
+    } else if ["UnsupportedCertVersion", "CaUsedAsEndEntity", "not valid for name"].iter().any(|it| text.contains(it)) {
+        "The server needs an X.509 version 3 certificate with its host name in subjectAltName. If that is marked as a \
+         CA, it must itself be in SSL_CERT_FILE"
+    } else {
+        "If the server has a private authority, name its PEM file in SSL_CERT_FILE"
+    }
+}
+
+type ClientOver<C> = Client<HttpsConnector<C>, Full<Bytes>>;
+
+/// It trusts what [`Verifier::as_curl`] does.
 pub(crate) struct HttpsClient {
-    client: Client<HttpsConnector<HttpConnector>, Full<Bytes>>,
+    direct: ClientOver<HttpConnector>,
+    proxied: Option<(Proxy, ClientOver<Tunnel<HttpsConnector<HttpConnector>>>)>,
     timeout: Duration,
     max_bytes: usize,
 }
 
 impl HttpsClient {
     /// `timeout` is for a whole request with its redirects. `max_bytes` is for the body of an answer.
-    pub fn new(timeout: Duration, max_bytes: usize) -> Result<HttpsClient, HttpsError> {
-        let tls = tls(system_roots()?)?;
-        let connector = HttpsConnectorBuilder::new().with_tls_config(tls).https_only().enable_http1().build();
+    pub fn new(timeout: Duration, max_bytes: usize, proxy: Option<&Proxy>) -> Result<HttpsClient, HttpsError> {
+        let mut pool = Client::builder(TokioExecutor::new());
         // Without idle connections, none can go stale, and the client works on any runtime.
-        let client = Client::builder(TokioExecutor::new()).pool_max_idle_per_host(0).build(connector);
-        Ok(HttpsClient { client, timeout, max_bytes })
+        Ok(HttpsClient { max_bytes, ..HttpsClient::build(pool.pool_max_idle_per_host(0), &tls(true)?, timeout, proxy) })
     }
 
     /// A client for many posts to this URL. It keeps its connection.
-    pub fn for_posts(url: &Url, timeout: Duration) -> Result<HttpsClient, HttpsError> {
-        let roots = if url.scheme() == "http" { RootCertStore::empty() } else { system_roots()? };
+    pub fn for_posts(url: &Url, timeout: Duration, proxy: Option<&Proxy>) -> Result<HttpsClient, HttpsError> {
+        let mut pool = Client::builder(TokioExecutor::new());
+        Ok(HttpsClient::build(pool.pool_idle_timeout(IDLE_TIMEOUT), &tls(url.scheme() != "http")?, timeout, proxy))
+    }
+
+    fn build(pool: &Builder, tls: &ClientConfig, timeout: Duration, proxy: Option<&Proxy>) -> HttpsClient {
         let mut tcp = HttpConnector::new();
         tcp.enforce_http(false);
         tcp.set_nodelay(true);
-        let connector = HttpsConnectorBuilder::new().with_tls_config(tls(roots)?).https_or_http().enable_http1();
-        let connector = connector.wrap_connector(tcp);
-        let client = Client::builder(TokioExecutor::new()).pool_idle_timeout(IDLE_TIMEOUT).build(connector);
-        Ok(HttpsClient { client, timeout, max_bytes: DRAIN_BYTES })
+        let https = || HttpsConnectorBuilder::new().with_tls_config(tls.clone()).https_or_http().enable_http1();
+        let direct = https().wrap_connector(tcp);
+        let through = |proxy: &Proxy| (proxy.clone(), pool.build(https().wrap_connector(proxy.tunnel(direct.clone()))));
+        HttpsClient { proxied: proxy.map(through), direct: pool.build(direct), timeout, max_bytes: DRAIN_BYTES }
+    }
+
+    fn request(&self, request: Request<Full<Bytes>>) -> ResponseFuture {
+        match &self.proxied {
+            Some((proxy, client)) if proxy.is_for(request.uri()) => client.request(request),
+            _ => self.direct.request(request),
+        }
+    }
+
+    fn timed_out(&self) -> HttpsError {
+        HttpsError::Timeout(format!("{} seconds", self.timeout.as_secs()))
+    }
+
+    /// Adds a hint about the route to the error of a connection.
+    fn with_route(&self, mut error: HttpsError, target: &Uri) -> HttpsError {
+        if let HttpsError::Unreachable(text) | HttpsError::Timeout(text) | HttpsError::Tls(text) = &mut error
+            && let Some(hint) = proxy::hint(self.proxied.as_ref().map(|(proxy, _)| proxy), target)
+        {
+            text.extend([". ", &hint]);
+        }
+        error
     }
 
     /// Returns the status and the headers of the answer. It follows no redirect.
     pub async fn post(&self, request: request::Builder, body: String) -> Result<response::Parts, HttpsError> {
         let request = request.header(USER_AGENT, AGENT).body(Full::from(body)).map_err(|_| HttpsError::BadUrl)?;
-        let answer = tokio::time::timeout(self.timeout, self.client.request(request)).await;
-        let answer = answer.or(Err(HttpsError::Timeout(self.timeout)))?;
-        let (head, body) = answer.map_err(|error| HttpsError::of(&error))?.into_parts();
+        let target = request.uri().clone();
+        let answer = tokio::time::timeout(self.timeout, self.request(request)).await;
+        let answer = answer.map_err(|_| self.with_route(self.timed_out(), &target))?;
+        let (head, body) = answer.map_err(|error| self.with_route(HttpsError::of(&error), &target))?.into_parts();
         let _ = tokio::time::timeout(DRAIN_TIMEOUT, Limited::new(body, self.max_bytes).collect()).await;
         Ok(head)
     }
 
     /// Downloads a JSON document.
     pub async fn get(&self, url: &Url) -> Result<Bytes, HttpsError> {
-        tokio::time::timeout(self.timeout, self.follow(url.clone())).await.or(Err(HttpsError::Timeout(self.timeout)))?
+        if url.scheme() != "https" {
+            return Err(HttpsError::BadUrl);
+        }
+        let mut url = url.clone();
+        let read = tokio::time::timeout(self.timeout, self.follow(&mut url)).await;
+        let read = read.unwrap_or_else(|_| Err(self.timed_out()));
+        read.map_err(|error| self.with_route(error, &url.as_str().parse().unwrap_or_default()))
     }
 
-    async fn follow(&self, mut url: Url) -> Result<Bytes, HttpsError> {
+    /// Leaves the last URL that it has tried in `url`.
+    async fn follow(&self, url: &mut Url) -> Result<Bytes, HttpsError> {
         for _ in 0..=MAX_REDIRECTS {
             let request = Request::get(url.as_str()).header(ACCEPT, "application/json, */*").body(Full::default());
             let answer = self.send(request.map_err(|_| HttpsError::BadUrl)?).await?;
             let location = answer.headers().get(LOCATION).and_then(|location| location.to_str().ok());
-            url = match (answer.status(), location) {
+            *url = match (answer.status(), location) {
                 (StatusCode::OK, _) => return Ok(answer.into_body()),
                 (status, Some(location)) if status.is_redirection() => {
                     url.join(location).ok().filter(|next| next.scheme() == "https").ok_or(HttpsError::Redirect)?
@@ -131,7 +183,7 @@ impl HttpsClient {
 
     async fn send(&self, mut request: Request<Full<Bytes>>) -> Result<Response<Bytes>, HttpsError> {
         request.headers_mut().insert(USER_AGENT, HeaderValue::from_static(AGENT));
-        let (head, body) = self.client.request(request).await.map_err(|error| HttpsError::of(&error))?.into_parts();
+        let (head, body) = self.request(request).await.map_err(|error| HttpsError::of(&error))?.into_parts();
         let ends_by_closing = ![CONTENT_LENGTH, TRANSFER_ENCODING].iter().any(|name| head.headers.contains_key(name));
         let (mut body, mut bytes) = (Limited::new(body, self.max_bytes), Vec::new());
         while let Some(frame) = body.frame().await {
@@ -147,14 +199,13 @@ impl HttpsClient {
     }
 }
 
-fn system_roots() -> Result<RootCertStore, HttpsError> {
-    let mut roots = RootCertStore::empty();
-    roots.add_parsable_certificates(rustls_native_certs::load_native_certs().certs);
-    if roots.is_empty() { Err(HttpsError::NoRoots) } else { Ok(roots) }
-}
-
-fn tls(roots: RootCertStore) -> Result<ClientConfig, HttpsError> {
+/// Plain HTTP must also work on a system without root certificates.
+fn tls(needs_roots: bool) -> Result<ClientConfig, HttpsError> {
     let tls = ClientConfig::builder_with_provider(Arc::new(rustls::crypto::ring::default_provider()));
-    let tls = tls.with_safe_default_protocol_versions().map_err(HttpsError::Tls)?;
-    Ok(tls.with_root_certificates(roots).with_no_client_auth())
+    let tls = tls.with_safe_default_protocol_versions().map_err(|error| HttpsError::of(&error))?;
+    if !needs_roots {
+        return Ok(tls.with_root_certificates(RootCertStore::empty()).with_no_client_auth());
+    }
+    let verifier = Verifier::as_curl().map_err(HttpsError::NoRoots)?;
+    Ok(tls.dangerous().with_custom_certificate_verifier(Arc::new(verifier)).with_no_client_auth())
 }

@@ -23,6 +23,7 @@ pub mod keyfile;
 pub mod lab;
 pub mod ledger;
 pub mod pb;
+mod postgres_url;
 pub mod record;
 pub mod replay;
 #[doc(hidden)]
@@ -32,6 +33,7 @@ pub mod telemetry;
 mod text;
 #[doc(hidden)]
 pub mod tlog;
+mod trust;
 mod webhooks;
 pub mod world;
 

@@ -11,6 +11,7 @@ use tonic::transport::{Certificate, Channel, ClientTlsConfig, Endpoint, Error, I
 
 use super::bearer::Bearer;
 use super::health::AnyCertificate;
+use crate::trust::Verifier;
 
 /// The time between two pings while a call is open, and how long an answer may take.
 const PING: Duration = Duration::from_secs(10);
@@ -75,11 +76,16 @@ impl Address {
     /// # Errors
     /// If a certificate or key cannot be read, or this system trusts no authority.
     pub fn over(&self, tls: &Tls) -> Result<Address, Error> {
-        let config = match &tls.ca {
-            Some(ca) => tls.own().ca_certificate(Certificate::from_pem(ca)),
-            None => tls.own().with_native_roots(),
+        let (endpoint, own) = (self.to_https(), tls.own());
+        let endpoint = match &tls.ca {
+            Some(ca) => endpoint.tls_config(own.ca_certificate(Certificate::from_pem(ca))),
+            None => match Verifier::as_curl() {
+                Ok(verifier) => endpoint.tls_config_with_verifier(own, Arc::new(verifier)),
+                // This finds no authority either. Only tonic can make its error.
+                Err(_) => endpoint.tls_config(own.with_native_roots()),
+            },
         };
-        Ok(Address { endpoint: self.to_https().tls_config(config)?, has_tls: true, ..self.clone() })
+        Ok(Address { endpoint: endpoint?, has_tls: true, ..self.clone() })
     }
 
     /// The address of a listener that this process holds. Nobody else can answer there, so its certificate is not

@@ -1,13 +1,12 @@
 //! The URL of a database. Error messages never show any part of a password.
 
-mod postgres;
 mod sqlite;
 
 use std::path::PathBuf;
 
 use url::Url;
 
-use postgres::Parts;
+use crate::postgres_url::{Parts, has_server_words, is_secret};
 
 /// The database that a URL names.
 #[derive(Clone, PartialEq, Eq)]
@@ -23,7 +22,7 @@ pub enum DatabaseUrl {
 pub struct PostgresUrl {
     /// A URL for each server, in the order given: `postgres://dealer@db1,db2/razz` names two.
     pub servers: Vec<String>,
-    /// Whether only a primary will do: there are several servers, or the URL says `target_session_attrs=read-write`.
+    /// Whether only a primary will do: there are several servers, or `target_session_attrs` is `read-write`.
     pub needs_primary: bool,
 }
 
@@ -45,9 +44,6 @@ pub enum NoDatabase {
     Postgres(&'static str),
 }
 
-/// Words that occur in a connection string, but not in a path.
-const SERVER_WORDS: [&str; 7] = ["password=", "passwd=", "pwd=", "host=", "server=", "user=", "dbname="];
-
 impl DatabaseUrl {
     /// Reads `sqlite:PATH`, `sqlite://PATH`, a path alone, or `postgres://...`. The query of an SQLite URL is no part
     /// of the path, unless a file of that whole name exists.
@@ -56,7 +52,7 @@ impl DatabaseUrl {
     /// If the URL has no path, is malformed, or names another kind of database.
     pub fn parse(text: &str) -> Result<DatabaseUrl, NoDatabase> {
         if text.starts_with("postgres://") || text.starts_with("postgresql://") {
-            return Parts::of(text)?.servers().map(DatabaseUrl::Postgres);
+            return postgres(text).map(DatabaseUrl::Postgres).map_err(NoDatabase::Postgres);
         }
         let in_url = text.strip_prefix("sqlite://").or_else(|| text.strip_prefix("sqlite:"));
         let path = in_url.unwrap_or(text);
@@ -105,16 +101,18 @@ impl std::fmt::Debug for DatabaseUrl {
     }
 }
 
+fn postgres(text: &str) -> Result<PostgresUrl, &'static str> {
+    let parts = Parts::of(text)?;
+    parts.check()?;
+    let (asks_for_primary, servers) = (parts.asks_for_primary()?, parts.servers()?);
+    Ok(PostgresUrl { needs_primary: asks_for_primary || servers.len() > 1, servers })
+}
+
 /// Whether this text is not a path but the address of a server: a connection string, a URL of another kind, or a URL
 /// with a typing error.
 fn names_a_server(path: &str) -> bool {
     let scheme_or_password = |(before, after): (&str, &str)| !before.contains('/') || after.contains('@');
     path.split_once(':').is_some_and(scheme_or_password) || has_server_words(path)
-}
-
-fn has_server_words(text: &str) -> bool {
-    let text: String = text.to_lowercase().replace("%3d", "=").split_whitespace().collect();
-    SERVER_WORDS.iter().any(|word| text.contains(word))
 }
 
 /// Whether the host is in the expected place. If a password contains `/`, `?` or `#`, its rest and the `@` come after
@@ -132,7 +130,7 @@ pub fn without_password(text: &str) -> String {
         Ok(url) => {
             // The address of a collector can have a key in its query.
             let is_web = url.scheme().starts_with("http");
-            let is_secret = |name: &str| is_web || postgres::SECRETS.contains(&name);
+            let is_secret = |name: &str| is_web || is_secret(name);
             is_clear(&url) && url.password().is_none() && !url.query_pairs().any(|(name, _)| is_secret(&name))
         }
         Err(_) => !text.contains('@'),

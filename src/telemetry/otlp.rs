@@ -16,8 +16,8 @@ use url::Url;
 use super::TelemetryError;
 use super::environment::{Environment, Signal, Variable};
 use super::names::{self, attribute};
-use crate::input;
 use crate::world::World;
+use crate::{input, trust};
 
 /// The size of the queue for spans, and of a batch. This is enough for some thousands of calls a second.
 const SPANS: (usize, usize) = (16_384, 2_048);
@@ -85,8 +85,11 @@ fn tls(signal: Signal) -> Result<ClientTlsConfig, TelemetryError> {
     };
     let tls = match signal.setting("CERTIFICATE") {
         Some(file) => ClientTlsConfig::new().ca_certificate(Certificate::from_pem(read(&file)?)),
-        // The root certificates are those of the system, or those in `SSL_CERT_FILE`.
-        None => ClientTlsConfig::new().with_enabled_roots(),
+        None => match trust::anchors() {
+            Ok(anchors) => ClientTlsConfig::new().trust_anchors(anchors),
+            // The exporter finds none either, and reports it.
+            Err(_) => ClientTlsConfig::new().with_enabled_roots(),
+        },
     };
     match (signal.setting("CLIENT_CERTIFICATE"), signal.setting("CLIENT_KEY")) {
         (Some(certificate), Some(key)) => Ok(tls.identity(Identity::from_pem(read(&certificate)?, read(&key)?))),

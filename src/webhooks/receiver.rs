@@ -12,7 +12,7 @@ use url::{Position, Url, form_urlencoded};
 use super::backoff::retry_after;
 use super::outbox::Post;
 use super::secrets::Secrets;
-use crate::https::{HttpsClient, HttpsError};
+use crate::https::{HttpsClient, HttpsError, Proxy};
 
 /// Where a webhook posts, and what it signs with. It has no `Debug`, because the URL can hold credentials.
 pub(crate) struct Receiver {
@@ -33,13 +33,19 @@ pub(super) struct Failure {
 
 impl Receiver {
     /// Reads the secrets. It does not connect: a receiver that is down must not keep a dealer from starting.
-    pub fn new(name: &str, url: &Url, secret_file: &Path, timeout: Duration) -> anyhow::Result<Receiver> {
+    pub fn new(
+        name: &str,
+        url: &Url,
+        secret_file: &Path,
+        timeout: Duration,
+        proxy: Option<&Proxy>,
+    ) -> anyhow::Result<Receiver> {
         Ok(Receiver {
             name: name.to_owned(),
             timeout,
             url: url.clone(),
             secrets: Secrets::load(secret_file)?,
-            client: HttpsClient::for_posts(url, timeout)?,
+            client: HttpsClient::for_posts(url, timeout, proxy)?,
             secret_file: secret_file.to_owned(),
             is_file_broken: false,
         })

@@ -102,6 +102,11 @@ fn in_toml(arg: &Arg, matches: &ArgMatches) -> Result<String, clap::Error> {
         let _ = writeln!(text, "# {name} = {urls} # {source}, without credentials and path");
         return Ok(text);
     }
+    // The user alone can be a token.
+    if let ("https_proxy", Some((_, server))) = (id, values.first().and_then(|url| url.rsplit_once('@'))) {
+        let _ = writeln!(text, "# {name} = {} # {source}, only its host and port", typed(arg, server));
+        return Ok(text);
+    }
     if let Some(secret) = values.iter().find(|value| arg.is_hide_env_values_set() && without_password(value) != **value)
     {
         // Without its password, the URL could mean another database.

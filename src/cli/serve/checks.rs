@@ -9,6 +9,7 @@ use crate::config::{DatabaseUrl, IdentityConfig, ServeConfig};
 use crate::evidence::{Signer, Verifier};
 use crate::fairness::SealingKeys;
 use crate::grpc::Callers;
+use crate::https::Proxy;
 use crate::identity::{ClaimRules, TokenRules};
 use crate::keyfile;
 use crate::store::postgres::check_urls;
@@ -132,12 +133,17 @@ pub(in crate::cli) fn find(config: &ServeConfig) -> Result<Checked, Vec<Mistake>
         mistakes.add_missing(anyhow!("--owner-database (RAZZ_OWNER_DATABASE) is only for --migrate"));
     }
     let key_url = config.identity.token_keys.as_deref().map_or(Ok(()), Callers::check_key_url);
-    let callers = mistakes.wrong(key_url.context("--token-keys")).and_then(|()| mistakes.missing(callers(config)));
+    let proxy = Proxy::new(&config.proxy.https_proxy, &config.proxy.no_proxy);
+    let proxy = mistakes.wrong(proxy.map_err(anyhow::Error::msg));
+    // With a wrong proxy, no other route is tried.
+    let route = mistakes.wrong(key_url.context("--token-keys")).and(proxy.as_ref());
+    let callers = route.and_then(|proxy| mistakes.missing(callers(config, proxy.as_ref())));
     let tls = connections::tls(config).map(|files| files.check()).unwrap_or_default();
     for error in config.tls.missing().map(anyhow::Error::msg).into_iter().chain(tls) {
         mistakes.add_missing(error);
     }
-    let receivers = mistakes.missing(webhooks::receivers(&config.webhooks)).unwrap_or_default();
+    let receivers =
+        mistakes.missing(webhooks::receivers(&config.webhooks, proxy.flatten().as_ref())).unwrap_or_default();
     match (database, owner, keys, callers, mistakes.0.len()) {
         (Some(database), Some(owner), Some(keys), Some(callers), 0) => {
             Ok(Checked { database, owner, keys, log_keys, old_verifier_keys, callers, receivers })
@@ -147,14 +153,14 @@ pub(in crate::cli) fn find(config: &ServeConfig) -> Result<Checked, Vec<Mistake>
 }
 
 /// Who may call.
-fn callers(config: &ServeConfig) -> anyhow::Result<Callers> {
+fn callers(config: &ServeConfig, proxy: Option<&Proxy>) -> anyhow::Result<Callers> {
     let IdentityConfig { token_keys, token_audience, token_issuer, token_roles_claim, token_client_id } =
         config.identity.clone();
     match (token_keys, &config.tls.client_ca) {
         (Some(keys), _) => {
             let issuer = Some(token_issuer).filter(|issuer| !issuer.is_empty());
             let claims = ClaimRules::new(&token_roles_claim, &token_client_id);
-            Callers::with_claims(&keys, TokenRules { audience: token_audience, issuer }, claims, World::system())
+            Callers::with_claims(&keys, TokenRules { audience: token_audience, issuer }, claims, proxy, World::system())
         }
         (None, Some(_)) => Ok(Callers::with_certificates(World::system())),
         (None, None) => Ok(Callers::anybody()),

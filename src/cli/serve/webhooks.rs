@@ -8,17 +8,19 @@ use anyhow::Context;
 use crate::config::WebhooksConfig;
 use crate::evidence::Head;
 use crate::grpc;
+use crate::https::Proxy;
 use crate::tlog::Log;
 use crate::tlog::feed::Start;
 use crate::webhooks::{Receiver, Render, Webhooks};
 use crate::world::World;
 
 /// Checks the options, and reads the secrets.
-pub(super) fn receivers(config: &WebhooksConfig) -> anyhow::Result<Vec<Receiver>> {
+pub(super) fn receivers(config: &WebhooksConfig, proxy: Option<&Proxy>) -> anyhow::Result<Vec<Receiver>> {
     let timeout = Duration::from_millis(config.webhook_timeout_ms.into());
     let mut receivers = Vec::new();
     for (name, url, secret_file) in config.webhooks().map_err(anyhow::Error::msg)? {
-        receivers.push(Receiver::new(name, url, secret_file, timeout).with_context(|| format!("webhook {name}"))?);
+        receivers
+            .push(Receiver::new(name, url, secret_file, timeout, proxy).with_context(|| format!("webhook {name}"))?);
     }
     Ok(receivers)
 }

@@ -15,6 +15,7 @@ use tonic::codegen::http::header::AUTHORIZATION;
 use super::key_source::KeySource;
 use crate::engine::Micros;
 use crate::grpc::net::BoxFuture;
+use crate::https::Proxy;
 use crate::identity::{BadCertificate, Caller, ClaimRules, Rejected, TokenKeys, TokenRules, Unverified};
 use crate::world::World;
 
@@ -80,7 +81,7 @@ impl Callers {
     /// # Errors
     /// If the set cannot be read or has no key that can be used.
     pub fn with_tokens(path: &Path, rules: TokenRules, world: World) -> anyhow::Result<Callers> {
-        Callers::with_claims(path, rules, ClaimRules::default(), world)
+        Callers::with_claims(path, rules, ClaimRules::default(), None, world)
     }
 
     /// Refuses a URL of a key set that can never work.
@@ -93,9 +94,10 @@ impl Callers {
         path: &Path,
         rules: TokenRules,
         claims: ClaimRules,
+        proxy: Option<&Proxy>,
         world: World,
     ) -> anyhow::Result<Callers> {
-        let source = KeySource::new(path).context("token keys")?;
+        let source = KeySource::new(path, proxy).context("token keys")?;
         let context = || format!("token keys {source}");
         let text = source.read_first().with_context(context)?;
         let keys = TokenKeys::read_usable(&text).with_context(context)?;

@@ -11,7 +11,7 @@ use tonic::Status;
 use url::{Position, Url};
 
 use crate::grpc::net::BoxFuture;
-use crate::https::HttpsClient;
+use crate::https::{HttpsClient, Proxy};
 use crate::input;
 
 /// How often a file is read.
@@ -54,9 +54,9 @@ pub(super) fn url_in(given: &Path) -> anyhow::Result<Option<Url>> {
 
 impl KeySource {
     /// Takes a path or a URL.
-    pub fn new(given: &Path) -> anyhow::Result<KeySource> {
+    pub fn new(given: &Path, proxy: Option<&Proxy>) -> anyhow::Result<KeySource> {
         let Some(url) = url_in(given)? else { return Ok(KeySource::File(given.to_owned())) };
-        let client = HttpsClient::new(DOWNLOAD_TIMEOUT, MAX_SET_BYTES)?;
+        let client = HttpsClient::new(DOWNLOAD_TIMEOUT, MAX_SET_BYTES, proxy)?;
         let provider = Provider { url, client, wanted: Notify::new(), is_ready: watch::Sender::new(true) };
         Ok(KeySource::Provider(Box::new(provider)))
     }

@@ -19,7 +19,8 @@ const CERTIFICATE: &str = "The server needs an X.509 version 3 certificate that 
     server.crt`";
 
 /// Words in an error of rustls, and what to do about it.
-const TLS_ADVICE: [(&str, &str); 6] = [
+const TLS_ADVICE: [(&str, &str); 7] = [
+    ("UnsupportedSignatureAlgorithm", crate::trust::SIGNATURE_ADVICE),
     ("UnsupportedCertVersion", CERTIFICATE),
     ("CaUsedAsEndEntity", CERTIFICATE),
     ("not valid for name", CERTIFICATE),

@@ -47,7 +47,7 @@ impl RsaKey {
     }
 }
 
-fn openssl(folder: &Path, arguments: &str) -> Vec<u8> {
+pub fn openssl(folder: &Path, arguments: &str) -> Vec<u8> {
     let ended =
         Command::new("openssl").args(arguments.split(' ')).current_dir(folder).output_in_time().expect("openssl");
     assert!(ended.status.success(), "{}", String::from_utf8_lossy(&ended.stderr));
@@ -82,6 +82,11 @@ impl Provider {
              -addext subjectAltName=IP:127.0.0.1 -addext basicConstraints=critical,CA:FALSE \
              -out tls.crt -keyout tls.key",
         );
+        Provider::start_in(folder).await
+    }
+
+    /// With `tls.crt` and `tls.key` of this folder.
+    pub async fn start_in(folder: TempDir) -> Provider {
         let certificate = CertificateDer::from_pem_file(folder.path().join("tls.crt")).expect("a certificate");
         let key = PrivateKeyDer::from_pem_file(folder.path().join("tls.key")).expect("a key");
         let tls = ServerConfig::builder_with_provider(Arc::new(crypto::ring::default_provider()));

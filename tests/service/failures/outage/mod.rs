@@ -1,6 +1,7 @@
 //! The database is unreachable, slow, silent, or behind a pooler. The caller must get the right error, and in time.
 //! Afterwards the service must go on by itself.
 
+mod login;
 pub mod pooler;
 mod ready;
 mod set_up;

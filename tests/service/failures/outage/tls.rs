@@ -22,13 +22,13 @@ type Case = (&'static str, &'static str);
 const RECIPE: &str = "version 3 certificate that has its host name in subjectAltName";
 
 /// A server with TLS. Commands run in the folder of its certificates.
-struct Server {
-    fleet: Fleet,
-    cluster: Cluster,
+pub struct Server {
+    pub fleet: Fleet,
+    pub cluster: Cluster,
 }
 
 impl Server {
-    async fn start() -> Server {
+    pub async fn start() -> Server {
         let cluster = Cluster::start();
         script(&["tls", &cluster.folder().display().to_string()]);
         let fleet = Fleet::over(cluster.database().await);
@@ -38,11 +38,11 @@ impl Server {
         Server { fleet, cluster }
     }
 
-    fn path(&self, name: &str) -> PathBuf {
+    pub fn path(&self, name: &str) -> PathBuf {
         self.cluster.folder().join("tls").join(name)
     }
 
-    fn connect(&self, case: &str) -> Ended {
+    pub fn connect(&self, case: &str) -> Ended {
         let mut words = case.split(' ');
         let (url, address) = (format!("postgres://{}", words.next().expect("a URL")), server_of(self.cluster.url()));
         let mut reconcile = command(&["reconcile", "--database", &url, "--database-wait-ms", "30000"]);
@@ -52,7 +52,7 @@ impl Server {
         Running::spawn(reconcile).ended(PATIENCE)
     }
 
-    fn check(&self, cases: &[Case]) {
+    pub fn check(&self, cases: &[Case]) {
         for (case, words) in cases {
             let Ended { code, err, .. } = self.connect(case);
             let expected = if words.is_empty() { 0 } else { 2 };
@@ -70,7 +70,7 @@ impl Server {
     }
 
     /// Copies files to where libpq looks for them, in the home folder of this name.
-    fn install(&self, home: &str, files: &[(&str, &str)]) {
+    pub fn install(&self, home: &str, files: &[(&str, &str)]) {
         let folder = self.path(home).join(".postgresql");
         std::fs::create_dir_all(&folder).expect("a folder");
         for (from, to) in files {

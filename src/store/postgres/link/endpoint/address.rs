@@ -3,7 +3,7 @@
 use std::net::IpAddr;
 use std::path::Path;
 
-use super::parameters::Parameters;
+use crate::postgres_url::Parameters;
 
 /// The folders in which Debian and Postgres itself put the socket.
 const SOCKET_FOLDERS: [&str; 2] = ["/var/run/postgresql", "/tmp"];

@@ -2,12 +2,14 @@
 
 use std::io;
 
+use postgres_protocol::authentication::md5_hash;
+use postgres_protocol::authentication::sasl::{ChannelBinding, SCRAM_SHA_256, SCRAM_SHA_256_PLUS, ScramSha256};
 use rustls_pki_types::CertificateDer;
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 
-use super::parameters::Parameters;
-use super::scram::{MECHANISM, Scram};
 use super::tunnel::Stream;
+use super::{binding, saslprep};
+use crate::postgres_url::Parameters;
 
 /// The methods that `require_auth` can name.
 const METHODS: [&str; 7] = ["none", "password", "md5", "scram-sha-256", "gss", "sspi", "oauth"];
@@ -23,15 +25,20 @@ const SASL: u32 = 10;
 const SASL_CONTINUE: u32 = 11;
 const SASL_FINAL: u32 = 12;
 
+const NEEDS_SCRAM: &str = "channel_binding=require needs TLS, and a server that asks for scram-sha-256";
+const NEEDS_HASH: &str = "channel_binding=require needs a certificate that is signed with RSA or ECDSA, and SHA-2";
+
 /// What the server must do to be trusted with a login.
 pub(super) struct Login {
     allowed: Vec<&'static str>,
-    /// The password, if the login must be bound to the certificate of the server.
-    bound: Option<String>,
+    /// Whether the login must be bound to the certificate of the server.
+    is_bound: bool,
+    role: String,
+    password: Vec<u8>,
 }
 
 impl Login {
-    pub fn new(parameters: &Parameters, password: &str) -> Result<Login, String> {
+    pub fn new(parameters: &Parameters, role: &str, password: Vec<u8>) -> Result<Login, String> {
         let listed: Vec<&str> =
             parameters.get("require_auth").map(|list| list.split(',').collect()).unwrap_or_default();
         let is_negated = listed.iter().all(|method| method.starts_with('!'));
@@ -40,12 +47,17 @@ impl Login {
             return Err(format!("require_auth must list some of {}, all or none of them with !", METHODS.join(", ")));
         }
         let allowed = METHODS.into_iter().filter(|method| listed.contains(method) != is_negated).collect();
-        Ok(Login { allowed, bound: parameters.is("channel_binding", "require").then(|| password.to_owned()) })
+        Ok(Login { allowed, is_bound: parameters.is("channel_binding", "require"), role: role.to_owned(), password })
     }
 
-    /// Whether nothing is demanded.
+    /// Whether the driver needs no help.
     pub fn suits_driver(&self) -> bool {
-        self.allowed.len() == METHODS.len() && self.bound.is_none()
+        self.allowed.len() == METHODS.len() && self.driver_answers()
+    }
+
+    /// The driver answers the server if it can. Unlike `ScramSha256`, it takes any number of iterations.
+    fn driver_answers(&self) -> bool {
+        !self.is_bound && saslprep::suits_driver(&self.role, &self.password)
     }
 
     /// Passes messages on, until the server has accepted or refused the login. The driver reports a refusal.
@@ -56,7 +68,7 @@ impl Login {
         certificate: Option<&CertificateDer<'_>>,
     ) -> Result<(), sqlx::Error> {
         write(server, &[], &read_body(driver).await?).await?;
-        let (mut has_method, mut scram, mut is_bound) = (false, None, false);
+        let (mut has_method, mut scram, mut is_proved) = (false, None, false);
         loop {
             let (kind, body) = (server.read_u8().await?, read_body(server).await?);
             let (code, data) = match (kind, body.split_first_chunk()) {
@@ -74,7 +86,7 @@ impl Login {
                 _ => return Err(refusal("the server asks for a login without a password, such as GSSAPI")),
             }
             has_method = true;
-            let Some(password) = self.bound.as_ref().filter(|_| !is_bound) else {
+            if self.driver_answers() {
                 write(driver, &[kind], &body).await?;
                 match code {
                     OK => return Ok(()),
@@ -82,22 +94,52 @@ impl Login {
                     _ => write(server, &[driver.read_u8().await?], &read_body(driver).await?).await?,
                 }
                 continue;
-            };
-            let is_offered = data.split(|byte| *byte == 0).any(|offered| offered == MECHANISM.as_bytes());
-            match (code, &mut scram, certificate) {
-                (SASL, None, Some(certificate)) if is_offered => {
-                    write(server, b"p", &scram.insert(Scram::new(certificate)?).first_message()).await?;
+            }
+            match (code, scram.take()) {
+                (OK, None) if is_proved || !self.is_bound => return Ok(write(driver, &[kind], &body).await?),
+                (SASL, None) => scram = Some(self.start_scram(server, data, certificate).await?),
+                (SASL_CONTINUE, Some(started)) => {
+                    let answered = answer_challenge(started, data.to_vec()).await?;
+                    write(server, b"p", scram.insert(answered).message()).await?;
                 }
-                (SASL_CONTINUE, Some(scram), _) => write(server, b"p", &scram.proof(password, data).await?).await?,
-                (SASL_FINAL, Some(scram), _) if scram.is_server_proof(data) => is_bound = true,
-                (_, Some(_), _) => {
-                    return Err(refusal("channel_binding=require: the server has not proved its identity"));
+                (_, Some(mut answered)) => {
+                    is_proved = code == SASL_FINAL && answered.finish(data).is_ok();
+                    if !is_proved {
+                        return Err(refusal("the server has not proved that it knows the password"));
+                    }
                 }
-                _ => {
-                    return Err(refusal("channel_binding=require needs TLS, and a server that asks for scram-sha-256"));
+                _ if self.is_bound => return Err(refusal(NEEDS_SCRAM)),
+                (CLEARTEXT, None) => write(server, b"p", &[&self.password[..], &[0]].concat()).await?,
+                (MD5, None) => {
+                    let salt = data.try_into().map_err(|_| unexpected())?;
+                    let hash = md5_hash(self.role.as_bytes(), &self.password, salt);
+                    write(server, b"p", &[hash.as_bytes(), &[0]].concat()).await?;
                 }
+                _ => return Err(unexpected()),
             }
         }
+    }
+
+    async fn start_scram(
+        &self,
+        server: &mut dyn Stream,
+        offered: &[u8],
+        certificate: Option<&CertificateDer<'_>>,
+    ) -> Result<ScramSha256, sqlx::Error> {
+        let offers = |mechanism: &str| offered.split(|byte| *byte == 0).any(|one| one == mechanism.as_bytes());
+        let (mechanism, binding) = match (self.is_bound, certificate) {
+            (true, Some(certificate)) if offers(SCRAM_SHA_256_PLUS) => {
+                let hash = binding::hash(certificate).ok_or_else(|| refusal(NEEDS_HASH))?;
+                (SCRAM_SHA_256_PLUS, ChannelBinding::tls_server_end_point(hash))
+            }
+            (true, _) => return Err(refusal(NEEDS_SCRAM)),
+            _ if offers(SCRAM_SHA_256) => (SCRAM_SHA_256, ChannelBinding::unsupported()),
+            _ => return Err(refusal("the server asks for a login without a password, such as OAuth")),
+        };
+        let scram = ScramSha256::new(&saslprep::scram_key(&self.password), binding);
+        let length = u32::try_from(scram.message().len()).map_err(io::Error::other)?;
+        write(server, b"p", &[mechanism.as_bytes(), &[0], &length.to_be_bytes(), scram.message()].concat()).await?;
+        Ok(scram)
     }
 
     fn check(&self, method: &str) -> Result<(), sqlx::Error> {
@@ -106,6 +148,13 @@ impl Login {
         }
         Err(refusal(&format!("require_auth does not allow the method of the server, which is {method}")))
     }
+}
+
+async fn answer_challenge(mut scram: ScramSha256, challenge: Vec<u8>) -> Result<ScramSha256, sqlx::Error> {
+    let answered = tokio::task::spawn_blocking(move || scram.update(&challenge).map(|()| scram));
+    answered.await.map_err(io::Error::other)?.map_err(|error| {
+        refusal(&format!("{error}: expected a valid SCRAM challenge, with scram_iterations of at most 100000"))
+    })
 }
 
 fn refusal(why: &str) -> sqlx::Error {

@@ -1,39 +1,39 @@
 //! How to connect to one server, as libpq would with the same URL.
 
 mod address;
+mod binding;
+mod credentials;
 mod login;
-mod parameters;
 mod passfile;
-mod scram;
+mod saslprep;
 mod tls;
 mod tunnel;
-mod verifier;
 
-use std::path::PathBuf;
+use std::sync::Arc;
 use std::time::Duration;
 
+use parking_lot::Mutex;
 use sqlx::postgres::{PgConnectOptions, PgSslMode};
 use sqlx::{Connection as _, PgConnection};
 use tokio_rustls::rustls::{CertificateError, Error as TlsError};
 
 use super::options::{Workload, with_settings};
+use crate::postgres_url::Parameters;
 use crate::store::StoreError;
 use crate::store::postgres::error::no_connection;
 use crate::store::postgres::settings::PostgresSettings;
 use address::Address;
-use login::Login;
-use parameters::Parameters;
-use tls::Tls;
-use tunnel::Tunnel;
+use credentials::{Credentials, Sources};
 
 /// libpq raises a shorter `connect_timeout` to this.
 const MIN_CONNECT_TIMEOUT: Duration = Duration::from_secs(2);
 
 pub(crate) struct Endpoint {
-    address: Address,
+    sources: Arc<Sources>,
     reads: PgConnectOptions,
     writes: PgConnectOptions,
-    tunnel: Option<Tunnel>,
+    /// The last warnings about password files. Each is logged once.
+    file_warnings: Mutex<Vec<String>>,
     /// The limit of the URL for one attempt to connect.
     pub connect_timeout: Option<Duration>,
     /// What is ignored.
@@ -47,26 +47,26 @@ impl Endpoint {
 
     /// Checks a URL, and the files that it needs for TLS, without a connection.
     pub fn check(settings: &PostgresSettings, url: &str) -> Result<(), String> {
-        Endpoint::read(settings, url)?.tunnel.map_or(Ok(()), |tunnel| tunnel.check_files())
+        Endpoint::read(settings, url)?.sources.read()?.tunnel.map_or(Ok(()), |tunnel| tunnel.check_files())
     }
 
     fn read(settings: &PostgresSettings, url: &str) -> Result<Endpoint, String> {
-        let mut parameters = Parameters::read(url, |name| std::env::var(name).ok().filter(|set| !set.is_empty()))?;
+        let mut parameters = Parameters::read(url)?;
         let mut warnings = std::mem::take(&mut parameters.warnings);
         let address = Address::new(&parameters)?;
-        let tls = Tls::new(&parameters, address.is_socket())?;
-        let options = driver_options(&parameters, &address)?.ssl_mode(tls.mode);
-        let password = password(&parameters, &address, &options, &mut warnings).unwrap_or_default();
-        let tunnel = Tunnel::if_needed(&parameters, &address, tls, Login::new(&parameters, &password)?);
-        let of = |workload| with_settings(options.clone().password(&password), settings, workload);
+        let options = driver_options(&parameters, &address)?;
+        let of = |workload| with_settings(options.clone(), settings, workload);
         let (reads, writes) = (of(Workload::Reads), of(Workload::Writes));
         let connect_timeout = parameters.seconds("connect_timeout").map(|limit| limit.max(MIN_CONNECT_TIMEOUT));
-        Ok(Endpoint { address, reads, writes, tunnel, connect_timeout, warnings })
+        let sources = Arc::new(Sources::new(parameters, address, &options));
+        let file_warnings = sources.read()?.warnings;
+        warnings.extend_from_slice(&file_warnings);
+        Ok(Endpoint { sources, reads, writes, file_warnings: Mutex::new(file_warnings), connect_timeout, warnings })
     }
 
     /// Host and port.
     pub fn name(&self) -> String {
-        self.address.to_string()
+        self.sources.address.to_string()
     }
 
     pub async fn connect(&self, workload: Workload) -> Result<PgConnection, StoreError> {
@@ -91,14 +91,15 @@ impl Endpoint {
         options: &PgConnectOptions,
         connect: &impl Fn(PgConnectOptions) -> F,
     ) -> Result<T, sqlx::Error> {
+        let credentials = &self.credentials().await?;
         let attempt = |mode| async move {
-            let options = options.clone().ssl_mode(mode);
-            match &self.tunnel {
+            let options = options.clone().ssl_mode(mode).password(&credentials.password);
+            match &credentials.tunnel {
                 Some(tunnel) => tunnel.open(options, connect).await,
                 None => connect(options).await,
             }
         };
-        let mode = options.get_ssl_mode();
+        let mode = credentials.mode;
         let error = match attempt(if matches!(mode, PgSslMode::Allow) { PgSslMode::Disable } else { mode }).await {
             Ok(opened) => return Ok(opened),
             Err(error) => error,
@@ -114,6 +115,17 @@ impl Endpoint {
             }
             _ => Err(error),
         }
+    }
+
+    async fn credentials(&self) -> Result<Credentials, sqlx::Error> {
+        let sources = Arc::clone(&self.sources);
+        let read = tokio::task::spawn_blocking(move || sources.read()).await.map_err(std::io::Error::other)?;
+        let read = read.map_err(|why| sqlx::Error::Configuration(why.into()))?;
+        let known = std::mem::replace(&mut *self.file_warnings.lock(), read.warnings.clone());
+        for warning in read.warnings.iter().filter(|warning| !known.contains(warning)) {
+            tracing::warn!("{warning}");
+        }
+        Ok(read)
     }
 
     const fn options(&self, workload: Workload) -> &PgConnectOptions {
@@ -152,24 +164,6 @@ fn driver_options(parameters: &Parameters, address: &Address) -> Result<PgConnec
     let name = parameters.get("application_name").or_else(|| parameters.get("fallback_application_name"));
     let options = options.map_err(|error| error.to_string())?.application_name(name.unwrap_or("razz-dealer"));
     Ok(if address.is_socket() { options.socket(&address.host) } else { options.host(&address.host) }.port(address.port))
-}
-
-/// The password from the parameters, or from a password file.
-fn password(
-    parameters: &Parameters,
-    address: &Address,
-    options: &PgConnectOptions,
-    warnings: &mut Vec<String>,
-) -> Option<String> {
-    if let Some(password) = parameters.get("password") {
-        return Some(password.to_owned());
-    }
-    let (port, user) = (address.port.to_string(), options.get_username());
-    let hosts = [address.name.as_str(), if address.is_socket() { "localhost" } else { &address.name }];
-    let wanted: [&[&str]; 4] = [&hosts, &[&port], &[options.get_database().unwrap_or(user)], &[user]];
-    let files = [parameters.get("passfile").map(PathBuf::from), std::env::home_dir().map(|home| home.join(".pgpass"))];
-    let read = |path: PathBuf| passfile::password(&path, wanted).map_err(|warning| warnings.push(warning)).ok()?;
-    files.into_iter().flatten().find_map(read)
 }
 
 #[cfg(test)]

@@ -6,24 +6,30 @@ use std::path::Path;
 use crate::input;
 
 /// The password of the first line that matches. The error is a warning.
-pub(super) fn password(path: &Path, wanted: [&[&str]; 4]) -> Result<Option<String>, String> {
-    let (Ok(metadata), Ok(text)) = (path.metadata(), input::read_text(path)) else { return Ok(None) };
-    if metadata.permissions().mode() & 0o077 != 0 {
-        return Err(format!("the password file {} is ignored: only its owner may have access", path.display()));
+pub(super) fn password(path: &Path, wanted: [&[&str]; 4]) -> Result<Option<Vec<u8>>, String> {
+    let Ok(metadata) = path.metadata() else { return Ok(None) };
+    let ignored = |why: &str| format!("the password file {} is ignored: {why}", path.display());
+    if !metadata.is_file() {
+        return Err(ignored("it must be a plain file"));
     }
-    Ok(text.lines().filter(|line| !line.starts_with('#')).map(fields).find_map(|fields| {
-        let matches = |(field, values): (&String, &[&str])| field == "*" || values.contains(&field.as_str());
-        fields.iter().zip(wanted).all(matches).then(|| fields.get(4).cloned())?
-    }))
+    if metadata.permissions().mode() & 0o077 != 0 {
+        return Err(ignored("only its owner may have access"));
+    }
+    let text = input::read(path).map_err(|error| ignored(&error.to_string()))?;
+    let lines = text.split(|byte| *byte == b'\n').map(|line| line.strip_suffix(b"\r").unwrap_or(line));
+    let matches =
+        |(field, values): (&Vec<u8>, &[&str])| field == b"*" || values.iter().any(|value| value.as_bytes() == field);
+    let mut entries = lines.filter(|line| !line.starts_with(b"#")).map(fields);
+    Ok(entries.find_map(|fields| fields.iter().zip(wanted).all(matches).then(|| fields.get(4).cloned())?))
 }
 
-/// Splits a line at its colons. A backslash escapes the next character.
-fn fields(line: &str) -> Vec<String> {
-    let (mut fields, mut field, mut chars) = (Vec::new(), String::new(), line.chars());
-    while let Some(next) = chars.next() {
+/// Splits a line at its colons. A backslash escapes the next byte.
+fn fields(line: &[u8]) -> Vec<Vec<u8>> {
+    let (mut fields, mut field, mut bytes) = (Vec::new(), Vec::new(), line.iter().copied());
+    while let Some(next) = bytes.next() {
         match next {
-            ':' => fields.push(std::mem::take(&mut field)),
-            '\\' => field.push(chars.next().unwrap_or('\\')),
+            b':' => fields.push(std::mem::take(&mut field)),
+            b'\\' => field.push(bytes.next().unwrap_or(b'\\')),
             _ => field.push(next),
         }
     }

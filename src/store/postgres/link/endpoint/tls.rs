@@ -11,9 +11,9 @@ use tokio_rustls::rustls::sign::{CertifiedKey, SingleCertAndKey};
 use tokio_rustls::rustls::version::{TLS12, TLS13};
 use tokio_rustls::rustls::{ClientConfig, Error, InconsistentKeys, SupportedProtocolVersion};
 
-use super::parameters::Parameters;
-use super::verifier::Verifier;
 use crate::input;
+use crate::postgres_url::Parameters;
+use crate::trust::Verifier;
 
 /// Who may have signed the certificate of the server.
 #[derive(Clone)]
@@ -40,15 +40,19 @@ pub(super) struct Tls {
 }
 
 impl Tls {
+    pub fn root_file(parameters: &Parameters) -> Option<PathBuf> {
+        parameters.file("sslrootcert", ".postgresql/root.crt")
+    }
+
     /// As in libpq, a Unix socket never has TLS.
-    pub fn new(parameters: &Parameters, is_socket: bool) -> Result<Tls, String> {
+    pub fn new(parameters: &Parameters, root_file: Option<PathBuf>, is_socket: bool) -> Result<Tls, String> {
         let is_system = parameters.is("sslrootcert", "system");
         let mode = parameters.get("sslmode").unwrap_or(if is_system { "verify-full" } else { "prefer" });
         if is_system && mode != "verify-full" {
             return Err("sslrootcert=system needs sslmode=verify-full: anybody can get a public certificate".to_owned());
         }
         let mode = if is_socket { PgSslMode::Disable } else { mode.parse().map_err(|_| "sslmode is unknown")? };
-        let roots = match (mode, parameters.file("sslrootcert", ".postgresql/root.crt")) {
+        let roots = match (mode, root_file) {
             _ if is_system => Roots::System,
             (PgSslMode::Allow | PgSslMode::Prefer, Some(path)) if !path.exists() => Roots::Any,
             (_, Some(path)) => Roots::File(path),
@@ -92,7 +96,7 @@ impl Tls {
         };
         let revoked = self.revoked.as_ref().map(|path| read_all::<CertificateRevocationListDer>("sslcrl", path));
         let checks_name = matches!(self.mode, PgSslMode::VerifyFull);
-        let verifier = Verifier::new(&provider, roots, revoked.transpose()?.unwrap_or_default(), checks_name)?;
+        let verifier = Verifier::as_libpq(roots, revoked.transpose()?.unwrap_or_default(), checks_name)?;
         let config = ClientConfig::builder_with_provider(Arc::clone(&provider)).with_protocol_versions(&self.versions);
         let config = config.map_err(|error| error.to_string())?;
         let config = config.dangerous().with_custom_certificate_verifier(Arc::new(verifier));

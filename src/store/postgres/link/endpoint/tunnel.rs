@@ -1,7 +1,8 @@
 //! A connection that this process makes itself, and lends to the driver over a private Unix socket.
 //!
 //! The driver has no hook for its socket or for the check of a certificate. It always trusts the public authorities
-//! too, and it knows no keepalives and no channel binding. A tunnel is used only if the URL asks for one of these.
+//! too, and it knows no keepalives and no channel binding. A tunnel is used only if the URL asks for one of these, or
+//! if the driver cannot use the password.
 
 use std::io;
 use std::path::PathBuf;
@@ -18,8 +19,8 @@ use tokio_rustls::TlsConnector;
 
 use super::address::Address;
 use super::login::Login;
-use super::parameters::Parameters;
 use super::tls::Tls;
+use crate::postgres_url::Parameters;
 use crate::world::World;
 
 /// The message that asks a server for TLS.

@@ -1,0 +1,225 @@
+//! Postgres URLs, in any form that libpq takes. `config` splits one into a URL for each server, and the store reads the
+//! parameters of those.
+
+mod parameters;
+mod rules;
+
+use std::net::Ipv6Addr;
+
+use percent_encoding::percent_decode_str;
+use url::form_urlencoded;
+
+pub(crate) use parameters::Parameters;
+pub(crate) use rules::is_secret;
+
+/// Words that occur in a connection string, but not in a path.
+const SERVER_WORDS: [&str; 7] = ["password=", "passwd=", "pwd=", "host=", "server=", "user=", "dbname="];
+
+/// The parameters that say which server to use. They are not passed on as they are.
+const SERVER_PARAMETERS: [&str; 4] = ["host", "hostaddr", "port", "target_session_attrs"];
+
+/// The parts of a URL, still percent-encoded.
+pub(crate) struct Parts<'a> {
+    scheme: &'a str,
+    /// The role, and perhaps a password.
+    login: String,
+    hosts: &'a str,
+    /// With its slash.
+    path: &'a str,
+    query: &'a str,
+}
+
+impl<'a> Parts<'a> {
+    pub fn of(text: &'a str) -> Result<Parts<'a>, &'static str> {
+        let (scheme, rest) = text.split_once("://").ok_or("it is not a valid URL")?;
+        let (login, rest) = split_login(rest);
+        let (rest, query) = rest.split_once('?').unwrap_or((rest, ""));
+        let (hosts, path) = rest.split_at(rest.find('/').unwrap_or(rest.len()));
+        Ok(Parts { scheme, login: login.replace('?', "%3F").replace('#', "%23"), hosts, path, query })
+    }
+
+    /// Refuses a URL if a part of its password could be taken for something else. A later error could quote that part.
+    pub fn check(&self) -> Result<(), &'static str> {
+        let Parts { hosts, path, query, .. } = *self;
+        // If a password contains `/`, `?` or `#`, its rest and the `@` come after the host.
+        if [hosts, path].concat().contains(['#', '@']) || (path.is_empty() && query.contains('@')) {
+            return Err("it contains a #, or an @ after the host");
+        }
+        let (role, _) = self.role_and_password();
+        if role.to_lowercase().contains("%3a") {
+            return Err("the role contains a :");
+        }
+        if [role, hosts, path].into_iter().any(has_server_words) {
+            return Err("the ? before the parameters is missing");
+        }
+        check_query(query)
+    }
+
+    fn role_and_password(&self) -> (&str, &str) {
+        self.login.split_once(':').unwrap_or((&self.login, ""))
+    }
+
+    /// The decoded name and the encoded value of each parameter in the query.
+    fn parameters(&self) -> impl Iterator<Item = (String, &str)> {
+        split_query(self.query).map(|(name, value)| (name, value.unwrap_or_default()))
+    }
+
+    /// The same for all parts of the URL of one server. Later ones win.
+    fn as_parameters(&self) -> impl Iterator<Item = (String, &str)> {
+        let (host, port) = if self.hosts.contains(',') { (self.hosts, "") } else { host_and_port(self.hosts) };
+        let ((user, password), dbname) = (self.role_and_password(), self.path.get(1..).unwrap_or_default());
+        let parts = [("user", user), ("password", password), ("host", host), ("port", port), ("dbname", dbname)];
+        let parts = parts.into_iter().filter(|(_, value)| !value.is_empty());
+        parts.map(|(name, value)| (name.to_owned(), value)).chain(self.parameters())
+    }
+
+    pub fn has_secret(&self) -> bool {
+        self.login.contains(':') || self.parameters().any(|(name, _)| is_secret(&name))
+    }
+
+    /// The last value of a parameter.
+    fn get(&self, name: &str) -> Option<String> {
+        self.parameters().filter(|(other, _)| other == name).last().map(|(_, value)| decode(value))
+    }
+
+    /// A value for each server: from the query, from before the path, or from a variable. A variable with one value is
+    /// left to [`Parameters`].
+    fn list(&self, name: &str, before_path: &[&str]) -> Vec<String> {
+        let variable = || rules::variable(name).filter(|list| list.contains(',') && before_path.concat().is_empty());
+        match self.get(name).or_else(variable) {
+            Some(list) => list.split(',').map(str::to_owned).collect(),
+            None => before_path.iter().copied().map(decode).collect(),
+        }
+    }
+
+    pub fn asks_for_primary(&self) -> Result<bool, &'static str> {
+        let given = self.get("target_session_attrs");
+        if given.as_deref().is_some_and(|given| !rules::TARGETS.contains(&given)) {
+            return Err("target_session_attrs is not read-write, and only a primary will do");
+        }
+        let target = given.or_else(|| rules::variable("target_session_attrs"));
+        Ok(matches!(target.as_deref(), Some("read-write" | "primary")))
+    }
+
+    /// A URL for each server.
+    pub fn servers(&self) -> Result<Vec<String>, &'static str> {
+        let (hosts, ports): (Vec<_>, Vec<_>) = self.hosts.split(',').map(host_and_port).unzip();
+        let (hosts, ports) = (self.list("host", &hosts), self.list("port", &ports));
+        let addresses = self.list("hostaddr", &[]);
+        let count = if hosts == [""] { addresses.len().max(1) } else { hosts.len() };
+        let has_ports = ports.iter().any(|port| !port.is_empty());
+        if (has_ports && ![1, count].contains(&ports.len())) || ![0, count].contains(&addresses.len()) {
+            return Err("the lists in host, hostaddr and port differ in length");
+        }
+        let server = |index: usize| {
+            let port = ports.get(index).or(ports.first());
+            let [host, port, address] =
+                [hosts.get(index), port, addresses.get(index)].map(|one| one.map_or("", |one| one));
+            self.server(host, port, address)
+        };
+        (0..count).map(server).collect()
+    }
+
+    /// The URL of one server.
+    fn server(&self, host: &str, port: &str, address: &str) -> Result<String, &'static str> {
+        if !port.is_empty() && port.parse::<u16>().is_err() {
+            return Err("a port is not a number up to 65535");
+        }
+        let (role, password) = self.role_and_password();
+        let address = encode(address);
+        let mut query = vec![("hostaddr", address.as_str())];
+        let authority = if host.is_empty() {
+            // Without a host, a URL cannot have these in their usual places.
+            query.extend([("user", role), ("password", password), ("port", port)]);
+            String::new()
+        } else {
+            let (at, colon) = (if self.login.is_empty() { "" } else { "@" }, if port.is_empty() { "" } else { ":" });
+            format!("{}{at}{}{colon}{port}", self.login, encode_host(host)?)
+        };
+        query.retain(|(_, value)| !value.is_empty());
+        let others: Vec<_> =
+            self.parameters().filter(|(name, _)| !SERVER_PARAMETERS.contains(&name.as_str())).collect();
+        query.extend(others.iter().map(|(name, value)| (name.as_str(), *value)));
+        let pair = |(name, value): &(&str, &str)| {
+            format!("{name}={}", value.replace('@', "%40").replace('#', "%23").replace('&', "%26"))
+        };
+        let query = query.iter().map(pair).collect::<Vec<_>>().join("&");
+        Ok(format!("{}://{authority}{}{}{query}", self.scheme, self.path, if query.is_empty() { "" } else { "?" }))
+    }
+}
+
+/// The login, and what follows its `@`.
+fn split_login(text: &str) -> (&str, &str) {
+    let authority = &text[..text.find(['/', '?', '#']).unwrap_or(text.len())];
+    if let Some(at) = authority.rfind('@') {
+        return (&text[..at], &text[at + 1..]);
+    }
+    // libpq takes `?` and `#` in a password. That is unambiguous unless the start of the password looks like a port.
+    let is_password = |(_, start): (&str, &str)| !start.bytes().all(|byte| byte.is_ascii_digit());
+    let is_login = |(login, _): &(&str, &str)| {
+        !login.contains('/') && !has_server_words(login) && authority.split_once(':').is_some_and(is_password)
+    };
+    text.split_once('@').filter(is_login).unwrap_or(("", text))
+}
+
+pub(crate) fn has_server_words(text: &str) -> bool {
+    let text: String = text.to_lowercase().replace("%3d", "=").split_whitespace().collect();
+    SERVER_WORDS.iter().any(|word| text.contains(word))
+}
+
+fn split_query(query: &str) -> impl Iterator<Item = (String, Option<&str>)> {
+    query.split('&').filter(|pair| !pair.is_empty()).map(|pair| match pair.split_once('=') {
+        Some((name, value)) => (decode(name), Some(value)),
+        None => (decode(pair), None),
+    })
+}
+
+fn check_query(query: &str) -> Result<(), &'static str> {
+    // Whether the next parameter could be the rest of a password.
+    let mut is_suspect = query.contains('@');
+    for (name, value) in split_query(query) {
+        let value = value.ok_or("a parameter has no =")?;
+        if !rules::is_known(&name) {
+            let is_word =
+                name.len() <= 40 && name.bytes().all(|byte| byte.is_ascii_alphanumeric() || b"_-".contains(&byte));
+            if is_suspect || !is_word {
+                return Err("it has an unknown parameter");
+            }
+            // The public error holds a static text. A command ends after it, so little is leaked.
+            return Err(format!("it has an unknown parameter, {name}").leak());
+        }
+        let is_secret = is_secret(&name);
+        if !is_secret && has_server_words(&decode(value)) {
+            return Err("the & between parameters is missing");
+        }
+        is_suspect |= is_secret;
+    }
+    Ok(())
+}
+
+/// Splits `host:port` or `[address]:port`.
+fn host_and_port(text: &str) -> (&str, &str) {
+    let bracketed =
+        text.strip_prefix('[').and_then(|rest| rest.split_once("]:").or(rest.strip_suffix(']').zip(Some(""))));
+    bracketed.or_else(|| text.split_once(':')).unwrap_or((text, ""))
+}
+
+/// A name, an IP address or the folder of a socket, as the host of a URL.
+fn encode_host(host: &str) -> Result<String, &'static str> {
+    if host.split('%').next().is_some_and(|address| address.parse::<Ipv6Addr>().is_ok()) {
+        return Ok(format!("[{}]", host.replace('%', "%25")));
+    }
+    if host.starts_with(['/', '@']) || host.chars().all(|c| c.is_alphanumeric() || "-_.".contains(c)) {
+        return Ok(encode(host));
+    }
+    Err("a host is neither a name, nor an IP address, nor the folder of a socket")
+}
+
+fn encode(text: &str) -> String {
+    form_urlencoded::byte_serialize(text.as_bytes()).collect::<String>().replace('+', "%20")
+}
+
+/// For libpq, a plus sign is no space.
+fn decode(text: &str) -> String {
+    percent_decode_str(text).decode_utf8_lossy().into_owned()
+}

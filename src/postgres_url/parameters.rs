@@ -1,0 +1,106 @@
+//! The connection parameters of libpq, from the URL of one server and from the environment.
+//!
+//! Errors name a parameter, but never show its value: it could be a misplaced password.
+
+use std::collections::BTreeMap;
+use std::ffi::OsString;
+use std::os::unix::ffi::OsStringExt;
+use std::path::PathBuf;
+use std::time::Duration;
+
+use percent_encoding::percent_decode_str;
+
+use super::Parts;
+use super::rules::Rule::{Harmless, Ignored, Number, OneOf, Only, Text};
+use super::rules::{self, PARAMETERS};
+
+/// The parameters that are honoured, and have a valid value.
+#[derive(Default)]
+pub(crate) struct Parameters {
+    values: BTreeMap<&'static str, String>,
+    /// It need not be UTF-8.
+    pub password: Option<Vec<u8>>,
+    /// One for each parameter that is ignored.
+    pub warnings: Vec<String>,
+}
+
+impl Parameters {
+    /// Reads a URL, and the environment for what it leaves out.
+    pub fn read(url: &str) -> Result<Parameters, String> {
+        let mut given = BTreeMap::new();
+        for (name, value) in Parts::of(url)?.as_parameters() {
+            let (name, value) = rules::canonical(&name, value);
+            // For libpq, a plus sign is no space. But in `options` it can mean nothing else.
+            let value = if name == "options" { value.replace('+', " ") } else { value.to_owned() };
+            given.insert(name.to_owned(), percent_decode_str(&value).collect::<Vec<u8>>());
+        }
+        let mut read = Parameters { warnings: rules::ignored_variables().collect(), ..Parameters::default() };
+        for &(name, variable, rule) in PARAMETERS {
+            let (source, value) = match given.remove(name) {
+                Some(value) => (format!("the parameter {name}"), Some(value)),
+                None if variable.is_empty() => continue,
+                None => (format!("the variable {variable}"), read.variable(name, variable)),
+            };
+            if name == "password" {
+                read.password = value.filter(|value| !value.is_empty());
+                continue;
+            }
+            let value = value.map(|value| String::from_utf8_lossy(&value).into_owned());
+            // An empty value stands for the default. But an empty `sslmode` is a mistake that would switch checks off.
+            let Some(mut value) = value.filter(|value| !value.is_empty() || matches!(rule, OneOf(_))) else { continue };
+            match rule {
+                Number if value.trim().parse::<i32>().is_err() => return Err(format!("{source} must be a number")),
+                OneOf(values) => match values.iter().find(|known| known.eq_ignore_ascii_case(&value)) {
+                    Some(&known) => known.clone_into(&mut value),
+                    None => return Err(format!("{source} must be one of {}", values.join(", "))),
+                },
+                Only(values, advice) if !values.contains(&value.as_str()) => {
+                    return Err(format!("{source} cannot be honoured: {advice}"));
+                }
+                Ignored(why) => read.warnings.push(format!("{source} is ignored: {why}")),
+                Text | Number | Harmless | Only(..) => {}
+            }
+            read.values.insert(name, value);
+        }
+        if !given.is_empty() {
+            read.warnings.push("an unknown parameter is ignored".to_owned());
+        }
+        Ok(read)
+    }
+
+    fn variable(&mut self, name: &str, variable: &str) -> Option<Vec<u8>> {
+        let value = std::env::var_os(variable).filter(|value| !value.is_empty());
+        if name != "password" && value.as_ref()?.to_str().is_none() {
+            self.warnings.push(format!("the variable {variable} is ignored: it must be UTF-8"));
+            return None;
+        }
+        value.map(OsString::into_vec)
+    }
+
+    pub fn get(&self, name: &str) -> Option<&str> {
+        self.values.get(name).map(String::as_str)
+    }
+
+    pub fn is(&self, name: &str, value: &str) -> bool {
+        self.get(name) == Some(value)
+    }
+
+    pub fn number(&self, name: &str) -> Option<i32> {
+        self.get(name)?.trim().parse().ok()
+    }
+
+    /// A number above zero. Any other one stands for the default.
+    pub fn positive(&self, name: &str) -> Option<u32> {
+        self.number(name).filter(|number| *number > 0).map(i32::unsigned_abs)
+    }
+
+    pub fn seconds(&self, name: &str) -> Option<Duration> {
+        self.positive(name).map(|seconds| Duration::from_secs(seconds.into()))
+    }
+
+    /// The file that a parameter names, or else this file in the home folder, if it exists.
+    pub fn file(&self, name: &str, default: &str) -> Option<PathBuf> {
+        let default = || Some(std::env::home_dir()?.join(default)).filter(|path| path.exists());
+        self.get(name).map(PathBuf::from).or_else(default)
+    }
+}

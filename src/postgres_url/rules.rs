@@ -1,0 +1,147 @@
+//! What is done with each parameter and each environment variable of libpq.
+
+use Rule::{Harmless, Ignored, Number, OneOf, Only, Text};
+
+/// What is done with a parameter.
+#[derive(Clone, Copy)]
+pub(super) enum Rule {
+    /// Honoured, with any value.
+    Text,
+    /// Honoured, with a whole number.
+    Number,
+    /// Honoured, with one of these values.
+    OneOf(&'static [&'static str]),
+    /// It makes no difference here.
+    Harmless,
+    /// Ignored with a warning, which gives this reason. It does not concern security.
+    Ignored(&'static str),
+    /// These values ask for nothing. Others are refused with this advice, because to ignore them would be unsafe.
+    Only(&'static [&'static str], &'static str),
+}
+
+const SSL_MODES: &[&str] = &["disable", "allow", "prefer", "require", "verify-ca", "verify-full"];
+const NO_OAUTH: Rule = Ignored("there is no login with OAuth");
+
+/// Each parameter of libpq 18, its environment variable, and its rule.
+pub(super) const PARAMETERS: &[(&str, &str, Rule)] = &[
+    ("host", "PGHOST", Text),
+    ("hostaddr", "PGHOSTADDR", Text),
+    ("port", "PGPORT", Number),
+    ("dbname", "PGDATABASE", Text),
+    ("user", "PGUSER", Text),
+    ("password", "PGPASSWORD", Text),
+    ("passfile", "PGPASSFILE", Text),
+    ("require_auth", "PGREQUIREAUTH", Text),
+    ("channel_binding", "PGCHANNELBINDING", OneOf(&["disable", "prefer", "require"])),
+    ("connect_timeout", "PGCONNECT_TIMEOUT", Number),
+    ("options", "PGOPTIONS", Text),
+    ("application_name", "PGAPPNAME", Text),
+    ("fallback_application_name", "", Text),
+    ("keepalives", "", Number),
+    ("keepalives_idle", "", Number),
+    ("keepalives_interval", "", Number),
+    ("keepalives_count", "", Number),
+    ("tcp_user_timeout", "", Number),
+    ("sslmode", "PGSSLMODE", OneOf(SSL_MODES)),
+    ("sslrootcert", "PGSSLROOTCERT", Text),
+    ("sslcrl", "PGSSLCRL", Text),
+    ("sslcert", "PGSSLCERT", Text),
+    ("sslkey", "PGSSLKEY", Text),
+    ("sslsni", "PGSSLSNI", OneOf(&["0", "1"])),
+    ("ssl_min_protocol_version", "PGSSLMINPROTOCOLVERSION", OneOf(&["TLSv1", "TLSv1.1", "TLSv1.2", "TLSv1.3"])),
+    ("ssl_max_protocol_version", "PGSSLMAXPROTOCOLVERSION", OneOf(&["TLSv1.2", "TLSv1.3"])),
+    ("sslcertmode", "PGSSLCERTMODE", OneOf(&["disable", "allow"])),
+    // This one belongs to the driver.
+    ("statement-cache-capacity", "", Number),
+    // `Parts::asks_for_primary` reads this one.
+    ("target_session_attrs", "PGTARGETSESSIONATTRS", Harmless),
+    ("load_balance_hosts", "", Harmless),
+    ("client_encoding", "", Harmless),
+    ("sslcompression", "", Harmless),
+    ("max_protocol_version", "", Harmless),
+    ("krbsrvname", "", Harmless),
+    ("gsslib", "", Harmless),
+    ("gssdelegation", "", Harmless),
+    ("sslnegotiation", "", Ignored(NEGOTIATION)),
+    ("sslpassword", "", Ignored("the key in sslkey must not be encrypted")),
+    ("sslkeylogfile", "", Ignored("the keys of TLS are never logged")),
+    ("oauth_issuer", "", NO_OAUTH),
+    ("oauth_client_id", "", NO_OAUTH),
+    ("oauth_client_secret", "", NO_OAUTH),
+    ("oauth_scope", "", NO_OAUTH),
+    ("gssencmode", "PGGSSENCMODE", Only(&["disable", "prefer"], "use sslmode=verify-full instead")),
+    ("sslcrldir", "PGSSLCRLDIR", Only(&[], "put the revocation lists into one file, and name it in sslcrl")),
+    ("requirepeer", "PGREQUIREPEER", Only(&[], "use a socket in a folder that only the server can write to")),
+    ("service", "", Only(&[], NO_SERVICE)),
+    ("replication", "", Only(&["0", "false", "off", "no"], "leave it out")),
+    ("min_protocol_version", "", Only(&["3.0"], PROTOCOL)),
+    ("scram_client_key", "", Only(&[], "use a password")),
+    ("scram_server_key", "", Only(&[], "use a password")),
+];
+
+const NO_SERVICE: &str = "write the parameters of the service into the URL";
+const NO_GSSAPI: &str = "there is no login with GSSAPI";
+const PROTOCOL: &str = "the driver speaks version 3.0";
+const NEGOTIATION: &str = "TLS is negotiated in the way that every Postgres server accepts";
+
+/// The values of `target_session_attrs` that a primary satisfies.
+pub(super) const TARGETS: &[&str] = &["any", "prefer-standby", "read-write", "primary"];
+
+/// The other variables of libpq 18, the values that are met, and why other values are ignored. They are not refused:
+/// they may be meant for other programs.
+const VARIABLES: &[(&str, &[&str], &str)] = &[
+    ("PGTARGETSESSIONATTRS", TARGETS, "use any, read-write or primary"),
+    ("PGLOADBALANCEHOSTS", &["disable"], "of several servers, only the primary is used"),
+    ("PGSERVICE", &[], "write its parameters into the URL"),
+    ("PGSERVICEFILE", &[], NO_SERVICE),
+    ("PGSYSCONFDIR", &[], NO_SERVICE),
+    ("PGREQUIRESSL", &["0"], "use PGSSLMODE=require"),
+    ("PGSSLNEGOTIATION", &["postgres"], NEGOTIATION),
+    ("PGSSLCOMPRESSION", &["0"], "TLS is never compressed"),
+    ("PGMINPROTOCOLVERSION", &["3.0"], PROTOCOL),
+    ("PGMAXPROTOCOLVERSION", &["3.0", "3.2", "latest"], PROTOCOL),
+    ("PGKRBSRVNAME", &[], NO_GSSAPI),
+    ("PGGSSLIB", &[], NO_GSSAPI),
+    ("PGGSSDELEGATION", &["0"], NO_GSSAPI),
+    ("PGOAUTHDEBUG", &[], "there is no login with OAuth"),
+    ("PGCLIENTENCODING", &["UTF8", "utf8", "UTF-8", "utf-8", "auto"], "sessions use UTF8"),
+    ("PGTZ", &["UTC"], "sessions use UTC"),
+    ("PGDATESTYLE", &["ISO", "ISO, MDY"], "sessions use ISO"),
+    ("PGGEQO", &[], "set geqo in PGOPTIONS"),
+    ("PGLOCALEDIR", &[], "messages are not translated"),
+];
+
+/// A warning for each variable that asks for something in vain.
+pub(super) fn ignored_variables() -> impl Iterator<Item = String> {
+    VARIABLES.iter().filter_map(|(name, met, why)| {
+        let value = std::env::var_os(name).filter(|value| !value.is_empty())?;
+        met.iter().all(|met| value != *met).then(|| format!("the variable {name} is ignored: {why}"))
+    })
+}
+
+/// The value of the variable that stands for a parameter.
+pub(super) fn variable(parameter: &str) -> Option<String> {
+    let (_, variable, _) = PARAMETERS.iter().find(|(name, ..)| *name == parameter)?;
+    std::env::var(variable).ok()
+}
+
+pub(super) fn is_known(parameter: &str) -> bool {
+    PARAMETERS.iter().any(|(name, ..)| *name == canonical(parameter, "").0)
+}
+
+pub(crate) fn is_secret(parameter: &str) -> bool {
+    ["password", "sslpassword", "oauth_client_secret", "scram_client_key", "scram_server_key"].contains(&parameter)
+}
+
+/// Replaces the other spellings that libpq and the driver accept.
+pub(super) fn canonical<'a>(name: &'a str, value: &'a str) -> (&'a str, &'a str) {
+    match (name, value) {
+        ("ssl", "true") | ("requiressl", "1") => ("sslmode", "require"),
+        ("requiressl", "0") => ("sslmode", "prefer"),
+        ("ssl-mode" | "ssl" | "requiressl", value) => ("sslmode", value),
+        ("ssl-root-cert" | "ssl-ca", value) => ("sslrootcert", value),
+        ("ssl-cert", value) => ("sslcert", value),
+        ("ssl-key", value) => ("sslkey", value),
+        other => other,
+    }
+}

@@ -1,0 +1,48 @@
+//! Binds a login to the certificate of the server (`tls-server-end-point`, RFC 5929).
+//!
+//! A man in the middle has another certificate, so the real server refuses a proof that is passed on.
+
+use sha2::{Digest, Sha224, Sha256, Sha384, Sha512, Sha512_224, Sha512_256};
+use x509_cert::der::{AnyRef, Decode, Tagged};
+use x509_cert::spki::AlgorithmIdentifierRef;
+
+const RSA: &str = "1.2.840.113549.1.1";
+const RSA_PSS: &str = "1.2.840.113549.1.1.10";
+const ECDSA: &str = "1.2.840.10045.4.3";
+const DSA: &str = "2.16.840.1.101.3.4.3";
+const HASH: &str = "2.16.840.1.101.3.4.2";
+const SHA1: &str = "1.3.14.3.2.26";
+
+/// MD5 with RSA, and SHA-1 with RSA, ECDSA and DSA, and alone. SHA-256 takes their place.
+const WEAK: [&str; 5] =
+    ["1.2.840.113549.1.1.4", "1.2.840.113549.1.1.5", "1.2.840.10045.4.1", "1.2.840.10040.4.3", SHA1];
+
+/// The hash of a certificate, by the function in its signature. `None` if that is unknown. Ed25519 has none.
+pub(super) fn hash(certificate: &[u8]) -> Option<Vec<u8>> {
+    let algorithm = algorithm(certificate)?;
+    let algorithm = if WEAK.contains(&algorithm.as_str()) { (HASH, "1") } else { algorithm.rsplit_once('.')? };
+    Some(match algorithm {
+        (RSA, "14") | (ECDSA | DSA, "1") | (HASH, "4") => Sha224::digest(certificate).to_vec(),
+        (RSA, "11") | (ECDSA | DSA, "2") | (HASH, "1") => Sha256::digest(certificate).to_vec(),
+        (RSA, "12") | (ECDSA | DSA, "3") | (HASH, "2") => Sha384::digest(certificate).to_vec(),
+        (RSA, "13") | (ECDSA | DSA, "4") | (HASH, "3") => Sha512::digest(certificate).to_vec(),
+        (RSA, "15") | (HASH, "5") => Sha512_224::digest(certificate).to_vec(),
+        (RSA, "16") | (HASH, "6") => Sha512_256::digest(certificate).to_vec(),
+        _ => return None,
+    })
+}
+
+/// The identifier of the signature's algorithm. For RSA-PSS, that of the hash function in its parameters (RFC 4055).
+fn algorithm(certificate: &[u8]) -> Option<String> {
+    let fields = Vec::<AnyRef<'_>>::from_der(certificate).ok()?;
+    let signature: AlgorithmIdentifierRef<'_> = fields.get(1)?.decode_as().ok()?;
+    let identifier = signature.oid.to_string();
+    if identifier != RSA_PSS {
+        return Some(identifier);
+    }
+    let parameters: Vec<AnyRef<'_>> = signature.parameters?.decode_as().ok()?;
+    match parameters.first().filter(|first| first.tag().number().value() == 0) {
+        Some(hash) => Some(AlgorithmIdentifierRef::from_der(hash.value()).ok()?.oid.to_string()),
+        None => Some(SHA1.to_owned()),
+    }
+}

@@ -1,0 +1,60 @@
+//! The password and the files for TLS. As in libpq, each new connection looks for them again.
+
+use std::path::PathBuf;
+
+use sqlx::postgres::{PgConnectOptions, PgSslMode};
+
+use super::address::Address;
+use super::login::Login;
+use super::passfile;
+use super::tls::Tls;
+use super::tunnel::Tunnel;
+use crate::postgres_url::Parameters;
+
+/// Where the credentials for a server come from.
+pub(super) struct Sources {
+    pub address: Address,
+    parameters: Parameters,
+    role: String,
+    database: String,
+    /// The file with the roots at the start. If it goes missing, no other authority takes its place.
+    root_file: Option<PathBuf>,
+}
+
+/// What one connection uses.
+pub(super) struct Credentials {
+    pub mode: PgSslMode,
+    /// For the driver. The tunnel has the exact bytes.
+    pub password: String,
+    pub tunnel: Option<Tunnel>,
+    /// One for each password file that is ignored.
+    pub warnings: Vec<String>,
+}
+
+impl Sources {
+    pub fn new(parameters: Parameters, address: Address, options: &PgConnectOptions) -> Sources {
+        let role = options.get_username().to_owned();
+        let database = options.get_database().unwrap_or(&role).to_owned();
+        Sources { root_file: Tls::root_file(&parameters), address, parameters, role, database }
+    }
+
+    /// Blocks while it reads files.
+    pub fn read(&self) -> Result<Credentials, String> {
+        let Sources { address, parameters, role, .. } = self;
+        let root_file = self.root_file.clone().or_else(|| Tls::root_file(parameters));
+        let (tls, mut warnings) = (Tls::new(parameters, root_file, address.is_socket())?, Vec::new());
+        let bytes = parameters.password.clone().or_else(|| self.password_in_file(&mut warnings)).unwrap_or_default();
+        let (mode, password) = (tls.mode, String::from_utf8_lossy(&bytes).into_owned());
+        let tunnel = Tunnel::if_needed(parameters, address, tls, Login::new(parameters, role, bytes)?);
+        Ok(Credentials { mode, password, tunnel, warnings })
+    }
+
+    fn password_in_file(&self, warnings: &mut Vec<String>) -> Option<Vec<u8>> {
+        let (name, port) = (self.address.name.as_str(), self.address.port.to_string());
+        let hosts = [name, if self.address.is_socket() { "localhost" } else { name }];
+        let wanted: [&[&str]; 4] = [&hosts, &[&port], &[&self.database], &[&self.role]];
+        let named = self.parameters.get("passfile").map(PathBuf::from);
+        let read = |path: PathBuf| passfile::password(&path, wanted).map_err(|warning| warnings.push(warning)).ok()?;
+        named.into_iter().chain(std::env::home_dir().map(|home| home.join(".pgpass"))).find_map(read)
+    }
+}

@@ -1,0 +1,168 @@
+//! Checks the certificate of a server against the given roots, and no others.
+
+use std::sync::Arc;
+
+use rustls_pki_types::{CertificateDer, CertificateRevocationListDer, ServerName, TrustAnchor, UnixTime};
+use tokio_rustls::rustls::client::danger::{HandshakeSignatureValid, ServerCertVerified, ServerCertVerifier};
+use tokio_rustls::rustls::client::{VerifierBuilderError, WebPkiServerVerifier, verify_server_name};
+use tokio_rustls::rustls::crypto::{self, WebPkiSupportedAlgorithms};
+use tokio_rustls::rustls::server::ParsedCertificate;
+use tokio_rustls::rustls::{CertificateError, DigitallySignedStruct, Error, RootCertStore, SignatureScheme};
+use x509_cert::Certificate;
+use x509_cert::der::{Decode, Encode};
+use x509_cert::ext::pkix::{ExtendedKeyUsage, NameConstraints, SubjectAltName};
+use x509_cert::spki::ObjectIdentifier;
+
+pub(super) const NO_ROOTS: &str =
+    "this system has no root certificates: install them, or name a PEM file in SSL_CERT_FILE";
+
+const SERVER_AUTH: ObjectIdentifier = ObjectIdentifier::new_unwrap("1.3.6.1.5.5.7.3.1");
+
+/// Whose rules apply.
+#[derive(Clone, Copy, Debug)]
+enum Rules {
+    Libpq { checks_name: bool },
+    Curl,
+}
+
+#[derive(Debug)]
+pub(crate) struct Verifier {
+    roots: Vec<CertificateDer<'static>>,
+    /// `None` if any certificate will do.
+    chain: Option<Arc<WebPkiServerVerifier>>,
+    rules: Rules,
+    algorithms: WebPkiSupportedAlgorithms,
+}
+
+impl Verifier {
+    /// For a database. Without roots, any certificate will do.
+    pub fn as_libpq(
+        mut roots: Option<Vec<CertificateDer<'static>>>,
+        revoked: Vec<CertificateRevocationListDer<'static>>,
+        checks_name: bool,
+    ) -> Result<Verifier, String> {
+        if let Some(roots) = &mut roots {
+            // rustls does not look at the dates of a root. libpq does.
+            roots.retain(|root| Certificate::from_der(root).map_or(true, |root| is_valid_at(&root, UnixTime::now())));
+        }
+        Verifier::new(roots, revoked, Rules::Libpq { checks_name }).map_err(|error| match error {
+            VerifierBuilderError::InvalidCrl(why) => format!("sslcrl needs revocation lists of version 2: {why:?}"),
+            _ => "there is no root certificate, or all have expired: check sslrootcert".to_owned(),
+        })
+    }
+
+    /// For HTTPS, with [`super::authorities`].
+    pub fn as_curl() -> Result<Verifier, String> {
+        Verifier::new(Some(super::authorities()?), Vec::new(), Rules::Curl).map_err(|_| NO_ROOTS.to_owned())
+    }
+
+    fn new(
+        roots: Option<Vec<CertificateDer<'static>>>,
+        revoked: Vec<CertificateRevocationListDer<'static>>,
+        rules: Rules,
+    ) -> Result<Verifier, VerifierBuilderError> {
+        let provider = Arc::new(crypto::ring::default_provider());
+        let algorithms = provider.signature_verification_algorithms;
+        let Some(roots) = roots else { return Ok(Verifier { roots: Vec::new(), chain: None, rules, algorithms }) };
+        let mut store = RootCertStore::empty();
+        store.add_parsable_certificates(roots.iter().cloned());
+        let chain = WebPkiServerVerifier::builder_with_provider(Arc::new(store), provider);
+        let chain = chain.with_crls(revoked).enforce_revocation_expiration().build()?;
+        Ok(Verifier { roots, chain: Some(chain), rules, algorithms })
+    }
+
+    /// Whether the certificate is itself among the roots, and needs no chain. rustls would refuse it if it is marked as
+    /// a CA, or if its issuer is missing.
+    fn is_own_root(&self, certificate: &CertificateDer<'_>, now: UnixTime) -> bool {
+        let found = self.roots.iter().find(|root| *root == certificate);
+        let Some(Ok(own)) = found.map(|root| Certificate::from_der(root)) else { return false };
+        let fields = own.tbs_certificate();
+        let is_fit = match self.rules {
+            Rules::Libpq { .. } => fields.issuer() == fields.subject(),
+            Rules::Curl => fields
+                .get_extension::<ExtendedKeyUsage>()
+                .is_ok_and(|usage| usage.is_none_or(|(_, usage)| usage.0.contains(&SERVER_AUTH))),
+        };
+        is_fit && is_valid_at(&own, now)
+    }
+
+    /// The common name, if it stands for the host: the certificate has no `subjectAltName`, and no possible issuer has
+    /// name constraints. rustls does not apply those to a common name.
+    fn common_name(&self, certificate: &CertificateDer<'_>, intermediates: &[CertificateDer<'_>]) -> Option<String> {
+        let sent = std::iter::once(certificate).chain(intermediates).map(|one| Certificate::from_der(one).ok());
+        let sent: Vec<Certificate> = sent.collect::<Option<_>>()?;
+        let own = sent.first()?.tbs_certificate();
+        let is_free = |one: &Certificate| matches!(one.tbs_certificate().get_extension::<NameConstraints>(), Ok(None));
+        let mut roots = RootCertStore::empty();
+        roots.add_parsable_certificates(self.roots.iter().cloned());
+        let limited = |root: &TrustAnchor<'_>| {
+            // The subject of an anchor lacks its tag and length.
+            let is_root = |issuer: Vec<u8>| issuer.ends_with(&root.subject);
+            let is_issuer = |one: &Certificate| one.tbs_certificate().issuer().to_der().map_or(true, is_root);
+            root.name_constraints.is_some() && sent.iter().any(is_issuer)
+        };
+        let has_names = own.get_extension::<SubjectAltName>().ok()?.is_some();
+        if has_names || !sent.iter().all(is_free) || roots.roots.iter().any(limited) {
+            return None;
+        }
+        Some(own.subject().common_name().ok()??.value().into_owned())
+    }
+}
+
+fn is_valid_at(certificate: &Certificate, now: UnixTime) -> bool {
+    let validity = certificate.tbs_certificate().validity();
+    let [first, last] = [validity.not_before, validity.not_after].map(|time| time.to_unix_duration().as_secs());
+    (first..=last).contains(&now.as_secs())
+}
+
+impl ServerCertVerifier for Verifier {
+    fn verify_server_cert(
+        &self,
+        certificate: &CertificateDer<'_>,
+        intermediates: &[CertificateDer<'_>],
+        name: &ServerName<'_>,
+        ocsp: &[u8],
+        now: UnixTime,
+    ) -> Result<ServerCertVerified, Error> {
+        let parsed = ParsedCertificate::try_from(certificate)?;
+        if let Some(chain) = self.chain.as_ref().filter(|_| !self.is_own_root(certificate, now)) {
+            match chain.verify_server_cert(certificate, intermediates, name, ocsp, now) {
+                // It checks the name last, so the chain is good.
+                Ok(_)
+                | Err(Error::InvalidCertificate(
+                    CertificateError::NotValidForName | CertificateError::NotValidForNameContext { .. },
+                )) => {}
+                Err(error) => return Err(error),
+            }
+        }
+        let is_host = |common: String| common.eq_ignore_ascii_case(&name.to_str());
+        match (verify_server_name(&parsed, name), self.rules) {
+            (Ok(()), _) | (_, Rules::Libpq { checks_name: false }) => {}
+            (_, Rules::Curl) if self.common_name(certificate, intermediates).is_some_and(is_host) => {}
+            (Err(error), _) => return Err(error),
+        }
+        Ok(ServerCertVerified::assertion())
+    }
+
+    fn verify_tls12_signature(
+        &self,
+        message: &[u8],
+        certificate: &CertificateDer<'_>,
+        signature: &DigitallySignedStruct,
+    ) -> Result<HandshakeSignatureValid, Error> {
+        crypto::verify_tls12_signature(message, certificate, signature, &self.algorithms)
+    }
+
+    fn verify_tls13_signature(
+        &self,
+        message: &[u8],
+        certificate: &CertificateDer<'_>,
+        signature: &DigitallySignedStruct,
+    ) -> Result<HandshakeSignatureValid, Error> {
+        crypto::verify_tls13_signature(message, certificate, signature, &self.algorithms)
+    }
+
+    fn supported_verify_schemes(&self) -> Vec<SignatureScheme> {
+        self.algorithms.supported_schemes()
+    }
+}

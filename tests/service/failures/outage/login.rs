@@ -1,0 +1,169 @@
+//! Passwords, channel binding and variables work as in libpq. psql gives a second opinion.
+
+use std::os::unix::fs::PermissionsExt;
+use std::process::Command;
+
+use support::command::{OutputInTime, Running, Serve, command};
+use support::database::{Cluster, run};
+use support::relay::server_of;
+use support::requests::deposit;
+use support::wait::{PATIENCE, eventually};
+
+use super::tls::Server;
+
+impl Server {
+    fn url(&self, login: &str, query: &str) -> String {
+        format!("postgres://{login}@{}/{}?{query}", server_of(self.cluster.url()), self.fleet.database.name())
+    }
+
+    /// Checks that psql agrees with the dealer. Returns the error of the dealer.
+    fn logs_in(&self, login: &str, query: &str) -> Result<(), String> {
+        let mut psql = Command::new("psql");
+        psql.args(["-Xw", "-c", "", &self.url(login, query)]).current_dir(self.path(""));
+        let psql = psql.output_in_time().expect("psql");
+        let ended = self.connect(&format!("{login}@127.0.0.1?{query}"));
+        assert_eq!(ended.code == Some(0), psql.status.success(), "{login} {query}: {} {psql:?}", ended.err);
+        if ended.code == Some(0) { Ok(()) } else { Err(ended.err) }
+    }
+
+    fn shell(&self, script: &str) {
+        let ended = Command::new("sh").args(["-ec", script]).current_dir(self.path("")).output_in_time();
+        assert!(ended.as_ref().is_ok_and(|ended| ended.status.success()), "{script}: {ended:?}");
+    }
+
+    fn restart(&self) {
+        self.cluster.crash();
+        self.cluster.start_again();
+    }
+
+    fn write_private(&self, name: &str, text: &[u8]) {
+        std::fs::write(self.path(name), text).expect("a file");
+        std::fs::set_permissions(self.path(name), PermissionsExt::from_mode(0o600)).expect("private");
+    }
+}
+
+fn encode(text: &str) -> String {
+    text.bytes().map(|byte| format!("%{byte:02X}")).collect::<Vec<_>>().concat()
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_password_that_postgres_takes_logs_in() {
+    let server = Server::start().await;
+    let rules = "host all admin all trust\nhost all plain all password\nhost all all all md5\n";
+    std::fs::write(server.cluster.folder().join("data/pg_hba.conf"), rules).expect("written");
+    server.restart();
+    let forbidden = ["ace\u{1F0A1}", "tab\there", "\u{5D0}a", &"\u{1F0A1}".repeat(16)];
+    let normalized = ["\u{FB01}ve\u{A0}e\u{301}\u{AD}"];
+    let unlike_the_rfc = ["\u{AD}", "a\u{340}", "\u{5D0}\u{2122}\u{5D0}", &"\u{1F130}".repeat(17)];
+    for password in [&forbidden[..], &normalized, &unlike_the_rfc].concat() {
+        run(server.cluster.url(), &format!("ALTER ROLE secret PASSWORD '{password}'")).await;
+        for query in ["sslmode=disable", "sslmode=require", "channel_binding=require"] {
+            assert_eq!(server.logs_in(&format!("secret:{}", encode(password)), query), Ok(()));
+        }
+    }
+    let wrong = |password| server.logs_in(&format!("secret:{}", encode(password)), "").expect_err("a wrong password");
+    assert_eq!(wrong("\u{1F0A1}"), wrong("other"), "an error says nothing about the password");
+
+    let roles = "CREATE ROLE \"a,b\" LOGIN PASSWORD 'x'; CREATE ROLE \"\u{5D0}\" LOGIN PASSWORD 'x'; \
+                 GRANT razz_dealer TO \"a,b\", \"\u{5D0}\"; ALTER ROLE plain PASSWORD 'x\ty'; DO $$ BEGIN \
+                 EXECUTE format('ALTER ROLE holder PASSWORD %L', 'md5' || md5('\\344holder'::bytea)); END $$";
+    run(server.cluster.url(), roles).await;
+    server.write_private("latin1", b"# \xE4\r\n*:*:*:holder:\xE4\r\n");
+    for login in ["a%2Cb:x", "%D7%90:x", "plain:x%09y", "holder:%E4", "holder"] {
+        assert_eq!(server.logs_in(login, "passfile=latin1"), Ok(()));
+    }
+    for login in ["plain:x%09y", "holder:%E4"] {
+        assert!(server.logs_in(login, "channel_binding=require").is_err_and(|error| error.contains("scram-sha-256")));
+    }
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_login_is_bound_with_the_hash_of_the_signature() {
+    const PSS: &str = "rsa -sigopt rsa_padding_mode:pss -sigopt rsa_pss_saltlen:digest";
+    let server = Server::start().await;
+    server.shell(
+        "for k in rsa ed25519; do openssl req -x509 -newkey $k -nodes -subj /CN=$k -keyout $k -out $k.crt; done",
+    );
+    for (key, options, query) in [
+        (PSS, "-sha256", "&sslmode=verify-full&sslrootcert=rsa.crt"),
+        (PSS, "-sha384", "&sslmode=verify-full&sslrootcert=rsa.crt"),
+        (PSS, "-sha512 -sigopt rsa_mgf1_md:sha256", ""),
+        ("rsa", "-sha224", ""),
+        ("rsa", "-sha512", ""),
+        ("ed25519", "", ""),
+    ] {
+        let name = key.split(' ').next().expect("a name");
+        let sign = "openssl x509 -req -in server.csr -extfile names -out ../data/server.crt";
+        server.shell(&format!("{sign} -CA {name}.crt -CAkey {key} {options}"));
+        server.restart();
+        match server.logs_in("secret:a+b%23c", &format!("channel_binding=require{query}")) {
+            Ok(()) => assert_ne!(key, "ed25519"),
+            Err(error) => assert!(key == "ed25519" && error.contains("signed with RSA or ECDSA"), "{options}: {error}"),
+        }
+    }
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn each_connection_reads_the_credentials_again() {
+    let server = Server::start().await;
+    server.write_private(".pgpass", b"*:*:*:secret:a+b#c\n");
+    run(server.cluster.url(), "GRANT razz_cashier TO secret").await;
+    let dealers = ["sslmode=require", "sslmode=require&channel_binding=require"].map(|query| {
+        let mut serve = command(&["serve", "--listen", "127.0.0.1:0", "--log-json", "--key-file"]);
+        serve.args([&server.fleet.key_file(), "--database", &server.url("secret", query)]).env("HOME", server.path(""));
+        Serve::spawn(serve)
+    });
+    let all_reconnect = async |what| {
+        server.restart();
+        for dealer in &dealers {
+            eventually(what, async || dealer.client().await.wallets.deposit(deposit(1, 5)).await.is_ok()).await;
+        }
+    };
+    run(server.cluster.url(), "ALTER ROLE secret PASSWORD 'new\tone'").await;
+    server.write_private(".pgpass", b"*:*:*:secret:new\tone\n");
+    all_reconnect("a login with the new password").await;
+
+    let rules = "host all admin all trust\nhostssl all all all scram-sha-256 clientcert=verify-ca\n";
+    std::fs::write(server.cluster.folder().join("data/pg_hba.conf"), rules).expect("written");
+    server.install("", &[("holder.key", "postgresql.key"), ("holder.crt", "postgresql.crt")]);
+    all_reconnect("a login with a certificate that came after the start").await;
+
+    server.shell("chmod 644 .pgpass");
+    server.restart();
+    dealers[0].logs("only its owner may have access");
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn each_variable_is_honoured_or_named() {
+    let primary = Cluster::start();
+    let database = primary.database().await;
+    let standby = primary.standby();
+    let [first, second] = [&primary, &standby].map(|one| server_of(one.url()).replace("127.0.0.1:", ""));
+    let reconcile = |query: &str, variables: &[(&str, &str)]| {
+        let url = format!("postgres://dealer@/{}?{query}", database.name());
+        let mut reconcile = command(&["reconcile", "--database", &url, "--database-wait-ms", "30000"]);
+        reconcile.env("PGHOST", "127.0.0.1").env("PGPORT", &first).envs(variables.iter().copied());
+        Running::spawn(reconcile).ended(PATIENCE)
+    };
+    for (query, target, is_refused) in [
+        ("", "read-write", true),
+        ("", "primary", true),
+        ("", "any", false),
+        ("target_session_attrs=any", "primary", false),
+    ] {
+        let ended = reconcile(query, &[("PGPORT", &second), ("PGTARGETSESSIONATTRS", target)]);
+        assert_eq!(ended.err.contains("no server is the primary"), is_refused, "{query} {target}: {}", ended.err);
+    }
+    let ports = format!("{second},{first}");
+    let ended = reconcile("", &[("PGHOST", "127.0.0.1,127.0.0.1"), ("PGPORT", &ports), ("PGTZ", "UTC")]);
+    assert!(ended.code == Some(0) && !ended.err.contains("ignored"), "{}", ended.err);
+
+    let ignored = "PGTARGETSESSIONATTRS PGLOADBALANCEHOSTS PGSERVICE PGSERVICEFILE PGSYSCONFDIR PGREQUIRESSL PGTZ \
+                   PGSSLNEGOTIATION PGSSLCOMPRESSION PGMINPROTOCOLVERSION PGMAXPROTOCOLVERSION PGKRBSRVNAME PGGSSLIB \
+                   PGGSSDELEGATION PGCLIENTENCODING PGDATESTYLE PGGEQO PGLOCALEDIR";
+    let ended = reconcile("", &ignored.split(' ').map(|name| (name, "1")).collect::<Vec<_>>());
+    for name in ignored.split(' ') {
+        assert!(ended.code == Some(0) && ended.err.contains(&format!("{name} is ignored")), "{name}: {}", ended.err);
+    }
+    drop(database);
+}

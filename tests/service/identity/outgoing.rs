@@ -1,0 +1,156 @@
+//! Outgoing HTTPS: whom it trusts, and its proxy.
+
+use std::process::Command;
+use std::sync::{Arc, Mutex};
+
+use support::command::{Ended, Running, Serve, command};
+use support::requests::deposit;
+use support::wait::{PATIENCE, eventually};
+use tokio::io::{AsyncBufReadExt, AsyncWriteExt, BufReader};
+use tokio::net::{TcpListener, TcpStream};
+
+use super::guarded::key;
+use super::provider::{Provider, openssl};
+
+const NEW: &str = "req -x509 -newkey ec -pkeyopt ec_paramgen_curve:prime256v1 -nodes";
+
+/// A command in the folder of the provider. Its only variables are these, with spaces between them.
+fn beside(provider: &Provider, arguments: &[&str], variables: &str) -> Command {
+    let mut command = command(arguments);
+    command.current_dir(provider.dealer().get_current_dir().expect("a folder")).env_clear();
+    command.envs(variables.split_whitespace().map(|variable| variable.split_once('=').expect("a variable")));
+    command
+}
+
+/// Downloads the keys. `words` are those of the error, or empty.
+fn download(provider: &Provider, variables: &str, words: &str) {
+    provider.publish(&[key(1).public()]);
+    let print = beside(provider, &["config", "print", "--strict", "--token-keys", &provider.url], variables);
+    let Ended { code, out, err } = Running::spawn(print).ended(PATIENCE);
+    assert!((code == Some(0)) == words.is_empty() && err.contains(words), "{variables}: expected {words:?}: {err}");
+    assert!(!out.contains("geheim") && !err.contains("geheim"), "{variables}: {out} {err}");
+}
+
+/// The results are those of curl 7.88 with OpenSSL.
+#[tokio::test(flavor = "multi_thread")]
+async fn a_certificate_is_trusted_as_by_curl() {
+    let signed = |by: &str| format!("-CA {by}.crt -CAkey {by}.key -addext basicConstraints=CA:FALSE");
+    let (named, own, ca) =
+        ("/CN=x -addext subjectAltName=IP:127.0.0.1", "SSL_CERT_FILE=tls.crt", "SSL_CERT_FILE=ca.crt");
+    let cases: [(String, &[(&str, &str)]); 8] = [
+        (
+            format!("{named} {}", signed("ca")),
+            &[(ca, ""), (own, ""), ("CURL_CA_BUNDLE=ca.crt", ""), ("SSL_CERT_FILE=missing", "readable PEM file")],
+        ),
+        (named.to_owned(), &[(own, ""), (ca, "TLS failed")]),
+        (format!("{named} -addext extendedKeyUsage=clientAuth"), &[(own, "TLS failed")]),
+        ("/CN=127.0.0.1".to_owned(), &[(own, "")]),
+        ("/CN=other".to_owned(), &[(own, "not valid for name")]),
+        ("/CN=127.0.0.1 -addext subjectAltName=DNS:other".to_owned(), &[(own, "not valid for name")]),
+        (format!("/CN=127.0.0.1 {}", signed("ca")), &[(ca, ""), ("SSL_CERT_FILE=narrow.crt", "UnknownIssuer")]),
+        (format!("/CN=127.0.0.1 {}", signed("narrow")), &[("SSL_CERT_FILE=narrow.crt", "TLS failed")]),
+    ];
+    for (options, results) in cases {
+        let folder = tempfile::tempdir().expect("a folder");
+        let narrow = "/CN=narrow -addext nameConstraints=permitted;DNS:corp.test";
+        for (name, options) in [("ca", "/CN=ca"), ("narrow", narrow), ("tls", &options)] {
+            openssl(folder.path(), &format!("{NEW} -out {name}.crt -keyout {name}.key -subj {options}"));
+        }
+        let provider = Provider::start_in(folder).await;
+        for (variables, words) in results {
+            download(&provider, variables, words);
+        }
+    }
+}
+
+/// No test has the key of a public authority. But one that only has its name shows whether the real one is known.
+#[tokio::test(flavor = "multi_thread")]
+async fn a_private_authority_is_added_to_the_public_ones() {
+    let folder = tempfile::tempdir().expect("a folder");
+    let files = std::fs::read_dir("/etc/ssl/certs").expect("the authorities of the system").flatten();
+    let is_pem = |path: &std::path::PathBuf| path.extension().is_some_and(|end| end == "pem" || end == "crt");
+    let public = files.map(|file| file.path()).filter(is_pem).min().expect("an authority");
+    std::fs::copy(public, folder.path().join("public.crt")).expect("a copy");
+    std::fs::create_dir(folder.path().join("own")).expect("a folder");
+    openssl(folder.path(), &format!("{NEW} -subj /CN=ca -out own/ca.crt -keyout ca.key"));
+    openssl(folder.path(), "x509 -in public.crt -signkey ca.key -out namesake.crt");
+    let sign = "-CA namesake.crt -CAkey ca.key -addext basicConstraints=CA:FALSE";
+    openssl(folder.path(), &format!("{NEW} -subj /CN=127.0.0.1 {sign} -out tls.crt -keyout tls.key"));
+    let provider = Provider::start_in(folder).await;
+    let address = provider.url.split("/.well").next().expect("an address");
+    for (variables, words) in [
+        ("", "Signature"),
+        ("SSL_CERT_FILE=", "Signature"),
+        ("SSL_CERT_FILE=own/ca.crt", "Signature"),
+        ("SSL_CERT_DIR=own", "Signature"),
+        ("SSL_CERT_FILE=own/ca.crt SSL_CERT_DIR=own", "UnknownIssuer"),
+    ] {
+        download(&provider, variables, words);
+        for (more, words) in [("", words), ("RAZZ_CA=own/ca.crt", "UnknownIssuer")] {
+            let tables = beside(&provider, &["tables", "--connect", address], &format!("{variables} {more}"));
+            let ended = Running::spawn(tables).ended(PATIENCE);
+            assert!(ended.err.contains(words), "{variables} {more}: {}", ended.err);
+        }
+    }
+}
+
+/// A proxy for `geheim:p@ss`. Returns its address, and the targets of its tunnels.
+async fn proxy() -> (String, Arc<Mutex<Vec<String>>>) {
+    async fn tunnel(socket: TcpStream, targets: Arc<Mutex<Vec<String>>>) -> std::io::Result<()> {
+        let (mut socket, mut head) = (BufReader::new(socket), String::new());
+        while socket.read_line(&mut head).await? > 2 {}
+        if !head.starts_with("CONNECT 127.0.0.1:") || !head.contains("Proxy-Authorization: Basic Z2VoZWltOnBAc3M=") {
+            return socket.write_all(b"HTTP/1.1 407 Proxy Authentication Required\r\n\r\n").await;
+        }
+        let target = head.split(' ').nth(1).expect("a target");
+        targets.lock().expect("nobody panics here").push(target.to_owned());
+        socket.write_all(b"HTTP/1.0 200 OK\r\n\r\n").await?;
+        tokio::io::copy_bidirectional(&mut socket, &mut TcpStream::connect(target).await?).await.map(drop)
+    }
+    let (listener, targets) = (TcpListener::bind("127.0.0.1:0").await.expect("a port"), Arc::default());
+    let (address, shared) = (listener.local_addr().expect("an address"), Arc::clone(&targets));
+    tokio::spawn(async move {
+        while let Ok((socket, _)) = listener.accept().await {
+            tokio::spawn(tunnel(socket, Arc::clone(&shared)));
+        }
+    });
+    (address.to_string(), targets)
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn only_the_option_sets_a_proxy() {
+    let (provider, (address, targets)) = (Provider::start().await, proxy().await);
+    let tunnels = || std::mem::take(&mut *targets.lock().expect("nobody panics here")).len();
+    let url = format!("http://geheim:p%40ss@{address}");
+    for (variables, count, words) in [
+        (format!("HTTPS_PROXY={url} RAZZ_HTTPS_PROXY="), 0, ""),
+        (format!("https_proxy={url} SSL_CERT_FILE="), 0, "https_proxy is set, but is not used"),
+        (format!("RAZZ_HTTPS_PROXY={url} NO_PROXY=*"), 1, ""),
+        (format!("RAZZ_HTTPS_PROXY=geheim:p@ss@{address} RAZZ_NO_PROXY=*.corp.test,::1"), 1, ""),
+        (format!("RAZZ_HTTPS_PROXY={url} SSL_CERT_FILE="), 1, "TLS failed"),
+        (format!("RAZZ_HTTPS_PROXY={url} RAZZ_NO_PROXY=corp.test,127.0.0.0/8"), 0, ""),
+        (format!("RAZZ_HTTPS_PROXY=http://geheim@{address} RAZZ_NO_PROXY=*"), 0, ""),
+        (format!("RAZZ_HTTPS_PROXY=http://me:geheim@{address}"), 0, "authorization required. The route is through"),
+        (format!("RAZZ_HTTPS_PROXY=socks5://geheim@{address}"), 0, "--https-proxy: expected"),
+        (format!("RAZZ_HTTPS_PROXY={address}:me:geheim"), 0, "--https-proxy: expected"),
+        (format!("RAZZ_HTTPS_PROXY={url} RAZZ_NO_PROXY=corp.test:443"), 0, "--no-proxy: expected"),
+    ] {
+        download(&provider, &format!("SSL_CERT_FILE=tls.crt {variables}"), words);
+        assert_eq!(tunnels(), count, "{variables}");
+    }
+
+    // The provider now stands for the receiver of a webhook, and closes each connection without an answer.
+    provider.answer_with(&[String::new()]);
+    for (variable, words) in [("HTTPS_PROXY", "name the proxy in --https-proxy"), ("RAZZ_HTTPS_PROXY", "route is")] {
+        let arguments = ["serve", "--listen", "127.0.0.1:0", "--log-json", "--log", "debug", "--database", variable];
+        let mut serve = beside(&provider, &arguments, &format!("SSL_CERT_FILE=tls.crt {variable}={url}"));
+        let secrets = serve.get_current_dir().expect("a folder").join("secrets");
+        std::fs::write(secrets, format!("whsec_{}", "AQEB".repeat(11))).expect("written");
+        serve.args(["--webhook-url", &provider.url, "--webhook-secret-file", "secrets"]);
+        let (before, serve) = (provider.requests(), Serve::spawn(serve));
+        serve.client().await.wallets.deposit(deposit(1, 5)).await.expect("a deposit");
+        eventually(words, async || provider.requests() > before && serve.log().contains(words)).await;
+        assert_eq!(tunnels() > 0, variable == "RAZZ_HTTPS_PROXY");
+        assert!(!serve.log().contains("geheim") && !serve.log().contains("Z2VoZWlt"), "{}", serve.log());
+    }
+}
