@@ -220,3 +220,17 @@ tests:
         eval_time: 10m
         exp_samples:
           - {labels: '{webhook="down"}', value: 1}
+
+  - name: reports lag only if no dealer counts them
+    interval: 1m
+    input_series:
+      - {series: 'razz_report_lag_seconds{job="razz-dealer", namespace="stuck", instance="a"}', values: 0+60x20}
+      - {series: 'razz_report_lag_seconds{job="razz-dealer", namespace="stuck", instance="b"}', values: 0+60x20}
+      - {series: 'razz_report_lag_seconds{job="razz-dealer", namespace="served", instance="a"}', values: 0+60x20}
+      - {series: 'razz_report_lag_seconds{job="razz-dealer", namespace="served", instance="b"}', values: 2x20}
+      - {series: 'razz_report_lag_seconds{job="razz-dealer", namespace="brief", instance="a"}', values: 2x10 60+60x9}
+    promql_expr_test:
+      - expr: count by (namespace) (ALERTS{alertstate="firing", alertname="RazzReportsLag"})
+        eval_time: 20m
+        exp_samples:
+          - {labels: '{namespace="stuck"}', value: 1}

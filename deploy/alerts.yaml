@@ -145,6 +145,15 @@ groups:
           summary: The webhook {{ $labels.webhook }} has been behind for {{ $value | humanizeDuration }}.
           runbook_url: http://127.0.0.1:3000/public/alerts.txt#razzwebhooklags
 
+      # One dealer is enough to count.
+      - alert: RazzReportsLag
+        expr: min by (namespace) (razz_report_lag_seconds{job="razz-dealer"}) > 840
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: The reports have been incomplete for {{ $value | humanizeDuration }}.
+          runbook_url: http://127.0.0.1:3000/public/alerts.txt#razzreportslag
+
   # With the metrics of CloudNativePG and Kubernetes. The name of the database must begin with `razz`. Its pods have the
   # same name with a number, such as razz-database-1.
   - name: razz-database

@@ -25,13 +25,14 @@ pub struct Coverage {
     pub pending: u64,
     /// How many could not be read.
     pub unreadable: u64,
+    /// Which build of the reports. A page token of an older version does not say.
+    pub generation: Option<i64>,
 }
 
 /// The reports up to one entry of the log.
 pub struct Snapshot<'a> {
     pub(super) store: &'a dyn ReportStore,
     pub(super) coverage: Coverage,
-    generation: i64,
 }
 
 /// The hands of a period that are still to be read, in the order of time.
@@ -49,18 +50,21 @@ impl<'a> Snapshot<'a> {
     /// If the store fails, or has reports of another version.
     pub async fn of(store: &'a dyn ReportStore, wanted: u64) -> Result<Snapshot<'a>, StoreError> {
         let cursor = store.report_cursor().await?;
-        let (entries, unreadable) = (cursor.head.size, cursor.unreadable);
-        let coverage = Coverage { entries, pending: wanted.saturating_sub(entries), unreadable };
+        let (entries, unreadable, generation) = (cursor.head.size, cursor.unreadable, Some(cursor.generation));
+        let coverage = Coverage { entries, pending: wanted.saturating_sub(entries), unreadable, generation };
         match cursor.version {
-            VERSION => Ok(Snapshot { store, coverage, generation: cursor.generation }),
+            VERSION => Ok(Snapshot { store, coverage }),
             ..VERSION => Err(StoreError::Busy),
             found => Err(StoreError::NewerFormat { found, known: VERSION }),
         }
     }
 
-    /// Goes back to the coverage of an earlier page. `None` if the reports do not reach that far.
+    /// Goes back to the coverage of an earlier page. `None` if the reports do not reach that far, or were built again:
+    /// after a repair, the same entries can give other rows.
     pub fn rewind(self, coverage: Coverage) -> Option<Snapshot<'a>> {
-        (coverage.entries <= self.coverage.entries).then_some(Snapshot { coverage, ..self })
+        let coverage = Coverage { generation: coverage.generation.or(self.coverage.generation), ..coverage };
+        let is_same = coverage.generation == self.coverage.generation && coverage.entries <= self.coverage.entries;
+        is_same.then_some(Snapshot { coverage, ..self })
     }
 
     /// Ends the reads of an answer.
@@ -69,7 +73,7 @@ impl<'a> Snapshot<'a> {
     /// `Busy` if the reports were discarded meanwhile: the answer may lack rows.
     pub async fn finish(self) -> Result<Coverage, StoreError> {
         let now = self.store.report_cursor().await?;
-        let is_whole = now.generation == self.generation && now.head.size >= self.coverage.entries;
+        let is_whole = Some(now.generation) == self.coverage.generation && now.head.size >= self.coverage.entries;
         if is_whole { Ok(self.coverage) } else { Err(StoreError::Busy) }
     }
 

@@ -11,6 +11,7 @@ use crate::store::StoreError;
 use crate::store::reports::{Batch, Cursor, ReportStore};
 use crate::tlog::feed::{Feed, Start};
 use crate::tlog::{Log, LogError};
+use crate::world::Stopwatch;
 use crate::world::panics::contain;
 
 /// The pause between updates. Hands that share a batch also share the writes of their sums.
@@ -26,6 +27,24 @@ pub(crate) struct Reports {
     log: Arc<Log>,
     /// Held during an update.
     updating: Arc<Mutex<()>>,
+    freshness: Arc<parking_lot::Mutex<Freshness>>,
+}
+
+/// How old the reports are.
+struct Freshness {
+    /// All that was committed before this time is counted.
+    complete_at: Stopwatch,
+    /// The size of the log at the last update, and its time. Another dealer may be the one who gets there.
+    goal: Option<(u64, Stopwatch)>,
+}
+
+impl Freshness {
+    fn note(&mut self, counted: u64, goal: (u64, Stopwatch)) {
+        let goals = [Some(goal), self.goal.replace(goal)];
+        if let Some((_, at)) = goals.into_iter().flatten().find(|(size, _)| *size <= counted) {
+            self.complete_at = at;
+        }
+    }
 }
 
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -38,7 +57,13 @@ enum Updated {
 
 impl Reports {
     pub fn new(log: Arc<Log>) -> Reports {
-        Reports { log, updating: Arc::default() }
+        let freshness = Freshness { complete_at: Stopwatch::start(), goal: None };
+        Reports { log, updating: Arc::default(), freshness: Arc::new(freshness.into()) }
+    }
+
+    /// How long ago the reports were complete. It does not ask the store, so it also grows while that hangs.
+    pub fn lag(&self) -> Duration {
+        self.freshness.lock().complete_at.elapsed()
     }
 
     pub fn store(&self) -> Result<&dyn ReportStore, StoreError> {
@@ -54,8 +79,9 @@ impl Reports {
             let _updating = self.updating.lock().await;
             match contain(self.update()).await {
                 Some(Ok(_)) => has_warned = false,
-                // Other code reports these, and a panic.
-                Some(Err(LogError::Store(error))) if error.is_outage() => {}
+                // Other code reports these, and a panic. A missing right can concern only the reports.
+                Some(Err(LogError::Store(error))) if error.is_outage() && !matches!(error, StoreError::Unusable(_)) => {
+                }
                 Some(Err(LogError::Forked(_))) | None => {}
                 Some(Err(_)) if has_warned => {}
                 Some(Err(error)) => {
@@ -66,10 +92,11 @@ impl Reports {
         }
     }
 
-    /// Discards the reports. The next update begins at the first entry.
-    pub async fn rebuild(&self) -> Result<(), StoreError> {
+    /// Discards the reports, if they can be built again. The next update begins at the first entry.
+    pub async fn rebuild(&self) -> Result<(), LogError> {
         let store = self.store()?;
-        store.clear_reports(store.report_cursor().await?.generation, VERSION).await
+        Feed::check(&self.log).await?;
+        Ok(store.clear_reports(store.report_cursor().await?.generation, VERSION).await?)
     }
 
     /// Counts all that is committed now, and returns the size of the log with it. `None` if that fails or takes too
@@ -100,12 +127,14 @@ impl Reports {
     }
 
     async fn update(&self) -> Result<Updated, LogError> {
-        let (store, target) = (self.store()?, self.log.subscribe().borrow().head);
+        let (store, (target, at)) = (self.store()?, self.log.dated_head());
+        let note = |counted| self.freshness.lock().note(counted, (target.size, at));
         let mut cursor = store.report_cursor().await?;
         if cursor.version > VERSION {
             return Err(StoreError::NewerFormat { found: cursor.version, known: VERSION }.into());
         }
         if (cursor.version, cursor.head) == (VERSION, target) {
+            note(cursor.head.size);
             return Ok(Updated::Done);
         }
         let Some(mut feed) = self.resume(&cursor).await? else {
@@ -113,6 +142,7 @@ impl Reports {
             store.clear_reports(cursor.generation, VERSION).await?;
             return Ok(Updated::Overtaken);
         };
+        note(cursor.head.size);
         while cursor.head.size < target.size {
             let (mut batch, end) = (Batch::default(), target.size.min(cursor.head.size + BATCH_ENTRIES));
             while feed.cursor().size < end {
@@ -124,6 +154,7 @@ impl Reports {
                 return Ok(Updated::Overtaken);
             }
             cursor.head = feed.cursor();
+            note(cursor.head.size);
         }
         Ok(Updated::Done)
     }
@@ -133,7 +164,7 @@ impl Reports {
         match Feed::open(Arc::clone(&self.log), Start::After(cursor.head)).await {
             Ok(feed) if cursor.version == VERSION => Ok(Some(feed)),
             // Nothing can be built from a forked log, so the old reports stay until it is repaired.
-            Ok(_) | Err(LogError::CursorUnknown) => self.log.catch_up().await.map(|()| None),
+            Ok(_) | Err(LogError::CursorUnknown) => Feed::check(&self.log).await.map(|()| None),
             Err(error) => Err(error),
         }
     }

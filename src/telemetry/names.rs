@@ -39,6 +39,7 @@ pub(super) mod metric {
     pub const LOG_LAG: &str = "razz.log.lag";
     pub const LOG_FORKED: &str = "razz.log.forked";
     pub const LOG_KEYS: &str = "razz.log.keys";
+    pub const REPORT_LAG: &str = "razz.report.lag";
     pub const WEBHOOK_BACKLOG: &str = "razz.webhook.backlog";
     pub const WEBHOOK_LAG: &str = "razz.webhook.lag";
     pub const WEBHOOK_POSTS: &str = "razz.webhook.posts";

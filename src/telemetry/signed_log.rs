@@ -19,6 +19,8 @@ pub(crate) struct LogGauges {
     pub lag: Duration,
     pub is_forked: bool,
     pub keys: u64,
+    /// Of the reports, which are counted from the log.
+    pub report_lag: Duration,
 }
 
 /// Sets the function that reads the gauges. If this is called twice, the first one stays.
@@ -43,4 +45,6 @@ pub(super) fn observe(meter: &Meter) {
     let about = "1 while the stored log contradicts its checkpoint or what this dealer has seen, otherwise 0.";
     gauge(metric::LOG_FORKED, "{log}", about, |log| log.is_forked.into());
     gauge(metric::LOG_KEYS, "{key}", "Keys that this dealer has for signing the log.", |log| log.keys);
+    let about = "Time since this dealer last saw the reports complete.";
+    gauge(metric::REPORT_LAG, "s", about, |log| log.report_lag.as_secs());
 }

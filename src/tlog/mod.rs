@@ -41,6 +41,8 @@ pub struct Log {
     signed_size: AtomicU64,
     /// The start of the last turn that found or left the log complete.
     complete_at: Mutex<Stopwatch>,
+    /// The same, whether or not it was signed.
+    hashed_at: Mutex<Stopwatch>,
 }
 
 /// How far the feed may read.
@@ -77,6 +79,7 @@ impl Log {
             suspect: Mutex::default(),
             hashed: watch::Sender::default(),
             signed_size: AtomicU64::default(),
+            hashed_at: Mutex::new(Stopwatch::start()),
             complete_at: Mutex::new(Stopwatch::start()),
         }
     }
@@ -101,6 +104,12 @@ impl Log {
             is_forked: hashed.fork.is_some(),
             keys: self.keys.len(),
         }
+    }
+
+    /// The hashed head, and when it had all that was committed.
+    pub(crate) fn dated_head(&self) -> (Head, Stopwatch) {
+        let at = *self.hashed_at.lock();
+        (self.hashed.borrow().head, at)
     }
 
     /// The store, for readers of the feed that keep something in it.

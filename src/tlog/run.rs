@@ -102,8 +102,11 @@ impl Log {
         let began = Stopwatch::start();
         let turned = self.advance(mandate).await;
         match &turned {
-            Ok(Turned { progress: Progress::Done | Progress::Overtaken, signing }) if signing.obstacle().is_none() => {
-                *self.complete_at.lock() = began;
+            Ok(Turned { progress: Progress::Done | Progress::Overtaken, signing }) => {
+                *self.hashed_at.lock() = began;
+                if signing.obstacle().is_none() {
+                    *self.complete_at.lock() = began;
+                }
             }
             Err(LogError::Forked(why)) => self.hashed.send_modify(|hashed| hashed.fork = Some(why.clone())),
             _ => {}

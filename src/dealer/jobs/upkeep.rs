@@ -24,10 +24,11 @@ pub(super) async fn maintain_store(dealer: Arc<Dealer>) {
 
 /// Measures the database, the cache and the log. Ends at once if metrics are off.
 pub(super) async fn measure(dealer: Arc<Dealer>) {
-    let log = Arc::downgrade(dealer.log());
+    let weak = Arc::downgrade(&dealer);
     set_log_source(move || {
-        let Status { size, signed_size, lag, is_forked, keys } = log.upgrade()?.status();
-        Some(LogGauges { size, signed_size, lag, is_forked, keys: keys as u64 })
+        let dealer = weak.upgrade()?;
+        let Status { size, signed_size, lag, is_forked, keys } = dealer.log().status();
+        Some(LogGauges { size, signed_size, lag, is_forked, keys: keys as u64, report_lag: dealer.reports.lag() })
     });
     while has_metrics() {
         // If the database does not answer, other code logs the error.

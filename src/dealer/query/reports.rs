@@ -5,6 +5,7 @@ use tokio::task::spawn_blocking;
 use crate::dealer::Dealer;
 use crate::dealer::error::{DealerError, InvalidFields};
 use crate::engine::{Currency, PlayerId};
+use crate::ledger::TableId;
 use crate::reports::suspicion::{Detector, Verdict};
 use crate::reports::{Coverage, Grouping, PairReport, Period, RakeReport, Session, Snapshot};
 use crate::store::reports::{Books, damaged};
@@ -19,14 +20,25 @@ pub(crate) struct ReportQuery {
     pub size: usize,
 }
 
-/// A later page. It counts the same entries as the first one, so no row is skipped or repeated.
+/// A later page. It counts the same entries as the first one, so each row that comes from them keeps its offset.
 #[derive(Clone, Copy)]
 pub(crate) struct ReportPage {
     pub coverage: Coverage,
     pub offset: usize,
+    /// The last row, if that was a table without hands. See [`ReportQuery::seek`].
+    pub after: Option<TableId>,
 }
 
 impl ReportQuery {
+    /// Finds the start of the page by its key. Tables without hands come and go with their uncollected rake, so an
+    /// offset does not hold among them. They are the last rows, in the order of their ids.
+    pub fn seek(&mut self, report: &RakeReport) {
+        if let Some(ReportPage { offset, after: Some(table), .. }) = &mut self.page {
+            let after = table.to_string();
+            *offset = report.rows.partition_point(|row| row.sum.hands > 0 || row.name <= after);
+        }
+    }
+
     /// The rows of the page that is asked for.
     pub fn page_of<'a, T>(&self, rows: &'a mut [T]) -> &'a mut [T] {
         let end = self.page_end().min(rows.len());
@@ -35,7 +47,7 @@ impl ReportQuery {
 
     /// The page after this one, if there is one with so many rows in all.
     pub fn next_page(&self, rows: usize, coverage: Coverage) -> Option<ReportPage> {
-        (self.page_end() < rows).then_some(ReportPage { coverage, offset: self.page_end() })
+        (self.page_end() < rows).then_some(ReportPage { coverage, offset: self.page_end(), after: None })
     }
 
     fn page_end(&self) -> usize {
@@ -113,7 +125,7 @@ impl Dealer {
         let snapshot = self.reports.snapshot(wanted).await?;
         let Some(page) = query.page else { return Ok(snapshot) };
         snapshot.rewind(page.coverage).ok_or_else(|| {
-            let expected = "nothing: the reports are being built again, so begin with the first page";
+            let expected = "nothing: the reports were discarded since, so begin with the first page";
             DealerError::Invalid(InvalidFields { fields: vec![("page_token".to_owned(), expected.to_owned())] })
         })
     }

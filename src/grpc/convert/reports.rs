@@ -5,10 +5,11 @@ use prost_types::Timestamp;
 
 use super::answer::{int, timestamp};
 use super::fields::{All, BadRequest, wrong};
-use super::ids::{currency, player_id};
+use super::ids::{currency, player_id, table_id};
 use super::pages::{given, micros, page_size, token, token_bytes};
 use crate::dealer::{ReportPage, ReportQuery};
 use crate::engine::PlayerId;
+use crate::ledger::TableId;
 use crate::pb;
 use crate::reports::suspicion::{Kind, Suspicion, SuspiciousPair, Verdict};
 use crate::reports::{Coverage, Grouping, PairReport, Period, RakeReport, RakeRow, Session, SharedHand};
@@ -29,16 +30,24 @@ fn period([start, end]: [Option<Timestamp>; 2]) -> Result<Period, BadRequest> {
     }
 }
 
+/// A token has up to three parts, with dots between them: the position, the generation, and the last table.
 fn page(token: &str) -> Result<ReportPage, BadRequest> {
-    let bytes = token_bytes::<32>(token, 'p')?;
+    let mut parts = token.splitn(3, '.');
+    let bytes = token_bytes::<32>(parts.next().unwrap_or_default(), 'p')?;
+    let generation = parts.next().map(|part| token_bytes(part, 'g')).transpose()?.map(i64::from_be_bytes);
+    let after = parts.next().map(|part| token_bytes(part, 't')).transpose()?.map(TableId);
     let [entries, pending, unreadable, offset] = std::array::from_fn(|at| u64::from_be_bytes(bytes.as_chunks().0[at]));
     let offset = usize::try_from(offset).unwrap_or(usize::MAX);
-    Ok(ReportPage { coverage: Coverage { entries, pending, unreadable }, offset })
+    Ok(ReportPage { coverage: Coverage { entries, pending, unreadable, generation }, offset, after })
 }
 
 fn page_token(page: Option<ReportPage>) -> String {
-    let Some(ReportPage { coverage, offset }) = page else { return String::new() };
-    token('p', &[coverage.entries, coverage.pending, coverage.unreadable, offset as u64].map(u64::to_be_bytes).concat())
+    let Some(ReportPage { coverage, offset, after }) = page else { return String::new() };
+    let position = [coverage.entries, coverage.pending, coverage.unreadable, offset as u64].map(u64::to_be_bytes);
+    let mut parts = vec![token('p', &position.concat())];
+    parts.extend(coverage.generation.map(|generation| token('g', &generation.to_be_bytes())));
+    parts.extend(after.map(|table| token('t', &table.0)));
+    parts.join(".")
 }
 
 pub fn grouping(request: &pb::GetRakeReportRequest) -> Result<Grouping, BadRequest> {
@@ -71,7 +80,7 @@ const fn coverage(counted: Coverage) -> pb::ReportCoverage {
 }
 
 pub fn rake(
-    query: &ReportQuery,
+    mut query: ReportQuery,
     by: &Grouping,
     mut report: RakeReport,
     counted: Coverage,
@@ -87,12 +96,16 @@ pub fn rake(
             uncollected_rake: row.uncollected,
         }
     };
+    query.seek(&report);
+    let last = query.page_of(&mut report.rows).last().filter(|row| row.sum.hands == 0);
+    let after = last.and_then(|row| table_id(&row.name).ok());
+    let next = query.next_page(report.rows.len(), counted).map(|page| ReportPage { after, ..page });
     pb::GetRakeReportResponse {
         rows: query.page_of(&mut report.rows).iter().map(row).collect(),
         total_rake: saturate(report.total.rake),
         hand_count: report.total.hands,
         uncollected_rake: saturate(report.uncollected),
-        next_page_token: page_token(query.next_page(report.rows.len(), counted)),
+        next_page_token: page_token(next),
         coverage: Some(coverage(counted)),
     }
 }

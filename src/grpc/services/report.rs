@@ -23,7 +23,7 @@ impl ReportService for Reporting {
         let query = reports::query(&request.currency, times, request.page_size, &request.page_token);
         let (query, by) = (query, reports::grouping(&request)).all()?;
         let (report, coverage) = self.0.rake_report(&query, &by).await?;
-        Ok(Response::new(reports::rake(&query, &by, report, coverage)))
+        Ok(Response::new(reports::rake(query, &by, report, coverage)))
     }
 
     async fn list_sessions(

@@ -73,6 +73,24 @@ impl Feed {
         Ok(Feed { tree: tree_of(&log, cursor).await?, log, hashed, proved: VecDeque::new() })
     }
 
+    /// Checks that a reader can get from the first entry to the end. It proves all leaves, and reads no records: a
+    /// damaged record stops no reader.
+    ///
+    /// # Errors
+    /// `Forked`, also for an old leaf that no turn would read again.
+    pub async fn check(log: &Arc<Log>) -> Result<(), LogError> {
+        log.catch_up().await?;
+        let end = log.status().size;
+        let mut feed = Feed::open(Arc::clone(log), Start::After(Head::default())).await?;
+        while feed.tree.size() < end {
+            feed.prove_leaves().await.inspect_err(|error| log.suspect_if_forked(feed.tree.size(), error))?;
+            for leaf in feed.proved.drain(..) {
+                feed.tree.push(&leaf);
+            }
+        }
+        Ok(())
+    }
+
     /// Continues after all entries that were handed out.
     pub fn cursor(&self) -> Head {
         self.tree.head()

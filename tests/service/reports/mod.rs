@@ -3,6 +3,8 @@
 pub mod compare;
 mod days;
 mod expected;
+mod forks;
+mod pages;
 mod room;
 mod suspicious;
 mod upkeep;
@@ -56,6 +58,8 @@ async fn later_pages_count_the_hands_of_the_first(ground: &Ground) {
     room.client.reports.rebuild_reports(pb::RebuildReportsRequest {}).await.expect("discarded");
     let refused = ask(0, &first.next_page_token).await.expect_err("the rows are gone");
     assert!(refused.message().contains("begin with the first page"), "{refused}");
+    counted(&mut room.client).await;
+    ask(0, &first.next_page_token).await.expect_err("the new rows can be other ones");
 }
 
 #[tokio::test]

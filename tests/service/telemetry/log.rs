@@ -42,3 +42,18 @@ async fn the_gauges_show_growth_an_outage_and_a_fork() {
     run(&fleet.database.owner(), forge).await;
     reach(address, &[("razz_log_forked", 1)]).await;
 }
+
+#[tokio::test(flavor = "multi_thread")]
+async fn the_lag_of_the_reports_grows_while_they_are_stuck() {
+    const LAG: &str = "razz_report_lag_seconds";
+    let (fleet, address) = (Fleet::fresh().await, free());
+    let serve = fleet.serve_at(&fleet.database.dealer(), &["--metrics-listen", &address.to_string()]);
+    // With the second one, the reports have all that is hashed, but nothing more is hashed.
+    for right in ["INSERT ON report_rake", "EXECUTE ON FUNCTION razz_tlog_append"] {
+        run(&fleet.database.owner(), &format!("REVOKE {right} FROM razz_dealer")).await;
+        serve.client().await.wallets.deposit(deposit(1, 5)).await.expect("a deposit");
+        reach(address, &[(LAG, 5)]).await;
+        run(&fleet.database.owner(), &format!("GRANT {right} TO razz_dealer")).await;
+        eventually("fresh reports", async || value(&ask(address, "GET /metrics").await.1, LAG, &[]) < Some(3)).await;
+    }
+}

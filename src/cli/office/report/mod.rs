@@ -5,8 +5,12 @@ mod players;
 mod scope;
 mod suspicious;
 
+use std::time::Duration;
+
 use super::service::ServiceArgs;
-use crate::cli::exit::CLEAN;
+use crate::cli::exit::{CLEAN, FINDING};
+use crate::cli::output::{in_words, warn};
+use crate::client::Failed;
 use crate::pb;
 
 /// The commands of `report`.
@@ -34,7 +38,11 @@ pub(in crate::cli) enum Report {
     /// Deposits less withdrawals, against wallets, seats and rake. If they differ, the exit code is 1.
     Books(house::BooksArgs),
     /// Discard the stored reports, so that the service builds them again from the signed log.
-    #[command(after_help = "This needs the role operator. No record and no chip changes, and play goes on.")]
+    #[command(after_help = "\
+This needs the role operator. No record and no chip changes, and play goes on.
+
+The service first checks all leaves of the log, so the default of --timeout is an hour. If the log has forked, the
+reports are kept, and the exit code is 1.")]
     Rebuild(ServiceArgs),
 }
 
@@ -46,10 +54,22 @@ pub(in crate::cli) async fn run(report: &Report) -> anyhow::Result<u8> {
         Report::Pair(args) => players::pair(args).await,
         Report::Suspicious(args) => suspicious::run(args).await,
         Report::Books(args) => house::books(args).await,
-        Report::Rebuild(service) => {
-            service.connect().await?.call(pb::RebuildReportsRequest {}).await?;
+        Report::Rebuild(service) => rebuild(service).await,
+    }
+}
+
+async fn rebuild(service: &ServiceArgs) -> anyhow::Result<u8> {
+    let service = service.connect_with_timeout(Duration::from_hours(1)).await?;
+    match service.call(pb::RebuildReportsRequest {}).await {
+        Ok(_) => {
             say!("The service now builds the reports again. Until it is done, they warn that they are incomplete.");
             Ok(CLEAN)
         }
+        Err(error) if error.downcast_ref::<Failed>().is_some_and(|failed| failed.reason == "LOG_FORKED") => {
+            warn(&format!("the reports are kept, because they cannot be built again: {}", in_words(&error)));
+            warn("run `razz-dealer reconcile`. Then restore the log, or start a new one with `razz-dealer tlog start`");
+            Ok(FINDING)
+        }
+        Err(error) => Err(error),
     }
 }

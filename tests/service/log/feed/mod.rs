@@ -73,13 +73,13 @@ async fn size(scene: &Scene) -> i64 {
 }
 
 /// All entries of the log.
-async fn all(scene: &Scene) -> Vec<pb::LogEntry> {
+pub async fn all(scene: &Scene) -> Vec<pb::LogEntry> {
     let size = size(scene).await;
     Reader::open(&scene.client, "").await.expect("a stream").until(size).await
 }
 
 /// Plays at a raked table of three.
-async fn play(scene: &mut Scene, hands: u32) {
+pub async fn play(scene: &mut Scene, hands: u32) {
     let rake = Some(pb::Rake { amount: 1, step: 10, ..pb::Rake::default() });
     scene.create(pb::TableSettings { rake, ..settings(pb::RulesPreset::Pokerstars) }).await;
     for seat in 1..=3 {
@@ -109,7 +109,7 @@ pub async fn tamper(ground: &Ground, sql: &str) {
 }
 
 /// Bytes in the SQL of this store.
-fn blob(ground: &Ground, bytes: &[u8]) -> String {
+pub fn blob(ground: &Ground, bytes: &[u8]) -> String {
     match ground {
         Ground::File(_) => format!("x'{}'", hex(bytes)),
         Ground::Server(_) => format!("'\\x{}'::bytea", hex(bytes)),
