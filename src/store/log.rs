@@ -48,7 +48,7 @@ pub struct Advance {
 /// A record, and the hash before it. So its own hash can be computed from its bytes.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct LinkedRecord {
-    /// Zeros if there is no record before it.
+    /// Zeros if there is no record before it, or if that has no valid hash.
     pub previous: Hash,
     /// The record.
     pub record: Sealed,
@@ -125,7 +125,7 @@ pub(super) type LinkedRow = (i64, i64, Vec<u8>, Vec<u8>, Option<Vec<u8>>, i64);
 pub(super) fn records_of(count: usize, rows: Vec<LinkedRow>) -> Result<Vec<Option<LinkedRecord>>, StoreError> {
     let mut records = vec![None; count];
     for (position, seq, own, bytes, previous, at) in rows {
-        let previous = previous.map(hash).transpose()?.map_or_else(Hash::default, Hash);
+        let previous = previous.and_then(|bytes| hash(bytes).ok()).map_or_else(Hash::default, Hash);
         let record = Sealed { seq: crate::record::Seq(number(seq)?), hash: Hash(hash(own)?), bytes };
         if let Some(slot) = usize::try_from(position).ok().and_then(|position| records.get_mut(position)) {
             *slot = Some(LinkedRecord { previous, record, stored_at: Micros(at) });

@@ -4,6 +4,13 @@
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Default)]
 pub struct Micros(pub i64);
 
+impl Micros {
+    /// Whether it is in the years 1970 to 9999. No record is older, and protobuf cannot express a later time.
+    pub(crate) const fn is_in_range(self) -> bool {
+        0 <= self.0 && self.0 < 253_402_300_800_000_000
+    }
+}
+
 /// The present, on a clock that may have been set back.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Now {

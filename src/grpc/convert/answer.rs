@@ -113,7 +113,7 @@ pub(super) fn transfer_of(record: WalletRecord, seq: Seq, stored_at: Micros) -> 
         r#type: transfer_type(&kind).into(),
         amount: record.transfer.gain(),
         balance: record.balance.units(),
-        time: Some(timestamp(stored_at)),
+        time: stored_at.is_in_range().then(|| timestamp(stored_at)),
         table_id: kind.table().map(|(table, _)| table.to_string()).unwrap_or_default(),
         seat: kind.seat().map_or(0, number),
         request_id: record.origin.request_id,

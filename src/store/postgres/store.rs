@@ -265,7 +265,7 @@ impl HandLists for PostgresStore {
     async fn records_of(&self, hands: &[HandId]) -> Result<Vec<RecordsOf>, StoreError> {
         let ids: Vec<Uuid> = hands.iter().map(|hand| uuid(hand.0)).collect();
         let rows = self.office.lists.read(|| audit::records_of_hands(&ids)).await?;
-        let record = |(hand, seq, hash, bytes, _): audit::HandRecordRow| {
+        let record = |(hand, seq, hash, bytes): audit::HandRecordRow| {
             Ok((HandId(hand.into_bytes()), sealed((seq, hash, bytes))?))
         };
         let records = rows.into_iter().map(record).collect::<Result<Vec<_>, StoreError>>()?;

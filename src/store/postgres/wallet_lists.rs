@@ -42,10 +42,12 @@ fn wallets(filter: &WalletFilter, after: Option<&PlayerId>, limit: u32) -> Rows<
 fn transfers(query: &OwnerTransfers, after: Option<&TransferCursor>, limit: u32) -> Rows<TransferRow> {
     let (follows, direction) = if query.oldest_first { (">", "ASC") } else { ("<", "DESC") };
     let moment = |parameter: u8| format!("timestamptz 'epoch' + ${parameter} * interval '1 microsecond'");
-    let (from, until, cursor) = (moment(2), moment(3), moment(4));
+    // A token cannot hold every damaged time, so the row of the cursor comes first.
+    let stored = format!("SELECT stored_at FROM wallet_records WHERE player = $5 AND seq = $6 AND {OF_OWNER}");
+    let (from, until, cursor) = (moment(2), moment(3), format!("coalesce(({stored}), {})", moment(4)));
     let order = format!("ORDER BY stored_at {direction}, player {direction}, seq {direction} LIMIT $7");
     let sql = format!(
-        "SELECT page.*, (extract(epoch FROM stored_at) * 1000000)::bigint AS at \
+        "SELECT page.*, (least(greatest(extract(epoch FROM stored_at), -1), 1e12) * 1000000)::bigint AS at \
          FROM (SELECT player AS key FROM wallets WHERE {OF_OWNER}) AS owned CROSS JOIN LATERAL ( \
              SELECT player, seq, hash, bytes, stored_at, actor, request_id, amount, table_id, table_seq, seat \
              FROM wallet_records \

@@ -42,7 +42,7 @@ impl LogStore for SqliteStore {
     }
 
     async fn leaves(&self, indexes: Range<u64>) -> Result<Vec<StoredLeaf>, StoreError> {
-        let sql = "SELECT n, leaf FROM tlog_leaves WHERE n >= ? AND n < ? ORDER BY n";
+        let sql = "SELECT n, CAST(leaf AS BLOB) FROM tlog_leaves WHERE n >= ? AND n < ? ORDER BY n";
         leaves_of(self.read_list(query_as(sql).bind(bigint(indexes.start)).bind(bigint(indexes.end))).await?)
     }
 

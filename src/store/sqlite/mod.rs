@@ -175,7 +175,8 @@ impl Store for SqliteStore {
     }
 
     async fn hand(&self, hand: HandId) -> Result<StoredHand, StoreError> {
-        let sql = "SELECT seq, hash, bytes, CAST(unixepoch('subsec') * 1000000 AS INTEGER) - stored_at \
+        let sql = "SELECT seq, hash, bytes, \
+                       CAST(CAST(unixepoch('subsec') * 1000000 AS INTEGER) - stored_at AS INTEGER) \
                    FROM hand_records WHERE hand = ? ORDER BY seq";
         let rows: Vec<(Seq, Hash, Vec<u8>, i64)> = self.connection.lock().await.rows(query_as(sql).bind(hand)).await?;
         let idle = idle(rows.last().map_or(0, |last| last.3));

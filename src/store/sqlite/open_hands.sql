@@ -1,6 +1,6 @@
 -- The open hands at tables after ?1, at most ?2, and how many microseconds ago each of them moved.
 SELECT tables.id, tables.hand, tables.hands, last.seq,
-    CAST(unixepoch('subsec') * 1000000 AS INTEGER) - last.stored_at
+    CAST(CAST(unixepoch('subsec') * 1000000 AS INTEGER) - last.stored_at AS INTEGER)
 FROM tables
 JOIN hand_records AS last
     ON last.hand = tables.hand AND last.seq = (SELECT max(seq) FROM hand_records WHERE hand = tables.hand)

@@ -1,7 +1,7 @@
 -- As open_hands.sql, but only the hands that have been idle for longer than their table allows a played-out hand to
 -- wait.
 SELECT tables.id, tables.hand, tables.hands, last.seq,
-    CAST(unixepoch('subsec') * 1000000 AS INTEGER) - last.stored_at AS idle
+    CAST(CAST(unixepoch('subsec') * 1000000 AS INTEGER) - last.stored_at AS INTEGER) AS idle
 FROM tables
 JOIN hands ON hands.hand = tables.hand AND wake_after > 0
 JOIN hand_records AS last

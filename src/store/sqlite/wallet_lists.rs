@@ -5,7 +5,6 @@ use sqlx::{AssertSqlSafe, query_as};
 
 use super::SqliteStore;
 use crate::engine::PlayerId;
-use crate::record::Micros;
 use crate::store::{
     OwnerTransfers, StoreError, StoredTransfer, StoredWallet, TransferCursor, WalletFilter, WalletLists,
 };
@@ -48,21 +47,23 @@ impl WalletLists for SqliteStore {
             "SELECT page.* FROM (SELECT player AS key FROM wallets WHERE {OF_OWNER}) \
              CROSS JOIN wallet_records AS page WHERE page.rowid IN ( \
                  SELECT rowid FROM wallet_records \
-                 WHERE player = key AND stored_at >= ?2 AND stored_at < ?3 \
+                 WHERE player = key AND stored_at BETWEEN ?2 AND ?3 \
                      AND (?4 IS NULL OR (+stored_at, +player, +seq) {follows} (?4, ?5, ?6)) \
                  {order} LIMIT ?7 \
              ) {order} LIMIT ?7"
         );
-        let (from, until) = (query.from.unwrap_or(Micros(0)), query.until.unwrap_or(Micros(i64::MAX)));
-        let (from, until) = match after.map(|after| after.stored_at) {
-            Some(at) if query.oldest_first => (from.max(at), until),
-            Some(at) => (from, until.min(Micros(at.0.saturating_add(1)))),
-            None => (from, until),
+        // Without a period, a damaged time is listed too.
+        let first = query.from.map_or(i64::MIN, |from| from.0);
+        let last = query.until.map_or(i64::MAX, |until| until.0.saturating_sub(1));
+        let (first, last) = match after.map(|after| after.stored_at.0) {
+            Some(at) if query.oldest_first => (first.max(at), last),
+            Some(at) => (first, last.min(at)),
+            None => (first, last),
         };
         let rows = query_as(AssertSqlSafe(sql))
             .bind(query.owner.as_str())
-            .bind(from)
-            .bind(until)
+            .bind(first)
+            .bind(last)
             .bind(after.map(|after| after.stored_at))
             .bind(after.map(|after| after.wallet.as_str()))
             .bind(after.map(|after| after.seq))

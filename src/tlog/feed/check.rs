@@ -88,6 +88,7 @@ pub(super) fn hand(table: TableId, number: u64, id: HandId, last: Hash, stored: 
     if (played.start.table, played.hand.number()) != (table, number) || played.hand.is_open() {
         return Err(Fault::Invalid.into());
     }
+    check_times([played.log.began_at, played.log.at], Fault::Invalid)?;
     Ok(Content::Hand(Box::new(played), events))
 }
 
@@ -95,11 +96,20 @@ pub(super) fn hand(table: TableId, number: u64, id: HandId, last: Hash, stored: 
 pub(super) fn record(stream: &Stream, record: &Sealed, stored_at: Micros) -> Result<Content, Failure> {
     let Sealed { seq, ref bytes, .. } = *record;
     if let Stream::Table(table) = *stream {
-        return Ok(Content::Table { table, seq, record: Box::new(TableRecord::decode(bytes)?) });
+        let record = Box::new(TableRecord::decode(bytes)?);
+        let start = record.state.settings.tournament.iter().map(|tournament| tournament.start());
+        check_times(start.chain([record.origin.at]), Fault::Invalid)?;
+        return Ok(Content::Table { table, seq, record });
     }
     let record = Box::new(WalletRecord::decode(bytes)?);
     if *stream != Stream::Wallet(record.transfer.wallet()) {
         return Err(Fault::Invalid.into());
     }
+    check_times([stored_at], Fault::Changed)?;
     Ok(Content::Transfer { seq, record, stored_at })
+}
+
+/// Each time that an entry shows must pass this, or it would stop the readers that convert it.
+fn check_times(times: impl IntoIterator<Item = Micros>, fault: Fault) -> Result<(), Fault> {
+    if times.into_iter().all(Micros::is_in_range) { Ok(()) } else { Err(fault) }
 }

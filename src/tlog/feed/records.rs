@@ -93,6 +93,9 @@ async fn logged_before(log: &Log, subject: &Subject) -> Result<Vec<Hash>, StoreE
     if let Subject::Table { seq, .. } | Subject::Wallet { seq, .. } = &mut before {
         *seq = Seq(seq.0.saturating_sub(1));
     }
-    let found = log.log_store()?.find(&before).await?;
+    let found = match log.log_store()?.find(&before).await {
+        Err(StoreError::Corrupt(_)) => Vec::new(),
+        found => found?,
+    };
     Ok(found.iter().filter_map(|stored| Leaf::decode(&stored.bytes).ok()).map(|leaf| leaf.hash).collect())
 }

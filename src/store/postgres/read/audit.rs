@@ -15,7 +15,8 @@ use crate::store::{
 pub(crate) type TableRecordRow = (i32, Vec<u8>, Vec<u8>, i64, String, String);
 
 pub(crate) fn table_records(table: TableId, after: Seq, limit: u32) -> Rows<TableRecordRow> {
-    let sql = "SELECT seq, hash, bytes, (extract(epoch FROM stored_at) * 1000000)::bigint, actor, request_id \
+    let sql = "SELECT seq, hash, bytes, (least(greatest(extract(epoch FROM stored_at), -1), 1e12) * 1000000)::bigint, \
+                   actor, request_id \
                FROM table_records WHERE table_id = $1 AND seq > $2 ORDER BY seq LIMIT $3";
     sqlx::query_as(sql).bind(uuid(table.0)).bind(to_i32(after.0)).bind(i64::from(limit))
 }
@@ -30,13 +31,12 @@ pub(crate) fn hands_of(table: TableId, after: u64, limit: u32) -> Rows<(Uuid, i3
     sqlx::query_as(sql).bind(uuid(table.0)).bind(to_i32(after)).bind(i64::from(limit))
 }
 
-/// A record of a hand: the hand, and the record's number, hash, bytes and time.
-pub(crate) type HandRecordRow = (Uuid, i32, Vec<u8>, Vec<u8>, i64);
+/// A record of a hand: the hand, and the record's number, hash and bytes.
+pub(crate) type HandRecordRow = (Uuid, i32, Vec<u8>, Vec<u8>);
 
 /// The range of ids comes as parameters, so that only the partitions of these hands are read.
 pub(crate) fn records_of_hands(hands: &[Uuid]) -> Rows<HandRecordRow> {
-    let sql = "SELECT hand, seq, hash, bytes, (extract(epoch FROM stored_at) * 1000000)::bigint \
-               FROM unnest($1::uuid[]) AS asked (hand) JOIN hand_records USING (hand) \
+    let sql = "SELECT hand, seq, hash, bytes FROM unnest($1::uuid[]) AS asked (hand) JOIN hand_records USING (hand) \
                WHERE hand_records.hand BETWEEN $2 AND $3 ORDER BY hand, seq";
     let (first, last) = range(hands);
     sqlx::query_as(sql).bind(hands.to_vec()).bind(first).bind(last)

@@ -108,8 +108,9 @@ pub(crate) fn moved(seen: &[SeenTable]) -> Rows<(Uuid,)> {
 
 /// The records of a hand, each with its age in microseconds.
 pub(crate) fn hand(hand: HandId) -> Rows<(i32, Vec<u8>, Vec<u8>, i64)> {
-    let sql = "SELECT seq, hash, bytes, (extract(epoch FROM clock_timestamp() - stored_at) * 1000000)::bigint \
-               FROM hand_records WHERE hand = $1 ORDER BY seq";
+    let sql = "SELECT seq, hash, bytes, \
+        (extract(epoch FROM clock_timestamp() - least(greatest(stored_at, 'epoch'), '9999-01-01')) * 1e6)::bigint \
+        FROM hand_records WHERE hand = $1 ORDER BY seq";
     sqlx::query_as(sql).bind(uuid(hand.0))
 }
 
@@ -164,7 +165,7 @@ pub(crate) fn open_hand((table, hand, number, seq, age): OpenRow) -> Result<Open
         hand: HandId(hand.into_bytes()),
         number: from_i32(number)?,
         seq: Seq(from_i32(seq.unwrap_or(0))?),
-        idle: duration(age.unwrap_or(0)),
+        idle: duration(seq.and(age).unwrap_or(0)),
     })
 }
 

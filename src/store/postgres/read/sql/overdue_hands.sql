@@ -1,5 +1,6 @@
 -- The open hands that have been idle for longer than `wake_after`.
-SELECT id, tables.hand, hands, last.seq, (extract(epoch FROM clock_timestamp() - last.stored_at) * 1000000)::bigint
+SELECT id, tables.hand, hands, last.seq,
+    (extract(epoch FROM clock_timestamp() - least(greatest(last.stored_at, 'epoch'), '9999-01-01')) * 1e6)::bigint
 FROM tables
 CROSS JOIN LATERAL (
     SELECT seq, stored_at FROM hand_records WHERE hand_records.hand = tables.hand ORDER BY seq DESC LIMIT 1
