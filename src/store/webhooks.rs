@@ -1,4 +1,4 @@
-//! How far each webhook has come, and which dealer may post next. Only the database's clock counts.
+//! How far each webhook has come, and which dealer may post next. Times are on the database's clock.
 
 use std::time::Duration;
 
@@ -29,6 +29,19 @@ pub struct StoredWebhook {
     pub wait: Duration,
     /// For how long entries have been waiting without a break.
     pub behind_for: Option<Duration>,
+    /// How far the start of that time is in the future. Zero, unless the clock was set back.
+    pub ahead_by: Duration,
+    /// Whether somebody has the lease, or had it until it expired.
+    pub has_holder: bool,
+}
+
+/// What the times of a webhook should be after a step of the clock. `None` changes nothing.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
+pub struct Correction {
+    /// It can only become shorter.
+    pub wait: Option<Duration>,
+    /// See [`StoredWebhook::behind_for`].
+    pub behind_for: Option<Duration>,
 }
 
 /// The webhooks of a database. A holder who has lost the lease to another one changes nothing.
@@ -52,20 +65,31 @@ pub trait WebhookStore: Send + Sync {
 
     /// Gives up the lease.
     async fn release(&self, holder: &Holder) -> Result<(), StoreError>;
+
+    /// Gives the post that ends at `old` another end, or none. Does nothing during another holder's lease.
+    async fn move_end(&self, holder: &Holder, old: u64, new: Option<u64>) -> Result<(), StoreError>;
+
+    /// Corrects the times, unless a post has ended since `seen` was read.
+    async fn correct(&self, name: &str, seen: &StoredWebhook, to: Correction) -> Result<(), StoreError>;
 }
 
+/// Thirty years. A damaged time can be infinitely far away.
+const MAX_SECONDS: f64 = 1e9;
+
 /// The fields of [`StoredWebhook`], with durations in seconds.
-pub(super) type WebhookRow = (i64, Vec<u8>, Option<i64>, i64, f64, Option<f64>);
+pub(super) type WebhookRow = (i64, Vec<u8>, Option<i64>, i64, f64, Option<f64>, bool);
 
 pub(super) fn webhook_of(row: WebhookRow) -> Result<StoredWebhook, StoreError> {
-    let (size, root, post_end, failures, wait, behind_for) = row;
+    let (size, root, post_end, failures, wait, behind_for, has_holder) = row;
     let root = root.try_into().map_err(|_| StoreError::Corrupt("the cursor of a webhook is not valid".to_owned()))?;
-    let at_least_zero = |seconds| Duration::try_from_secs_f64(seconds).unwrap_or_default();
+    let at_least_zero = |seconds: f64| Duration::try_from_secs_f64(seconds.min(MAX_SECONDS)).unwrap_or_default();
     Ok(StoredWebhook {
         cursor: Head { size: size.unsigned_abs(), root: TreeHash(root) },
         post_end: post_end.map(i64::unsigned_abs),
         failures: failures.unsigned_abs(),
         wait: at_least_zero(wait),
         behind_for: behind_for.map(at_least_zero),
+        ahead_by: at_least_zero(-behind_for.unwrap_or_default()),
+        has_holder,
     })
 }

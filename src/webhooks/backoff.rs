@@ -7,7 +7,7 @@ use jiff::fmt::rfc2822::DateTimeParser;
 const FIRST: Duration = Duration::from_millis(250);
 const LONGEST: Duration = Duration::from_mins(1);
 /// The limit for `Retry-After`. A pause outlives a restart, so a wrong header must not stop a webhook for days.
-const LONGEST_ASKED: Duration = Duration::from_mins(10);
+pub(super) const LONGEST_ASKED: Duration = Duration::from_mins(10);
 
 /// The pause doubles with each earlier failure. `jitter` takes off up to a quarter. A receiver can only lengthen it.
 pub(super) fn pause(earlier_failures: u64, asked: Option<Duration>, jitter: u8) -> Duration {

@@ -4,10 +4,12 @@
 //! can make the next attempt.
 
 mod backoff;
+mod clock;
 mod outbox;
 mod receiver;
 mod secrets;
 mod sender;
+mod size;
 mod status;
 
 use std::sync::Arc;

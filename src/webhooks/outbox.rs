@@ -13,9 +13,7 @@ use crate::tlog::feed::{Feed, Start};
 use crate::tlog::{Log, LogError};
 use crate::{pb, text};
 
-const MAX_ENTRIES: usize = 100;
-/// For the entries of a post. Some web frameworks refuse bodies of more than 100 kB.
-const MAX_BYTES: usize = 99_000;
+pub(super) const MAX_ENTRIES: usize = 100;
 
 /// The entries between two cursors.
 pub(super) struct Post {
@@ -67,11 +65,11 @@ impl Outbox {
     }
 
     /// The next post, or the retry that ends at `end`. `None` if this dealer does not have its entries yet.
-    pub async fn next_post(&mut self, end: Option<u64>) -> anyhow::Result<Option<Post>> {
+    pub async fn next_post(&mut self, end: Option<u64>, max_bytes: usize) -> anyhow::Result<Option<Post>> {
         self.fill().await?;
         let count = match end {
             Some(end) => self.entries.iter().position(|entry| entry.cursor.size == end).map_or(0, |last| last + 1),
-            None => fitting(self.entries.iter().map(|entry| entry.json.len())),
+            None => fitting(self.entries.iter().map(|entry| entry.json.len()), max_bytes),
         };
         let entries = &self.entries[..count];
         let list = entries.iter().map(|entry| entry.json.as_str()).collect::<Vec<_>>().join(",");
@@ -81,6 +79,11 @@ impl Outbox {
             body: format!(r#"{{"entries":[{list}],"resumeToken":"{}"}}"#, last.token),
             is_last: count == self.entries.len(),
         }))
+    }
+
+    /// Where a post of this size would end.
+    pub fn end_within(&self, max_bytes: usize) -> u64 {
+        self.cursor.size + fitting(self.entries.iter().map(|entry| entry.json.len()), max_bytes) as u64
     }
 
     /// Reads more entries than a post can have, so that one is left over unless the feed is at its end.
@@ -102,12 +105,12 @@ impl Outbox {
 }
 
 /// How many entries of these lengths go into one post. The first one always does.
-fn fitting(lengths: impl Iterator<Item = usize>) -> usize {
+fn fitting(lengths: impl Iterator<Item = usize>, max_bytes: usize) -> usize {
     let mut total = 0;
     let fits = |length: &usize| {
         let is_first = total == 0;
         total += length;
-        is_first || total <= MAX_BYTES
+        is_first || total <= max_bytes
     };
     lengths.take(MAX_ENTRIES).take_while(fits).count()
 }
@@ -130,7 +133,7 @@ mod tests {
     fn a_post_is_limited_by_entries_and_by_bytes() {
         for (length, waiting, posted) in [(200, 0, 0), (200, 7, 7), (200, 101, 100), (2_000, 101, 49), (200_000, 2, 1)]
         {
-            assert_eq!(super::fitting(std::iter::repeat_n(length, waiting)), posted);
+            assert_eq!(super::fitting(std::iter::repeat_n(length, waiting), 99_000), posted);
         }
     }
 }

@@ -3,18 +3,21 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use anyhow::{Context, ensure};
+use anyhow::{Context, anyhow, ensure};
 use parking_lot::Mutex;
 use tokio::sync::watch;
 use tokio::time::{sleep, timeout};
 
-use super::outbox::{Outbox, Post};
+use super::clock::{Earlier, correction};
+use super::outbox::{MAX_ENTRIES, Outbox, Post};
 use super::receiver::{Failure, Receiver};
+use super::size::{SizeLimit, is_too_large};
 use super::status::Status;
 use super::{Render, backoff};
-use crate::store::webhooks::{Holder, StoredWebhook, WebhookStore};
+use crate::store::webhooks::{Correction, Holder, StoredWebhook, WebhookStore};
 use crate::tlog::feed::{Feed, Start};
 use crate::tlog::{Log, LogError};
+use crate::world::panics::contain;
 use crate::world::{NoEntropy, Stopwatch, World};
 
 /// The longest pause between two reads of the row. Another dealer can release its lease at any time.
@@ -40,6 +43,9 @@ pub(super) struct Sender {
     render: Render,
     world: World,
     outbox: Option<Outbox>,
+    limit: SizeLimit,
+    /// The last reading of the row, its end, and how long it took.
+    reading: Option<(StoredWebhook, Stopwatch, Duration)>,
     status: Arc<Mutex<Status>>,
     /// The problem that was logged last.
     reported: Option<String>,
@@ -55,7 +61,8 @@ impl Sender {
     ) -> Result<Self, NoEntropy> {
         let holder = Holder { webhook: receiver.name.clone(), id: world.random()? };
         let status = Arc::new(Mutex::new(Status { name: receiver.name.clone(), ..Status::default() }));
-        Ok(Sender { receiver, holder, start, log, render, world, outbox: None, status, reported: None })
+        let (outbox, limit, reading) = (None, SizeLimit::new(), None);
+        Ok(Sender { receiver, holder, start, log, render, world, outbox, limit, reading, status, reported: None })
     }
 
     pub fn status(&self) -> Arc<Mutex<Status>> {
@@ -77,7 +84,7 @@ impl Sender {
         while stop.has_changed().is_ok() {
             hashed.mark_unchanged();
             let stepped = tokio::select! {
-                stepped = self.step() => stepped,
+                stepped = contain(self.step()) => stepped.unwrap_or_else(|| Err(anyhow!("it has panicked"))),
                 () = async { _ = stop.changed().await; sleep(GRACE).await } => break,
             };
             self.report(stepped.as_ref().err());
@@ -100,7 +107,7 @@ impl Sender {
     }
 
     async fn step(&mut self) -> anyhow::Result<Next> {
-        let stored = self.load().await?;
+        let stored = self.load_corrected().await?;
         if !stored.wait.is_zero() {
             return Ok(Next::After(stored.wait));
         }
@@ -109,9 +116,12 @@ impl Sender {
             Some(outbox) => outbox,
             None => Outbox::open(Arc::clone(&self.log), stored.cursor, self.render).await?,
         };
-        let post = outbox.next_post(stored.post_end).await?;
+        let post = outbox.next_post(stored.post_end, self.limit.bytes()).await?;
         self.outbox = Some(outbox);
-        let Some(post) = post else { return Ok(Next::WithNewEntries) };
+        let Some(post) = post else {
+            self.forget_impossible_end(&stored).await?;
+            return Ok(Next::WithNewEntries);
+        };
         self.receiver.reload_secrets().await;
         if !self.claim(&post).await? {
             return Ok(Next::After(POLL));
@@ -125,12 +135,40 @@ impl Sender {
     async fn load(&self) -> anyhow::Result<StoredWebhook> {
         loop {
             if let Some(stored) = self.store()?.webhook(&self.holder).await? {
-                self.status.lock().stored = Some((stored, Stopwatch::start()));
                 return Ok(stored);
             }
             let cursor = Feed::open(Arc::clone(&self.log), self.start).await?.cursor();
             self.store()?.register(&self.holder.webhook, cursor).await?;
         }
+    }
+
+    /// Reads the row, and takes a step of the database's clock out of its times.
+    async fn load_corrected(&mut self) -> anyhow::Result<StoredWebhook> {
+        let began = Stopwatch::start();
+        let found = self.load().await?;
+        let (read, took) = (Stopwatch::start(), began.elapsed());
+        let earlier = self.reading.map(|(row, read, error)| Earlier { row, ago: read.elapsed(), error: error + took });
+        let to = correction(&found, earlier, self.receiver.timeout * 2);
+        let (wait, behind_for) = (to.wait.unwrap_or(found.wait), to.behind_for.or(found.behind_for));
+        let stored = StoredWebhook { wait, behind_for, ..found };
+        self.reading = Some((stored, read, took));
+        self.status.lock().set_stored(stored, self.log.status().size);
+        if to != Correction::default() {
+            tracing::info!(webhook = self.receiver.name, "the database's clock has jumped: correcting stored times");
+            self.store()?.correct(&self.holder.webhook, &found, to).await?;
+        }
+        Ok(stored)
+    }
+
+    /// After damage or a repair of the log, the post to be repeated can have an end that no dealer will ever find.
+    async fn forget_impossible_end(&self, stored: &StoredWebhook) -> anyhow::Result<()> {
+        let (Some(end), first) = (stored.post_end, stored.cursor.size) else { return Ok(()) };
+        let last = self.log.log_store()?.state().await?.leaves.min(first + MAX_ENTRIES as u64);
+        if end <= first || end > last {
+            tracing::warn!(webhook = self.receiver.name, end, "the last post cannot be repeated, so a new one is made");
+            self.store()?.move_end(&self.holder, end, None).await?;
+        }
+        Ok(())
     }
 
     /// A post must end before its lease does, or two dealers would post at once. So the lease has one timeout for the
@@ -142,24 +180,40 @@ impl Sender {
         Ok(is_claimed)
     }
 
-    async fn send(&self, post: &Post, failures: u64) -> anyhow::Result<()> {
+    async fn send(&mut self, post: &Post, failures: u64) -> anyhow::Result<()> {
         let (webhook, index) = (self.receiver.name.as_str(), post.from.size);
         match self.receiver.post(post, self.world.now() / 1_000_000).await {
             Ok(()) => {
                 self.status.lock().accepted += 1;
+                self.limit.note_accepted(post);
                 if failures > 0 {
                     tracing::info!(webhook, index, failures, "the receiver accepts posts again");
                 }
                 Ok(self.store()?.acknowledge(&self.holder, post.to, post.is_last).await?)
             }
-            Err(Failure { error, retry_after }) => {
-                self.status.lock().failed += 1;
-                let [jitter] = self.world.random::<1>().unwrap_or_default();
-                let pause = backoff::pause(failures, retry_after, jitter);
-                tracing::warn!(webhook, index, "a post has failed, and is repeated in {pause:.1?}: {error}");
-                Ok(self.store()?.back_off(&self.holder, pause).await?)
-            }
+            Err(failure) => self.back_off(post, failures, failure).await,
         }
+    }
+
+    /// Stores when the next attempt is due, and how much of the post it has.
+    async fn back_off(&mut self, post: &Post, failures: u64, failure: Failure) -> anyhow::Result<()> {
+        let Failure { error, retry_after } = failure;
+        let (webhook, index, bytes) = (self.receiver.name.as_str(), post.from.size, post.body.len());
+        self.status.lock().failed += 1;
+        let is_split = self.limit.shrink(post, &error);
+        let [jitter] = self.world.random::<1>().unwrap_or_default();
+        let pause = backoff::pause(if is_split { 0 } else { failures }, retry_after, jitter);
+        if is_split {
+            tracing::warn!(webhook, index, bytes, "a post has failed, and smaller ones follow in {pause:.1?}: {error}");
+            let end = self.outbox.as_ref().map(|outbox| outbox.end_within(self.limit.bytes()));
+            self.store()?.move_end(&self.holder, post.to.size, end).await?;
+        } else if is_too_large(&error) {
+            let advice = format!("It has only one entry, which is never skipped: let the receiver take {bytes} bytes");
+            tracing::error!(webhook, index, "a post has failed, and is repeated in {pause:.1?}: {error}. {advice}");
+        } else {
+            tracing::warn!(webhook, index, bytes, "a post has failed, and is repeated in {pause:.1?}: {error}");
+        }
+        Ok(self.store()?.back_off(&self.holder, pause).await?)
     }
 
     /// Logs a problem on our side once, and lets the lag grow while it lasts.

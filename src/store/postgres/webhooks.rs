@@ -11,7 +11,7 @@ use super::link::pool::Rows;
 use crate::evidence::Head;
 use crate::store::StoreError;
 use crate::store::log::bigint;
-use crate::store::webhooks::{Holder, StoredWebhook, WebhookStore, webhook_of};
+use crate::store::webhooks::{Correction, Holder, StoredWebhook, WebhookStore, webhook_of};
 
 /// A statement with the name of the webhook as `$1`, and the id of the holder as `$2`.
 fn query_of<T: for<'r> FromRow<'r, PgRow>>(holder: &Holder, sql: &'static str) -> Rows<T> {
@@ -22,8 +22,9 @@ fn query_of<T: for<'r> FromRow<'r, PgRow>>(holder: &Holder, sql: &'static str) -
 impl WebhookStore for PostgresStore {
     async fn webhook(&self, holder: &Holder) -> Result<Option<StoredWebhook>, StoreError> {
         let sql = "SELECT size, root, post_end, failures, \
-                       CASE WHEN holder = $2 THEN 0 ELSE date_part('epoch', not_before - now()) END, \
-                       date_part('epoch', now() - behind_since) \
+                       CASE WHEN holder = $2 THEN 0 \
+                           ELSE date_part('epoch', not_before) - date_part('epoch', now()) END, \
+                       date_part('epoch', now()) - date_part('epoch', behind_since), holder IS NOT NULL \
                    FROM webhooks WHERE name = $1";
         self.pool.read(|| query_of(holder, sql)).await?.pop().map(webhook_of).transpose()
     }
@@ -62,5 +63,21 @@ impl WebhookStore for PostgresStore {
     async fn release(&self, holder: &Holder) -> Result<(), StoreError> {
         let sql = "UPDATE webhooks SET holder = NULL, not_before = now() WHERE name = $1 AND holder = $2";
         self.pool.write(query_of::<()>(holder, sql)).await.map(drop)
+    }
+
+    async fn move_end(&self, holder: &Holder, old: u64, new: Option<u64>) -> Result<(), StoreError> {
+        let sql = "UPDATE webhooks SET post_end = $4 \
+                   WHERE name = $1 AND abs(post_end) = $3 AND (holder = $2 OR not_before <= now())";
+        self.pool.write(query_of::<()>(holder, sql).bind(bigint(old)).bind(new.map(bigint))).await.map(drop)
+    }
+
+    async fn correct(&self, name: &str, seen: &StoredWebhook, to: Correction) -> Result<(), StoreError> {
+        let sql = "UPDATE webhooks SET not_before = least(not_before, now() + make_interval(secs => $5)), \
+                       behind_since = coalesce(now() - make_interval(secs => $6), behind_since) \
+                   WHERE name = $1 AND size = $2 AND abs(failures) = $3 AND (holder IS NOT NULL) = $4";
+        let [wait, behind_for] = [to.wait, to.behind_for].map(|time| time.as_ref().map(Duration::as_secs_f64));
+        let query: Rows<()> = query_as(sql).bind(name.to_owned()).bind(bigint(seen.cursor.size));
+        let query = query.bind(bigint(seen.failures)).bind(seen.has_holder);
+        self.pool.write(query.bind(wait).bind(behind_for)).await.map(drop)
     }
 }

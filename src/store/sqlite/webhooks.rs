@@ -9,13 +9,13 @@ use super::SqliteStore;
 use crate::evidence::Head;
 use crate::store::StoreError;
 use crate::store::log::bigint;
-use crate::store::webhooks::{Holder, StoredWebhook, WebhookStore, webhook_of};
+use crate::store::webhooks::{Correction, Holder, StoredWebhook, WebhookStore, webhook_of};
 
 #[async_trait]
 impl WebhookStore for SqliteStore {
     async fn webhook(&self, holder: &Holder) -> Result<Option<StoredWebhook>, StoreError> {
         let sql = "SELECT size, root, post_end, failures, not_before - unixepoch('subsec'), \
-                       unixepoch('subsec') - behind_since \
+                       unixepoch('subsec') - behind_since, false \
                    FROM webhooks WHERE name = ?";
         self.connection.lock().await.rows(query_as(sql).bind(&holder.webhook)).await?.pop().map(webhook_of).transpose()
     }
@@ -50,5 +50,18 @@ impl WebhookStore for SqliteStore {
 
     async fn release(&self, _holder: &Holder) -> Result<(), StoreError> {
         Ok(())
+    }
+
+    async fn move_end(&self, holder: &Holder, _old: u64, new: Option<u64>) -> Result<(), StoreError> {
+        let query = query_as::<_, ()>("UPDATE webhooks SET post_end = ? WHERE name = ?");
+        self.connection.lock().await.rows(query.bind(new.map(bigint)).bind(&holder.webhook)).await.map(drop)
+    }
+
+    async fn correct(&self, name: &str, _seen: &StoredWebhook, to: Correction) -> Result<(), StoreError> {
+        let sql = "UPDATE webhooks SET not_before = coalesce(min(not_before, unixepoch('subsec') + ?), not_before), \
+                       behind_since = coalesce(unixepoch('subsec') - ?, behind_since) \
+                   WHERE name = ?";
+        let [wait, behind_for] = [to.wait, to.behind_for].map(|time| time.as_ref().map(Duration::as_secs_f64));
+        self.connection.lock().await.rows(query_as::<_, ()>(sql).bind(wait).bind(behind_for).bind(name)).await.map(drop)
     }
 }

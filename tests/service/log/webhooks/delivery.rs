@@ -26,7 +26,7 @@ async fn metrics(serve: &Serve) -> String {
 }
 
 /// Waits for a value of the webhook `default`.
-async fn shows(serve: &Serve, metric: &str, holds: fn(u64) -> bool) {
+pub async fn shows(serve: &Serve, metric: &str, holds: fn(u64) -> bool) {
     let is_it = |line: &str| {
         let value = line.rsplit(' ').next().and_then(|value| value.parse().ok());
         line.starts_with(metric) && line.contains(r#"webhook="default""#) && value.is_some_and(holds)

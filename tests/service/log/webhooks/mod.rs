@@ -1,10 +1,13 @@
 //! Webhooks.
 
+mod clock;
+mod damage;
 mod delivery;
 mod kills;
 mod leases;
 mod options;
 mod receiver;
+mod sizes;
 
 use base64::Engine;
 use base64::engine::general_purpose::STANDARD;

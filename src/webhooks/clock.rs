@@ -1,0 +1,55 @@
+//! Finds steps of the database's clock in the row of a webhook.
+//!
+//! A running dealer compares each reading with the one before, on its monotonic clock. One that has just started can
+//! only tell that a time is impossible.
+
+use std::time::Duration;
+
+use super::backoff::{LONGEST_ASKED, pause};
+use crate::store::webhooks::{Correction, StoredWebhook};
+
+/// Twice the largest `--webhook-timeout-ms`. Another dealer can have a longer timeout than this one.
+const LONGEST_LEASE: Duration = Duration::from_mins(4);
+/// A smaller step does no harm.
+const TOLERANCE: Duration = Duration::from_secs(1);
+
+/// The reading before this one.
+#[derive(Clone, Copy)]
+pub(super) struct Earlier {
+    pub row: StoredWebhook,
+    pub ago: Duration,
+    /// How long both reads took. `ago` can be wrong by that much.
+    pub error: Duration,
+}
+
+/// What is wrong in `row`. `lease` is the one that this dealer takes.
+pub(super) fn correction(row: &StoredWebhook, earlier: Option<Earlier>, lease: Duration) -> Correction {
+    let (usual, longest) = match (row.has_holder, row.failures) {
+        (true, _) => (lease, LONGEST_LEASE),
+        (false, 0) => (Duration::ZERO, Duration::ZERO),
+        (false, failures) => (pause(failures - 1, None, 0), LONGEST_ASKED),
+    };
+    let attempt = |row: &StoredWebhook| (row.cursor, row.post_end, row.failures, row.has_holder);
+    let wait = match earlier.filter(|earlier| attempt(&earlier.row) == attempt(row)) {
+        Some(Earlier { row: old, ago, error }) => {
+            let left = old.wait.saturating_sub(ago);
+            // A lease may have been renewed.
+            let left = if row.has_holder { left.max(lease) } else { left };
+            (row.wait > left + error + TOLERANCE).then_some(left)
+        }
+        None => (row.wait > longest + TOLERANCE || row.ahead_by > TOLERANCE).then_some(usual.min(row.wait)),
+    };
+    Correction { wait, behind_for: lag(row, earlier, usual) }
+}
+
+fn lag(row: &StoredWebhook, earlier: Option<Earlier>, usual_wait: Duration) -> Option<Duration> {
+    let (found, is_in_future) = (row.behind_for?, row.ahead_by > TOLERANCE);
+    let Some(Earlier { row: old, ago, error }) = earlier else {
+        // Both stored times are from before the step, so they still give the lag at the last attempt.
+        return is_in_future.then(|| row.wait.saturating_sub(row.ahead_by + usual_wait));
+    };
+    let expected = old.behind_for.unwrap_or_default() + ago;
+    let may_have_caught_up = old.behind_for.is_none() || old.cursor != row.cursor;
+    let is_new = may_have_caught_up && found <= ago + error + TOLERANCE;
+    (is_in_future || (!is_new && found.abs_diff(expected) > error + TOLERANCE)).then_some(expected)
+}

@@ -1,0 +1,76 @@
+//! Steps of the database's clock. Moving all stored times forward is the same as setting the clock back.
+
+use support::house::Ground;
+use support::wait::eventually;
+
+use super::add_entries;
+use super::delivery::shows;
+use super::receiver::{OK, Receiver};
+use crate::log::feed::tamper;
+
+support::on_both!(no_stored_time_or_end_stops_a_webhook);
+
+const LAG: &str = "razz_webhook_lag_seconds";
+
+/// What a dealer finds in the row at its start, and the lag that it must show.
+type Case = (&'static str, fn(u64) -> bool);
+
+const CASES: [Case; 7] = [
+    ("not_before = NOW + 3 * MINUTE", |_| true),
+    ("failures = 1, not_before = NOW + 60 * MINUTE, behind_since = NOW + 50 * MINUTE", |lag| (590..900).contains(&lag)),
+    ("failures = 1, not_before = NOW + 5 * MINUTE, behind_since = NOW + 5 * MINUTE", |lag| (1..200).contains(&lag)),
+    ("failures = 1, not_before = NEVER, behind_since = NEVER", |_| true),
+    ("post_end = size + 50", |_| true),
+    ("post_end = size + 4096", |_| true),
+    // Only Postgres has leases.
+    ("holder = 'killed', not_before = NOW + 60 * MINUTE", |lag| lag >= 1),
+];
+
+async fn no_stored_time_or_end_stops_a_webhook(ground: &Ground) {
+    let (cases, [now, minute, never]) = match ground {
+        Ground::File(_) => (&CASES[..CASES.len() - 1], ["unixepoch()", "60", "9e999"]),
+        Ground::Server(_) => (&CASES[..], ["now()", "interval '1 minute'", "'infinity'"]),
+    };
+    assert_eq!(Receiver::start().await.dealer(ground, "/", &["--webhook-from-now"]).terminate(), Some(0));
+    for (case, is_true_lag) in cases {
+        println!("{case}");
+        let sound = "UPDATE webhooks SET failures = 0, post_end = NULL, behind_since = NULL, not_before = NOW";
+        let sql = format!("{sound}; UPDATE webhooks SET {case}");
+        tamper(ground, &sql.replace("NOW", now).replace("MINUTE", minute).replace("NEVER", never)).await;
+        let mut receiver = Receiver::start().await;
+        let serve = receiver.dealer(ground, "/", &["--webhook-timeout-ms", "1000"]);
+        add_entries(&serve, 1).await;
+        assert_eq!(receiver.next().await.0.indexes()[0], 0);
+        shows(&serve, LAG, *is_true_lag).await;
+        assert_eq!(serve.terminate(), Some(0));
+    }
+}
+
+/// Nobody can change a SQLite file under its dealer.
+#[tokio::test(flavor = "multi_thread")]
+async fn a_running_dealer_keeps_the_pause_and_the_lag() {
+    let (ground, mut receiver) = (Ground::server().await, Receiver::start().await);
+    let serve = receiver.dealer(&ground, "/", &[]);
+    let set_back = async |minutes: i32| {
+        let step = format!("interval '{minutes} minutes'");
+        let sql = format!("UPDATE webhooks SET not_before = not_before + {step}, behind_since = behind_since + {step}");
+        tamper(&ground, &sql).await;
+    };
+    add_entries(&serve, 1).await;
+    let first = receiver.answer("503 Later\r\nretry-after: 600\r\ncontent-length: 0").await;
+    shows(&serve, LAG, |lag| lag >= 3).await;
+    set_back(60).await;
+    eventually("a correction", async || serve.log().contains("clock has jumped")).await;
+    shows(&serve, LAG, |lag| lag >= 6).await;
+    assert!(receiver.is_idle(), "Retry-After still holds");
+
+    set_back(-60).await;
+    let (_, reply) = receiver.next().await;
+    shows(&serve, LAG, |lag| (6..600).contains(&lag)).await;
+    reply.send("503 Later\r\nretry-after: 3\r\ncontent-length: 0").expect("sent");
+    shows(&serve, LAG, |lag| lag >= 8).await;
+    // This pause could also be one that the receiver has asked for.
+    set_back(5).await;
+    assert_eq!(receiver.answer(OK).await.id(), first.id());
+    shows(&serve, LAG, |lag| lag == 0).await;
+}
