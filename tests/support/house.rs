@@ -9,7 +9,8 @@ use razz_dealer::dealer::{
     TableRequest, TableWatch,
 };
 use razz_dealer::engine::{
-    Action, Chips, HouseRules, PlayerId, Preset, Seat, Settings, Stakes, TableCommand, TableSettings, Viewer,
+    Action, Chips, Currency, HouseRules, Level, Micros, PlayerId, Preset, Seat, Settings, Stakes, TableCommand,
+    TableSettings, Tournament, Viewer,
 };
 use razz_dealer::fairness::{SealingKey, SealingKeys};
 use razz_dealer::lab::players::Bots;
@@ -203,12 +204,27 @@ impl House {
     }
 
     pub async fn sit(&self, settings: impl Into<TableSettings>, players: u8) {
-        self.dealer.create_table(TABLE, settings.into(), &context()).await.expect("a table");
+        let settings: TableSettings = settings.into();
+        let currency = settings.currency.clone();
+        self.dealer.create_table(TABLE, settings, &context()).await.expect("a table");
         for number in 1..=players {
-            self.dealer.deposit(player(number), chips(10_000), &context()).await.expect("a deposit");
+            self.dealer
+                .deposit(player(number).wallet_key(&currency), chips(10_000), &context())
+                .await
+                .expect("a deposit");
             let (seat, player) = (Some(seat(number)), player(number));
             self.change(TableCommand::TakeSeat { seat, player, chips: chips(500) }).await.expect("a seat");
         }
+    }
+
+    /// The same at a tournament table with this name, where no turn times out.
+    pub async fn sit_at_tournament(&self, name: &str, players: u8) {
+        let levels = vec![Level { stakes: Some(settings().stakes), length_ms: 0 }];
+        let tournament = Some(Arc::new(Tournament::new(Micros(1_000_000), levels).expect("a schedule")));
+        let currency = Currency::new("cup").expect("a currency");
+        let mut settings = TableSettings { currency, tournament, display_name: name.into(), ..settings().into() };
+        settings.hand.clock.time_to_act_ms = AN_HOUR;
+        self.sit(settings, players).await;
     }
 
     pub async fn change(&self, command: TableCommand) -> Result<TableChanged, DealerError> {

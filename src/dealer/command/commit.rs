@@ -24,6 +24,7 @@ pub(super) async fn commit(
         hub: Arc::clone(&dealer.hub),
         slot: Arc::clone(slot),
         before: Arc::clone(before),
+        must_follow: matches!(commit, Commit::Table(_)) && dealer.state.store.is_shared(),
         is_committed: false,
     };
     let work = in_flight.run(commit, Arc::clone(&after));
@@ -47,12 +48,14 @@ struct InFlight {
     hub: Arc<Hub>,
     slot: Arc<Slot>,
     before: Arc<CachedTable>,
+    /// It changes the table, and another dealer can play on without noticing that.
+    must_follow: bool,
     is_committed: bool,
 }
 
 impl InFlight {
     async fn run(mut self, commit: Commit, after: Arc<CachedTable>) -> Result<(), StoreError> {
-        let InFlight { state, hub, slot, before, is_committed } = &mut self;
+        let InFlight { state, hub, slot, before, must_follow, is_committed } = &mut self;
         let is_deal = matches!(commit, Commit::Deal(_));
         // Usually nobody watches, and nothing is decoded.
         let change = hub.is_watched(after.id).then(|| Change::of_commit(before, &after, &commit)).flatten();
@@ -65,6 +68,11 @@ impl InFlight {
         let is_only_change = slot.publish(Arc::clone(&after));
         if is_deal {
             state.cache.weigh(&after);
+        }
+        if *must_follow {
+            state.timers.follow(&after);
+        } else {
+            state.timers.unfollow(after.id);
         }
         if is_only_change {
             state.timers.renew(before, &after);
@@ -83,6 +91,9 @@ impl Drop for InFlight {
     fn drop(&mut self) {
         if !self.is_committed {
             self.slot.invalidate(&self.before);
+            if self.must_follow {
+                self.state.timers.follow(&self.before);
+            }
             if self.before.duty().is_some() {
                 self.state.timers.check_soon(self.before.id);
             }

@@ -104,6 +104,7 @@ pub(super) async fn prepare_table(
 ) -> Result<Prepared, DealerError> {
     let mut next = cached.clone();
     next.table.apply(&event, origin.at).map_err(DealerError::Broken)?;
+    next.changed_at = origin.at;
     let record = TableRecord { origin, event, state: next.table.state().clone() };
     let sealed = state.chain(&Stream::Table(cached.id), cached.tip, &record).await?;
     let transfer = match transfer {

@@ -26,13 +26,17 @@ pub(super) const RECHECK: i64 = 10_000_000;
 impl Dealer {
     /// Does what is due at tables without a request, for as long as the dealer serves.
     pub async fn run_clock(self: Arc<Dealer>) {
+        tokio::join!(self.fire_timers(), self.keep_following());
+    }
+
+    async fn fire_timers(self: &Arc<Dealer>) {
         let (permits, timers) = (Arc::new(Semaphore::new(MAX_CONCURRENT)), &self.state.timers);
         // The semaphore is never closed.
         while let Ok(permit) = Arc::clone(&permits).acquire_owned().await {
             // Tick for each table. Otherwise a long queue would look like a pause of the process.
             let now = self.tick();
             if let Some((table, timer)) = timers.take_due(now) {
-                let dealer = Arc::clone(&self);
+                let dealer = Arc::clone(self);
                 tokio::spawn(async move {
                     dealer.fire(table, timer).await;
                     drop(permit);
@@ -47,6 +51,7 @@ impl Dealer {
 
     /// Does once what is due now, and says at how many tables. For callers that drive the clock.
     pub async fn do_due(&self) -> usize {
+        Box::pin(self.follow_hands()).await;
         let now = self.tick();
         let due: Vec<_> = std::iter::from_fn(|| self.state.timers.take_due(now)).collect();
         for (table, timer) in &due {

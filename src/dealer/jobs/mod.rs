@@ -2,6 +2,7 @@
 //! streams of players.
 
 mod clock;
+mod follow;
 mod keys;
 mod presence;
 mod takeover;

@@ -177,7 +177,7 @@ impl Dealer {
         loop {
             let page = state.store.idle_tables(after, PAGE).await.map_err(DealerError::from);
             let page = page.inspect_err(|error| state.record_if_outage(error))?;
-            let Some(last) = page.last() else { return Ok(()) };
+            let Some(last) = page.last() else { return self.check_tournament_timers().await };
             after = Some(*last);
             for table in page {
                 if !state.timers.is_scheduled(table, soon) {

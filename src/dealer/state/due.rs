@@ -48,6 +48,16 @@ impl CachedTable {
         duties
     }
 
+    /// The next thing that a dealer with an older state of the table may do too late. A usual time-out is left to that
+    /// dealer, which knows best whether the player could act (R40). But it may still add the reconnect time.
+    pub(super) fn duty_of_follower(&self) -> Option<Duty> {
+        let has_reconnected = self.latest().is_some_and(|hand| {
+            let occupant = hand.waits_for().and_then(|seat| self.table.state().seats[seat].as_ref());
+            occupant.is_some_and(|occupant| occupant.reconnected_at >= hand.log.began_at)
+        });
+        self.unsorted_duties().filter(|duty| duty.task != Task::TimeOut || has_reconnected).min_by_key(|duty| duty.at)
+    }
+
     /// Of those that are due at the same time, the chores come first: they decide who plays the next hand.
     fn unsorted_duties(&self) -> impl Iterator<Item = Duty> + '_ {
         let chores =
@@ -123,7 +133,9 @@ impl CachedTable {
     /// What the player to act has used of the time bank, if they act now.
     pub fn time_bank_used(&self, now: Micros) -> Option<Event> {
         let (seat, (began, time)) = (self.table.hand().waits_for()?, self.turn_time()?);
-        let millis = time.bank_used_ms(now.0.saturating_sub(began.0));
+        // An absent player does not pay for the time that the dealer takes to act for them.
+        let until = if self.table.is_absent(seat) { now.min(self.changed_at) } else { now };
+        let millis = time.bank_used_ms(until.0.saturating_sub(began.0));
         (millis > 0).then_some(Event::TimeBankUsed { seat, millis })
     }
 }

@@ -143,6 +143,7 @@ impl State {
             id: table,
             table: Table::restore(record.state, stored.chips, stored.hands, hand),
             tip,
+            changed_at: record.origin.at,
             public_tip,
             epoch: stored.epoch,
             latest,

@@ -18,6 +18,8 @@ pub(crate) struct CachedTable {
     pub table: Table,
     /// The last record of the table.
     pub tip: Tip,
+    /// The time of that record.
+    pub changed_at: Micros,
     /// The last record that is not quiet. Answers and resume tokens name only this one, so they give no opening away.
     pub public_tip: Tip,
     /// The start of the database server that it was read from.
@@ -108,7 +110,17 @@ impl CachedTable {
     /// A table that is not stored yet. It has no epoch, because it depends on nothing that was read.
     pub fn new(id: TableId, table: Table) -> CachedTable {
         let (tip, epoch, last_hand) = (Tip::default(), Epoch::default(), Hash::default());
-        CachedTable { id, table, tip, public_tip: tip, epoch, latest: None, stored: None, last_hand }
+        CachedTable {
+            id,
+            table,
+            tip,
+            changed_at: Micros(0),
+            public_tip: tip,
+            epoch,
+            latest: None,
+            stored: None,
+            last_hand,
+        }
     }
 
     /// The latest hand.

@@ -1,6 +1,6 @@
 //! When the dealer must check a table without a request. One queue serves all tables, however many there are.
 
-use std::collections::{BTreeSet, HashMap};
+use std::collections::{BTreeMap, BTreeSet, HashMap};
 use std::mem;
 
 use parking_lot::Mutex;
@@ -43,6 +43,8 @@ pub(crate) struct Timers {
 struct Queue {
     by_table: HashMap<TableId, Timer>,
     by_time: BTreeSet<(Micros, TableId)>,
+    /// The tables that this dealer has changed during their hand, each as it was last seen.
+    followed: BTreeMap<TableId, TablePlace>,
     polled_at: Micros,
     /// When the last stall or idle period ended.
     moving_since: Micros,
@@ -154,8 +156,63 @@ impl Timers {
         queue.by_table.get(&table).map(|timer| queue.queued(timer)).unwrap_or_default()
     }
 
+    /// The tables whose timers were set for a known state.
+    pub fn cursors(&self) -> Vec<(TableId, TablePlace)> {
+        let queue = self.queue.lock();
+        queue.by_time.iter().filter_map(|(_, table)| Some((*table, queue.by_table.get(table)?.cursor?))).collect()
+    }
+
+    /// Makes the timer of a table due now.
+    pub fn bring_forward(&self, table: TableId, now: Micros) {
+        let mut queue = self.queue.lock();
+        if let Some(&timer) = queue.by_table.get(&table).filter(|timer| timer.at > now) {
+            queue.set(table, now, timer.cursor, timer.failures);
+            self.wake.notify_one();
+        }
+    }
+
     /// The time of the first timer.
     pub fn first(&self) -> Option<Micros> {
         self.queue.lock().by_time.first().map(|(at, _)| *at)
+    }
+}
+
+/// Hands that another dealer may play on without knowing of a change of their table.
+impl Timers {
+    /// Follows the hand of this table, if it is open.
+    pub fn follow(&self, table: &CachedTable) {
+        if table.latest().is_some_and(|hand| hand.is_open()) {
+            self.queue.lock().followed.insert(table.id, TablePlace::of(table));
+        } else {
+            self.unfollow(table.id);
+        }
+    }
+
+    pub fn unfollow(&self, table: TableId) {
+        self.queue.lock().followed.remove(&table);
+    }
+
+    pub fn followed(&self) -> Vec<(TableId, TablePlace)> {
+        self.queue.lock().followed.iter().map(|(table, seen)| (*table, *seen)).collect()
+    }
+
+    /// Sets the timer of a followed table that has moved on from `seen`.
+    pub fn catch_up(&self, seen: TablePlace, current: &CachedTable) {
+        let (table, cursor, mut queue) = (current.id, TablePlace::of(current), self.queue.lock());
+        // A commit of this dealer came in between, and knows more.
+        if queue.followed.get(&table) != Some(&seen) {
+            return;
+        }
+        if cursor.hand == seen.hand && current.table.hand().is_open() {
+            queue.followed.insert(table, cursor);
+        } else {
+            queue.followed.remove(&table);
+        }
+        let Some(duty) = current.duty_of_follower() else { return };
+        match queue.by_table.get(&table).copied().filter(|timer| timer.cursor.is_none()) {
+            Some(check) => queue.set(table, duty.at.min(check.at), None, check.failures),
+            None => queue.set(table, duty.at, Some(cursor), 0),
+        };
+        self.wake.notify_one();
     }
 }

@@ -2,6 +2,7 @@
 //! and whatever happens to them.
 
 mod backlog;
+mod elsewhere;
 mod fair;
 mod idle;
 mod no_chips;

@@ -1,5 +1,6 @@
 //! Many dealers over one database. Any dealer may get any call for any table, and together they behave like one dealer.
 
+mod absent;
 mod behind;
 mod clock;
 mod copies;

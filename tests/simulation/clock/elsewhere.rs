@@ -1,0 +1,131 @@
+//! R38, R42 and R45: one dealer plays a hand, and another one changes its table.
+//!
+//! Nothing here reads the table at the first dealer, because that would tell it of the change.
+
+use std::sync::Arc;
+
+use razz_dealer::dealer::{HandAnswer, SettingsUpdate};
+use razz_dealer::engine::{Action, Currency, Level, Micros, TableCommand, TableSettings, Tournament};
+
+use super::room::{Room, player};
+use super::{order, with_clock};
+
+/// A tournament hand at the first of two dealers, and its players in the order of their turns.
+async fn dealt() -> (Room, HandAnswer, [u8; 3]) {
+    let settings = with_clock(30_000, 20_000);
+    let levels = vec![Level { stakes: Some(settings.hand.stakes), length_ms: 0 }];
+    let tournament = Some(Arc::new(Tournament::new(Micros(1_000_000), levels).expect("a schedule")));
+    let currency = Currency::new("cup").expect("a currency");
+    let mut room = Room::new(TableSettings { currency, tournament, ..settings }, 2, 3).await;
+    let (seen, order) = (room.deal().await, order(&room).await);
+    (room, seen, order)
+}
+
+async fn change_elsewhere(room: &mut Room, command: TableCommand) {
+    let context = room.context();
+    room.dealer(1).change_table(room.table, command, &context).await.expect("changed");
+}
+
+/// Fires timers after each action, but runs no takeover.
+async fn play(room: &mut Room, mut seen: HandAnswer, actions: &[Action]) {
+    for action in actions {
+        seen = room.act(0, &seen, *action).await.expect("it is legal");
+        for dealer in room.dealers.iter().flatten() {
+            while dealer.do_due().await > 0 {}
+        }
+    }
+}
+
+fn sit_out(seat: u8, sitting_out: bool) -> TableCommand {
+    TableCommand::SetSittingOut { player: player(seat), sitting_out }
+}
+
+fn folded(seat: u8) -> [String; 2] {
+    [format!("{seat} timed out"), format!("{seat} folds")]
+}
+
+#[tokio::test]
+async fn r42_the_dealer_acts_at_once_for_any_later_player() {
+    for (turn, leaves) in [(1, false), (2, false), (1, true), (2, true)] {
+        let (mut room, seen, order) = dealt().await;
+        let leave = TableCommand::LeaveSeat { player: player(order[turn]), after_hand: true };
+        change_elsewhere(&mut room, if leaves { leave } else { sit_out(order[turn], true) }).await;
+        play(&mut room, seen, &[Action::BringIn, Action::Call][..turn]).await;
+        assert_eq!(room.told(1)[turn..], folded(order[turn]), "turn {turn}, leaves: {leaves}");
+    }
+}
+
+#[tokio::test]
+async fn r42_a_player_who_is_back_has_their_time() {
+    let (mut room, seen, [_, second, _]) = dealt().await;
+    room.change(sit_out(second, true)).await;
+    change_elsewhere(&mut room, sit_out(second, false)).await;
+    play(&mut room, seen, &[Action::BringIn]).await;
+    room.wait(44_999).await;
+    assert_eq!(room.told(1).len(), 1);
+    room.wait(1).await;
+    assert_eq!(room.told(1)[2..], folded(second));
+}
+
+#[tokio::test]
+async fn r42_the_table_does_not_wait_if_the_other_dealer_is_gone() {
+    let (mut room, seen, [_, second, _]) = dealt().await;
+    change_elsewhere(&mut room, sit_out(second, true)).await;
+    room.dealers[1] = None;
+    play(&mut room, seen, &[Action::BringIn]).await;
+    room.wait(1_000).await;
+    assert_eq!(room.told(1)[1..], folded(second));
+}
+
+#[tokio::test]
+async fn r42_the_time_bank_runs_only_until_the_player_sits_out() {
+    for (thinks, used) in [(14_000, None), (17_000, Some(2_000))] {
+        let (mut room, _, [first, ..]) = dealt().await;
+        room.wait(thinks).await;
+        change_elsewhere(&mut room, sit_out(first, true)).await;
+        room.pause(2_000);
+        room.wait(0).await;
+        let mut expected = Vec::from_iter(used.map(|millis| format!("{first} used {millis}")));
+        expected.extend([format!("{first} timed out"), format!("{first} brings in")]);
+        assert_eq!(room.told(1), expected);
+    }
+}
+
+#[tokio::test]
+async fn r38_a_player_who_has_reconnected_gets_no_reconnect_time_in_a_later_turn() {
+    let mut room = Room::new(with_clock(0, 20_000), 2, 3).await;
+    for seat in 1..=3 {
+        room.change(TableCommand::SetConnected { player: player(seat), connected: false }).await;
+    }
+    let (seen, [_, second, _]) = (room.deal().await, order(&room).await);
+    change_elsewhere(&mut room, TableCommand::SetConnected { player: player(second), connected: true }).await;
+    room.wait(500).await;
+    play(&mut room, seen, &[Action::BringIn]).await;
+    room.wait(15_000).await;
+    assert_eq!(room.told(1)[1..], folded(second));
+}
+
+const WHOLE_HAND: [Action; 3] = [Action::BringIn, Action::Fold, Action::Fold];
+
+#[tokio::test]
+async fn r45_seats_are_free_as_soon_as_the_hand_is_over() {
+    // Three players leave, and the table closes.
+    for (command, chores) in
+        [(TableCommand::LeaveAfterPlay { player: player(1) }, 1), (TableCommand::CloseAfterHand, 4)]
+    {
+        let (mut room, seen, _) = dealt().await;
+        change_elsewhere(&mut room, command).await;
+        play(&mut room, seen, &WHOLE_HAND).await;
+        assert_eq!(room.done_by_dealer().len(), chores);
+    }
+}
+
+#[tokio::test]
+async fn the_next_deal_follows_the_new_settings() {
+    let (mut room, seen, _) = dealt().await;
+    let apply = Arc::new(|old: &TableSettings| Ok(TableSettings { deal_after_ms: Some(0), ..old.clone() }));
+    let (update, context) = (SettingsUpdate { bytes: Vec::new(), apply }, room.context());
+    room.dealer(1).update_settings(room.table, update, &context).await.expect("changed");
+    play(&mut room, seen, &WHOLE_HAND).await;
+    assert_eq!(room.hand().await.view.number, 2);
+}
