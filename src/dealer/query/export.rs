@@ -8,7 +8,7 @@ use std::time::Duration;
 use super::histories::HandHistory;
 use crate::dealer::Dealer;
 use crate::dealer::error::DealerError;
-use crate::engine::{Currencies, Micros, Seat, Viewer};
+use crate::engine::{Currencies, Micros, Seat, SeatSet, Viewer};
 use crate::ledger::{HandId, TableId};
 use crate::record::{HandRecord, Sealed, Seq, Stream, TableRecord, Tip};
 use crate::store::{HandEnd, HandQuery, StoreError};
@@ -49,6 +49,7 @@ struct TableAtDeal {
     tip: Tip,
     name: Arc<str>,
     seat_count: u8,
+    sitting_out: SeatSet,
 }
 
 /// A hand of an export.
@@ -56,12 +57,14 @@ pub(crate) struct ExportedHand {
     pub history: HandHistory,
     /// How many seats its table had when it was dealt.
     pub seat_count: u8,
+    /// Who sat out then.
+    pub sitting_out: SeatSet,
 }
 
 impl From<HandHistory> for ExportedHand {
     /// A hand at a table with the most seats.
     fn from(history: HandHistory) -> ExportedHand {
-        ExportedHand { history, seat_count: Seat::LAST.number() }
+        ExportedHand { history, seat_count: Seat::LAST.number(), sitting_out: SeatSet::default() }
     }
 }
 
@@ -179,9 +182,10 @@ impl Dealer {
         if tables.len() >= TABLES {
             tables.clear();
         }
-        let (table_name, seat_count) = (Arc::clone(&at_deal.name), at_deal.seat_count);
+        let (table_name, seat_count, sitting_out) =
+            (Arc::clone(&at_deal.name), at_deal.seat_count, at_deal.sitting_out);
         tables.insert(table, at_deal);
-        Ok(ExportedHand { history: HandHistory { table_name, ..history }, seat_count })
+        Ok(ExportedHand { history: HandHistory { table_name, ..history }, seat_count, sitting_out })
     }
 
     /// A table as it was at one of its records.
@@ -192,8 +196,9 @@ impl Dealer {
         let before = records.clone().find(|record| record.seq.next() == tip.seq).map(Sealed::tip).unwrap_or_default();
         let record = records.find(|record| record.tip() == tip && record.follows(&Stream::Table(table), before));
         let damaged = || DealerError::Corrupt(format!("table {table}: record {} is missing or changed", tip.seq.0));
-        let settings = TableRecord::decode(&record.ok_or_else(damaged)?.bytes)?.state.settings;
-        Ok(TableAtDeal { tip, name: settings.display_name, seat_count: settings.seat_count })
+        let state = TableRecord::decode(&record.ok_or_else(damaged)?.bytes)?.state;
+        let sitting_out = Seat::all().filter(|seat| state.is_away(*seat)).collect();
+        Ok(TableAtDeal { tip, name: state.settings.display_name, seat_count: state.settings.seat_count, sitting_out })
     }
 
     fn may_be_archived(&self, hand: HandId) -> bool {

@@ -53,14 +53,16 @@ impl ExportFormat {
 
     /// The text of a hand in a file of these currencies. `None` if the format leaves it out.
     pub(crate) fn write(self, viewer: &Viewer, currencies: &Currencies, hand: ExportedHand) -> Option<String> {
-        let ExportedHand { history, seat_count } = hand;
+        let ExportedHand { history, seat_count, sitting_out } = hand;
         match self {
             ExportFormat::Unspecified => None,
             ExportFormat::JsonLines => {
                 in_json(&hand_history(&history)).map(|json| format!("{}\n", text::for_json(&json)))
             }
             ExportFormat::Phh => phh::write_table(&ended_hand(history, viewer)?),
-            ExportFormat::Pokerstars => pokerstars::write_at_table(&ended_hand(history, viewer)?, seat_count),
+            ExportFormat::Pokerstars => {
+                pokerstars::write_at_table(&ended_hand(history, viewer)?, seat_count, sitting_out)
+            }
             ExportFormat::Csv if *currencies == Currencies::All => {
                 Some(csv::write_with_currency(&ended_hand(history, viewer)?))
             }

@@ -15,6 +15,8 @@ pub(super) fn write(ended: &EndedHand, seat_count: u8) -> String {
     let (game, table) = match opening.level {
         Some(level) => {
             let number = tournament_number(currency);
+            // Trackers take only the word after the number for the table.
+            let table = table.replace(' ', "_");
             (format!("Tournament #{number}, Razz Limit - Level {} ({bets})", roman(level)), format!("{number} {table}"))
         }
         None if currency.is_default() => (format!(" Razz Limit ({bets} USD)"), table),

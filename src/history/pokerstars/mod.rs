@@ -10,18 +10,18 @@ mod summary;
 use std::fmt::Write;
 
 use super::{EndedHand, GameEvent, Missing, PotPart, What};
-use crate::engine::{Action, Card, Chips, Low, LowClass, PerSeat, Rank, Seat, Street};
+use crate::engine::{Action, Card, Chips, Low, LowClass, PerSeat, Rank, Seat, SeatSet, Street};
 use crate::ledger::HandId;
 
 /// The hand as text, with the empty lines that end it. `None` if it was voided, because trackers would count it.
 ///
-/// The table is written with eight seats.
+/// The table is written with eight seats, and as if nobody sat out at the deal.
 pub fn write(ended: &EndedHand) -> Option<String> {
-    write_at_table(ended, Seat::LAST.number())
+    write_at_table(ended, Seat::LAST.number(), SeatSet::default())
 }
 
-/// As [`write()`], for a table with this number of seats.
-pub(crate) fn write_at_table(ended: &EndedHand, seat_count: u8) -> Option<String> {
+/// As [`write()`], for a table with this number of seats, where these sat out at the deal.
+pub(crate) fn write_at_table(ended: &EndedHand, seat_count: u8, sitting_out: SeatSet) -> Option<String> {
     if ended.is_voided() {
         return None;
     }
@@ -30,10 +30,11 @@ pub(crate) fn write_at_table(ended: &EndedHand, seat_count: u8) -> Option<String
     for (seat, _) in ended.players() {
         let player = &names[seat];
         let brought = ended.hand.player(seat).map_or(Chips::ZERO, |player| player.brought);
+        let state = if sitting_out.contains(seat) { " is sitting out" } else { "" };
         // Writing to a string cannot fail.
-        let _ = writeln!(text, "Seat {seat}: {player} ({} in chips)", amount(ended, brought));
+        let _ = writeln!(text, "Seat {seat}: {player} ({} in chips){state}", amount(ended, brought));
     }
-    let mut play = Play::new(ended, &names, text);
+    let mut play = Play::new(ended, &names, sitting_out, text);
     for event in &ended.story {
         play.tell(event);
     }
@@ -104,13 +105,15 @@ struct Play<'a> {
     seen: PerSeat<Vec<Card>>,
     /// The highest bet of the round.
     highest: Chips,
+    /// Who sits out, by the text so far.
+    sitting_out: PerSeat<bool>,
     ends: PerSeat<End>,
     /// Who has shown or mucked, in order.
     shown: Vec<(Seat, bool)>,
 }
 
 impl<'a> Play<'a> {
-    fn new(ended: &'a EndedHand, names: &'a PerSeat<String>, text: String) -> Play<'a> {
+    fn new(ended: &'a EndedHand, names: &'a PerSeat<String>, sitting_out: SeatSet, text: String) -> Play<'a> {
         Play {
             ended,
             names,
@@ -119,6 +122,7 @@ impl<'a> Play<'a> {
             street: None,
             seen: PerSeat::default(),
             highest: Chips::ZERO,
+            sitting_out: PerSeat::from_fn(|seat| sitting_out.contains(seat)),
             ends: PerSeat::default(),
             shown: Vec::new(),
         }
@@ -145,6 +149,7 @@ impl<'a> Play<'a> {
             }
             What::CardsDealt(_) => self.deal(*seat, player, event),
             What::Acted { action, chips, total_bet, all_in, missing } => {
+                self.tell_absence(*seat, *missing == Some(Missing::Away));
                 match (missing, action) {
                     (Some(Missing::TimedOut), Action::Show | Action::Muck) => {
                         self.ends[*seat].timed_out_at_showdown = true;
@@ -170,6 +175,16 @@ impl<'a> Play<'a> {
                 let _ = writeln!(self.won, "{player} collected {} from {pot}", amount(self.ended, *chips));
             }
             _ => {}
+        }
+    }
+
+    /// A hand records who is away only at their turn, so that is where the line stands.
+    fn tell_absence(&mut self, seat: Seat, is_away: bool) {
+        // At a cash table, a player who sits out plays on, and one who is away may be leaving.
+        let is_tournament = self.ended.hand.opening().level.is_some();
+        if is_tournament && std::mem::replace(&mut self.sitting_out[seat], is_away) != is_away {
+            let words = if is_away { "is sitting out" } else { "has returned" };
+            self.line(&format!("{} {words}", self.names[seat]));
         }
     }
 

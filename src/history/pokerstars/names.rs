@@ -1,5 +1,7 @@
 //! The names of the table and the players, which users choose.
 
+use sha2::{Digest, Sha256};
+
 use crate::engine::PerSeat;
 use crate::history::{EndedHand, Named};
 use crate::text::for_history;
@@ -51,6 +53,9 @@ const IN_PLAYERS: &[&str] = &[": ", "[", PLAIN_WIN, "has timed out", "sits out",
 /// A player's name begins lines, so it must not begin as other lines do.
 const LINE_STARTS: &[&str] = &["Seat ", "Table ", "Board ", "***"];
 
+/// fpdb-3 keeps so many characters of a player's name.
+const KEPT_CHARS: usize = 32;
+
 /// The name as it stands between apostrophes, so it cannot have one itself. A table without a name has its id.
 pub(super) fn table(ended: &EndedHand) -> String {
     if ended.table_name.is_empty() {
@@ -65,9 +70,15 @@ pub(super) fn table(ended: &EndedHand) -> String {
 pub(super) fn players(ended: &EndedHand) -> PerSeat<String> {
     let mut names = PerSeat::<String>::default();
     for dealt in &ended.hand.opening().dealt_in {
-        names[dealt.seat] = player(dealt.into());
+        names[dealt.seat] = distinct(player(dealt.into()), dealt.player.as_str());
     }
     names
+}
+
+/// Puts a hash of the id before a name that would lose its end, and so its id. It depends on no other player, so it is
+/// the same in every hand.
+fn distinct(name: String, id: &str) -> String {
+    if name.chars().count() <= KEPT_CHARS { name } else { format!("{} {name}", hex::encode(&Sha256::digest(id)[..6])) }
 }
 
 /// As in `Big C <u17>`. A name always comes with its id, because trackers add up all hands of the same name. It is not

@@ -1,10 +1,11 @@
 //! The text of `PokerStars` says what the table was like, and all that happened at it.
 
+use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use razz_dealer::dealer::{SettingsUpdate, TableRequest};
-use razz_dealer::engine::{Action, Settings, TableSettings};
-use support::house::{Ground, House, TABLE, act, context, settings};
+use razz_dealer::engine::{Action, PlayerId, PlayerName, Settings, TableCommand, TableSettings, Viewer};
+use support::house::{Ground, House, TABLE, act, chips, context, key, player, settings};
 use support::on_both;
 use support::wait::eventually;
 
@@ -63,11 +64,72 @@ async fn a_time_out_has_its_line() {
     let id = house.deal().await.id;
     eventually("the end of the hand", async || {
         house.dealer.do_due().await;
-        house.dealer.hand(id, &razz_dealer::engine::Viewer::Public).await.expect("the hand").ended_at
+        house.dealer.hand(id, &Viewer::Public).await.expect("the hand").ended_at
     })
     .await;
     house.close().await;
     let text = exported(&ground, "pokerstars", &[]);
     let folder = text.lines().find_map(|line| line.strip_suffix(": folds")).expect("a fold");
     assert!(text.contains(&format!("\n{folder} has timed out\n{folder}: folds\n")), "{text}");
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn r42_a_tournament_hand_says_who_sits_out() {
+    let ground = Ground::file();
+    let house = House::over(&ground, key(1)).await;
+    house.sit_at_tournament("Table 2", 2).await;
+    let sit_out = async |seat, sitting_out| {
+        house.change(TableCommand::SetSittingOut { player: player(seat), sitting_out }).await.expect("changed");
+    };
+    let mut turns = Vec::new();
+    for number in 1..=2 {
+        let hand = house.deal().await;
+        let opener = hand.view.legal.seat.expect("a turn");
+        let (first, second) = (opener.number(), 3 - opener.number());
+        sit_out(first, false).await;
+        sit_out(second, true).await;
+        house.play(act(&hand, opener, Action::BringIn)).await.expect("brought in");
+        while house.dealer.do_due().await > 0 {}
+        house.play(TableRequest::Settle { hand: number }).await.expect("a settlement");
+        // Both sit out at the next deal.
+        sit_out(first, true).await;
+        turns.push([first, second]);
+    }
+    house.close().await;
+    let text = exported(&ground, "pokerstars", &["--table", &TABLE.to_string()]);
+    let ([_, leaves], [returns, stays_out]) = (turns[0], turns[1]);
+    let expected = [
+        (0, format!(" for 2\np{leaves} is sitting out\np{leaves}: folds\n")),
+        (2, format!("]\np{returns} has returned\np{returns}: brings in for 2\np{stays_out}: folds\n")),
+    ];
+    for (hand, (sitting_out, lines)) in text.split("\n\n\n").zip(expected) {
+        assert_eq!(hand.matches(" in chips) is sitting out\n").count(), sitting_out, "{hand}");
+        assert!(hand.contains(&lines) && hand.contains(" Table_2' 8-max"), "{hand}");
+    }
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn players_differ_in_their_first_32_characters_and_keep_their_names() {
+    let (long, fits) = ("x".repeat(32), "é".repeat(28));
+    let (one, other) = (format!("{long}1"), format!("{long}2"));
+    let players = [("a", &*long), ("b", &long), (&one, ""), (&other, ""), (&long, ""), ("c", &fits)];
+    let ground = Ground::file();
+    let mut house = House::seated(&ground, settings(), 0).await;
+    for (id, name) in players {
+        let (seat, player, chips) = (None, PlayerId::new(id).expect("an id"), chips(500));
+        house.dealer.deposit(player.clone(), chips + chips + chips, &context()).await.expect("a deposit");
+        let sit = match PlayerName::new(name) {
+            Some(name) => TableCommand::TakeSeatAs { seat, player, chips, name },
+            None => TableCommand::TakeSeat { seat, player, chips },
+        };
+        house.change(sit).await.expect("a seat");
+    }
+    house.whole_hand().await;
+    house.whole_hand().await;
+    house.close().await;
+    let text = exported(&ground, "pokerstars", &[]);
+    let names: Vec<&str> = text.lines().filter_map(|line| line.strip_suffix(": posts the ante $0.01")).collect();
+    let kept: BTreeSet<String> = names.iter().map(|name| name.chars().take(32).collect()).collect();
+    assert_eq!(kept.len(), players.len(), "{text}");
+    assert_eq!([names[0], names[4], names[5]], [format!("ca978112ca1b {long} <a>"), long, format!("{fits} <c>")]);
 }
