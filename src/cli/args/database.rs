@@ -103,7 +103,9 @@ pub(in crate::cli) async fn bring_up_to_date(url: &DatabaseUrl) -> anyhow::Resul
 /// The same. With `finish`, older dealers are shut out.
 pub(in crate::cli) async fn upgrade(url: &DatabaseUrl, finish: bool) -> anyhow::Result<Upgraded> {
     let DatabaseUrl::Postgres(owner) = url else {
-        anyhow::bail!("{url}: an SQLite database is updated whenever it is opened; expected postgres://...");
+        anyhow::bail!(
+            "{url}: an SQLite database is updated whenever it is opened for writing; expected postgres://..."
+        );
     };
     warn_about(url);
     upgrade_schema(&PostgresSettings::of(&owner.servers, owner.needs_primary), finish)

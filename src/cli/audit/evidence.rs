@@ -20,6 +20,7 @@ use crate::config::{DatabaseUrl, LogKeysConfig};
 use crate::engine::PlayerId;
 use crate::evidence::Signer;
 use crate::pb;
+use crate::store::sqlite;
 
 /// The pause while the hand is not in the signed log.
 const PAUSE: Duration = Duration::from_millis(250);
@@ -72,7 +73,7 @@ impl EvidenceArgs {
 pub(in crate::cli) async fn run(args: &EvidenceArgs) -> anyhow::Result<u8> {
     // The file comes first, because the record of an opened deck is permanent.
     let output = Output::open(&args.out, PRIVATE)?;
-    let mut source = args.source.open_with(args.opening.mode_or(Mode::WriteIfAlone), |url| args.log_keys(url)).await?;
+    let mut source = args.source.open_with(args.opening.mode_or(Mode::Read), |url| args.log_keys(url)).await?;
     let written = write(args, &mut source, output).await;
     source.close().await;
     match written {
@@ -90,7 +91,7 @@ async fn write(args: &EvidenceArgs, source: &mut Source, mut output: Output) -> 
         as_player: args.as_player.as_ref().map(ToString::to_string).unwrap_or_default(),
         open_deck: args.opening.options(source).await?,
     };
-    let answer = when_logged(source, &ask).await?;
+    let answer = when_logged(args, source, &ask).await?;
     let is_file = matches!(output, Output::File(..));
     if is_file && !answer.confidential {
         output = Output::open(&args.out, SHARED)?;
@@ -113,21 +114,29 @@ async fn write(args: &EvidenceArgs, source: &mut Source, mut output: Output) -> 
 }
 
 /// The evidence, as soon as a checkpoint covers the hand.
-async fn when_logged(source: &mut Source, ask: &pb::GetEvidenceRequest) -> anyhow::Result<pb::GetEvidenceResponse> {
+async fn when_logged(
+    args: &EvidenceArgs,
+    source: &mut Source,
+    ask: &pb::GetEvidenceRequest,
+) -> anyhow::Result<pb::GetEvidenceResponse> {
     let is_early = |answer: &anyhow::Result<_>| is_refused(answer, "NOT_LOGGED_YET");
     let mut answer = source.get_evidence(ask.clone()).await;
+    if is_early(&answer) {
+        Box::pin(reopen_to_sign(args, source)).await.context("the hand is not in the signed log yet")?;
+    }
     if let Source::Database { direct, url, .. } = source {
         let (has_key, is_sqlite) = (direct.0.log().verifiers().count() > 0, matches!(url, DatabaseUrl::Sqlite(_)));
-        let is_alone = !direct.0.store().is_shared();
+        let is_writer = !direct.0.store().is_shared();
+        let is_alone = is_writer || matches!(url, DatabaseUrl::Sqlite(path) if !sqlite::has_writer(path));
         if is_alone && !has_key && is_refused(&answer, "LOG_NOT_SIGNED") {
             anyhow::bail!("database {url}: its log is not signed: run `razz-dealer serve` once, which starts the log");
         }
         // Only one process writes an SQLite file.
-        if has_key && (is_alone || !is_sqlite) && is_early(&answer) {
+        if has_key && (is_writer || !is_sqlite) && is_early(&answer) {
             direct.catch_up_log().await?;
             answer = source.get_evidence(ask.clone()).await;
         }
-        // No dealer can run while this is the writer, so waiting does not help.
+        // No dealer is running, so waiting does not help.
         if is_alone && is_early(&answer) {
             return answer.context("the key of the log is missing: name it with --tlog-key-file");
         }
@@ -143,6 +152,21 @@ async fn when_logged(source: &mut Source, ask: &pb::GetEvidenceRequest) -> anyho
         answer = source.get_evidence(ask.clone()).await;
     }
     answer
+}
+
+/// Becomes the writer of an SQLite file, if the command has the key of the log and no dealer signs.
+async fn reopen_to_sign(args: &EvidenceArgs, source: &mut Source) -> anyhow::Result<()> {
+    let Source::Database { direct, url: DatabaseUrl::Sqlite(path), .. } = source else { return Ok(()) };
+    if direct.0.log().verifiers().count() == 0 || sqlite::has_writer(path) {
+        return Ok(());
+    }
+    // Root could write it all the same.
+    if path.metadata()?.permissions().readonly() {
+        return Err(sqlite::read_only(path).into());
+    }
+    direct.0.store().close().await;
+    *source = args.source.open_with(Mode::WriteIfAlone, |url| args.log_keys(url)).await?;
+    Ok(())
 }
 
 fn is_refused<T>(answer: &anyhow::Result<T>, why: &str) -> bool {

@@ -24,7 +24,12 @@ impl AuditReads for SqliteStore {
 
     async fn hands_of(&self, table: TableId, after: u64, limit: u32) -> Result<Vec<AuditedHand>, StoreError> {
         let mut connection = self.connection.lock().await;
-        let hands = hands_of(connection.get().await?, table, after, limit).await;
+        let hands = loop {
+            let hands = hands_of(connection.get().await?, table, after, limit).await;
+            if !connection.is_outdated() {
+                break hands;
+            }
+        };
         if hands.as_ref().is_err_and(StoreError::is_outage) {
             connection.disconnect().await;
         }

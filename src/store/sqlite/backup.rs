@@ -22,18 +22,29 @@ pub(crate) struct Copied {
 /// syncs it.
 pub(crate) async fn copy(from: &Path, to: &Path) -> Result<Copied, StoreError> {
     file::check_existing(from)?;
-    let (mut source, _) = Connection::open_reader(from).await?;
+    let (mut source, _, _copy) = Connection::open_reader(from).await?;
     let written = write(&mut source, to).await;
     source.close().await;
     written?;
-    let (mut target, schema) = Connection::open_reader(to).await?;
+    let (mut target, schema, _) = Connection::open_reader(to).await?;
     let copied = inspect(&mut target, schema).await;
     target.close().await;
     copied
 }
 
-/// This is one read transaction. So it sees one moment, and commits neither wait for it nor make it start again.
+/// Starts again if a dealer has come to a database that had none.
 async fn write(source: &mut Connection, to: &Path) -> Result<(), StoreError> {
+    loop {
+        let written = write_once(source, to).await;
+        if !source.is_outdated() {
+            return written;
+        }
+        std::fs::write(to, []).map_err(|error| file::unreachable(to, &error))?;
+    }
+}
+
+/// This is one read transaction. So it sees one moment, and commits neither wait for it nor make it start again.
+async fn write_once(source: &mut Connection, to: &Path) -> Result<(), StoreError> {
     let to = file::absolute(to)?;
     let to = to.to_str().ok_or_else(|| StoreError::Unusable("the path of its copy is not UTF-8".to_owned()))?;
     let conn = source.get().await?;

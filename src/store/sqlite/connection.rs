@@ -5,11 +5,12 @@ use std::time::Duration;
 
 use sqlx::query::QueryAs;
 use sqlx::sqlite::{SqliteArguments, SqliteConnectOptions, SqliteLockingMode, SqliteRow, SqliteSynchronous};
-use sqlx::{ConnectOptions, Connection as _, FromRow, Sqlite, SqliteConnection, Transaction};
+use sqlx::{ConnectOptions, Connection as _, Execute as _, FromRow, Sqlite, SqliteConnection, Transaction};
 
 use super::error::{is_busy, meaning};
 use super::file::{self, Schema};
-use super::lock::WriterLock;
+use super::lock::{WriterLock, has_writer};
+use super::untouched::{self, PrivateCopy, Stamp};
 use crate::record::Micros;
 use crate::store::StoreError;
 use crate::world::World;
@@ -37,6 +38,10 @@ pub(super) struct Connection {
     open: Option<SqliteConnection>,
     /// The writer has it, also during an outage.
     lock: Option<WriterLock>,
+    /// The file belongs to somebody else, and must stay as it is.
+    is_guest: bool,
+    /// The files as they were at the opening, if the connection takes no locks.
+    stamp: Option<Box<Stamp>>,
     wal: PathBuf,
     /// The size of the write-ahead log at the last look, in units of [`LONG_WAL_BYTES`].
     wal_units: u64,
@@ -87,7 +92,18 @@ pub(super) async fn begin_write(conn: &mut SqliteConnection) -> Result<Transacti
 impl Connection {
     fn new(options: SqliteConnectOptions, lock: Option<WriterLock>) -> Connection {
         let wal = file::beside(options.get_filename(), file::WAL);
-        Connection { options, identity: None, open: None, lock, wal, wal_units: 0, is_closed: false, clock: None }
+        Connection {
+            options,
+            identity: None,
+            open: None,
+            lock,
+            is_guest: false,
+            stamp: None,
+            wal,
+            wal_units: 0,
+            is_closed: false,
+            clock: None,
+        }
     }
 
     /// Opens the database as its only writer. If there is none, it is created for its owner only. Its schema is brought
@@ -97,6 +113,7 @@ impl Connection {
     /// shared one, so whichever comes second is refused.
     pub async fn open_writer(path: &Path) -> Result<Connection, StoreError> {
         let path = file::create(path)?;
+        file::check_not_protected(&path)?;
         let lock = WriterLock::take(&path).await?;
         check_no_alias(&path).await?;
         let options = options(&path)
@@ -115,24 +132,61 @@ impl Connection {
         Ok(connection)
     }
 
-    /// Opens an existing database for reading, whether it has a writer or not.
-    pub async fn open_reader(path: &Path) -> Result<(Connection, Schema), StoreError> {
+    /// Opens an existing database for reading, whether it has a writer or not. If it cannot be read as it is, a copy is
+    /// opened. Keep that until all connections are open.
+    pub async fn open_reader(path: &Path) -> Result<(Connection, Schema, Option<PrivateCopy>), StoreError> {
         let path = file::absolute(path)?;
-        // Not always: readers that start together would refuse each other.
-        if file::has_hard_links(&path) {
-            check_no_alias(&path).await?;
+        loop {
+            untouched::check_no_hidden_writer(&path).await?;
+            let copy = if untouched::needs_copy(&path) {
+                let Some(copy) = PrivateCopy::of(&path).await? else { continue };
+                Some(copy)
+            } else {
+                None
+            };
+            let options = reader_options(&copy.as_ref().map_or_else(|| path.clone(), PrivateCopy::path));
+            let mut connection = Connection { is_guest: copy.is_none(), ..Connection::new(options, None) };
+            let schema = file::schema(connection.get().await?).await;
+            let is_outdated = connection.is_outdated();
+            if schema.is_err() || is_outdated {
+                connection.disconnect().await;
+            }
+            if !is_outdated {
+                return Ok((connection, schema?, copy));
+            }
         }
-        let mut connection = Connection::new(reader_options(&path), None);
-        let schema = file::schema(connection.get().await?).await;
-        if schema.is_err() {
-            connection.disconnect().await;
+    }
+
+    /// The same, but an older schema is brought up to date in a copy.
+    pub async fn open_current_reader(path: &Path) -> Result<(Connection, Option<PrivateCopy>), StoreError> {
+        loop {
+            let (mut connection, schema, mut copy) = Connection::open_reader(path).await?;
+            if schema == Schema::Current {
+                return Ok((connection, copy));
+            }
+            connection.close().await;
+            if has_writer(path) {
+                return Err(StoreError::Held);
+            }
+            if copy.is_none() {
+                copy = PrivateCopy::of(path).await?;
+            }
+            if let Some(copy) = copy {
+                Connection::open_writer(&copy.path()).await?.close().await;
+                let mut connection = Connection::new(reader_options(&copy.path()), None);
+                connection.get().await?;
+                return Ok((connection, Some(copy)));
+            }
         }
-        Ok((connection, schema?))
     }
 
     /// Another connection to the same file, which only reads. It is opened when it is first used.
     pub fn reader(&self) -> Connection {
-        Connection { identity: self.identity, ..Connection::new(reader_options(self.path()), None) }
+        Connection {
+            identity: self.identity,
+            is_guest: self.is_guest,
+            ..Connection::new(reader_options(self.path()), None)
+        }
     }
 
     /// See [`super::SqliteStore::simulate`].
@@ -160,14 +214,35 @@ impl Connection {
         if self.is_closed {
             return Err(StoreError::Unreachable(format!("{} is closed", self.path().display())));
         }
+        if self.is_outdated() {
+            self.disconnect().await;
+        }
         let open = if let Some(open) = self.open.take() { open } else { Box::pin(self.connect()).await? };
         Ok(self.open.insert(open))
     }
 
+    /// Whether a dealer has come since the file was opened without locks. The last read must then be repeated, whatever
+    /// its result was.
+    pub fn is_outdated(&self) -> bool {
+        self.stamp.as_deref().is_some_and(Stamp::has_changed)
+    }
+
     async fn connect(&mut self) -> Result<SqliteConnection, StoreError> {
+        loop {
+            let options;
+            (options, self.stamp) =
+                if self.is_guest { untouched::options(&self.options) } else { (self.options.clone(), None) };
+            let open = self.connect_with(&options).await;
+            if open.is_ok() || !self.is_outdated() {
+                return open;
+            }
+        }
+    }
+
+    async fn connect_with(&mut self, options: &SqliteConnectOptions) -> Result<SqliteConnection, StoreError> {
         self.check_file().await?;
         let refused = |error| if is_busy(&error) { StoreError::Held } else { meaning(error) };
-        let mut open = self.options.connect().await.map_err(refused)?;
+        let mut open = options.connect().await.map_err(refused)?;
         let settings = if self.is_writer() { WRITER_SETTINGS } else { READER_SETTINGS };
         if let Err(error) = sqlx::raw_sql(settings).execute(&mut open).await {
             // The first error is the one to report.
@@ -217,11 +292,32 @@ impl Connection {
     where
         R: for<'r> FromRow<'r, SqliteRow> + Send + Unpin,
     {
-        let rows = query.fetch_all(self.get().await?).await.map_err(meaning);
+        let rows = if self.is_guest {
+            Box::pin(self.rows_as_guest(query)).await
+        } else {
+            query.fetch_all(self.get().await?).await.map_err(meaning)
+        };
         if rows.as_ref().is_err_and(StoreError::is_outage) {
             self.disconnect().await;
         }
         rows
+    }
+
+    async fn rows_as_guest<R>(
+        &mut self,
+        mut query: QueryAs<'_, Sqlite, R, SqliteArguments>,
+    ) -> Result<Vec<R>, StoreError>
+    where
+        R: for<'r> FromRow<'r, SqliteRow> + Send + Unpin,
+    {
+        let arguments = query.take_arguments().map_err(sqlx::Error::Encode).map_err(meaning)?.unwrap_or_default();
+        let sql = query.sql();
+        loop {
+            let rows = sqlx::query_as_with(sql.clone(), arguments.clone()).fetch_all(self.get().await?).await;
+            if !self.is_outdated() {
+                return rows.map_err(meaning);
+            }
+        }
     }
 
     /// Closes the connection after an outage.

@@ -6,6 +6,8 @@ use std::os::unix::fs::{MetadataExt, OpenOptionsExt};
 use std::path::{Path, PathBuf};
 use std::sync::LazyLock;
 
+use rustix::fs::{Access, AtFlags, CWD, accessat};
+use rustix::io::Errno;
 use sqlx::SqliteConnection;
 use sqlx::migrate::{MigrateError, Migrator};
 
@@ -28,7 +30,7 @@ const MIN_PAGE_BYTES: u64 = 512;
 /// The write-ahead log.
 pub(super) const WAL: &str = "-wal";
 /// Its index, which all connections share.
-const SHM: &str = "-shm";
+pub(super) const SHM: &str = "-shm";
 /// The writer's lock.
 pub(super) const LOCK: &str = "-lock";
 /// The rollback journal of a file that has no write-ahead log yet.
@@ -74,8 +76,20 @@ pub(super) fn may_be_open(path: &Path) -> bool {
     beside(path, SHM).exists()
 }
 
-pub(super) fn has_hard_links(path: &Path) -> bool {
-    std::fs::metadata(path).is_ok_and(|file| file.nlink() > 1)
+/// Refuses a write-protected database. SQLite would open it for reading, and leave files beside it.
+pub(super) fn check_not_protected(path: &Path) -> Result<(), StoreError> {
+    let files = ["", WAL, SHM].map(|suffix| beside(path, suffix));
+    let is_protected = |path: &&Path| {
+        matches!(accessat(CWD, *path, Access::WRITE_OK, AtFlags::EACCESS), Err(Errno::ACCESS | Errno::ROFS))
+    };
+    let protected = files.iter().map(PathBuf::as_path).chain(files[0].parent()).find(is_protected);
+    protected.map_or(Ok(()), |path| Err(read_only(path)))
+}
+
+/// The error for a file or folder that must be written.
+pub(crate) fn read_only(path: &Path) -> StoreError {
+    let path = path.display();
+    StoreError::Unreachable(format!("{path} is read-only, but this command writes: allow that, or use a writable copy"))
 }
 
 /// Refuses a file that is no whole database of this service, before `SQLite` can change it.

@@ -17,6 +17,12 @@ use crate::store::StoreError;
 const ATTEMPTS: u32 = 10;
 const PAUSE: Duration = Duration::from_millis(25);
 
+/// Whether a process has the right to write this database. It creates no file.
+pub(crate) fn has_writer(database: &Path) -> bool {
+    let file = File::open(file::beside(database, file::LOCK));
+    file.is_ok_and(|file| matches!(file.try_lock_shared(), Err(TryLockError::WouldBlock)))
+}
+
 /// The right to write a database.
 pub(super) struct WriterLock {
     path: PathBuf,

@@ -21,6 +21,7 @@ mod rows;
 mod strays;
 mod tables;
 mod types;
+mod untouched;
 mod wallet_lists;
 mod webhooks;
 mod writable;
@@ -47,7 +48,8 @@ use crate::record::{Hash, Micros, Sealed, Seq, Tip};
 use crate::world::World;
 pub(crate) use backup::{Copied, copy};
 use connection::Connection;
-pub(crate) use file::{JOURNAL, SUFFIXES, Schema, beside, is_blank};
+pub(crate) use file::{JOURNAL, SUFFIXES, Schema, beside, is_blank, read_only};
+pub(crate) use lock::has_writer;
 use rows::{EPOCH, idle};
 use types::integer;
 
@@ -87,19 +89,15 @@ impl SqliteStore {
         SqliteStore::open(path).await
     }
 
-    /// Opens an existing database for reading. A dealer can run, start and stop meanwhile. An older schema is first
-    /// brought up to date, which takes the writer's lock: so that never happens to a file that a dealer is using.
+    /// Opens an existing database for reading. It may be write-protected, and is left as it is. A dealer can run, start
+    /// and stop meanwhile.
     ///
     /// # Errors
     /// As [`SqliteStore::open_existing`], but `Held` only beside a dealer of an older version.
     #[doc(hidden)]
     pub async fn open_reader(path: &Path) -> Result<SqliteStore, StoreError> {
         file::check_existing(path)?;
-        let (mut connection, schema) = Box::pin(Connection::open_reader(path)).await?;
-        if schema == Schema::Older {
-            connection.disconnect().await;
-            SqliteStore::open(path).await?.close().await;
-        }
+        let (connection, _copy) = Box::pin(Connection::open_current_reader(path)).await?;
         SqliteStore::over(connection).await
     }
 

@@ -3,6 +3,7 @@
 mod backup;
 mod rules;
 mod sharing;
+mod untouched;
 mod upgrade;
 
 use std::os::unix::fs::PermissionsExt;

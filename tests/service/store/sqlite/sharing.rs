@@ -75,7 +75,7 @@ async fn the_last_release_and_this_version_refuse_each_other() {
 }
 
 #[tokio::test]
-async fn a_reader_migrates_only_a_file_without_a_writer() {
+async fn an_older_schema_is_read_only_without_a_writer() {
     let (folder, path) = place();
     let model = filled(&path).await;
     let old = folder.path().join("old.db");

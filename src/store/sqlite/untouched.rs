@@ -1,0 +1,153 @@
+//! Reads a database that has no dealer, and changes nothing in its folder.
+//!
+//! An ordinary connection creates the `-wal` and `-shm` files, also if it is read-only. The last one to close moves the
+//! write-ahead log into the database.
+
+use std::fs::{self, File};
+use std::io::{self, Read};
+use std::os::unix::fs::PermissionsExt;
+use std::path::{Path, PathBuf};
+use std::time::{Duration, SystemTime};
+
+use rustix::process::{Flock, FlockType, fcntl_getlk};
+use sqlx::sqlite::SqliteConnectOptions;
+use tempfile::TempDir;
+
+use super::file::{self, JOURNAL, SHM, WAL};
+use super::lock::has_writer;
+use crate::store::StoreError;
+
+/// A write-ahead log of this size has no commit.
+const WAL_HEADER_BYTES: u64 = 32;
+
+/// This byte of the header is 2 if the database uses a write-ahead log.
+const WRITE_VERSION_AT: usize = 18;
+
+/// A dealer that starts or stops gets two seconds.
+const ATTEMPTS: u32 = 80;
+const PAUSE: Duration = Duration::from_millis(25);
+
+/// The sizes and times of the files of a database.
+pub(super) struct Stamp([(PathBuf, Option<(u64, SystemTime)>); 4]);
+
+fn size_and_time(path: &Path) -> Option<(u64, SystemTime)> {
+    fs::metadata(path).and_then(|file| Ok((file.len(), file.modified()?))).ok()
+}
+
+impl Stamp {
+    fn of(path: &Path) -> Stamp {
+        Stamp(["", WAL, SHM, JOURNAL].map(|suffix| {
+            let path = file::beside(path, suffix);
+            let found = size_and_time(&path);
+            (path, found)
+        }))
+    }
+
+    /// The database comes last: a dealer that stops changes it before it deletes the others.
+    pub fn has_changed(&self) -> bool {
+        self.0.iter().rev().any(|(path, found)| size_and_time(path) != *found)
+    }
+}
+
+/// The state in which a reader finds a database.
+enum Found {
+    /// A dealer has it open.
+    InUse,
+    /// All commits are in the file itself.
+    Stopped(Box<Stamp>),
+    /// Some are in the write-ahead log.
+    Killed,
+    /// SQLite must write before it can read: the `-shm` file is missing, or a journal must be rolled back.
+    NeedsRecovery,
+}
+
+fn find(path: &Path) -> Found {
+    let stamp = Stamp::of(path);
+    let [_, wal, shm, journal] = stamp.0.each_ref().map(|(_, found)| found.map(|(bytes, _)| bytes));
+    match (wal > Some(WAL_HEADER_BYTES), shm.is_some()) {
+        (_, true) if has_writer(path) => Found::InUse,
+        (true, true) => Found::Killed,
+        (false, _) if journal <= Some(0) => Found::Stopped(Box::new(stamp)),
+        _ => Found::NeedsRecovery,
+    }
+}
+
+/// How to connect now. With a stamp, SQLite takes no lock and ignores the write-ahead log. A read then counts only if
+/// the stamp has not changed at its end.
+pub(super) fn options(usual: &SqliteConnectOptions) -> (SqliteConnectOptions, Option<Box<Stamp>>) {
+    let (path, options) = (usual.get_filename(), usual.clone());
+    match (find(path), path.to_str()) {
+        (Found::Stopped(stamp), _) => (options.read_only(true).immutable(true), Some(stamp)),
+        // SQLite builds the index of the log in memory. It takes locks, and notices a dealer that starts.
+        (Found::Killed, Some(path)) => {
+            let path = path.replace('%', "%25").replace('?', "%3f").replace('#', "%23");
+            (options.read_only(true).filename(format!("file://{path}?readonly_shm=1")), None)
+        }
+        _ => (options, None),
+    }
+}
+
+/// Whether only a [`PrivateCopy`] can be read without a change.
+pub(super) fn needs_copy(path: &Path) -> bool {
+    matches!(find(path), Found::NeedsRecovery)
+}
+
+/// Refuses a file whose latest commits a reader would miss. The first release shares no index of its log. And a hard
+/// link, a mount of the file alone, or its name before a move has a log of its own.
+pub(super) async fn check_no_hidden_writer(path: &Path) -> Result<(), StoreError> {
+    for _ in 0..ATTEMPTS {
+        // An error means that the file system has no locks, or the connection reports it.
+        if file::may_be_open(path) || !is_locked(path).unwrap_or(false) {
+            return Ok(());
+        }
+        tokio::time::sleep(PAUSE).await;
+    }
+    Err(StoreError::Held)
+}
+
+fn is_locked(path: &Path) -> io::Result<bool> {
+    let (mut file, mut header) = (File::open(path)?, [0; WRITE_VERSION_AT + 1]);
+    file.read_exact(&mut header)?;
+    // With a write-ahead log, even a writer holds only a shared lock.
+    let wanted = if header[WRITE_VERSION_AT] == 2 { FlockType::WriteLock } else { FlockType::ReadLock };
+    Ok(fcntl_getlk(&file, &Flock::from(wanted))?.is_some())
+}
+
+/// A copy in the temporary folder, which may be recovered and migrated. It is deleted when this is dropped.
+pub(super) struct PrivateCopy(TempDir);
+
+impl PrivateCopy {
+    /// `None` if the database has changed meanwhile. This process must not have it open.
+    pub async fn of(path: &Path) -> Result<Option<PrivateCopy>, StoreError> {
+        let failed = |error: io::Error| {
+            StoreError::Unreachable(format!(
+                "it must be recovered or upgraded in a temporary copy, which cannot be made in {}: {error}; \
+                 its files must be readable, and TMPDIR must name a folder with room for them",
+                std::env::temp_dir().display()
+            ))
+        };
+        let private = fs::Permissions::from_mode(0o700);
+        let folder = tempfile::Builder::new().prefix("razz-dealer-").permissions(private).tempdir();
+        let (copy, stamp) = (PrivateCopy(folder.map_err(failed)?), Stamp::of(path));
+        let (from, to) = (path.to_owned(), copy.path());
+        // In a thread, so that a signal can drop the folder.
+        let copied = tokio::task::spawn_blocking(move || copy_files(&from, &to)).await;
+        copied.unwrap_or_else(|error| Err(error.into())).map_err(failed)?;
+        Ok((!stamp.has_changed()).then_some(copy))
+    }
+
+    pub fn path(&self) -> PathBuf {
+        self.0.path().join("copy.db")
+    }
+}
+
+/// `fs::copy` would copy the write protection too.
+fn copy_files(from: &Path, to: &Path) -> io::Result<()> {
+    for suffix in ["", WAL, JOURNAL] {
+        match File::open(file::beside(from, suffix)) {
+            Err(error) if error.kind() == io::ErrorKind::NotFound && !suffix.is_empty() => {}
+            source => _ = io::copy(&mut source?, &mut File::create_new(file::beside(to, suffix))?)?,
+        }
+    }
+    Ok(())
+}
