@@ -137,7 +137,8 @@ async fn each_connection_reads_the_credentials_again() {
 async fn each_variable_is_honoured_or_named() {
     let primary = Cluster::start();
     let database = primary.database().await;
-    let standby = primary.standby();
+    // The database is dropped first: that commit needs the standby.
+    let (standby, database) = (primary.standby(), database);
     let [first, second] = [&primary, &standby].map(|one| server_of(one.url()).replace("127.0.0.1:", ""));
     let reconcile = |query: &str, variables: &[(&str, &str)]| {
         let url = format!("postgres://dealer@/{}?{query}", database.name());
@@ -165,5 +166,4 @@ async fn each_variable_is_honoured_or_named() {
     for name in ignored.split(' ') {
         assert!(ended.code == Some(0) && ended.err.contains(&format!("{name} is ignored")), "{name}: {}", ended.err);
     }
-    drop(database);
 }
