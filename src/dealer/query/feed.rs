@@ -28,7 +28,7 @@ impl Dealer {
     /// Begins a stream of the log. It needs no deck keys.
     pub(crate) async fn watch_log(self: Arc<Self>, start: Start) -> Result<LogWatch, DealerError> {
         to_the_end(async move {
-            let permit = self.state.permits.read().await?;
+            let permit = self.state.permits.list().await?;
             let feed = Feed::open(Arc::clone(&self.log), start).await?;
             drop(permit);
             Ok(LogWatch { dealer: self, feed, has_begun: false })
@@ -49,7 +49,7 @@ impl LogWatch {
             return Ok((Vec::new(), self));
         }
         to_the_end(async move {
-            let permit = self.dealer.state.permits.read().await?;
+            let permit = self.dealer.state.permits.list().await?;
             let entries = self.feed.read().await?;
             drop(permit);
             entries.iter().for_each(report_fault);

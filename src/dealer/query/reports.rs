@@ -12,6 +12,7 @@ use crate::store::reports::{Books, damaged};
 use crate::world::panics::catch;
 
 /// What every report is asked with.
+#[derive(Clone)]
 pub(crate) struct ReportQuery {
     pub currency: Currency,
     pub period: Period,
@@ -60,14 +61,14 @@ type Covered<T> = Result<(T, Coverage), DealerError>;
 impl Dealer {
     pub(crate) async fn rake_report(&self, query: &ReportQuery, by: &Grouping) -> Covered<RakeReport> {
         let snapshot = self.report_snapshot(query).await?;
-        let _permit = self.state.permits.read().await?;
+        let _permit = self.state.permits.report().await?;
         Ok((snapshot.rake(&query.currency, &query.period, by).await?, snapshot.finish().await?))
     }
 
     /// Only the sessions of the page have their hands added up.
     pub(crate) async fn sessions(&self, query: &ReportQuery, player: &PlayerId) -> Covered<Vec<Session>> {
         let snapshot = self.report_snapshot(query).await?;
-        let _permit = self.state.permits.read().await?;
+        let _permit = self.state.permits.report().await?;
         let mut sessions = snapshot.sessions(&query.currency, player, &query.period).await?;
         snapshot.add_hands(player, query.page_of(&mut sessions)).await?;
         Ok((sessions, snapshot.finish().await?))
@@ -75,7 +76,7 @@ impl Dealer {
 
     pub(crate) async fn pair_report(&self, query: &ReportQuery, players: [&PlayerId; 2]) -> Covered<PairReport> {
         let snapshot = self.report_snapshot(query).await?;
-        let _permit = self.state.permits.read().await?;
+        let _permit = self.state.permits.report().await?;
         Ok((snapshot.pair(&query.currency, players, &query.period).await?, snapshot.finish().await?))
     }
 
@@ -85,7 +86,7 @@ impl Dealer {
         let (mut scan, mut detector) = (snapshot.scan(&query.currency, &query.period), Detector::default());
         loop {
             // A permit for each read lets others in between, and ends the search when its caller is gone.
-            let _permit = self.state.permits.read().await?;
+            let _permit = self.state.permits.report().await?;
             let Some(hands) = scan.next().await? else { break };
             for (row, facts) in &hands {
                 detector.add(row.hand, facts);
@@ -96,7 +97,7 @@ impl Dealer {
     }
 
     pub(crate) async fn books(&self, currency: &Currency) -> Result<Books, DealerError> {
-        let _permit = self.state.permits.read().await?;
+        let _permit = self.state.permits.report().await?;
         Ok(self.reports.store()?.books(currency).await?)
     }
 
@@ -112,7 +113,7 @@ impl Dealer {
     }
 
     pub(crate) async fn rebuild_reports(&self) -> Result<(), DealerError> {
-        let _permit = self.state.permits.read().await?;
+        let _permit = self.state.permits.report().await?;
         Ok(self.reports.rebuild().await?)
     }
 
@@ -121,7 +122,7 @@ impl Dealer {
             Some(page) => Some(page.coverage.entries),
             None => self.reports.catch_up().await,
         };
-        let _permit = self.state.permits.read().await?;
+        let _permit = self.state.permits.report().await?;
         let snapshot = self.reports.snapshot(wanted).await?;
         let Some(page) = query.page else { return Ok(snapshot) };
         snapshot.rewind(page.coverage).ok_or_else(|| {

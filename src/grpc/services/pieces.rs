@@ -22,7 +22,7 @@ pub(super) async fn each<T: Sync, M: Send>(rows: &[T], message: impl Fn(&T) -> M
 }
 
 /// Answers with a page of at most `size` rows. One with too many bytes is made again with fewer rows. That is rare, and
-/// needs no knowledge of the list's tokens.
+/// needs no knowledge of the list's tokens. Lists whose rows cannot have 2 kB do not need it.
 pub(super) async fn page<M: Message, F: Future<Output = Result<M, Status>>>(
     mut size: u32,
     make: impl Fn(u32) -> F,

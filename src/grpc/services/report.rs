@@ -4,7 +4,8 @@ use std::sync::Arc;
 
 use tonic::{Request, Response, Status};
 
-use crate::dealer::{Dealer, to_the_end};
+use super::pieces::page;
+use crate::dealer::{Dealer, ReportQuery};
 use crate::grpc::access;
 use crate::grpc::convert::{self, All, reports};
 use crate::pb;
@@ -58,7 +59,11 @@ impl ReportService for Reporting {
         let times = [request.start_time, request.end_time];
         let query = reports::query(&request.currency, times, request.page_size, &request.page_token)?;
         let (verdict, coverage) = self.0.suspicious_pairs(&query).await?;
-        Ok(Response::new(reports::suspicious(&query, verdict, coverage)))
+        page(convert::page_size(request.page_size)?, |size| {
+            let query = ReportQuery { size: size as usize, ..query.clone() };
+            std::future::ready(Ok(reports::suspicious(&query, verdict.clone(), coverage)))
+        })
+        .await
     }
 
     async fn get_books(&self, request: Request<pb::GetBooksRequest>) -> Result<Response<pb::GetBooksResponse>, Status> {
@@ -72,8 +77,7 @@ impl ReportService for Reporting {
         request: Request<pb::RebuildReportsRequest>,
     ) -> Result<Response<pb::RebuildReportsResponse>, Status> {
         let (requester, _) = access::open(request)?;
-        let dealer = Arc::clone(&self.0);
-        to_the_end(async move { dealer.rebuild_reports().await }).await?;
+        self.0.rebuild_reports().await?;
         tracing::info!(caller = requester.caller.name, "the reports were discarded, and are built again");
         Ok(Response::new(pb::RebuildReportsResponse {}))
     }

@@ -26,13 +26,13 @@ impl WebhookStore for PostgresStore {
                            ELSE date_part('epoch', not_before) - date_part('epoch', now()) END, \
                        date_part('epoch', now()) - date_part('epoch', behind_since), holder IS NOT NULL \
                    FROM webhooks WHERE name = $1";
-        self.pool.read(|| query_of(holder, sql)).await?.pop().map(webhook_of).transpose()
+        self.office.webhooks.read(|| query_of(holder, sql)).await?.pop().map(webhook_of).transpose()
     }
 
     async fn register(&self, name: &str, cursor: Head) -> Result<(), StoreError> {
         let sql = "INSERT INTO webhooks (name, size, root) VALUES ($1, $2, $3) ON CONFLICT DO NOTHING";
         let query: Rows<()> = query_as(sql).bind(name.to_owned());
-        self.pool.write(query.bind(bigint(cursor.size)).bind(cursor.root.0.to_vec())).await.map(drop)
+        self.office.webhooks.write(query.bind(bigint(cursor.size)).bind(cursor.root.0.to_vec())).await.map(drop)
     }
 
     async fn claim(&self, holder: &Holder, from: Head, end: u64, lease: Duration) -> Result<bool, StoreError> {
@@ -42,7 +42,7 @@ impl WebhookStore for PostgresStore {
                        AND (holder = $2 OR not_before <= now()) \
                    RETURNING size";
         let query = query_of::<(i64,)>(holder, sql).bind(from.root.0.to_vec()).bind(bigint(end));
-        Ok(!self.pool.write(query.bind(lease.as_secs_f64())).await?.is_empty())
+        Ok(!self.office.webhooks.write(query.bind(lease.as_secs_f64())).await?.is_empty())
     }
 
     async fn acknowledge(&self, holder: &Holder, to: Head, is_caught_up: bool) -> Result<(), StoreError> {
@@ -50,25 +50,25 @@ impl WebhookStore for PostgresStore {
                        behind_since = CASE WHEN NOT $5 THEN behind_since END \
                    WHERE name = $1 AND holder = $2 AND post_end = $3";
         let query = query_of::<()>(holder, sql).bind(bigint(to.size)).bind(to.root.0.to_vec());
-        self.pool.write(query.bind(is_caught_up)).await.map(drop)
+        self.office.webhooks.write(query.bind(is_caught_up)).await.map(drop)
     }
 
     async fn back_off(&self, holder: &Holder, pause: Duration) -> Result<(), StoreError> {
         let sql = "UPDATE webhooks \
                    SET holder = NULL, failures = failures + 1, not_before = now() + make_interval(secs => $3) \
                    WHERE name = $1 AND holder = $2";
-        self.pool.write(query_of::<()>(holder, sql).bind(pause.as_secs_f64())).await.map(drop)
+        self.office.webhooks.write(query_of::<()>(holder, sql).bind(pause.as_secs_f64())).await.map(drop)
     }
 
     async fn release(&self, holder: &Holder) -> Result<(), StoreError> {
         let sql = "UPDATE webhooks SET holder = NULL, not_before = now() WHERE name = $1 AND holder = $2";
-        self.pool.write(query_of::<()>(holder, sql)).await.map(drop)
+        self.office.webhooks.write(query_of::<()>(holder, sql)).await.map(drop)
     }
 
     async fn move_end(&self, holder: &Holder, old: u64, new: Option<u64>) -> Result<(), StoreError> {
         let sql = "UPDATE webhooks SET post_end = $4 \
                    WHERE name = $1 AND abs(post_end) = $3 AND (holder = $2 OR not_before <= now())";
-        self.pool.write(query_of::<()>(holder, sql).bind(bigint(old)).bind(new.map(bigint))).await.map(drop)
+        self.office.webhooks.write(query_of::<()>(holder, sql).bind(bigint(old)).bind(new.map(bigint))).await.map(drop)
     }
 
     async fn correct(&self, name: &str, seen: &StoredWebhook, to: Correction) -> Result<(), StoreError> {
@@ -78,6 +78,6 @@ impl WebhookStore for PostgresStore {
         let [wait, behind_for] = [to.wait, to.behind_for].map(|time| time.as_ref().map(Duration::as_secs_f64));
         let query: Rows<()> = query_as(sql).bind(name.to_owned()).bind(bigint(seen.cursor.size));
         let query = query.bind(bigint(seen.failures)).bind(seen.has_holder);
-        self.pool.write(query.bind(wait).bind(behind_for)).await.map(drop)
+        self.office.webhooks.write(query.bind(wait).bind(behind_for)).await.map(drop)
     }
 }

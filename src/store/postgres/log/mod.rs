@@ -19,12 +19,12 @@ use crate::store::{Advance, LinkedRecord, LogAudit, LogStore, Store, StoreError,
 #[async_trait]
 impl LogStore for PostgresStore {
     async fn state(&self) -> Result<StoredLog, StoreError> {
-        state_of(self.pool.read(|| query_as(include_str!("state.sql"))).await?.pop())
+        state_of(self.office.log.read(|| query_as(include_str!("state.sql"))).await?.pop())
     }
 
     async fn append(&self, limit: u32) -> Result<u64, StoreError> {
         let query = query_as("SELECT razz_tlog_append($1::integer)").bind(i64::from(limit));
-        let moved: Option<(i64,)> = self.pool.write(query).await?.pop();
+        let moved: Option<(i64,)> = self.office.log.write(query).await?.pop();
         Ok(moved.map_or(0, |(moved,)| moved.unsigned_abs()))
     }
 
@@ -40,32 +40,32 @@ impl LogStore for PostgresStore {
             .bind(subtrees().map(|subtree| i64::from(subtree.level)).collect::<Vec<_>>())
             .bind(subtrees().map(|subtree| bigint(subtree.index)).collect::<Vec<_>>())
             .bind(subtrees().map(|subtree| subtree.hash.0.to_vec()).collect::<Vec<_>>());
-        Ok(!self.pool.write(query).await?.is_empty())
+        Ok(!self.office.log.write(query).await?.is_empty())
     }
 
     async fn reset(&self) -> Result<(), StoreError> {
-        self.pool.write(query_as::<_, ()>(include_str!("reset.sql"))).await.map(drop)
+        self.office.log.write(query_as::<_, ()>(include_str!("reset.sql"))).await.map(drop)
     }
 
     async fn leaves(&self, indexes: Range<u64>) -> Result<Vec<StoredLeaf>, StoreError> {
         let sql = "SELECT n, leaf FROM tlog_leaves WHERE n >= $1 AND n < $2 ORDER BY n";
-        leaves_of(self.pool.read(|| query_as(sql).bind(bigint(indexes.start)).bind(bigint(indexes.end))).await?)
+        leaves_of(self.office.log.read(|| query_as(sql).bind(bigint(indexes.start)).bind(bigint(indexes.end))).await?)
     }
 
     async fn subtrees(&self, level: u32, indexes: Range<u64>) -> Result<Vec<Subtree>, StoreError> {
         let sql = "SELECT n, hash FROM tlog_hashes WHERE level = $1 AND n >= $2 AND n < $3 ORDER BY n";
         let query = || query_as(sql).bind(i64::from(level)).bind(bigint(indexes.start)).bind(bigint(indexes.end));
-        subtrees_of(level, self.pool.read(query).await?)
+        subtrees_of(level, self.office.log.read(query).await?)
     }
 
     async fn find(&self, subject: &Subject) -> Result<Vec<StoredLeaf>, StoreError> {
         // `n + 0` keeps the planner from walking the whole log in the order of its primary key.
         let sql = "SELECT n, leaf FROM tlog_leaves WHERE razz_leaf_key(leaf) = $1 ORDER BY n + 0";
-        leaves_of(self.pool.read(|| query_as(sql).bind(subject.key())).await?)
+        leaves_of(self.office.log.read(|| query_as(sql).bind(subject.key())).await?)
     }
 
     async fn records(&self, subjects: &[Subject]) -> Result<Vec<Option<LinkedRecord>>, StoreError> {
-        records_of(subjects.len(), self.pool.read(|| records(subjects)).await?)
+        records_of(subjects.len(), self.office.log.read(|| records(subjects)).await?)
     }
 
     fn audit(&self) -> Option<&dyn LogAudit> {

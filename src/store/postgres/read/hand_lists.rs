@@ -116,7 +116,7 @@ impl HandIndexes for Arc<Pool> {
     }
 
     async fn tables_in(&self, currency: &Currency, before: Option<TableKey>, limit: u32) -> Found<TableKey> {
-        let sql = "SELECT (extract(epoch FROM created_at) * 1000000)::bigint, id FROM tables \
+        let sql = "SELECT (least(greatest(extract(epoch FROM created_at), -1), 1e12) * 1e6)::bigint, id FROM tables \
                    WHERE currency = ANY (ARRAY[$1]) \
                        AND ($2 IS NULL \
                            OR (created_at, id) < (timestamptz 'epoch' + $2 * interval '1 microsecond', $3)) \

@@ -20,21 +20,23 @@ use crate::store::reports::{
 #[async_trait]
 impl ReportStore for PostgresStore {
     async fn report_cursor(&self) -> Result<Cursor, StoreError> {
-        rows::cursor(self.pool.read(|| query_as(rows::CURSOR)).await?)
+        rows::cursor(self.office.reports.read(|| query_as(rows::CURSOR)).await?)
     }
 
     async fn add_batch(&self, from: &Cursor, to: Head, batch: &Batch) -> Result<bool, StoreError> {
-        Ok(!self.pool.write(add(from, to, batch)).await?.is_empty())
+        Ok(!self.office.reports.write(add(from, to, batch)).await?.is_empty())
     }
 
     async fn clear_reports(&self, generation: i64, version: i64) -> Result<(), StoreError> {
         let query = query_as::<_, ()>("SELECT razz_clear_reports($1, $2)").bind(version).bind(generation);
-        self.pool.write(query).await.map(drop)
+        self.office.reports.write(query).await.map(drop)
     }
 
     async fn sums(&self, currency: &Currency, scope: Scope, bounds: [Micros; 4]) -> Result<Sums, StoreError> {
         let query = query_as(rows::SUMS).bind(currency.to_string()).bind(scope as i64);
-        Ok(rows::sums(self.pool.read_slowly(bounds.iter().fold(query, |query, bound| query.bind(bound.0))).await?))
+        Ok(rows::sums(
+            self.office.reports.read_slowly(bounds.iter().fold(query, |query, bound| query.bind(bound.0))).await?,
+        ))
     }
 
     async fn hands_by_time(
@@ -45,12 +47,12 @@ impl ReportStore for PostgresStore {
         limit: u32,
     ) -> Result<Vec<HandRow>, StoreError> {
         let query = || query_as(rows::HANDS_BY_TIME).bind(currency.to_string()).bind(at.0).bind(bigint(index));
-        rows::hands(self.pool.read(|| query().bind(end.0).bind(i64::from(limit))).await?)
+        rows::hands(self.office.reports.read(|| query().bind(end.0).bind(i64::from(limit))).await?)
     }
 
     async fn hands_by_index(&self, currency: &Currency, indexes: Range<u64>) -> Result<Vec<HandRow>, StoreError> {
         let query = || query_as(rows::HANDS_BY_INDEX).bind(currency.to_string());
-        rows::hands(self.pool.read(|| query().bind(bigint(indexes.start)).bind(bigint(indexes.end))).await?)
+        rows::hands(self.office.reports.read(|| query().bind(bigint(indexes.start)).bind(bigint(indexes.end))).await?)
     }
 
     async fn hands_by_stretch(
@@ -71,22 +73,27 @@ impl ReportStore for PostgresStore {
                 .bind(period.start.0)
                 .bind(period.end.0)
         };
-        rows::hands(self.pool.read(query).await?)
+        rows::hands(self.office.reports.read(query).await?)
     }
 
     async fn seat_changes(&self, currency: &Currency, player: &PlayerId) -> Result<Vec<SeatRow>, StoreError> {
-        rows::seats(self.pool.read(|| query_as(rows::SEATS).bind(currency.to_string()).bind(player.to_string())).await?)
+        rows::seats(
+            self.office
+                .reports
+                .read(|| query_as(rows::SEATS).bind(currency.to_string()).bind(player.to_string()))
+                .await?,
+        )
     }
 
     async fn uncollected(&self, currency: &Currency) -> Result<Vec<(TableId, i64)>, StoreError> {
         let tables: Vec<(Uuid, i64)> =
-            self.pool.read(|| query_as(rows::UNCOLLECTED).bind(currency.to_string())).await?;
+            self.office.reports.read(|| query_as(rows::UNCOLLECTED).bind(currency.to_string())).await?;
         Ok(tables.into_iter().map(|(id, rake)| (TableId(id.into_bytes()), rake)).collect())
     }
 
     async fn books(&self, currency: &Currency) -> Result<Books, StoreError> {
         let query = query_as(include_str!("books.sql")).bind(currency.to_string());
-        Ok(rows::books(&self.pool.read_slowly(query).await?))
+        Ok(rows::books(&self.office.reports.read_slowly(query).await?))
     }
 }
 

@@ -1,7 +1,7 @@
 -- The tables before the one that was created at $1 and has the id $2, the newest first, with their last records. A
 -- condition that is not asked for is dropped when the statement is planned. So each filter gets the right index.
-SELECT id, (extract(epoch FROM created_at) * 1000000)::bigint AS created, tables.seq, tables.hash, last.bytes,
-    before.hash AS previous
+SELECT id, (least(greatest(extract(epoch FROM created_at), -1), 1e12) * 1000000)::bigint AS created,
+    tables.seq, tables.hash, last.bytes, before.hash AS previous
 FROM tables
 LEFT JOIN table_records AS last ON last.table_id = id AND last.seq = tables.seq
 LEFT JOIN table_records AS before ON before.table_id = id AND before.seq = tables.seq - 1
