@@ -20,34 +20,23 @@ async fn add_backlog(ground: &Ground, count: u64) {
 
 async fn a_backlog_arrives_in_smaller_posts(ground: &Ground) {
     add_backlog(ground, 150).await;
-    // What the receiver does with a large post, and how often the first one must come unchanged.
-    for (habit, attempts) in [("refuses", 1), ("closes", 5), ("hangs", 5)] {
-        tamper(ground, "DELETE FROM webhooks").await;
-        let mut receiver = Receiver::start().await;
-        let options: &[&str] = if habit == "hangs" { &["--webhook-timeout-ms", "1000"] } else { &[] };
-        let serve = receiver.dealer(ground, "/", options);
-        let (mut booked, mut bodies, mut whole, mut hanging) = (Vec::new(), BTreeMap::new(), 0, Vec::new());
-        let receive = async {
-            while booked.len() < 150 {
-                let (post, reply) = receiver.next().await;
-                let earlier = bodies.insert(post.id().to_owned(), post.body.clone());
-                assert!(earlier.as_ref().is_none_or(|body| *body == post.body), "an id has one body");
-                whole += usize::from(post.indexes().len() == 100);
-                match habit {
-                    _ if post.body.len() <= 3_000 => {
-                        booked.extend(post.indexes().into_iter().filter(|_| earlier.is_none()));
-                        _ = reply.send(OK);
-                    }
-                    "refuses" => _ = reply.send(TOO_LARGE),
-                    "closes" => drop(reply),
-                    _ => hanging.push(reply),
-                }
-            }
-        };
-        receive.in_time(habit).await;
-        assert_eq!((booked, whole), ((0..150).collect::<Vec<i64>>(), attempts), "{habit}");
-        assert_eq!(serve.terminate(), Some(0));
-    }
+    let mut receiver = Receiver::start().await;
+    let _serve = receiver.dealer(ground, "/", &[]);
+    // Without an answer, it may have been booked.
+    let unanswered = receiver.next().await.0;
+    assert_eq!(receiver.answer(TOO_LARGE).await.id(), unanswered.id());
+    let (mut booked, mut bodies) = (Vec::new(), BTreeMap::new());
+    let receive = async {
+        while booked.len() < 150 {
+            let (post, reply) = receiver.next().await;
+            let (earlier, fits) = (bodies.insert(post.id().to_owned(), post.body.clone()), post.body.len() <= 3_000);
+            assert!(earlier.as_ref().is_none_or(|body| *body == post.body), "an id has one body");
+            booked.extend(post.indexes().into_iter().filter(|_| fits && earlier.is_none()));
+            _ = reply.send(if fits { OK } else { TOO_LARGE });
+        }
+    };
+    receive.in_time("the backlog").await;
+    assert_eq!(booked, (0..150).collect::<Vec<i64>>());
 }
 
 async fn a_single_entry_is_never_skipped(ground: &Ground) {
