@@ -78,7 +78,13 @@ pub(super) fn players(ended: &EndedHand) -> PerSeat<String> {
 /// Puts a hash of the id before a name that would lose its end, and so its id. It depends on no other player, so it is
 /// the same in every hand.
 fn distinct(name: String, id: &str) -> String {
-    if name.chars().count() <= KEPT_CHARS { name } else { format!("{} {name}", hex::encode(&Sha256::digest(id)[..6])) }
+    // The start of a random UUID is as good as the hash, and the player keeps their statistics.
+    let is_random = uuid::Uuid::try_parse(id).is_ok_and(|id| matches!(id.get_version_num(), 4 | 7));
+    if name.chars().count() <= KEPT_CHARS || is_random && name == id {
+        name
+    } else {
+        format!("{} {name}", hex::encode(&Sha256::digest(id)[..6]))
+    }
 }
 
 /// As in `Big C <u17>`. A name always comes with its id, because trackers add up all hands of the same name. It is not
