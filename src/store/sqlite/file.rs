@@ -38,9 +38,13 @@ pub(crate) const JOURNAL: &str = "-journal";
 /// How the names of the files that come and go beside a database end.
 pub(crate) const SUFFIXES: [&str; 4] = [WAL, SHM, LOCK, JOURNAL];
 
+/// Later schemas add only indexes, so a reader needs no migration from this one on.
+const READABLE_SCHEMA: i64 = 11;
+
 /// A schema that this version knows.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(crate) enum Schema {
+    /// It can be read as it is.
     Current,
     Older,
 }
@@ -165,7 +169,11 @@ pub(super) async fn schema(conn: &mut SqliteConnection) -> Result<Schema, StoreE
             return Err(StoreError::Corrupt(MigrateError::VersionMismatch(*version).to_string()));
         }
     }
-    Ok(if applied.len() == MIGRATIONS.iter().len() { Schema::Current } else { Schema::Older })
+    Ok(if applied.first().is_some_and(|(version, _)| *version >= READABLE_SCHEMA) {
+        Schema::Current
+    } else {
+        Schema::Older
+    })
 }
 
 /// Brings the schema up to date.

@@ -6,6 +6,7 @@ use razz_dealer::audit::reconcile;
 use razz_dealer::store::Store;
 use sqlx::migrate::Migrator;
 use sqlx::{AssertSqlSafe, Connection, SqliteConnection};
+use support::command::{OutputInTime, command};
 use support::model::{Model, currency};
 
 use super::{filled, open, place, plain, run, stands};
@@ -48,7 +49,7 @@ async fn contents(path: &Path) -> Vec<String> {
 async fn an_older_file_keeps_everything_and_takes_currencies() {
     let (folder, source) = place();
     let model = filled(&source).await;
-    for schema in [1, 6] {
+    for schema in [1, 6, 11] {
         let path = folder.path().join(format!("{schema}.db"));
         write_old(&path, schema, &source).await;
         open(&path).await.close().await;
@@ -59,5 +60,17 @@ async fn an_older_file_keeps_everything_and_takes_currencies() {
         model.commit(&store, model.withdraw(1, "out", 100)).await.expect("an old wallet goes on");
         stands(&store, &Model::seated_in(&store, 2, currency("cup"), &[100]).await).await;
         assert_eq!(reconcile(&store, None, &mut |_| {}).await.expect("reconciled").findings, []);
+    }
+}
+
+#[tokio::test]
+async fn schema_11_is_read_without_a_copy() {
+    let (folder, source) = place();
+    filled(&source).await;
+    let path = folder.path().join("11.db");
+    write_old(&path, 11, &source).await;
+    for args in [&["reconcile"][..], &["export", "--format", "csv", "--out", "-"]] {
+        let ended = command(args).arg("--database").arg(&path).env("TMPDIR", "/nowhere").output_in_time();
+        assert!(ended.as_ref().is_ok_and(|ended| ended.status.success()), "{ended:?}");
     }
 }
