@@ -112,6 +112,10 @@ export class Caller {
     do {
       const page = await this.call(method, request, options);
       request.pageToken = page.nextPageToken;
+      for (const field of ["damagedHandIds", "damagedTableIds"]) {
+        const ids: string[] = Reflect.get(page, field) ?? [];
+        if (ids.length > 0) console.warn(`a list is not complete: ${field} has ${ids.join(", ")}`);
+      }
       yield* Reflect.get(page, list);
     } while (request.pageToken);
   }

@@ -1,5 +1,6 @@
 """What a call, a list or a stream does next. It has no I/O and no clock, so both clients use it."""
 
+import logging
 import math
 from collections.abc import Iterator
 from contextlib import contextmanager
@@ -44,6 +45,9 @@ class CallState:
 
 def turn_page(request: Any, page: Any) -> bool:
     """Makes the request ask for the next page, if there is one. A short or empty page is not the end."""
+    for field in ("damaged_hand_ids", "damaged_table_ids"):
+        if ids := getattr(page, field, None):
+            logging.getLogger("razz").warning("a list is not complete: %s has %s", field, ", ".join(ids))
     request.page_token = page.next_page_token
     return bool(request.page_token)
 
