@@ -62,7 +62,7 @@ impl Dealer {
     pub(crate) async fn rake_report(&self, query: &ReportQuery, by: &Grouping) -> Covered<RakeReport> {
         let snapshot = self.report_snapshot(query).await?;
         let _permit = self.state.permits.report().await?;
-        Ok((snapshot.rake(&query.currency, &query.period, by).await?, snapshot.finish().await?))
+        Ok((snapshot.rake(&query.currency, &query.period, by).await?, self.finish_report(snapshot).await?))
     }
 
     /// Only the sessions of the page have their hands added up.
@@ -71,13 +71,13 @@ impl Dealer {
         let _permit = self.state.permits.report().await?;
         let mut sessions = snapshot.sessions(&query.currency, player, &query.period).await?;
         snapshot.add_hands(player, query.page_of(&mut sessions)).await?;
-        Ok((sessions, snapshot.finish().await?))
+        Ok((sessions, self.finish_report(snapshot).await?))
     }
 
     pub(crate) async fn pair_report(&self, query: &ReportQuery, players: [&PlayerId; 2]) -> Covered<PairReport> {
         let snapshot = self.report_snapshot(query).await?;
         let _permit = self.state.permits.report().await?;
-        Ok((snapshot.pair(&query.currency, players, &query.period).await?, snapshot.finish().await?))
+        Ok((snapshot.pair(&query.currency, players, &query.period).await?, self.finish_report(snapshot).await?))
     }
 
     pub(crate) async fn suspicious_pairs(&self, query: &ReportQuery) -> Covered<Verdict> {
@@ -93,7 +93,7 @@ impl Dealer {
             }
         }
         let verdict = spawn_blocking(|| catch(|| detector.finish())).await.ok().flatten();
-        Ok((verdict.ok_or_else(damaged)?, snapshot.finish().await?))
+        Ok((verdict.ok_or_else(damaged)?, self.finish_report(snapshot).await?))
     }
 
     pub(crate) async fn books(&self, currency: &Currency) -> Result<Books, DealerError> {
@@ -115,6 +115,12 @@ impl Dealer {
     pub(crate) async fn rebuild_reports(&self) -> Result<(), DealerError> {
         let _permit = self.state.permits.report().await?;
         Ok(self.reports.rebuild().await?)
+    }
+
+    /// The next page may be asked of an older dealer, which refuses a token with a generation.
+    async fn finish_report(&self, snapshot: Snapshot<'_>) -> Result<Coverage, DealerError> {
+        let (coverage, is_known) = (snapshot.finish().await?, self.state.allows_report_generations().await?);
+        Ok(Coverage { generation: coverage.generation.filter(|_| is_known), ..coverage })
     }
 
     async fn report_snapshot(&self, query: &ReportQuery) -> Result<Snapshot<'_>, DealerError> {

@@ -9,6 +9,8 @@ use crate::record::{FORMAT, Record, Sealed, Stream, Tip};
 
 /// The first schema whose dealers know revision 2 of the rules.
 const SCHEMA_OF_REVISION_2: i64 = 2;
+/// The first schema whose dealers know the generation in the page token of a report.
+const SCHEMA_OF_REPORT_GENERATIONS: i64 = 14;
 /// The first schema whose dealers know quiet openings of decks.
 const SCHEMA_OF_QUIET_OPENINGS: i64 = 6;
 /// For each record format from 1, the first schema whose dealers read it. Format 1 has 0, so that an action never has
@@ -30,6 +32,10 @@ impl State {
     /// Whether decks can be opened quietly. An older dealer cannot read such a record.
     pub async fn allows_quiet_openings(&self) -> Result<bool, DealerError> {
         self.all_dealers_know(SCHEMA_OF_QUIET_OPENINGS).await
+    }
+
+    pub async fn allows_report_generations(&self) -> Result<bool, DealerError> {
+        self.all_dealers_know(SCHEMA_OF_REPORT_GENERATIONS).await
     }
 
     /// Chains a record to its stream, or refuses it while some dealer may be too old to read it. Every record passes
