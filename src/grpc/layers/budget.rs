@@ -255,7 +255,7 @@ mod tests {
     use super::*;
 
     const WAIT: Duration = Duration::from_millis(200);
-    const LIST: &str = "/razz.dealer.v1.HistoryService/ListHands";
+    const LIST: &str = "/razz.dealer.v1.TableService/ListTables";
 
     fn request(path: &str, peer: &Peer) -> Request<Body> {
         let mut request = Request::new(Body::empty());
@@ -308,6 +308,6 @@ mod tests {
         let list = service_fn(|_| ready(Ok::<_, Infallible>(Response::new(Body::empty()))));
         let service = BudgetLayer(Some(Arc::clone(&callers))).layer(list);
         let _unread = service.oneshot(request(LIST, &Peer::default())).await.expect("an answer");
-        assert!(callers.begin(None, None, false).expect("a call").begin_list(kind).now_or_never().is_some());
+        assert!(callers.begin(None, None, false).expect("a call").begin_list(Kind::Lobby).now_or_never().is_some());
     }
 }

@@ -49,8 +49,8 @@ fn encode(text: &str) -> String {
 #[tokio::test(flavor = "multi_thread")]
 async fn a_password_that_postgres_takes_logs_in() {
     let server = Server::start().await;
-    let rules = "host all admin all trust\nhost all plain all password\nhost all all all md5\n";
-    std::fs::write(server.cluster.folder().join("data/pg_hba.conf"), rules).expect("written");
+    let methods = "host all admin all trust\nhost all plain all password\nhost all all all md5\n";
+    std::fs::write(server.cluster.folder().join("data/pg_hba.conf"), methods).expect("written");
     server.restart();
     let forbidden = ["ace\u{1F0A1}", "tab\there", "\u{5D0}a", &"\u{1F0A1}".repeat(16)];
     let normalized = ["\u{FB01}ve\u{A0}e\u{301}\u{AD}"];

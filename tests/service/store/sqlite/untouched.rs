@@ -99,11 +99,11 @@ async fn readers_find_every_hand_and_writers_are_refused() {
     ends(&path, &["evidence", &hand, "--out", "-"], 0, &hand);
     serve.kill();
     let readers: [(&[&str], i32, &str); 8] = [
-        (&["reconcile", "--check-decks"], 0, "hands: 1"),
+        (&["reconcile", "--check-decks"], 0, "1 table, 1 hand,"),
         (&["backup", "--out", "backup.db"], 0, "hands: 1"),
         (&["export", "--format", "json", "--out", "-"], 0, &hand),
         (&["evidence", &hand, "--out", "-"], 0, &hand),
-        (&["show", &hand], 0, &hand),
+        (&["show", &hand], 0, "VOIDED"),
         (&["openings"], 0, ""),
         (&["keys", "list"], 0, "current"),
         (&["recover", "--dry-run"], 0, ""),
@@ -128,7 +128,7 @@ async fn an_older_schema_is_read_and_stays() {
     let old = folder.path().join("old.db");
     write_old(&old, 1, &path).await;
     let readers: [(&[&str], i32, &str); 2] =
-        [(&["reconcile"], 0, "hands: 2"), (&["backup", "--out", "backup.db"], 0, "older version")];
+        [(&["reconcile"], 0, "1 table, 2 hands,"), (&["backup", "--out", "backup.db"], 0, "older version")];
     auditor.runs(&old, &[""], &MODES, &readers);
 }
 
