@@ -9,10 +9,10 @@ DECLARE
     most constant bigint := 2 ^ 62;
     used bigint;
 BEGIN
-    CASE counter
-    WHEN 'tlog_queue_id_seq'::regclass THEN
+    CASE counter::text
+    WHEN 'tlog_queue_id_seq' THEN
         SELECT max(id) INTO used FROM tlog_queue WHERE id < most;
-    WHEN 'hand_ends'::regclass THEN
+    WHEN 'hand_ends' THEN
         BEGIN
             SELECT max(ended) INTO used FROM hand_players WHERE ended < most;
         EXCEPTION WHEN lock_not_available THEN

@@ -25,6 +25,8 @@ async fn no_end_of_a_hand_appears_late() {
     let mut slow = PgConnection::connect(&database.owner()).await.expect("a connection");
     let begun = "BEGIN; LOCK TABLE hand_players IN ROW EXCLUSIVE MODE; SELECT nextval('hand_ends')";
     sqlx::raw_sql(begun).execute(&mut slow).await.expect("a number");
+    let later = "INSERT INTO hand_players VALUES (razz_first_id(now()), 0, 0, 0, nextval('hand_ends'), 1, 'ann')";
+    support::database::run(&database.owner(), later).await;
     let asked = tokio::spawn({
         let store = std::sync::Arc::clone(&store);
         async move { store.last_end().await }
@@ -32,7 +34,7 @@ async fn no_end_of_a_hand_appears_late() {
     tokio::time::sleep(Duration::from_millis(200)).await;
     assert!(!asked.is_finished(), "the end with this number may still come");
     sqlx::raw_sql("COMMIT").execute(&mut slow).await.expect("committed");
-    assert_eq!(asked.await.expect("joined"), Ok(1));
+    assert_eq!(asked.await.expect("joined"), Ok(2));
 }
 
 /// Clients may cancel calls as often as they like. If each cost a connection, the server would mostly start sessions.
