@@ -46,7 +46,7 @@ impl Dealer {
     }
 
     /// The dealer that follows a hand may be gone. The takeover finds players who leave in the store, but not those who
-    /// sit out. So this fires the timers of tournament tables that have changed elsewhere.
+    /// sit out. So this corrects the timers of tournament tables that have changed elsewhere.
     pub(super) async fn check_tournament_timers(&self) -> Result<(), DealerError> {
         let state = &self.state;
         if !state.store.is_shared() {
@@ -57,7 +57,10 @@ impl Dealer {
             state.cache.peek(*table).is_none_or(|cached| cached.table.state().settings.tournament.is_some())
         });
         for (table, _) in self.moved_since(&timed).await? {
-            state.timers.bring_forward(table, state.now());
+            // The clock reports a table that cannot be loaded.
+            if let Some(duty) = isolated(state.snapshot(table)).await.ok().and_then(|now| now.duty_of_follower()) {
+                state.timers.bring_forward(table, duty.at.max(state.now()));
+            }
         }
         Ok(())
     }

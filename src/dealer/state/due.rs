@@ -49,13 +49,9 @@ impl CachedTable {
     }
 
     /// The next thing that a dealer with an older state of the table may do too late. A usual time-out is left to that
-    /// dealer, which knows best whether the player could act (R40). But it may still add the reconnect time.
-    pub(super) fn duty_of_follower(&self) -> Option<Duty> {
-        let has_reconnected = self.latest().is_some_and(|hand| {
-            let occupant = hand.waits_for().and_then(|seat| self.table.state().seats[seat].as_ref());
-            occupant.is_some_and(|occupant| occupant.reconnected_at >= hand.log.began_at)
-        });
-        self.unsorted_duties().filter(|duty| duty.task != Task::TimeOut || has_reconnected).min_by_key(|duty| duty.at)
+    /// dealer: it has told the player the deadline, and knows best whether they could act (R40).
+    pub fn duty_of_follower(&self) -> Option<Duty> {
+        self.unsorted_duties().filter(|duty| duty.task != Task::TimeOut).min_by_key(|duty| duty.at)
     }
 
     /// Of those that are due at the same time, the chores come first: they decide who plays the next hand.

@@ -162,11 +162,11 @@ impl Timers {
         queue.by_time.iter().filter_map(|(_, table)| Some((*table, queue.by_table.get(table)?.cursor?))).collect()
     }
 
-    /// Makes the timer of a table due now.
-    pub fn bring_forward(&self, table: TableId, now: Micros) {
+    /// Makes the timer of a table due by this time.
+    pub fn bring_forward(&self, table: TableId, at: Micros) {
         let mut queue = self.queue.lock();
-        if let Some(&timer) = queue.by_table.get(&table).filter(|timer| timer.at > now) {
-            queue.set(table, now, timer.cursor, timer.failures);
+        if let Some(&timer) = queue.by_table.get(&table).filter(|timer| timer.at > at) {
+            queue.set(table, at, timer.cursor, timer.failures);
             self.wake.notify_one();
         }
     }

@@ -92,17 +92,17 @@ async fn r42_the_time_bank_runs_only_until_the_player_sits_out() {
 }
 
 #[tokio::test]
-async fn r38_a_player_who_has_reconnected_gets_no_reconnect_time_in_a_later_turn() {
-    let mut room = Room::new(with_clock(0, 20_000), 2, 3).await;
-    for seat in 1..=3 {
-        room.change(TableCommand::SetConnected { player: player(seat), connected: false }).await;
-    }
-    let (seen, [_, second, _]) = (room.deal().await, order(&room).await);
-    change_elsewhere(&mut room, TableCommand::SetConnected { player: player(second), connected: true }).await;
-    room.wait(500).await;
-    play(&mut room, seen, &[Action::BringIn]).await;
-    room.wait(15_000).await;
-    assert_eq!(room.told(1)[1..], folded(second));
+async fn r38_a_reconnection_elsewhere_does_not_shorten_the_announced_time() {
+    let (mut room, seen, [.., third]) = dealt().await;
+    room.change(TableCommand::SetConnected { player: player(third), connected: false }).await;
+    let seen = room.act(0, &seen, Action::BringIn).await.expect("it is legal");
+    change_elsewhere(&mut room, TableCommand::SetConnected { player: player(third), connected: true }).await;
+    room.pause(500);
+    let seen = room.act(0, &seen, Action::Call).await.expect("it is legal");
+    room.wait(45_500).await;
+    assert_eq!(room.told(1).len(), 2, "announced: {:?}", seen.clock);
+    room.wait(20_000).await;
+    assert_eq!(room.told(1)[3..5], folded(third));
 }
 
 const WHOLE_HAND: [Action; 3] = [Action::BringIn, Action::Fold, Action::Fold];
