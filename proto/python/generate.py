@@ -136,6 +136,7 @@ def client_code(files: Any, pool: Any, words: dict[str, str]) -> str:
             if "next_page_token" in method.output_type.fields_by_name:
                 items = next(field for field in method.output_type.fields if field.is_repeated)
                 body = f"(item {words['for']} page in self._caller._pages({{}}) for item in page.{items.name})"
+                body = f"self._caller._items{body}" if words is ASYNCIO else body
                 lists += method_code(method, comment, f"{words['Async']}Iterator[{item_type(items)}]", body)
 
     used = [file.name for file in files if alias(file.name) in calls + lists]

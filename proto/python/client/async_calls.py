@@ -38,7 +38,7 @@ class AsyncStream(AsyncIterator[M]):
         self._is_reading = True
         try:
             return await anext(self._messages)
-        except asyncio.CancelledError:
+        except (asyncio.CancelledError, RazzError):
             self._was_interrupted = True
             raise
         finally:
@@ -51,6 +51,7 @@ class AsyncStream(AsyncIterator[M]):
     async def aclose(self) -> None:
         """Ends the stream, as leaving an `async with` block does."""
         self.cancel()
+        self._was_interrupted = True
         # That returns the connection. A task that is reading returns it itself.
         if not self._is_reading:
             await self._messages.aclose()
@@ -172,6 +173,10 @@ class AsyncCaller:
             page = await self._call(path, request, response, timeout)
             has_more = turn_page(request, page)
             yield page
+
+    def _items(self, items: AsyncGenerator[M, None]) -> AsyncIterator[M]:
+        """A bare generator ends at a failed read, and half a list would then look complete."""
+        return AsyncStream(items, self._scope())
 
     def _stream(self, path: str, request: Message, response: type[M], timeout: float | None) -> AsyncStream[M]:
         state, scope = self._options.start_stream(path, request, timeout), self._scope()
