@@ -40,7 +40,13 @@ async fn a_certificate_is_trusted_as_by_curl() {
     let cases: [(String, &[(&str, &str)]); 8] = [
         (
             format!("{named} {}", signed("ca")),
-            &[(ca, ""), (own, ""), ("CURL_CA_BUNDLE=ca.crt", ""), ("SSL_CERT_FILE=missing", "readable PEM file")],
+            &[
+                (ca, ""),
+                (own, ""),
+                ("CURL_CA_BUNDLE=ca.crt", ""),
+                ("SSL_CERT_FILE=marked.crt", ""),
+                ("SSL_CERT_FILE=missing", "readable PEM file"),
+            ],
         ),
         (named.to_owned(), &[(own, ""), (ca, "TLS failed")]),
         (format!("{named} -addext extendedKeyUsage=clientAuth"), &[(own, "TLS failed")]),
@@ -56,6 +62,8 @@ async fn a_certificate_is_trusted_as_by_curl() {
         for (name, options) in [("ca", "/CN=ca"), ("narrow", narrow), ("tls", &options)] {
             openssl(folder.path(), &format!("{NEW} -out {name}.crt -keyout {name}.key -subj {options}"));
         }
+        let pem = std::fs::read_to_string(folder.path().join("ca.crt")).expect("the authority");
+        std::fs::write(folder.path().join("marked.crt"), format!("\u{FEFF}{pem}")).expect("written");
         let provider = Provider::start_in(folder).await;
         for (variables, words) in results {
             download(&provider, variables, words);
