@@ -78,8 +78,10 @@ pub(super) fn players(ended: &EndedHand) -> PerSeat<String> {
 /// Puts a hash of the id before a name that would lose its end, and so its id. It depends on no other player, so it is
 /// the same in every hand.
 fn distinct(name: String, id: &str) -> String {
-    // The start of a random UUID is as good as the hash, and the player keeps their statistics.
-    let is_random = uuid::Uuid::try_parse(id).is_ok_and(|id| matches!(id.get_version_num(), 4 | 7));
+    // The start of a random UUID is as good as the hash, and the player keeps their statistics. A counter in the
+    // form of a UUID has zeros before its last digits.
+    let is_random = uuid::Uuid::try_parse(id)
+        .is_ok_and(|id| matches!(id.get_version_num(), 4 | 7) && id.as_bytes()[10..14] != [0; 4]);
     if name.chars().count() <= KEPT_CHARS || is_random && name == id {
         name
     } else {

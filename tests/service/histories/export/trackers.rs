@@ -112,8 +112,10 @@ async fn r42_a_tournament_hand_says_who_sits_out() {
 async fn players_differ_in_their_first_32_characters_and_keep_their_names() {
     let (long, fits) = ("x".repeat(32), "é".repeat(28));
     let (one, other) = (format!("{long}1"), format!("{long}2"));
+    let counted = "00000000-0000-4000-8000-000000000001";
     let uuid = "9f1c2b7e-55a0-4c3d-8e21-7b6a5d4c3f10";
-    let players = [("a", &*long), ("b", &long), (&one, ""), (&other, ""), (&long, ""), ("c", &fits), (uuid, "")];
+    let players =
+        [("a", &*long), ("b", &long), (&one, ""), (&other, ""), (&long, ""), ("c", &fits), (uuid, ""), (counted, "")];
     let ground = Ground::file();
     let mut house = House::seated(&ground, settings(), 0).await;
     for (id, name) in players {
@@ -132,6 +134,6 @@ async fn players_differ_in_their_first_32_characters_and_keep_their_names() {
     let names: Vec<&str> = text.lines().filter_map(|line| line.strip_suffix(": posts the ante $0.01")).collect();
     let kept: BTreeSet<String> = names.iter().map(|name| name.chars().take(32).collect()).collect();
     assert_eq!(kept.len(), players.len(), "{text}");
-    assert_eq!(names[6], uuid);
+    assert!(names[6] == uuid && names[7] != counted, "{names:?}");
     assert_eq!([names[0], names[4], names[5]], [format!("ca978112ca1b {long} <a>"), long, format!("{fits} <c>")]);
 }
