@@ -3,12 +3,14 @@
 use std::sync::Arc;
 
 use tonic::{Request, Response, Status};
+use tonic_types::{ErrorDetails, StatusExt};
 
 use super::pieces::each;
 use crate::dealer::{Dealer, DealerError, RequestContext, WalletAnswer, to_the_end};
 use crate::engine::{PlayerId, TableCommand, TableEvent};
 use crate::grpc::access;
 use crate::grpc::convert::{self, All, TransferList};
+use crate::grpc::status::DOMAIN;
 use crate::ledger::{HOUSE, Transfer};
 use crate::pb;
 use crate::pb::wallet_service_server::WalletService;
@@ -97,9 +99,20 @@ impl WalletService for Wallets {
     ) -> Result<Response<pb::ListTransfersResponse>, Status> {
         let (_, request) = access::open(request)?;
         let (list, size) = (convert::transfer_list(&request), convert::page_size(request.page_size)).all()?;
-        let (transfers, next) = self.transfers(list, size).await?;
-        let transfers = each(&transfers, convert::transfer).await.into_iter().collect::<Result<_, _>>()?;
-        Ok(Response::new(pb::ListTransfersResponse { transfers, next_page_token: next.unwrap_or_default() }))
+        let (mut stored, mut next) = self.transfers(list, size).await?;
+        // A program must not miss a transfer unawares. So a page ends before a damaged one, and the next page fails.
+        let mut transfers = each(&stored, convert::transfer).await;
+        while let Some(at) = (0_u32..).zip(&transfers).find_map(|(at, one)| one.is_err().then_some(at))
+            && stored.len() > 1
+        {
+            (stored, next) = self.transfers(convert::transfer_list(&request)?, at.max(1)).await?;
+            transfers = each(&stored, convert::transfer).await;
+        }
+        let next_page_token = next.unwrap_or_default();
+        match (transfers.into_iter().collect(), stored.first()) {
+            (Err(DealerError::Corrupt(why)), Some(first)) => Err(damaged(first, &why, next_page_token)),
+            (transfers, _) => Ok(Response::new(pb::ListTransfersResponse { transfers: transfers?, next_page_token })),
+        }
     }
 
     async fn collect_rake(
@@ -122,6 +135,15 @@ impl WalletService for Wallets {
         };
         Ok(Response::new(pb::CollectRakeResponse { amount, wallet }))
     }
+}
+
+/// Names a transfer that cannot be read, and says where its list goes on.
+fn damaged(transfer: &StoredTransfer, why: &str, next_page_token: String) -> Status {
+    let (wallet, seq) = (transfer.transfer.wallet(), transfer.stored.record.seq.0);
+    let cause = Status::from(DealerError::Corrupt(format!("transfer {seq} of the wallet {wallet}: {why}")));
+    let details =
+        ErrorDetails::with_error_info("RECORD_DAMAGED", DOMAIN, [("nextPageToken".to_owned(), next_page_token)]);
+    Status::with_error_details(cause.code(), cause.message(), details)
 }
 
 /// The wallet with this key, after a command that has moved its chips.

@@ -6,6 +6,7 @@ use razz_dealer::pb::{self, ExportFormat};
 use support::command::run;
 use support::house::{Ground, House, TABLE, act, settings};
 use support::on_both;
+use support::requests::player;
 use support::scene::Scene;
 
 use super::{keyed_house, names_in, parts};
@@ -84,7 +85,30 @@ async fn lists_name_a_damaged_table(ground: &Ground) {
     }
 }
 
-on_both!(all_other_hands_are_exported, lists_name_a_damaged_table);
+async fn a_list_goes_on_after_a_damaged_transfer(ground: &Ground) {
+    let mut scene = Scene::over(ground.store().await).await;
+    for _ in 0..5 {
+        scene.deposit(1, 10).await;
+    }
+    scene.stop().await;
+    ground.damage("UPDATE wallet_records SET bytes = substr(bytes, 1, 5) WHERE seq = 3").await;
+    let scene = Scene::over(ground.store().await).await;
+    for all_currencies in [false, true] {
+        let page = async |page_token| {
+            let ask =
+                pb::ListTransfersRequest { player_id: player(1), all_currencies, page_token, ..Default::default() };
+            scene.client.wallets.clone().list_transfers(ask).await.map(tonic::Response::into_inner)
+        };
+        let before = page(String::new()).await.expect("a page");
+        let error = page(before.next_page_token).await.expect_err("damage");
+        assert!(reason(&error) == "RECORD_DAMAGED" && error.message().contains("transfer 3 of"), "{error:?}");
+        let after = page(fact(&error, "nextPageToken").expect("a token")).await.expect("a page");
+        assert!(before.transfers.iter().chain(&after.transfers).map(|it| it.seq).eq([5, 4, 2, 1]));
+    }
+    scene.stop().await;
+}
+
+on_both!(a_list_goes_on_after_a_damaged_transfer, all_other_hands_are_exported, lists_name_a_damaged_table);
 
 #[tokio::test(flavor = "multi_thread")]
 async fn an_old_hand_without_records_is_named_too() {
