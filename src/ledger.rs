@@ -23,9 +23,9 @@ impl HandId {
         HandId(id)
     }
 
-    /// Whether the hand began over 28 days ago. Its month may then be on a slow disk, or locked for maintenance.
+    /// Whether the hand began over a day ago. Its month may then be on a slow disk, or locked for maintenance.
     pub(crate) fn is_old(self, now: Micros) -> bool {
-        now.0.saturating_sub(self.began_at().0) > 28 * 24 * 60 * 60 * 1_000_000
+        now.0.saturating_sub(self.began_at().0) > 24 * 60 * 60 * 1_000_000
     }
 
     /// When the hand began, exact to the millisecond.

@@ -42,7 +42,7 @@ use clock::Clock;
 use error::Failure;
 use link::endpoint::Endpoint;
 use link::office::Office;
-use link::pool::Pool;
+use link::pool::{Decoded, Pool, Rows};
 use link::servers::Servers;
 use notify::Notifier;
 use write::Writers;
@@ -106,9 +106,18 @@ impl PostgresStore {
         self
     }
 
-    /// The connections that read a hand.
-    fn pool_for(&self, hand: HandId) -> &Arc<Pool> {
-        if self.clock.now().is_some_and(|now| hand.is_old(now)) { &self.office.lists } else { &self.pool }
+    /// Reads in the month of a hand. A table needs its latest hand, however old that is. So if an old month is locked
+    /// for maintenance, this fails at once, and does not keep a permit of the game.
+    async fn read_month<T: Decoded>(
+        &self,
+        hand: Option<HandId>,
+        query: impl Fn() -> Rows<T> + Send + Sync,
+    ) -> Result<Vec<T>, StoreError> {
+        if hand.zip(self.clock.now()).is_some_and(|(hand, now)| hand.is_old(now)) {
+            self.pool.read_unless_locked(query).await
+        } else {
+            self.pool.read(query).await
+        }
     }
 
     /// Sets the clock to the time of the database.

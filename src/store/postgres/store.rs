@@ -42,11 +42,11 @@ impl Store for PostgresStore {
     }
 
     async fn position(&self, table: TableId, latest: Option<HandId>) -> Result<Option<Position>, StoreError> {
-        self.pool.read(|| state::position(table, latest)).await?.pop().map(state::position_of).transpose()
+        self.read_month(latest, || state::position(table, latest)).await?.pop().map(state::position_of).transpose()
     }
 
     async fn hand(&self, hand: HandId) -> Result<StoredHand, StoreError> {
-        let rows = self.pool_for(hand).read(|| state::hand(hand)).await?;
+        let rows = self.read_month(Some(hand), || state::hand(hand)).await?;
         let idle = rows.last().map_or(Duration::ZERO, |(.., age)| state::duration(*age));
         let records = rows.into_iter().map(|(seq, hash, bytes, _)| sealed((seq, hash, bytes)));
         Ok(StoredHand { records: records.collect::<Result<_, _>>()?, idle })
@@ -117,7 +117,7 @@ impl Store for PostgresStore {
     }
 
     async fn deck(&self, hand: HandId) -> Result<Option<SealedDeck>, StoreError> {
-        let row = self.pool_for(hand).read(|| state::deck(hand)).await?.pop();
+        let row = self.read_month(Some(hand), || state::deck(hand)).await?.pop();
         Ok(row.map(|(key_id, sealed)| SealedDeck { key_id, sealed }))
     }
 

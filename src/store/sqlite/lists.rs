@@ -23,10 +23,11 @@ pub(super) fn lobby(
     limit: u32,
 ) -> Rows<Row<(Micros, TableId), ListedTable>> {
     let open = if filter.closed { "" } else { "AND NOT tables.closed" };
-    // Whoever sits at a table has bought in there. The range has the keys of all wallets of the player.
+    // Whoever sits at a table has bought in there. The range has the keys of all wallets of the player. Open
+    // tables are few, and a player may have been at many more.
     let bought_in = "AND tables.id IN (SELECT table_id FROM wallet_records \
                      WHERE player >= ?6 AND player < ?6 || '!' AND table_id IS NOT NULL)";
-    let bought_in = if filter.player.is_some() { bought_in } else { "" };
+    let bought_in = if filter.player.is_some() && filter.closed { bought_in } else { "" };
     let in_currency = filter.currencies.only().map_or("", |_| "AND tables.currency = ?8");
     let sql =
         format!("{LOBBY} {open} {bought_in} {in_currency} ORDER BY tables.created_at DESC, tables.id DESC LIMIT ?7");

@@ -1,7 +1,9 @@
 //! The office never stops the game: its reads have permits of their own, and end with their callers.
 
 use razz_dealer::client::Client;
+use razz_dealer::ledger::HandId;
 use razz_dealer::pb;
+use razz_dealer::store::{Store, StoreError};
 use sqlx::{AssertSqlSafe, Connection, PgConnection};
 use support::fleet::Fleet;
 use support::pooler::Pooler;
@@ -96,4 +98,17 @@ async fn reads_end_with_their_callers_behind_a_pooler() {
     let (fleet, pooler) = (Fleet::fresh().await, Pooler::start());
     let url = pooler.through(&fleet.database.dealer());
     play_beside_waiting_reads(&fleet, &url, &["--database-pooler"], &CASES[..1]).await;
+}
+
+/// These reads load a table whose last hand is old, and hold a permit of the game.
+#[tokio::test(flavor = "multi_thread")]
+async fn an_old_hand_does_not_wait_for_its_locked_month() {
+    let fleet = Fleet::fresh().await;
+    let store = fleet.database.store().await;
+    let mut holder = PgConnection::connect(&fleet.database.owner()).await.expect("the server");
+    sqlx::raw_sql("BEGIN; LOCK hand_records, hands").execute(&mut holder).await.expect("locked");
+    let (table, old) = (support::house::TABLE, HandId::default());
+    let errors =
+        [store.hand(old).await.err(), store.deck(old).await.err(), store.position(table, Some(old)).await.err()];
+    assert_eq!(errors, [const { Some(StoreError::Busy) }; 3]);
 }

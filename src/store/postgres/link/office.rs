@@ -10,7 +10,7 @@ use tokio::sync::Semaphore;
 use super::pool::Pool;
 
 pub(crate) struct Office {
-    /// Lists, exports, audits and old hands.
+    /// Lists, exports and audits.
     pub lists: Arc<Pool>,
     pub reports: Arc<Pool>,
     /// The signed log.

@@ -94,6 +94,7 @@ pub(super) enum Reading {
     Usual,
     /// Without a sort. With old statistics, the planner would read and sort all rows for one page.
     InOrder,
+    UnlessLocked,
     Slow,
 }
 
@@ -113,6 +114,7 @@ impl Reading {
                 "SET LOCAL enable_sort = off; SET LOCAL enable_incremental_sort = off; \
                  SET LOCAL idle_in_transaction_session_timeout = {timeout}"
             ),
+            Reading::UnlessLocked => "SET LOCAL lock_timeout = 20".to_owned(),
             Reading::Slow => format!("SET LOCAL statement_timeout = {timeout}; SET LOCAL lock_timeout = {timeout}"),
         };
         let check = if checks_client && settings.pooler { check_client(settings) } else { String::new() };

@@ -118,6 +118,17 @@ impl Pool {
         decoded(self.read_with_retry(&|| untyped(query()), Reading::InOrder).await)
     }
 
+    /// As [`Pool::read`], but `Busy` if it would wait for a lock. That is no outage: all else goes on.
+    pub async fn read_unless_locked<T: Decoded>(
+        self: &Arc<Pool>,
+        query: impl Fn() -> Rows<T> + Send + Sync,
+    ) -> Result<Vec<T>, StoreError> {
+        match self.read_with_retry(&|| untyped(query()), Reading::UnlessLocked).await {
+            Err(Failure::Locked) => Err(StoreError::Busy),
+            rows => decoded(rows),
+        }
+    }
+
     async fn read_with_retry(
         self: &Arc<Pool>,
         query: &(dyn Fn() -> Result<Statement, sqlx::Error> + Sync),

@@ -218,10 +218,15 @@ pub(super) async fn check_schema(pool: &Arc<Pool>) -> Result<(), StoreError> {
     if pool.read(oldest_dealer).await?.pop().is_some_and(|(oldest,)| oldest < migrations::newest(&MIGRATIONS)) {
         tracing::warn!("the upgrade is not finished: when all dealers are new, run `razz-dealer migrate --finish`");
     }
-    if pool.read(self::version).await? == [(migrations::newest(&MIGRATIONS),)]
-        && let Some((needed,)) = pool.read(repair::missing_rights).await?.first()
-    {
-        tracing::warn!(needed, "the rights of the schema are not complete: run `razz-dealer migrate` as its owner");
+    if pool.read(self::version).await? == [(migrations::newest(&MIGRATIONS),)] {
+        if let Some(why) = repair::incomplete(&pool.read(repair::missing_guards).await?) {
+            tracing::error!("{why}");
+        } else if let Some((needed,)) = pool.read(repair::missing_rights).await?.first() {
+            tracing::warn!(needed, "the rights of the schema are not complete: run `razz-dealer migrate` as its owner");
+        }
+    }
+    if pool.servers.settings.connections < 4 {
+        tracing::warn!("with --database-connections below 4, a slow report delays other calls");
     }
     if is_owner {
         tracing::warn!("the role of this dealer owns the schema: use one that is only a member of razz_dealer");

@@ -18,8 +18,26 @@ pub(super) fn missing_rights() -> Rows<(String,)> {
     sqlx::query_as(include_str!("missing_rights.sql"))
 }
 
+/// The triggers and keys that the schema of this build lacks.
+pub(super) fn missing_guards() -> Rows<(String,)> {
+    sqlx::query_as(include_str!("missing_guards.sql"))
+}
+
+/// What to say about [`missing_guards`], if there are any.
+pub(super) fn incomplete(missing: &[(String,)]) -> Option<String> {
+    let ((first,), count) = (missing.first()?, missing.len());
+    Some(format!(
+        "the schema is not complete: {first} is missing or disabled ({count} in all). If a restore has failed, \
+         repeat it into an empty database"
+    ))
+}
+
 /// Changes nothing in a sound database, so then the role need not be the owner.
 pub(super) async fn run(conn: &mut PgConnection) -> Result<Repaired, StoreError> {
+    // First, because the missing rights keep dealers out of such a database.
+    if let Some(why) = incomplete(&missing_guards().fetch_all(&mut *conn).await.map_err(failed)?) {
+        return Err(StoreError::Unusable(why));
+    }
     let missing = missing_rights().fetch_all(&mut *conn).await.map_err(failed)?;
     for (statement,) in &missing {
         sqlx::raw_sql(AssertSqlSafe(statement.as_str())).execute(&mut *conn).await.map_err(failed)?;

@@ -136,9 +136,9 @@ impl HandIndexes for Arc<Pool> {
     }
 
     async fn open_hands_of(&self, player: &PlayerId) -> Found<HandId> {
-        let rows = self
-            .read(|| query_as(include_str!("sql/open_hands_of_player.sql")).bind(player.as_str().to_owned()))
-            .await?;
+        let sql = "SELECT hand FROM tables WHERE hand_open AND hand IS NOT NULL \
+                   AND array_remove(ARRAY[p1, p2, p3, p4, p5, p6, p7, p8], NULL) @> ARRAY[$1]";
+        let rows = self.read(|| query_as(sql).bind(player.as_str().to_owned())).await?;
         Ok(rows.into_iter().map(|(id,)| hand(id)).collect())
     }
 

@@ -35,10 +35,10 @@ row! {
 }
 
 pub(crate) fn lobby(filter: &LobbyFilter, before: Option<(Micros, TableId)>, limit: u32) -> Rows<LobbyRow> {
-    let (created, id) = before.unwrap_or((Micros(END_OF_TIME), TableId([u8::MAX; 16])));
+    let (created, id) = before.map(|(at, id)| (time(at), uuid(id.0))).unzip();
     sqlx::query_as(include_str!("sql/lobby.sql"))
-        .bind(time(created))
-        .bind(uuid(id.0))
+        .bind(created)
+        .bind(id)
         .bind(filter.closed)
         .bind(filter.min_small_bet.map(Chips::units))
         .bind(filter.max_small_bet.map(Chips::units))

@@ -88,6 +88,17 @@ async fn migrate_restores_the_rights_and_roles_that_a_dump_has_lost() {
     let new = empty_target(&fleet).await;
     let on_new = |role| url(new.url(), Some(role), fleet.database.name());
     follow("With a dump", 1, &fleet, [&old, &new]);
+    let admin = url(new.url(), None, fleet.database.name());
+    for (loss, repair) in [
+        ("TABLE wallet_records DISABLE TRIGGER move_chips", "TABLE wallet_records ENABLE TRIGGER move_chips"),
+        ("TRIGGER tlog ON tables RENAME TO gone", "TRIGGER gone ON tables RENAME TO tlog"),
+        ("TABLE hand_records DROP CONSTRAINT hand_records_pkey", "TABLE hand_records ADD PRIMARY KEY (hand, seq)"),
+    ] {
+        run(&admin, &format!("ALTER {loss}")).await;
+        let refused = command::run(&["migrate", "--database", &on_new("owner")]);
+        assert!(refused.code == Some(2) && refused.err.contains("(1 in all)"), "{loss}: {}", refused.err);
+        run(&admin, &format!("ALTER {repair}")).await;
+    }
     let restores = || follow("Finish", 1, &fleet, [&old, &new]).contains("They are restored");
     assert_eq!([restores(), restores()], [true, false]);
     assert_eq!(rights(&on_new("owner")).await, rights(&fleet.database.owner()).await);

@@ -52,7 +52,12 @@ fn pages(hands: &[Made]) -> Vec<Page> {
     let lobbies = [("", true), ("", false), ("old", true), ("cup-1", true), ("cup-1", false)];
     let lobby = |(name, closed)| Page::Tables(LobbyFilter { currencies: only(name), closed, ..Default::default() });
     let of_hands = queries.into_iter().flat_map(|query| [Page::Hands(query.clone()), Page::Export(query)]);
-    of_hands.chain(lobbies.map(lobby)).chain(["", "old", "cup-1"].map(Page::Wallets)).collect()
+    let of_ann = LobbyFilter { player: Some(player("ann")), currencies: Currencies::All, ..Default::default() };
+    of_hands
+        .chain([Page::Tables(of_ann)])
+        .chain(lobbies.map(lobby))
+        .chain(["", "old", "cup-1"].map(Page::Wallets))
+        .collect()
 }
 
 async fn read(store: &dyn Store, page: &Page, hands: &[Made]) {

@@ -41,7 +41,8 @@ fn matches<'a>(hands: &'a [Made], query: &HandQuery) -> impl Iterator<Item = &'a
     })
 }
 
-/// Stores the hands, their tables and a buy-in for each seat. Then so many closed tournaments with a wallet each.
+/// Stores the hands, their tables and a buy-in for each seat. Then so many wallets, and closed tournament tables
+/// that ann has left.
 async fn fill(ground: &Ground, hands: &[Made], tournaments: u32) {
     let (blob, hash, column, value) = match ground {
         Ground::File(_) => ("x", "zeroblob(32)", ", wake_after", ", 0"),
@@ -65,7 +66,7 @@ async fn fill(ground: &Ground, hands: &[Made], tournaments: u32) {
         tables.iter().map(row).collect(),
     );
     let seats = hands.iter().flat_map(|hand| hand.players.map(|name| (name, hand.currency, hand.table)));
-    let seats: BTreeSet<_> = seats.collect();
+    let seats: BTreeSet<_> = seats.chain((1_000..1_000 + tournaments).map(|at| ("ann", "cup-0", at))).collect();
     let row = |(seq, &(name, currency, at)): (u32, _)| {
         format!("'{}', {seq}, '', '', -1, {}, {seq}, 1, {hash}, {hash}", key(name, currency), id(table(at).0))
     };

@@ -5,20 +5,15 @@ SELECT id, (least(greatest(extract(epoch FROM created_at), -1), 1e12) * 1000000)
 FROM tables
 LEFT JOIN table_records AS last ON last.table_id = id AND last.seq = tables.seq
 LEFT JOIN table_records AS before ON before.table_id = id AND before.seq = tables.seq - 1
-WHERE (created_at, id) < (timestamptz 'epoch' + $1 * interval '1 microsecond', $2)
+WHERE ($1 IS NULL OR (created_at, id) < (timestamptz 'epoch' + $1 * interval '1 microsecond', $2))
     AND (NOT closed OR $3)
     -- The last condition holds for every tournament.
     AND (($4 IS NULL OR small_bet >= $4) AND ($5 IS NULL OR small_bet <= $5) OR frees_seats AND currency <> '')
     AND (NOT $6 OR num_nonnulls(p1, p2, p3, p4, p5, p6, p7, p8) < seat_count)
     -- With ANY, the currency stays in the sort order. So the planner cannot walk the tables of all currencies.
     AND ($9 IS NULL OR currency = ANY (ARRAY[$9]))
-    AND ($7 IS NULL OR $7 IN (p1, p2, p3, p4, p5, p6, p7, p8)
-        -- Whoever sits at a table has bought in there, from one of their wallets.
-        AND id = ANY (ARRAY(
-            SELECT DISTINCT table_id FROM wallet_records
-            WHERE table_id IS NOT NULL AND player = ANY ($7 || ARRAY(
-                SELECT player FROM wallets WHERE split_part(player, ' ', 1) = $7 AND strpos(player, ' ') > 0
-            ))
-        )))
+    AND ($7 IS NULL OR id = ANY (ARRAY(
+        SELECT id FROM tables WHERE array_remove(ARRAY[p1, p2, p3, p4, p5, p6, p7, p8], NULL) @> ARRAY[$7]
+    )))
 ORDER BY CASE WHEN $9 IS NOT NULL THEN currency END DESC, created_at DESC, id DESC
 LIMIT $8

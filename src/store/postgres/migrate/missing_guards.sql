@@ -1,0 +1,25 @@
+-- The triggers and unique keys that are missing or disabled. A restore makes them last, so one that has failed can lack
+-- only these. Without them, a deposit is not credited, and two dealers can both take the same turn.
+WITH triggers (relation, names) AS (VALUES
+    ('tables', 'final kept tlog moves_forward keeps_players keeps_currency'),
+    ('table_records', 'final kept tlog'),
+    ('wallets', 'final kept'),
+    ('wallet_records', 'final kept tlog move_chips'),
+    ('hands', 'final kept latest_of_its_table only_the_key'),
+    ('hand_records', 'final kept'),
+    ('hand_players', 'final kept'),
+    ('tlog_queue', 'kept'),
+    ('tlog_leaves', 'final kept'),
+    ('tlog_hashes', 'final kept'),
+    ('tlog_head', 'final kept moves_forward')
+)
+SELECT format('the trigger %s on %s', name, relation) FROM triggers, string_to_table(names, ' ') AS name
+WHERE NOT EXISTS (
+    SELECT FROM pg_trigger WHERE tgrelid = to_regclass(relation) AND tgname = name AND tgenabled IN ('O', 'A')
+)
+UNION ALL
+SELECT 'the primary key of ' || relation FROM triggers
+WHERE NOT EXISTS (SELECT FROM pg_index WHERE indrelid = to_regclass(relation) AND indisprimary AND indisvalid)
+UNION ALL
+SELECT 'the index ' || name FROM unnest(ARRAY['table_requests', 'table_transfers', 'wallet_requests']) AS name
+WHERE to_regclass(name) IS NULL
