@@ -9,8 +9,9 @@ use std::path::Path;
 const OURS: [&str; 2] = [" razz_dealer", " sqlx"];
 
 /// All statements about the signed log name one of its tables. The time decides how many turns it takes, and how many
-/// leaves each gets. So both runs must have the same such lines, but their counts and rows may differ.
-const PERIODIC: &str = " FROM tlog_";
+/// leaves each gets. So both runs must have the same such lines, but their counts and rows may differ. The time also
+/// decides how many sessions the pool opens, and each of them sets the interval once.
+const PERIODIC: [&str; 2] = [" FROM tlog_", "set_config('client_connection_check_interval'"];
 
 /// The first few lines that one log has more often than the other.
 pub fn differences(one: &Path, other: &Path) -> Vec<String> {
@@ -33,7 +34,7 @@ fn lines(log: &Path) -> BTreeMap<String, i64> {
         if !OURS.iter().any(|ours| line.contains(ours)) || is_health_check(&line) {
             continue;
         }
-        if line.contains(PERIODIC) {
+        if PERIODIC.iter().any(|words| line.contains(words)) {
             let text = timeless(&line);
             found.insert(text.split(' ').filter(|word| !word.starts_with("rows_")).collect::<Vec<_>>().join(" "), 1);
         } else {

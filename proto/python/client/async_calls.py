@@ -49,9 +49,8 @@ class AsyncStream(AsyncIterator[M]):
         self._scope.cancel()
 
     async def aclose(self) -> None:
-        """Ends the stream, as leaving an `async with` block does."""
+        """Ends the stream, as leaving an `async with` block does. Other tasks than its reader call `cancel`."""
         self.cancel()
-        self._was_interrupted = True
         # That returns the connection. A task that is reading returns it itself.
         if not self._is_reading:
             await self._messages.aclose()

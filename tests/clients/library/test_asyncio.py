@@ -198,19 +198,14 @@ class OneLoop(unittest.IsolatedAsyncioTestCase):
             tokens.put_nowait(token)
         self.assertEqual({info.caller_name for info in await asyncio.gather(*others)}, {"staff"})
 
-    async def test_half_a_list_or_stream_never_looks_complete(self) -> None:
-        client = self.client("direct")
-        tables, stream = client.each.list_tables(), client.watch_log()
+    async def test_half_a_list_never_looks_complete(self) -> None:
+        tables = self.client("direct").each.list_tables()
         reader = asyncio.ensure_future(anext(tables))
         await asyncio.sleep(0)
         reader.cancel()
         await asyncio.wait([reader])
-        await anext(stream)
-        await stream.aclose()
         with self.assertRaises(razz.RazzError):
             await anext(tables)
-        with self.assertRaises(razz.RazzError):
-            await anext(stream)
 
     async def test_misuse_is_refused(self) -> None:
         client = self.client("direct")

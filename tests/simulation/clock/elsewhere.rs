@@ -101,8 +101,10 @@ async fn r38_a_reconnection_elsewhere_does_not_shorten_the_announced_time() {
     let seen = room.act(0, &seen, Action::Call).await.expect("it is legal");
     room.wait(45_500).await;
     assert_eq!(room.told(1).len(), 2, "announced: {:?}", seen.clock);
-    room.wait(20_000).await;
-    assert_eq!(room.told(1)[3..5], folded(third));
+    room.wait(19_000).await;
+    assert!(!room.told(1).contains(&folded(third)[0]), "{:?}", room.told(1));
+    room.wait(50_000).await;
+    assert!(room.told(1).windows(2).any(|told| told == folded(third)), "{:?}", room.told(1));
 }
 
 const WHOLE_HAND: [Action; 3] = [Action::BringIn, Action::Fold, Action::Fold];

@@ -32,7 +32,7 @@ pub(super) fn incomplete(missing: &[(String,)]) -> Option<String> {
     ))
 }
 
-/// Changes nothing in a sound database, so then the role need not be the owner.
+/// Changes nothing in a sound database.
 pub(super) async fn run(conn: &mut PgConnection) -> Result<Repaired, StoreError> {
     // First, because the missing rights keep dealers out of such a database.
     if let Some(why) = incomplete(&missing_guards().fetch_all(&mut *conn).await.map_err(failed)?) {

@@ -105,6 +105,7 @@ async fn migrate_restores_the_rights_and_roles_that_a_dump_has_lost() {
 
     run(new.url(), "GRANT razz_dealer TO dealer").await;
     run(&on_new("owner"), "GRANT EXECUTE ON FUNCTION razz_move_chips TO PUBLIC").await;
+    run(&on_new("owner"), "GRANT CREATE ON SCHEMA public TO dealer").await;
     let refused = command::run(&["migrate", "--database", &on_new("dealer")]);
     assert!(refused.code == Some(2) && refused.err.contains("as the owner"), "{}", refused.err);
     let serve = fleet.serve_at(&on_new("dealer"), &[]);
