@@ -13,7 +13,12 @@ use support::wait::eventually;
 use super::{Made, fill, matches, only, table};
 
 const PAGE: u32 = 20;
-const SIZES: [u32; 2] = [32_000, 320_000];
+
+/// Two numbers of hands, one ten times the other. `tests/run --long` has larger ones.
+fn sizes() -> [u32; 2] {
+    let most = std::env::var("RAZZ_SEARCH_HANDS").map_or(32_000, |hands| hands.parse().expect("a number"));
+    [most / 10, most]
+}
 
 #[derive(Debug)]
 enum Page {
@@ -109,7 +114,7 @@ async fn check(ground: &Ground, hands: &[Made], most: i64) {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_page_reads_few_rows_with_and_without_statistics() {
-    for size in SIZES {
+    for size in sizes() {
         let (ground, hands) = (Ground::server().await, hands(size));
         fill(&ground, &hands, size / 10).await;
         check(&ground, &hands, 1_500).await;
@@ -122,7 +127,7 @@ async fn a_page_reads_few_rows_with_and_without_statistics() {
 support::alone!(a_page_reads_little_of_the_file);
 
 async fn a_page_reads_little_of_the_file() {
-    for size in SIZES {
+    for size in sizes() {
         let (ground, hands) = (Ground::file(), hands(size));
         fill(&ground, &hands, size / 10).await;
         check(&ground, &hands, 250).await;
