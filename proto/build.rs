@@ -8,7 +8,7 @@ use std::path::{Path, PathBuf};
 const API: &str = "razz/dealer/v1";
 
 /// Unary calls that were added to a released service.
-const ADDED_CALLS: &[&str] = &["list_deck_openings", "get_hand_records", "list_wallets"];
+const ADDED_CALLS: &[&str] = &["list_deck_openings", "get_hand_records", "list_wallets", "pledge_cut", "cut"];
 
 fn main() -> Result<(), Box<dyn Error>> {
     // Not all of proto/: the client libraries are there too.

@@ -208,6 +208,7 @@ pub fn transfer_in(currency: &Currency, table: TableId, seq: Seq, event: &TableE
         | TableEvent::Removed { .. }
         | TableEvent::ConnectionChanged { .. }
         | TableEvent::CardKeySet { .. }
+        | TableEvent::CutPledged { .. }
         | TableEvent::DeckOpened { .. }
         | TableEvent::LeavesAfterPlay { .. }
         | TableEvent::RanOutOfChips { .. }

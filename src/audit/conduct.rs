@@ -21,6 +21,8 @@ use crate::store::{StoreError, StoredRecord, StoredTransfer};
 pub(super) struct SinceDeal {
     /// The number of that hand.
     hand: u64,
+    /// The time of its first record.
+    began_at: Micros,
     /// The time of its latest record.
     moved_at: Option<Micros>,
     /// Whether one of its records cannot be replayed.
@@ -72,6 +74,9 @@ impl SinceDeal {
     /// Notes the missed turns after a record of the hand. Only the deal and a time-out can add any.
     pub fn see_hand(&mut self, hand: &Hand, record: &HandRecord) {
         self.moved_at = Some(record.origin.at);
+        if record.start.is_some() {
+            self.began_at = record.origin.at;
+        }
         if record.start.is_some() || time_out_in(record).is_some() {
             Seat::all().filter(|seat| hand.has_missed_turns(*seat)).for_each(|seat| self.missed_turns.insert(seat));
         }
@@ -95,7 +100,7 @@ impl SinceDeal {
         check_command(hand, &record.events)?;
         check_hand_actor(hand, record)?;
         let Some(moved_at) = self.moved_at else { return Ok(()) };
-        let mistimed = |extra_ms| Mistimed::of(hand, moved_at, record, extra_ms);
+        let mistimed = |extra_ms| Mistimed::of(hand, [self.began_at, moved_at], record, extra_ms);
         if let Some((seat, is_away)) = time_out_in(record) {
             let early = |extra_ms| mistimed(extra_ms).filter(|it| matches!(it, Mistimed::TimeOut { .. }));
             let claim = is_away.then_some(Claim::Away).or_else(|| early(0).map(Claim::Early));
@@ -104,7 +109,7 @@ impl SinceDeal {
             self.doubts.extend(claim.map(|claim| Doubt { at: at.clone(), seat, has_missed_turns, claim }));
         }
         match mistimed(0) {
-            Some(it @ (Mistimed::TimeBank { .. } | Mistimed::Settlement { .. })) => {
+            Some(it @ (Mistimed::TimeBank { .. } | Mistimed::Settlement { .. } | Mistimed::Cuts { .. })) => {
                 Err(format!("{it}. {CLOCK_SET_BACK}"))
             }
             _ => Ok(()),

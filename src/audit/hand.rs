@@ -6,7 +6,7 @@ use super::{Finding, Place};
 use crate::engine::{DeckOrigin, Event, Hand, Outcome, TableState};
 use crate::ledger::{PlayerResult, results};
 use crate::record::{HandRecord, OpenDeck, Stream, Tip};
-use crate::replay::{HandCards, PlayedHand};
+use crate::replay::{CutCheck, HandCards, PlayedHand};
 use crate::store::AuditedHand;
 
 impl Audit<'_> {
@@ -21,6 +21,7 @@ impl Audit<'_> {
         let pause = self.next_deal(since, stored.number, table);
         let stream = Stream::Hand(stored.id);
         let (mut played, mut cards): (Option<PlayedHand>, Option<HandCards>) = (None, None);
+        let mut cut = None;
         for row in &stored.records {
             self.count_record();
             let before = played.as_ref().map_or(Tip::default(), |played| played.log.tip);
@@ -42,14 +43,16 @@ impl Audit<'_> {
                     return None;
                 }
             };
-            since.see_hand(&played.as_ref()?.hand, &record);
+            let hand = &played.as_ref()?.hand;
+            let cuts = cut.get_or_insert_with(|| CutCheck::new(row.record.hash, hand.opening())).take(&record.events);
+            since.see_hand(hand, &record);
             self.warn_of_order(&at, since.order.step_in_hand(&record));
             self.compare_origin(&at, &record.origin, row);
             match &mut cards {
                 Some(cards) => cards.take(&record),
                 None => cards = HandCards::begin(stored.id, &record),
             }
-            if let Err(what) = prove(&played.as_ref()?.hand, was_over, &record, cards.as_ref()).and(conduct) {
+            if let Err(what) = prove(hand, was_over, &record, cards.as_ref()).and(cuts).and(conduct) {
                 self.find(Finding::Replay { at, what });
             }
         }

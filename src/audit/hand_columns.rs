@@ -27,7 +27,7 @@ pub(super) struct WakeTimes {
 
 impl WakeTimes {
     pub fn add(&mut self, number: u64, played: Option<&PlayedHand>) {
-        let wake_after = played.map(|played| wake_after_ms(&played.hand.opening().settings));
+        let wake_after = played.map(|played| wake_after_ms(played.hand.opening()));
         if self.of(self.last) != wake_after {
             self.changes.insert(number, wake_after);
         }

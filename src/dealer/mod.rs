@@ -41,6 +41,8 @@ pub use query::{
 pub(crate) use query::{DeckOpening, ExportedHand, OpeningFilter, OpeningPage, RecordPage, ReportPage, ReportQuery};
 pub use state::{CacheSize, Decks, ScriptedDecks, TablePlace};
 pub use turn::{Turn, TurnClock};
+#[doc(hidden)]
+pub use view::CutWait;
 pub use view::{HandAnswer, OpenedHand, TableAnswer, TableChanged, WalletAnswer};
 pub use watch::{HandUpdate, HandWatch, TableUpdate, TableWatch};
 

@@ -2,7 +2,7 @@
 //!
 //! [`Table::deal`], [`Table::play`] and [`Table::decide`] turn a request into events, or refuse it. Only
 //! [`Table::apply`], [`Table::apply_to_hand`] and [`Hand::apply`] change anything, in play and in replay.
-//! [`Hand::legal`] says which actions are legal. [`View`] is what one viewer may see. R1 to R45 are the rules in
+//! [`Hand::legal`] says which actions are legal. [`View`] is what one viewer may see. R1 to R47 are the rules in
 //! `docs/rules.md`.
 //!
 //! Each of these modules uses only those before it: `values`, `rules`, `pots`, `hand`, and then `table` and `view`.
@@ -42,6 +42,8 @@ pub use values::card::{Card, CardSet, Deck, NotACard, Rank, Suit};
 pub use values::chips::Chips;
 #[doc(hidden)]
 pub use values::currency::{Currencies, Currency};
+#[doc(hidden)]
+pub use values::cut::{Cut, Pledge, Positions};
 pub use values::low::{Low, LowClass};
 pub use values::player_id::PlayerId;
 #[doc(hidden)]

@@ -94,7 +94,8 @@ impl Fields {
     pub(super) fn id(&mut self, name: &str) -> Read<[u8; 16]> {
         let text = self.text(name)?;
         let id = Uuid::try_parse(&text).ok().filter(|id| id.to_string() == text);
-        Ok(id.ok_or_else(|| expected(&format!("\"{name}\" to be a hand's id, a UUID")))?.into_bytes())
+        let owner = name.trim_end_matches("_id");
+        Ok(id.ok_or_else(|| expected(&format!("\"{name}\" to be a {owner}'s id, a UUID")))?.into_bytes())
     }
 
     pub(super) fn nodes(&mut self, name: &str) -> Read<Vec<Node>> {

@@ -13,6 +13,7 @@ mod leaf;
 mod note;
 mod proof_file;
 mod read;
+pub(crate) mod receipts;
 pub(crate) mod saved;
 pub mod tree;
 

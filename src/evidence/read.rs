@@ -24,7 +24,7 @@ const MAX_SEALED_CARDS: usize = 3;
 
 /// What an evidence file claims. Nothing in it is checked yet.
 pub(crate) struct EvidenceFile {
-    pub(super) hand: HandId,
+    pub(crate) hand: HandId,
     pub(super) records: Vec<Vec<u8>>,
     pub(super) ended: Inclusion,
     /// Each is of kind `card`.

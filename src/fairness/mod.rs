@@ -5,6 +5,7 @@
 //! bytes are wiped when they are dropped. None of them can be printed.
 
 mod commit;
+mod cut;
 mod handover;
 mod order;
 mod seal;
@@ -15,6 +16,8 @@ pub use commit::{
     CardProof, Commitment, HandRef, Multiproof, Node, OpenedDeck, OpenedFrom, PATH_NODES, ProofError, Revealed, Root,
     SALT_BYTES, Salt, SaltsKey,
 };
+#[doc(hidden)]
+pub use cut::{pledge_of, positions_of};
 pub use handover::{CardSecret, HandoverError, hand_over, take_over, usable};
 pub use order::{SEED_BYTES, Seed, bounded, order};
 pub use seal::{KEY_BYTES, KeyId, NONCE_BYTES, SealError, SealingKey, SealingKeys, open, seal, sealed_with};

@@ -1,7 +1,8 @@
 //! Turns records into events that people understand, for live updates and hand histories.
 
 use crate::engine::{
-    Action, Card, Chips, Due, Event, Hand, Impossible, LeaveCause, Low, PlayerId, PlayerName, Seat, Stakes, Street,
+    Action, Card, Chips, Due, Event, Hand, Impossible, LeaveCause, Low, PlayerId, PlayerName, Seat, SeatSet, Stakes,
+    Street,
 };
 use crate::ledger::{HandId, Seq};
 use crate::record::{HandRecord, Micros, Sealed};
@@ -144,6 +145,13 @@ pub enum What {
     RanOutOfChips,
     /// The table closes when the hand is over.
     ClosesAfterHand,
+    /// The players' cuts decided the deal.
+    DeckCut {
+        /// The seats that cut.
+        made: SeatSet,
+        /// The seats that had a pledge, and did not cut in time.
+        missing: SeatSet,
+    },
 }
 
 /// What the events of one record did to a hand. `hand` is the hand before them, and then the hand after them.
@@ -229,7 +237,11 @@ impl Story {
             }
             Event::TimeBankUsed { millis, .. } => self.add(hand, seat, What::TimeBankUsed(*millis)),
             Event::ClockRestarted { .. } => self.add(hand, seat, What::ClockRestarted),
-            Event::ShowOffered { .. } => {}
+            Event::DeckCut { .. } => {
+                let made = hand.cuts().map(|(seat, _)| seat).collect();
+                self.add(hand, None, What::DeckCut { made, missing: hand.missing_cuts() });
+            }
+            Event::ShowOffered { .. } | Event::CutMade { .. } => {}
             Event::HandShown { cards, .. } => {
                 if matches!(before.due, Due::Choice(_)) {
                     self.act(hand, seat, (Action::Show, Chips::ZERO, false), before);
@@ -304,11 +316,13 @@ const fn seat_of(event: &Event) -> Option<Seat> {
         | Event::BetMade { seat, .. }
         | Event::Raised { seat, .. }
         | Event::ExcessReturned { seat, .. }
+        | Event::CutMade { seat, .. }
         | Event::ShowOffered { seat }
         | Event::HandShown { seat, .. }
         | Event::HandMucked { seat } => Some(*seat),
         Event::HandOpened(_)
         | Event::CommonCardDealt { .. }
+        | Event::DeckCut { .. }
         | Event::PotAwarded(_)
         | Event::HandSettled { .. }
         | Event::HandVoided { .. } => None,

@@ -36,6 +36,7 @@ pub(crate) fn of_table_after(before: Option<&TableState>, record: &TableRecord) 
         TableEvent::TableClosed => (None, What::TableClosed),
         TableEvent::TableCreated
         | TableEvent::CardKeySet { .. }
+        | TableEvent::CutPledged { .. }
         | TableEvent::RakeCollected { .. }
         | TableEvent::DeckOpened { quiet: true, .. } => return None,
     };

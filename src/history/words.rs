@@ -2,7 +2,7 @@
 
 use super::known::KnownCards;
 use super::story::{CardDealt, GameEvent, Missing, PotPart, What};
-use crate::engine::{Action, Card, Chips, LeaveCause, low_in_words};
+use crate::engine::{Action, Card, Chips, LeaveCause, SeatSet, low_in_words};
 
 impl GameEvent {
     /// The cards that were dealt or shown. `None` for each card that the viewer may not see.
@@ -28,6 +28,7 @@ impl GameEvent {
                 format!("Hand {number} begins: Razz {small}/{big}, ante {ante}, bring-in {bring_in}")
             }
             What::AntePaid { chips, all_in } => format!("posts the ante of {chips}{}", all_in_words(*all_in)),
+            What::DeckCut { made, missing } => deck_cut(*made, *missing),
             What::StreetDealt(street) => {
                 let words = street.words();
                 format!("{}{}", words[..1].to_uppercase(), &words[1..])
@@ -79,6 +80,13 @@ impl GameEvent {
             What::TableClosed => "The table is closed".to_owned(),
         }
     }
+}
+
+fn deck_cut(made: SeatSet, missing: SeatSet) -> String {
+    let by = made
+        .in_words()
+        .map_or_else(|| "Nobody cuts the deck".to_owned(), |seats| format!("The deck is cut by {seats}"));
+    by + &missing.in_words().map(|seats| format!("; no cut came from {seats}")).unwrap_or_default()
 }
 
 fn left(chips: Chips, cause: LeaveCause) -> String {

@@ -33,6 +33,7 @@ pub fn table_settings(settings: &engine::TableSettings) -> TableSettings {
         currency: settings.currency.to_string(),
         tournament: settings.tournament.as_deref().map(tournament),
         sit_out_limit: duration(settings.sit_out_limit_ms),
+        cut_time: duration(settings.cut_time_ms),
     }
 }
 

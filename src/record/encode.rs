@@ -6,7 +6,7 @@ use super::enums::Coded;
 use super::{HandRecord, HandStart, OpenDeck, Origin, Record, TableRecord, WalletRecord};
 use crate::engine::{
     Award, Card, CardKey, Chips, DealtIn, Departure, Event, HouseRules, LeaveCause, Level, Occupant, Opening, PlayerId,
-    PlayerName, Rake, Seat, Settings, Stakes, TableEvent, TableSettings, TableState, TimeUsed, Tournament,
+    PlayerName, Pledge, Rake, Seat, Settings, Stakes, TableEvent, TableSettings, TableState, TimeUsed, Tournament,
 };
 use crate::ledger::{Seq, TableId, Transfer, TransferKind};
 use crate::pb::record as pb;
@@ -126,6 +126,7 @@ fn table_event(event: &TableEvent) -> pb::table_event::Kind {
         }
         TableEvent::RanOutOfChips { seat } => Kind::RanOutOfChips(pb::RanOutOfChips { seat: number(*seat) }),
         TableEvent::ClosesAfterHand => Kind::ClosesAfterHand(pb::ClosesAfterHand {}),
+        TableEvent::CutPledged { seat, .. } => Kind::CutPledged(pb::CutPledged { seat: number(*seat) }),
     }
 }
 
@@ -159,6 +160,8 @@ fn table_state(state: &TableState) -> pb::TableState {
             plays_on: occupant.plays_on,
             sat_out_at_us: occupant.sat_out_at.map(|at| at.0),
             ran_out_at_us: occupant.ran_out_at.map(|at| at.0),
+            cut_pledge: pledge(occupant.cut_pledge.as_ref().map(|(pledge, _)| pledge)),
+            pledged_for_hand: occupant.cut_pledge.as_ref().map_or(0, |(_, hand)| *hand),
         })
     };
     let departure =
@@ -185,6 +188,7 @@ fn table_settings(table: &TableSettings) -> pb::TableSettings {
         currency: table.currency.to_string(),
         tournament: table.tournament.as_deref().map(tournament),
         sit_out_limit_ms: table.sit_out_limit_ms,
+        cut_time_ms: table.cut_time_ms,
     }
 }
 
@@ -255,6 +259,11 @@ fn hand_event(event: &Event) -> Kind {
             Kind::HandSettled(pb::HandSettled { stacks: stacks.iter().map(final_stack).collect(), rake: rake.units() })
         }
         Event::HandVoided { reason } => Kind::HandVoided(pb::HandVoided { reason: reason.to_string() }),
+        Event::CutMade { seat, cut, next_pledge } => {
+            let next_pledge = pledge(next_pledge.as_ref());
+            Kind::CutMade(pb::CutMade { seat: number(*seat), cut: cut.0.to_vec(), next_pledge })
+        }
+        Event::DeckCut { positions } => Kind::DeckCut(pb::DeckCut { positions: positions.order().to_vec() }),
     }
 }
 
@@ -265,6 +274,7 @@ fn hand_opened(opening: &Opening) -> pb::HandOpened {
         stack: dealt.stack.units(),
         card_key: key(dealt.card_key.as_ref()),
         display_name: name(dealt.name.as_ref()),
+        cut_pledge: pledge(dealt.cut_pledge.as_ref()),
     };
     let time_used = |&(seat, used): &(Seat, TimeUsed)| pb::TimeUsed {
         seat: number(seat),
@@ -281,6 +291,7 @@ fn hand_opened(opening: &Opening) -> pb::HandOpened {
         time_used: opening.time_used.iter().map(time_used).collect(),
         currency: opening.currency.to_string(),
         level: opening.level.unwrap_or(0),
+        cut_time_ms: opening.cut_time_ms,
     }
 }
 
@@ -353,6 +364,10 @@ fn shown_card(position: u8, card: Card) -> pb::ShownCard {
 
 fn key(key: Option<&CardKey>) -> Vec<u8> {
     key.map(|key| key.bytes().to_vec()).unwrap_or_default()
+}
+
+fn pledge(pledge: Option<&Pledge>) -> Vec<u8> {
+    pledge.map(|pledge| pledge.bytes().to_vec()).unwrap_or_default()
 }
 
 fn name(name: Option<&PlayerName>) -> String {

@@ -48,13 +48,17 @@ impl Record for WalletRecord {
 impl Record for HandRecord {
     /// A dealer reads a hand from its first record, so that one is enough to stop an older dealer.
     fn format(&self) -> Format {
-        let Some(Event::HandOpened(opening)) = self.events.first() else { return Format::FIRST };
+        let cut =
+            (5, "a cut", self.events.iter().any(|it| matches!(it, Event::CutMade { .. } | Event::DeckCut { .. })));
+        let Some(Event::HandOpened(opening)) = self.events.first() else { return Format::newest(&[cut]) };
         Format::newest(&[
             // An older dealer would ignore the revision, and play on by its own rules.
             (2, "revision 2 of the rules", opening.rules_revision >= 2),
             (4, "a tournament table", opening.level.is_some()),
             (4, "a currency", !opening.currency.is_default()),
             (4, "a player's display_name", opening.dealt_in.iter().any(|dealt| dealt.name.is_some())),
+            (5, "cut_time", opening.cut_time_ms > 0),
+            cut,
         ])
     }
 
@@ -80,6 +84,7 @@ impl Record for TableRecord {
             (4, "play_on", anybody(|it| it.plays_on) || matches!(event, TableEvent::LeavesAfterPlay { .. })),
             (4, "CloseTable with after_hand", state.closing || matches!(event, TableEvent::ClosesAfterHand)),
             (4, "a leave_reason", is_unseated),
+            (5, "cut_time", state.settings.cut_time_ms > 0 || anybody(|it| it.cut_pledge.is_some())),
         ])
     }
 

@@ -22,7 +22,7 @@ pub use decode::{Fault, RecordError};
 pub(crate) use format::Record;
 
 /// The newest record format. Each record has the oldest format that can hold it.
-pub const FORMAT: u32 = 4;
+pub const FORMAT: u32 = 5;
 
 /// A stream. Each has one chain of records.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]

@@ -41,6 +41,8 @@ impl Entitled<'_> {
 pub(crate) fn check_hand_actor(hand: &Hand, record: &HandRecord) -> Result<(), String> {
     let (entitled, what) = match command_in(&record.events) {
         Some(Command::Act { seat, .. }) => (Entitled { player: hand.player_id(seat), ..PLATFORM }, "this action"),
+        Some(Command::Cut { seat, .. }) => (Entitled { player: hand.player_id(seat), ..PLATFORM }, "this cut"),
+        Some(Command::EndCut { .. }) => (DEALER, "the end of the wait for cuts"),
         Some(Command::TimeOut) => (DEALER, "a time-out"),
         Some(Command::RestartClock) => (DEALER, "a restart of the clock"),
         Some(Command::Deal(_)) => (HOUSE, "the deal"),
@@ -85,7 +87,7 @@ pub(crate) fn check_table_actor(table: &TableState, record: &TableRecord) -> Res
         TableEvent::LeavesAfterHand { seat } => with_player_if(seat, is_cash),
         TableEvent::LeavesAfterPlay { seat, removed } => with_player_if(seat, is_cash && !removed && !is_barred(seat)),
         TableEvent::SatOut { seat, sitting_out } => with_player_if(seat, *sitting_out || !is_barred(seat)),
-        TableEvent::CardKeySet { seat, .. } => with_player_if(seat, true),
+        TableEvent::CardKeySet { seat, .. } | TableEvent::CutPledged { seat, .. } => with_player_if(seat, true),
     };
     entitled.check(&record.origin, record.event.name())
 }

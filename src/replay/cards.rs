@@ -1,7 +1,7 @@
 //! What the records of a hand say about its cards: where each was dealt, and the proof of all that were revealed.
 
 use super::Wrong;
-use crate::engine::{DeckBond, Event, Opening, Seat};
+use crate::engine::{DeckBond, Event, Opening, Positions, Seat};
 use crate::fairness::{
     HandRef, Multiproof, Node, OpenedDeck, OpenedFrom, ProofError, Revealed, Root, SaltsKey, Seed, order,
 };
@@ -20,6 +20,8 @@ pub struct HandCards {
     shown: Vec<Revealed>,
     nodes: Vec<Node>,
     deck: Option<OpenDeck>,
+    /// The order of dealing, if the deck was cut.
+    pub(crate) positions: Option<Positions>,
 }
 
 impl HandCards {
@@ -50,8 +52,10 @@ impl HandCards {
     /// Adds one more record.
     pub fn take(&mut self, record: &HandRecord) {
         for event in &record.events {
-            if let Event::CardDealt { seat, position, .. } = event {
-                self.dealt.push((*position, *seat));
+            match event {
+                Event::CardDealt { seat, position, .. } => self.dealt.push((*position, *seat)),
+                Event::DeckCut { positions } => self.positions = Some(positions.clone()),
+                _ => {}
             }
         }
         let shown = record.revealed().into_iter().zip(&record.proof.salts);
@@ -70,6 +74,7 @@ impl HandCards {
             shown: Vec::new(),
             nodes: Vec::new(),
             deck: None,
+            positions: None,
         }
     }
 

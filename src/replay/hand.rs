@@ -3,7 +3,7 @@
 use super::{Wrong, check_chain};
 use crate::engine::{Event, Hand};
 use crate::ledger::{HandId, Seq};
-use crate::record::{HandRecord, HandStart, Micros, Origin, Sealed, Stream, Tip};
+use crate::record::{HandRecord, HandStart, Hash, Micros, Origin, Sealed, Stream, Tip};
 
 /// A hand as its records leave it.
 #[derive(Clone, Debug)]
@@ -31,6 +31,8 @@ pub struct HandLog {
     pub at: Micros,
     /// The requests that led to its records.
     pub requests: Requests,
+    /// The hash of the first record. The cuts are bound to it.
+    pub opening: Hash,
 }
 
 /// The requests that led to the records of a hand, in their order. A repeated request is found here.
@@ -121,8 +123,8 @@ impl PlayedHand {
 impl HandLog {
     /// The log of a hand without records.
     pub fn new(id: HandId) -> HandLog {
-        let (began_at, at) = Default::default();
-        HandLog { id, tip: Tip::default(), acted: Seq(0), began_at, at, requests: Requests::default() }
+        let (began_at, at, opening) = Default::default();
+        HandLog { id, tip: Tip::default(), acted: Seq(0), began_at, at, requests: Requests::default(), opening }
     }
 
     /// Adds a record that this request has led to.
@@ -131,7 +133,7 @@ impl HandLog {
             self.acted = tip.seq;
         }
         if tip.seq == Seq(1) {
-            self.began_at = origin.at;
+            (self.began_at, self.opening) = (origin.at, tip.hash);
         }
         self.tip = tip;
         self.at = origin.at;

@@ -3,6 +3,7 @@
 
 mod actors;
 mod cards;
+mod cut;
 mod hand;
 mod known;
 mod referee;
@@ -13,6 +14,7 @@ mod wallet;
 
 pub(crate) use actors::{check_hand_actor, check_payment_actor, check_table_actor};
 pub use cards::HandCards;
+pub(crate) use cut::CutCheck;
 pub use hand::{HandLog, PlayedHand, Requests};
 pub(crate) use known::{Conflict, KnownDeck};
 pub(crate) use referee::{Foul, FoulKind, check_command, check_play};

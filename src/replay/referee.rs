@@ -6,7 +6,7 @@
 use std::sync::Arc;
 
 use super::known::KnownDeck;
-use crate::engine::{Action, Card, Chips, Command, Deck, Due, Event, Hand, Refused, Seat, decide};
+use crate::engine::{Action, Card, Chips, Command, Deck, Due, Event, Hand, Positions, Refused, Seat, decide};
 use crate::ledger::Seq;
 use crate::record::HandRecord;
 
@@ -82,7 +82,7 @@ fn check_record(mut hand: Hand, events: &[Event], known: &KnownDeck, deck: &Deck
 /// The part of [`check_play`] that needs no cards, for events that a replay accepts: the next record of a hand is the
 /// effect of one command. Otherwise an action could hide in the record of another actor.
 pub(crate) fn check_command(hand: &Hand, events: &[Event]) -> Result<(), String> {
-    let is_at_rest = matches!(hand.due(), Due::Opening | Due::Bet(_) | Due::Choice(_) | Due::Settlement);
+    let is_at_rest = matches!(hand.due(), Due::Opening | Due::Cuts | Due::Bet(_) | Due::Choice(_) | Due::Settlement);
     let command = command_in(events).filter(|_| is_at_rest).ok_or(NO_COMMAND)?;
     let (mut events, mut settings) = (split_bank(events).1, &hand.opening().settings);
     match &command {
@@ -90,8 +90,7 @@ pub(crate) fn check_command(hand: &Hand, events: &[Event]) -> Result<(), String>
         Command::TimeOut => {
             events = &events[1..];
             let due = hand.action_on_time_out().map(|offer| offer.action);
-            if !matches!(events.first().and_then(command_of), Some(Command::Act { action, .. }) if Some(action) == due)
-            {
+            if !matches!(command_of(events), Some(Command::Act { action, .. }) if Some(action) == due) {
                 return Err(format!(
                     "after this time-out, the action must be {} (R38)",
                     due.map_or("none", Action::word)
@@ -100,11 +99,13 @@ pub(crate) fn check_command(hand: &Hand, events: &[Event]) -> Result<(), String>
         }
         _ => {}
     }
+    let is_last_cut = |event: &Event| matches!(event, Event::CutMade { .. }) && hand.missing_cuts().len() == 1;
     let needs_command = |pair: &&[Event]| match &pair[1] {
         Event::HandShown { .. } => matches!(pair[0], Event::ShowOffered { .. }),
         Event::HandSettled { .. } => settings.settle_after_ms > 0,
         Event::TimeBankUsed { .. } => true,
-        event => command_of(event).is_some(),
+        Event::DeckCut { .. } => !is_last_cut(&pair[0]),
+        _ => command_of(&pair[1..]).is_some(),
     };
     let second = events.windows(2).find(needs_command);
     second.map_or(Ok(()), |pair| Err(format!("{}, but that needs a record of its own", words(&pair[1]))))
@@ -113,7 +114,7 @@ pub(crate) fn check_command(hand: &Hand, events: &[Event]) -> Result<(), String>
 /// The command that a record with these events claims to be the effect of.
 pub(super) fn command_in(events: &[Event]) -> Option<Command> {
     let (bank, events) = split_bank(events);
-    command_of(events.first()?).filter(|it| bank.is_none() || matches!(it, Command::Act { .. } | Command::TimeOut))
+    command_of(events).filter(|it| bank.is_none() || matches!(it, Command::Act { .. } | Command::TimeOut))
 }
 
 const fn split_bank(events: &[Event]) -> (Option<&Event>, &[Event]) {
@@ -123,9 +124,18 @@ const fn split_bank(events: &[Event]) -> (Option<&Event>, &[Event]) {
     }
 }
 
-/// The command whose effect begins with this event.
-fn command_of(event: &Event) -> Option<Command> {
-    let (seat, action) = match event {
+/// The command whose effect begins with these events.
+fn command_of(events: &[Event]) -> Option<Command> {
+    let (seat, action) = match events.first()? {
+        Event::CutMade { seat, cut, next_pledge } => {
+            // `CutCheck` judges the positions. If the record has none, any will show whether they were due.
+            let positions = match events.get(1) {
+                Some(Event::DeckCut { positions }) => positions.clone(),
+                _ => Positions::new(KnownDeck::UNKNOWN.any_deck().order().map(Card::index)),
+            };
+            return Some(Command::Cut { seat: *seat, cut: *cut, next_pledge: next_pledge.clone(), positions });
+        }
+        Event::DeckCut { positions } => return Some(Command::EndCut { positions: positions.clone() }),
         Event::HandOpened(opening) => return Some(Command::Deal(Arc::clone(opening))),
         Event::TimedOut { .. } => return Some(Command::TimeOut),
         Event::ClockRestarted { .. } => return Some(Command::RestartClock),
@@ -186,6 +196,8 @@ fn words(event: &Event) -> String {
     };
     match event {
         Event::HandOpened(_) => "the hand opens".to_owned(),
+        Event::CutMade { seat, .. } => format!("seat {seat} cuts"),
+        Event::DeckCut { .. } => "the deck is cut".to_owned(),
         Event::AntePosted { seat, amount } => format!("seat {seat} antes {amount}"),
         Event::CardDealt { seat, position, card } => {
             format!("seat {seat} gets position {position} face {}", if card.is_some() { "up" } else { "down" })

@@ -13,9 +13,10 @@ pub(crate) fn check_change(table: &Table, record: &TableRecord) -> Result<(), St
     // After damage, an audit goes on without the hand.
     let has_hand = hand.number() + 1 == table.next_number();
     let is_closed = match record.event {
-        TableEvent::SettingsChanged(_) | TableEvent::SeatTaken { .. } | TableEvent::ChipsAdded { .. } => {
-            state.closed || state.closing
-        }
+        TableEvent::SettingsChanged(_)
+        | TableEvent::SeatTaken { .. }
+        | TableEvent::ChipsAdded { .. }
+        | TableEvent::CutPledged { .. } => state.closed || state.closing,
         TableEvent::SatOut { sitting_out: false, .. } => state.closed,
         _ => false,
     };

@@ -89,15 +89,25 @@ pub(crate) enum Mistimed {
         took: Span,
         due: Span,
     },
+    /// Here `took` counts from the first record.
+    Cuts {
+        took: Span,
+        due: Span,
+    },
     Backwards {
         by: Span,
     },
 }
 
 impl Mistimed {
-    /// Checks the next record of a hand whose latest one has the time `moved_at`. `extra_ms` is the reconnect time, if
-    /// the player to act is known to have had it.
-    pub(crate) fn of(hand: &Hand, moved_at: Micros, record: &HandRecord, extra_ms: u32) -> Option<Mistimed> {
+    /// Checks the next record of a hand, given the times of its first and its latest one. `extra_ms` is the reconnect
+    /// time, if the player to act is known to have had it.
+    pub(crate) fn of(
+        hand: &Hand,
+        [began_at, moved_at]: [Micros; 2],
+        record: &HandRecord,
+        extra_ms: u32,
+    ) -> Option<Mistimed> {
         let (settings, took) = (&hand.opening().settings, Span::between(moved_at, record.origin.at));
         let (clock, to_act) = (settings.clock, settings.clock.time_to_act_ms);
         if let Some((seat, false)) = time_out_in(record) {
@@ -114,6 +124,11 @@ impl Mistimed {
             Event::HandSettled { .. } if Actor::of(&record.origin.actor) == Actor::Dealer && took.is_early_for(due) => {
                 Some(Mistimed::Settlement { took, due })
             }
+            Event::DeckCut { .. } if took.0 >= 0 => {
+                let (took, due) =
+                    (Span::between(began_at, record.origin.at), Span::of_ms([hand.opening().cut_time_ms]));
+                took.is_short_of(due).then_some(Mistimed::Cuts { took, due })
+            }
             _ => None,
         }
     }
@@ -124,6 +139,7 @@ impl Mistimed {
             Mistimed::TimeOut { .. } => "early time-out",
             Mistimed::TimeBank { .. } => "time bank overcharged",
             Mistimed::Settlement { .. } => "early settlement",
+            Mistimed::Cuts { .. } => "cuts not awaited",
             Mistimed::Backwards { .. } => "time runs backwards",
         }
     }
@@ -143,6 +159,9 @@ impl fmt::Display for Mistimed {
             }
             Mistimed::Settlement { took, due } => {
                 write!(f, "the dealer settled the hand after {took}, but settle_after is {due}")
+            }
+            Mistimed::Cuts { took, due } => {
+                write!(f, "the dealer dealt without a pledged cut after {took}, but cut_time is {due}")
             }
             Mistimed::Backwards { by } => write!(f, "its time is {by} earlier than that of a record before it"),
         }

@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 
 use super::{LatestHand, SealedDeck};
-use crate::engine::{Currency, PerSeat, PlayerId, Settings};
+use crate::engine::{Currency, Opening, PerSeat, PlayerId, Settings};
 use crate::ledger::{HandId, PlayerResult, TableId, Transfer};
 use crate::record::{Hash, Sealed, Stream};
 
@@ -59,7 +59,13 @@ pub struct Deal {
 /// looked at. Long turns are, so that a hand that is played out is settled soon.
 ///
 /// An audit expects this value of all stored hands, also those of earlier releases.
-pub(crate) fn wake_after_ms(settings: &Settings) -> u32 {
+pub(crate) fn wake_after_ms(opening: &Opening) -> u32 {
+    let in_play = wake_in_play_ms(&opening.settings);
+    if opening.cut_time_ms > 0 { in_play.min(opening.cut_time_ms) } else { in_play }
+}
+
+/// The same, once the hand waits for no cuts.
+pub(crate) fn wake_in_play_ms(settings: &Settings) -> u32 {
     let (clock, settle_after) = (settings.clock, settings.settle_after_ms);
     if !clock.is_on() {
         return settle_after;

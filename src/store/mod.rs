@@ -34,8 +34,8 @@ use crate::ledger::{HandId, TableId};
 use crate::record::{Hash, Micros, Sealed, Seq, Tip};
 
 pub use audit_reads::{AuditReads, AuditedHand, Row, StoredRecord, StoredTransfer, StoredWallet, Stray, Total};
-pub(crate) use commit::wake_after_ms;
 pub use commit::{Act, Commit, Deal, End, NewTransfer, RequestKey, TableChange};
+pub(crate) use commit::{wake_after_ms, wake_in_play_ms};
 pub use deck_keys::{DeckKeys, SealedDeck, StoredDeck};
 pub use error::StoreError;
 pub use hand_lists::{HandEnd, HandLists, HandQuery, RecordsOf};

@@ -29,6 +29,7 @@ fn opening() -> Arc<Opening> {
         player: PlayerId::new(&format!("player-{seat}")).expect("an id"),
         stack: chips(2000),
         card_key: None,
+        cut_pledge: None,
         name: None,
     };
     let stakes = Stakes::new(chips(2), chips(3), chips(10)).expect("as R7 has it");
@@ -41,6 +42,7 @@ fn opening() -> Arc<Opening> {
         bond: DeckBond { origin: DeckOrigin::Scripted, root: [0; 32] },
         currency: razz_dealer::engine::Currency::default(),
         level: None,
+        cut_time_ms: 0,
     })
 }
 

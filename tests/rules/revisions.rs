@@ -22,7 +22,7 @@ fn settings() -> Settings {
 fn opening(rules_revision: u32, number: u64, stacks: &[(u8, u64)]) -> Arc<Opening> {
     let dealt_in = |&(seat, stack): &(u8, u64)| {
         let seat = Seat::new(seat).expect("a seat");
-        DealtIn { seat, player: player(seat), stack: chips(stack), card_key: None, name: None }
+        DealtIn { seat, player: player(seat), stack: chips(stack), card_key: None, cut_pledge: None, name: None }
     };
     let (dealt_in, bond) =
         (stacks.iter().map(dealt_in).collect(), DeckBond { origin: DeckOrigin::OsEntropy, root: [0; 32] });
@@ -35,6 +35,7 @@ fn opening(rules_revision: u32, number: u64, stacks: &[(u8, u64)]) -> Arc<Openin
         bond,
         currency: razz_dealer::engine::Currency::default(),
         level: None,
+        cut_time_ms: 0,
     })
 }
 

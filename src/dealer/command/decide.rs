@@ -3,6 +3,7 @@
 use std::sync::Arc;
 
 use super::context::RequestContext;
+use super::cut;
 use super::request::TableRequest;
 use crate::dealer::error::{DealerError, InvalidFields};
 use crate::dealer::state::{CachedTable, Chance, HandAt, NextDeck, Queued, State, Task};
@@ -32,7 +33,11 @@ pub(super) async fn decide(
     arrived: Option<Micros>,
 ) -> Result<Option<(Effect, Micros)>, DealerError> {
     let is_own = context.actor == DEALER;
-    if !is_own && matches!(request, TableRequest::TimeOut { .. } | TableRequest::RestartClock { .. }) {
+    let is_clock = matches!(
+        request,
+        TableRequest::TimeOut { .. } | TableRequest::RestartClock { .. } | TableRequest::EndCut { .. }
+    );
+    if is_clock && !is_own {
         let fields = vec![("actor".to_owned(), "the dealer, which alone runs the clock".to_owned())];
         return Err(DealerError::Invalid(InvalidFields { fields }));
     }
@@ -49,9 +54,13 @@ fn is_still_due(cached: &CachedTable, request: &TableRequest, now: Micros) -> bo
         TableRequest::TimeOut { .. } => due.is_some_and(|duty| duty.at <= now),
         TableRequest::RestartClock { .. } => due.is_some_and(|duty| duty.task == Task::TimeOut),
         TableRequest::Settle { .. } => due.is_some() || cached.table.hand().opening().settings.settle_after_ms == 0,
-        TableRequest::Deal { .. } => due.is_some(),
+        TableRequest::Deal { .. } | TableRequest::EndCut { .. } => due.is_some(),
         // The engine checks a chore itself. The others have no timer.
-        TableRequest::Table(_) | TableRequest::Update(_) | TableRequest::Act { .. } | TableRequest::Void { .. } => true,
+        TableRequest::Table(_)
+        | TableRequest::Update(_)
+        | TableRequest::Act { .. }
+        | TableRequest::Cut { .. }
+        | TableRequest::Void { .. } => true,
     }
 }
 
@@ -99,6 +108,10 @@ async fn effect_of(
             check_seq(state, latest, *seq, latest.log.tip.seq)?;
             of_hand(table.end(*hand, &Command::RestartClock)?)
         }
+        TableRequest::Cut { hand, player, cut, next_pledge } => {
+            of_hand(Box::pin(cut::make(state, latest(cached, *hand)?, player, *cut, next_pledge.clone())).await?)
+        }
+        TableRequest::EndCut { hand } => of_hand(Box::pin(cut::end_wait(state, latest(cached, *hand)?)).await?),
         TableRequest::Settle { hand } => of_hand(table.end(*hand, &Command::Settle)?),
         TableRequest::Void { hand, reason } => {
             of_hand(table.end(*hand, &Command::Void { reason: Arc::clone(reason) })?)
@@ -130,10 +143,15 @@ async fn asker(state: &State, context: &RequestContext, command: &TableCommand) 
     Ok(if removes && Box::pin(state.rules_revision()).await? >= 2 { Asker::Platform } else { Asker::Anybody })
 }
 
+/// The hand with this number, if it is the latest one.
+fn latest(cached: &CachedTable, hand: u64) -> Result<HandAt<'_>, DealerError> {
+    cached.table.check_number(hand)?;
+    cached.latest().ok_or(DealerError::HandArchived { table: cached.id, hand })
+}
+
 /// The hand with this number, if a player must act in it.
 fn to_act(cached: &CachedTable, hand: u64) -> Result<HandAt<'_>, DealerError> {
-    cached.table.check_number(hand)?;
-    let latest = cached.latest().ok_or(DealerError::HandArchived { table: cached.id, hand })?;
+    let latest = latest(cached, hand)?;
     latest.to_act()?;
     Ok(latest)
 }

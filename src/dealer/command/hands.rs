@@ -90,6 +90,10 @@ impl Dealer {
         }
         let why = match (request, then.outcome()) {
             (TableRequest::Deal { .. }, _) => Rejection::AlreadyDealt { hand },
+            (TableRequest::Cut { player, .. }, _) => {
+                let seat = then.seat_of(player).ok_or(DealerError::NotInHand)?;
+                then.awaited_pledge(seat).err().unwrap_or(Rejection::CutTooLate { hand })
+            }
             (TableRequest::Settle { .. }, Some(Outcome::Settled))
             | (TableRequest::Void { .. }, Some(Outcome::Voided(_))) => {
                 return show::hand(&self.state, then, viewer).await;

@@ -6,6 +6,7 @@
 mod chores;
 mod commit;
 mod context;
+mod cut;
 mod decide;
 mod decks;
 mod ending;

@@ -45,7 +45,7 @@ pub(super) async fn prepare_deal(
         hand: id,
         record,
         deck: deck.sealed,
-        wake_after_ms: wake_after_ms(next.table.settings()),
+        wake_after_ms: wake_after_ms(next.table.hand().opening()),
         end,
     };
     Ok((Commit::Deal(Box::new(deal)), next))

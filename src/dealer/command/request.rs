@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use super::context::request_hash;
 use crate::dealer::error::InvalidFields;
-use crate::engine::{Action, Chips, PlayerId, Seat, TableCommand, TableEvent, TableSettings, TableState};
+use crate::engine::{Action, Chips, Cut, PlayerId, Pledge, Seat, TableCommand, TableEvent, TableSettings, TableState};
 use crate::ledger::TableId;
 use crate::record::{Micros, Origin, RequestHash, Seq, TableRecord};
 use crate::telemetry::CallDetails;
@@ -58,6 +58,22 @@ pub enum TableRequest {
     Table(TableCommand),
     /// Change some of the settings.
     Update(SettingsUpdate),
+    /// A player's cut.
+    Cut {
+        /// The hand's number.
+        hand: u64,
+        /// The player.
+        player: PlayerId,
+        /// The cut that they have pledged.
+        cut: Cut,
+        /// Their pledge for the next hand.
+        next_pledge: Option<Pledge>,
+    },
+    /// The time for cuts is up. Only the dealer itself asks for this.
+    EndCut {
+        /// The hand's number.
+        hand: u64,
+    },
 }
 
 /// A change to some of the settings of a table. The others stay as they are at that moment.
@@ -86,6 +102,8 @@ impl TableRequest {
             | TableRequest::Act { hand, .. }
             | TableRequest::TimeOut { hand, .. }
             | TableRequest::RestartClock { hand, .. }
+            | TableRequest::Cut { hand, .. }
+            | TableRequest::EndCut { hand }
             | TableRequest::Settle { hand }
             | TableRequest::Void { hand, .. } => Some(*hand),
             TableRequest::Table(_) | TableRequest::Update(_) => None,
@@ -116,6 +134,11 @@ impl TableRequest {
             TableRequest::RestartClock { hand, seq } => {
                 request_hash("RestartClock", &[&hand.to_be_bytes(), &seq.0.to_be_bytes()])
             }
+            TableRequest::Cut { hand, player, cut, next_pledge } => {
+                let next = next_pledge.as_ref().map_or(&[][..], |pledge| pledge.bytes());
+                request_hash("Cut", &[&hand.to_be_bytes(), player.as_str().as_bytes(), &cut.0, next])
+            }
+            TableRequest::EndCut { hand } => request_hash("EndCut", &[&hand.to_be_bytes()]),
             TableRequest::Settle { hand } => request_hash("Settle", &[&hand.to_be_bytes()]),
             TableRequest::Void { hand, reason } => request_hash("VoidHand", &[&hand.to_be_bytes(), reason.as_bytes()]),
             TableRequest::Table(command) => table_hash(command),
@@ -141,6 +164,9 @@ fn table_hash(command: &TableCommand) -> RequestHash {
         TableCommand::SetCardKey { player, card_key } => {
             let key = card_key.as_ref().map_or(&[][..], |key| &key.bytes()[..]);
             request_hash("SetCardKey", &[player.as_str().as_bytes(), key])
+        }
+        TableCommand::PledgeCut { player, pledge } => {
+            request_hash("PledgeCut", &[player.as_str().as_bytes(), pledge.bytes()])
         }
         TableCommand::AddChips { player, chips } => {
             request_hash("AddChips", &[player.as_str().as_bytes(), &chips_bytes(chips)])

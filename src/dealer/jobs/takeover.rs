@@ -12,7 +12,7 @@ use crate::dealer::error::{DealerError, isolated};
 use crate::dealer::state::{CachedTable, MAX_LAG, Queued, Task};
 use crate::ledger::{HandId, Seq, TableId};
 use crate::record::Micros;
-use crate::store::OpenHand;
+use crate::store::{OpenHand, wake_in_play_ms};
 use crate::telemetry;
 
 /// The time between two searches.
@@ -133,7 +133,7 @@ impl Dealer {
             let Some(last) = page.last() else { break };
             after = Some(last.table);
             for open in &page {
-                if idle.can_skip(open, now, round) || self.has_timer(open) {
+                if idle.can_skip(open, now, round) || self.has_timer(open) || self.is_early(open) {
                     continue;
                 }
                 match isolated(self.check_idle_hand(open.table, open.number)).await {
@@ -196,10 +196,20 @@ impl Dealer {
         })
     }
 
+    /// The store reports a hand with pledges whenever it is idle for `cut_time`. After the cut, that is too soon.
+    fn is_early(&self, open: &OpenHand) -> bool {
+        self.state.cache.peek(open.table).is_some_and(|cached| {
+            let cut = cached.latest().filter(|hand| hand.log.id == open.hand && hand.positions().is_some());
+            // After a failover, the store can be behind the cache.
+            cut.filter(|hand| hand.log.tip.seq <= open.seq)
+                .is_some_and(|hand| open.idle.as_millis() < wake_in_play_ms(&hand.opening().settings).into())
+        })
+    }
+
     /// Settles a hand if it is due, or takes over its clock if it waits for a player.
     async fn check_idle_hand(&self, table: TableId, hand: u64) -> Result<Checked, DealerError> {
         let cached = self.state.snapshot(table).await?;
-        if cached.latest().is_some_and(|latest| latest.waits_for().is_some()) {
+        if cached.latest().is_some_and(|latest| !latest.is_played_out()) {
             return Ok(Checked::NotDue(self.take_over_clock(&cached)));
         }
         let settles_at = cached.latest().and_then(|latest| latest.settles_at());

@@ -50,6 +50,11 @@ fn request(cached: &CachedTable, task: Task, restarts_clock: bool) -> Option<(Re
         Task::Chore(chore) => chore_request(cached, chore),
         Task::Settle(hand) => (RequestContext::of_settlement(), TableRequest::Settle { hand }),
         Task::Deal => (RequestContext::of_dealer("deal"), TableRequest::Deal { hand: cached.table.next_number() }),
+        Task::EndCut => {
+            let latest = cached.latest()?;
+            let context = RequestContext { hand: Some(latest.log.id), ..RequestContext::of_dealer("cut") };
+            (context, TableRequest::EndCut { hand: latest.number() })
+        }
         Task::ActForAbsent | Task::TimeOut => {
             let latest = cached.latest()?;
             let (hand, seq) = (latest.number(), latest.log.tip.seq);

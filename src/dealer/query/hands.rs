@@ -99,5 +99,6 @@ impl Dealer {
 
 /// `None` if the hand has ended since.
 fn waits(hand: HandAt<'_>) -> Option<Waits> {
-    hand.waits_for().map(Waits::Player).or_else(|| hand.settles_at().map(Waits::Settle))
+    let cutter = hand.cut_deadline().and_then(|_| hand.missing_cuts().first());
+    hand.waits_for().or(cutter).map(Waits::Player).or_else(|| hand.settles_at().map(Waits::Settle))
 }

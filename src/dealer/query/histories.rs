@@ -54,6 +54,7 @@ impl ListedHand {
             clock: None,
             view: View::of(hand, &Viewer::Public, None),
             sealed: None,
+            cut: None,
         };
         ListedHand { hand: answer, results: results(hand) }
     }

@@ -25,6 +25,8 @@ pub(crate) enum Task {
     ActForAbsent,
     /// Act for the player to act: their time is up.
     TimeOut,
+    /// Deal from the cuts that have come: their time is up.
+    EndCut,
     /// Settle the hand with this number.
     Settle(u64),
     /// Deal the next hand.
@@ -77,6 +79,9 @@ impl CachedTable {
     pub fn duty_of_hand(&self) -> Option<Duty> {
         let table = &self.table;
         let Some(latest) = self.latest().filter(|latest| latest.is_open()) else { return self.next_deal() };
+        if let Some(at) = latest.cut_deadline() {
+            return Some(Duty { at, task: Task::EndCut });
+        }
         match latest.waits_for() {
             None => Some(Duty { at: latest.settles_at()?, task: Task::Settle(latest.number()) }),
             Some(seat) if table.is_absent(seat) => Some(Duty { at: AT_ONCE, task: Task::ActForAbsent }),

@@ -4,12 +4,15 @@ use std::ops::Deref;
 use std::sync::OnceLock;
 
 use crate::dealer::turn::{Turn, TurnClock};
-use crate::engine::{Award, CardKey, Chips, DealtIn, Hand, Occupant, Opening, Seat, Table};
+use crate::engine::{Award, CardKey, Chips, DealtIn, Due, Hand, Occupant, Opening, Seat, Table};
 use crate::fairness::SaltedDeck;
 use crate::ledger::{HandId, TableId};
 use crate::record::{Hash, Micros, Tip};
 use crate::replay::HandLog;
 use crate::store::{Epoch, LatestHand, Position};
+
+/// About what the cuts and pledges of a full table take in memory.
+const CUT_BYTES: usize = 1500;
 
 /// A table with its latest hand.
 #[derive(Clone, Debug)]
@@ -93,6 +96,13 @@ impl HandAt<'_> {
         (self.is_open() && self.is_played_out()).then(|| Micros(self.moved_at.0.saturating_add(wait)))
     }
 
+    /// Until when the hand waits for cuts. It counts from the first record, so no cut prolongs it. If the clock was set
+    /// back since, it counts from the latest one.
+    pub fn cut_deadline(&self) -> Option<Micros> {
+        let (from, wait) = (self.log.began_at.min(self.log.at), i64::from(self.opening().cut_time_ms) * 1000);
+        (self.due() == Due::Cuts).then(|| Micros(from.0.saturating_add(wait)))
+    }
+
     /// When the hand was settled or voided.
     pub fn ended_at(&self) -> Option<Micros> {
         (!self.is_open()).then_some(self.log.at)
@@ -149,7 +159,8 @@ impl CachedTable {
         let dealt_in = hand.opening().dealt_in.len() * size_of::<DealtIn>();
         let award = |award: &Award| size_of::<Award>() + award.shares.len() * size_of::<(Seat, Chips)>();
         let awards = hand.awards().iter().map(award).sum::<usize>();
+        let cuts = if hand.opening().cut_time_ms > 0 { CUT_BYTES } else { 0 };
         let requests = self.latest.as_ref().map_or(0, |latest| latest.log.requests.bytes());
-        size_of::<CachedTable>() + size_of::<Opening>() + 16 + dealt_in + names + awards + requests
+        size_of::<CachedTable>() + size_of::<Opening>() + 16 + dealt_in + names + awards + requests + cuts
     }
 }

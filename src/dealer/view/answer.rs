@@ -3,11 +3,12 @@
 use crate::dealer::state::{CachedTable, HandAt};
 use crate::dealer::turn::TurnClock;
 use crate::engine::{
-    Chips, CurrentLevel, Deck, DeckBond, Hand, PerSeat, PlayerId, Seat, TableEvent, TableState, View, Viewer,
+    Chips, CurrentLevel, Deck, DeckBond, Hand, PerSeat, PlayerId, Pledge, Positions, Seat, TableEvent, TableState,
+    View, Viewer,
 };
 use crate::fairness::DeckSecret;
 use crate::ledger::{HandId, TableId};
-use crate::record::{Micros, Tip};
+use crate::record::{Hash, Micros, Tip};
 use crate::store::StoredWallet;
 
 /// A hand as one viewer may see it.
@@ -31,6 +32,19 @@ pub struct HandAnswer {
     pub view: View,
     /// The viewer's seat and down cards, if they get them sealed to their own key.
     pub sealed: Option<(Seat, Vec<u8>)>,
+    /// Only while it waits for cuts.
+    pub cut: Option<Box<CutWait>>,
+}
+
+/// The wait for the players' cuts.
+#[derive(Clone, Debug)]
+pub struct CutWait {
+    /// The hash of the hand's first record.
+    pub opening: Hash,
+    /// When the dealer deals from the cuts that have come.
+    pub deadline: Micros,
+    /// The seats that have not cut yet, with their pledges.
+    pub awaited: Vec<(Seat, Pledge)>,
 }
 
 /// A table as one viewer may see it.
@@ -50,6 +64,8 @@ pub struct TableAnswer {
     pub next_hand: u64,
     /// The level that holds now, at a tournament table.
     pub level: Option<CurrentLevel>,
+    /// The pledges that hold for the next hand.
+    pub pledges: PerSeat<Option<Pledge>>,
 }
 
 /// What a change to a table has done.
@@ -72,6 +88,8 @@ pub struct OpenedHand {
     pub deck: Deck,
     /// What the order was computed from.
     pub secret: DeckSecret,
+    /// The order of dealing, if the deck was cut.
+    pub positions: Option<Positions>,
 }
 
 impl HandAnswer {
@@ -87,6 +105,10 @@ impl HandAnswer {
             clock: None,
             view: View::of(&hand, viewer, deck),
             sealed: None,
+            cut: hand.cut_deadline().map(|deadline| {
+                let awaited = Seat::all().filter_map(|seat| Some((seat, hand.awaited_pledge(seat).ok()?.clone())));
+                Box::new(CutWait { opening: hand.log.opening, deadline, awaited: awaited.collect() })
+            }),
         }
     }
 
@@ -94,7 +116,18 @@ impl HandAnswer {
     pub(crate) fn unopened(hand: HandAt<'_>) -> HandAnswer {
         let view = View { number: hand.number(), ..View::of(&Hand::default(), &Viewer::Public, None) };
         let (id, table, tip, began_at) = (hand.log.id, hand.table, Tip::default(), Micros::default());
-        HandAnswer { id, table, tip, began_at, ended_at: None, settles_at: None, clock: None, view, sealed: None }
+        HandAnswer {
+            id,
+            table,
+            tip,
+            began_at,
+            ended_at: None,
+            settles_at: None,
+            clock: None,
+            view,
+            sealed: None,
+            cut: None,
+        }
     }
 }
 
@@ -109,6 +142,7 @@ impl TableAnswer {
             hand,
             next_hand: table.next_number(),
             level: table.state().settings.tournament.as_ref().map(|tournament| tournament.level_at(now)),
+            pledges: PerSeat::from_fn(|seat| table.state().pledge_for(seat, table.next_number(), Some(table.hand()))),
         }
     }
 }

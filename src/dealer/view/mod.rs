@@ -5,5 +5,5 @@ pub(super) mod delay;
 mod evidence;
 pub(super) mod show;
 
-pub use answer::{HandAnswer, OpenedHand, TableAnswer, TableChanged, WalletAnswer};
+pub use answer::{CutWait, HandAnswer, OpenedHand, TableAnswer, TableChanged, WalletAnswer};
 pub(crate) use evidence::HandEvidence;

@@ -6,7 +6,7 @@ use super::answer::{HandAnswer, OpenedHand, TableAnswer};
 use super::delay;
 use crate::dealer::error::DealerError;
 use crate::dealer::state::{CachedTable, HandAt, LoadedHand, State};
-use crate::engine::{Seat, Sight, Viewer};
+use crate::engine::{PerSeat, Seat, Sight, Viewer};
 use crate::fairness::{HandRef, SaltedDeck, hand_over};
 use crate::history::KnownCards;
 
@@ -46,7 +46,9 @@ pub(crate) fn sealed_cards(
         Sight::Sealed(key) => Some((seat, player, key)),
         Sight::Open | Sight::Clear | Sight::Nothing => None,
     });
-    let Some((seat, player, key)) = own else { return Ok(None) };
+    let Some((seat, player, key)) = own.filter(|(_, player, _)| player.down().next().is_some()) else {
+        return Ok(None);
+    };
     let entropy = Zeroizing::new(state.world.random::<32>()?);
     let cards = deck.reveal(&player.down().collect::<Vec<_>>());
     let text = hand_over(&key, &entropy, HandRef(hand.log.id.0), seat, &cards);
@@ -69,6 +71,7 @@ pub(crate) async fn opened_hand(state: &State, table: &CachedTable, number: u64)
         bond: hand.opening().bond,
         deck,
         secret,
+        positions: hand.positions().cloned(),
     })
 }
 
@@ -97,8 +100,11 @@ pub(crate) async fn delayed_table(
     let Some(past) = delay::visible_past(state, table).await? else {
         return table_with(state, table, table.latest(), viewer).await;
     };
-    let answer = table_with(state, table, past.last.as_ref().map(LoadedHand::get), viewer).await?;
-    Ok(TableAnswer { chips: past.chips, next_hand: past.hands + 1, ..answer })
+    let (last, next_hand) = (past.last.as_ref().map(LoadedHand::get), past.hands + 1);
+    let answer = table_with(state, table, last, viewer).await?;
+    // A pledge that came with a cut would give away that a hidden hand has begun.
+    let pledges = PerSeat::from_fn(|seat| answer.state.pledge_for(seat, next_hand, last.as_deref()));
+    Ok(TableAnswer { chips: past.chips, next_hand, pledges, ..answer })
 }
 
 /// A table with this hand. The caller must have checked the `spectator_delay`.

@@ -9,7 +9,7 @@ use tokio::sync::broadcast::error::RecvError;
 
 use super::change::Change;
 use super::hub::Hub;
-use super::missed::{cut_released, next_change};
+use super::missed::{next_change, split_released};
 use crate::dealer::error::DealerError;
 use crate::dealer::state::{CachedTable, LoadedHand, State, TablePlace};
 use crate::dealer::view::delay::is_spectator;
@@ -24,7 +24,7 @@ const HEARTBEAT: Duration = Duration::from_secs(15);
 const MAX_PENDING: usize = 250;
 
 /// A long change is shown in parts, at most one in this time. Each part costs reads.
-const CUT_INTERVAL: Duration = Duration::from_secs(1);
+const SPLIT_INTERVAL: Duration = Duration::from_secs(1);
 
 pub(super) struct Follower {
     pub state: Arc<State>,
@@ -41,7 +41,7 @@ pub(super) struct Follower {
     pending: VecDeque<Arc<Change>>,
     /// How long spectators wait from the start, for hidden hands that lie before the first change.
     hold: (Stopwatch, Duration),
-    last_cut: Option<Stopwatch>,
+    last_split: Option<Stopwatch>,
 }
 
 impl Follower {
@@ -67,7 +67,7 @@ impl Follower {
             goal: None,
             pending: VecDeque::new(),
             hold: (Stopwatch::start(), Duration::ZERO),
-            last_cut: None,
+            last_split: None,
         };
         Ok((follower, now))
     }
@@ -118,12 +118,12 @@ impl Follower {
                 Box::pin(self.read_missed()).await?;
                 continue;
             }
-            if let Some(until_cut) = wait.and_then(|wait| self.time_to_cut(wait, held)) {
-                if until_cut.is_zero() {
-                    Box::pin(self.cut_first()).await?;
+            if let Some(until_split) = wait.and_then(|wait| self.time_to_split(wait, held)) {
+                if until_split.is_zero() {
+                    Box::pin(self.split_first()).await?;
                     continue;
                 }
-                wait = Some(until_cut);
+                wait = Some(until_split);
             }
             let left = HEARTBEAT.saturating_sub(silent.elapsed());
             if left.is_zero() {
@@ -143,19 +143,19 @@ impl Follower {
     }
 
     /// How long it takes until a part of the first change can be shown. `None` if all of it follows soon after.
-    fn time_to_cut(&self, time_to_all: Duration, held: Duration) -> Option<Duration> {
+    fn time_to_split(&self, time_to_all: Duration, held: Duration) -> Option<Duration> {
         let time_to_first = self.pending.front()?.time_to_first(&self.state)?.max(held);
-        let pause = self.last_cut.map_or(Duration::ZERO, |last| CUT_INTERVAL.saturating_sub(last.elapsed()));
-        (time_to_all > time_to_first + CUT_INTERVAL).then(|| time_to_first.max(pause))
+        let pause = self.last_split.map_or(Duration::ZERO, |last| SPLIT_INTERVAL.saturating_sub(last.elapsed()));
+        (time_to_all > time_to_first + SPLIT_INTERVAL).then(|| time_to_first.max(pause))
     }
 
-    async fn cut_first(&mut self) -> Result<(), DealerError> {
+    async fn split_first(&mut self) -> Result<(), DealerError> {
         let Some(first) = self.pending.front() else { return Ok(()) };
         let parts = {
             let _permit = self.state.permits.read().await?;
-            cut_released(&self.state, first).await?
+            split_released(&self.state, first).await?
         };
-        self.last_cut = Some(Stopwatch::start());
+        self.last_split = Some(Stopwatch::start());
         if let Some([released, rest]) = parts {
             self.pending[0] = Arc::new(rest);
             self.pending.push_front(Arc::new(released));

@@ -49,29 +49,29 @@ pub(super) async fn next_change(
     Ok(Some(Change::new(from, to, Arc::clone(goal), earlier, events)))
 }
 
-/// Cuts a change into the part whose delay has passed, and the rest. `None` if one of them would be empty.
+/// Splits a change into the part whose delay has passed, and the rest. `None` if one of them would be empty.
 ///
 /// A change from the store can span a whole hand. Spectators would see nothing until its last record is released.
-pub(super) async fn cut_released(state: &State, whole: &Change) -> Result<Option<[Change; 2]>, DealerError> {
+pub(super) async fn split_released(state: &State, whole: &Change) -> Result<Option<[Change; 2]>, DealerError> {
     let (from, table, delay_ms) = (whole.from, &whole.table, whole.delay_ms());
     let is_released = |at| time_left(state.present(), at, delay_ms) == 0;
     let (tip, table_events) = state.table_events(table.id, from.table, whole.to.table.seq, is_released).await?;
-    let (mut cut, mut hand, mut hand_events) = (TablePlace { table: tip, ..from }, None, Vec::new());
+    let (mut split, mut hand, mut hand_events) = (TablePlace { table: tip, ..from }, None, Vec::new());
     if let Some(id) = whole.to.hand {
         let after = if from.hand == Some(id) { from.hand_tip } else { Tip::default() };
         let released = delay::released(state, id, state.store.hand(id).await?.records, whole.to.hand_tip.seq)?;
         let Some(last) = released.last().filter(|last| last.seq >= after.seq) else { return Ok(None) };
-        cut = TablePlace { table: tip, hand_tip: last.tip(), ..whole.to };
-        let tail = state.hand_tail(id, after, &cut).await?;
+        split = TablePlace { table: tip, hand_tip: last.tip(), ..whole.to };
+        let tail = state.hand_tail(id, after, &split).await?;
         (hand, hand_events) = (Some(tail.hand), tail.events);
     }
-    if cut == from || cut == whole.to {
+    if split == from || split == whole.to {
         return Ok(None);
     }
     let mut taken = [hand_events.iter().peekable(), table_events.iter().peekable()];
     let mut is_taken = |event: &GameEvent| taken.iter_mut().any(|events| events.next_if_eq(&event).is_some());
-    let rest = whole.rest(cut, whole.events.iter().filter(|event| !is_taken(event)).cloned().collect());
-    Ok(Some([Change::new(from, cut, Arc::clone(table), hand, merged(hand_events, table_events)), rest]))
+    let rest = whole.rest(split, whole.events.iter().filter(|event| !is_taken(event)).cloned().collect());
+    Ok(Some([Change::new(from, split, Arc::clone(table), hand, merged(hand_events, table_events)), rest]))
 }
 
 /// The events of a hand and of its table, each in their order, by time.

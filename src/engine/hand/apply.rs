@@ -5,6 +5,7 @@ use std::sync::Arc;
 
 use super::super::values::card::Card;
 use super::super::values::chips::Chips;
+use super::super::values::cut::Cut;
 use super::super::values::seat::Seat;
 use super::betting::Offer;
 use super::event::{Action, Event, Street};
@@ -71,6 +72,12 @@ impl Hand {
         let wrong = Impossible::Wrong { event: event.name(), due: self.due };
         match event {
             Event::HandOpened(opening) if self.due == Due::Opening => self.open(opening)?,
+            Event::CutMade { seat, cut, next_pledge } if self.awaited_pledge(*seat).is_ok() => {
+                self.add_cut(*seat, *cut, next_pledge.as_ref());
+            }
+            Event::DeckCut { positions } if matches!(self.due, Due::Cuts | Due::DeckCut) => {
+                self.cut_deck(positions).ok_or(wrong)?;
+            }
             Event::AntePosted { seat, amount } if self.due == Due::Ante(*seat) => {
                 self.post_ante(*seat, *amount).ok_or(wrong)?;
             }
@@ -145,7 +152,10 @@ impl Hand {
             return Err(Impossible::Opening(count));
         }
         self.opening = Some(Arc::clone(opening));
-        self.stage = Stage::Antes;
+        if self.pledges().next().is_some() && count > Cut::MAX_SEATS.into() {
+            return Err(Impossible::Table { event: "a cut with eight players" });
+        }
+        self.stage = Stage::Cut;
         Ok(())
     }
 
@@ -162,9 +172,9 @@ impl Hand {
         Some(self.stakes().ante().min(self.player(seat)?.stack))
     }
 
-    /// Cards are dealt in the order of the deck, and none is left out (R3).
+    /// Each card has one right position (R3, R47).
     fn next_position(&mut self, position: u8, wrong: Impossible) -> Result<(), Impossible> {
-        if position != self.dealt || usize::from(position) >= Card::COUNT {
+        if Some(position) != self.due_position() || usize::from(position) >= Card::COUNT {
             return Err(wrong);
         }
         self.dealt += 1;

@@ -51,6 +51,17 @@ fn run(hand: &Hand, deck: Option<&Deck>, command: &Command) -> Result<Vec<Event>
             let seat = play.hand.to_act()?;
             play.emit(Event::ClockRestarted { seat })?;
         }
+        Command::Cut { seat, cut, next_pledge, positions } => {
+            hand.awaited_pledge(*seat)?;
+            play.emit(Event::CutMade { seat: *seat, cut: *cut, next_pledge: next_pledge.clone() })?;
+            if play.hand.due() == Due::DeckCut {
+                play.emit(Event::DeckCut { positions: positions.clone() })?;
+            }
+        }
+        Command::EndCut { positions } if hand.due() == Due::Cuts => {
+            play.emit(Event::DeckCut { positions: positions.clone() })?;
+        }
+        Command::EndCut { .. } => return Err(Rejection::CutTooLate { hand: hand.number() }.into()),
         Command::Settle => play.settle()?,
         Command::Void { reason } => play.void(reason)?,
     }
@@ -62,12 +73,13 @@ impl Hand {
     /// The player whose decision is awaited.
     ///
     /// # Errors
-    /// [`Rejection`] that says how the hand ended, if nobody can act any more.
+    /// [`Rejection`] that says how the hand ended, or that it waits for cuts.
     pub fn to_act(&self) -> Result<Seat, Rejection> {
         let hand = self.number();
         match self.outcome() {
             Some(Outcome::Settled) => Err(Rejection::HandSettled { hand }),
             Some(Outcome::Voided(_)) => Err(Rejection::HandVoided { hand }),
+            None if self.due() == Due::Cuts => Err(Rejection::NoTurnYet { hand }),
             None => self.waits_for().ok_or(Rejection::HandOver { hand }),
         }
     }
@@ -138,6 +150,7 @@ impl Play<'_> {
             (Some(Outcome::Settled), _) => Ok(()),
             (Some(Outcome::Voided(_)), _) => Err(Rejection::HandVoided { hand }.into()),
             (None, Some(waits_for)) => Err(Rejection::StillPlaying { waits_for }.into()),
+            (None, None) if self.hand.due() == Due::Cuts => Err(Rejection::StillCutting { hand }.into()),
             (None, None) => self.pay(),
         }
     }
@@ -172,16 +185,16 @@ impl Play<'_> {
     fn dealers_next(&self) -> Result<Option<Event>, Impossible> {
         let hand = &self.hand;
         let broken = |event| Impossible::Wrong { event, due: hand.due() };
-        let position = hand.dealt;
-        let card = || self.deck.and_then(|deck| deck.card(position)).ok_or(broken("CardDealt"));
+        let position = || hand.due_position().ok_or(broken("CardDealt"));
+        let card = || self.deck.and_then(|deck| deck.card(hand.due_position()?)).ok_or(broken("CardDealt"));
         Ok(Some(match hand.due() {
             Due::Ante(seat) => Event::AntePosted { seat, amount: hand.ante_of(seat).ok_or(broken("AntePosted"))? },
             Due::Return(seat, amount) => Event::ExcessReturned { seat, amount },
             Due::Card(seat) => {
                 let card = if hand.next_is_open(seat) { Some(card()?) } else { None };
-                Event::CardDealt { seat, position, card }
+                Event::CardDealt { seat, position: position()?, card }
             }
-            Due::CommonCard => Event::CommonCardDealt { position, card: card()? },
+            Due::CommonCard => Event::CommonCardDealt { position: position()?, card: card()? },
             Due::Table(seat) => self.shown(seat)?,
             Due::Reveal(seat) => {
                 let cards = hand.cards_from(seat, self.deck.ok_or(broken("HandShown"))?);
@@ -191,7 +204,9 @@ impl Play<'_> {
             Due::Settlement if hand.opening().settings.settle_after_ms == 0 => {
                 Event::HandSettled { stacks: hand.stacks(), rake: hand.rake_taken() }
             }
-            Due::Opening | Due::Bet(_) | Due::Choice(_) | Due::Settlement | Due::Nothing => return Ok(None),
+            Due::Opening | Due::Cuts | Due::DeckCut | Due::Bet(_) | Due::Choice(_) | Due::Settlement | Due::Nothing => {
+                return Ok(None);
+            }
         }))
     }
 }

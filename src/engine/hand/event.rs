@@ -4,6 +4,7 @@ use std::sync::Arc;
 
 use super::super::values::card::Card;
 use super::super::values::chips::Chips;
+use super::super::values::cut::{Cut, Pledge, Positions};
 use super::super::values::seat::Seat;
 use super::opening::Opening;
 
@@ -96,7 +97,7 @@ impl Action {
 /// A request to a hand.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub enum Command {
-    /// Open the hand, take the antes and deal third street.
+    /// Open the hand. Unless it must wait for cuts, take the antes and deal third street.
     Deal(Arc<Opening>),
     /// A player's action. In fixed limit its amount is known. A caller may still name it as `to`, the player's total in
     /// this round, and is refused if it is wrong.
@@ -118,6 +119,22 @@ pub enum Command {
     Void {
         /// Why, for the record.
         reason: Arc<str>,
+    },
+    /// A player's cut (R46). The caller has compared it with its pledge.
+    Cut {
+        /// Whose.
+        seat: Seat,
+        /// The cut.
+        cut: Cut,
+        /// The pledge for the next hand.
+        next_pledge: Option<Pledge>,
+        /// What the cuts give, with this one. They are dealt if it is the last.
+        positions: Positions,
+    },
+    /// The time for cuts is up (R46).
+    EndCut {
+        /// What the cuts that have come give.
+        positions: Positions,
     },
 }
 
@@ -275,6 +292,20 @@ pub enum Event {
         /// Why.
         reason: Arc<str>,
     },
+    /// A player reveals the cut that they have pledged (R46).
+    CutMade {
+        /// Whose.
+        seat: Seat,
+        /// The cut.
+        cut: Cut,
+        /// The pledge for the next hand.
+        next_pledge: Option<Pledge>,
+    },
+    /// The cuts decide which positions are dealt (R47).
+    DeckCut {
+        /// The order of dealing.
+        positions: Positions,
+    },
 }
 
 impl Event {
@@ -313,6 +344,8 @@ impl Event {
             Event::PotAwarded(_) => "PotAwarded",
             Event::HandSettled { .. } => "HandSettled",
             Event::HandVoided { .. } => "HandVoided",
+            Event::CutMade { .. } => "CutMade",
+            Event::DeckCut { .. } => "DeckCut",
         }
     }
 }

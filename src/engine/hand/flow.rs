@@ -17,6 +17,7 @@ impl Hand {
         loop {
             let due = match self.stage {
                 Stage::Unopened => Some(Due::Opening),
+                Stage::Cut => self.next_in_cut(),
                 Stage::Antes => self.next_ante(),
                 Stage::Returning => pots::unmatched(&self.wagers()).map(|(seat, excess)| Due::Return(seat, excess)),
                 Stage::Cards => self.next_card(),
@@ -37,7 +38,8 @@ impl Hand {
 
     fn leave_stage(&mut self) {
         self.stage = match self.stage {
-            Stage::Unopened => Stage::Antes,
+            Stage::Unopened => Stage::Cut,
+            Stage::Cut => Stage::Antes,
             Stage::Antes | Stage::Betting => Stage::Returning,
             Stage::Returning => self.after_returning(),
             Stage::Cards => {

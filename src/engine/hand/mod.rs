@@ -4,6 +4,7 @@
 pub(super) mod apply;
 pub(super) mod betting;
 mod clock;
+mod cut;
 pub(super) mod decide;
 pub(super) mod event;
 mod flow;
@@ -43,7 +44,7 @@ pub struct Hand {
     /// Who acted last.
     last_to_bet: Option<Seat>,
     due: Due,
-    /// How many cards have been dealt, and so the deck position of the next (R3: no burns).
+    /// How many cards have been dealt. Without a cut, that is the position of the next (R3: no burns).
     dealt: u8,
     common: Option<Card>,
     /// The deck positions of all cards that lie or lay open, a bit each.
@@ -60,6 +61,8 @@ pub struct Hand {
     outcome: Option<Outcome>,
     /// The time of the player to act was up. The dealer acts for them next.
     timed_out: bool,
+    /// `None` in most hands.
+    cuts: Option<Arc<cut::Cuts>>,
 }
 
 /// The parts of a hand, in order.
@@ -68,6 +71,8 @@ pub enum Stage {
     /// Not opened.
     #[default]
     Unopened,
+    /// The players' cuts (R46).
+    Cut,
     /// The antes.
     Antes,
     /// The street's cards.
@@ -115,6 +120,10 @@ pub enum Due {
     Settlement,
     /// Nothing: the hand is settled or voided.
     Nothing,
+    /// The pledged cuts, or the end of the wait for them (R46).
+    Cuts,
+    /// The order of dealing: all pledged cuts have come.
+    DeckCut,
 }
 
 impl Due {
@@ -154,6 +163,7 @@ static UNOPENED: std::sync::LazyLock<Opening> = std::sync::LazyLock::new(|| Open
     bond: opening::DeckBond { origin: opening::DeckOrigin::OsEntropy, root: [0; 32] },
     currency: super::values::currency::Currency::default(),
     level: None,
+    cut_time_ms: 0,
 });
 
 impl Hand {

@@ -6,6 +6,7 @@ use super::super::rules::HouseRules;
 use super::super::rules::stakes::Stakes;
 use super::super::values::chips::Chips;
 use super::super::values::currency::Currency;
+use super::super::values::cut::Pledge;
 use super::super::values::player_id::PlayerId;
 use super::super::values::player_name::PlayerName;
 use super::super::values::seat::Seat;
@@ -66,6 +67,8 @@ pub struct DealtIn {
     pub card_key: Option<CardKey>,
     /// The name that its player sat down with.
     pub name: Option<PlayerName>,
+    /// The pledge of its player's cut (R46).
+    pub cut_pledge: Option<Pledge>,
 }
 
 /// What a hand is played by.
@@ -112,4 +115,6 @@ pub struct Opening {
     pub currency: Currency,
     /// The level of the tournament, from 1 (R43). `None` at a cash table.
     pub level: Option<u32>,
+    /// How long the hand waits for cuts, in milliseconds. 0 if no seat has a pledge.
+    pub cut_time_ms: u32,
 }

@@ -202,6 +202,49 @@ pub enum Rejection {
         /// Its name.
         setting: &'static str,
     },
+    /// Nobody can act before the deck is cut (R46).
+    #[error("hand {hand} waits for the players' cuts: wait until it has a turn")]
+    NoTurnYet {
+        /// The hand.
+        hand: u64,
+    },
+    /// There is nothing to settle before the deck is cut.
+    #[error("hand {hand} is not finished: it waits for the players' cuts")]
+    StillCutting {
+        /// The hand.
+        hand: u64,
+    },
+    /// The table does not let players cut.
+    #[error("nobody cuts at this table: the platform must set cut_time first")]
+    NoCutTime,
+    /// The hand opened without a pledge of this player.
+    #[error("seat {seat} has no pledge in hand {hand}: call PledgeCut with a new cut for the next hand")]
+    NoPledge {
+        /// The player's seat.
+        seat: Seat,
+        /// The hand.
+        hand: u64,
+    },
+    /// A seat cuts once.
+    #[error("seat {seat} has already cut in hand {hand}, and that cut counts")]
+    AlreadyCut {
+        /// The player's seat.
+        seat: Seat,
+        /// The hand.
+        hand: u64,
+    },
+    /// The deck is cut, or the hand is over.
+    #[error("hand {hand} waits for no more cuts: call PledgeCut with a new cut for the next hand")]
+    CutTooLate {
+        /// The hand.
+        hand: u64,
+    },
+    /// The cut is not the pledged one.
+    #[error("the pledge of seat {seat} is not the SHA-256 of \"razz.pledge.v1\" and this cut: send the pledged cut")]
+    CutMismatch {
+        /// The player's seat.
+        seat: Seat,
+    },
 }
 
 fn buy_in(min: Chips, max: Option<Chips>) -> String {

@@ -43,17 +43,25 @@ impl Table {
             stack: self.chips.seats[seat],
             card_key: occupant.card_key.clone(),
             name: occupant.name.clone(),
+            cut_pledge: self.state.pledge_for(seat, self.next_number(), Some(&self.hand)),
         };
+        let dealt_in: Vec<DealtIn> = self.ready().map(dealt_in).collect();
         Some(Opening {
             number: self.next_number(),
             rules_revision,
             settings: Settings { stakes, ..settings.hand },
-            dealt_in: self.ready().map(dealt_in).collect(),
+            cut_time_ms: self.cut_time_ms(&dealt_in),
+            dealt_in,
             time_used: self.next_time_used(),
             bond,
             currency: settings.currency.clone(),
             level,
         })
+    }
+
+    /// A hand without a pledge is like one at any other table (R46).
+    fn cut_time_ms(&self, dealt_in: &[DealtIn]) -> u32 {
+        if dealt_in.iter().any(|dealt| dealt.cut_pledge.is_some()) { self.state.settings.cut_time_ms } else { 0 }
     }
 
     /// Whether the hand with this number can be dealt now, apart from the schedule of a tournament.
@@ -102,7 +110,7 @@ impl Table {
         Some(if is_deserted { pause.max(settings.hand.clock.time_to_act_ms) } else { pause })
     }
 
-    /// Opens the next hand and deals third street. A tournament table deals at its first level.
+    /// Opens the next hand and deals third street, or waits for cuts. A tournament table deals at its first level.
     ///
     /// # Errors
     /// As [`Table::ready_to_deal`].
@@ -141,8 +149,15 @@ impl Table {
         // All else must be what this table would open now.
         let mut next = self.next_opening(opening.bond, opening.rules_revision, opening.level).ok_or(impossible)?;
         if self.hand.number() != self.hands {
-            // Only the latest hand knows it, and that is archived.
+            // Only the latest hand knows these, and that is archived.
             next.time_used.clone_from(&opening.time_used);
+            for (due, dealt) in next.dealt_in.iter_mut().zip(&opening.dealt_in) {
+                due.cut_pledge = due.cut_pledge.take().or_else(|| dealt.cut_pledge.clone());
+            }
+            next.cut_time_ms = self.cut_time_ms(&next.dealt_in);
+        }
+        if next.dealt_in.iter().zip(&opening.dealt_in).any(|(a, b)| a.seat == b.seat && a.cut_pledge != b.cut_pledge) {
+            return Err(Impossible::Table { event: "a cut_pledge of HandOpened" });
         }
         let is_held_up = self.state.closing || Seat::all().any(|seat| self.elimination(seat).is_some());
         if self.hand.is_open() || is_held_up || next != *opening {

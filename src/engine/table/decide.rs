@@ -4,6 +4,7 @@ use std::sync::Arc;
 
 use super::super::hand::rejection::Rejection;
 use super::super::values::chips::Chips;
+use super::super::values::cut::Pledge;
 use super::super::values::player_id::PlayerId;
 use super::super::values::player_name::PlayerName;
 use super::super::values::seat::Seat;
@@ -92,6 +93,7 @@ impl Table {
             TableCommand::SetCardKey { player, card_key } => {
                 TableEvent::CardKeySet { seat: seat_of(player)?, card_key: card_key.clone() }
             }
+            TableCommand::PledgeCut { player, pledge } => self.pledge(seat_of(player)?, pledge)?,
             // If there is none, this is an event too: a late repeat must not collect what came after.
             TableCommand::CollectRake => TableEvent::RakeCollected { chips: self.chips.rake },
             TableCommand::OpenDeck { hand, auditor, reason }
@@ -109,6 +111,11 @@ impl Table {
                 return Ok((!self.state.closing && !is_done).then_some(TableEvent::ClosesAfterHand));
             }
         }))
+    }
+
+    fn pledge(&self, seat: Seat, pledge: &Pledge) -> Result<TableEvent, Rejection> {
+        let event = TableEvent::CutPledged { seat, pledge: pledge.clone() };
+        if self.state.settings.cut_time_ms > 0 { Ok(event) } else { Err(Rejection::NoCutTime) }
     }
 
     fn close(&self) -> Result<Option<TableEvent>, Rejection> {

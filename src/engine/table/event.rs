@@ -4,6 +4,7 @@ use std::sync::Arc;
 
 use super::super::hand::opening::CardKey;
 use super::super::values::chips::Chips;
+use super::super::values::cut::Pledge;
 use super::super::values::player_id::PlayerId;
 use super::super::values::player_name::PlayerName;
 use super::super::values::seat::Seat;
@@ -113,6 +114,13 @@ pub enum TableCommand {
     },
     /// No more hands and players. When the open hand is over, all chips go to the wallets and the table closes.
     CloseAfterHand,
+    /// Pledge a cut for the next hand (R46).
+    PledgeCut {
+        /// Who.
+        player: PlayerId,
+        /// The hash of the cut.
+        pledge: Pledge,
+    },
 }
 
 /// Why a player left a table.
@@ -141,8 +149,8 @@ impl TableCommand {
 
     /// Whether it is pointless if no more hand is dealt.
     pub(super) const fn needs_next_hand(&self) -> bool {
-        use TableCommand::{AddChips, ChangeSettings, TakeSeat, TakeSeatAs};
-        matches!(self, ChangeSettings(_) | TakeSeat { .. } | TakeSeatAs { .. } | AddChips { .. })
+        use TableCommand::{AddChips, ChangeSettings, PledgeCut, TakeSeat, TakeSeatAs};
+        matches!(self, ChangeSettings(_) | TakeSeat { .. } | TakeSeatAs { .. } | AddChips { .. } | PledgeCut { .. })
     }
 }
 
@@ -254,6 +262,13 @@ pub enum TableEvent {
     },
     /// No more hands and players. [`TableEvent::TableClosed`] follows when all chips are in the wallets.
     ClosesAfterHand,
+    /// A player pledged a cut for the next hand (R46).
+    CutPledged {
+        /// Where.
+        seat: Seat,
+        /// The hash of the cut.
+        pledge: Pledge,
+    },
 }
 
 impl TableEvent {
@@ -282,6 +297,7 @@ impl TableEvent {
             TableEvent::LeavesAfterPlay { .. } => "LeavesAfterPlay",
             TableEvent::RanOutOfChips { .. } => "RanOutOfChips",
             TableEvent::ClosesAfterHand => "ClosesAfterHand",
+            TableEvent::CutPledged { .. } => "CutPledged",
         }
     }
 }

@@ -211,6 +211,10 @@ impl Table {
             | TableEvent::CardKeySet { seat, .. } => {
                 self.state.seats[*seat].as_mut().ok_or(impossible(event.name()))?.apply(event, at);
             }
+            TableEvent::CutPledged { seat, pledge } => {
+                let occupant = self.state.seats[*seat].as_mut().filter(|_| self.state.settings.cut_time_ms > 0);
+                occupant.ok_or(impossible("CutPledged"))?.cut_pledge = Some((pledge.clone(), self.hands + 1));
+            }
             TableEvent::RakeCollected { chips } => {
                 if *chips > self.chips.rake {
                     return Err(impossible("RakeCollected"));
@@ -226,11 +230,10 @@ impl Table {
             TableEvent::ClosesAfterHand => self.state.closing = true,
             TableEvent::TableClosed => (self.state.closed, self.state.closing) = (true, false),
         }
-        let has_limit = self.state.settings.sit_out_limit_ms > 0;
-        for seat in Seat::all() {
-            if let Some(occupant) = &mut self.state.seats[seat] {
-                occupant.track_idleness(has_limit, at);
-            }
+        let TableState { settings, seats, .. } = &mut self.state;
+        for occupant in seats.iter_mut().filter_map(|(_, occupant)| occupant.as_mut()) {
+            occupant.track_idleness(settings.sit_out_limit_ms > 0, at);
+            occupant.cut_pledge.take_if(|_| settings.cut_time_ms == 0);
         }
         Ok(())
     }

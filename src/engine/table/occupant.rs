@@ -1,6 +1,7 @@
 //! A player at a table.
 
 use super::super::hand::opening::CardKey;
+use super::super::values::cut::Pledge;
 use super::super::values::player_id::PlayerId;
 use super::super::values::player_name::PlayerName;
 use super::super::values::time::Micros;
@@ -36,6 +37,8 @@ pub struct Occupant {
     pub sat_out_at: Option<Micros>,
     /// Since when the player has no chips. Only while the table has a `sit_out_limit`.
     pub ran_out_at: Option<Micros>,
+    /// The player's latest pledge to the table, and the number of the only hand that it holds for (R46).
+    pub cut_pledge: Option<(Pledge, u64)>,
 }
 
 impl Occupant {
@@ -55,6 +58,7 @@ impl Occupant {
             plays_on: false,
             sat_out_at: None,
             ran_out_at: None,
+            cut_pledge: None,
         }
     }
 

@@ -2,9 +2,11 @@
 
 use std::sync::Arc;
 
+use super::super::hand::Hand;
 use super::super::hand::opening::Settings;
 use super::super::values::chips::Chips;
 use super::super::values::currency::Currency;
+use super::super::values::cut::Pledge;
 use super::super::values::player_id::PlayerId;
 use super::super::values::seat::{PerSeat, Seat};
 use super::super::values::time::{Micros, Now};
@@ -35,6 +37,8 @@ pub struct TableSettings {
     pub tournament: Option<Arc<Tournament>>,
     /// A player who has sat out or had no chips for so long loses the seat. In milliseconds, 0 for never.
     pub sit_out_limit_ms: u32,
+    /// How long a hand waits for the players' cuts, in milliseconds (R46). 0: nobody cuts.
+    pub cut_time_ms: u32,
 }
 
 impl TableSettings {
@@ -62,6 +66,7 @@ impl From<Settings> for TableSettings {
             currency: Currency::default(),
             tournament: None,
             sit_out_limit_ms: 0,
+            cut_time_ms: 0,
         }
     }
 }
@@ -129,6 +134,17 @@ impl TableState {
     pub(crate) fn is_away(&self, seat: Seat) -> bool {
         let is_tournament = self.settings.tournament.is_some();
         self.seats[seat].as_ref().is_some_and(|it| it.leaving && !it.plays_on || it.sitting_out && is_tournament)
+    }
+
+    /// The pledge that holds for this seat in the hand with this number (R46). `before` is the hand before it.
+    ///
+    /// The table and its hand have separate streams, so nothing says which pledge came last. That to the table wins.
+    pub(crate) fn pledge_for(&self, seat: Seat, number: u64, before: Option<&Hand>) -> Option<Pledge> {
+        let occupant = self.seats[seat].as_ref().filter(|_| self.settings.cut_time_ms > 0)?;
+        match &occupant.cut_pledge {
+            Some((pledge, hand)) if *hand == number => Some(pledge.clone()),
+            _ => before?.next_pledge(seat).filter(|_| occupant.first_hand < number).cloned(),
+        }
     }
 
     /// The least and the most that this player may sit down with. The maximum never keeps anybody from coming back.

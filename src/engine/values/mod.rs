@@ -3,6 +3,7 @@
 pub(super) mod card;
 pub(super) mod chips;
 pub(super) mod currency;
+pub(super) mod cut;
 pub(super) mod held;
 pub(super) mod low;
 pub(super) mod player_id;

@@ -101,6 +101,13 @@ impl SeatSet {
             .chain(seat.clockwise().filter(move |&next| next != seat))
             .filter(move |&next| self.contains(next))
     }
+
+    /// `seat 2`, or `seats 2, 5`. `None` if it is empty.
+    pub(crate) fn in_words(self) -> Option<String> {
+        let numbers: Vec<String> = self.iter().map(|seat| seat.to_string()).collect();
+        let plural = if numbers.len() > 1 { "s" } else { "" };
+        (!numbers.is_empty()).then(|| format!("seat{plural} {}", numbers.join(", ")))
+    }
 }
 
 impl FromIterator<Seat> for SeatSet {

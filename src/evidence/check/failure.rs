@@ -26,6 +26,10 @@ pub(crate) enum Failure {
     Proof { part: String, error: ProofError },
     #[error("the deck was not made as the first record says")]
     WrongDeckOrigin,
+    #[error(transparent)]
+    WrongCut(Wrong),
+    #[error("record 1 is not what the house showed to your program: {0}. Keep this file and your receipts")]
+    NotYourCut(String),
     #[error("the hand was dealt from the deck with root {signed}, not {given}")]
     OtherRoot { signed: Root, given: Root },
     #[error("{0} is for another hand or another root")]
@@ -59,6 +63,8 @@ impl Failure {
             Failure::MisplacedProof(_) => "MISPLACED_PROOF",
             Failure::Proof { error, .. } => error.name(),
             Failure::WrongDeckOrigin => "WRONG_DECK_ORIGIN",
+            Failure::WrongCut(_) => "WRONG_CUT",
+            Failure::NotYourCut(_) => "NOT_YOUR_CUT",
             Failure::OtherRoot { .. } => "ROOT_MISMATCH",
             Failure::OtherHand(_) => "OTHER_HAND",
             Failure::NotDealt(_) => "NOT_DEALT",

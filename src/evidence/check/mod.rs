@@ -3,6 +3,7 @@
 //! The log comes first. So a wrong record is only reported if the house has signed it.
 
 mod cards;
+mod cut;
 mod failure;
 mod log;
 mod records;
@@ -15,6 +16,7 @@ use self::records::Records;
 use self::warning::{Warning, check_origins};
 use super::note::Verifier;
 use super::read::{AnyFile, EvidenceFile};
+use super::receipts::Receipts;
 use crate::engine::{Hand, PlayerId, Seat, SeatSet};
 use crate::fairness::{CardSecret, Root};
 use crate::ledger::HandId;
@@ -30,6 +32,8 @@ pub(crate) struct Trusted<'a> {
     pub(crate) root: Option<Root>,
     /// The key that opens sealed cards.
     pub(crate) card_secret: Option<&'a CardSecret>,
+    /// What the user's cutting programs have saved.
+    pub(crate) receipts: Option<&'a Receipts>,
 }
 
 /// A hand whose evidence has passed all checks.
@@ -65,6 +69,7 @@ impl EvidenceFile {
         let logged = log::check(self, trusted.keys)?;
         let records = Records::decode(self.hand, &self.records)?;
         let mut proved = records.prove()?;
+        cut::check(self, &records, trusted.receipts.map_or(&[], |receipts| receipts.of(self.hand)))?;
         let deal = Deal::of(&records);
         if let Some(given) = trusted.root.filter(|&given| given != deal.root) {
             return Err(Failure::OtherRoot { signed: deal.root, given });

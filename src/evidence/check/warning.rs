@@ -22,7 +22,8 @@ pub(super) fn check_origins(records: &[HandRecord]) -> Result<Vec<Warning>, Fail
     let mut timeline = Timeline::default();
     for (seq, record) in (1..).map(Seq).zip(records) {
         check_hand_actor(&hand, record).map_err(|why| Failure::WrongActor(Wrong::new(seq, &why)))?;
-        let mistimed = moved_at.replace(record.origin.at).and_then(|at| Mistimed::of(&hand, at, record, 0));
+        let times = moved_at.replace(record.origin.at).map(|at| [records[0].origin.at, at]);
+        let mistimed = times.and_then(|times| Mistimed::of(&hand, times, record, 0));
         let step_back = timeline.step(record.origin.at);
         warnings.extend(mistimed.or(step_back).map(|mistimed| Warning::Mistimed(seq, mistimed)));
         for event in &record.events {

@@ -119,6 +119,7 @@ fields! {
     CloseTableRequest {}
     CollectRakeRequest {}
     CreateTableRequest {}
+    CutRequest { player: [player_id] }
     DealRequest {}
     DepositRequest { player: [player_id] }
     ExportHandsRequest { only_player: [filter.get_or_insert_default().player_id] as_player: [as_player] }
@@ -143,6 +144,7 @@ fields! {
     ListTransfersRequest { only_player: [player_id] }
     ListWalletsRequest { only_player: [player_id] }
     OpenDeckRequest {}
+    PledgeCutRequest { player: [player_id] }
     RebuildReportsRequest {}
     ReconcileRequest {}
     SetCardKeyRequest { player: [player_id] }

@@ -48,6 +48,7 @@ pub fn table(answer: &TableAnswer) -> pb::Table {
         card_key: occupant.card_key.as_ref().map(|key| key.bytes().to_vec()).unwrap_or_default(),
         display_name: display_name(occupant.name.as_ref()),
         plays_on: occupant.plays_on,
+        cut_pledge: answer.pledges[seat].as_ref().map(|pledge| pledge.bytes().to_vec()).unwrap_or_default(),
     };
     let players = state.seats.iter().filter_map(|(seat, occupant)| Some(player(seat, occupant.as_ref()?)));
     pb::Table {

@@ -2,7 +2,7 @@
 
 use super::fields::{All, BadRequest, wrong};
 use super::settings::duration;
-use crate::engine::Clock;
+use crate::engine::{Clock, Cut};
 use crate::pb;
 
 const SECOND: u32 = 1000;
@@ -17,15 +17,23 @@ pub(super) struct Times {
     /// 0: at once. `None`: never.
     pub deal_after: Option<u32>,
     pub spectator_delay: u32,
+    pub cut: u32,
 }
 
 pub(super) fn times(given: &pb::TableSettings) -> Result<Times, BadRequest> {
-    let (time_to_act_ms, time_bank_ms, reconnect_ms, deal_after, spectator_delay) = (
+    let (time_to_act_ms, time_bank_ms, reconnect_ms, deal_after, spectator_delay, cut) = (
         within("settings.time_to_act", given.time_to_act, SHORTEST, 24 * HOUR, "from 0.1 seconds to 24 hours"),
         within("settings.time_bank", given.time_bank, 0, 24 * HOUR, "up to 24 hours"),
         within("settings.reconnect_time", given.reconnect_time, 0, HOUR, "up to an hour"),
         within("settings.deal_after", given.deal_after, 0, HOUR, "up to an hour"),
         within("settings.spectator_delay", given.spectator_delay, 0, HOUR, "up to an hour"),
+        within(
+            "settings.cut_time",
+            given.cut_time,
+            *Cut::WAIT_MS.start(),
+            *Cut::WAIT_MS.end(),
+            "from 0.1 to 10 seconds",
+        ),
     )
         .all()?;
     let clock = Clock { time_to_act_ms, time_bank_ms, reconnect_ms };
@@ -33,8 +41,13 @@ pub(super) fn times(given: &pb::TableSettings) -> Result<Times, BadRequest> {
         let fits = clock.is_on() || millis == 0;
         if fits { Ok(()) } else { Err(wrong(field, "nothing, unless time_to_act is set too")) }
     };
-    (needs_clock("settings.time_bank", time_bank_ms), needs_clock("settings.reconnect_time", reconnect_ms)).all()?;
-    Ok(Times { clock, deal_after: given.deal_after.map(|_| deal_after), spectator_delay })
+    (
+        needs_clock("settings.time_bank", time_bank_ms),
+        needs_clock("settings.reconnect_time", reconnect_ms),
+        needs_clock("settings.cut_time", cut),
+    )
+        .all()?;
+    Ok(Times { clock, deal_after: given.deal_after.map(|_| deal_after), spectator_delay, cut })
 }
 
 /// In milliseconds. 0 if the field is not set, or zero.

@@ -51,6 +51,7 @@ pub fn event(event: &GameEvent, known: &KnownCards) -> pb::GameEvent {
 const fn kind(what: &What) -> Type {
     match what {
         What::HandStarted(..) => Type::HandStarted,
+        What::DeckCut { .. } => Type::DeckCut,
         What::AntePaid { .. } => Type::AntePaid,
         What::StreetDealt(_) => Type::StreetDealt,
         What::CardsDealt(_) => Type::CardsDealt,

@@ -114,6 +114,7 @@ const fn outline(event: &TableEvent) -> (Type, Option<Seat>, Chips) {
         TableEvent::ConnectionChanged { seat, connected: false } => (Type::Disconnected, Some(seat), none),
         TableEvent::ConnectionChanged { seat, connected: true } => (Type::Reconnected, Some(seat), none),
         TableEvent::CardKeySet { seat, .. } => (Type::CardKeySet, Some(seat), none),
+        TableEvent::CutPledged { seat, .. } => (Type::CutPledged, Some(seat), none),
         TableEvent::RakeCollected { chips } => (Type::RakeCollected, None, chips),
         TableEvent::DeckOpened { .. } => (Type::DeckOpened, None, none),
         TableEvent::RanOutOfChips { seat } => (Type::RanOutOfChips, Some(seat), none),

@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use super::answer::{chips, display_name, int, number, timestamp};
-use crate::dealer::{HandAnswer, Turn, TurnClock};
+use crate::dealer::{CutWait, HandAnswer, Turn, TurnClock};
 use crate::engine::{Award, Card, Chips, Legal, Seat, SeatView, Showing, Standing, Status, View};
 use crate::pb::{self, Coded};
 
@@ -21,6 +21,7 @@ pub fn hand(answer: &HandAnswer) -> pb::Hand {
         return pb::Hand { hand_id, table_id, hand_number: int(view.number), ..pb::Hand::default() };
     }
     let (status, void_reason) = status(&view.status);
+    let has_cards = view.seats.iter().any(|seat| seat.down_count > 0);
     let turn = view.seats.iter().find(|seat| Some(seat.seat) == view.legal.seat);
     pb::Hand {
         hand_id: answer.id.to_string(),
@@ -28,7 +29,7 @@ pub fn hand(answer: &HandAnswer) -> pb::Hand {
         hand_number: int(view.number),
         seq: int(answer.tip.seq.0),
         status: status.into(),
-        street: view.street.code(),
+        street: if has_cards { view.street.code() } else { pb::Street::Unspecified.into() },
         turn: turn.map(|seat| to_act(seat.player.as_str(), seat.wager, &view.legal, answer.clock)),
         players: view.seats.iter().map(|seat| player(answer, seat)).collect(),
         pots: pots(view),
@@ -46,6 +47,19 @@ pub fn hand(answer: &HandAnswer) -> pb::Hand {
         record_hash: answer.tip.hash.0.to_vec(),
         currency: view.currency.as_str().to_owned(),
         tournament_level: view.level.map_or(0, |level| int(level.into())),
+        cut: answer.cut.as_deref().map(cut),
+    }
+}
+
+fn cut(wait: &CutWait) -> pb::HandCut {
+    let awaited = wait
+        .awaited
+        .iter()
+        .map(|(seat, pledge)| pb::AwaitedCut { seat: number(*seat), pledge: pledge.bytes().to_vec() });
+    pb::HandCut {
+        opening: wait.opening.0.to_vec(),
+        deadline: Some(timestamp(wait.deadline)),
+        awaited: awaited.collect(),
     }
 }
 

@@ -6,7 +6,7 @@ use tonic::codegen::http::HeaderMap;
 
 use super::fields::{BadRequest, wrong};
 use crate::dealer::RequestId;
-use crate::engine::{Action, CardKey, Chips, Currency, PlayerId, PlayerName, Seat, Viewer};
+use crate::engine::{Action, CardKey, Chips, Currency, Cut, PlayerId, PlayerName, Pledge, Seat, Viewer};
 use crate::fairness::usable;
 use crate::ledger::{HOUSE, HandId, TableId};
 use crate::pb::{ActionType, Coded};
@@ -123,6 +123,15 @@ pub fn card_key(bytes: &[u8]) -> Result<Option<CardKey>, BadRequest> {
     let key = key.map_err(|_| wrong("card_key", "a public X25519 key of 32 bytes, or none"))?;
     usable(&key).map_err(|why| wrong("card_key", format!("another key ({why})")))?;
     Ok(Some(key))
+}
+
+pub fn cut(bytes: &[u8]) -> Result<Cut, BadRequest> {
+    bytes.try_into().map(Cut).map_err(|_| wrong("cut", format!("the 32 pledged bytes, not {}", bytes.len())))
+}
+
+pub fn pledge(field: &str, bytes: &[u8]) -> Result<Pledge, BadRequest> {
+    let expected = || format!("the SHA-256 of \"razz.pledge.v1\" and a new cut: 32 bytes, not {}", bytes.len());
+    bytes.try_into().map(Pledge::new).map_err(|_| wrong(field, expected()))
 }
 
 /// Who sees the answer: a player, or everybody.

@@ -39,8 +39,8 @@ pub(super) use hand::{hand, turn};
 pub use history::hand_history;
 pub(super) use history::{hand_filter, hand_page, hand_summary, hand_token};
 pub(super) use ids::{
-    action, card_key, chips, connected, currency, hand_id, hand_number, name, player_id, player_name, reason,
-    request_id, seat, seated_player, seq, table_id, trace_parent, viewer,
+    action, card_key, chips, connected, currency, cut, hand_id, hand_number, name, player_id, player_name, pledge,
+    reason, request_id, seat, seated_player, seq, table_id, trace_parent, viewer,
 };
 pub(super) use openings::{deck_openings, hand_records, opening_filter, opening_page, record_page};
 pub(super) use pages::{lobby_filter, lobby_page, lobby_token, page_size, transfer_token};

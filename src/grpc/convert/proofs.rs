@@ -2,7 +2,7 @@
 
 use super::hand::hand;
 use crate::dealer::{CardProofs, OpenedHand};
-use crate::engine::{Card, DeckBond, DeckOrigin};
+use crate::engine::{Card, DeckBond, DeckOrigin, Positions};
 use crate::fairness::{CardProof, DeckSecret, OpenedFrom};
 use crate::pb;
 
@@ -14,7 +14,7 @@ pub fn card_proofs(proofs: &CardProofs) -> pb::GetCardProofsResponse {
     };
     pb::GetCardProofsResponse {
         hand_id: proofs.hand.to_string(),
-        commitment: Some(commitment(&proofs.bond, seed)),
+        commitment: Some(commitment(&proofs.bond, seed, proofs.public.positions.as_ref())),
         cards: proofs.cards.iter().map(|proof| card_proof(proofs, proof)).collect(),
         sealed_cards: proofs.sealed.as_ref().map(|(_, text)| text.clone()).unwrap_or_default(),
     }
@@ -36,8 +36,13 @@ fn card_proof(proofs: &CardProofs, proof: &CardProof) -> pb::CardProof {
     }
 }
 
-fn commitment(bond: &DeckBond, seed: Vec<u8>) -> pb::DeckCommitment {
-    pb::DeckCommitment { deck_root: bond.root.to_vec(), seed, scripted: bond.origin == DeckOrigin::Scripted }
+fn commitment(bond: &DeckBond, seed: Vec<u8>, positions: Option<&Positions>) -> pb::DeckCommitment {
+    pb::DeckCommitment {
+        deck_root: bond.root.to_vec(),
+        seed,
+        scripted: bond.origin == DeckOrigin::Scripted,
+        positions: positions.into_iter().flat_map(Positions::order).map(|&position| position.into()).collect(),
+    }
 }
 
 /// A whole deck, and the hand with all its cards.
@@ -49,6 +54,6 @@ pub fn opened_deck(opened: &OpenedHand) -> pb::OpenDeckResponse {
     pb::OpenDeckResponse {
         hand: Some(hand(&opened.hand)),
         deck: opened.deck.order().iter().map(Card::to_string).collect(),
-        commitment: Some(commitment(&opened.bond, seed)),
+        commitment: Some(commitment(&opened.bond, seed, opened.positions.as_ref())),
     }
 }

@@ -4,7 +4,7 @@ use super::clock::{Times, times};
 use super::fields::{All, BadRequest, wrong};
 use super::ids::{chips, currency};
 use super::tournament::game;
-use crate::engine::{Chips, HouseRules, Preset, Rake, Seat, Settings, Stakes, StakesError, TableSettings};
+use crate::engine::{Chips, Cut, HouseRules, Preset, Rake, Seat, Settings, Stakes, StakesError, TableSettings};
 use crate::pb::{self, Coded};
 
 /// The longest name of a table, in characters.
@@ -22,7 +22,7 @@ pub fn settings(given: Option<&pb::TableSettings>) -> Result<TableSettings, BadR
     let usual = preset.clone().unwrap_or(Preset::FullTilt);
     let read = (
         display_name(&given.display_name),
-        seat_count(given.seat_count),
+        seat_count(given.seat_count, given.cut_time.is_some_and(|time| time != prost_types::Duration::default())),
         (chips("settings.min_buy_in", given.min_buy_in, 0), chips("settings.max_buy_in", given.max_buy_in, 0)).all(),
         (
             duration("settings.return_window", given.return_window),
@@ -40,7 +40,7 @@ pub fn settings(given: Option<&pb::TableSettings>) -> Result<TableSettings, BadR
     let (display_name, seat_count, (min, max), limits, settle_after_ms, times, game, rake, _, rules, currency) =
         read.all()?;
     let ((return_window_ms, sit_out_limit_ms), (stakes, tournament)) = (limits, game);
-    let Times { clock, deal_after: deal_after_ms, spectator_delay: spectator_delay_ms } = times;
+    let Times { clock, deal_after: deal_after_ms, spectator_delay: spectator_delay_ms, cut: cut_time_ms } = times;
     let (min_buy_in, max_buy_in) = (min.max(Chips::ONE), Some(max).filter(|max| !max.is_zero()));
     if max_buy_in.is_some_and(|max| max < min_buy_in) {
         return Err(wrong(
@@ -60,6 +60,7 @@ pub fn settings(given: Option<&pb::TableSettings>) -> Result<TableSettings, BadR
         currency,
         tournament,
         sit_out_limit_ms,
+        cut_time_ms,
     })
 }
 
@@ -69,12 +70,14 @@ fn display_name(name: &str) -> Result<&str, BadRequest> {
     if fits { Ok(name) } else { Err(wrong("settings.display_name", expected())) }
 }
 
-fn seat_count(count: i32) -> Result<u8, BadRequest> {
+fn seat_count(count: i32, has_cut: bool) -> Result<u8, BadRequest> {
+    let most = if has_cut { Cut::MAX_SEATS } else { Seat::LAST.number() };
     if count == 0 {
-        return Ok(Seat::LAST.number());
+        return Ok(most);
     }
-    let seats = u8::try_from(count).ok().filter(|count| (2..=Seat::LAST.number()).contains(count));
-    seats.ok_or_else(|| wrong("settings.seat_count", "from 2 to 8 seats, or nothing for 8"))
+    let why = if has_cut { ": with cut_time, each seat needs 7 of the 52 cards for itself" } else { "" };
+    let seats = u8::try_from(count).ok().filter(|count| (2..=most).contains(count));
+    seats.ok_or_else(|| wrong("settings.seat_count", format!("from 2 to {most} seats, or nothing for {most}{why}")))
 }
 
 /// In milliseconds. 0 if the field is not set.

@@ -96,6 +96,7 @@ fn replace(now: &mut pb::TableSettings, new: &pb::TableSettings, path: &str) -> 
             "reconnect_time" => now.reconnect_time = new.reconnect_time,
             "deal_after" => now.deal_after = new.deal_after,
             "spectator_delay" => now.spectator_delay = new.spectator_delay,
+            "cut_time" => now.cut_time = new.cut_time,
             "open_decks" => now.open_decks = new.open_decks,
             "currency" => now.currency.clone_from(&new.currency),
             "tournament" => now.tournament.clone_from(&new.tournament),

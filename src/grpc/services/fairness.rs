@@ -1,11 +1,11 @@
-//! `FairnessService`: proofs of cards, and players' card keys.
+//! `FairnessService`: proofs of cards, and players' card keys and cuts.
 
 use std::sync::Arc;
 
 use tonic::{Request, Response, Status};
 
-use crate::dealer::{Dealer, to_the_end};
-use crate::engine::TableCommand;
+use crate::dealer::{Dealer, RequestContext, TableRequest, to_the_end};
+use crate::engine::{TableCommand, Viewer};
 use crate::grpc::access;
 use crate::grpc::convert::{self, All};
 use crate::pb;
@@ -41,5 +41,41 @@ impl FairnessService for Fairness {
         let command = TableCommand::SetCardKey { player, card_key };
         to_the_end(async move { dealer.change_table(table, command, &context).await }).await?;
         Ok(Response::new(pb::SetCardKeyResponse {}))
+    }
+
+    async fn pledge_cut(
+        &self,
+        request: Request<pb::PledgeCutRequest>,
+    ) -> Result<Response<pb::PledgeCutResponse>, Status> {
+        let (requester, request) = access::open(request)?;
+        let (context, table, player, pledge) = (
+            requester.context(&request.request_id),
+            convert::table_id(&request.table_id),
+            convert::seated_player(&request.player_id),
+            convert::pledge("pledge", &request.pledge),
+        )
+            .all()?;
+        let dealer = Arc::clone(&self.0);
+        let command = TableCommand::PledgeCut { player, pledge };
+        to_the_end(async move { dealer.change_table(table, command, &context).await }).await?;
+        Ok(Response::new(pb::PledgeCutResponse {}))
+    }
+
+    async fn cut(&self, request: Request<pb::CutRequest>) -> Result<Response<pb::CutResponse>, Status> {
+        let (requester, request) = access::open(request)?;
+        let (context, id, player, cut, next_pledge) = (
+            requester.context(&request.request_id),
+            convert::hand_id(&request.hand_id),
+            convert::player_id("player_id", &request.player_id),
+            convert::cut(&request.cut),
+            (!request.next_pledge.is_empty()).then(|| convert::pledge("next_pledge", &request.next_pledge)).transpose(),
+        )
+            .all()?;
+        let (table, hand) = self.0.locate(id).await?;
+        let context = RequestContext { hand: Some(id), ..context };
+        // A refusal says how far the hand is, so the spectator_delay applies.
+        let viewer = requester.caller.player.clone().map_or(Viewer::Public, Viewer::Player);
+        self.0.play(table, &context, &TableRequest::Cut { hand, player, cut, next_pledge }, &viewer).await?;
+        Ok(Response::new(pb::CutResponse {}))
     }
 }

@@ -46,9 +46,14 @@ pub(super) fn parts(why: &Rejection, hand: Option<HandId>) -> Parts {
         Rejection::HandVoided { .. } => refused(ErrorReason::HandVoided),
         Rejection::HandSettled { .. } => refused(ErrorReason::HandSettled),
         Rejection::HandOver { .. } => refused(ErrorReason::HandPlayedOut),
-        Rejection::StillPlaying { .. } => refused(ErrorReason::HandNotPlayedOut),
+        Rejection::StillPlaying { .. } | Rejection::StillCutting { .. } => refused(ErrorReason::HandNotPlayedOut),
         Rejection::NotDealtIn { .. } => refused(ErrorReason::NotInHand),
-        Rejection::OutOfTurn { .. } => refused(ErrorReason::NotYourTurn),
+        Rejection::OutOfTurn { .. } | Rejection::NoTurnYet { .. } => refused(ErrorReason::NotYourTurn),
+        Rejection::NoCutTime
+        | Rejection::NoPledge { .. }
+        | Rejection::AlreadyCut { .. }
+        | Rejection::CutTooLate { .. } => refused(ErrorReason::CutNotAwaited),
+        Rejection::CutMismatch { .. } => refused(ErrorReason::CutMismatch),
         Rejection::CapReached { .. } => refused(ErrorReason::RaiseCapReached),
         Rejection::OpponentsAllIn { .. } => refused(ErrorReason::OpponentsAllIn),
         Rejection::NotReopened { .. } => refused(ErrorReason::BettingNotReopened),

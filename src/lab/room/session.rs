@@ -60,6 +60,7 @@ impl Session {
             player: guest.id.clone(),
             stack: guest.stack,
             card_key: None,
+            cut_pledge: None,
             name: None,
         };
         Opening {
@@ -71,6 +72,7 @@ impl Session {
             bond: DeckBond { origin: DeckOrigin::Scripted, root: [0; 32] },
             currency: Currency::default(),
             level: None,
+            cut_time_ms: 0,
         }
     }
 

@@ -2,9 +2,11 @@
 
 use std::sync::Arc;
 
-use super::settings::settings;
-use super::{Read, bytes_32, chips, coded, currency, each, fault, given, key, name, player, seat};
-use crate::engine::{Award, Card, Chips, DealtIn, DeckBond, Event, Opening, RULES_REVISION, Seat, TimeUsed};
+use super::settings::{cut_time, settings};
+use super::{Read, bytes_32, chips, coded, currency, each, fault, given, key, name, player, pledge, seat};
+use crate::engine::{
+    Award, Card, Chips, Cut, DealtIn, DeckBond, Event, Opening, Positions, RULES_REVISION, Seat, TimeUsed,
+};
 use crate::pb::record as pb;
 use crate::pb::record::hand_event::Kind;
 
@@ -42,6 +44,15 @@ pub(super) fn event(kind: &Kind) -> Read<Event> {
             rake: chips("hand_settled.rake", settled.rake)?,
         },
         Kind::HandVoided(voided) => Event::HandVoided { reason: voided.reason.as_str().into() },
+        Kind::CutMade(made) => Event::CutMade {
+            seat: seat("cut_made.seat", made.seat)?,
+            cut: Cut(bytes_32("cut_made.cut", &made.cut)?),
+            next_pledge: pledge("cut_made.next_pledge", &made.next_pledge)?,
+        },
+        Kind::DeckCut(cut) => {
+            let order = cut.positions[..].try_into().map_err(|_| fault("deck_cut.positions", "52 bytes"))?;
+            Event::DeckCut { positions: Positions::new(order) }
+        }
         by_player => action(by_player)?,
     })
 }
@@ -94,6 +105,7 @@ fn opening(opened: &pb::HandOpened) -> Read<Opening> {
             stack: chips("stack", dealt.stack)?,
             card_key: key("card_key", &dealt.card_key)?,
             name: name("display_name", &dealt.display_name)?,
+            cut_pledge: pledge("cut_pledge", &dealt.cut_pledge)?,
         })
     };
     let time_used = |used: &pb::TimeUsed| {
@@ -102,6 +114,9 @@ fn opening(opened: &pb::HandOpened) -> Read<Opening> {
     };
     if !(1..=RULES_REVISION).contains(&opened.rules_revision) {
         return Err(fault("hand_opened.rules_revision", "a revision that this format has"));
+    }
+    if (opened.cut_time_ms == 0) != opened.dealt_in.iter().all(|dealt| dealt.cut_pledge.is_empty()) {
+        return Err(fault("hand_opened.cut_time_ms", "set if a seat has a cut_pledge, and only then"));
     }
     Ok(Opening {
         number: opened.number,
@@ -112,6 +127,7 @@ fn opening(opened: &pb::HandOpened) -> Read<Opening> {
         bond: bond(opened)?,
         currency: currency("hand_opened.currency", &opened.currency)?,
         level: (opened.level > 0).then_some(opened.level),
+        cut_time_ms: cut_time("hand_opened.cut_time_ms", opened.cut_time_ms, opened.settings.as_ref())?,
     })
 }
 

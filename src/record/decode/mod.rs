@@ -12,7 +12,7 @@ use prost::Message;
 
 use super::enums::Coded;
 use super::{FORMAT, HandRecord, HandStart, Hash, Micros, Origin, Record, TableRecord, Tip, WalletRecord};
-use crate::engine::{CardKey, Chips, Currency, Event, PlayerId, PlayerName, Seat};
+use crate::engine::{CardKey, Chips, Currency, Event, PlayerId, PlayerName, Pledge, Seat};
 use crate::ledger::{Seq, TableId};
 use crate::pb::record as pb;
 
@@ -185,6 +185,11 @@ fn bytes_32(field: &'static str, bytes: &[u8]) -> Read<[u8; 32]> {
 /// Empty for none.
 fn key(field: &'static str, bytes: &[u8]) -> Read<Option<CardKey>> {
     if bytes.is_empty() { Ok(None) } else { bytes_32(field, bytes).map(|bytes| Some(CardKey::new(bytes))) }
+}
+
+/// Empty for none.
+fn pledge(field: &'static str, bytes: &[u8]) -> Read<Option<Pledge>> {
+    if bytes.is_empty() { Ok(None) } else { bytes_32(field, bytes).map(|bytes| Some(Pledge::new(bytes))) }
 }
 
 fn coded<T: Coded>(field: &'static str, code: i32) -> Read<T> {

@@ -3,7 +3,9 @@
 use std::sync::Arc;
 
 use super::{Fault, Read, chips, coded, currency, fault, given};
-use crate::engine::{Chips, Clock, HouseRules, Level, Micros, Rake, Seat, Settings, Stakes, TableSettings, Tournament};
+use crate::engine::{
+    Chips, Clock, Cut, HouseRules, Level, Micros, Rake, Seat, Settings, Stakes, TableSettings, Tournament,
+};
 use crate::pb::record as pb;
 
 /// The settings in this field.
@@ -14,6 +16,9 @@ pub(super) fn settings(field: &'static str, settings: &pb::Settings) -> Read<Set
 /// The settings of a table.
 pub(super) fn table_settings(table: &pb::TableSettings) -> Read<TableSettings> {
     let seat_count = u8::try_from(table.seat_count).ok().filter(|count| (2..=Seat::LAST.number()).contains(count));
+    if table.cut_time_ms > 0 && table.seat_count > Cut::MAX_SEATS.into() {
+        return Err(fault("state.settings.seat_count", "from 2 to 7 at a table with cut_time_ms"));
+    }
     Ok(TableSettings {
         display_name: table.display_name.as_str().into(),
         seat_count: seat_count.ok_or_else(|| fault("state.settings.seat_count", "from 2 to 8"))?,
@@ -25,7 +30,13 @@ pub(super) fn table_settings(table: &pb::TableSettings) -> Read<TableSettings> {
         currency: currency("state.settings.currency", &table.currency)?,
         tournament: table.tournament.as_ref().map(tournament).transpose()?,
         sit_out_limit_ms: table.sit_out_limit_ms,
+        cut_time_ms: cut_time("state.settings.cut_time_ms", table.cut_time_ms, table.hand.as_ref())?,
     })
+}
+
+pub(super) fn cut_time(field: &'static str, millis: u32, settings: Option<&pb::Settings>) -> Read<u32> {
+    let fits = millis == 0 || Cut::WAIT_MS.contains(&millis) && settings.is_some_and(|it| it.time_to_act_ms > 0);
+    if fits { Ok(millis) } else { Err(fault(field, "0, or from 100 to 10000 together with time_to_act_ms")) }
 }
 
 fn tournament(tournament: &pb::Tournament) -> Read<Arc<Tournament>> {

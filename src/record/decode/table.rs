@@ -1,7 +1,7 @@
 //! The events of a table, and the table after them.
 
 use super::settings::table_settings;
-use super::{Read, chips, fault, given, key, name, player, seat};
+use super::{Read, chips, fault, given, key, name, player, pledge, seat};
 use crate::engine::{Departure, LeaveCause, Micros, Occupant, PerSeat, Seat, TableEvent, TableState};
 use crate::pb::record as pb;
 use crate::pb::record::table_event::Kind;
@@ -65,6 +65,12 @@ pub(super) fn event(kind: &Kind, state: &TableState) -> Read<TableEvent> {
         }
         Kind::RanOutOfChips(out) => TableEvent::RanOutOfChips { seat: seat("ran_out_of_chips.seat", out.seat)? },
         Kind::ClosesAfterHand(pb::ClosesAfterHand {}) => TableEvent::ClosesAfterHand,
+        Kind::CutPledged(pledged) => {
+            let seat = seat("cut_pledged.seat", pledged.seat)?;
+            let pledge = occupant("cut_pledged.seat", seat)?.cut_pledge.clone();
+            let (pledge, _) = pledge.ok_or_else(|| fault("cut_pledged.seat", "a seat with a pledge in the state"))?;
+            TableEvent::CutPledged { seat, pledge }
+        }
     })
 }
 
@@ -90,6 +96,10 @@ pub(super) fn state(state: &pb::TableState) -> Read<TableState> {
             return Err(fault("state.occupants", "in the order of their seats"));
         }
         next = seat.number() + 1;
+        let cut_pledge = pledge("state.occupants.cut_pledge", &occupant.cut_pledge)?;
+        if cut_pledge.is_some() != (occupant.pledged_for_hand > 0) {
+            return Err(fault("state.occupants.pledged_for_hand", "set if there is a cut_pledge, and only then"));
+        }
         seats[seat] = Some(Occupant {
             player: player("state.occupants.player_id", &occupant.player_id)?,
             sitting_out: occupant.sitting_out,
@@ -104,6 +114,7 @@ pub(super) fn state(state: &pb::TableState) -> Read<TableState> {
             plays_on: occupant.plays_on,
             sat_out_at: occupant.sat_out_at_us.map(Micros),
             ran_out_at: occupant.ran_out_at_us.map(Micros),
+            cut_pledge: cut_pledge.map(|pledge| (pledge, occupant.pledged_for_hand)),
         });
     }
     let departure = |left: &pb::Departure| {

@@ -16,6 +16,7 @@ fn opening(count: u64, stack: u64, rules: Preset) -> Arc<Opening> {
         player: player(seat),
         stack: chips(stack),
         card_key: None,
+        cut_pledge: None,
         name: None,
     };
     let stakes = Stakes::new(chips(1), chips(2), chips(10)).expect("as R7 has it");
@@ -28,6 +29,7 @@ fn opening(count: u64, stack: u64, rules: Preset) -> Arc<Opening> {
         bond: DeckBond { origin: DeckOrigin::Scripted, root: [0; 32] },
         currency: razz_dealer::engine::Currency::default(),
         level: None,
+        cut_time_ms: 0,
     })
 }
 

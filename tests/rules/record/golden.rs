@@ -118,6 +118,7 @@ fn settings() -> Settings {
 
 pub fn opening() -> HandRecord {
     let dealt_in = |number, name, stack, key: Option<[u8; 32]>| DealtIn {
+        cut_pledge: None,
         seat: seat(number),
         player: player(name),
         stack: chips(stack),
@@ -133,6 +134,7 @@ pub fn opening() -> HandRecord {
         bond: DeckBond { origin: DeckOrigin::OsEntropy, root: [0x5a; 32] },
         currency: razz_dealer::engine::Currency::default(),
         level: None,
+        cut_time_ms: 0,
     };
     let table_tip = Tip { seq: Seq(258), hash: Hash([0x11; 32]) };
     HandRecord {

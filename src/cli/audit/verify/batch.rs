@@ -6,8 +6,9 @@ use std::path::{Path, PathBuf};
 
 use super::counts::Counts;
 use super::folders::Found;
-use super::{proofs, shorten, story};
+use super::{cuts, proofs, shorten, story};
 use crate::cli::output::warn;
+use crate::evidence::receipts::{Receipts, Tally};
 use crate::evidence::{
     AnyFile, CheckedHand, Contradiction, Deal, EvidenceFile, Failure, Joined, MAX_FILE_KIB, Proof, ProofFile, Trusted,
 };
@@ -28,8 +29,8 @@ Keep both files. Each is proved alone. An honest restore from a backup can cause
 second end, and new hands get the numbers of lost ones. Ask the house whether it has announced a restore.";
 
 /// Checks these files and folders, and returns the exit code.
-pub(super) fn run(paths: &[PathBuf], trusted: Trusted<'_>) -> u8 {
-    let found = Found::of(paths);
+pub(super) fn run(paths: &[PathBuf], receipt_files: &[PathBuf], trusted: Trusted<'_>) -> u8 {
+    let found = Found::of(paths, receipt_files);
     let mut batch = Batch { trusted, ..Batch::default() };
     for (folder, error) in &found.errors {
         batch.unreadable(folder, error);
@@ -50,8 +51,12 @@ pub(super) fn run(paths: &[PathBuf], trusted: Trusted<'_>) -> u8 {
     for (path, file) in proofs {
         batch.proof(path, file);
     }
-    if found.files != paths || paths.len() > 1 {
+    let is_many = found.files != paths || paths.len() > 1;
+    if is_many {
         say!("{}", batch.counts.summary(found.skipped.len()));
+    }
+    if trusted.receipts.is_some() || is_many && batch.has_pledge {
+        say!("{}", cuts::summary(&batch.tally.hands(trusted.receipts.unwrap_or(Receipts::NONE))));
     }
     batch.counts.exit_code()
 }
@@ -63,6 +68,9 @@ struct Batch<'a> {
     /// The hands whose evidence is proved, with the keys that have signed it.
     deals: BTreeMap<HandId, (Deal, Vec<String>)>,
     joined: Joined<&'a Path>,
+    tally: Tally,
+    /// Whether a proved hand has one.
+    has_pledge: bool,
 }
 
 fn name(path: &Path) -> String {
@@ -86,6 +94,7 @@ impl<'a> Batch<'a> {
                 self.unreadable(path, &format!("{failure}. Use a newer razz-dealer"));
             }
             Err(failure) => {
+                self.tally.add_unproved(file.hand, true);
                 self.refuse(path, failure.name(), &failure);
                 if let Some(signers) = file.signers(self.trusted.keys).ok().filter(|signers| !signers.is_empty()) {
                     say!("{}", story::signed_with(&signers));
@@ -93,6 +102,7 @@ impl<'a> Batch<'a> {
             }
             Ok(_) if self.trusted.keys.is_empty() => {
                 self.counts.unchecked += 1;
+                self.tally.add_unproved(file.hand, false);
                 say!("UNCHECKED: {}: {NEEDS_KEY}", name(path));
             }
             Ok(checked) => self.accept(path, checked),
@@ -101,14 +111,17 @@ impl<'a> Batch<'a> {
 
     fn accept(&mut self, path: &'a Path, checked: CheckedHand) {
         if let Err(contradiction) = self.joined.add_hand(path, &checked) {
+            self.tally.add_unproved(checked.id, true);
             self.contradict(path, &contradiction);
             return say!("{}", story::signed_with(&checked.logged.signers));
         }
         self.counts.proved += 1;
+        self.tally.add_proved(&checked, self.trusted.receipts.unwrap_or(Receipts::NONE));
+        self.has_pledge |= checked.hand.pledges().next().is_some();
         for warning in &checked.warnings {
             *self.counts.warnings.entry(warning.name()).or_default() += 1;
         }
-        say!("PROVED: {}\n{}", name(path), story::lines(&checked, self.trusted.root.is_some()).join("\n"));
+        say!("PROVED: {}\n{}", name(path), story::lines(&checked, self.trusted).join("\n"));
         self.deals.insert(checked.id, (checked.deal, checked.logged.signers));
     }
 

@@ -12,12 +12,14 @@ pub(super) struct Found {
     pub(super) errors: Vec<(PathBuf, io::Error)>,
     /// The entries of the folders that are something else.
     pub(super) skipped: Vec<PathBuf>,
+    receipts: Vec<PathBuf>,
 }
 
 impl Found {
-    /// A path that is no folder is taken as it is. It may be a pipe.
-    pub(super) fn of(paths: &[PathBuf]) -> Found {
-        let mut found = Found::default();
+    /// A path that is no folder is taken as it is. It may be a pipe. The user's receipts may lie among the files.
+    pub(super) fn of(paths: &[PathBuf], receipts: &[PathBuf]) -> Found {
+        let receipts = receipts.iter().filter_map(|path| path.canonicalize().ok()).collect();
+        let mut found = Found { receipts, ..Found::default() };
         for path in paths {
             let before = found.files.len() + found.errors.len();
             if path.is_dir() {
@@ -47,6 +49,7 @@ impl Found {
                 Ok(found) if found.is_dir() && !path.is_symlink() => self.add_folder(&path),
                 // Reading a pipe or a device could take for ever.
                 Ok(found) if !found.is_file() || !may_be_json(&path) => self.skipped.push(path),
+                _ if !self.receipts.is_empty() && path.canonicalize().is_ok_and(|it| self.receipts.contains(&it)) => {}
                 _ => self.files.push(path),
             }
         }

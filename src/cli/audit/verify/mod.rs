@@ -2,6 +2,7 @@
 
 mod batch;
 mod counts;
+mod cuts;
 mod folders;
 mod proofs;
 mod story;
@@ -11,6 +12,7 @@ use std::path::PathBuf;
 
 use anyhow::anyhow;
 
+pub(in crate::cli) use self::cuts::read_receipts;
 use super::cards::read_secret;
 use crate::cli::args::VerifierKeys;
 use crate::cli::bytes::read_bytes;
@@ -39,6 +41,9 @@ Otherwise the file is only checked against itself, and anybody can write such a 
 Files are also compared with each other. A line that begins with WARNING states a fact that can be fraud, such as an
 early time-out. It does not change the exit code.
 
+With --receipts, each hand's cut is full, partial or none, and a summary says how far the house can have moved your
+results. A receipt without evidence counts against the house. docs/audit/cut-the-deck.md explains it.
+
 Files are JSON in UTF-8, or in UTF-16 with a byte order mark. An evidence file has at most 16 MiB. A proof file has at
 most 256 KiB and 16 levels of nesting.
 
@@ -57,6 +62,9 @@ pub(in crate::cli) struct Options {
     /// The file with your secret key, from `cards new-key`. It opens sealed cards in evidence.
     #[arg(long, value_name = "FILE", conflicts_with = "proof")]
     card_key: Option<PathBuf>,
+    /// The receipts of your cutting program, such as `razz-dealer cut`. Repeat it for each device.
+    #[arg(long, value_name = "FILE", conflicts_with = "proof")]
+    receipts: Vec<PathBuf>,
     /// Check one proof file.
     #[arg(long, value_name = "FILE")]
     proof: Option<PathBuf>,
@@ -146,5 +154,8 @@ pub(in crate::cli) fn run_with(options: Options) -> anyhow::Result<u8> {
     }
     let keys = options.keys.load()?;
     let card_secret = options.card_key.as_deref().map(read_secret).transpose()?;
-    Ok(batch::run(&options.files, Trusted { keys: &keys, root: options.root, card_secret: card_secret.as_ref() }))
+    let receipts = (!options.receipts.is_empty()).then(|| read_receipts(&options.receipts)).transpose()?;
+    let trusted =
+        Trusted { keys: &keys, root: options.root, card_secret: card_secret.as_ref(), receipts: receipts.as_ref() };
+    Ok(batch::run(&options.files, &options.receipts, trusted))
 }

@@ -2,17 +2,27 @@
 
 use jiff::Timestamp;
 
+use super::cuts;
 use crate::engine::{
-    Card, Chips, DealtIn, DeckOrigin, Event, Hand, HouseRules, Low, Outcome, Player, Seat, Showing, low_in_words,
+    Card, Chips, DealtIn, DeckOrigin, Event, Hand, HouseRules, Low, Outcome, Player, Seat, SeatSet, Showing,
+    low_in_words,
 };
-use crate::evidence::{CheckedHand, Logged, SealedCards};
+use crate::evidence::receipts::{Grade, Receipts};
+use crate::evidence::{CheckedHand, Logged, SealedCards, Trusted};
 use crate::history::Named;
 use crate::ledger::results;
 use crate::text::for_terminal;
 
-/// The lines for a hand that has passed all checks. `has_root` says whether the user gave the root.
-pub(super) fn lines(checked: &CheckedHand, has_root: bool) -> Vec<String> {
+/// The lines for a hand that has passed all checks.
+pub(super) fn lines(checked: &CheckedHand, trusted: Trusted<'_>) -> Vec<String> {
     let mut lines: Vec<String> = checked.warnings.iter().map(|warning| format!("WARNING: {warning}")).collect();
+    let receipts = trusted.receipts.unwrap_or(Receipts::NONE);
+    if trusted.receipts.is_some() || checked.hand.pledges().next().is_some() {
+        lines.push(cuts::line(checked, receipts));
+    }
+    // The opening in a receipt fixes the root too.
+    let has_root = trusted.root.is_some() || receipts.of(checked.id).iter().any(|it| it.opening().is_some());
+    let limits = limits(checked, has_root, receipts.grade(checked));
     lines.push(own_cards(checked));
     lines.extend(payments(&checked.hand));
     let owner = checked.hand.opening().dealt_in.iter().find(|dealt| Some(dealt.seat) == checked.own_seat);
@@ -22,7 +32,7 @@ pub(super) fn lines(checked: &CheckedHand, has_root: bool) -> Vec<String> {
     lines.extend(checked.hand.opening().dealt_in.iter().filter_map(|dealt| seat_line(checked, dealt)));
     lines.extend(checked.hand.common().map(|card| format!("  Common card: {card}")));
     lines.push("Not proved:".to_owned());
-    lines.extend(gaps(checked).into_iter().chain(limits(checked, has_root)).map(|line| format!("  - {line}")));
+    lines.extend(gaps(checked).into_iter().chain(limits).map(|line| format!("  - {line}")));
     lines
 }
 
@@ -48,19 +58,15 @@ fn cards(cards: impl IntoIterator<Item = Card>) -> String {
     cards.into_iter().map(|card| card.to_string()).collect::<Vec<_>>().join(" ")
 }
 
-/// `seat 2`, or `seats 2, 5`.
-fn seats(seats: impl Iterator<Item = Seat>) -> Option<String> {
-    let numbers: Vec<String> = seats.map(|seat| seat.to_string()).collect();
-    let plural = if numbers.len() > 1 { "s" } else { "" };
-    (!numbers.is_empty()).then(|| format!("seat{plural} {}", numbers.join(", ")))
-}
-
 /// Whether all of these positions match the root.
 fn are_proved(checked: &CheckedHand, mut positions: impl Iterator<Item = u8>) -> bool {
     positions.all(|position| checked.proved.card(position).is_some())
 }
 
 fn own_cards(checked: &CheckedHand) -> String {
+    if checked.hand.revealed().next().is_none() {
+        return "No card was dealt.".to_owned();
+    }
     if let Some(seat) = checked.own_seat {
         let positions = || checked.deal.positions(seat);
         let proved = cards(positions().filter_map(|position| checked.proved.card(position)));
@@ -152,13 +158,12 @@ fn seat_line(checked: &CheckedHand, dealt: &DealtIn) -> Option<String> {
         [false, false] => "",
     };
     let (_, stack) = hand.stacks().into_iter().find(|(at, _)| *at == seat)?;
-    Some(format!(
-        "  Seat {seat}, {}: down {}, up {}{timed_out}{end}; stack {} -> {stack}",
-        name(dealt),
-        down.join(" "),
-        cards(player.board()),
-        dealt.stack
-    ))
+    let held = if down.is_empty() {
+        "no cards".to_owned()
+    } else {
+        format!("down {}, up {}", down.join(" "), cards(player.board()))
+    };
+    Some(format!("  Seat {seat}, {}: {held}{timed_out}{end}; stack {} -> {stack}", name(dealt), dealt.stack))
 }
 
 /// What this file does not prove, but another one could.
@@ -173,7 +178,7 @@ fn gaps(checked: &CheckedHand) -> Vec<String> {
         gaps.push(format!("Your down cards. {}", why_hidden(&checked.sealed)));
     }
     let mucked = hand.players().filter(|(_, player)| player.showing() == Showing::Mucked && is_hidden(player));
-    if let Some(seats) = seats(mucked.map(|(seat, _)| seat)) {
+    if let Some(seats) = mucked.map(|(seat, _)| seat).collect::<SeatSet>().in_words() {
         gaps.push(format!("That the mucked cards of {seats} lost. Evidence with those cards shows it."));
     }
     let is_whole = are_proved(checked, (0..).take(Card::COUNT));
@@ -197,7 +202,7 @@ fn why_hidden(sealed: &SealedCards) -> String {
 }
 
 /// What no file can prove.
-fn limits(checked: &CheckedHand, has_root: bool) -> Vec<String> {
+fn limits(checked: &CheckedHand, has_root: bool, grade: Grade) -> Vec<String> {
     let hand = &checked.hand;
     let random = match hand.opening().bond.origin {
         DeckOrigin::Scripted => "That the deck was random. It was not: the record says that it was scripted.",
@@ -206,9 +211,12 @@ fn limits(checked: &CheckedHand, has_root: bool) -> Vec<String> {
     let root = "That the deck was fixed before the play. Add --root with the deck_root shown when the hand began.";
     let voided = matches!(hand.outcome(), Some(Outcome::Voided(_)));
     let restarts = checked.records.iter().filter(|it| matches!(it.events[..], [Event::ClockRestarted { .. }])).count();
-    let [late, away] = [false, true].map(|away| seats(checked.timed_out(away).iter()));
+    let [late, away] = [false, true].map(|away| checked.timed_out(away).in_words());
     let lines = [
-        Some(random.to_owned()),
+        matches!(grade, Grade::None(_)).then(|| random.to_owned()),
+        hand.positions()
+            .and(hand.missing_cuts().in_words())
+            .map(|seats| format!("That no cut of {seats} came in time.")),
         Some("That the house kept the hidden cards secret.".to_owned()),
         (!has_root).then(|| root.to_owned()),
         voided.then(|| "That the house had a good reason to void the hand.".to_owned()),

@@ -32,6 +32,7 @@ pub(super) fn of(parsed: &ParsedHand, preset: Preset) -> Result<Arc<Opening>, St
             player: id,
             stack: chips(player.stack, unit)?,
             card_key: None,
+            cut_pledge: None,
             name: None,
         });
     }
@@ -45,6 +46,7 @@ pub(super) fn of(parsed: &ParsedHand, preset: Preset) -> Result<Arc<Opening>, St
         bond: DeckBond { origin: DeckOrigin::Scripted, root: [0; 32] },
         currency: crate::engine::Currency::default(),
         level: None,
+        cut_time_ms: 0,
     }))
 }
 

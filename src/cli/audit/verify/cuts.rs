@@ -1,0 +1,99 @@
+//! What a player's cuts prove, in their words: for one hand, and for all.
+
+use std::collections::BTreeMap;
+use std::path::PathBuf;
+
+use anyhow::anyhow;
+
+use super::shorten;
+use crate::evidence::receipts::{Cause, Grade, MAX_KIB, Numbered, Receipts, Uncut};
+use crate::evidence::{CheckedHand, decode_text};
+use crate::input;
+use crate::text::for_terminal;
+
+/// How many hands the summary names for each cause.
+const MAX_NAMED: usize = 20;
+
+/// Reads files of receipts.
+pub(in crate::cli) fn read_receipts(paths: &[PathBuf]) -> anyhow::Result<Receipts> {
+    let mut receipts = Receipts::default();
+    for path in paths {
+        let not_text = "expected text in UTF-8, or in UTF-16 with a byte order mark";
+        let bytes = input::read_up_to(path, MAX_KIB).map_err(|error| error.to_string());
+        let added = bytes.and_then(|bytes| receipts.add_file(&decode_text(bytes).ok_or(not_text)?));
+        added.map_err(|why| anyhow!("{}", for_terminal(&format!("receipts {}: {}", path.display(), shorten(&why)))))?;
+    }
+    Ok(receipts)
+}
+
+/// The grade of one hand.
+pub(super) fn line(checked: &CheckedHand, receipts: &Receipts) -> String {
+    let own = receipts.seats(checked).in_words().unwrap_or_default();
+    match receipts.grade(checked) {
+        Grade::Full => {
+            let but = |cause: Cause| format!(" But the hand does not count as full: {}.", cause.name());
+            format!(
+                "Cut: full. You cut in {own}, and all pledged cuts are there. Nobody could pick the cards of this \
+                 deal, even if the house had all other seats.{}",
+                receipts.cause(checked).map(but).unwrap_or_default()
+            )
+        }
+        Grade::Partial { deals } => format!(
+            "Cut: partial. Your cut is there, but no cut of {}. The house had up to {deals} deals to pick from.",
+            checked.hand.missing_cuts().in_words().unwrap_or_default()
+        ),
+        Grade::None(why) => format!("Cut: none. {}", uncut(why)),
+    }
+}
+
+const fn uncut(why: Uncut) -> &'static str {
+    match why {
+        Uncut::NoReceipt => {
+            "You gave no receipt for this hand, and the house can make up the cuts of others. If you cut, name your \
+             file with --receipts."
+        }
+        Uncut::NotSent => "Your program did not cut in this hand, so the house could pick the deal.",
+        Uncut::UsedTwice => "Your program used this cut for another opening too, so the house may have known it.",
+        Uncut::Voided => "The hand was voided before the deck was cut.",
+        Uncut::NotRecorded => "Your cut is not in the records, so the house could pick the deal.",
+    }
+}
+
+/// The counts, and how far the house can have moved the results.
+pub(super) fn summary(hands: &[(Option<Cause>, Option<Numbered>)]) -> String {
+    let mut causes: BTreeMap<Cause, Vec<Option<Numbered>>> = BTreeMap::new();
+    for (cause, at) in hands.iter().filter_map(|(cause, at)| Some(((*cause)?, *at))) {
+        causes.entry(cause).or_default().push(at);
+    }
+    let (all, others) = (hands.len(), causes.values().map(Vec::len).sum::<usize>());
+    let mut lines = vec![format!("Cuts: {} of {all} hands count as full.", all - others)];
+    lines.extend(causes.iter().map(|(cause, hands)| format!("  {} {}{}", hands.len(), cause.name(), named(hands))));
+    lines.push(if others == all {
+        "No hand counts as full, so nothing limits how far the house can have moved your results.".to_owned()
+    } else {
+        // A bound is rounded up.
+        let tenths = (others * 1000).div_ceil(all);
+        format!(
+            "By picking among deals, the house can have moved your expected chance in an average hand by at most \
+             {}.{} percentage points.\nThat is no bound on chips. It assumes true decks, and that these are all the \
+             hands that you played.",
+            tenths / 10,
+            tenths % 10
+        )
+    });
+    lines.join("\n")
+}
+
+/// `: hands 7, 8 of table ID; and 1 more`. Empty if no table is known.
+fn named(hands: &[Option<Numbered>]) -> String {
+    let mut known: Vec<Numbered> = hands.iter().flatten().copied().collect();
+    known.sort_unstable();
+    known.truncate(MAX_NAMED);
+    let of_table = |hands: &[Numbered]| {
+        let numbers: Vec<String> = hands.iter().map(|(_, number)| number.to_string()).collect();
+        format!("hand{} {} of table {}", if hands.len() > 1 { "s" } else { "" }, numbers.join(", "), hands[0].0)
+    };
+    let mut parts: Vec<String> = known.chunk_by(|a, b| a.0 == b.0).map(of_table).collect();
+    parts.extend((hands.len() > known.len()).then(|| format!("and {} more", hands.len() - known.len())));
+    if known.is_empty() { String::new() } else { format!(": {}", parts.join("; ")) }
+}

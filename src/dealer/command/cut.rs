@@ -1,0 +1,28 @@
+//! The events of a cut, and of the end of the wait for cuts (R46). The hashes are computed here, outside the engine.
+
+use crate::dealer::error::DealerError;
+use crate::dealer::state::{HandAt, State};
+use crate::engine::{Command, Cut, Event, PlayerId, Pledge, Rejection, decide};
+use crate::fairness::{pledge_of, positions_of};
+
+/// A cut counts until the deck is cut, even after the deadline: each missing one gives the house a choice.
+pub(super) async fn make(
+    state: &State,
+    hand: HandAt<'_>,
+    player: &PlayerId,
+    cut: Cut,
+    next_pledge: Option<Pledge>,
+) -> Result<Vec<Event>, DealerError> {
+    let seat = hand.seat_of(player).ok_or(DealerError::NotInHand)?;
+    if *hand.awaited_pledge(seat)? != pledge_of(&cut) {
+        return Err(Rejection::CutMismatch { seat }.into());
+    }
+    let positions = positions_of(&hand.log.opening.0, hand.cuts().chain([(seat, cut)]));
+    Ok(decide(&hand, &state.deck_of(hand).await?.deck, &Command::Cut { seat, cut, next_pledge, positions })?)
+}
+
+/// Deals from the cuts that have come. It never opens the hand again: that would be a second try for the house.
+pub(super) async fn end_wait(state: &State, hand: HandAt<'_>) -> Result<Vec<Event>, DealerError> {
+    let positions = positions_of(&hand.log.opening.0, hand.cuts());
+    Ok(decide(&hand, &state.deck_of(hand).await?.deck, &Command::EndCut { positions })?)
+}

@@ -1,0 +1,102 @@
+//! What the cut of one proved hand is worth to the owner of the receipts.
+
+use super::Receipts;
+use crate::engine::{Outcome, Player, SeatSet};
+use crate::evidence::check::CheckedHand;
+
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub(crate) enum Grade {
+    Full,
+    /// The house had up to so many deals to pick from.
+    Partial {
+        deals: u32,
+    },
+    None(Uncut),
+}
+
+/// Why a player's cut has not decided the deal.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub(crate) enum Uncut {
+    NoReceipt,
+    NotSent,
+    UsedTwice,
+    Voided,
+    NotRecorded,
+}
+
+/// Why a hand does not count as full, in the order of the summary.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
+pub(crate) enum Cause {
+    False,
+    Replaced,
+    WithoutEvidence,
+    Voided,
+    None,
+    Partial,
+    TimedOut,
+    DownCardsNotProved,
+}
+
+impl Cause {
+    /// Its name, which is the same in every verifier.
+    pub const fn name(self) -> &'static str {
+        match self {
+            Cause::False => "false",
+            Cause::Replaced => "replaced",
+            Cause::WithoutEvidence => "without evidence",
+            Cause::Voided => "voided",
+            Cause::None => "none",
+            Cause::Partial => "partial",
+            Cause::TimedOut => "timed out",
+            Cause::DownCardsNotProved => "down cards not proved",
+        }
+    }
+}
+
+impl Receipts {
+    /// The seats of their owner. The file's `player_id` must not decide that: nobody signs it.
+    pub fn seats(&self, checked: &CheckedHand) -> SeatSet {
+        self.of(checked.id).iter().map(|receipt| receipt.seat).collect()
+    }
+
+    /// The hand must have been checked with these receipts.
+    pub fn grade(&self, checked: &CheckedHand) -> Grade {
+        let (hand, own) = (&checked.hand, self.seats(checked));
+        let sent = || self.of(checked.id).iter().filter_map(|receipt| Some((receipt.seat, receipt.pledge()?)));
+        let missing = hand.missing_cuts();
+        let faults = [
+            (own.is_empty(), Uncut::NoReceipt),
+            (sent().map(|(seat, _)| seat).collect::<SeatSet>() != own, Uncut::NotSent),
+            (sent().any(|(_, pledge)| self.openings.get(pledge) == Some(&None)), Uncut::UsedTwice),
+            (hand.positions().is_none(), Uncut::Voided),
+            (own.iter().any(|seat| missing.contains(seat)), Uncut::NotRecorded),
+        ];
+        match faults.into_iter().find(|(applies, _)| *applies) {
+            Some((_, why)) => Grade::None(why),
+            None if missing.is_empty() => Grade::Full,
+            None => Grade::Partial { deals: 1 << hand.pledges().filter(|(seat, _)| !own.contains(*seat)).count() },
+        }
+    }
+
+    /// Why the hand does not count as full, as far as its file shows. After the cut, the house could still undo a deal
+    /// that it dislikes: by a void, by a time-out, or by showing the player other down cards.
+    pub fn cause(&self, checked: &CheckedHand) -> Option<Cause> {
+        let (hand, own, grade) = (&checked.hand, self.seats(checked), self.grade(checked));
+        let timed_out = [false, true].map(|away| checked.timed_out(away));
+        let causes = [
+            (hand.outcome() != Some(&Outcome::Settled), Cause::Voided),
+            (matches!(grade, Grade::None(_)), Cause::None),
+            (grade != Grade::Full, Cause::Partial),
+            (self.has_rival((checked.start.table, hand.number()), checked.id), Cause::Replaced),
+            (own.iter().any(|seat| timed_out.iter().any(|seats| seats.contains(seat))), Cause::TimedOut),
+            (!self.unproved(checked).is_empty(), Cause::DownCardsNotProved),
+        ];
+        causes.into_iter().find(|(applies, _)| *applies).map(|(_, cause)| cause)
+    }
+
+    /// The own seats whose down cards this file does not prove.
+    pub(super) fn unproved(&self, checked: &CheckedHand) -> SeatSet {
+        let down = |seat| checked.hand.player(seat).into_iter().flat_map(Player::down);
+        self.seats(checked).iter().filter(|seat| down(*seat).any(|at| checked.proved.card(at).is_none())).collect()
+    }
+}

@@ -1,0 +1,90 @@
+//! One line of a file of receipts.
+
+use serde_json::Value;
+
+use crate::engine::{PlayerId, Pledge, Seat};
+use crate::evidence::fields::{Fields, Read, expected};
+use crate::ledger::{HandId, TableId};
+use crate::record::Hash;
+
+/// What a cutting program has seen of one hand.
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub(crate) struct Receipt {
+    pub table: TableId,
+    pub number: u64,
+    pub player: PlayerId,
+    pub seat: Seat,
+    pub seen: Seen,
+}
+
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub(crate) enum Seen {
+    /// The hand numbers jumped.
+    Nothing,
+    /// The program did not cut.
+    Hand(HandId),
+    /// It cut for this opening.
+    Cut(HandId, Hash, Pledge),
+    /// After its cut, the house showed this second opening.
+    OtherOpening(HandId, Hash),
+}
+
+impl Receipt {
+    pub const fn hand(&self) -> Option<HandId> {
+        match self.seen {
+            Seen::Nothing => None,
+            Seen::Hand(id) | Seen::Cut(id, ..) | Seen::OtherOpening(id, _) => Some(id),
+        }
+    }
+
+    /// The hash that the house has shown for record 1.
+    pub const fn opening(&self) -> Option<Hash> {
+        match self.seen {
+            Seen::Nothing | Seen::Hand(_) => None,
+            Seen::Cut(_, opening, _) | Seen::OtherOpening(_, opening) => Some(opening),
+        }
+    }
+
+    pub const fn pledge(&self) -> Option<&Pledge> {
+        if let Seen::Cut(_, _, pledge) = &self.seen { Some(pledge) } else { None }
+    }
+
+    pub(super) fn read(line: Value) -> Read<Receipt> {
+        let mut fields = Fields::of(line, "a JSON object")?;
+        let table = TableId(fields.id("table_id")?);
+        let number = fields.take("hand_number")?.as_u64().filter(|number| (1..1 << 31).contains(number));
+        let number = number.ok_or_else(|| expected("\"hand_number\" to be a whole number from 1"))?;
+        let player = PlayerId::new(&fields.text("player_id")?);
+        let player = player.ok_or_else(|| expected("\"player_id\" to be a player's id"))?;
+        let seat = fields.take("seat")?.as_u64().and_then(|number| Seat::new(number.try_into().ok()?));
+        let seat = seat.ok_or_else(|| expected("\"seat\" to be a whole number from 1 to 8"))?;
+        let hand = fields.optional("hand_id", Fields::id)?.map(HandId);
+        let mut hash = |name| fields.optional(name, Fields::hex::<32>);
+        let seen = match (hand, hash("opening")?, hash("pledge")?, hash("other_opening")?) {
+            (None, None, None, None) => Seen::Nothing,
+            (Some(id), None, None, None) => Seen::Hand(id),
+            (Some(id), Some(opening), Some(pledge), None) => Seen::Cut(id, Hash(opening), Pledge::new(pledge)),
+            (Some(id), None, None, Some(other)) => Seen::OtherOpening(id, Hash(other)),
+            _ => return Err(expected("\"hand_id\" with both \"opening\" and \"pledge\", or with \"other_opening\"")),
+        };
+        Ok(Receipt { table, number, player, seat, seen })
+    }
+}
+
+/// The line, without its end.
+impl std::fmt::Display for Receipt {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        write!(f, r#"{{"table_id":"{}","hand_number":{}"#, self.table, self.number)?;
+        if let Some(id) = self.hand() {
+            write!(f, r#","hand_id":"{id}""#)?;
+        }
+        write!(f, r#","player_id":{},"seat":{}"#, Value::from(self.player.as_str()), self.seat)?;
+        match &self.seen {
+            Seen::Nothing | Seen::Hand(_) => f.write_str("}"),
+            Seen::Cut(_, opening, pledge) => {
+                write!(f, r#","opening":"{opening}","pledge":"{}"}}"#, hex::encode(pledge.bytes()))
+            }
+            Seen::OtherOpening(_, other) => write!(f, r#","other_opening":"{other}"}}"#),
+        }
+    }
+}

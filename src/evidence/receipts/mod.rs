@@ -1,0 +1,70 @@
+//! The receipts of a player's cutting programs, and what they prove. `docs/audit/cut-format.md` specifies them.
+
+mod grade;
+mod line;
+mod tally;
+
+use std::collections::{BTreeMap, BTreeSet};
+
+pub(crate) use self::grade::{Cause, Grade, Uncut};
+pub(crate) use self::line::{Receipt, Seen};
+pub(crate) use self::tally::{Numbered, Tally};
+use super::fields::expected;
+use crate::engine::Pledge;
+use crate::ledger::HandId;
+use crate::record::Hash;
+
+/// The most that a file of receipts may have, in KiB. That is about 900,000 hands.
+pub(crate) const MAX_KIB: usize = 256 * 1024;
+
+/// The lines of one or more files.
+#[derive(Default)]
+pub(crate) struct Receipts {
+    /// `None` has those of hands that were not shown.
+    by_hand: BTreeMap<Option<HandId>, Vec<Receipt>>,
+    ids: BTreeMap<Numbered, BTreeSet<HandId>>,
+    /// The opening of each pledge. `None` if it has several.
+    openings: BTreeMap<Pledge, Option<Hash>>,
+    torn: usize,
+}
+
+impl Receipts {
+    pub const NONE: &Receipts =
+        &Receipts { by_hand: BTreeMap::new(), ids: BTreeMap::new(), openings: BTreeMap::new(), torn: 0 };
+
+    /// Adds the text of a file. The error names the first line that is neither a receipt nor torn.
+    pub fn add_file(&mut self, text: &str) -> Result<(), String> {
+        let lines = text.split('\n').map(|line| line.trim_matches([' ', '\t', '\r', '\u{feff}']));
+        for (number, line) in (1_u64..).zip(lines).filter(|(_, line)| !line.is_empty()) {
+            match serde_json::from_str(line) {
+                Err(_) if line.starts_with(['{', '\0']) => self.torn += 1,
+                json => {
+                    let receipt = json.map_err(|_| expected("one JSON object in each line")).and_then(Receipt::read);
+                    self.add(receipt.map_err(|why| format!("line {number} is not a receipt: {why}"))?);
+                }
+            }
+        }
+        Ok(())
+    }
+
+    fn add(&mut self, receipt: Receipt) {
+        if let Seen::Cut(_, opening, pledge) = &receipt.seen {
+            self.openings.entry(pledge.clone()).or_insert(Some(*opening)).take_if(|first| first != opening);
+        }
+        self.ids.entry((receipt.table, receipt.number)).or_default().extend(receipt.hand());
+        self.by_hand.entry(receipt.hand()).or_insert_with(|| Vec::with_capacity(1)).push(receipt);
+    }
+
+    pub fn all(&self) -> impl Iterator<Item = &Receipt> {
+        self.by_hand.values().flatten()
+    }
+
+    pub fn of(&self, hand: HandId) -> &[Receipt] {
+        self.by_hand.get(&Some(hand)).map_or(&[], Vec::as_slice)
+    }
+
+    /// Whether a receipt has another id under this table and number.
+    fn has_rival(&self, at: Numbered, hand: HandId) -> bool {
+        self.ids.get(&at).is_some_and(|ids| ids.iter().any(|id| *id != hand))
+    }
+}

@@ -1,0 +1,71 @@
+//! Counts the hands of all receipts and files. The house chooses which evidence it hands out, so a receipt without any
+//! counts against it.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use super::{Cause, Receipts};
+use crate::engine::SeatSet;
+use crate::evidence::check::CheckedHand;
+use crate::ledger::{HandId, TableId};
+
+/// A table, and the number of one of its hands.
+pub(crate) type Numbered = (TableId, u64);
+
+/// What the evidence files have shown so far.
+#[derive(Default)]
+pub(crate) struct Tally(BTreeMap<HandId, Files>);
+
+/// The files of one hand.
+#[derive(Default)]
+struct Files {
+    is_false: bool,
+    proved: Option<Proved>,
+}
+
+struct Proved {
+    at: Numbered,
+    cause: Option<Cause>,
+    /// The own seats whose down cards no file proves.
+    unproved: SeatSet,
+}
+
+impl Tally {
+    /// Adds a file that is false or unchecked.
+    pub fn add_unproved(&mut self, hand: HandId, is_false: bool) {
+        self.0.entry(hand).or_default().is_false |= is_false;
+    }
+
+    pub fn add_proved(&mut self, checked: &CheckedHand, receipts: &Receipts) {
+        let (at, unproved) = ((checked.start.table, checked.hand.number()), receipts.unproved(checked));
+        let files = self.0.entry(checked.id).or_default();
+        let proved = files.proved.get_or_insert(Proved { at, cause: receipts.cause(checked), unproved });
+        proved.unproved = proved.unproved.iter().filter(|seat| unproved.contains(*seat)).collect();
+        proved.cause.take_if(|cause| *cause == Cause::DownCardsNotProved && proved.unproved.is_empty());
+    }
+
+    /// Each hand with its cause unless it is full, and with its table and number if they are known.
+    pub fn hands(&self, receipts: &Receipts) -> Vec<(Option<Cause>, Option<Numbered>)> {
+        // Two proved hands never have the same number: the second would be `TWO_VERSIONS`.
+        let proved: BTreeSet<Numbered> = self.0.values().filter_map(|files| Some(files.proved.as_ref()?.at)).collect();
+        let cause = |id: HandId, at: Option<Numbered>| match self.0.get(&id) {
+            Some(Files { is_false: true, .. }) => Some(Cause::False),
+            Some(Files { proved: Some(proved), .. }) => proved.cause,
+            _ if at.is_some_and(|at| proved.contains(&at) || receipts.has_rival(at, id)) => Some(Cause::Replaced),
+            _ => Some(Cause::WithoutEvidence),
+        };
+        let mut openings: BTreeMap<(Numbered, HandId), BTreeSet<[u8; 32]>> = BTreeMap::new();
+        for (id, receipt) in receipts.all().filter_map(|receipt| Some((receipt.hand()?, receipt))) {
+            openings.entry(((receipt.table, receipt.number), id)).or_default().extend(receipt.opening().map(|it| it.0));
+        }
+        let mut hands = vec![(Some(Cause::WithoutEvidence), None); receipts.torn];
+        for ((at, id), openings) in openings {
+            hands.extend(std::iter::repeat_n((cause(id, Some(at)), Some(at)), openings.len().max(1)));
+        }
+        for (id, files) in self.0.iter().filter(|(id, _)| receipts.of(**id).is_empty()) {
+            hands.push((cause(*id, None), files.proved.as_ref().map(|proved| proved.at)));
+        }
+        let not_shown = receipts.ids.iter().filter(|(at, ids)| ids.is_empty() && !proved.contains(at));
+        hands.extend(not_shown.map(|(at, _)| (Some(Cause::WithoutEvidence), Some(*at))));
+        hands
+    }
+}

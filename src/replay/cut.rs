@@ -1,0 +1,57 @@
+//! Checks that the cuts of a hand are the pledged ones, and that its positions follow from them. The engine cannot: it
+//! hashes nothing.
+
+use crate::engine::{Cut, Event, Opening, Pledge, Seat};
+use crate::fairness::{pledge_of, positions_of};
+use crate::record::Hash;
+
+/// Follows the records of one hand.
+pub(crate) struct CutCheck {
+    /// The hash of record 1.
+    opening: Hash,
+    pledges: Vec<(Seat, Pledge)>,
+    players: usize,
+    cuts: Vec<(Seat, Cut)>,
+    is_cut: bool,
+}
+
+impl CutCheck {
+    pub(crate) fn new(hash: Hash, opening: &Opening) -> CutCheck {
+        let pledges = opening.dealt_in.iter().filter_map(|it| Some((it.seat, it.cut_pledge.clone()?))).collect();
+        CutCheck { opening: hash, pledges, players: opening.dealt_in.len(), cuts: Vec::new(), is_cut: false }
+    }
+
+    /// Checks the events of the next record, from record 1 on.
+    pub(crate) fn take(&mut self, events: &[Event]) -> Result<(), String> {
+        let has_pledge = !self.pledges.is_empty();
+        events.iter().try_for_each(|event| match event {
+            Event::HandOpened(_) if has_pledge && self.players > Cut::MAX_SEATS.into() => {
+                Err(format!("{} seats are dealt in, but at most {} can cut", self.players, Cut::MAX_SEATS))
+            }
+            Event::CardDealt { .. } | Event::CommonCardDealt { .. } if has_pledge && !self.is_cut => {
+                Err("a card is dealt before the deck is cut".to_owned())
+            }
+            Event::CutMade { seat, cut, .. } => self.add(*seat, *cut).map_err(|what| format!("seat {seat} {what}")),
+            Event::DeckCut { .. } if !has_pledge => Err("the deck is cut, but no seat has a pledge".to_owned()),
+            Event::DeckCut { .. } if self.is_cut => Err("the deck is cut twice".to_owned()),
+            Event::DeckCut { positions } => {
+                self.is_cut = true;
+                let follows = *positions == positions_of(&self.opening.0, self.cuts.iter().copied());
+                if follows { Ok(()) } else { Err("the positions do not follow from the cuts".to_owned()) }
+            }
+            _ => Ok(()),
+        })
+    }
+
+    fn add(&mut self, seat: Seat, cut: Cut) -> Result<(), &'static str> {
+        let is_again = self.cuts.iter().any(|(of, _)| *of == seat);
+        self.cuts.push((seat, cut));
+        match self.pledges.iter().find(|(of, _)| *of == seat) {
+            None => Err("cuts without a pledge"),
+            Some(_) if is_again => Err("cuts twice"),
+            Some(_) if self.is_cut => Err("cuts after the deck was cut"),
+            Some((_, pledge)) if *pledge != pledge_of(&cut) => Err("has another cut than it pledged"),
+            Some(_) => Ok(()),
+        }
+    }
+}
