@@ -121,7 +121,8 @@ impl Refusal {
             );
         }
         assert_eq!(status.get_details_retry_info().is_some(), promise.delay, "{name}");
-        assert!(turn(&status).is_some() || !promise.turn, "{name}: {} carries the turn", self.reason);
+        let has_turn = promise.turn && !said.contains("waits for the players' cuts");
+        assert!(turn(&status).is_some() || !has_turn, "{name}: {} carries the turn", self.reason);
         for words in &self.words {
             assert!(said.contains(words), "{name}: {words:?} is not in {said:?}");
         }

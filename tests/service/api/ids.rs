@@ -10,6 +10,7 @@ use support::requests::{
 use support::scene::Scene;
 
 use super::calls::{Call, change, check_all, read, refusal, wrong};
+use super::cuts::{cut, pledge};
 
 /// Every changing call that names a table.
 fn changing_table(id: &str) -> Vec<Call> {
@@ -30,6 +31,7 @@ fn changing_table(id: &str) -> Vec<Call> {
         change!(tables.sit_in(at!(sit_in(1)))),
         change!(tables.close_table(at!(close_table()))),
         change!(fairness.set_card_key(at!(set_card_key(1, &[])))),
+        change!(fairness.pledge_cut(at!(pledge(1, 1)))),
         change!(wallets.collect_rake(at!(collect_rake()))),
     ]
 }
@@ -40,6 +42,7 @@ fn changing_hand(id: &str) -> Vec<Call> {
     vec![
         change!(dealer.act(act(&hand, 1, Action::Fold))),
         change!(dealer.settle(settle(id))),
+        change!(fairness.cut(cut(1, &hand))),
         change!(dealer.void_hand(void(id, "x"))),
         change!(audits.open_deck(open_deck(id))),
     ]
@@ -82,7 +85,7 @@ async fn request_ids_that_are_none() {
     calls.push(change!(tables.create_table(create(OTHER, settings(pb::RulesPreset::Club)))));
     calls.push(change!(wallets.deposit(deposit(1, 1))));
     calls.push(change!(wallets.withdraw(withdraw(1, 1))));
-    assert_eq!(calls.len(), 17, "the changing calls of the contract");
+    assert_eq!(calls.len(), 19, "the changing calls of the contract");
     for call in calls {
         for id in ["", &"x".repeat(65), "é", "a\tb"] {
             wrong("request_id", "1 to 64 printable ASCII characters").check(call.name, call.send(&s, id).await);
@@ -125,6 +128,7 @@ async fn players_that_are_none() {
             change!(tables.sit_out(of!(player_id: sit_out(1)))),
             change!(tables.sit_in(of!(player_id: sit_in(1)))),
             change!(fairness.set_card_key(of!(player_id: set_card_key(1, &[])))),
+            change!(fairness.pledge_cut(of!(player_id: pledge(1, 1)))),
             change!(wallets.deposit(of!(player_id: deposit(1, 1)))),
             change!(wallets.withdraw(of!(player_id: withdraw(1, 1)))),
             read!(wallets.get_wallet(pb::GetWalletRequest { player_id: name.clone(), ..Default::default() })),

@@ -3,6 +3,7 @@
 
 mod advice;
 pub mod calls;
+pub mod cuts;
 mod decks;
 mod discovery;
 mod evidence;

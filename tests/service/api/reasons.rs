@@ -18,9 +18,9 @@ use super::calls::{Call, Refusal, change, check_all, read, refusal, wrong};
 use super::promise;
 use super::wire;
 
-/// These need a stream, a fault of the database, an archive, a lost key, a signed log, an upgrade, a tournament or
-/// another role. They have tests of their own.
-const ELSEWHERE: [&str; 21] = [
+/// These need a stream, a fault of the database, an archive, a lost key, a signed log, an upgrade, a tournament, a
+/// cut or another role. They have tests of their own.
+const ELSEWHERE: [&str; 23] = [
     "NOT_AUTHENTICATED",
     "NOT_ALLOWED",
     "RESUME_TOKEN_INVALID",
@@ -42,6 +42,8 @@ const ELSEWHERE: [&str; 21] = [
     "LOG_FORKED",
     "UPGRADE_NOT_FINISHED",
     "TOURNAMENT_PAUSED",
+    "CUT_NOT_AWAITED",
+    "CUT_MISMATCH",
 ];
 
 type Rows = Vec<(Call, Refusal)>;

@@ -23,7 +23,7 @@ use tonic::{Code, Status};
 
 use super::calls::{Answering, Call, Refusal, change, refusal};
 
-const PATHS: [&str; 30] = [
+const PATHS: [&str; 32] = [
     "DealerService/Deal",
     "DealerService/Act",
     "DealerService/Settle",
@@ -31,6 +31,8 @@ const PATHS: [&str; 30] = [
     "DealerService/GetHand",
     "FairnessService/GetCardProofs",
     "FairnessService/SetCardKey",
+    "FairnessService/PledgeCut",
+    "FairnessService/Cut",
     "AuditService/OpenDeck",
     "AuditService/ListDeckOpenings",
     "AuditService/GetHandRecords",

@@ -1,5 +1,6 @@
 //! Several dealers over one Postgres database.
 
+mod cuts;
 mod many;
 mod migrate;
 mod office;

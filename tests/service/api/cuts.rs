@@ -1,0 +1,156 @@
+//! `cut_time`, `PledgeCut` and `Cut`: the wait, and each refusal.
+
+use prost_types::Duration;
+use razz_dealer::engine::{Action, Cut};
+use razz_dealer::fairness::pledge_of;
+use razz_dealer::pb;
+use support::house::Ground;
+use support::requests::{
+    AN_HOUR, OTHER, TABLE, act, close_table, create, deal, fresh, player, settings, settle, update, void,
+};
+use support::scene::Scene;
+
+use super::calls::{change, check_all, read, refusal, wrong};
+
+support::on_both! {
+    a_bad_cut_is_refused_and_the_hand_still_waits,
+}
+
+pub fn cut_time(millis: i32) -> pb::TableSettings {
+    let cut_time = Some(Duration { seconds: (millis / 1000).into(), nanos: millis % 1000 * 1_000_000 });
+    pb::TableSettings { cut_time, time_to_act: AN_HOUR, ..settings(pb::RulesPreset::Pokerstars) }
+}
+
+/// The cut of a player for a hand.
+fn secret(number: i32, hand: i32) -> Cut {
+    Cut([u8::try_from(8 * hand + number).expect("few hands"); 32])
+}
+
+pub fn pledge(number: i32, hand: i32) -> pb::PledgeCutRequest {
+    let pledge = pledge_of(&secret(number, hand)).bytes().to_vec();
+    pb::PledgeCutRequest { table_id: TABLE.to_owned(), player_id: player(number), pledge, request_id: fresh() }
+}
+
+pub fn cut(number: i32, hand: &pb::Hand) -> pb::CutRequest {
+    pb::CutRequest {
+        hand_id: hand.hand_id.clone(),
+        player_id: player(number),
+        cut: secret(number, hand.hand_number).0.to_vec(),
+        next_pledge: pledge(number, hand.hand_number + 1).pledge,
+        request_id: fresh(),
+    }
+}
+
+fn switch_on() -> pb::UpdateTableRequest {
+    update(cut_time(10_000), &["cut_time", "time_to_act", "seat_count"])
+}
+
+#[tokio::test]
+async fn cut_time_needs_a_clock_and_at_most_seven_seats() {
+    let mut s = Scene::seated(pb::RulesPreset::Pokerstars, true).await;
+    let new = |settings| change!(tables.create_table(create(OTHER, settings)));
+    let seven = || wrong("settings.seat_count", "from 2 to 7 seats, or nothing for 7: with cut_time");
+    let mut rows = vec![
+        (new(pb::TableSettings { seat_count: 8, ..cut_time(1000) }), seven()),
+        (change!(tables.update_table(update(cut_time(1000), &["cut_time", "time_to_act"]))), seven()),
+        (new(pb::TableSettings { time_to_act: None, ..cut_time(1000) }), wrong("settings.cut_time", "time_to_act")),
+        (change!(fairness.pledge_cut(pledge(1, 1))), refusal!("CUT_NOT_AWAITED", "set cut_time")),
+    ];
+    rows.extend([-1000, 99, 10_001].map(|millis| (new(cut_time(millis)), wrong("settings.cut_time", "0.1 to 10"))));
+    check_all(&mut s, rows).await;
+    s.client.tables.update_table(switch_on()).await.expect("updated");
+    let shown = s.table().await.settings.expect("settings");
+    assert_eq!((shown.seat_count, shown.cut_time), (7, cut_time(10_000).cut_time));
+    let short = pb::PledgeCutRequest { pledge: vec![1; 31], ..pledge(1, 1) };
+    let rows = vec![
+        (change!(tables.update_table(update(pb::TableSettings { seat_count: 8, ..shown }, &["seat_count"]))), seven()),
+        (change!(fairness.pledge_cut(short)), wrong("pledge", "32 bytes, not 31")),
+        (change!(fairness.pledge_cut(pledge(4, 1))), refusal!("NOT_SEATED")),
+    ];
+    check_all(&mut s, rows).await;
+    let hand = s.deal().await;
+    assert!(hand.cut.is_none() && hand.turn.is_some(), "without a pledge, nobody waits");
+    s.play_out(hand).await;
+    s.client.tables.close_table(close_table()).await.expect("closed");
+    check_all(&mut s, vec![(change!(fairness.pledge_cut(pledge(1, 2))), refusal!("TABLE_CLOSED"))]).await;
+    s.stop().await;
+}
+
+async fn a_bad_cut_is_refused_and_the_hand_still_waits(ground: &Ground) {
+    let mut s = Scene::over(ground.store().await).await;
+    s.seat_three(pb::RulesPreset::Pokerstars, true).await;
+    s.client.tables.update_table(switch_on()).await.expect("updated");
+    let replaced = pledge(1, 9);
+    // The late repeat must not bring its pledge back.
+    for request in [replaced.clone(), pledge(1, 1), pledge(2, 1), replaced] {
+        s.client.fairness.pledge_cut(request).await.expect("pledged");
+    }
+    let hand = s.deal().await;
+    assert_eq!((hand.status(), hand.street(), &hand.turn), (pb::HandStatus::Playing, pb::Street::Unspecified, &None));
+    assert!(hand.total_pot == 0 && hand.players.iter().all(|player| player.cards.is_empty()));
+    let awaited = [1, 2].map(|seat| pb::AwaitedCut { seat, pledge: pledge(seat, 1).pledge }).to_vec();
+    let deadline = hand.start_time.map(|start| prost_types::Timestamp { seconds: start.seconds + 10, ..start });
+    let mut wait = pb::HandCut { opening: hand.record_hash.clone(), deadline, awaited };
+    assert_eq!(hand.cut.as_ref(), Some(&wait));
+
+    let first = cut(2, &hand);
+    for _ in 0..2 {
+        s.client.fairness.cut(first.clone()).await.expect("the cut, and its retry");
+    }
+    wait.awaited.pop();
+    let waiting = s.latest().await;
+    assert_eq!((waiting.seq, waiting.cut.as_ref()), (2, Some(&wait)));
+    let with = |bytes: Vec<u8>| change!(fairness.cut(pb::CutRequest { cut: bytes, ..cut(1, &hand) }));
+    let bad_next = pb::CutRequest { next_pledge: vec![1], ..cut(1, &hand) };
+    let reused = pb::CutRequest { next_pledge: Vec::new(), ..first.clone() };
+    let rows = vec![
+        (with(first.cut.clone()), refusal!("CUT_MISMATCH", "seat 1", "razz.pledge.v1")),
+        (with(vec![9; 31]), wrong("cut", "32 pledged bytes, not 31")),
+        (with(Vec::new()), wrong("cut", "not 0")),
+        (change!(fairness.cut(bad_next)), wrong("next_pledge", "32 bytes, not 1")),
+        (read!(fairness.cut(reused)), refusal!("REQUEST_ID_REUSED")),
+        (change!(fairness.cut(cut(2, &hand))), refusal!("CUT_NOT_AWAITED", "seat 2 has already cut")),
+        (change!(fairness.cut(cut(3, &hand))), refusal!("CUT_NOT_AWAITED", "seat 3 has no pledge")),
+        (change!(fairness.cut(cut(4, &hand))), refusal!("NOT_IN_HAND")),
+        (change!(dealer.act(act(&waiting, 1, Action::BringIn))), refusal!("NOT_YOUR_TURN", "until it has a turn")),
+        (change!(dealer.settle(settle(&hand.hand_id))), refusal!("HAND_NOT_PLAYED_OUT", "cuts")),
+        (change!(dealer.deal(deal(2))), refusal!("HAND_IN_PROGRESS")),
+    ];
+    check_all(&mut s, rows).await;
+    s.client.fairness.cut(cut(1, &hand)).await.expect("the last cut");
+    let dealt = s.latest().await;
+    assert_eq!((dealt.seq, dealt.street(), &dealt.cut, dealt.total_pot), (3, pb::Street::Third, &None, 3));
+    s.play_out(dealt).await;
+    s.top_up().await;
+
+    let voided = s.deal().await;
+    s.client.fairness.cut(first).await.expect("a retry, after the next deal");
+    s.client.fairness.cut(cut(1, &voided)).await.expect("the cut of a next_pledge");
+    s.client.dealer.void_hand(void(&voided.hand_id, "a test")).await.expect("voided");
+    let pledges: Vec<Vec<u8>> = s.table().await.players.into_iter().map(|player| player.cut_pledge).collect();
+    assert_eq!(pledges, [pledge(1, 3).pledge, Vec::new(), Vec::new()]);
+    let late = || vec![(change!(fairness.cut(cut(2, &voided))), refusal!("CUT_NOT_AWAITED", "no more cuts"))];
+    check_all(&mut s, late()).await;
+    s.deal().await;
+    check_all(&mut s, late()).await;
+    assert!(s.total_chips().await >= 1500);
+    s.stop().await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn cut_time_waits_for_the_end_of_an_upgrade() {
+    let ground = Ground::server().await;
+    let from_release = "CREATE OR REPLACE FUNCTION razz_oldest_dealer() RETURNS bigint LANGUAGE sql RETURN 11";
+    support::database::run(&ground.url(), from_release).await;
+    let mut s = Scene::over(ground.store().await).await;
+    s.seat_three(pb::RulesPreset::Pokerstars, true).await;
+    let calls =
+        || [change!(tables.create_table(create(OTHER, cut_time(100)))), change!(tables.update_table(switch_on()))];
+    check_all(&mut s, calls().map(|call| (call, refusal!("UPGRADE_NOT_FINISHED", "cut_time needs"))).into()).await;
+    let finish = || support::command::run(&["migrate", "--finish", "--database", &ground.url()]);
+    assert_eq!(tokio::task::block_in_place(finish).code, Some(0));
+    for call in calls() {
+        call.send(&s, &fresh()).await.expect(call.name);
+    }
+    s.stop().await;
+}

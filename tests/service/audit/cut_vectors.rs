@@ -1,0 +1,159 @@
+//! The vectors of the cut in `../shared/cut`, which come from a separate implementation.
+//!
+//! Their openings are the hashes of no record. So the formulas are checked as they stand, and `verify` gets each case
+//! moved to a real hand.
+
+use std::sync::Arc;
+
+use razz_dealer::engine::{Command, Cut, DealtIn, Event, Hand, Opening, Pledge, Positions, Seat, Viewer, decide};
+use razz_dealer::fairness::{DeckSecret, Seed, positions_of};
+use serde_json::{Value, json};
+use support::command::{Ended, Running, command_of, program};
+use support::forger::{self, Forged, HAND};
+use support::house::{chips, settings};
+use support::wait::PATIENCE;
+use support::world::player;
+
+fn bytes(hex: &Value) -> Option<[u8; 32]> {
+    let hex = hex.as_str().filter(|hex| !hex.is_empty())?;
+    Some(std::array::from_fn(|at| u8::from_str_radix(&hex[2 * at..][..2], 16).expect("hex")))
+}
+
+fn byte(number: &Value) -> u8 {
+    number.as_u64().and_then(|number| number.try_into().ok()).expect("a byte")
+}
+
+fn seat(number: &Value) -> Seat {
+    Seat::new(byte(number)).expect("a seat")
+}
+
+fn list(list: &Value) -> impl Iterator<Item = &Value> {
+    list.as_array().expect("a list").iter()
+}
+
+fn cuts(case: &Value) -> impl Iterator<Item = (Seat, Cut)> {
+    list(&case["cuts"]).map(|made| (seat(&made["seat"]), Cut(bytes(&made["cut"]).expect("a cut"))))
+}
+
+fn claimed(case: &Value) -> Positions {
+    Positions::new(std::array::from_fn(|at| byte(&case["positions"][at])))
+}
+
+/// Record 1 of a case. The ante is each player's last chip, so all cards are dealt at once.
+fn opened(case: &Value) -> Forged {
+    let mut forged = Forged::randoms().next().expect("a hand");
+    let mut settings = settings();
+    (settings.clock.time_to_act_ms, settings.settle_after_ms, settings.rules.open_all_in_hands) = (1000, 0, true);
+    let dealt_in = list(&case["dealt_in"]).map(|dealt| {
+        let (seat, cut_pledge) = (seat(&dealt["seat"]), bytes(&dealt["pledge"]).map(Pledge::new));
+        DealtIn { seat, player: player(seat), stack: chips(1), card_key: None, name: None, cut_pledge }
+    });
+    let opening = Opening {
+        number: 1,
+        settings,
+        dealt_in: dealt_in.collect(),
+        cut_time_ms: 100,
+        ..Hand::default().opening().clone()
+    };
+    forged.secret = DeckSecret::Seed(Seed::new(bytes(&case["deck_seed"]).unwrap_or_default()));
+    forged.records.truncate(1);
+    forged.records[0].events = vec![Event::HandOpened(Arc::new(opening))];
+    forged.prove();
+    forged
+}
+
+/// The whole hand. If the engine refuses its cuts, it is voided after them.
+fn played(case: &Value, positions: Positions) -> Forged {
+    let mut forged = opened(case);
+    let deck = forged.secret.dealt().deck;
+    let events = |forged: &Forged, command| decide(&forged.replayed()?, &deck, &command).ok();
+    for (seat, cut) in cuts(case) {
+        let command = Command::Cut { seat, cut, next_pledge: None, positions: positions.clone() };
+        let Some(events) = events(&forged, command) else {
+            forged.records.truncate(1);
+            let made = cuts(case).map(|(seat, cut)| Event::CutMade { seat, cut, next_pledge: None });
+            let all = made.chain([Event::DeckCut { positions }, Event::HandVoided { reason: "false".into() }]);
+            forged.records.extend(all.map(|event| forger::record(vec![event])));
+            return forged;
+        };
+        forged.records.push(forger::record(events));
+    }
+    if let Some(mut record) = events(&forged, Command::EndCut { positions }).map(forger::record) {
+        (record.origin.actor, record.origin.at.0) = ("dealer".to_owned(), record.origin.at.0 + 100_000);
+        forged.records.push(record);
+    }
+    forged.prove();
+    forged
+}
+
+/// `verify` of this program, for the case with a real opening.
+fn verify(program: &str, case: &Value, has_receipt: bool) -> Ended {
+    let first = opened(case).records.remove(0);
+    let real = forger::chained(HAND, &[first.encode()])[0].hash;
+    let follows = positions_of(&bytes(&case["opening"]).expect("an opening"), cuts(case)) == claimed(case);
+    let forged = played(case, if follows { positions_of(&real.0, cuts(case)) } else { claimed(case) });
+    let mut receipt = case["receipt"].clone();
+    if receipt["opening"] == case["opening"] {
+        receipt["opening"] = json!(real.to_string());
+    }
+    receipt["table_id"] = json!(first.start.expect("a start").table.to_string());
+    receipt["hand_number"] = json!(1);
+    receipt["hand_id"] = json!(HAND.to_string());
+    receipt["player_id"] = json!(player(seat(&case["player_seat"])).as_str());
+    let folder = tempfile::tempdir().expect("a folder");
+    std::fs::write(folder.path().join("hand.json"), forged.json(&Viewer::Public)).expect("written");
+    std::fs::write(folder.path().join("receipts"), receipt.to_string()).expect("written");
+    let key = forger::signer().verifier().to_string();
+    let mut command = command_of(program, &["verify", "hand.json", "--verifier-key", &key]);
+    command.args(has_receipt.then_some("--receipts=receipts")).current_dir(folder.path());
+    Running::spawn(command).ended(PATIENCE)
+}
+
+fn cases() -> Vec<Value> {
+    let Ok(text) = std::fs::read(support::root().join("../shared/cut/vectors.json")) else {
+        assert!(std::env::var("CI").as_deref() != Ok("true"), "../shared/cut/vectors.json is missing");
+        eprintln!("not run: ../shared/cut/vectors.json is missing");
+        return Vec::new();
+    };
+    let cases: Vec<Value> = list(&serde_json::from_slice::<Value>(&text).expect("JSON")["cases"]).cloned().collect();
+    assert_eq!(cases.len(), 16);
+    cases
+}
+
+#[test]
+fn each_vector_gets_its_positions_its_cards_and_its_verdict() {
+    for case in cases() {
+        let (name, expected) = (&case["name"], case["expected"].as_str().expect("a word"));
+        let ended = verify(&program(), &case, true);
+        let Some(cards) = case["cards"].as_object() else {
+            assert!(ended.code == Some(1) && ended.out.starts_with(expected), "{name}: {}{}", ended.out, ended.err);
+            assert!(ended.out.contains("Cuts: 0 of 1 hands count as full.\n  1 false"), "{name}: {}", ended.out);
+            continue;
+        };
+        let start = format!("PROVED: hand.json\nCut: {expected}.");
+        assert!(ended.code == Some(0) && ended.out.starts_with(&start), "{name}: {}{}", ended.out, ended.err);
+        assert_eq!(ended.out.contains("Cuts: 1 of 1 hands"), expected == "full", "{name}");
+        assert_eq!(positions_of(&bytes(&case["opening"]).expect("an opening"), cuts(&case)), claimed(&case), "{name}");
+        let mut forged = played(&case, claimed(&case));
+        let deck = forged.secret.dealt().deck;
+        for (owner, due) in cards {
+            let dealt = forged.events().filter_map(|event| match event {
+                Event::CardDealt { seat, position, .. } if seat.to_string() == *owner => deck.card(*position),
+                _ => None,
+            });
+            assert_eq!(*due, dealt.map(|card| card.to_string()).collect::<Vec<_>>().join(" "), "{name}");
+        }
+    }
+}
+
+#[test]
+#[ignore = "it needs a build of the release: run tests/upgrade/release"]
+fn a_released_verifier_cannot_read_a_cut_hand() {
+    let release = std::env::var("RAZZ_RELEASED_DEALER").expect("the release");
+    for case in cases() {
+        let ended = verify(&release, &case, false);
+        // The first release reads no evidence at all.
+        let says_why = ["Use a newer razz-dealer", "unexpected argument"].iter().any(|why| ended.err.contains(why));
+        assert!(ended.code == Some(2) && says_why, "{}: {}{}", case["name"], ended.out, ended.err);
+    }
+}

@@ -1,0 +1,68 @@
+//! Cuts through several dealers, and a dealer that is killed during the wait.
+
+use razz_dealer::client::Client;
+use razz_dealer::pb;
+use support::fleet::{Fleet, shut_down};
+use support::house::Ground;
+use support::requests::{TABLE, create, deal, deposit, get_hand, take_seat, void};
+use support::wait::eventually;
+use tokio::task::JoinSet;
+
+use crate::api::cuts::{cut, cut_time, pledge};
+
+support::on_both! {
+    a_wait_that_a_kill_interrupts_ends_with_the_same_deck,
+}
+
+async fn seat_cutters(client: &mut Client, millis: i32, players: i32) {
+    client.tables.create_table(create(TABLE, cut_time(millis))).await.expect("a table");
+    for number in 1..=players {
+        client.wallets.deposit(deposit(number, 200)).await.expect("chips");
+        client.tables.take_seat(take_seat(number, 200)).await.expect("a seat");
+        client.fairness.pledge_cut(pledge(number, 1)).await.expect("pledged");
+    }
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn cuts_that_reach_two_dealers_at_once_all_count_once() {
+    let fleet = Fleet::fresh().await;
+    let mut members = fleet.members(2, 44).await;
+    seat_cutters(&mut members[0].client, 10_000, 7).await;
+    for round in 0..4 {
+        let (hand, mut calls) = (members[round % 2].deal().await, JoinSet::new());
+        for request in (1..=7).map(|number| cut(number, &hand)) {
+            for member in &members {
+                let (mut client, request) = (member.client.clone(), request.clone());
+                calls.spawn(async move { client.fairness.cut(request).await.expect("a cut, or its retry") });
+            }
+        }
+        calls.join_all().await;
+        let dealt = members[1].latest().await;
+        assert_eq!((dealt.seq, dealt.turn.is_some(), dealt.deck_root), (8, true, hand.deck_root));
+        members[0].client.dealer.void_hand(void(&hand.hand_id, "enough")).await.expect("voided");
+    }
+    shut_down(members).await;
+    fleet.reconcile().await;
+}
+
+/// `time_to_act` is an hour, so the next dealer must find the hand by its `cut_time`.
+async fn a_wait_that_a_kill_interrupts_ends_with_the_same_deck(ground: &Ground) {
+    let killed = ground.serve();
+    let mut client = killed.client().await;
+    seat_cutters(&mut client, 1000, 2).await;
+    let hand = client.dealer.deal(deal(1)).await.expect("dealt").into_inner().hand.expect("a hand");
+    killed.kill();
+    let next = ground.serve();
+    let mut client = next.client().await;
+    let dealt = eventually("the first turn", async || {
+        let answer = client.dealer.get_hand(get_hand(&hand.hand_id, "")).await.expect("the hand");
+        answer.into_inner().hand.filter(|hand| hand.turn.is_some())
+    })
+    .await;
+    assert_eq!((dealt.seq, dealt.street(), &dealt.deck_root), (2, pb::Street::Third, &hand.deck_root));
+    let late = client.fairness.cut(cut(1, &hand)).await.expect_err("it is too late");
+    assert_eq!(razz_dealer::client::reason(&late), "CUT_NOT_AWAITED");
+    drop(client);
+    assert_eq!(tokio::task::block_in_place(|| next.terminate()), Some(0));
+    ground.reconcile().await;
+}
