@@ -19,6 +19,7 @@ from datetime import datetime, timedelta
 {imports}
 
 from .{prefix}calls import {Async}Caller, {Async}Stream
+from .{prefix}cutting import {Async}CuttingCaller
 from .requests import build
 
 
@@ -29,7 +30,7 @@ class {Async}Each:
         self._caller = caller
 {lists}
 
-class {Async}Client({Async}Caller):
+class {Async}Client({Async}CuttingCaller):
     """All calls of a dealer. {users} can share a client."""
 
     @property

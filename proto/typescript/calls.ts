@@ -156,6 +156,12 @@ export class Caller {
     }
   }
 
+  /** Waits between two streams as between two attempts. */
+  pauseBetween(error: RazzError, delayMs: number | undefined, options: CallOptions): Promise<void> {
+    const scope = this.scope(options);
+    return this.pause(error, delayMs, Infinity, scope).finally(() => scope.end());
+  }
+
   /** One attempt of a call. */
   private async send(method: DescMethodUnary, request: Fields, scope: Scope, deadline: number): Promise<Fields> {
     // To a transport, 0 means no deadline.

@@ -3,6 +3,7 @@
 import type { DescMethod, DescMethodStreaming, DescMethodUnary, MessageInitShape } from "@bufbuild/protobuf";
 import { create, fromBinary, type MessageShape, toBinary } from "@bufbuild/protobuf";
 import { Caller, type CallOptions, type ClientOptions } from "./calls.js";
+import { type CutDecksOptions, type CutDecksRequest, cutDecks, type OpenFile } from "./cutting.js";
 import { type Methods, methods } from "./gen/api.js";
 import type { ItemFields } from "./gen/lists.js";
 import { checkCallOptions, checkMessage } from "./input.js";
@@ -21,13 +22,15 @@ type IfList<N extends Name> = Answer<N> extends { nextPageToken: string } ? N : 
 export type Client = { readonly [N in keyof Methods]: Method<N, Result<N>> } & {
   /** The items of all pages: `for await (const hand of client.each.listHands())`. */
   readonly each: { readonly [N in keyof Methods as IfList<N>]: Method<N, Items<Item<Answer<N>>>> };
+  /** Cuts the deck of each hand for a player, and resolves when the table closes. The player may sit down later. */
+  cutDecks(request: CutDecksRequest, options?: CutDecksOptions): Promise<void>;
   /** Cancels all calls and streams, and closes the connections. */
   close(): void;
 };
 
 type Untyped = Record<string, (request?: Record<string, unknown>, options?: CallOptions) => unknown>;
 
-export function makeClient(connect: Connect, clientOptions: ClientOptions): Client {
+export function makeClient(connect: Connect, clientOptions: ClientOptions, openFile?: OpenFile): Client {
   const caller = new Caller(connect, clientOptions);
   const calls: Untyped = {};
   const each: Untyped = {};
@@ -51,5 +54,5 @@ export function makeClient(connect: Connect, clientOptions: ClientOptions): Clie
       each[localName] = (request, options) => caller.items(unary, list.localName, copy(request, options), options);
     }
   }
-  return { ...calls, each, close: () => caller.close() } as Client;
+  return { ...calls, each, cutDecks: cutDecks.bind(null, caller, openFile), close: () => caller.close() } as Client;
 }

@@ -4,5 +4,7 @@ export { timestampDate, timestampFromDate } from "@bufbuild/protobuf/wkt";
 export { Code } from "@connectrpc/connect";
 export type { CallOptions, ClientOptions } from "./calls.js";
 export type { Client } from "./client.js";
+export type { CutDecksOptions, CutDecksRequest } from "./cutting.js";
 export { RazzError, type Reason } from "./errors.js";
 export * from "./gen/api.js";
+export type { Receipt, ReceiptStore } from "./receipts.js";

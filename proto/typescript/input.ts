@@ -24,9 +24,13 @@ function checkNames(path: string, given: string[], known: string[]): void {
   throw new TypeError(`${path}: ${JSON.stringify(unknown)} is unknown; expected ${expected || "no fields"}`);
 }
 
+export function checkFields(path: string, value: unknown, known: string[]): void {
+  checkObject(path, value);
+  checkNames(path, Object.keys(value), known);
+}
+
 export function checkClientOptions(options: unknown, ...more: string[]): void {
-  checkObject("options", options);
-  checkNames("options", Object.keys(options), ["token", "timeoutMs", "silenceMs", "onRetry", ...more]);
+  checkFields("options", options, ["token", "timeoutMs", "silenceMs", "onRetry", ...more]);
 }
 
 export function checkCallOptions(request: DescMessage, options: unknown): void {

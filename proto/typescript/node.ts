@@ -7,6 +7,7 @@ import type { ClientOptions } from "./calls.js";
 import { type Client, makeClient } from "./client.js";
 import { checkClientOptions } from "./input.js";
 import { baseUrl } from "./link.js";
+import { receiptFile } from "./receipt-file.js";
 import { Session } from "./session.js";
 
 export * from "./common.js";
@@ -25,8 +26,9 @@ export function createClient(address = "127.0.0.1:50051", options: NodeOptions =
   checkClientOptions(options, "tls");
   const url = baseUrl(address);
   if (options.tls && !url.startsWith("https:")) throw new TypeError("with tls, the address must begin with https://");
-  return makeClient(() => {
+  const connect = () => {
     const sessionManager = new Session(url, options.tls);
     return { transport: createGrpcTransport({ baseUrl: url, sessionManager }), close: () => sessionManager.close() };
-  }, options);
+  };
+  return makeClient(connect, options, receiptFile);
 }

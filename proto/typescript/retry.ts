@@ -5,7 +5,7 @@ import type { RazzError } from "./errors.js";
 
 const FIRST_DELAY_MS = 50;
 const MAX_DELAY_MS = 2000;
-const TRANSIENT = [Code.Unavailable, Code.DeadlineExceeded, Code.ResourceExhausted];
+export const TRANSIENT = [Code.Unavailable, Code.DeadlineExceeded, Code.ResourceExhausted];
 
 /** The delays in one series of failures. */
 export class Backoff {

@@ -6,5 +6,6 @@ from .calls import Stream
 from .errors import RazzError
 from .methods import Client
 from .reasons import Reason
+from .receipts import Receipt
 
-__all__ = ["AsyncClient", "AsyncStream", "Client", "RazzError", "Reason", "Stream"]
+__all__ = ["AsyncClient", "AsyncStream", "Client", "RazzError", "Reason", "Receipt", "Stream"]

@@ -120,7 +120,10 @@ class Caller:
         if stop.wait(delay):
             raise cancelled() from None
 
-    def _call(self, path: str, request: Message, response: type[M], timeout: float | None) -> M:
+    def _call(
+        self, path: str, request: Message, response: type[M], timeout: float | None, stop: Event | None = None
+    ) -> M:
+        """After `stop`, there is no further attempt."""
         state = self._options.start_call(request, timeout, monotonic())
         with state.reporting_outcome():
             while True:
@@ -129,7 +132,7 @@ class Caller:
                         send = channel.unary_unary(path, type(request).SerializeToString, response.FromString)
                         return send(request, timeout=state.deadline - monotonic(), metadata=headers)
                 except RazzError as error:
-                    self._pause(error, state.delay_after(error, monotonic()), self._link.closed)
+                    self._pause(error, state.delay_after(error, monotonic()), stop or self._link.closed)
 
     def _pages(self, path: str, request: Message, response: type[M], timeout: float | None) -> Iterator[M]:
         has_more = True

@@ -1,0 +1,101 @@
+"""Carries out the steps of `cutter.py` with asyncio."""
+
+import asyncio
+from collections.abc import AsyncGenerator
+from concurrent.futures import ThreadPoolExecutor
+from contextlib import aclosing
+from functools import partial
+from inspect import isawaitable
+from os import PathLike
+from pathlib import Path
+from secrets import token_bytes
+
+from ..watch_service_pb2 import WatchTableResponse
+from .async_calls import AsyncCaller
+from .cutter import CALL_SECONDS, WATCH, Call, Cutter
+from .cutting import OnMiss, OnReceipt, Report, Reporter
+from .errors import RazzError
+from .receipts import append, read
+
+
+class AsyncCuttingCaller(AsyncCaller):
+    async def cut_decks(
+        self,
+        table_id: str,
+        player_id: str,
+        *,
+        receipts: str | PathLike[str],
+        on_receipt: OnReceipt | None = None,
+        on_miss: OnMiss | None = None,
+    ) -> None:
+        """Cuts the deck of each hand for a player, and returns when the table closes. The player may sit down later.
+
+        receipts: The file to append to. `razz-dealer verify --receipts` reads it.
+        on_receipt: Gets each receipt when it is on disk.
+        on_miss: Gets each receipt without a cut, and that of each failed `Cut` with its error.
+
+        Both functions can be async, and must not block. They run in the calling task, while other tasks cut. They can
+        raise an exception to end the call.
+        """
+        reports: asyncio.Queue[Report] = asyncio.Queue()
+        reporter = Reporter(reports.put_nowait, on_receipt, on_miss)
+        watcher = asyncio.create_task(self._cut_all(Cutter(table_id, player_id), Path(receipts).absolute(), reporter))
+        watcher.add_done_callback(lambda _: reporter.put(None))
+        try:
+            while (report := await reports.get()) is not None:
+                if isinstance(report, BaseException):
+                    raise report
+                if isawaitable(result := report()):
+                    await result
+            watcher.result()
+        finally:
+            watcher.cancel()
+            await asyncio.gather(watcher, return_exceptions=True)
+
+    async def _cut_all(self, cutter: Cutter, path: Path, reporter: Reporter) -> None:
+        async def send(call: Call) -> None:
+            try:
+                try:
+                    await self._call(call.path, call.request, call.response, CALL_SECONDS)
+                except RazzError as error:
+                    reporter.missed(call.receipt, error)
+                    cutter.on_failure(call, error)
+            except Exception as error:
+                reporter.put(error)
+
+        # The watch goes on while a call hangs.
+        senders: set[asyncio.Task[None]] = set()
+        # In the loop's own executor, a receipt would wait behind the work of others.
+        disk = ThreadPoolExecutor(1)
+        in_thread = partial(asyncio.get_running_loop().run_in_executor, disk)
+        try:
+            await in_thread(lambda: cutter.remember(read(path)))
+            await in_thread(partial(append, path, []))
+            async with aclosing(self._watch_for(cutter)) as messages:
+                async for message in messages:
+                    step = cutter.on_message(message, token_bytes(32))
+                    if step.receipts:
+                        await in_thread(partial(append, path, step.receipts))
+                    reporter.saved(step.receipts)
+                    if step.error:
+                        raise step.error
+                    if step.call:
+                        senders.add(sender := asyncio.create_task(send(step.call)))
+                        sender.add_done_callback(senders.discard)
+                    if step.is_last:
+                        break
+            await asyncio.gather(*senders)
+        finally:
+            disk.shutdown(wait=False)
+            for sender in senders:
+                sender.cancel()
+            await asyncio.gather(*senders, return_exceptions=True)
+
+    async def _watch_for(self, cutter: Cutter) -> AsyncGenerator[WatchTableResponse, None]:
+        while True:
+            try:
+                async with self._stream(WATCH, cutter.watch_request(), WatchTableResponse, None) as stream:
+                    async for message in stream:
+                        yield message
+            except RazzError as error:
+                await self._pause(error, cutter.delay_after(error), self._scope())

@@ -1,0 +1,130 @@
+"""Carries out the steps of `cutter.py` with threads."""
+
+from collections.abc import Callable, Generator
+from concurrent.futures import ThreadPoolExecutor
+from contextlib import closing
+from functools import partial
+from os import PathLike
+from pathlib import Path
+from queue import Empty, SimpleQueue
+from secrets import token_bytes
+from threading import Event, Thread
+
+from ..watch_service_pb2 import WatchTableResponse
+from .calls import Caller, Cancellation
+from .cutter import CALL_SECONDS, WATCH, Call, Cutter
+from .errors import RazzError
+from .receipts import Receipt, append, read
+
+# The dealer allows a player so many at once, by default.
+MAX_CALLS = 16
+# A thread cannot wait for both a queue and an event.
+POLL_SECONDS = 0.05
+
+OnReceipt = Callable[[Receipt], object]
+OnMiss = Callable[[Receipt, RazzError | None], object]
+# A callback to run, an error to raise, or the end.
+Report = Callable[[], object] | BaseException | None
+
+
+class Reporter:
+    """Queues the callbacks, so that a slow one delays no cut."""
+
+    def __init__(self, put: Callable[[Report], None], on_receipt: OnReceipt | None, on_miss: OnMiss | None) -> None:
+        self.put, self._on_receipt, self._on_miss = put, on_receipt, on_miss
+
+    def saved(self, receipts: list[Receipt]) -> None:
+        for receipt in receipts:
+            if self._on_receipt:
+                self.put(partial(self._on_receipt, receipt))
+            if not receipt.opening:
+                self.missed(receipt, None)
+
+    def missed(self, receipt: Receipt | None, error: RazzError | None) -> None:
+        if receipt and self._on_miss:
+            self.put(partial(self._on_miss, receipt, error))
+
+
+class CuttingCaller(Caller):
+    def cut_decks(
+        self,
+        table_id: str,
+        player_id: str,
+        *,
+        receipts: str | PathLike[str],
+        on_receipt: OnReceipt | None = None,
+        on_miss: OnMiss | None = None,
+        stop: Event | None = None,
+    ) -> None:
+        """Cuts the deck of each hand for a player, and returns when the table closes. The player may sit down later.
+
+        receipts: The file to append to. `razz-dealer verify --receipts` reads it.
+        on_receipt: Gets each receipt when it is on disk.
+        on_miss: Gets each receipt without a cut, and that of each failed `Cut` with its error.
+        stop: Set it to end the call with the code CANCELLED, as `close` does.
+
+        Both functions run in the calling thread, while other threads cut. They can raise an exception to end the call.
+        """
+        cutter, path, ending = Cutter(table_id, player_id), Path(receipts).absolute(), Cancellation()
+        cutter.remember(read(path))
+        append(path, [])
+        reports: SimpleQueue[Report] = SimpleQueue()
+        reporter = Reporter(reports.put, on_receipt, on_miss)
+        watcher = Thread(target=self._cut_all, args=(cutter, path, reporter, ending), daemon=True)
+        watcher.start()
+        try:
+            while True:
+                if stop and stop.is_set():
+                    ending.set()
+                try:
+                    report = reports.get(timeout=POLL_SECONDS)
+                except Empty:
+                    continue
+                if report is None:
+                    return
+                if isinstance(report, BaseException):
+                    raise report
+                report()
+        finally:
+            ending.set()
+            watcher.join()
+
+    def _cut_all(self, cutter: Cutter, path: Path, reporter: Reporter, ending: Cancellation) -> None:
+        def send(call: Call) -> None:
+            try:
+                try:
+                    self._call(call.path, call.request, call.response, CALL_SECONDS, ending)
+                except RazzError as error:
+                    reporter.missed(call.receipt, error)
+                    cutter.on_failure(call, error)
+            except BaseException as error:
+                reporter.put(error)
+
+        # The watch goes on while a call hangs.
+        senders = ThreadPoolExecutor(MAX_CALLS)
+        try:
+            with closing(self._watch_for(cutter, ending)) as messages:
+                for message in messages:
+                    step = cutter.on_message(message, token_bytes(32))
+                    if step.receipts:
+                        append(path, step.receipts)
+                    reporter.saved(step.receipts)
+                    if step.error:
+                        raise step.error
+                    if step.call:
+                        senders.submit(send, step.call)
+                    if step.is_last:
+                        break
+            senders.shutdown()
+            reporter.put(None)
+        except BaseException as error:
+            senders.shutdown(wait=False, cancel_futures=True)
+            reporter.put(error)
+
+    def _watch_for(self, cutter: Cutter, ending: Cancellation) -> Generator[WatchTableResponse, None, None]:
+        while True:
+            try:
+                state = self._options.start_stream(WATCH, cutter.watch_request(), None)
+                yield from self._resume(state, WatchTableResponse, ending)
+            except RazzError as error:
+                self._pause(error, cutter.delay_after(error), ending)

@@ -1,0 +1,158 @@
+// The steps of "A cutting program" in docs/audit/cut-format.md. It has no I/O and no clock.
+
+import { create } from "@bufbuild/protobuf";
+import { Code } from "@connectrpc/connect";
+import { failure, type RazzError } from "./errors.js";
+import type { CutRequest, Hand, PledgeCutRequest, Table, WatchTableResponse } from "./gen/api.js";
+import { CutRequestSchema, GameEventType, PledgeCutRequestSchema, TableSchema, TableStatus } from "./gen/api.js";
+import { isCount, isPlayerId, isUuid, isValid, type Receipt } from "./receipts.js";
+import { TRANSIENT } from "./retry.js";
+
+const REWATCH_MS = 1000;
+const MAX_UNUSED = 8;
+const MAX_NOT_SHOWN = 10_000;
+
+export type Fresh = { cut: Uint8Array; pledge: Uint8Array };
+export type Call = { request: CutRequest; receipt: Receipt } | { request: PledgeCutRequest; receipt?: undefined };
+/** What to do, in this order. The call must not begin before the receipts are saved. */
+type Step = { receipts: Receipt[]; error?: RazzError; call?: Call; isLast?: boolean };
+
+const hex = (bytes?: Uint8Array) => Array.from(bytes ?? [], (byte) => byte.toString(16).padStart(2, "0")).join("");
+
+function canHeal({ code, reason }: RazzError): boolean {
+  const isBarred = [Code.PermissionDenied, Code.Unauthenticated, Code.Unimplemented].includes(code);
+  return !isBarred && reason !== "TABLE_NOT_FOUND" && reason !== "RECORD_DAMAGED";
+}
+
+export class Cutter {
+  // What the file has: the ids and seats of each number, the numbers with a cut, and the openings of each id.
+  private readonly noted = new Map<number, Set<string>>();
+  private readonly cutNumbers = new Set<number>();
+  private readonly openings = new Map<string | undefined, Map<string, Receipt>>();
+  /** The cut of each pledge, oldest first. */
+  private readonly unused = new Map<string, Uint8Array>();
+  private sentPledge?: string;
+  /** The `PledgeCut` for each number in this stay. */
+  private readonly pledges = new Map<number, Call>();
+  private unanswered?: Call;
+  // As in the message before. Seat 0 is none.
+  private seat = 0;
+  private latest = 0;
+  private hasWatched = false;
+
+  constructor(
+    readonly tableId: string,
+    readonly playerId: string,
+  ) {
+    if (!isUuid(tableId)) throw new TypeError("cutDecks.tableId: expected a UUID in lower case");
+    if (!isPlayerId(playerId)) {
+      throw new TypeError("cutDecks.playerId: expected 1 to 64 printable ASCII characters without spaces");
+    }
+  }
+
+  remember(receipts: Iterable<Receipt>): void {
+    for (const receipt of receipts) {
+      if (receipt.table_id !== this.tableId || receipt.player_id !== this.playerId) continue;
+      const { hand_number: number, hand_id: id, seat, opening = receipt.other_opening } = receipt;
+      this.noted.set(number, (this.noted.get(number) ?? new Set<string>()).add(`${id} ${seat}`));
+      if (receipt.opening) this.cutNumbers.add(number);
+      if (opening) this.openings.set(id, (this.openings.get(id) ?? new Map()).set(opening, receipt));
+    }
+  }
+
+  /** The milliseconds until a new watch, after one has given up. Undefined if there must be none. */
+  delayAfter(error: RazzError): number | undefined {
+    return this.hasWatched && canHeal(error) ? REWATCH_MS : undefined;
+  }
+
+  /** Throws an error that cannot heal. */
+  onFailure(call: Call, error: RazzError): void {
+    if (!canHeal(error)) throw error;
+    if (!call.receipt && (error.outcomeUnknown || TRANSIENT.includes(error.code))) this.unanswered = call;
+  }
+
+  /** `fresh` is a new random cut, in case this step needs one. */
+  onMessage({ table = create(TableSchema), events }: WatchTableResponse, fresh: Fresh): Step {
+    this.hasWatched = true;
+    const isOurs = ({ playerId }: { playerId: string }) => playerId === this.playerId;
+    const { hand } = table;
+    const dealt = hand?.players.find(isOurs);
+    const note = this.receipt(hand?.handNumber ?? 0, dealt?.seat ?? 1, hand?.handId);
+    const isShown = hand && isValid(note) && (!hand.cut || hand.cut.opening.length === 32);
+    const step = this.notShown(table, isShown ? hand.handNumber : undefined);
+    if (step.error) return step;
+    if (isShown && dealt) step.call = this.cut(hand, note, fresh);
+    if (step.call?.receipt) step.receipts.push(step.call.receipt);
+    else if (isShown) {
+      if (dealt && !this.noted.get(hand.handNumber)?.has(`${hand.handId} ${dealt.seat}`)) step.receipts.push(note);
+      step.receipts.push(...this.otherOpening(hand));
+    }
+    this.remember(step.receipts);
+
+    const player = table.players.find(isOurs);
+    const seat = player && isCount(player.seat, 8) ? player.seat : 0;
+    // One message can have both the end of a stay and the start of the next.
+    const hasArrived = events.some((event) => event.type === GameEventType.SEAT_TAKEN && isOurs(event));
+    if (seat !== this.seat || hasArrived) this.pledges.clear();
+    this.seat = seat;
+    if (seat && !this.unused.has(hex(player?.cutPledge))) step.call ??= this.pledge(table, fresh);
+    return { ...step, isLast: table.status === TableStatus.CLOSED };
+  }
+
+  private receipt(number: number, seat: number, hand?: string): Receipt {
+    return { table_id: this.tableId, hand_number: number, hand_id: hand, player_id: this.playerId, seat };
+  }
+
+  private notShown({ hand, nextHandNumber }: Table, shown?: number): Step {
+    const before = this.latest;
+    const receipts: Receipt[] = [];
+    this.latest = Math.max(hand?.handNumber ?? 0, nextHandNumber - 1, 0);
+    for (let number = before + 1; this.seat && number <= this.latest; number++) {
+      if (number === shown || this.noted.has(number)) continue;
+      if (receipts.length === MAX_NOT_SHOWN) {
+        const jump = `the hand number jumped from ${before} to ${this.latest}`;
+        return { receipts, error: failure(Code.DataLoss, `${jump}: more than ${MAX_NOT_SHOWN} hands were not shown`) };
+      }
+      receipts.push(this.receipt(number, this.seat));
+    }
+    return { receipts };
+  }
+
+  private cut({ handId, handNumber, cut: wait }: Hand, note: Receipt, fresh: Fresh): Call | undefined {
+    const pledge = hex(wait?.awaited.find(({ seat }) => seat === note.seat)?.pledge);
+    const cut = this.unused.get(pledge);
+    if (!cut || this.cutNumbers.has(handNumber)) return undefined;
+    this.unused.delete(pledge);
+    this.sentPledge = pledge;
+    const request = create(CutRequestSchema, { handId, playerId: this.playerId, cut, nextPledge: this.keep(fresh) });
+    return { request, receipt: { ...note, opening: hex(wait?.opening), pledge } };
+  }
+
+  private otherOpening({ handId, cut }: Hand): Receipt[] {
+    const [known, opening] = [this.openings.get(handId), hex(cut?.opening)];
+    if (!known || !opening || known.has(opening)) return [];
+    // The seat is that of the cut, because the second opening may leave the player out.
+    const [first] = known.values();
+    return [{ ...this.receipt(first.hand_number, first.seat, handId), other_opening: opening }];
+  }
+
+  private pledge({ nextHandNumber: number, settings, status, hand }: Table, fresh: Fresh): Call | undefined {
+    const time = settings?.cutTime;
+    const takesCuts = status === TableStatus.OPEN && time && (time.seconds > 0 || time.nanos > 0);
+    const isCutting = hand?.cut?.awaited.some(({ pledge }) => hex(pledge) === this.sentPledge);
+    if (!takesCuts || isCutting || this.cutNumbers.has(number)) return undefined;
+    if (!this.pledges.has(number)) {
+      const fields = { tableId: this.tableId, playerId: this.playerId, pledge: this.keep(fresh) };
+      this.pledges.set(number, { request: create(PledgeCutRequestSchema, fields) });
+    } else if (this.pledges.get(number) !== this.unanswered) return undefined;
+    this.unanswered = undefined;
+    return this.pledges.get(number);
+  }
+
+  /** Adds an unused cut, and returns its pledge. */
+  private keep({ cut, pledge }: Fresh): Uint8Array {
+    const [oldest] = this.unused.set(hex(pledge), cut).keys();
+    if (this.unused.size > MAX_UNUSED) this.unused.delete(oldest);
+    return pledge;
+  }
+}

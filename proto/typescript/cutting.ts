@@ -1,0 +1,139 @@
+// Carries out the steps of `cutter.ts`.
+
+import { create } from "@bufbuild/protobuf";
+import type { Caller } from "./calls.js";
+import { type Call, Cutter, type Fresh } from "./cutter.js";
+import { RazzError } from "./errors.js";
+import { methods, WatchTableRequestSchema, type WatchTableResponse } from "./gen/api.js";
+import { checkFields } from "./input.js";
+import { parse, type Receipt, type ReceiptStore } from "./receipts.js";
+
+/** No hand waits longer for a cut. */
+const CALL_MS = 10_000;
+
+export interface CutDecksRequest {
+  tableId: string;
+  playerId: string;
+  /** A store, or in Node the path of a file to append to. `razz-dealer verify --receipts` reads its text. */
+  receipts: string | ReceiptStore;
+}
+
+/** The functions run one at a time. They can be async, and no cut waits for them. They can throw to end the call. */
+export interface CutDecksOptions {
+  /** Gets each receipt when it is saved. */
+  onReceipt?: (receipt: Receipt) => unknown;
+  /** Gets each receipt without a cut, and that of each failed `Cut` with its error. */
+  onMiss?: (receipt: Receipt, error?: RazzError) => unknown;
+  /** Ends the call with the code `Canceled`. */
+  signal?: AbortSignal;
+}
+
+export type OpenFile = (path: string) => ReceiptStore;
+
+async function draw(): Promise<Fresh> {
+  const cut = crypto.getRandomValues(new Uint8Array(32));
+  const text = Uint8Array.of(...new TextEncoder().encode("razz.pledge.v1"), ...cut);
+  return { cut, pledge: new Uint8Array(await crypto.subtle.digest("SHA-256", text)) };
+}
+
+/** One run of `cutDecks`. */
+class Cutting {
+  private readonly ending = new AbortController();
+  /** The watch goes on while a call hangs. */
+  private readonly calls = new Set<Promise<unknown>>();
+  private reports: Promise<unknown> = Promise.resolve();
+  /** The first is the cause of the others. */
+  private readonly errors: unknown[] = [];
+
+  constructor(
+    private readonly caller: Caller,
+    private readonly cutter: Cutter,
+    private readonly options: CutDecksOptions,
+  ) {}
+
+  async run(store: ReceiptStore): Promise<void> {
+    const [{ signal }, abort] = [this.options, () => this.ending.abort()];
+    if (signal?.aborted) abort();
+    signal?.addEventListener("abort", abort);
+    await this.cutAll(store).catch(this.fail);
+    await Promise.all(this.calls);
+    await this.reports.catch(this.fail);
+    signal?.removeEventListener("abort", abort);
+    if (this.errors.length > 0) throw this.errors[0];
+  }
+
+  private readonly fail = (error: unknown): void => {
+    this.errors.push(error);
+    this.ending.abort();
+  };
+
+  private async cutAll(store: ReceiptStore): Promise<void> {
+    for await (const message of this.watch()) {
+      const { receipts, error, call, isLast } = this.cutter.onMessage(message, await draw());
+      if (receipts.length > 0) await store.append(receipts.map((receipt) => `${JSON.stringify(receipt)}\n`).join(""));
+      if (call) {
+        const sent = this.send(call).catch(this.fail);
+        this.calls.add(sent);
+        sent.then(() => this.calls.delete(sent));
+      }
+      for (const receipt of receipts) {
+        this.report(() => this.options.onReceipt?.({ ...receipt }));
+        if (!receipt.opening) this.report(() => this.options.onMiss?.({ ...receipt }));
+      }
+      if (error) throw error;
+      if (isLast) return;
+    }
+  }
+
+  private async *watch(): AsyncGenerator<WatchTableResponse> {
+    const [{ tableId, playerId }, { signal }] = [this.cutter, this.ending];
+    for (;;) {
+      try {
+        const request = create(WatchTableRequestSchema, { tableId, asPlayer: playerId });
+        yield* this.caller.stream(methods.watchTable, request, { signal }) as AsyncGenerator<WatchTableResponse>;
+      } catch (error) {
+        if (!(error instanceof RazzError)) throw error;
+        await this.caller.pauseBetween(error, this.cutter.delayAfter(error), { signal });
+      }
+    }
+  }
+
+  private async send(call: Call): Promise<void> {
+    const [{ request, receipt }, { signal }] = [call, this.ending];
+    try {
+      await this.caller.call(receipt ? methods.cut : methods.pledgeCut, request, { timeoutMs: CALL_MS, signal });
+    } catch (error) {
+      if (!(error instanceof RazzError)) throw error;
+      if (receipt) this.report(() => this.options.onMiss?.({ ...receipt }, error));
+      this.cutter.onFailure(call, error);
+    }
+  }
+
+  private report(callback: () => unknown): void {
+    this.reports = this.reports.then(callback);
+    this.reports.catch(this.fail);
+  }
+}
+
+export async function cutDecks(
+  caller: Caller,
+  openFile: OpenFile | undefined,
+  request: CutDecksRequest,
+  options: CutDecksOptions = {},
+): Promise<void> {
+  checkFields("cutDecks", request, ["tableId", "playerId", "receipts"]);
+  checkFields("options", options, ["onReceipt", "onMiss", "signal"]);
+  if (!crypto.subtle) throw new Error("cutDecks needs crypto.subtle: serve the page with HTTPS, or from localhost");
+  const { tableId, playerId, receipts } = request;
+  const cutter = new Cutter(tableId, playerId);
+  const store = typeof receipts === "string" ? openFile?.(receipts) : receipts;
+  if (typeof store?.read !== "function" || typeof store.append !== "function") {
+    throw new TypeError('cutDecks.receipts: expected { read, append }, or with "razz-dealer/node" the path of a file');
+  }
+  const text = await store.read();
+  if (typeof text !== "string") throw new TypeError('cutDecks.receipts: expected read() to give a string, or ""');
+  cutter.remember(parse(typeof receipts === "string" ? receipts : "receipts", text));
+  // Also without text, so that a file that cannot be written fails before the first pledge.
+  await store.append(text === "" || text.endsWith("\n") ? "" : "\n");
+  return new Cutting(caller, cutter, options).run(store);
+}

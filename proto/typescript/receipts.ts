@@ -1,0 +1,56 @@
+// Receipts, as docs/audit/cut-format.md specifies them.
+
+/** What a cutting program has seen of one hand, with the names of its line in the file. It holds no secret. */
+export interface Receipt {
+  readonly table_id: string;
+  readonly hand_number: number;
+  /** Absent if the hand was not shown. */
+  readonly hand_id?: string;
+  readonly player_id: string;
+  readonly seat: number;
+  /** Absent if the program did not cut. So is `pledge`. */
+  readonly opening?: string;
+  readonly pledge?: string;
+  /** A second opening of a hand that the program has cut. No honest dealer shows one. */
+  readonly other_opening?: string;
+}
+
+/** Keeps the text of a file of receipts. */
+export interface ReceiptStore {
+  /** All text so far. It is called once, at the start. */
+  read(): string | Promise<string>;
+  /** Adds text at the end. It must finish only when the text is saved, and throw if it cannot save it. */
+  append(text: string): void | Promise<void>;
+}
+
+const matches = (pattern: RegExp) => (value: unknown) => typeof value === "string" && pattern.test(value);
+const isHash = matches(/^[0-9a-f]{64}$/);
+export const isUuid = matches(/^[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}$/);
+export const isPlayerId = matches(/^[!-~]{1,64}$/);
+export const isCount = (value: number, most: number) => Number.isInteger(value) && value >= 1 && value <= most;
+
+export function isValid(receipt: Receipt): boolean {
+  const { table_id, hand_number, hand_id, player_id, seat, opening, pledge, other_opening } = receipt;
+  if (!(isUuid(table_id) && isCount(hand_number, 2 ** 31 - 1) && isPlayerId(player_id) && isCount(seat, 8))) {
+    return false;
+  }
+  const hashes = [opening, pledge, other_opening].filter((value) => value !== undefined).length;
+  if (hashes === 0) return hand_id === undefined || isUuid(hand_id);
+  return isUuid(hand_id) && (hashes === 1 ? isHash(other_opening) : hashes === 2 && isHash(opening) && isHash(pledge));
+}
+
+/** Skips torn lines. `name` is for the error. */
+export function* parse(name: string, text: string): Generator<Receipt> {
+  for (const [index, padded] of text.split("\n").entries()) {
+    const line = /[^ \t\r\ufeff](.*[^ \t\r\ufeff])?/s.exec(padded)?.[0];
+    if (!line) continue;
+    let receipt: Receipt | undefined;
+    try {
+      receipt = JSON.parse(line);
+    } catch {
+      if ("{\0".includes(line[0])) continue;
+    }
+    if (receipt && isValid(receipt)) yield receipt;
+    else throw new Error(`${name}: line ${index + 1} is not a receipt. Name a file of receipts, or a new file`);
+  }
+}
