@@ -76,6 +76,40 @@ async function makeScene(url: string) {
 type Cases = Record<string, (scene: Awaited<ReturnType<typeof makeScene>>) => Promise<void>>;
 
 const cases: Cases = {
+  async "cutDecks fills a store beside a slow caller, until it is ended"({ connect, direct, seat, deal }) {
+    const [tableId, rules] = [crypto.randomUUID(), { preset: razz.RulesPreset.FULL_TILT }];
+    const clocks = { cutTime: { seconds: 10n }, timeToAct: { seconds: 120n } };
+    const settings = { stakes: { smallBet: 20n }, rake: { none: true }, rules, ...clocks };
+    await direct.createTable({ tableId, settings });
+    for (const player of ["ann", "bob"]) await seat(tableId, player);
+    const look = async () => some((await direct.getTable({ tableId })).table);
+    const pledges = async () => (await look()).players.map(({ cutPledge }) => cutPledge).join();
+    const parts = ['{"torn'];
+    const receipts = { read: () => parts.join(""), append: (text: string) => void parts.push(text) };
+    const hands: string[] = [];
+    for (const end of ["abort", "close", "throw"]) {
+      const [client, controller, lost] = [connect("direct"), new AbortController(), await pledges()];
+      let isBusy = true;
+      const onReceipt = async () => {
+        await eventually("the end", () => !isBusy);
+        if (end === "throw") throw new RangeError();
+      };
+      const call = client.cutDecks({ tableId, playerId: "ann", receipts }, { onReceipt, signal: controller.signal });
+      await eventually("a new pledge", async () => (await pledges()) !== lost);
+      for (const number of [hands.length + 1, hands.length + 2]) {
+        hands.push((await deal(tableId, number)).handId);
+        await eventually("the cut", async () => !(await look()).hand?.cut);
+        await direct.voidHand({ handId: hands.at(-1), reason: "a test" });
+      }
+      isBusy = false;
+      if (end === "abort") controller.abort();
+      if (end === "close") client.close();
+      same(await call.catch((error) => error.code ?? error.name), end === "throw" ? "RangeError" : Code.Canceled);
+    }
+    const lines = receipts.read().split("\n").slice(1, -1);
+    same(lines.map((line): razz.Receipt => JSON.parse(line)).map((line) => line.opening && line.hand_id), hands);
+  },
+
   async "wrong input fails at once"({ connect, retries }) {
     const client = connect("direct");
     const errors = await Promise.all([

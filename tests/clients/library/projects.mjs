@@ -63,6 +63,14 @@ for (const { tsc, files, options, types = "node", runs = "node" } of PROJECTS) {
   }
 }
 
+// Only the entry point for Node takes a path, also in its CommonJS copy.
+for (const [entry, expected] of Object.entries({ node: "TABLE_NOT_FOUND\n", web: "TypeError\n" })) {
+  const cut = `require("./node_modules/razz-dealer/gen/cjs/${entry}.js").createClient("${address}")
+    .cutDecks({ tableId: "${crypto.randomUUID()}", playerId: "ann", receipts: "receipts.jsonl" })
+    .catch((error) => console.log(error.reason ?? error.name))`;
+  equal(run("node", "--eval", cut), expected);
+}
+
 // With two copies, `instanceof RazzError` would fail in a program that has both kinds of module.
 const both = 'import("razz-dealer").then((esm) => console.log(esm.RazzError === require("razz-dealer").RazzError))';
 if (process.features.require_module) equal(run("node", "--eval", both), "true\n");
