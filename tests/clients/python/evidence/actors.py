@@ -7,10 +7,11 @@ from .records import Event, Hand, events_of
 
 DEALER, PLATFORM = "the dealer", "a platform"
 
-# For each command that is no action: its name, and who may give it.
+# For each command that is no action and no cut: its name, and who may give it.
 COMMANDS = {
     "timed_out": ("a time-out", [DEALER]),
     "clock_restarted": ("a restart of the clock", [DEALER]),
+    "deck_cut": ("the end of the wait for cuts", [DEALER]),
     "hand_opened": ("the deal", [PLATFORM, DEALER]),
     "hand_settled": ("the settlement", [PLATFORM, DEALER]),
     "hand_voided": ("a void", [PLATFORM]),
@@ -32,6 +33,7 @@ def check_actors(hand: Hand) -> None:
     players = {one.seat: f"the player {one.player_id.decode()}" for one in hand.opened.dealt_in}
     for seq, record in enumerate(hand.records, 1):
         (kind, body), actor = command_of(record), actor_of(record)
-        what, allowed = COMMANDS.get(kind) or (f"an action of seat {body.seat}", [PLATFORM, players[body.seat]])
+        deed = "a cut" if kind == "cut_made" else "an action"
+        what, allowed = COMMANDS.get(kind) or (f"{deed} of seat {body.seat}", [PLATFORM, players[body.seat]])
         check(actor in allowed, "WRONG_ACTOR", f"record {seq}: {what} cannot come from {actor}")
         check(actor == PLATFORM or not record.origin.caller, "WRONG_ACTOR", f"record {seq}: {actor} has a caller")

@@ -16,8 +16,10 @@ from .file import MAX_BYTES, Evidence, parse_json, read_evidence
 from .folders import read
 from .joined import Contradiction, Joined
 from .log import Key, check_signed
+from .receipts import Receipts
 from .report import MAX_REASON, Report
 from .story import story_of
+from .tally import Tally, grade_lines
 
 NEEDS_KEY = "the signature was not checked, so anybody may have written this. Add --verifier-key."
 NEEDS_ROOT = "nobody signs a proof file, so anybody may have written this. Add the evidence of its hand, or --root."
@@ -33,6 +35,7 @@ class Trusted(NamedTuple):
     keys: list[Key]
     root: bytes | None
     secret_key: bytes | None
+    receipts: Receipts
     needs_root: bool
 
 
@@ -40,13 +43,13 @@ class Deal(NamedTuple):
     """What proved evidence says to the proof files of its hand. `seats` has the seat that got each position."""
 
     root: bytes
-    seats: list[int | None]
+    seats: dict[int, int | None]
     signed_with: list[str]
 
 
 def check_dealt(proof: dict[str, Any], deal: Deal) -> Iterator[str]:
     for position, _ in [] if proof["kind"] == "deck" else cards_in(proof):
-        check(position < len(deal.seats), "NOT_DEALT", f"position {position} was never dealt")
+        check(position in deal.seats, "NOT_DEALT", f"position {position} was never dealt")
         seat = deal.seats[position]
         fate = "the common card" if seat is None else f"due to seat {seat}"
         yield f"By the evidence of the hand, position {position} was {fate}."
@@ -57,6 +60,7 @@ class Batch:
         self.trusted = trusted
         self.report = report
         self.joined = Joined()
+        self.tally = Tally(trusted.receipts)
         self.deals: dict[str, Deal] = {}
         # The lines that name the keys of the current file, once its signature has passed.
         self.signed_with: list[str] = []
@@ -90,18 +94,28 @@ class Batch:
             self.report.unreadable(path, str(error))
 
     def evidence(self, path: Path, file: Evidence) -> None:
-        keys, root, secret_key, _ = self.trusted
+        try:
+            self.prove(path, file)
+        except (Refused, Contradiction):
+            self.tally.false.add(file.hand_id.bytes)
+            raise
+
+    def prove(self, path: Path, file: Evidence) -> None:
+        keys, root, secret_key, receipts, _ = self.trusted
         signers = check_signed(file.ended.checkpoint, keys) if keys else []
         self.signed_with = [f"The checkpoint is signed with the key {key.name}+{key.id.hex()}." for key in signers]
-        checked = check_evidence(file, root, secret_key)
+        checked = check_evidence(file, root, secret_key, receipts)
         if not keys:
+            self.tally.unchecked.add(checked.hand.id)
             self.report.unchecked(path, NEEDS_KEY)
             return
         self.joined.add_hand(path, checked)
+        self.tally.add_proved(checked)
         self.deals[str(file.hand_id)] = Deal(checked.hand.opened.root, checked.table.dealt, self.signed_with)
         doubts = list(doubts_of(checked.hand, checked.table))
         self.report.warnings.update(doubt.name for doubt in doubts)
-        self.report.proved(path, [*map(str, doubts)], [*self.signed_with, *story_of(checked)])
+        head = [*map(str, doubts), *grade_lines(checked, receipts)]
+        self.report.proved(path, head, [*self.signed_with, *story_of(checked)])
 
     def proof(self, path: Path, proof: dict[str, Any]) -> None:
         deal = self.deals.get(str(proof.get("hand_id")))

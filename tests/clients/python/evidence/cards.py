@@ -5,8 +5,10 @@ from typing import Any
 from open_cards import open_cards, public_key
 from verify_proof import card_of, check, in_words, order_of, verify, verify_card, verify_deck, verify_hand
 
+from .cut import check_cut, check_receipts
 from .file import Evidence
 from .protobuf import Message
+from .receipts import Receipts
 from .records import Hand, revealed_by
 from .schema import SCRIPTED
 
@@ -91,13 +93,17 @@ def check_sealed(hand: Hand, file: Evidence, secret_key: bytes | None) -> Known:
     return [(position, card) for position, card, _ in cards]
 
 
-def check_cards(hand: Hand, file: Evidence, root: bytes | None, secret_key: bytes | None) -> dict[int, int]:
+def check_cards(
+    hand: Hand, file: Evidence, root: bytes | None, secret_key: bytes | None, receipts: Receipts
+) -> dict[int, int]:
     """The known cards, by position."""
     revealed = check_revealed(hand)
     known = list(revealed)
     # Only a settlement has a deck, and check 11 refuses a second one.
     if decks := [record.deck for record in hand.records if record.deck]:
         known += check_recorded_deck(hand, decks[-1])
+    check_cut(hand)
+    check_receipts(hand, receipts)
     check(root in (None, hand.opened.root), "ROOT_MISMATCH", f"the hand has the root {hand.opened.root.hex()}")
     known += check_hidden(hand, file, revealed)
     if file.deck is not None:

@@ -30,7 +30,8 @@ def describe_fields(body: Message) -> str:
 
 def describe(event: Event) -> str:
     kind, body = event
-    return kind if kind in (END.kind, "hand_opened", "hand_voided") else f"{kind} ({describe_fields(body)})"
+    is_bare = kind in (END.kind, "hand_opened", "hand_voided", "cut_made", "deck_cut")
+    return kind if is_bare else f"{kind} ({describe_fields(body)})"
 
 
 class Cursor:

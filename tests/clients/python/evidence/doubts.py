@@ -65,6 +65,10 @@ def about_time(hand: Hand) -> Iterator[Doubt]:
     for seq, (before, record) in enumerate(pairwise(hand.records), 2):
         took, back = time_of(record) - time_of(before), latest - time_of(record)
         doubts = list(about_record(record, hand.opened.settings, took, bank_used))
+        waited, due = time_of(record) - time_of(hand.records[0]), hand.opened.cut_time_ms
+        if command_of(record).kind == "deck_cut" and took >= 0 and waited + MARGIN_US < 1000 * due:
+            facts = f"the dealer waited {in_ms(waited)} for the cuts, but cut_time is {due} ms"
+            doubts.append(Doubt("cuts not awaited", facts, SET_BACK))
         if back > MAX_STEP_BACK_US:
             doubts.append(Doubt("time runs backwards", f"it is {in_ms(back)} older than a record before it", SET_BACK))
         if not 0 <= back <= MAX_STEP_BACK_US:

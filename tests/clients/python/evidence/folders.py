@@ -1,5 +1,6 @@
 """Finds and reads the files that the user names."""
 
+from collections.abc import Callable
 from pathlib import Path
 
 # White space, the byte order marks, and the zeros of UTF-16.
@@ -20,7 +21,8 @@ def may_be_json(path: Path) -> bool:
 class Found:
     """A path that is no folder is taken as it is. In a folder, pipes, devices and links to folders are skipped."""
 
-    def __init__(self, paths: list[Path]) -> None:
+    def __init__(self, paths: list[Path], is_receipts: Callable[[Path], bool]) -> None:
+        self.is_receipts = is_receipts
         self.files: list[Path] = []
         self.skipped: list[Path] = []
         self.errors: list[tuple[Path, str]] = []
@@ -35,6 +37,8 @@ class Found:
         while waiting:
             path = waiting.pop()
             try:
+                if path is not named and self.is_receipts(path):
+                    continue
                 if path.is_dir() and (path is named or not path.is_symlink()):
                     waiting += sorted(path.iterdir(), reverse=True)
                 elif path is named or not path.exists() or (path.is_file() and may_be_json(path)):

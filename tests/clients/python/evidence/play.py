@@ -6,7 +6,7 @@ The revisions of the rules differ in nothing that the events of one hand show.
 from verify_proof import CARDS
 
 from .betting import Round
-from .cursor import END, FACE_UP, Cursor
+from .cursor import END, FACE_UP, Cursor, describe
 from .payments import awards_of, by_seat, rake_of
 from .protobuf import Message
 from .records import Event, Hand, event_of
@@ -21,12 +21,15 @@ class Voided(Exception):
 class Referee:
     def __init__(self, hand: Hand, known: dict[int, int]) -> None:
         self.opened = hand.opened
+        self.awaited = set(hand.pledges)
         self.table = Table(hand.opened, known)
         self.cursor = Cursor(hand.records, self.table)
 
     def play(self) -> None:
         try:
             self.check_players()
+            if self.awaited:
+                self.await_cuts()
             self.post_antes()
             self.play_streets()
             self.settle(self.award_pots())
@@ -38,6 +41,19 @@ class Referee:
         players = {one.player_id for one in self.opened.dealt_in if one.stack}
         if not 2 <= len(players) == len(self.opened.dealt_in):
             self.cursor.refuse("a hand needs two to eight different players with chips (R1)")
+
+    def await_cuts(self) -> None:
+        """R46. Check 7a has passed, so only the places of these events are left to check."""
+        cursor = self.cursor
+        while self.awaited:
+            self.next_command()
+            if cursor.peek().kind != "cut_made":
+                break
+            self.awaited.remove(cursor.take().body.seat)
+        if self.awaited and cursor.peek().kind != "deck_cut":
+            cursor.refuse(f"it has {describe(cursor.peek())}, but cut_made or deck_cut is due")
+        self.table.positions = getattr(cursor.peek().body, "positions", b"")
+        cursor.expect(event_of("deck_cut", positions=self.table.positions))
 
     def post_antes(self) -> None:
         antes = {seat: min(stack, self.table.settings.stakes.ante) for seat, stack in self.table.stacks.items()}
@@ -79,13 +95,12 @@ class Referee:
                 self.deal(seat, is_up=table.street < SEVENTH or seat in table.shown)
 
     def deal(self, seat: int | None, is_up: bool) -> None:
-        position = len(self.table.dealt)
+        position = self.table.deal(seat)
         card = self.table.known.get(position, FACE_UP) if is_up else None
         if seat is None:
             self.cursor.expect(event_of("common_card_dealt", position=position, card=card))
         else:
             self.cursor.expect(event_of("card_dealt", seat=seat, position=position, card=card))
-        self.table.dealt.append(seat)
 
     def play_round(self) -> None:
         betting = Round(self.table)

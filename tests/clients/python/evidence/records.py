@@ -9,7 +9,7 @@ from verify_proof import CARDS, Refused, Unreadable, check, sha256
 from .protobuf import Malformed, Message, decode, encode, validate
 from .schema import HAND_RECORD
 
-NEWEST_FORMAT = 4
+NEWEST_FORMAT = 5
 
 # Characters that a display name must not have, and those of which it must not consist alone.
 CONTROL = re.compile(r"[\x00-\x1f\x7f-\x9f\u2028-\u202e\u2066-\u2069]")
@@ -29,9 +29,10 @@ def event_of(kind: str, **fields: object) -> Event:
 
 @dataclass(frozen=True)
 class Hand:
-    """A hand that has ended, from valid records."""
+    """A hand that has ended, from valid records. `opening` is the hash of record 1."""
 
     id: bytes
+    opening: bytes
     records: list[Message]
     events: list[Event]
 
@@ -43,6 +44,19 @@ class Hand:
     def start(self) -> Message:
         start: Message = self.records[0].start
         return start
+
+    @property
+    def slot(self) -> tuple[bytes, int]:
+        return self.start.table_id, self.opened.number
+
+    @property
+    def pledges(self) -> dict[int, bytes]:
+        return {one.seat: one.cut_pledge for one in self.opened.dealt_in if one.cut_pledge}
+
+    @property
+    def missing_cuts(self) -> list[int]:
+        """The seats that have a pledge, and no cut."""
+        return sorted(self.pledges.keys() - {one.seat for one in self.all_of("cut_made")})
 
     def all_of(self, kind: str) -> list[Message]:
         return [event.body for event in self.events if event.kind == kind]
@@ -103,7 +117,11 @@ def is_name_or_empty(text: str) -> bool:
     return len(text) <= 40 and text == text.strip() and not CONTROL.search(text) and not INVISIBLE.fullmatch(text)
 
 
-def oldest_format_of(opened: Message) -> int:
+def oldest_format_of(record: Message, opened: Message | None) -> int:
+    if has(record, "cut_made", "deck_cut") or (opened and opened.cut_time_ms):
+        return 5
+    if opened is None:
+        return 1
     if opened.currency or opened.level or any(one.display_name for one in opened.dealt_in):
         return 4
     return 2 if opened.rules_revision == 2 else 1
@@ -132,7 +150,7 @@ def read_record(seq: int, stored: bytes) -> Message:
         validate_opening(opened)
     script = getattr(record.deck, "script", None)
     opens = any(hasattr(event, "hand_opened") for event in record.events[:1])
-    oldest_format = oldest_format_of(openings[0]) if opens else 1
+    oldest_format = oldest_format_of(record, openings[0] if opens else None)
     faults = {
         "it is not in the canonical encoding": encode(HAND_RECORD, record) != stored,
         "it must have a start if it opens a hand, and only then": opens != (record.start is not None),
@@ -163,12 +181,16 @@ def read_hand(hand_id: bytes, stored: list[bytes]) -> Hand:
             records.append(read_record(seq, data))
         except Malformed as error:
             raise Refused("BAD_RECORD", f"record {seq}: {error}") from None
-    hand = Hand(hand_id, records, [event for record in records for event in events_of(record)])
+    opening = last_hash_of(hand_id, stored[:1])
+    hand = Hand(hand_id, opening, records, [event for record in records for event in events_of(record)])
     check(hand.opened.number, "BAD_RECORD", "record 1: hands are numbered from 1")
     for seats in (hand.opened.dealt_in, hand.opened.time_used):
         check(is_ascending([one.seat for one in seats]), "BAD_RECORD", "record 1: seats are not in order")
     fits_tournament = hand.opened.settings.stakes.ante and hand.opened.settings.rules.rake is None
     check(not hand.opened.level or fits_tournament, "BAD_RECORD", "record 1: a tournament has an ante and no rake")
+    waits = bool(hand.opened.cut_time_ms)
+    check(waits == bool(hand.pledges), "BAD_RECORD", "record 1: it has a cut time exactly if a seat has a pledge")
+    check(not waits or hand.opened.settings.time_to_act_ms, "BAD_RECORD", "record 1: a cut needs a clock")
     has_ended = records[-1].events and hand.events[-1].kind in ("hand_settled", "hand_voided")
     check(has_ended, "NOT_ENDED", "the hand is not settled or voided")
     end_of_play = last_of_play(hand)

@@ -27,9 +27,9 @@ class Report:
         self.counts: Counter[str] = Counter()
         self.warnings: Counter[str] = Counter()
 
-    def proved(self, path: Path, warnings: list[str], lines: list[str]) -> None:
+    def proved(self, path: Path, head: list[str], lines: list[str]) -> None:
         self.counts["proved"] += 1
-        say(f"PROVED: {path}", *warnings, *(f"  {line}" for line in lines))
+        say(f"PROVED: {path}", *head, *(f"  {line}" for line in lines))
 
     def false(self, path: Path, name: str, why: str, lines: list[str]) -> None:
         self.counts["false"] += 1

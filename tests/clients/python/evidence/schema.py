@@ -62,6 +62,7 @@ DEALT_IN: Schema = OF_SEAT | {
     3: Field("stack", CHIPS),
     4: Field("card_key", HASH_OR_EMPTY),
     5: Field("display_name", TEXT),
+    6: Field("cut_pledge", HASH_OR_EMPTY),
 }
 TIME_USED: Schema = OF_SEAT | {2: Field("bank_ms", UINT32), 3: Field("missed_turns", Number(range(256)))}
 HAND_OPENED: Schema = {
@@ -74,6 +75,7 @@ HAND_OPENED: Schema = {
     7: Field("time_used", TIME_USED, REPEATED),
     8: Field("currency", Bytes(range(41), is_text=True)),
     9: Field("level", UINT32),
+    10: Field("cut_time_ms", Number({0, *range(100, 10_001)})),
 }
 POT_AWARDED: Schema = {
     1: Field("pot", Number(range(8))),
@@ -103,6 +105,8 @@ HAND_EVENT: Schema = {
     19: Field("hand_voided", {1: Field("reason", TEXT)}, ONE_OF),
     20: Field("time_bank_used", OF_SEAT | {2: Field("millis", UINT32)}, ONE_OF),
     21: Field("clock_restarted", OF_SEAT, ONE_OF),
+    22: Field("cut_made", OF_SEAT | {2: Field("cut", HASH), 3: Field("next_pledge", HASH_OR_EMPTY)}, ONE_OF),
+    23: Field("deck_cut", {1: Field("positions", Bytes([52]))}, ONE_OF),
 }
 
 ORIGIN: Schema = {
@@ -124,7 +128,7 @@ HAND_START: Schema = {
     4: Field("previous_hand_hash", HASH_OR_EMPTY),
 }
 HAND_RECORD: Schema = {
-    1: Field("format", Number(range(1, 5))),
+    1: Field("format", Number(range(1, 6))),
     2: Field("origin", ORIGIN, REQUIRED),
     3: Field("events", HAND_EVENT, REPEATED),
     4: Field("salts", Bytes(ANY_LENGTH)),

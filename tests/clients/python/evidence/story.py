@@ -2,7 +2,7 @@
 
 from collections.abc import Iterator
 
-from verify_proof import in_words
+from verify_proof import CARDS, in_words
 
 from .actors import command_of
 from .checks import Checked
@@ -15,7 +15,7 @@ def cards(checked: Checked) -> Iterator[str]:
     known = checked.table.known
     for one in checked.hand.opened.dealt_in:
         held = " ".join(in_words(known[at]) if at in known else "??" for at in checked.table.positions_of(one.seat))
-        yield f"Seat {one.seat} ({one.player_id.decode()}) was dealt {held}."
+        yield f"Seat {one.seat} ({one.player_id.decode()}) was dealt {held or 'no cards'}."
 
 
 def folds_and_time_outs(hand: Hand) -> Iterator[str]:
@@ -44,7 +44,7 @@ def limits(checked: Checked) -> Iterator[str]:
     viewer = hand.dealt_in(file.player_id)
     if file.sealed_cards and viewer and viewer.seat in hidden:
         yield "Not checked: the sealed cards. They need their secret key (--card-key) and their paths."
-    if file.deck is None and not any(record.proof_nodes for record in hand.records):
+    if table.dealt and file.deck is None and not any(record.proof_nodes for record in hand.records):
         yield "Not proved: that the open cards came from the deck. The hand was voided without its key."
     for mucked in hand.all_of("hand_mucked"):
         if mucked.seat in hidden:
@@ -52,7 +52,14 @@ def limits(checked: Checked) -> Iterator[str]:
     for seat in sorted({one.seat for one in hand.all_of("timed_out") if one.away}):
         yield f"Not proved: that the player in seat {seat} was away. Only the records of the table show that."
     yield "Not proved: that the players chose these actions, or that the stacks, stakes and times are those you saw."
-    yield "Not proved: that the house shuffled fairly, kept the cards secret, or shows the same log to everybody."
+    if table.positions and hand.missing_cuts:
+        yield "Not proved: that a missing cut was really late."
+    if checked.grade.name == "none":
+        yield "Not proved: that the house shuffled fairly, kept the cards secret, or shows the same log to everybody."
+        return
+    if len(table.known) < CARDS:
+        yield "Not proved: that the deck had 52 different cards. Only an opened deck shows that."
+    yield "Not proved: that the house kept the cards secret, or shows the same log to everybody."
 
 
 def story_of(checked: Checked) -> Iterator[str]:

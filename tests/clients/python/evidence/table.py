@@ -32,8 +32,10 @@ class Table:
         self.live = list(self.brought)
         self.shown: set[int] = set()
         self.street = THIRD
-        # The seat that got each position, or None for the common card.
-        self.dealt: list[int | None] = []
+        # The seat that got each position, or None for the common card, in the order dealt.
+        self.dealt: dict[int, int | None] = {}
+        # The order that the cuts have given, if any.
+        self.positions = b""
         self.opener: int | None = None
         # The street and the seat of each bet and raise.
         self.aggressors: list[tuple[int, int]] = []
@@ -45,12 +47,21 @@ class Table:
     def pots(self) -> list[Pot]:
         return pots_of({seat: self.brought[seat] - stack for seat, stack in self.stacks.items()}, self.live)
 
+    def deal(self, seat: int | None) -> int:
+        """Gives the seat the position that is due (R47), and returns it."""
+        position = len(self.dealt)
+        if self.positions and seat:
+            seats = list(self.brought)
+            position = self.positions[len(self.positions_of(seat)) * len(seats) + seats.index(seat)]
+        self.dealt[position] = seat
+        return position
+
     def positions_of(self, seat: int) -> list[int]:
         """With that of the common card, if the seat is live."""
-        return [at for at, owner in enumerate(self.dealt) if owner == seat or (owner is None and seat in self.live)]
+        return [at for at, owner in self.dealt.items() if owner == seat or (owner is None and seat in self.live)]
 
     def down_positions(self, seat: int) -> list[int]:
-        own = [at for at, owner in enumerate(self.dealt) if owner == seat]
+        own = [at for at, owner in self.dealt.items() if owner == seat]
         return own[:2] + own[6:]
 
     def cards_of(self, seat: int) -> list[int]:
