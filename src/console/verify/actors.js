@@ -17,7 +17,7 @@ function whoIs(actor) {
 
 /** @param {HandEvent} command @param {Opening} opening */
 function whoMayGive(command, { dealtIn }) {
-  if (command.timedOut || command.clockRestarted) return [BY_DEALER];
+  if (command.timedOut || command.clockRestarted || command.deckCut) return [BY_DEALER];
   if (command.handOpened || command.handSettled) return [BY_DEALER, BY_PLATFORM];
   const seated = dealtIn.find(({ seat }) => seat === seatOf(command));
   return seated ? [byPlayer(seated.playerId), BY_PLATFORM] : [BY_PLATFORM];

@@ -1,11 +1,13 @@
 // Checks 6 to 10: each card against the root of the deck, and against the seat that it was dealt to.
 import { areDistinct, chunks, same, toHex } from "./bytes.js";
+import { checkCut, checkReceipts } from "./cut.js";
 import { check } from "./faults.js";
 import { proveCard, proveCards, proveDeck } from "./proofs.js";
 import { revealedBy } from "./records.js";
 import { orderOf } from "./shuffle.js";
 /** @import { Bytes } from "./bytes.js" */
 /** @import { Evidence } from "./file.js" */
+/** @import { Receipt } from "./receipts.js" */
 /** @import { Hand } from "./records.js" */
 /** @import { DeckSecret, OpenCard } from "./schema.js" */
 
@@ -37,18 +39,20 @@ async function checkHidden(hand, file, revealed) {
   }
 }
 
-/** @param {Hand} hand @param {Evidence} file @param {Bytes | null} root The one that the player has kept. */
-export async function checkCards(hand, file, root) {
+/** @param {Hand} hand @param {Evidence} file @param {Bytes | null} root The kept one. @param {Receipt[]} receipts */
+export async function checkCards(hand, file, root, receipts) {
   const revealed = hand.records.flatMap((record) => {
     const salts = chunks(record.salts, 16);
     return revealedBy(record).map((card, at) => ({ ...card, salt: salts[at] }));
   });
   const nodes = hand.records.flatMap((record) => chunks(record.proofNodes, 32));
-  // Only a hand that was voided without its key may lack this proof.
+  // Only a hand that was voided without its key, or before its first card, may lack this proof.
   const needsProof = nodes.length > 0 || hand.events.some((event) => event.potAwarded || event.handSettled);
   if (needsProof) await proveCards(hand, revealed, nodes);
   const all = [...revealed, ...file.cards];
   for (const { deck } of hand.records) if (deck) all.push(...(await proveDeck(hand, await recordedDeck(deck))));
+  await checkCut(hand);
+  checkReceipts(hand, receipts);
   check(!root || same(root, hand.root), "ROOT_MISMATCH", `The deck's root is ${toHex(hand.root)}, not yours.`);
   await checkHidden(hand, file, revealed);
   if (file.deck) {

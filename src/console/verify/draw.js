@@ -1,10 +1,11 @@
 // Draws a result. All text goes through `element`, so none becomes markup.
 import { toHex } from "./bytes.js";
 import { timeOutsOf } from "./events.js";
-import { amountText, stakesText, timeText } from "./phrases.js";
+import { amountText, countText, stakesText, timeText } from "./phrases.js";
 import { timeOf } from "./records.js";
 import { WARNINGS } from "./warnings.js";
 import { whatIsNotProved, whatIsProved } from "./words.js";
+/** @import { ReceiptsFile } from "./chosen.js" */
 /** @import { Deal, Player } from "./play.js" */
 /** @import { Hand } from "./records.js" */
 /** @import { Checked } from "./verify.js" */
@@ -93,11 +94,22 @@ function drawFacts({ file, hand, play }) {
 /** @param {Checked} checked */
 export function drawHand(checked) {
   const seats = element("ul.dealt", ...checked.play.players.map((player) => drawSeat(checked, player)));
-  const legend = element("p.muted", "In the order dealt. Cards that lie lower were dealt face down.");
+  const order = "In the order dealt. Cards that lie lower were dealt face down.";
+  const legend = element("p.muted", checked.play.dealt.length ? order : "The hand was voided before its first card.");
   const [yes, no] = [whatIsProved(checked), whatIsNotProved(checked)].map((all) => all.map((it) => element("li", it)));
   const proved = drawPanel("What is proved", element("ul.claims.yes", ...yes));
   const notProved = drawPanel("What is not proved", element("ul.claims", ...no));
   return [drawPanel("The cards", seats, legend), element("div.columns", proved, notProved), drawFacts(checked)];
+}
+
+/** @param {ReceiptsFile} file @param {() => void} remove */
+export function drawReceiptsFile({ name, receipts, torn, fault }, remove) {
+  const damage = torn ? `, and ${countText(torn, "damaged line")} that cannot be used` : "";
+  const about = fault ? element("span.error", fault) : `${countText(receipts.length, "receipt")}${damage}`;
+  const button = element("button", "Remove");
+  button.ariaLabel = `Remove ${printable(name)}`;
+  button.addEventListener("click", remove);
+  return element("li", element("span", element("b", element("bdi", name)), ": ", about), button);
 }
 
 /** @param {Warning} warning */
@@ -107,15 +119,27 @@ function drawWarning({ name, facts }) {
   return drawn;
 }
 
-/** @param {Verdict} verdict @param {string[]} notes */
-export function drawVerdict({ word, tone, title, lines, warnings = [] }, notes) {
+/** @param {Verdict} verdict @param {...Node} foot */
+function drawBox({ tone, title, lines, warnings = [] }, ...foot) {
   const sign = element("span.sign", { good: "✓", warn: warnings.length ? "!" : "?", bad: "✕" }[tone]);
   sign.setAttribute("aria-hidden", "true");
   const text = element("div", element("h2", title));
   for (const warning of warnings) text.append(drawWarning(warning));
-  text.append(...lines.map((line) => element("p", line)));
-  text.append(element("small", word, ...notes.flatMap((note) => [" · ", element("bdi", note)])));
-  const drawn = element(`section.verdict.${tone}`, sign, text);
-  drawn.dataset.verdict = word;
+  text.append(...lines.map((line) => element("p", line)), ...foot);
+  return element(`section.verdict.${tone}`, sign, text);
+}
+
+/** @param {Verdict} verdict @param {string[]} notes */
+export function drawVerdict(verdict, notes) {
+  const foot = element("small", verdict.word, ...notes.flatMap((note) => [" · ", element("bdi", note)]));
+  const drawn = drawBox(verdict, foot);
+  drawn.dataset.verdict = verdict.word;
+  return drawn;
+}
+
+/** @param {Verdict} verdict */
+export function drawCut(verdict) {
+  const drawn = drawBox(verdict, element("code", "razz-dealer verify FOLDER --verifier-key KEY --receipts FILE"));
+  drawn.dataset.cut = verdict.word;
   return drawn;
 }

@@ -32,6 +32,8 @@ const chipsText = (shares, rake) =>
 /** @type {{ [K in Kind]: (body: Kinds[K]) => string }} */
 const CLAUSES = {
   handOpened: () => "the hand begins",
+  cutMade: seatClause("cuts"),
+  deckCut: () => "the wait for cuts ends",
   antePosted: ({ seat, amount }) => `seat ${seat} pays an ante of ${amount}`,
   cardDealt: ({ seat, position, card }) =>
     `seat ${seat} gets position ${position} of the deck, face ${card === undefined ? "down" : "up"}`,
@@ -58,7 +60,7 @@ const CLAUSES = {
 
 /**
  * Events are compared by this text, so it has every field that the rules decide. It names no card: check 10 has tied
- * each card to its position.
+ * each card to its position. Nor does it name a cut: check 7a has those.
  * @param {HandEvent | undefined} event
  */
 export function eventText(event) {

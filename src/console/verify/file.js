@@ -7,8 +7,11 @@ import { readInclusion } from "./log.js";
 
 /** @typedef {ReturnType<typeof readEvidence>} Evidence */
 
+export const UUID = /^[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}$/;
+export const PLAYER_ID = /^[!-~]{1,64}$/;
+
 /** @param {unknown} value */
-const readId = (value) => stringOf(value, /^[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}$/, "a hand id in lower case");
+const readId = (value) => stringOf(value, UUID, "a hand id in lower case");
 
 /** @param {unknown} value */
 function readCard(value) {
@@ -58,7 +61,7 @@ export function readEvidence(bytes) {
     records,
     ended: readInclusion(stringOf(file.ended, /./, 'a text in "ended"')),
     cards: listOf(file.cards, "at most 52 cards", 0, 52).map(objectOf).map(readCardProof),
-    playerId: "player_id" in file ? stringOf(file.player_id, /^[!-~]{1,64}$/, "a player id without spaces") : null,
+    playerId: "player_id" in file ? stringOf(file.player_id, PLAYER_ID, "a player id without spaces") : null,
     sealedCards: "sealed_cards" in file ? fromBase64(file.sealed_cards) : null,
     deck: "deck" in file ? readDeckProof(objectOf(file.deck)) : null,
   };

@@ -7,9 +7,9 @@ export const MAX_FILE_BYTES = 16 << 20;
 const MAX_VALUES = 500_000;
 
 /** @param {Bytes} bytes */
-function textOfFile(bytes) {
+export function encodingOf(bytes) {
   const mark = 256 * bytes[0] + bytes[1];
-  return toText(bytes, mark === 0xfffe ? "UTF-16LE" : mark === 0xfeff ? "UTF-16BE" : "UTF-8").replace(/^\ufeff/, "");
+  return mark === 0xfffe ? "UTF-16LE" : mark === 0xfeff ? "UTF-16BE" : "UTF-8";
 }
 
 /** Finds what `JSON.parse` hides. @param {string} text Valid JSON. */
@@ -33,7 +33,7 @@ function expectOneMeaning(text) {
 /** @param {Bytes} bytes @returns {unknown} */
 export function readJson(bytes) {
   expect(bytes.length <= MAX_FILE_BYTES, "a file of at most 16 MiB");
-  const text = textOfFile(bytes);
+  const text = toText(bytes, encodingOf(bytes)).replace(/^\ufeff/, "");
   expect(text.split(/[,[{]/, MAX_VALUES + 2).length - 1 <= MAX_VALUES, `at most ${MAX_VALUES} values`);
   try {
     const value = JSON.parse(text);

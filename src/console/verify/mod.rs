@@ -26,6 +26,8 @@ const MODULES: &[(&str, &str)] = &[
     ("records.js", include_str!("records.js")),
     ("shuffle.js", include_str!("shuffle.js")),
     ("proofs.js", include_str!("proofs.js")),
+    ("receipts.js", include_str!("receipts.js")),
+    ("cut.js", include_str!("cut.js")),
     ("cards.js", include_str!("cards.js")),
     ("events.js", include_str!("events.js")),
     ("ranking.js", include_str!("ranking.js")),
@@ -40,6 +42,8 @@ const MODULES: &[(&str, &str)] = &[
     ("warnings.js", include_str!("warnings.js")),
     ("verify.js", include_str!("verify.js")),
     ("words.js", include_str!("words.js")),
+    ("grade.js", include_str!("grade.js")),
+    ("chosen.js", include_str!("chosen.js")),
     ("draw.js", include_str!("draw.js")),
     ("page.js", include_str!("page.js")),
 ];

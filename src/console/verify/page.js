@@ -1,23 +1,29 @@
-// Takes the key, the root and the file from the player, and checks again whenever one of them changes.
+// Takes the key, the root and the files from the player, and checks again whenever one of them changes.
 import { fromBase64, fromHex } from "./bytes.js";
-import { drawHand, drawVerdict } from "./draw.js";
-import { expect, Unreadable } from "./faults.js";
+import { bytesOf, withFiles } from "./chosen.js";
+import { drawCut, drawHand, drawReceiptsFile, drawVerdict } from "./draw.js";
+import { expect } from "./faults.js";
+import { verdictOfCut } from "./grade.js";
 import { MAX_FILE_BYTES } from "./json.js";
 import { importKey, readKey, splitKeys } from "./log.js";
 import { verify } from "./verify.js";
-import { verdictOf, verdictOfSeveral } from "./words.js";
+import { verdictOf, verdictOfBadReceipts, verdictOfSeveral } from "./words.js";
 /** @import { Bytes } from "./bytes.js" */
+/** @import { Chosen, ReceiptsFile } from "./chosen.js" */
 /** @import { Key } from "./log.js" */
 /** @import { Outcome } from "./verify.js" */
+
+/** @typedef {{ answer: (Node | string)[], hand?: Node[] }} Result */
 
 /** @param {string} id */
 const part = (id) => /** @type {HTMLElement} */ (document.getElementById(id));
 const keyField = /** @type {HTMLTextAreaElement} */ (part("key"));
 const rootField = /** @type {HTMLInputElement} */ (part("root"));
 const fileField = /** @type {HTMLInputElement} */ (part("file"));
+const receiptsField = /** @type {HTMLInputElement} */ (part("receipts"));
 
-/** @type {File[]} */
-let chosen = [];
+/** Each change waits for the one before. @type {Promise<Chosen>} */
+let chosen = Promise.resolve({ evidence: [], kept: [] });
 let isKeyFromLink = false;
 /** Counts the checks, so that a slow one cannot overwrite the result of a later one. */
 let newest = 0;
@@ -46,24 +52,36 @@ function markField(field, read) {
   part(`${field.id}-error`).textContent = read.status === "rejected" ? read.reason.message : "";
 }
 
-/** @param {File} file @param {Key[]} keys @param {Bytes | null} root @returns {Promise<Outcome>} */
-function outcomeOf(file, keys, root) {
-  const start = file.slice(0, MAX_FILE_BYTES + 1);
-  return start.arrayBuffer().then(
-    (buffer) => verify(new Uint8Array(buffer), keys, root),
-    () => ({ signers: [], error: new Unreadable("It is a folder, or it has changed since you chose it.") }),
+/** @param {Chosen} files @param {Key[]} keys @param {Bytes | null} root @returns {Promise<Result>} */
+async function resultOf({ evidence, kept }, keys, root) {
+  if (evidence.length > 1) return { answer: [drawVerdict(verdictOfSeveral(evidence.length), [])] };
+  for (const { name, fault } of kept) if (fault) return { answer: [drawVerdict(verdictOfBadReceipts(fault), [name])] };
+  const receipts = kept.flatMap((file) => file.receipts);
+  /** @type {Outcome} */
+  const outcome = await bytesOf(evidence[0], MAX_FILE_BYTES).then(
+    (bytes) => verify(bytes, keys, root, receipts),
+    (error) => ({ signers: [], error }),
   );
-}
-
-/** @param {File[]} files @param {Key[]} keys @param {Bytes | null} root */
-async function resultOf(files, keys, root) {
-  if (files.length > 1) return [drawVerdict(verdictOfSeveral(files.length), [])];
-  const outcome = await outcomeOf(files[0], keys, root);
   const { signers, checked } = outcome;
   const notes = signers.map((label) => `log signed with the key ${label}, from ${isKeyFromLink ? "the link" : "you"}`);
+  const answer = [drawVerdict(verdictOf(outcome), [evidence[0].name, ...notes])];
   // Cards that nobody has signed would look like a result.
-  const hand = checked && signers.length ? drawHand(checked) : [];
-  return [drawVerdict(verdictOf(outcome), [files[0].name, ...notes]), ...hand];
+  if (!checked || !signers.length) return { answer };
+  if (checked.hand.opening.cutTimeMs || kept.length) answer.push(drawCut(verdictOfCut(checked)));
+  return { answer, hand: drawHand(checked) };
+}
+
+/** @param {Result} result */
+function show({ answer, hand = [] }) {
+  part("answer").replaceChildren(...answer);
+  part("hand").replaceChildren(...hand);
+}
+
+/** @param {ReceiptsFile} file */
+function removeReceipts(file) {
+  chosen = chosen.then(({ evidence, kept }) => ({ evidence, kept: kept.filter((one) => one !== file) }));
+  receiptsField.focus();
+  refresh();
 }
 
 async function refresh() {
@@ -71,8 +89,8 @@ async function refresh() {
   const texts = splitKeys(keyField.value);
   const source = texts.length ? (isKeyFromLink ? "link" : "player") : "nobody";
   for (const name of ["link", "player", "nobody"]) part(`from-${name}`).hidden = name !== source;
-  part("answer").replaceChildren(chosen.length ? "Checking…" : "");
-  part("hand").replaceChildren();
+  show({ answer: [] });
+  const files = await chosen;
   const [keys, root] = await Promise.allSettled([
     Promise.all(texts.map(readKey)),
     Promise.resolve(rootField.value.trim()).then(readRoot),
@@ -80,19 +98,19 @@ async function refresh() {
   if (turn !== newest) return;
   markField(keyField, keys);
   markField(rootField, root);
-  if (!chosen.length) return;
-  const isValid = keys.status === "fulfilled" && root.status === "fulfilled";
-  const [answer, ...hand] = isValid ? await resultOf(chosen, keys.value, root.value) : ["Correct the marked field."];
-  if (turn !== newest) return;
-  part("answer").replaceChildren(answer);
-  part("hand").replaceChildren(...hand);
+  part("kept").replaceChildren(...files.kept.map((file) => drawReceiptsFile(file, () => removeReceipts(file))));
+  if (!files.evidence.length) return show({ answer: files.kept.length ? ["Now add the evidence of a hand."] : [] });
+  if (keys.status === "rejected" || root.status === "rejected") return show({ answer: ["Correct the marked field."] });
+  show({ answer: ["Checking…"] });
+  const result = await resultOf(files, keys.value, root.value);
+  if (turn === newest) show(result);
 }
 
-/** @param {FileList | null} files */
-async function choose(files) {
-  if (!files?.length) return;
-  chosen = [...files];
-  fileField.value = ""; // Otherwise choosing the same name again would do nothing.
+/** @param {HTMLInputElement} field Where the player has put the files. */
+async function choose(field, files = [...(field.files ?? [])]) {
+  if (!files.length) return;
+  chosen = chosen.then((before) => withFiles(before, files, field === receiptsField));
+  field.value = ""; // Otherwise choosing the same name again would do nothing.
   await refresh();
   part("answer").scrollIntoView({ block: "nearest" });
 }
@@ -111,8 +129,10 @@ function takeKeysFromLink() {
 function drag(event) {
   if (!event.dataTransfer?.types.includes("Files")) return;
   event.preventDefault();
-  part("drop").classList.toggle("over", event.type === "dragover");
-  if (event.type === "drop") choose(event.dataTransfer.files);
+  const isOnCuts = event.composedPath().includes(part("cuts"));
+  part("drop").classList.toggle("over", event.type === "dragover" && !isOnCuts);
+  part("cuts").classList.toggle("over", event.type === "dragover" && isOnCuts);
+  if (event.type === "drop") choose(isOnCuts ? receiptsField : fileField, [...event.dataTransfer.files]);
 }
 
 const obstacle = await findObstacle();
@@ -125,11 +145,13 @@ if (obstacle) {
     refresh();
   });
   rootField.addEventListener("input", refresh);
-  fileField.addEventListener("change", () => choose(fileField.files));
   addEventListener("dragover", drag);
   addEventListener("dragleave", drag);
   addEventListener("drop", drag);
   addEventListener("hashchange", takeKeysFromLink);
   takeKeysFromLink();
-  choose(fileField.files); // The player may have been faster than this script.
+  for (const field of [fileField, receiptsField]) {
+    field.addEventListener("change", () => choose(field));
+    choose(field); // The player may have been faster than this script.
+  }
 }

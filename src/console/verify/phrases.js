@@ -4,8 +4,11 @@
 /** @param {number} amount */
 export const amountText = (amount) => amount.toLocaleString("en");
 
+/** @param {number} count @param {string} noun */
+export const countText = (count, noun) => `${amountText(count)} ${noun}${count === 1 ? "" : "s"}`;
+
 /** @param {number} millis */
-export const timeText = (millis) => `${amountText(millis / 1000)} second${millis === 1000 ? "" : "s"}`;
+export const timeText = (millis) => countText(millis / 1000, "second");
 
 /** Leaves out repeats. @param {string[]} items */
 export const listText = (items) => new Intl.ListFormat("en").format(new Set(items));

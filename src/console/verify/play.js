@@ -39,6 +39,8 @@ export class Play {
   rake = 0;
   /** @type {Deal[]} */
   dealt = [];
+  /** The order that the cuts have given, if any. @type {Uint8Array | undefined} */
+  positions;
   /** Who brought in, bet or raised, in order. @type {{ player: Player, street: number }[]} */
   leads = [];
 
@@ -57,6 +59,15 @@ export class Play {
   /** The live players who are not all-in. */
   get able() {
     return this.live.filter(({ putIn, stack }) => putIn < stack);
+  }
+
+  /** Gives the seat the position that is due (R47), and returns it. @param {Omit<Deal, "position">} face */
+  deal({ seat, isUp }) {
+    const held = this.dealt.filter((one) => one.seat === seat).length;
+    const index = this.players.findIndex((one) => one.seat === seat);
+    const position = this.positions ? this.positions[held * this.players.length + index] : this.dealt.length;
+    this.dealt.push({ seat, position, isUp });
+    return position;
   }
 
   /** With the common card, if the seat is live. @param {Player} player */

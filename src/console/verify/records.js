@@ -1,5 +1,5 @@
 // The records of a hand: their chain, their leaf in the log, and checks 3 to 5.
-import { concat, same, sha256, u64 } from "./bytes.js";
+import { concat, same, sha256, toHex, u64 } from "./bytes.js";
 import { check, expect, Refused, Unreadable } from "./faults.js";
 import { decode } from "./protobuf.js";
 import { HAND_RECORD, SCRIPTED } from "./schema.js";
@@ -7,9 +7,9 @@ import { HAND_RECORD, SCRIPTED } from "./schema.js";
 /** @import { Evidence } from "./file.js" */
 /** @import { HandRecord, Opening } from "./schema.js" */
 
-/** @typedef {ReturnType<typeof readHand>} Hand */
+/** @typedef {Awaited<ReturnType<typeof readHand>>} Hand */
 
-const NEWEST_FORMAT = 4;
+const NEWEST_FORMAT = 5;
 const NOT_IN_NAME = /[\p{Cc}\u2028-\u202e\u2066-\u2069]|^\p{White_Space}|\p{White_Space}$/u;
 const INVISIBLE = /^([\s\xad\u061c\u115f\u1160\u200b-\u200f\u2060-\u2064\u2800\u3164\uffa0]|[\ufe00-\ufe0f])+$/;
 
@@ -25,16 +25,21 @@ function recordOr(word, index, read) {
   }
 }
 
+/** @param {Bytes} id @param {Bytes[]} records */
+async function lastHashOf(id, records) {
+  let hash = new Uint8Array(32);
+  for (const [index, record] of records.entries()) {
+    hash = await sha256("razz.record.v1", hash, "H", [16], id, u64(index + 1), record);
+  }
+  return hash;
+}
+
 /** The leaf that the log must have for these records. @param {Evidence} file */
 export async function leafOf({ id, records }) {
   const { events, start } = recordOr("NOT_IN_LOG", 0, () => decode(HAND_RECORD, records[0], false));
   const opening = events.at(0)?.handOpened;
   check(opening && start?.tableId.length === 16, "NOT_IN_LOG", "The first record does not open a hand at a table.");
-  let hash = new Uint8Array(32);
-  for (const [index, record] of records.entries()) {
-    hash = await sha256("razz.record.v1", hash, "H", [16], id, u64(index + 1), record);
-  }
-  return concat("E", [16], start.tableId, u64(opening.number), hash, id);
+  return concat("E", [16], start.tableId, u64(opening.number), await lastHashOf(id, records), id);
 }
 
 /** In microseconds since 1970. @param {HandRecord} record */
@@ -64,8 +69,12 @@ function validateOpening({ dealtIn, currency, settings }) {
   expect(!rake || ascend(rake.caps.map(({ players }) => players)), "the caps of the rake in order");
 }
 
-/** @param {Opening} opening */
-function oldestFormat({ currency, level, dealtIn, rulesRevision }) {
+/** @param {HandRecord} record */
+function oldestFormat({ events }) {
+  const opening = events.at(0)?.handOpened;
+  if (opening?.cutTimeMs || events.some(({ cutMade, deckCut }) => cutMade || deckCut)) return 5;
+  if (!opening) return 1;
+  const { currency, level, dealtIn, rulesRevision } = opening;
   if (currency || level || dealtIn.some(({ displayName }) => displayName)) return 4;
   return rulesRevision === 2 ? 2 : 1;
 }
@@ -79,7 +88,7 @@ function validRecord(stored) {
   expect(!start === !first, "a start if it opens the hand, and only then");
   expect(!start || !same(start.previousHandHash, new Uint8Array(32)), "no hash of zeros for the previous hand");
   expect(salts.length === 16 * revealedBy(record).length, "one salt for each revealed card");
-  expect(format === (first ? oldestFormat(first) : 1), "the oldest format that can hold it");
+  expect(format === oldestFormat(record), "the oldest format that can hold it");
   expect(!deck || "seed" in deck || Math.max(...deck.script.order) < 52, "only cards in the deck");
   return record;
 }
@@ -96,17 +105,20 @@ function readRecord(stored, index) {
 }
 
 /** @param {Evidence} file */
-export function readHand(file) {
+export async function readHand(file) {
   const records = file.records.map(readRecord);
   const events = records.flatMap((record) => record.events);
-  const [opening, last] = [events[0].handOpened, records.at(-1)?.events.at(-1)];
-  check(opening, "BAD_RECORD", "The first event does not open a hand.");
+  const [{ start }, opening, last] = [records[0], events[0].handOpened, records.at(-1)?.events.at(-1)];
+  check(start && opening, "BAD_RECORD", "The first event does not open a hand.");
   check(opening.number, "BAD_RECORD", "Hands are numbered from 1.");
   for (const seats of [opening.dealtIn, opening.timeUsed]) {
     check(ascend(seats.map(({ seat }) => seat)), "BAD_RECORD", "The seats are not in order.");
   }
   const { stakes, rules } = opening.settings;
   check(!opening.level || (stakes.ante && !rules.rake), "BAD_RECORD", "A tournament has an ante and no rake.");
+  const hasPledge = opening.dealtIn.some(({ cutPledge }) => cutPledge.length);
+  check(hasPledge === Boolean(opening.cutTimeMs), "BAD_RECORD", "A hand waits for cuts exactly if it has a pledge.");
+  check(!hasPledge || opening.settings.timeToActMs, "BAD_RECORD", "A cut needs a clock.");
   check(last?.handSettled || last?.handVoided, "NOT_ENDED", "The hand is neither settled nor voided.");
   let live = opening.dealtIn.length;
   const endOfPlay = records.find((record) => {
@@ -118,6 +130,8 @@ export function readHand(file) {
     check(!record.proofNodes.length || record === endOfPlay, "MISPLACED_PROOF", `Record ${index + 1} has proof nodes.`);
     check(!record.deck || mayOpen, "MISPLACED_PROOF", `Record ${index + 1} has a deck.`);
   }
-  const isScripted = opening.deckOrigin === SCRIPTED;
-  return { id: file.id, root: opening.root, records, events, opening, isScripted, voided: last.handVoided };
+  const [{ id, handId }, isScripted, voided] = [file, opening.deckOrigin === SCRIPTED, last.handVoided];
+  const tableId = toHex(start.tableId).replace(/(.{8})(.{4})(.{4})(.{4})/, "$1-$2-$3-$4-");
+  const firstHash = await lastHashOf(id, file.records.slice(0, 1));
+  return { id, handId, tableId, firstHash, root: opening.root, records, events, opening, isScripted, voided };
 }

@@ -2,6 +2,7 @@
 // The two revisions of the rules give the same events within a hand.
 import { Round } from "./betting.js";
 import { areDistinct } from "./bytes.js";
+import { pledgesOf } from "./cut.js";
 import { ANY_CARD } from "./events.js";
 import { check } from "./faults.js";
 import { awardsOf } from "./payments.js";
@@ -30,11 +31,26 @@ class Referee {
   /** @param {Hand} hand */
   *run({ opening }) {
     this.transcript.take({ handOpened: opening });
+    if (opening.cutTimeMs) yield* this.#awaitCuts(pledgesOf(opening).size);
     this.#postAntes();
     yield* this.#playStreets();
     if (this.play.live.length > 1) yield* this.#showDown();
     this.#award();
     yield* this.#settle();
+  }
+
+  /** R46. Check 7a has passed, so only the places of these events are left to check. @param {number} pledges */
+  *#awaitCuts(pledges) {
+    const { transcript } = this;
+    for (let awaited = pledges; awaited; awaited--) {
+      yield;
+      if (transcript.next?.deckCut) break;
+      if (!transcript.next?.cutMade) throw transcript.foul("a seat cuts, or the wait for cuts ends");
+      transcript.take(transcript.next);
+    }
+    const deckCut = transcript.next?.deckCut ?? { positions: new Uint8Array() };
+    transcript.take({ deckCut });
+    this.play.positions = deckCut.positions;
   }
 
   #postAntes() {
@@ -68,10 +84,9 @@ class Referee {
 
   #deal() {
     for (const { seat, isUp } of facesOf(this.play)) {
-      const position = this.play.dealt.length;
+      const position = this.play.deal({ seat, isUp });
       if (seat) this.transcript.take({ cardDealt: { seat, position, card: isUp ? ANY_CARD : undefined } });
       else this.transcript.take({ commonCardDealt: { position, card: ANY_CARD } });
-      this.play.dealt.push({ seat, position, isUp });
     }
   }
 

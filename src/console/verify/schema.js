@@ -12,9 +12,10 @@
  * @typedef {{ smallBet: number, ante: number, bringIn: number }} Stakes
  * @typedef {{ stakes: Stakes, rules: Rules, settleAfterMs: number, openDecks: number, timeToActMs: number,
  *   timeBankMs: number }} Settings
- * @typedef {{ seat: number, playerId: string, stack: number, displayName: string }} DealtIn
+ * @typedef {{ seat: number, playerId: string, stack: number, displayName: string, cutPledge: Bytes }} DealtIn
  * @typedef {{ number: bigint, rulesRevision: number, settings: Settings, dealtIn: DealtIn[], deckOrigin: number,
- *   root: Bytes, timeUsed: { seat: number, bankMs: number }[], currency: string, level: number }} Opening
+ *   root: Bytes, timeUsed: { seat: number, bankMs: number }[], currency: string, level: number,
+ *   cutTimeMs: number }} Opening
  * @typedef {{ position: number, card: number }} OpenCard
  * @typedef {{ seat: number, chips: number }} SeatChips
  * @typedef {{ pot: number, amount: number, rake: number, shares: SeatChips[] }} Award
@@ -26,7 +27,7 @@
  *   handShown: { seat: number, cards: OpenCard[] }, potAwarded: Award, handVoided: { reason: string },
  *   handSettled: { stacks: SeatChips[], rake: number }, checked: { seat: number }, showOffered: { seat: number },
  *   timedOut: { seat: number, away: number }, timeBankUsed: { seat: number, millis: number },
- *   clockRestarted: { seat: number } }} Kinds
+ *   clockRestarted: { seat: number }, cutMade: { seat: number, cut: Bytes }, deckCut: { positions: Bytes } }} Kinds
  * @typedef {keyof Kinds} Kind
  * @typedef {Partial<Kinds>} HandEvent It has exactly one kind.
  * @typedef {{ atUs: bigint, actor: string, caller: string }} Origin
@@ -103,6 +104,7 @@ const DEALT_IN = [
   ["stack", CHIPS],
   ["cardKey", sized(0, 32)],
   ["displayName", TEXT],
+  ["cutPledge", sized(0, 32)],
 ];
 /** @type {Schema} */
 const HAND_OPENED = [
@@ -115,6 +117,7 @@ const HAND_OPENED = [
   ["timeUsed", [["seat", SEAT], ["bankMs", UINT32], ["missedTurns", range(0, 255)]], "repeated"],
   ["currency", TEXT],
   ["level", UINT32],
+  ["cutTimeMs", { type: "number", allows: (millis) => !millis || (millis >= 100 && millis <= 10_000) }],
 ];
 /** @type {Schema} */
 const POT_AWARDED = [["pot", range(0, 7)], ["amount", CHIPS], ["rake", CHIPS], ["shares", SEAT_CHIPS, "repeated"]];
@@ -141,6 +144,8 @@ const HAND_EVENT = [
   ["handVoided", [["reason", TEXT]], "oneof"],
   ["timeBankUsed", [["seat", SEAT], ["millis", UINT32]], "oneof"],
   ["clockRestarted", OF_SEAT, "oneof"],
+  ["cutMade", [["seat", SEAT], ["cut", sized(32)], ["nextPledge", sized(0, 32)]], "oneof"],
+  ["deckCut", [["positions", sized(52)]], "oneof"],
 ];
 /** @type {Schema} */
 const ORIGIN = [
@@ -165,7 +170,7 @@ const HAND_START = [
 ];
 /** @type {Schema} */
 export const HAND_RECORD = [
-  ["format", range(1, 4)],
+  ["format", range(1, 5)],
   ["origin", ORIGIN, "required"],
   ["events", HAND_EVENT, "repeated"],
   ["salts", blocks(16)],

@@ -22,6 +22,7 @@ export const WARNINGS = {
   },
   "time bank overcharged": { matter: "too much was taken from a time bank", cause: SET_BACK },
   "early settlement": { matter: "the hand was settled too early", cause: SET_BACK },
+  "cuts not awaited": { matter: "the dealer did not wait for all cuts", cause: SET_BACK },
   "time runs backwards": { matter: "the recorded time runs backwards", cause: SET_BACK },
   "voided after the win": {
     matter: "the hand was voided after it was won",
@@ -64,6 +65,14 @@ function earlySettlement({ opening, record, tookMs }) {
   return { name: "early settlement", facts };
 }
 
+/** @param {Step} step @param {HandRecord} first @returns {Warning | null} */
+function earlyDeal({ opening: { cutTimeMs }, record, tookMs }, first) {
+  const waitedMs = Number(timeOf(record) - timeOf(first)) / 1000;
+  if (!commandOf(record).deckCut || tookMs < 0 || !isEarly(waitedMs, cutTimeMs)) return null;
+  const facts = `The dealer dealt after ${timeText(waitedMs)}, but had to wait ${timeText(cutTimeMs)} for the cuts.`;
+  return { name: "cuts not awaited", facts };
+}
+
 /** @param {HandRecord} record @param {bigint} latest @returns {Warning | null} */
 function stepBack(record, latest) {
   const backMs = Number(latest - timeOf(record)) / 1000;
@@ -80,7 +89,8 @@ function* warningsOfTime({ opening, records }) {
     const step = { opening, record, banks, tookMs: Number(timeOf(record) - timeOf(records[before])) / 1000 };
     const back = stepBack(record, latest);
     if (back || timeOf(record) > latest) latest = timeOf(record);
-    const warning = earlyTimeOut(step) ?? overchargedBank(step) ?? earlySettlement(step) ?? back;
+    const early = earlyTimeOut(step) ?? overchargedBank(step) ?? earlySettlement(step) ?? earlyDeal(step, records[0]);
+    const warning = early ?? back;
     if (warning) yield warning;
     const used = record.events[0].timeBankUsed;
     if (used) banks[used.seat] -= used.millis;

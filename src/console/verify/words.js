@@ -19,6 +19,8 @@ const MEANINGS = {
   NOT_IN_LOG: "The hand in this file is not the one in the log. The file was changed or damaged.",
   BAD_RECORD: "A record of the hand is not valid.",
   NOT_ENDED: "The hand has no end.",
+  WRONG_CUT: "The deck was not cut as the players had decided.",
+  NOT_YOUR_CUT: "This is not the hand that your cutting program was shown. Keep your receipts.",
   ROOT_MISMATCH: "The cards do not match the deck that was fixed for this hand.",
   REPEATED_CARD: "The same card is in the deck twice.",
   NOT_DEALT: "The file has a card that nobody was dealt.",
@@ -36,6 +38,12 @@ export function verdictOfSeveral(count) {
     "The command razz-dealer verify takes many files at once, and also compares them with each other.",
   ];
   return { word: "UNREADABLE", tone: "warn", title: "This page checks one file at a time", lines };
+}
+
+/** @param {string} fault @returns {Verdict} */
+export function verdictOfBadReceipts(fault) {
+  const advice = "The hand was not checked. Remove this file above, and add it as your cutting program wrote it.";
+  return { word: "UNREADABLE", tone: "warn", title: "This file cannot be read as receipts", lines: [fault, advice] };
 }
 
 /** @param {OtherKey} error @returns {Verdict} */
@@ -68,6 +76,7 @@ function verdictOfError(error) {
 
 /** @param {Checked} checked */
 function aboutOwnCards({ file, play }) {
+  if (!play.dealt.length) return "No cards were dealt.";
   const own = play.players.find(({ playerId }) => playerId === file.playerId);
   if (!own) return "This file is for no particular seat. Compare the cards below with those that you saw.";
   if (play.dealsOf(own).every(({ position }) => play.known.has(position))) {
@@ -127,26 +136,37 @@ export function verdictOf({ signers, checked, error }) {
 }
 
 /** @param {Checked} checked */
-export function whatIsProved({ hand, play, keptRoot, areOpenCardsProved }) {
+export function whatIsProved({ hand, play, cut, keptRoot, areOpenCardsProved }) {
+  const hasCards = play.dealt.length > 0;
   return [
     "The owner of the key signed this hand into its log. No record of it has changed since.",
-    areOpenCardsProved && "Each card shown here comes from the one deck that the first record fixes.",
-    keptRoot && "That deck has the root that you kept.",
-    "The cards were dealt from the top, in seat order. None was skipped.",
+    hasCards && areOpenCardsProved && "Each card shown here comes from the one deck that the first record fixes.",
+    keptRoot && `${hasCards ? "That" : "The"} deck has the root that you kept.`,
+    cut.keptOpening && "The deck and the seats were fixed before your program sent its cut.",
+    play.positions && "Each seat got the places in the deck that the recorded cuts give it. No fold changed a card.",
+    hasCards && !play.positions && "The cards were dealt from the top, in seat order. None was skipped.",
+    cut.grade === "full" && "Nobody could pick those places, even if the house held all other seats.",
     play.known.size === 52 && "The deck has each of the 52 cards once.",
-    "The antes, the bring-in and all bets had the right size. Each action was allowed, and came in its turn.",
+    hasCards &&
+      "The antes, the bring-in and all bets had the right size. Each action was allowed, and came in its turn.",
     !hand.voided && "The pots, the rake and the winners follow from the recorded bets and cards.",
   ].filter((line) => typeof line === "string");
 }
 
 /** @param {Checked} checked */
-export function whatIsNotProved({ file, hand, play, keptRoot, areOpenCardsProved }) {
+export function whatIsNotProved({ file, hand, play, cut, keptRoot, areOpenCardsProved }) {
   const script = hand.isScripted ? " This deck was scripted: the house did choose it." : "";
+  const hasCards = play.dealt.length > 0;
+  const mayChange = hasCards && !keptRoot && !cut.keptOpening;
+  const lacksKey = hasCards && !areOpenCardsProved;
   return [
     "That the stakes, rules and stacks in the file are those that you saw at the table.",
-    `That the house did not choose the order of the deck.${script}`,
-    !keptRoot && "That the deck stayed the same during play. For that, enter the deck root from the start of the hand.",
-    !areOpenCardsProved && "That the open cards come from the deck. The hand was voided without its key.",
+    cut.grade === "none" && `That the house did not choose the order of the deck.${script}`,
+    play.positions && cut.missing.length > 0 && "That a missing cut was really late. The house may have held it back.",
+    hand.voided && hand.opening.cutTimeMs > 0 && "That the house did not void the hand because of its cards.",
+    cut.grade !== "none" && "That the house kept the cards secret. After the cut, it knows them all.",
+    mayChange && "That the deck stayed the same during play. For that, enter the deck root from the start of the hand.",
+    lacksKey && "That the open cards come from the deck. The hand was voided without its key.",
     file.sealedCards && "The sealed cards. razz-dealer verify --card-key opens and checks them.",
     play.known.size < 52 && "What the hidden cards are, also in mucked hands, and that the deck has each card once.",
     "That the players chose the recorded actions, and that nobody else saw their cards.",

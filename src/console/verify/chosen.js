@@ -1,0 +1,46 @@
+// Tells evidence from receipts by their content, so that it does not matter where the player puts a file.
+import { Unreadable } from "./faults.js";
+import { MAX_FILE_BYTES } from "./json.js";
+import { looseText, MAX_RECEIPTS_BYTES, readReceipts } from "./receipts.js";
+/** @import { Receipt } from "./receipts.js" */
+
+/** @typedef {{ name: string, receipts: Receipt[], torn: number, fault?: string }} ReceiptsFile */
+/** @typedef {{ evidence: File[], kept: ReceiptsFile[] }} Chosen */
+
+/** Reads one byte more than the limit, so that a reader can tell. @param {File} file @param {number} limit */
+export async function bytesOf(file, limit) {
+  try {
+    return new Uint8Array(await file.slice(0, limit + 1).arrayBuffer());
+  } catch {
+    throw new Unreadable("It is a folder, or it has changed since you chose it.");
+  }
+}
+
+/** @param {File} file @param {boolean} inDoubt */
+async function hasReceipts(file, inDoubt) {
+  const text = await bytesOf(file, MAX_FILE_BYTES).then(looseText, () => "");
+  return !/"format"\s*:\s*"razz\.(evidence|proof)\./.test(text) && (inDoubt || text.includes('"hand_number"'));
+}
+
+/** It is read at once, because the cutting program may append to it. @param {File} file */
+function receiptsFileOf(file) {
+  const reading = bytesOf(file, MAX_RECEIPTS_BYTES).then(readReceipts);
+  return reading.then(
+    (lines) => ({ name: file.name, ...lines }),
+    (error) => ({ name: file.name, receipts: [], torn: 0, fault: String(error.message) }),
+  );
+}
+
+/**
+ * New evidence replaces the old. Receipts add up, even under one name: each device has its own file.
+ * @param {Chosen} before @param {File[]} files @param {boolean} areForReceipts Where the player has put them.
+ * @returns {Promise<Chosen>}
+ */
+export async function withFiles(before, files, areForReceipts) {
+  const [evidence, kept] = [/** @type {File[]} */ ([]), [...before.kept]];
+  for (const file of files) {
+    if (await hasReceipts(file, areForReceipts)) kept.push(await receiptsFileOf(file));
+    else evidence.push(file);
+  }
+  return { evidence: evidence.length ? evidence : before.evidence, kept };
+}
