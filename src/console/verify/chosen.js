@@ -1,7 +1,7 @@
 // Tells evidence from receipts by their content, so that it does not matter where the player puts a file.
 import { Unreadable } from "./faults.js";
-import { MAX_FILE_BYTES } from "./json.js";
-import { looseText, MAX_RECEIPTS_BYTES, readReceipts } from "./receipts.js";
+import { encodingOf, MAX_FILE_BYTES } from "./json.js";
+import { MAX_RECEIPTS_BYTES, readReceipts } from "./receipts.js";
 /** @import { Receipt } from "./receipts.js" */
 
 /** @typedef {{ name: string, receipts: Receipt[], torn: number, fault?: string }} ReceiptsFile */
@@ -18,7 +18,8 @@ export async function bytesOf(file, limit) {
 
 /** @param {File} file @param {boolean} inDoubt */
 async function hasReceipts(file, inDoubt) {
-  const text = await bytesOf(file, MAX_FILE_BYTES).then(looseText, () => "");
+  const bytes = await bytesOf(file, MAX_FILE_BYTES).catch(() => new Uint8Array());
+  const text = new TextDecoder(encodingOf(bytes)).decode(bytes);
   return !/"format"\s*:\s*"razz\.(evidence|proof)\./.test(text) && (inDoubt || text.includes('"hand_number"'));
 }
 

@@ -4,7 +4,7 @@ import { timeOutsOf } from "./events.js";
 import { amountText, countText, stakesText, timeText } from "./phrases.js";
 import { timeOf } from "./records.js";
 import { WARNINGS } from "./warnings.js";
-import { whatIsNotProved, whatIsProved } from "./words.js";
+import { ownPlayers, whatIsNotProved, whatIsProved } from "./words.js";
 /** @import { ReceiptsFile } from "./chosen.js" */
 /** @import { Deal, Player } from "./play.js" */
 /** @import { Hand } from "./records.js" */
@@ -57,9 +57,10 @@ function fateOf({ events }, { seat, won, isLive }) {
 }
 
 /** @param {Checked} checked @param {Player} player */
-function drawSeat({ file, hand, play }, player) {
+function drawSeat(checked, player) {
+  const { hand, play } = checked;
   const { seat, playerId, displayName, stack, putIn, won } = player;
-  const isOwn = playerId === file.playerId;
+  const isOwn = ownPlayers(checked).includes(player);
   const head = element("div.holder", element("bdi", displayName || playerId));
   if (won && !hand.voided) head.append(element("span.tag.prize", `won ${amountText(won)}`));
   else head.append(element("small", fateOf(hand, player)));

@@ -1,4 +1,5 @@
 // Reads the receipts of a cutting program: "Receipts" in docs/audit/cut-format.md.
+import { toText } from "./bytes.js";
 import { expect, Unreadable } from "./faults.js";
 import { PLAYER_ID, UUID } from "./file.js";
 import { encodingOf, objectOf, stringOf } from "./json.js";
@@ -43,13 +44,10 @@ function readLine(line) {
   return receiptOf(objectOf(JSON.parse(exact)));
 }
 
-/** A crash can tear a character too, so no byte is an error. @param {Bytes} bytes */
-export const looseText = (bytes) => new TextDecoder(encodingOf(bytes)).decode(bytes);
-
 /** @param {Bytes} bytes */
 export function readReceipts(bytes) {
   expect(bytes.length <= MAX_RECEIPTS_BYTES, "a file of at most 256 MiB");
-  const text = looseText(bytes);
+  const text = toText(bytes, encodingOf(bytes));
   const lines = text.split("\n").flatMap((padded, index) => {
     const line = /[^ \t\r\ufeff](.*[^ \t\r\ufeff])?/s.exec(padded);
     try {

@@ -57,7 +57,7 @@ export function revealedBy(record) {
 const ascend = (numbers) => numbers.every((number, at) => at === 0 || numbers[at - 1] < number);
 
 /** @param {Opening} opening */
-function validateOpening({ dealtIn, currency, settings }) {
+function validateOpening({ dealtIn, currency, settings, cutTimeMs }) {
   const [{ smallBet, ante, bringIn }, { rake }] = [settings.stakes, settings.rules];
   for (const { playerId, displayName: name } of dealtIn) {
     expect(/^[!-~]{1,64}$/.test(playerId), "a valid player id");
@@ -67,6 +67,9 @@ function validateOpening({ dealtIn, currency, settings }) {
   expect(bringIn > 0 && bringIn < smallBet && ante < smallBet, "valid stakes");
   expect(!rake || (rake.amount >= 1 && rake.amount <= rake.step), "a rake from 1 to its step");
   expect(!rake || ascend(rake.caps.map(({ players }) => players)), "the caps of the rake in order");
+  const hasPledge = dealtIn.some(({ cutPledge }) => cutPledge.length);
+  expect(hasPledge === Boolean(cutTimeMs), "a cut time if a seat has a pledge, and only then");
+  expect(!hasPledge || settings.timeToActMs, "a clock at a table that cuts");
 }
 
 /** @param {HandRecord} record */
@@ -116,9 +119,6 @@ export async function readHand(file) {
   }
   const { stakes, rules } = opening.settings;
   check(!opening.level || (stakes.ante && !rules.rake), "BAD_RECORD", "A tournament has an ante and no rake.");
-  const hasPledge = opening.dealtIn.some(({ cutPledge }) => cutPledge.length);
-  check(hasPledge === Boolean(opening.cutTimeMs), "BAD_RECORD", "A hand waits for cuts exactly if it has a pledge.");
-  check(!hasPledge || opening.settings.timeToActMs, "BAD_RECORD", "A cut needs a clock.");
   check(last?.handSettled || last?.handVoided, "NOT_ENDED", "The hand is neither settled nor voided.");
   let live = opening.dealtIn.length;
   const endOfPlay = records.find((record) => {

@@ -74,13 +74,20 @@ function verdictOfError(error) {
   return { word: "FAILED", tone: "warn", title: "The check could not be finished", lines };
 }
 
+/** Receipts come first, because nobody signs the file's player. @param {Checked} checked */
+export function ownPlayers({ file, play, cut: { seats } }) {
+  return play.players.filter((one) => (seats.length ? seats.includes(one.seat) : one.playerId === file.playerId));
+}
+
 /** @param {Checked} checked */
-function aboutOwnCards({ file, play }) {
+function aboutOwnCards(checked) {
+  const [{ file, play }, players] = [checked, ownPlayers(checked)];
   if (!play.dealt.length) return "No cards were dealt.";
-  const own = play.players.find(({ playerId }) => playerId === file.playerId);
+  const own = players.find(({ playerId }) => playerId === file.playerId) ?? players.at(0);
   if (!own) return "This file is for no particular seat. Compare the cards below with those that you saw.";
   if (play.dealsOf(own).every(({ position }) => play.known.has(position))) {
-    return `This file is for seat ${own.seat}. Compare its cards below with those that you saw.`;
+    const source = own.playerId === file.playerId ? "This file is" : "Your receipts are";
+    return `${source} for seat ${own.seat}. Compare its cards below with those that you saw.`;
   }
   const reason = file.sealedCards ? "They are sealed, and this page does not open them" : "The file does not have them";
   return `The down cards of your seat ${own.seat} are not proved. ${reason}.`;
@@ -142,7 +149,7 @@ export function whatIsProved({ hand, play, cut, keptRoot, areOpenCardsProved }) 
     "The owner of the key signed this hand into its log. No record of it has changed since.",
     hasCards && areOpenCardsProved && "Each card shown here comes from the one deck that the first record fixes.",
     keptRoot && `${hasCards ? "That" : "The"} deck has the root that you kept.`,
-    cut.keptOpening && "The deck and the seats were fixed before your program sent its cut.",
+    cut.keptOpening && "The deck and the seats were fixed before your program cut this hand.",
     play.positions && "Each seat got the places in the deck that the recorded cuts give it. No fold changed a card.",
     hasCards && !play.positions && "The cards were dealt from the top, in seat order. None was skipped.",
     cut.grade === "full" && "Nobody could pick those places, even if the house held all other seats.",
@@ -162,6 +169,7 @@ export function whatIsNotProved({ file, hand, play, cut, keptRoot, areOpenCardsP
   return [
     "That the stakes, rules and stacks in the file are those that you saw at the table.",
     cut.grade === "none" && `That the house did not choose the order of the deck.${script}`,
+    cut.grade === "partial" && "That the house did not pick among several deals.",
     play.positions && cut.missing.length > 0 && "That a missing cut was really late. The house may have held it back.",
     hand.voided && hand.opening.cutTimeMs > 0 && "That the house did not void the hand because of its cards.",
     cut.grade !== "none" && "That the house kept the cards secret. After the cut, it knows them all.",

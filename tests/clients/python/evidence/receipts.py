@@ -89,7 +89,10 @@ class Receipts:
         raw = read(path, MAX_BYTES)
         if len(raw) > MAX_BYTES:
             raise Unreadable(f"{path}: a file of receipts of at most {MAX_BYTES >> 20} MiB is expected")
-        text = raw.decode("utf-16" if raw[:2] in (b"\xff\xfe", b"\xfe\xff") else "utf-8", "replace")
+        try:
+            text = raw.decode("utf-16" if raw[:2] in (b"\xff\xfe", b"\xfe\xff") else "utf-8")
+        except UnicodeDecodeError:
+            raise Unreadable(f"{path}: text in UTF-8, or in UTF-16 with a byte order mark, is expected") from None
         for count, line in enumerate(text.split("\n"), 1):
             try:
                 self.add_line(line.strip(AROUND_A_LINE))

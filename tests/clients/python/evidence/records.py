@@ -129,6 +129,7 @@ def oldest_format_of(record: Message, opened: Message | None) -> int:
 
 def validate_opening(opened: Message) -> None:
     stakes, rake = opened.settings.stakes, opened.settings.rules.rake
+    has_pledge = any(one.cut_pledge for one in opened.dealt_in)
     faults = {
         "a player's id is not printable": any(not re.fullmatch(b"[!-~]+", one.player_id) for one in opened.dealt_in),
         "a display name is not valid": not all(is_name_or_empty(one.display_name.decode()) for one in opened.dealt_in),
@@ -136,6 +137,8 @@ def validate_opening(opened: Message) -> None:
         "the stakes are not valid (R7)": not 0 < stakes.bring_in < stakes.small_bet or stakes.ante >= stakes.small_bet,
         "the rake is not 1 to its step": rake and not 1 <= rake.amount <= rake.step,
         "the caps of the rake are not in order": rake and not is_ascending([cap.players for cap in rake.caps]),
+        "it must have a cut time if a seat has a pledge, and only then": has_pledge != bool(opened.cut_time_ms),
+        "a cut needs a clock": has_pledge and not opened.settings.time_to_act_ms,
     }
     raise_first(faults)
 
@@ -188,9 +191,6 @@ def read_hand(hand_id: bytes, stored: list[bytes]) -> Hand:
         check(is_ascending([one.seat for one in seats]), "BAD_RECORD", "record 1: seats are not in order")
     fits_tournament = hand.opened.settings.stakes.ante and hand.opened.settings.rules.rake is None
     check(not hand.opened.level or fits_tournament, "BAD_RECORD", "record 1: a tournament has an ante and no rake")
-    waits = bool(hand.opened.cut_time_ms)
-    check(waits == bool(hand.pledges), "BAD_RECORD", "record 1: it has a cut time exactly if a seat has a pledge")
-    check(not waits or hand.opened.settings.time_to_act_ms, "BAD_RECORD", "record 1: a cut needs a clock")
     has_ended = records[-1].events and hand.events[-1].kind in ("hand_settled", "hand_voided")
     check(has_ended, "NOT_ENDED", "the hand is not settled or voided")
     end_of_play = last_of_play(hand)
