@@ -1,5 +1,5 @@
-// Tests the players' page in headless Chromium: `tsx browser/players-page.ts ADDRESS_OF_A_DEALER`. RAZZ_DEALER is the
-// program. RAZZ_EVIDENCE_CASES is the folder that tests/support/verifiers.rs has filled.
+// Tests the players' page in headless Chromium: `tsx browser/players-page.ts ADDRESS_OF_A_DEALER FOLDER_OF_CUT_HANDS`.
+// RAZZ_DEALER is the program. RAZZ_EVIDENCE_CASES is the folder that tests/support/verifiers.rs has filled.
 import assert from "node:assert/strict";
 import { spawn } from "node:child_process";
 import { existsSync, mkdtempSync, readdirSync, readFileSync, rmSync } from "node:fs";
@@ -7,6 +7,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { pathToFileURL } from "node:url";
 import { chromium, type Page } from "playwright-core";
+import { checkCuts } from "./players-cuts.js";
 
 const { RAZZ_DEALER: program, RAZZ_EVIDENCE_CASES: cases, CHROMIUM = "/usr/bin/chromium" } = process.env;
 assert(program && cases, "set RAZZ_DEALER and RAZZ_EVIDENCE_CASES");
@@ -83,6 +84,7 @@ const WARNINGS: Record<string, [RegExp, RegExp]> = {
   "early time-out": [/timed out too early/, /^Seat \d \(\S+\) was timed out \d.*(had \d|no clock).*Version 0\.1\.0/],
   "time bank overcharged": [/time bank/, /^Seat \d \(\S+\) lost \d.*that was \d.*free for \d.*clock was set back/],
   "early settlement": [/settled too early/, /after \d.*had to wait \d.*clock was set back/],
+  "cuts not awaited": [/did not wait for all cuts/, /dealt after .*had to wait \d.*clock was set back/],
   "time runs backwards": [/time runs backwards/, /jumps back by \d.*clock was set back/],
   "voided after the win": [/voided after it was won/, /^Seat \d \(\S+\) had won \d.*until it is settled/],
 };
@@ -113,6 +115,8 @@ const served = await open(`${origin}/verify`);
 const [download] = await Promise.all([served.waitForEvent("download"), served.click("a[download]")]);
 await download.saveAs(join(scratch, "page.html"));
 const offline = pathToFileURL(join(scratch, "page.html")).href;
+
+await checkCuts((key) => open(`${offline}#key=${encodeURIComponent(key)}`), process.argv[3]);
 
 // The offline file agrees with `verify`.
 const all: (Answer & { path: string; key: string })[] = [];
