@@ -58,7 +58,7 @@ test("the pages of a full room pass axe, are small, and fit a phone", async () =
   await room.table({}, { displayName: "Annex" });
   await tour(tab, "full", { search: "/search?q=ann" });
   await follow(tab, "Check a hand yourself");
-  await tab.setInputFiles("input[type=file]", evidence);
+  await tab.setInputFiles("#file", evidence);
   await tab.locator("#hand .card").first().waitFor();
   await inspect(tab, "verify-full");
 });

@@ -82,7 +82,8 @@ def grade_of(hand: Hand, receipts: Receipts) -> Grade:
     for seat in seats:
         if why := why_not_cut(hand, receipts, seat):
             return Grade("none", f"{why} The house could have picked this deal.", seats)
+    own = "You cut in " + " and ".join(f"seat {seat}" for seat in seats)
     if missing := " and ".join(f"seat {seat}" for seat in hand.missing_cuts):
         choice = f"The house had up to {2 ** (len(hand.pledges) - len(seats))} deals to pick from."
-        return Grade("partial", f"Your cut is there, but not that of {missing}. {choice}", seats)
-    return Grade("full", "You cut, and all pledged cuts are there. Nobody could pick the cards of this deal.", seats)
+        return Grade("partial", f"{own}, but there is no cut of {missing}. {choice}", seats)
+    return Grade("full", f"{own}, and all pledged cuts are there. Nobody could pick the cards of this deal.", seats)
