@@ -48,7 +48,7 @@ export function* parse(name: string, text: string): Generator<Receipt> {
     try {
       receipt = JSON.parse(line);
     } catch {
-      if ("{\0".includes(line[0])) continue;
+      if ("{\0".includes(line[0]) && line.split('"table_id"').length <= 2) continue;
     }
     if (receipt && isValid(receipt)) yield receipt;
     else throw new Error(`${name}: line ${index + 1} is not a receipt. Name a file of receipts, or a new file`);

@@ -83,7 +83,7 @@ def read(path: Path) -> Iterator[Receipt]:
                 # `int` refuses NaN and Infinity, which are not JSON.
                 receipt = from_json(json.loads(line, parse_constant=int))
             except (ValueError, RecursionError):
-                if line[:1] in ("", "{", "\0"):
+                if line[:1] in ("", "{", "\0") and line.count('"table_id"') < 2:
                     continue
                 receipt = None
             if receipt is None:

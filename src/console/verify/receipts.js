@@ -36,7 +36,7 @@ function readLine(line) {
   try {
     JSON.parse(line);
   } catch {
-    expect("{\0".includes(line[0]), "one JSON object in each line");
+    expect("{\0".includes(line[0]) && line.split('"table_id"').length <= 2, "one JSON object in each line");
     return null;
   }
   // `JSON.parse` would hide that 1.0 and 1e0 are no integers.

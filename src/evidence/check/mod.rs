@@ -50,7 +50,7 @@ pub(crate) struct CheckedHand {
     pub(crate) proved: KnownDeck,
     /// Whose view the file says it is.
     pub(crate) player: Option<PlayerId>,
-    /// The seat of that player.
+    /// The seat in the user's receipts, or else that of this player.
     pub(crate) own_seat: Option<Seat>,
     pub(crate) sealed: SealedCards,
     pub(crate) warnings: Vec<Warning>,
@@ -69,7 +69,8 @@ impl EvidenceFile {
         let logged = log::check(self, trusted.keys)?;
         let records = Records::decode(self.hand, &self.records)?;
         let mut proved = records.prove()?;
-        cut::check(self, &records, trusted.receipts.map_or(&[], |receipts| receipts.of(self.hand)))?;
+        let receipts = trusted.receipts.unwrap_or(Receipts::NONE).of(self.hand);
+        cut::check(self, &records, receipts)?;
         let deal = Deal::of(&records);
         if let Some(given) = trusted.root.filter(|&given| given != deal.root) {
             return Err(Failure::OtherRoot { signed: deal.root, given });
@@ -79,6 +80,9 @@ impl EvidenceFile {
         let known = KnownDeck::of(records.revealed().chain(proved.iter().copied()))?;
         let hand = check_play(&records.all, &known)?;
         let warnings = check_origins(&records.all)?;
+        // The receipts win. Otherwise the house could show a player the cards of another seat, and give them its file.
+        let named = cards::own_seat(self, &records);
+        let receipt = receipts.iter().find(|receipt| Some(receipt.seat) == named).or(receipts.first());
         Ok(CheckedHand {
             id: self.hand,
             logged,
@@ -88,7 +92,7 @@ impl EvidenceFile {
             known,
             proved: KnownDeck::of(proved)?,
             player: self.player.clone(),
-            own_seat: cards::own_seat(self, &records),
+            own_seat: receipt.map(|receipt| receipt.seat).or(named),
             sealed,
             warnings,
             records: records.all,

@@ -37,7 +37,8 @@ impl Receipts {
         let lines = text.split('\n').map(|line| line.trim_matches([' ', '\t', '\r', '\u{feff}']));
         for (number, line) in (1_u64..).zip(lines).filter(|(_, line)| !line.is_empty()) {
             match serde_json::from_str(line) {
-                Err(_) if line.starts_with(['{', '\0']) => self.torn += 1,
+                // A torn line must not hide a whole receipt, as after `cat`.
+                Err(_) if line.starts_with(['{', '\0']) && line.matches("\"table_id\"").count() < 2 => self.torn += 1,
                 json => {
                     let receipt = json.map_err(|_| expected("one JSON object in each line")).and_then(Receipt::read);
                     self.add(receipt.map_err(|why| format!("line {number} is not a receipt: {why}"))?);
@@ -53,6 +54,10 @@ impl Receipts {
         }
         self.ids.entry((receipt.table, receipt.number)).or_default().extend(receipt.hand());
         self.by_hand.entry(receipt.hand()).or_insert_with(|| Vec::with_capacity(1)).push(receipt);
+    }
+
+    pub const fn torn(&self) -> usize {
+        self.torn
     }
 
     pub fn all(&self) -> impl Iterator<Item = &Receipt> {

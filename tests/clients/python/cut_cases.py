@@ -73,6 +73,8 @@ def odd_files(folder: Path) -> dict[str, dict[str, list[bytes]]]:
             **{f"without {name}": [line(name)] for name in [*wrong, "hand_id"]},
             **{f"{name} is {value!r}": [line(**{name: value})] for name, value in invalid},
             "a title": [good, b"My receipts\n" + good],
+            "two in one line": [good[:70] + good],
+            "only CR": [(good * 2).replace(b"\n", b"\r")],
             "a list": [b"[" + good.strip() + b"]"],
             "not UTF-8": [good + b"{\xff"],
         },

@@ -98,6 +98,11 @@ class Cut(unittest.TestCase):
                 self.assertEqual("shuffled fairly" in text, answer in ("none", "PROVED"))
                 self.assertNotIn("without its key", text)
 
+    def test_the_receipts_say_which_cards_are_yours(self) -> None:
+        case = next(case for case in cases_in(FOLDER) if case.name == "the file of another seat")
+        command = [os.environ["RAZZ_DEALER"], "verify", case.evidence, KEY, "--receipts", *case.receipts]
+        self.assertRegex(subprocess.check_output(command, text=True, env={}), "Your cards .* due to seat 5")
+
     def test_a_proof_file_gets_the_seat_of_its_position(self) -> None:
         evidence, proof = FOLDER / "folded.json", FOLDER / "card.json"
         proof.write_text(json.dumps(json.loads(evidence.read_text())["cards"][0]))

@@ -6,6 +6,7 @@ use std::path::PathBuf;
 use anyhow::anyhow;
 
 use super::shorten;
+use crate::cli::output::warn;
 use crate::evidence::receipts::{Cause, Grade, MAX_KIB, Numbered, Receipts, Uncut};
 use crate::evidence::{CheckedHand, decode_text};
 use crate::input;
@@ -22,6 +23,9 @@ pub(in crate::cli) fn read_receipts(paths: &[PathBuf]) -> anyhow::Result<Receipt
         let bytes = input::read_up_to(path, MAX_KIB).map_err(|error| error.to_string());
         let added = bytes.and_then(|bytes| receipts.add_file(&decode_text(bytes).ok_or(not_text)?));
         added.map_err(|why| anyhow!("{}", for_terminal(&format!("receipts {}: {}", path.display(), shorten(&why)))))?;
+    }
+    if receipts.torn() > 0 {
+        warn(&format!("torn lines in the receipts: {}. Each counts as a hand without evidence", receipts.torn()));
     }
     Ok(receipts)
 }

@@ -47,9 +47,9 @@ impl Found {
             match fs::metadata(&path) {
                 // A link to a folder could lead in a circle.
                 Ok(found) if found.is_dir() && !path.is_symlink() => self.add_folder(&path),
+                _ if !self.receipts.is_empty() && path.canonicalize().is_ok_and(|it| self.receipts.contains(&it)) => {}
                 // Reading a pipe or a device could take for ever.
                 Ok(found) if !found.is_file() || !may_be_json(&path) => self.skipped.push(path),
-                _ if !self.receipts.is_empty() && path.canonicalize().is_ok_and(|it| self.receipts.contains(&it)) => {}
                 _ => self.files.push(path),
             }
         }

@@ -26,7 +26,10 @@ pub(super) fn lines(checked: &CheckedHand, trusted: Trusted<'_>) -> Vec<String> 
     lines.push(own_cards(checked));
     lines.extend(payments(&checked.hand));
     let owner = checked.hand.opening().dealt_in.iter().find(|dealt| Some(dealt.seat) == checked.own_seat);
-    lines.extend(owner.map(|dealt| format!("This is the file of {}.", name(dealt))));
+    lines.extend(owner.map(|dealt| match checked.player.as_ref().filter(|named| **named != dealt.player) {
+        None => format!("This is the file of {}.", name(dealt)),
+        Some(named) => format!("The file was made for {named}, but your receipts are those of {}.", name(dealt)),
+    }));
     lines.extend(facts(checked));
     lines.extend(currency(&checked.hand));
     lines.extend(checked.hand.opening().dealt_in.iter().filter_map(|dealt| seat_line(checked, dealt)));

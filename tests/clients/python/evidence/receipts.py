@@ -105,7 +105,7 @@ class Receipts:
         try:
             value = json.loads(line, parse_constant=not_json)
         except (ValueError, RecursionError):
-            expect(line[0] in "{\0", "one JSON object in each line")
+            expect(line[0] in "{\0" and line.count('"table_id"') < 2, "one JSON object in each line")
             self.torn += 1
             return
         receipt = receipt_of(value)
