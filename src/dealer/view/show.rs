@@ -92,19 +92,23 @@ pub(crate) async fn table(state: &State, table: &CachedTable, viewer: &Viewer) -
 }
 
 /// A table as far as it is released to spectators.
+///
+/// With a delay it never has pledges. Each is for one hand, so its coming or going would give away a hidden deal.
 pub(crate) async fn delayed_table(
     state: &State,
     table: &CachedTable,
     viewer: &Viewer,
 ) -> Result<TableAnswer, DealerError> {
     let Some(past) = delay::visible_past(state, table).await? else {
-        return table_with(state, table, table.latest(), viewer).await;
+        let mut answer = table_with(state, table, table.latest(), viewer).await?;
+        let open = table.latest().filter(|latest| latest.is_open());
+        if delay::delay_ms(table, None).max(delay::delay_ms(table, open.as_ref())) > 0 {
+            answer.pledges = PerSeat::default();
+        }
+        return Ok(answer);
     };
-    let (last, next_hand) = (past.last.as_ref().map(LoadedHand::get), past.hands + 1);
-    let answer = table_with(state, table, last, viewer).await?;
-    // A pledge that came with a cut would give away that a hidden hand has begun.
-    let pledges = PerSeat::from_fn(|seat| answer.state.pledge_for(seat, next_hand, last.as_deref()));
-    Ok(TableAnswer { chips: past.chips, next_hand, pledges, ..answer })
+    let answer = table_with(state, table, past.last.as_ref().map(LoadedHand::get), viewer).await?;
+    Ok(TableAnswer { chips: past.chips, next_hand: past.hands + 1, pledges: PerSeat::default(), ..answer })
 }
 
 /// A table with this hand. The caller must have checked the `spectator_delay`.
