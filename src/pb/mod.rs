@@ -3,6 +3,7 @@
 #![allow(missing_docs, clippy::all, clippy::pedantic, reason = "generated: the protos are what is read and linted")]
 
 mod codes;
+mod cut;
 mod settings;
 
 pub use codes::Coded;

@@ -83,6 +83,11 @@ impl HandCards {
         self.dealt.iter().find(|(dealt, _)| *dealt == position).map(|(_, seat)| *seat)
     }
 
+    /// Whether any card was dealt.
+    pub(crate) const fn has_cards(&self) -> bool {
+        !self.dealt.is_empty()
+    }
+
     /// Whether the card at a position was revealed.
     pub fn is_open(&self, position: u8) -> bool {
         self.shown.iter().any(|shown| shown.position == position)

@@ -96,10 +96,14 @@ impl Head {
 /// If the service or the database is unreachable or refuses the request, or if a file cannot be written.
 pub async fn run(args: &ProofArgs) -> anyhow::Result<u8> {
     let proofs = match (&args.connect, &args.database) {
-        (Some(address), _) if args.deck => opened(args, address).await?,
+        (Some(address), _) if args.deck => Some(opened(args, address).await?),
         (Some(address), _) => asked(args, address).await?,
         (None, Some(url)) => recorded(args, url).await?,
         (None, None) => anyhow::bail!("expected --connect or --database"),
+    };
+    let Some(proofs) = proofs else {
+        say!("there are no proofs: the hand has no cards, because it waits for cuts or was voided during that wait");
+        return Ok(FINDING);
     };
     std::fs::create_dir_all(&args.out).with_context(|| format!("folder {}", args.out.display()))?;
     // Check all of them first, so that no part of the proofs is written.
@@ -119,8 +123,8 @@ pub async fn run(args: &ProofArgs) -> anyhow::Result<u8> {
 
 type Proofs = Vec<(String, Value)>;
 
-/// The proofs from the record alone.
-async fn recorded(args: &ProofArgs, url: &str) -> anyhow::Result<Proofs> {
+/// The proofs from the record alone. `None` if no card was dealt.
+async fn recorded(args: &ProofArgs, url: &str) -> anyhow::Result<Option<Proofs>> {
     let url = DatabaseUrl::parse(url)?;
     let store = database::open(&url, &args.postgres, database::Mode::Read).await?;
     let found = stored(args, &*store).await;
@@ -129,7 +133,7 @@ async fn recorded(args: &ProofArgs, url: &str) -> anyhow::Result<Proofs> {
     let head = Head::new(Uuid::from_bytes(id.0), &cards.bond.root);
     let hand = cards.proof().map(|proof| ("hand.json".to_owned(), multiproof(&head, &proof)));
     let deck = cards.opened_deck().map(|deck| ("deck.json".to_owned(), whole_deck(&head, &deck)));
-    Ok(hand.into_iter().chain(deck).collect())
+    Ok(cards.has_cards().then(|| hand.into_iter().chain(deck).collect()))
 }
 
 /// The hand that is asked for, as it is stored.
@@ -173,8 +177,8 @@ fn multiproof(head: &Head, proof: &Multiproof) -> Value {
     head.proof("hand", json!({ "cards": proof.cards.iter().map(card).collect::<Vec<_>>(), "nodes": nodes }))
 }
 
-/// The proofs that the service gives to a viewer.
-async fn asked(args: &ProofArgs, address: &Address) -> anyhow::Result<Proofs> {
+/// The proofs that the service gives to a viewer. `None` if no card was dealt.
+async fn asked(args: &ProofArgs, address: &Address) -> anyhow::Result<Option<Proofs>> {
     let as_player = args.player.clone().unwrap_or_default();
     let mut client = args.access.connect(address).await?;
     let hand = known(args, &mut client).await?;
@@ -191,7 +195,7 @@ async fn asked(args: &ProofArgs, address: &Address) -> anyhow::Result<Proofs> {
         });
         proofs.push((format!("card-{}.json", card.position), head.proof("card", rest)));
     }
-    Ok(proofs)
+    Ok((!told.cards.is_empty()).then_some(proofs))
 }
 
 /// The whole deck, opened for an audit.

@@ -158,7 +158,7 @@ impl Dealer {
         Ok(ListedHand { results: results(&hand), hand: HandAnswer::of(hand, &Viewer::Public, None) })
     }
 
-    /// A hand from its first card to its payment, as this viewer may see it.
+    /// A hand from its opening to its payment, as this viewer may see it.
     ///
     /// # Errors
     /// If there is no such hand, or it cannot be read.

@@ -236,12 +236,12 @@ impl Deck {
         (all.len() as usize == Card::COUNT).then_some(Deck(order))
     }
 
-    /// The card at a position, 0 for the first to be dealt. `None` beyond the 52nd.
+    /// The card at a position, 0 for the top card. `None` beyond the 52nd.
     pub fn card(&self, position: u8) -> Option<Card> {
         self.0.get(usize::from(position)).copied()
     }
 
-    /// The whole order, first to be dealt first.
+    /// The whole order, by position.
     pub const fn order(&self) -> &[Card; Card::COUNT] {
         &self.0
     }

@@ -53,7 +53,7 @@ impl fmt::Display for Root {
 /// as not everybody may know them.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub struct Revealed {
-    /// The position in the deck, 0 for the first to be dealt.
+    /// The position in the deck, 0 for the top card.
     pub position: u8,
     /// The card.
     pub card: Card,

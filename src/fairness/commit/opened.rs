@@ -9,7 +9,7 @@ use crate::fairness::order::{Seed, order};
 /// Everything about a hand's cards. It is never printed, as perhaps only one auditor may see it.
 #[derive(Clone)]
 pub struct OpenedDeck {
-    /// The claimed order, starting with the first card to be dealt.
+    /// The claimed order, by position.
     pub order: Vec<Card>,
     /// The origin of the order.
     pub from: OpenedFrom,

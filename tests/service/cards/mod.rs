@@ -1,5 +1,6 @@
 //! Promises 3 and 4: hidden cards stay hidden, and every deal can be proved.
 
+mod cut;
 mod deals;
 mod entropy;
 mod keys;

@@ -41,7 +41,7 @@ pub(super) fn of_opened_hand(mut events: Vec<pb::GameEvent>, opened: &pb::OpenDe
             shown.clone_from(card);
         }
     }
-    write(&hand, &events, Some(&opened.deck))
+    write(&hand, &events, Some(opened))
 }
 
 /// The cards of a player in three groups: down, up, and down again.
@@ -68,7 +68,7 @@ fn names(hand: &pb::Hand) -> BTreeMap<i32, String> {
     hand.players.iter().map(|player| (player.seat, name(player))).collect()
 }
 
-fn write(hand: &pb::Hand, events: &[pb::GameEvent], deck: Option<&[String]>) -> String {
+fn write(hand: &pb::Hand, events: &[pb::GameEvent], opened: Option<&pb::OpenDeckResponse>) -> String {
     let names = names(hand);
     let mut table = Table {
         width: names.values().map(|name| columns(name)).max().unwrap_or_default(),
@@ -93,8 +93,11 @@ fn write(hand: &pb::Hand, events: &[pb::GameEvent], deck: Option<&[String]>) -> 
         }
     }
     table.result();
-    if let Some(deck) = deck {
-        table.all_cards(deck);
+    if let Some(opened) = opened {
+        if hand.has_cards() {
+            table.all_cards();
+        }
+        table.deck(opened);
     }
     table.text.trim_end().to_owned()
 }
@@ -195,8 +198,8 @@ impl Table<'_> {
         self.gap();
     }
 
-    /// The cards of every player, also of those who folded, and the whole deck.
-    fn all_cards(&mut self, deck: &[String]) {
+    /// The cards of every player, also of those who folded.
+    fn all_cards(&mut self) {
         self.gap();
         self.line("ALL CARDS");
         let name = |player: &pb::HandPlayer| Named::from(player).isolated_with_id();
@@ -210,9 +213,27 @@ impl Table<'_> {
         if !self.common.is_empty() {
             self.line(&format!("  Common card: {}", self.common));
         }
+    }
+
+    /// The whole deck. After a cut, also the position that each card was dealt from.
+    fn deck(&mut self, opened: &pb::OpenDeckResponse) {
         self.gap();
-        self.line("THE DECK, FROM THE TOP");
-        for row in deck.chunks(13) {
+        let Some(dealt) = opened.cut_positions() else {
+            self.line("THE DECK, FROM THE TOP");
+            for row in opened.deck.chunks(13) {
+                self.line(&format!("  {}", row.join(" ")));
+            }
+            return;
+        };
+        let placed = |(position, card): (i32, &String)| format!("{position:>2}={card}");
+        self.line("THE POSITIONS THAT THE CUT GAVE");
+        for (player, positions) in dealt {
+            let cards: Vec<String> = positions.into_iter().zip(&player.cards).map(placed).collect();
+            self.line(&format!("  Seat {}: {}", player.seat, in_groups(&cards)));
+        }
+        self.gap();
+        self.line("THE DECK, BY POSITION");
+        for row in (0..).zip(&opened.deck).map(placed).collect::<Vec<_>>().chunks(13) {
             self.line(&format!("  {}", row.join(" ")));
         }
     }
@@ -231,6 +252,12 @@ impl Table<'_> {
             let player = hand.players.iter().find(|player| player.seat == turn.seat);
             let name = player.map_or_else(|| turn.player_id.clone(), |player| Named::from(player).isolated_with_id());
             self.line(&format!("  It is {name}'s turn."));
+        }
+        for player in hand.players.iter().filter(|player| hand.awaits_cut_of(player.seat)) {
+            self.line(&format!("  It waits for {}'s cut.", Named::from(player).isolated_with_id()));
+        }
+        if hand.status() == pb::HandStatus::Voided && !hand.has_cards() {
+            self.line("  It was waiting for the players' cuts, so no card was dealt.");
         }
         if !matches!(hand.status(), pb::HandStatus::Settled | pb::HandStatus::PlayedOut) {
             return;

@@ -8,7 +8,7 @@ use razz_dealer::pb::{self, log_entry::Kind};
 use support::command::Serve;
 use support::database::tamper;
 use support::house::Ground;
-use support::requests::open_deck;
+use support::requests::{AN_HOUR, TABLE, fresh, open_deck, player};
 use support::scene::Scene;
 use support::wait::{InTime, eventually};
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
@@ -45,6 +45,12 @@ async fn a_new_webhook_gets_the_history_as_a_platform_sees_it() {
         let request = pb::OpenDeckRequest { quiet, ..open_deck(&hand.hand_id) };
         scene.client.audits.open_deck(request).await.expect("opened");
     }
+    let cut_time = Some(prost_types::Duration { seconds: 1, nanos: 0 });
+    let settings = pb::TableSettings { cut_time, time_to_act: AN_HOUR, seat_count: 7, ..Default::default() };
+    scene.update(settings, &["cut_time", "time_to_act", "seat_count"]).await;
+    let (table_id, pledge) = (TABLE.to_owned(), vec![7; 32]);
+    let request = pb::PledgeCutRequest { table_id, player_id: player(1), pledge, request_id: fresh() };
+    scene.client.fairness.pledge_cut(request).await.expect("pledged");
     for _ in 0..100 {
         scene.deposit(1, 5).await;
     }
@@ -58,6 +64,7 @@ async fn a_new_webhook_gets_the_history_as_a_platform_sees_it() {
     assert!(post.body.starts_with(r#"{"entries":[{"index":"0","#), "{}", post.body);
     assert!(post.entries().iter().any(|entry| matches!(entry.kind, Some(Kind::Hand(_)))));
     assert_eq!(post.body.matches("DECK_OPENED").count(), 1);
+    assert!(post.body.contains("CUT_PLEDGED") && post.body.contains(r#""cutTime":"1s""#), "{}", post.body);
     assert!(!post.body.contains("openedBy") && !post.body.contains("a complaint"), "{}", post.body);
 }
 

@@ -1,0 +1,127 @@
+//! All that shows a hand also shows one whose deck the players cut (R46, R47).
+
+mod histories;
+mod proofs;
+mod watchers;
+
+use std::sync::Arc;
+
+use prost_types::Duration;
+use razz_dealer::dealer::{Dealer, Decks};
+use razz_dealer::engine::{Action, Cut};
+use razz_dealer::fairness::pledge_of;
+use razz_dealer::grpc::Incoming;
+use razz_dealer::pb::{self, Coded};
+use razz_dealer::store::Store;
+use razz_dealer::world::World;
+use support::command::run;
+use support::house::key;
+use support::requests::{self as ask, AN_HOUR, TABLE, fresh, player};
+use support::scene::Scene;
+
+/// With gaps, so that a seat is not its index.
+const SEATS: [i32; 3] = [2, 3, 6];
+
+fn settings() -> pb::TableSettings {
+    let cut_time = Some(Duration { seconds: 10, nanos: 0 });
+    pb::TableSettings { cut_time, time_to_act: AN_HOUR, ..ask::settings(pb::RulesPreset::Pokerstars) }
+}
+
+/// A dealer with shuffled decks. Its timers run only in `do_due`.
+async fn serve(store: Arc<dyn Store>) -> Scene {
+    let dealer = Dealer::new(Arc::clone(&store), World::system(), key(1), Decks::OsEntropy);
+    Scene::serve(store, Arc::new(dealer), Incoming::from).await
+}
+
+/// A table at which everybody has pledged.
+async fn seated(store: Arc<dyn Store>, settings: pb::TableSettings) -> Scene {
+    let mut s = serve(store).await;
+    s.create(settings).await;
+    for seat in SEATS {
+        s.deposit(seat, 5_000).await;
+        s.client.tables.take_seat(ask::take_seat(seat, 5_000)).await.expect("a seat");
+        pledge(&mut s, seat, 1).await;
+    }
+    s
+}
+
+fn cut_for(seat: i32, hand_number: i32) -> Cut {
+    Cut([u8::try_from(hand_number * 8 + seat).expect("few hands"); 32])
+}
+
+async fn pledge(s: &mut Scene, seat: i32, hand_number: i32) {
+    let pledge = pledge_of(&cut_for(seat, hand_number)).bytes().to_vec();
+    let request = pb::PledgeCutRequest { table_id: TABLE.into(), player_id: player(seat), pledge, request_id: fresh() };
+    s.client.fairness.pledge_cut(request).await.expect("pledged");
+}
+
+/// These seats cut, and pledge for the next hand.
+async fn cut(s: &mut Scene, hand: &pb::Hand, seats: &[i32]) -> pb::Hand {
+    for &seat in seats {
+        let request = pb::CutRequest {
+            hand_id: hand.hand_id.clone(),
+            player_id: player(seat),
+            cut: cut_for(seat, hand.hand_number).0.to_vec(),
+            next_pledge: pledge_of(&cut_for(seat, hand.hand_number + 1)).bytes().to_vec(),
+            request_id: fresh(),
+        };
+        s.client.fairness.cut(request).await.expect("a cut");
+    }
+    s.latest().await
+}
+
+/// One action. The second seat folds as soon as it can, and the others go to the showdown.
+async fn step(s: &mut Scene, hand: &pb::Hand) -> pb::Hand {
+    let turn = hand.turn.as_ref().expect("a turn");
+    let wishes = [Action::Fold, Action::BringIn, Action::Bet, Action::Call, Action::Check, Action::Show];
+    let is_legal = |wish: &Action| turn.legal_actions.iter().any(|legal| legal.action == wish.code());
+    let action = wishes.into_iter().skip(usize::from(turn.seat != SEATS[1])).find(is_legal).expect("an action");
+    s.act(ask::act(hand, turn.seat, action)).await
+}
+
+async fn finish(s: &mut Scene, mut hand: pb::Hand) -> pb::Hand {
+    while hand.turn.is_some() {
+        hand = step(s, &hand).await;
+    }
+    hand
+}
+
+async fn whole_hand(s: &mut Scene) -> pb::Hand {
+    let hand = s.deal().await;
+    let hand = cut(s, &hand, &SEATS).await;
+    finish(s, hand).await
+}
+
+async fn history(s: &mut Scene, hand_id: &str, as_player: &str) -> pb::GetHandHistoryResponse {
+    let request = pb::GetHandHistoryRequest { hand_id: hand_id.into(), as_player: as_player.into() };
+    s.client.histories.get_hand_history(request).await.expect("a history").into_inner()
+}
+
+async fn open_deck(s: &mut Scene, hand_id: &str) -> pb::OpenDeckResponse {
+    s.client.audits.open_deck(ask::open_deck(hand_id)).await.expect("a deck").into_inner()
+}
+
+/// The seven positions of the player with this index, each with its card.
+fn due(opened: &pb::OpenDeckResponse, index: usize) -> [(i32, &str); 7] {
+    std::array::from_fn(|card| {
+        let position = opened.commitment.as_ref().expect("a commitment").positions[card * SEATS.len() + index];
+        (position, opened.deck[usize::try_from(position).expect("a position")].as_str())
+    })
+}
+
+/// The output of a command, which must end with this code.
+fn output(args: &[&str], code: i32) -> String {
+    let ended = tokio::task::block_in_place(|| run(args));
+    assert_eq!(ended.code, Some(code), "{args:?}\n{}{}", ended.out, ended.err);
+    ended.out
+}
+
+/// The output of a command that asks the scene.
+fn asked(s: &Scene, line: &str) -> String {
+    output(&format!("{line} --connect {}", s.address()).split(' ').collect::<Vec<_>>(), 0)
+}
+
+#[track_caller]
+fn says(text: &str, part: &str) {
+    assert!(text.contains(part), "{part:?} is not in: {text}");
+}

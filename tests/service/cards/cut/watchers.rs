@@ -1,0 +1,117 @@
+//! Streams and spectators. A pledge and a single cut have no event.
+
+use std::sync::Arc;
+use std::sync::atomic::Ordering;
+
+use prost_types::Duration;
+use razz_dealer::dealer::{DealerError, TableRequest};
+use razz_dealer::engine::{PlayerId, Viewer};
+use razz_dealer::ledger::HandId;
+use razz_dealer::pb;
+use support::faults::{Fault, Faulty};
+use support::house::{Ground, context};
+use support::requests::{TABLE, player, void};
+use support::scene::Scene;
+use support::wait::InTime;
+use tonic::Streaming;
+use uuid::Uuid;
+
+use super::{SEATS, cut, cut_for, history, pledge, seated, serve, settings};
+
+struct Watcher {
+    stream: Streaming<pb::WatchTableResponse>,
+    events: Vec<pb::GameEvent>,
+    token: String,
+}
+
+impl Watcher {
+    async fn start(s: &Scene, resume_token: &str) -> Watcher {
+        let request =
+            pb::WatchTableRequest { table_id: TABLE.into(), resume_token: resume_token.into(), ..Default::default() };
+        let stream = s.client.clone().watch.watch_table(request).await.expect("a stream").into_inner();
+        Watcher { stream, events: Vec::new(), token: String::new() }
+    }
+
+    async fn until(&mut self, is_there: impl Fn(&pb::Table) -> bool) -> pb::Table {
+        let read = async {
+            loop {
+                let message = self.stream.message().await.expect("no error").expect("a message");
+                self.events.extend(message.events);
+                self.token = message.resume_token;
+                if let Some(table) = message.table.filter(&is_there) {
+                    return table;
+                }
+            }
+        };
+        read.in_time("the table").await
+    }
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn watchers_see_each_cut_live_resumed_and_at_a_second_dealer() {
+    let ground = Ground::server().await;
+    let (mut s, other) = (seated(ground.store().await, settings()).await, serve(ground.store().await).await);
+    let mut watchers = vec![Watcher::start(&s, "").await, Watcher::start(&other, "").await];
+    let hand = s.deal().await;
+    let request = pb::WatchHandRequest { hand_id: hand.hand_id.clone(), ..Default::default() };
+    let mut of_hand = other.client.clone().watch.watch_hand(request).await.expect("a stream").into_inner();
+    for seat in SEATS {
+        let now = s.table().await;
+        assert_eq!(now.hand.as_ref().and_then(|hand| hand.cut.as_ref()).expect("a wait").awaited[0].seat, seat);
+        for watcher in &mut watchers {
+            watcher.until(|table| *table == now).await;
+        }
+        let same = async { while of_hand.message().await.expect("no error").expect("a message").hand != now.hand {} };
+        same.in_time("the hand").await;
+        cut(&mut s, &hand, &[seat]).await;
+        let resumed = Watcher::start(&other, &watchers[0].token).await;
+        watchers.push(Watcher { events: watchers[0].events.clone(), ..resumed });
+    }
+    pledge(&mut s, SEATS[0], 9).await;
+    let (now, events) = (s.table().await, history(&mut s, &hand.hand_id, "").await.events);
+    for watcher in &mut watchers {
+        watcher.until(|table| table.players == now.players).await;
+        assert_eq!(watcher.events, events);
+    }
+}
+
+/// What a guest sees, without the latest record of the table, which is not delayed. Their cut must not find the hand.
+async fn spectate(s: &mut Scene, hand: Option<&pb::Hand>) -> pb::Table {
+    if let Some(hand) = hand {
+        let id = HandId(Uuid::parse_str(&hand.hand_id).expect("an id").into_bytes());
+        let (table, hand) = s.dealer.locate(id).await.expect("a hand");
+        let guest = PlayerId::new("guest").expect("an id");
+        let request = TableRequest::Cut { hand, player: guest.clone(), cut: cut_for(1, 1), next_pledge: None };
+        let refused = s.dealer.play(table, &context(), &request, &Viewer::Player(guest)).await;
+        assert!(matches!(refused, Err(DealerError::HandUnknown(_))), "{refused:?}");
+    }
+    let request = pb::GetTableRequest { table_id: TABLE.into(), as_player: "guest".into() };
+    let table = s.client.tables.get_table(request).await.expect("a table").into_inner().table.expect("a table");
+    pb::Table { seq: 0, record_hash: Vec::new(), ..table }
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn pledges_and_refusals_do_not_give_away_a_hidden_hand() {
+    let (ground, spectator_delay) = (Ground::file(), Some(Duration { seconds: 600, nanos: 0 }));
+    let store = Arc::new(Faulty::new(ground.store().await, Fault::Waits, 0));
+    let mut s = seated(store.clone(), pb::TableSettings { spectator_delay, ..settings() }).await;
+    let before = spectate(&mut s, None).await;
+    let hand = s.deal().await;
+    assert_eq!(spectate(&mut s, Some(&hand)).await, before, "the deal");
+    cut(&mut s, &hand, &[2]).await;
+    assert_eq!(spectate(&mut s, Some(&hand)).await, before, "a pledge that came with a cut");
+    pledge(&mut s, 3, 2).await;
+    assert_eq!(spectate(&mut s, Some(&hand)).await, before, "a pledge for the hand after the hidden one");
+    let mut watcher = Watcher::start(&s, "").await;
+    assert_eq!(pb::Table { seq: 0, record_hash: Vec::new(), ..watcher.until(|_| true).await }, before, "WatchTable");
+    s.client.dealer.void_hand(void(&hand.hand_id, "a test")).await.expect("voided");
+    assert_eq!(spectate(&mut s, Some(&hand)).await, before, "a void");
+
+    let request = pb::GetTableRequest { table_id: TABLE.into(), as_player: player(6) };
+    let live = s.client.tables.get_table(request).await.expect("a table").into_inner().table.expect("a table");
+    assert_eq!(live.players.iter().map(|player| player.cut_pledge.len()).collect::<Vec<_>>(), [32, 32, 0]);
+    store.ahead.store(600_000_000, Ordering::Relaxed);
+    let mut resumed = Watcher::start(&s, &watcher.token).await;
+    resumed.until(|table| table.hand == live.hand).await;
+    assert_eq!(resumed.events, history(&mut s, &hand.hand_id, "").await.events);
+}
