@@ -47,6 +47,7 @@ pub(super) fn hand_after(last: &pb::Hand, steps: &[Step<'_>], index: usize) -> p
         status: pb::HandStatus::Playing.into(),
         players: last.players.iter().map(seated).collect(),
         turn: (next.r#type() == Type::Acted).then(|| pb::Turn { seat: next.seat, ..pb::Turn::default() }),
+        cut: (next.r#type() == Type::DeckCut || !last.has_cards()).then(pb::HandCut::default),
         ..pb::Hand::default()
     };
     for event in steps[..=index].iter().flat_map(|step| step.events) {

@@ -1,9 +1,9 @@
 //! Forms that void a hand and open its deck.
 
-use maud::html;
+use maud::{Markup, html};
 
 use super::form::{Field, Form, Kind, Subject, done, refusal};
-use crate::console::html::{felt, parts};
+use crate::console::html::{felt, parts, words};
 use crate::console::http::Answer;
 use crate::console::layout;
 use crate::console::visit::Visit;
@@ -52,14 +52,43 @@ async fn open_deck(visit: &Visit) -> Answer {
         return Err(refusal(&[("quiet", "this needs `razz-dealer migrate --finish`")]));
     }
     let opened = call!(visit, audits.open_deck(pb::OpenDeckRequest { hand_id, opened_by, reason, request_id, quiet }))?;
+    let deck = deck(&opened);
     let hand = opened.hand.unwrap_or_default();
     let title = format!("All cards of hand {}", hand.hand_number);
-    let deck = html! { div.deck { @for card in &opened.deck { (felt::card(card, false)) } } };
     let content = html! {
         div.heading { h1 { (title) } a.button href={ "/hands/" (hand.hand_id) } { "Back to the hand" } }
         p.notice.warn { "This page has cards that the players may not see. Your opening is recorded." }
         (felt::hand(&hand, ""))
-        (parts::panel("The deck from the top", Ok(deck)))
+        (deck)
     };
     Ok(layout::page(visit, &title, &content))
+}
+
+/// After a cut, it also says which position each card was dealt from.
+fn deck(opened: &pb::OpenDeckResponse) -> Markup {
+    let Some(dealt) = opened.cut_positions() else {
+        let deck = html! { div.deck { @for card in &opened.deck { (felt::card(card, false)) } } };
+        return parts::panel("The deck from the top", Ok(deck));
+    };
+    let by_seat = html! {
+        @for (player, positions) in dealt {
+            p { "Seat " (player.seat) ": " b { (words::name(&player.display_name, &player.player_id)) } }
+            (placed(&player.cards, positions))
+        }
+    };
+    html! {
+        (parts::panel("The positions that the cut gave", Ok(by_seat)))
+        (parts::panel("The deck by position", Ok(placed(&opened.deck, 0..))))
+    }
+}
+
+/// Cards, each above its position.
+fn placed(cards: &[String], positions: impl IntoIterator<Item = i32>) -> Markup {
+    html! {
+        div.deck {
+            @for (card, position) in cards.iter().zip(positions) {
+                div.placed { (felt::card(card, false)) small { (position) } }
+            }
+        }
+    }
 }

@@ -14,10 +14,13 @@ const PRESETS: &[(&str, &str)] = &[
     ("RULES_PRESET_ROMANIAN", "Romanian"),
 ];
 
+const CUT_HINT: &str = "Lets the players' programs cut the deck. From 0.1 to 10 seconds: try 1. \
+                        It needs a time to act, and at most 7 seats. Empty: no cut.";
+
 const FIELDS: &[Field] = &[
     Field::optional("settings.display_name", "Name", Text, ""),
     Field::required("settings.rules", "Rules", Choice(PRESETS), "If in doubt, take Full Tilt."),
-    Field::optional("settings.seat_count", "Seats", Number, "From 2 to 8."),
+    Field::optional("settings.seat_count", "Seats", Number, "From 2 to 8. Empty: 8, or 7 with a time to cut."),
     Field::required("settings.stakes.small_bet", "Small bet", Number, "The big bet is twice as much."),
     Field::optional("settings.stakes.ante", "Ante", Number, "Empty: as usual under these rules."),
     Field::optional("settings.stakes.bring_in", "Bring-in", Number, "Empty: as usual under these rules."),
@@ -29,6 +32,7 @@ const FIELDS: &[Field] = &[
     Field::optional("settings.sit_out_limit", "Limit for sitting out", Seconds, "In seconds. Empty: none."),
     Field::optional("settings.time_to_act", "Time to act", Seconds, "In seconds. Empty: no clock."),
     Field::optional("settings.time_bank", "Time bank", Seconds, "In seconds. Empty: none."),
+    Field::optional("settings.cut_time", "Time to cut", Seconds, CUT_HINT),
     Field::optional("settings.deal_after", "Pause between hands", Seconds, "In seconds. Empty: staff click Deal."),
     Field::optional("settings.spectator_delay", "Delay for spectators", Seconds, "In seconds. Empty: none."),
     Field::optional("settings.rake.none_on_third_street", "No rake on third street", Checkbox, "If a hand ends there."),
@@ -37,8 +41,7 @@ const FIELDS: &[Field] = &[
 ];
 
 /// What the form for a new table begins with.
-const USUAL: [(&str, &str); 4] =
-    [("seat_count", "8"), ("stakes.small_bet", "20"), ("time_to_act", "30"), ("deal_after", "5")];
+const USUAL: [(&str, &str); 3] = [("stakes.small_bet", "20"), ("time_to_act", "30"), ("deal_after", "5")];
 
 pub const CREATE: Form = Form {
     name: "create-table",
@@ -121,6 +124,7 @@ fn read(values: &Params) -> Answer<pb::TableSettings> {
         max_buy_in: chips("settings.max_buy_in"),
         time_to_act: seconds(values, "settings.time_to_act"),
         time_bank: seconds(values, "settings.time_bank"),
+        cut_time: seconds(values, "settings.cut_time"),
         deal_after: seconds(values, "settings.deal_after"),
         spectator_delay: seconds(values, "settings.spectator_delay"),
         sit_out_limit: seconds(values, "settings.sit_out_limit"),
@@ -174,6 +178,7 @@ fn written(settings: &pb::TableSettings) -> Vec<(&'static str, String)> {
         ("sit_out_limit", time(settings.sit_out_limit)),
         ("time_to_act", time(settings.time_to_act)),
         ("time_bank", time(settings.time_bank)),
+        ("cut_time", time(settings.cut_time)),
         ("deal_after", time(settings.deal_after)),
         ("spectator_delay", time(settings.spectator_delay)),
     ]

@@ -85,6 +85,7 @@ fn middle(hand: &pb::Hand) -> Markup {
         HandStatus::Settled => "settled",
         HandStatus::Voided => "voided",
         HandStatus::PlayedOut => "to be settled",
+        _ if hand.cut.is_some() => "waiting for cuts",
         _ => Street::of_code(hand.street).map_or("antes", Street::words),
     };
     html! {
@@ -104,6 +105,7 @@ fn middle(hand: &pb::Hand) -> Markup {
 fn seat(seat: &Seat<'_>, hand: Option<&pb::Hand>, own: &str) -> Markup {
     let Some((id, name, chips)) = seat.player() else { return html! { div.free { "Seat " (seat.number) " is free" } } };
     let turn = hand.and_then(|hand| hand.turn.as_ref()).filter(|turn| turn.seat == seat.number);
+    let must_cut = hand.is_some_and(|hand| hand.awaits_cut_of(seat.number));
     let stage = hand.map(pb::Hand::status).unwrap_or_default();
     let is_playing = stage == HandStatus::Playing;
     let status = seat.status(is_playing);
@@ -116,6 +118,7 @@ fn seat(seat: &Seat<'_>, hand: Option<&pb::Hand>, own: &str) -> Markup {
                 span.stack { (number(chips)) }
                 span.state { @if status.is_empty() { "Seat " (seat.number) } @else { (status) } }
                 @if let Some(turn) = turn { span.acts { "To act" (clock(turn)) } }
+                @if must_cut { span.acts { "To cut" } }
             }
             (cards(seat.dealt.map_or(&[], |dealt| &dealt.cards)))
             div.wager {

@@ -10,8 +10,11 @@ use crate::evidence::{AnyFile, CheckedHand, Trusted, Verifier};
 use crate::pb;
 
 pub enum Verdict {
-    /// With the most important thing that is not proved.
-    Proved(&'static str),
+    Proved {
+        claim: &'static str,
+        /// The most important thing that is not proved.
+        limit: &'static str,
+    },
     /// All holds, but the console has no key for the signature.
     Unchecked,
     False(String),
@@ -42,7 +45,19 @@ fn verdict(file: String, hand: &pb::Hand, keys: &[Verifier]) -> Verdict {
             Verdict::False("the evidence is of other records than those on this page".to_owned())
         }
         Ok(_) if keys.is_empty() => Verdict::Unchecked,
-        Ok(checked) => Verdict::Proved(limit(&checked)),
+        Ok(checked) => Verdict::Proved { claim: claim(&checked), limit: limit(&checked) },
+    }
+}
+
+fn claim(checked: &CheckedHand) -> &'static str {
+    if checked.hand.positions().is_some() {
+        "The house has signed this hand. The deck was fixed before the first card, and was dealt in the order that \
+         the cut gave. Every action and payment followed the rules, as far as the cards in the evidence show"
+    } else if checked.hand.pledges().next().is_some() {
+        "The house has signed this hand. It was voided before the deck was cut, so no card was dealt"
+    } else {
+        "The house has signed this hand. The deck was fixed before the first card, and was dealt in order. \
+         Every action and payment followed the rules, as far as the cards in the evidence show"
     }
 }
 
@@ -51,6 +66,11 @@ fn limit(checked: &CheckedHand) -> &'static str {
         "The cards are not proved, because the hand was voided without the key of its deck."
     } else if checked.hand.opening().bond.origin == DeckOrigin::Scripted {
         "The deck was not random: the record says that it was scripted."
+    } else if checked.hand.positions().is_some() {
+        "This does not prove that the house did not choose the deal. Only a player who cut can check that, with their \
+         receipts."
+    } else if checked.hand.pledges().next().is_some() {
+        "This does not prove that the house did not know the deal when it voided the hand."
     } else {
         "This does not prove that the house did not choose the deck."
     }
@@ -59,7 +79,7 @@ fn limit(checked: &CheckedHand) -> &'static str {
 impl Verdict {
     const fn outline(&self) -> (&'static str, &'static str) {
         match self {
-            Verdict::Proved(_) => ("good", "The evidence verifies"),
+            Verdict::Proved { .. } => ("good", "The evidence verifies"),
             Verdict::Unchecked => ("warn", "The signature is not checked"),
             Verdict::False(_) => ("bad", "The evidence does not verify"),
             Verdict::Missing(_) => ("warn", "No evidence"),
@@ -74,19 +94,17 @@ impl Verdict {
     pub fn details(&self, visit: &Visit, hand: &pb::Hand) -> Markup {
         let (class, title) = self.outline();
         let why = match self {
-            Verdict::Proved(_) => {
-                "The house has signed this hand. The deck was fixed before the first card, and was dealt in order. \
-                 Every action and payment followed the rules, as far as the cards in the evidence show"
-            }
+            Verdict::Proved { claim, .. } => *claim,
             Verdict::Unchecked => "All other checks pass. Start the console with --verifier-key to check it",
             Verdict::False(why) | Verdict::Missing(why) => why,
         };
+        let limit = if let Verdict::Proved { limit, .. } = self { Some(*limit) } else { None };
         let file = |name: &str| format!("/hands/{}/{name}", hand.hand_id);
         let is_settled = hand.status() == pb::HandStatus::Settled;
         html! {
             p.notice.(class) {
                 b { (title) ". " } (words::sentence(why))
-                @if let Verdict::Proved(limit) = self { " " (limit) }
+                @if let Some(limit) = limit { " " (limit) }
             }
             @if !matches!(self, Verdict::Missing(_)) {
                 p.buttons {

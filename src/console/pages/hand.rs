@@ -46,7 +46,10 @@ pub async fn page(visit: &Visit, id: &str) -> Answer {
             }
         }
         @if hand.status() == HandStatus::Voided {
-            p.notice.warn { "This hand was voided: " (words::text(&hand.void_reason)) }
+            p.notice.warn {
+                "This hand was voided" @if !hand.has_cards() { " while it waited for cuts" }
+                ": " (words::text(&hand.void_reason))
+            }
         }
         (replayer(visit, &hand, &steps(&events)))
         (panel("Evidence", Ok(verdict.details(visit, &hand))))
@@ -69,7 +72,8 @@ pub async fn frames(visit: &Visit, id: &str) -> Answer {
 
 /// Without a step in the query, the replay begins with the first cards.
 fn current(visit: &Visit, steps: &[Step<'_>]) -> usize {
-    visit.params.get("step").parse::<usize>().unwrap_or(1).min(steps.len().saturating_sub(1))
+    let is_cut = steps.get(1).is_some_and(|step| step.event.r#type() == Type::DeckCut);
+    visit.params.get("step").parse::<usize>().unwrap_or(1 + usize::from(is_cut)).min(steps.len().saturating_sub(1))
 }
 
 fn frame(visit: &Visit, hand: &pb::Hand, steps: &[Step<'_>], index: usize) -> Markup {

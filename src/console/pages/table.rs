@@ -87,6 +87,7 @@ fn title(visit: &Visit, table: &pb::Table, settings: &pb::TableSettings) -> Mark
                         " · ante " (number(stakes.ante())) " · bring-in " (number(stakes.bring_in))
                     }
                     @if !settings.currency.is_empty() { " · " (settings.currency) }
+                    @if let Some(time) = settings.cut_time { " · " (time) " to cut" }
                     @if let Some(delay) = settings.spectator_delay { " · spectators see it " (delay) " late" }
                 }
             }
@@ -132,6 +133,7 @@ fn actions(visit: &Visit, table: &pb::Table, settings: &pb::TableSettings) -> Ma
     let state = match (own, hand) {
         (_, None) if !is_open(table) => "The table is closed.",
         (Some(own), _) if own.sitting_out => "You are sitting out.",
+        (Some(_), Some(hand)) if visit.plays_in(hand) && hand.cut.is_some() => "Waiting for the cuts.",
         (Some(_), Some(hand)) if visit.plays_in(hand) => "Waiting for the others.",
         (Some(own), _) if own.chips == 0 => "You have no chips left.",
         (_, None) if ready < 2 => "A hand needs two players with chips.",
@@ -198,6 +200,7 @@ fn seats(visit: &Visit, table: &pb::Table, settings: &pb::TableSettings) -> Mark
         let who = html! {
             (links::player(visit, &player.player_id, &settings.currency))
             " " small { (words::text(&player.display_name)) }
+            @if !player.cut_pledge.is_empty() { " " span.tag { "pledged a cut" } }
         };
         [html! { (player.seat) }, who, buttons]
     };
@@ -209,6 +212,13 @@ fn seats(visit: &Visit, table: &pb::Table, settings: &pb::TableSettings) -> Mark
             }
             @if let Some(hand) = open_hand(table) {
                 (links::form(visit, "VoidHand", "void", "Void this hand", &[("hand_id", &hand.hand_id)]))
+            }
+        }
+        @if settings.cut_time.is_some() {
+            p.muted {
+                "Players cut with a program of their own, such as " code { "razz-dealer cut" } ". "
+                "This page is the house's, so it does not cut."
+                @if settings.spectator_delay.is_some() { " Spectators do not see who has pledged." }
             }
         }
         p.muted { "Table id: " code { (id) } }
