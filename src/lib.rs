@@ -9,6 +9,8 @@ pub mod cli;
 pub mod client;
 pub mod config;
 mod console;
+#[doc(hidden)]
+pub mod cutter;
 pub mod dealer;
 pub mod engine;
 #[doc(hidden)]

@@ -10,7 +10,7 @@ const HEADINGS: [(&str, &str); 7] = [
     ("demo", "Every day"),
     ("console", "The back office"),
     ("watch", "Try a live table"),
-    ("evidence", "Prove a hand"),
+    ("cut", "Prove a hand"),
     ("export", "Look after a database"),
     ("replay", "Test and measure"),
     ("completions", "Your shell"),

@@ -106,6 +106,8 @@ enum Command {
     )]
     Bots(bots::BotsArgs),
 
+    /// Cut the deck of each of your hands, so that the house cannot choose the deal.
+    Cut(Box<play::cut::CutArgs>),
     /// Write one file that proves a whole hand to anybody, offline.
     Evidence(Box<audit::evidence::EvidenceArgs>),
     /// Check evidence of hands and proofs of cards, offline.
@@ -187,6 +189,7 @@ async fn dispatch(cli: Cli) -> anyhow::Result<u8> {
         Command::Demo(args) => signals::run_until_signal(Box::pin(demo::run(args))).await?,
         Command::Watch(args) => signals::run_until_signal(Box::pin(watch::run(args))).await?,
         Command::Bots(args) => bots::run(args).await?,
+        Command::Cut(args) => Box::pin(play::cut::run(&args)).await?,
         Command::Replay(args) => signals::run_until_signal(Box::pin(replay::run_with(args))).await?,
         Command::Migrate(args) => admin::migrate::run(&args).await?,
         Command::Backup(args) => signals::run_until_signal(Box::pin(admin::backup::run(&args))).await?,

@@ -13,13 +13,16 @@ use crate::pb::{self, Coded, read_stakes};
 pub fn view_of(hand: &pb::Hand) -> Option<View> {
     let seats: Vec<SeatView> = hand.players.iter().map(seat_view).collect::<Option<_>>()?;
     let shown = seats.iter().filter(|seat| seat.showing == Showing::Shown).map(|seat| seat.seat);
+    // A hand has no street until its deck is cut.
+    let has_no_cards = !seats.is_empty() && seats.iter().all(|seat| seat.down_count == 0);
+    let street = Street::of_code(hand.street).or(has_no_cards.then_some(Street::Third))?;
     Some(View {
         number: u64::try_from(hand.hand_number).ok()?,
         stakes: read_stakes(hand.stakes.as_ref()?)?,
         currency: if hand.currency.is_empty() { Currency::default() } else { Currency::new(&hand.currency)? },
         level: u32::try_from(hand.tournament_level).ok().filter(|&level| level > 0),
         status: status(hand)?,
-        street: Street::of_code(hand.street)?,
+        street,
         shown_order: shown.collect(),
         seats,
         common: match hand.common_card.as_str() {

@@ -77,12 +77,13 @@ const WALLS: &[(&str, &[&str])] = &[
         ],
     ),
     ("client", &["engine", "input", "pb", "trust"]),
+    ("cutter", &["client", "engine", "evidence", "fairness", "ledger", "pb", "record", "world"]),
     ("console", &["client", "engine", "evidence", "identity", "ledger", "pb", "text", "world"]),
     (
         "lab",
         &[
             "engine", "fairness", "ledger", "record", "store", "dealer", "grpc", "client", "history", "pb", "text",
-            "world",
+            "world", "cutter",
         ],
     ),
     ("cli", ALL),

@@ -4,6 +4,7 @@ use std::path::{Path, PathBuf};
 
 use anyhow::Context;
 
+use super::quoted;
 use crate::client::{Address, Client, Tls};
 use crate::config::TokenConfig;
 use crate::input;
@@ -54,9 +55,7 @@ impl AccessArgs {
             ("certificate-key", &self.certificate.certificate_key),
             ("token-file", &self.token.token_file),
         ];
-        let option = |(name, path): (&str, &Option<PathBuf>)| {
-            Some(format!(" --{name} '{}'", path.as_ref()?.to_string_lossy().replace('\'', r"'\''")))
-        };
+        let option = |(name, path): (&str, &Option<PathBuf>)| Some(format!(" --{name} {}", quoted(path.as_ref()?)));
         format!("--connect {address}{}", files.into_iter().filter_map(option).collect::<String>())
     }
 

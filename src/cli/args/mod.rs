@@ -30,6 +30,11 @@ pub(super) fn parse_currency(text: &str) -> Result<Currency, String> {
     Currency::new(text).ok_or_else(|| format!("expected {}", Currency::EXPECTED))
 }
 
+/// A path as one word for a shell.
+pub(super) fn quoted(path: &std::path::Path) -> String {
+    format!("'{}'", path.to_string_lossy().replace('\'', r"'\''"))
+}
+
 /// Why a time was refused: it begins with a day that the calendar lacks, or else it is not what is `expected`.
 pub(super) fn time_error(text: &str, expected: &str) -> String {
     let missing_day = || {

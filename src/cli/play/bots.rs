@@ -9,6 +9,7 @@ use crate::cli::exit::CLEAN;
 use crate::cli::output::warn;
 use crate::cli::signals::stop_signal;
 use crate::client::{Address, Client};
+use crate::engine::Cut;
 use crate::lab::bots::{Plan, TableBots, room_for};
 use crate::pb;
 use crate::world::World;
@@ -31,6 +32,10 @@ pub struct BotsArgs {
     /// How long a bot thinks, in seconds. 0 is as fast as possible.
     #[arg(long, value_name = "SECONDS", default_value = "1.5", value_parser = seconds)]
     pace: Duration,
+    /// Let the players of the new table cut the deck. A hand waits up to this long for them: 0.1 to 10 seconds. The
+    /// table then has seven seats. The bots cut at any table that allows it.
+    #[arg(long, value_name = "SECONDS", value_parser = cut_time, conflicts_with = "table")]
+    cut_time: Option<prost_types::Duration>,
     /// The address of the service, as in `localhost:50051`.
     #[arg(long, env = "RAZZ_LISTEN", default_value = "127.0.0.1:50051", value_name = "HOST:PORT")]
     connect: Address,
@@ -42,6 +47,12 @@ pub struct BotsArgs {
 fn seconds(text: &str) -> Result<Duration, String> {
     let pace = text.parse().ok().and_then(|seconds| Duration::try_from_secs_f64(seconds).ok());
     pace.filter(|pace| pace.as_secs() <= 3600).ok_or_else(|| "expected seconds, such as 0.5".to_owned())
+}
+
+fn cut_time(text: &str) -> Result<prost_types::Duration, &'static str> {
+    let millis = seconds(text).ok().and_then(|time| u32::try_from(time.as_millis()).ok());
+    let time = millis.filter(|millis| Cut::WAIT_MS.contains(millis)).map(|millis| Duration::from_millis(millis.into()));
+    time.and_then(|time| time.try_into().ok()).ok_or("expected 0.1 to 10 seconds")
 }
 
 /// Plays until a signal ends the command.
@@ -58,7 +69,10 @@ pub(in crate::cli) async fn run(args: BotsArgs) -> anyhow::Result<u8> {
             let table = client.tables.get_table(get).await?.into_inner().table.unwrap_or_default();
             (table_id, room_for(&table, wanted).map_err(anyhow::Error::msg)?)
         }
-        None => (new_table(&mut client, &world).await?, wanted),
+        None => {
+            let players = if args.cut_time.is_some() { wanted.min(Cut::MAX_SEATS.into()) } else { wanted };
+            (new_table(&mut client, &world, args.cut_time).await?, players)
+        }
     };
     if players < wanted {
         say!("There is no seat for more than {players} of the {wanted} bots.");
@@ -86,13 +100,18 @@ pub(in crate::cli) async fn run(args: BotsArgs) -> anyhow::Result<u8> {
     Ok(CLEAN)
 }
 
-async fn new_table(client: &mut Client, world: &World) -> anyhow::Result<String> {
+async fn new_table(
+    client: &mut Client,
+    world: &World,
+    cut_time: Option<prost_types::Duration>,
+) -> anyhow::Result<String> {
     let settings = pb::TableSettings {
         display_name: "Bots".to_owned(),
         time_to_act: Some(prost_types::Duration { seconds: 30, nanos: 0 }),
         stakes: Some(pb::Stakes { small_bet: 20, ..pb::Stakes::default() }),
         rules: Some(pb::HouseRules { preset: pb::RulesPreset::FullTilt.into(), ..pb::HouseRules::default() }),
         rake: Some(pb::Rake { none: true, ..pb::Rake::default() }),
+        cut_time,
         ..pb::TableSettings::default()
     };
     let table_id = uuid::Uuid::from_bytes(world.uuid_v7(world.now())?).to_string();

@@ -56,16 +56,21 @@ impl Receipts {
         self.by_hand.entry(receipt.hand()).or_insert_with(|| Vec::with_capacity(1)).push(receipt);
     }
 
-    pub const fn torn(&self) -> usize {
-        self.torn
-    }
-
     pub fn all(&self) -> impl Iterator<Item = &Receipt> {
         self.by_hand.values().flatten()
     }
 
     pub fn of(&self, hand: HandId) -> &[Receipt] {
         self.by_hand.get(&Some(hand)).map_or(&[], Vec::as_slice)
+    }
+
+    /// The hands whose id is in no receipt.
+    pub fn not_shown(&self) -> impl Iterator<Item = Numbered> {
+        self.ids.iter().filter(|(_, ids)| ids.is_empty()).map(|(at, _)| *at)
+    }
+
+    pub const fn torn(&self) -> usize {
+        self.torn
     }
 
     /// Whether a receipt has another id under this table and number.

@@ -64,8 +64,8 @@ impl Tally {
         for (id, files) in self.0.iter().filter(|(id, _)| receipts.of(**id).is_empty()) {
             hands.push((cause(*id, None), files.proved.as_ref().map(|proved| proved.at)));
         }
-        let not_shown = receipts.ids.iter().filter(|(at, ids)| ids.is_empty() && !proved.contains(at));
-        hands.extend(not_shown.map(|(at, _)| (Some(Cause::WithoutEvidence), Some(*at))));
+        let not_shown = receipts.not_shown().filter(|at| !proved.contains(at));
+        hands.extend(not_shown.map(|at| (Some(Cause::WithoutEvidence), Some(at))));
         hands
     }
 }

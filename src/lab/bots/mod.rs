@@ -7,9 +7,13 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use tokio::sync::{mpsc, watch};
+use tokio::task::JoinSet;
 
 use super::players::{Bots, Dice};
 use crate::client::{Client, Done, Failed, Request, follow, view_of};
+use crate::cutter::{cut_for_bots, has_cut_time};
+use crate::engine::PlayerId;
+use crate::ledger::TableId;
 use crate::pb::{self, Coded};
 use calls::Calls;
 use step::{Step, next_step};
@@ -94,11 +98,15 @@ impl TableBots {
         // Without a seat, they may see the table late.
         let viewer = self.players.first().copied().unwrap_or_default();
         let mut newest = newest(follow(self.calls.client(), &self.plan.table_id, viewer), lost);
+        let mut cutters = None;
         tokio::pin!(stop);
         loop {
             let table = newest.borrow_and_update().clone()?;
             if table.status() == pb::TableStatus::Closed {
                 return self.leave().await;
+            }
+            if cutters.is_none() && has_cut_time(&table) {
+                cutters = self.start_cutters();
             }
             if let Some(step) = next_step(&table, self.players) {
                 tokio::select! {
@@ -120,6 +128,13 @@ impl TableBots {
                 changed = newest.changed() => if changed.is_err() { return Ok(()) },
             }
         }
+    }
+
+    /// Each bot cuts in a task of its own, so that no cut waits while a bot thinks.
+    fn start_cutters(&self) -> Option<JoinSet<anyhow::Result<()>>> {
+        let table = TableId(uuid::Uuid::try_parse(&self.plan.table_id).ok()?.into_bytes());
+        let players = self.players.iter().copied().filter_map(PlayerId::new).collect();
+        Some(cut_for_bots(self.calls.client(), table, players))
     }
 
     async fn leave(&mut self) -> Result<(), Failed> {

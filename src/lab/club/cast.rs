@@ -59,9 +59,9 @@ pub(super) const fn chips(units: i64) -> Chips {
 }
 
 /// One of the club's own tables.
-pub(super) struct Venue {
+pub(crate) struct Venue {
     pub id: TableId,
-    name: &'static str,
+    pub name: &'static str,
     small_bet: i64,
     /// Who plays here live.
     pub regulars: &'static [&'static str],
@@ -94,6 +94,8 @@ pub(super) const CUP: Venue = Venue {
 };
 /// Oldest first. The console offers the newest one to the visitor.
 pub(super) const CASH_TABLES: [Venue; 3] = [HIGH, MIDDLE, LOW];
+/// The table whose live hands are cut.
+pub(crate) const CUT_TABLE: Venue = HIGH;
 
 const CLOCK: Clock = Clock { time_to_act_ms: 60_000, time_bank_ms: 30_000, reconnect_ms: 0 };
 /// Time to read the result of a hand.

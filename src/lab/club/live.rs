@@ -13,10 +13,12 @@ use rand::{RngExt, SeedableRng};
 use tokio::task::JoinSet;
 use tokio::time::sleep;
 
-use super::cast::{CASH_TABLES, CUP, LOW, VISITOR, chips, player_id};
+use super::cast::{CASH_TABLES, CUP, CUT_TABLE, LOW, VISITOR, chips, player_id};
 use super::desk::{BUY_IN, Desk, act, bot_to_act};
+use crate::client::Client;
+use crate::cutter::cut_for_bots;
 use crate::dealer::{Dealer, TableAnswer};
-use crate::engine::{Chips, TableCommand, Viewer};
+use crate::engine::{Chips, TableCommand, TableSettings, Viewer};
 use crate::lab::room::Turn;
 use crate::ledger::TableId;
 use crate::world::World;
@@ -26,6 +28,7 @@ const VISITOR_CHIPS: Chips = chips(10_000);
 const LOOK: Duration = Duration::from_millis(200);
 /// The pause between looks for new tables.
 const ROUND: Duration = Duration::from_secs(2);
+const CUT_TIME_MS: u32 = 1000;
 const MOST_TABLES: u32 = 1000;
 
 /// The club at present.
@@ -38,7 +41,8 @@ impl Club {
         desk.fund(player_id(VISITOR), VISITOR_CHIPS).await?;
         desk.create(CUP.id, CUP.tournament(desk.dealer.time())).await?;
         for venue in CASH_TABLES {
-            desk.change(venue.id, TableCommand::ChangeSettings(venue.cash())).await?;
+            let cut_time_ms = if venue.id == CUT_TABLE.id { CUT_TIME_MS } else { 0 };
+            desk.change(venue.id, TableCommand::ChangeSettings(TableSettings { cut_time_ms, ..venue.cash() })).await?;
         }
         for venue in CASH_TABLES.into_iter().chain([CUP]) {
             for name in venue.regulars {
@@ -49,7 +53,9 @@ impl Club {
     }
 
     /// Plays until it is dropped, or the store fails. The seed is for the bots' choices, never for the cards.
-    pub async fn play(self, seed: u64) -> Result<()> {
+    /// They cut through the client, as a player's program does.
+    pub async fn play(self, client: Client, seed: u64) -> Result<()> {
+        let _cutters = cut_for_bots(&client, CUT_TABLE.id, CUT_TABLE.regulars.iter().copied().map(player_id).collect());
         let (mut known, mut tables, mut random) = (BTreeSet::new(), JoinSet::new(), ChaCha8Rng::seed_from_u64(seed));
         loop {
             for row in self.0.dealer.store().tables(None, MOST_TABLES).await? {

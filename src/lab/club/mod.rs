@@ -7,6 +7,6 @@ mod desk;
 mod live;
 mod past;
 
-pub(crate) use cast::VISITOR;
+pub(crate) use cast::{CUT_TABLE, VISITOR};
 pub(crate) use live::Club;
 pub(crate) use past::play_past;

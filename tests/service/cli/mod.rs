@@ -1,5 +1,6 @@
 //! The command `razz-dealer`, run as a process.
 
+mod cut;
 mod endless;
 mod load;
 mod office;

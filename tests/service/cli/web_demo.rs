@@ -52,6 +52,7 @@ async fn the_club_has_a_clean_past_plays_on_and_leaves_nothing() {
         finds_the_cheaters(&mut client).await;
         assert!(front_page(address_after(&printed(), "http://")).contains("First Steps"));
         bots_outlast_the_staff(&mut client).await;
+        the_bots_cut(&mut client, &printed()).await;
         reconciles(&mut client).await;
     };
     timeout(VISIT, Box::pin(visit)).await.expect("the demo goes on");
@@ -118,6 +119,16 @@ async fn bots_outlast_the_staff(client: &mut Client) {
     );
     let next = visitors_turn(client, table).await;
     assert_eq!((hand.players.len(), next.players.len()), (4, 2), "one bot comes back");
+}
+
+async fn the_bots_cut(client: &mut Client, printed: &str) {
+    let id = printed.split_once("razz-dealer cut ").and_then(|(_, rest)| rest.split(' ').next()).expect("a command");
+    eventually_within(VISIT, "a hand that the bots have cut", async || {
+        let hand = call!(client.tables, get_table, GetTableRequest { table_id: id }).table?.hand?;
+        let history = call!(client.histories, get_hand_history, GetHandHistoryRequest { hand_id: hand.hand_id[..] });
+        history.events.iter().any(|event| event.text.starts_with("The deck is cut by")).then_some(())
+    })
+    .await;
 }
 
 async fn reconciles(client: &mut Client) {

@@ -9,13 +9,13 @@ use tokio::net::TcpListener;
 
 use crate::cli::args::zone;
 use crate::cli::console_server;
-use crate::client::Pool;
+use crate::client::{Client, Pool};
 use crate::console::{Access, Console};
 use crate::dealer::{Dealer, Decks};
 use crate::evidence::Signer;
 use crate::fairness::SealingKey;
 use crate::grpc;
-use crate::lab::club::{Club, VISITOR, play_past};
+use crate::lab::club::{CUT_TABLE, Club, VISITOR, play_past};
 use crate::lab::embedded::temporary_store;
 use crate::store::Store;
 use crate::world::World;
@@ -51,10 +51,13 @@ pub(super) async fn run(listen: Option<SocketAddr>, seed: Option<u64>) -> anyhow
     for key in &console.verifier_keys {
         say!("Verifier key: {key}");
     }
+    let address = calls.local_addr()?;
+    say!("The bots at \"{}\" cut the deck. To cut with them, run this and sit down there:", CUT_TABLE.name);
+    say!("  razz-dealer cut {} --player {VISITOR} --receipts receipts.jsonl --connect {address}", CUT_TABLE.id);
     say!("Take a seat, or find the two bots who cheated. Ctrl-C ends the demo, and nothing is kept.");
     tokio::select! {
         served = Box::pin(grpc::serve_calls(calls.into(), Arc::clone(&dealer), None, Box::pin(pending()))) => served?,
-        played = club.play(seed) => played?,
+        played = club.play(Client::lazy(address), seed) => played?,
         () = dealer.run(pending()) => {}
         () = console_server::serve(pages, Arc::new(console)) => {}
     }

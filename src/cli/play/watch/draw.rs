@@ -92,7 +92,7 @@ fn pots(hand: &pb::Hand) -> Line {
     }
 }
 
-/// Whose turn it is, or how the hand ended.
+/// Whose turn it is, whose cuts are awaited, or how the hand ended.
 fn outcome(table: &pb::Table, hand: &pb::Hand, age: Duration, width: usize) -> Vec<Line> {
     if let Some(turn) = &hand.turn {
         let player = hand.players.iter().map(Named::from).find(|player| player.id == turn.player_id);
@@ -113,9 +113,17 @@ fn outcome(table: &pb::Table, hand: &pb::Hand, age: Duration, width: usize) -> V
     let (style, text) = match hand.status() {
         pb::HandStatus::Voided => (Style::Warning, format!("The hand was voided: {}", hand.void_reason)),
         pb::HandStatus::PlayedOut => (Style::Good, format!("{} It is not settled yet.", hand.result)),
+        _ if hand.cut.is_some() => (Style::Plain, awaited(table, hand)),
         _ => (Style::Good, hand.result.clone()),
     };
     wrap(&text, width).iter().map(|line| Line::new(style, line)).collect()
+}
+
+fn awaited(table: &pb::Table, hand: &pb::Hand) -> String {
+    let is_awaited = |seat: i32| hand.cut.iter().flat_map(|wait| &wait.awaited).any(|awaited| awaited.seat == seat);
+    let players = hand.players.iter().filter(|player| is_awaited(player.seat));
+    let names: Vec<String> = players.map(|player| isolate(&label(table, player.into())).into_owned()).collect();
+    format!("Waiting for {} to cut the deck.", names.join(", "))
 }
 
 /// The time that the player has left. `None` without a clock.

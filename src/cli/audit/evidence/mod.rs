@@ -1,5 +1,7 @@
 //! `razz-dealer evidence`: writes the file that proves a hand.
 
+mod folder;
+
 use std::path::PathBuf;
 use std::time::Duration;
 
@@ -31,6 +33,8 @@ const MAX_PAUSES: u32 = 60;
 
 /// Options of `evidence`.
 #[derive(Clone, Debug, clap::Args)]
+#[command(override_usage = "razz-dealer evidence [OPTIONS] --out <FILE> <HAND_ID>
+       razz-dealer evidence [OPTIONS] --out <FOLDER> --receipts <FILE>...")]
 #[command(after_help = "\
 The file has the records of the hand, the proof that they are in the signed log, and proofs of the hidden cards that the
 viewer may see. `razz-dealer verify` checks it. If it has hidden cards, only its owner can read it.
@@ -41,11 +45,19 @@ using that file, the dealer signs, and --open needs --connect.
 
 Exit codes: 0 the file is written, 1 the records or the log were changed, 2 wrong usage, a file that exists, a hand
 that is unknown or not over, or a log that was never started, 3 the service or the database is unavailable, or the hand
-does not reach the log in time.")]
+does not reach the log in time.
+
+With --receipts, it writes a file for each hand, as its player sees it. It keeps the files that are there, and names
+each hand that it does not get. Exit codes: 0 no hand is missing, 1 a hand is refused or its receipt has no id, 2 wrong
+usage, token or files, 3 the missing hands are still open or unavailable, so run it again later.")]
 pub(in crate::cli) struct EvidenceArgs {
     /// The hand's id.
-    #[arg(value_name = "HAND_ID", value_parser = parse_hand)]
-    hand: Uuid,
+    #[arg(value_name = "HAND_ID", value_parser = parse_hand, required_unless_present = "receipts")]
+    hand: Option<Uuid>,
+    /// Fetch all hands in these files of receipts, such as that of `razz-dealer cut`. --out then names a folder.
+    #[arg(long, value_name = "FILE", num_args = 1..)]
+    #[arg(conflicts_with_all = ["hand", "as_player", "open", "reason", "auditor", "quiet"])]
+    receipts: Vec<PathBuf>,
     /// The file to write, or `-` for standard output. An existing file is not overwritten.
     #[arg(long, value_name = "FILE")]
     out: PathBuf,
@@ -69,12 +81,13 @@ impl EvidenceArgs {
     }
 }
 
-/// Writes the file.
+/// Writes the file, or the folder.
 pub(in crate::cli) async fn run(args: &EvidenceArgs) -> anyhow::Result<u8> {
+    let Some(hand) = args.hand else { return Box::pin(folder::run(args)).await };
     // The file comes first, because the record of an opened deck is permanent.
     let output = Output::open(&args.out, PRIVATE)?;
     let mut source = args.source.open_with(args.opening.mode_or(Mode::Read), |url| args.log_keys(url)).await?;
-    let written = write(args, &mut source, output).await;
+    let written = write(args, hand, &mut source, output).await;
     source.close().await;
     match written {
         Err(error) if ["RECORD_DAMAGED", "LOG_FORKED"].contains(&reason(&error).as_str()) => {
@@ -85,9 +98,9 @@ pub(in crate::cli) async fn run(args: &EvidenceArgs) -> anyhow::Result<u8> {
     }
 }
 
-async fn write(args: &EvidenceArgs, source: &mut Source, mut output: Output) -> anyhow::Result<()> {
+async fn write(args: &EvidenceArgs, hand: Uuid, source: &mut Source, mut output: Output) -> anyhow::Result<()> {
     let ask = pb::GetEvidenceRequest {
-        hand_id: args.hand.to_string(),
+        hand_id: hand.to_string(),
         as_player: args.as_player.as_ref().map(ToString::to_string).unwrap_or_default(),
         open_deck: args.opening.options(source).await?,
     };
@@ -103,14 +116,18 @@ async fn write(args: &EvidenceArgs, source: &mut Source, mut output: Output) -> 
     if answer.confidential {
         warn("the evidence has cards that not everybody may see");
     }
-    warn(&format!("check it with: razz-dealer verify {file} --verifier-key KEY"));
+    say_how_to_check(source, &file).await;
+    Ok(())
+}
+
+async fn say_how_to_check(source: &mut Source, arguments: &str) {
+    warn(&format!("check it with: razz-dealer verify {arguments} --verifier-key KEY"));
     warn("KEY is the verifier key that the house has published");
     // This is only a hint, and the file is written.
     let latest = source.get_checkpoint(pb::GetCheckpointRequest::default()).await.unwrap_or_default();
     for key in latest.verifier_keys {
         warn(&format!("the dealer says that it is {key}"));
     }
-    Ok(())
 }
 
 /// The evidence, as soon as a checkpoint covers the hand.

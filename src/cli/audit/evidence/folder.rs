@@ -1,0 +1,124 @@
+//! `razz-dealer evidence --receipts`: writes the evidence of all hands of a player to a folder.
+
+use std::collections::BTreeSet;
+use std::path::Path;
+use std::time::Duration;
+
+use anyhow::Context;
+use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, utf8_percent_encode};
+use tokio::time::{error::Elapsed, sleep, timeout};
+
+use super::{EvidenceArgs, PAUSE, is_refused, say_how_to_check, when_logged};
+use crate::cli::args::database::Mode;
+use crate::cli::args::quoted;
+use crate::cli::audit::source::{Source, reason};
+use crate::cli::audit::verify::read_receipts;
+use crate::cli::exit::{CLEAN, FINDING, UNAVAILABLE, exit_code};
+use crate::cli::files::{Draft, PRIVATE, SHARED};
+use crate::cli::output::{in_words, warn};
+use crate::evidence::receipts::Receipts;
+use crate::pb;
+
+/// What is escaped in the name of a file. A player's id can have slashes.
+const ESCAPED: &AsciiSet = &NON_ALPHANUMERIC.remove(b'-').remove(b'_');
+/// How long one hand may take.
+const PATIENCE: Duration = Duration::from_secs(30);
+/// After so many hands in a row that are unavailable, the rest is only named.
+const MAX_UNAVAILABLE: u32 = 3;
+
+#[derive(Default)]
+struct Counts {
+    written: usize,
+    kept: usize,
+    /// A later run may get these.
+    postponed: usize,
+    /// Refused, or without an id.
+    lacking: usize,
+}
+
+pub(super) async fn run(args: &EvidenceArgs) -> anyhow::Result<u8> {
+    anyhow::ensure!(args.out != Path::new("-"), "with --receipts, --out must name a folder");
+    let receipts = read_receipts(&args.receipts)?;
+    std::fs::create_dir_all(&args.out).with_context(|| format!("folder {}", args.out.display()))?;
+    let mut source = args.source.open_with(Mode::Read, |url| args.log_keys(url)).await?;
+    let code = Box::pin(write_all(args, &mut source, &receipts)).await;
+    source.close().await;
+    code
+}
+
+async fn write_all(args: &EvidenceArgs, source: &mut Source, receipts: &Receipts) -> anyhow::Result<u8> {
+    let hands = receipts.all().filter_map(|it| Some((it.table, it.number, it.hand()?, it.player.as_str())));
+    let (mut counts, mut unavailable) = (Counts { lacking: name_unknown(receipts), ..Counts::default() }, 0);
+    for (table, number, id, player) in hands.collect::<BTreeSet<_>>() {
+        let path = args.out.join(format!("{id}-{}.json", utf8_percent_encode(player, ESCAPED)));
+        let name = |why: &str| warn(&format!("no evidence for hand {number} of table {table} ({id}): {why}"));
+        if path.is_file() {
+            counts.kept += 1;
+            continue;
+        }
+        if unavailable == MAX_UNAVAILABLE {
+            name("not asked for, because the hands before it were unavailable");
+            counts.postponed += 1;
+            continue;
+        }
+        let ask = pb::GetEvidenceRequest { hand_id: id.to_string(), as_player: player.to_owned(), open_deck: None };
+        let answer = timeout(PATIENCE, fetch(args, source, &ask)).await.context("no answer").flatten();
+        let is_unavailable =
+            answer.as_ref().is_err_and(|error| error.is::<Elapsed>() || exit_code(error) == UNAVAILABLE);
+        unavailable = if is_unavailable { unavailable + 1 } else { 0 };
+        match answer {
+            Ok(answer) => {
+                let mode = if answer.confidential { PRIVATE } else { SHARED };
+                let draft = Draft::with(&path, mode, answer.evidence.as_bytes());
+                draft.and_then(Draft::publish).with_context(|| path.display().to_string())?;
+                counts.written += 1;
+            }
+            Err(error) if reason(&error) == "NOT_AUTHENTICATED" => return Err(error),
+            Err(error) => {
+                name(&in_words(&error));
+                let may_come = is_unavailable || reason(&error) == "HAND_IN_PROGRESS";
+                *(if may_come { &mut counts.postponed } else { &mut counts.lacking }) += 1;
+            }
+        }
+    }
+    let Counts { written, kept, postponed, lacking } = counts;
+    say!("Evidence: {written} written, {kept} already there, {} missing.", postponed + lacking);
+    if postponed > 0 {
+        warn(&format!("run this command again later, for {postponed} of the missing hands"));
+    }
+    let files: Vec<String> = args.receipts.iter().map(|path| format!("--receipts {}", quoted(path))).collect();
+    let arguments = format!("{} {}", quoted(&args.out), files.join(" "));
+    // This is only a hint.
+    let _ = timeout(PATIENCE, say_how_to_check(source, &arguments)).await;
+    Ok(match (lacking, postponed) {
+        (0, 0) => CLEAN,
+        (0, _) => UNAVAILABLE,
+        _ => FINDING,
+    })
+}
+
+/// Names the hands whose id is in no receipt, and returns how many there are.
+fn name_unknown(receipts: &Receipts) -> usize {
+    for (table, number) in receipts.not_shown() {
+        warn(&format!("no evidence for hand {number} of table {table}: it was not shown, so no receipt has its id"));
+    }
+    if receipts.torn() > 0 {
+        warn(&format!("no evidence for torn lines of the receipts: {}", receipts.torn()));
+    }
+    receipts.not_shown().count() + receipts.torn()
+}
+
+/// Many hands soon reach a player's rate limit.
+async fn fetch(
+    args: &EvidenceArgs,
+    source: &mut Source,
+    ask: &pb::GetEvidenceRequest,
+) -> anyhow::Result<pb::GetEvidenceResponse> {
+    loop {
+        let answer = when_logged(args, source, ask).await;
+        if !is_refused(&answer, "RATE_LIMITED") {
+            return answer;
+        }
+        sleep(PAUSE).await;
+    }
+}

@@ -1,0 +1,89 @@
+//! `razz-dealer cut`: cuts the deck of each hand for one player, and keeps the receipts.
+
+mod file;
+mod printer;
+
+use std::path::PathBuf;
+
+use anyhow::Context;
+
+use crate::cli::args::access::AccessArgs;
+use crate::cli::args::{parse_player, parse_table, quoted};
+use crate::cli::exit::CLEAN;
+use crate::cli::signals::stop_signal;
+use crate::client::{Address, Client, reason};
+use crate::cutter::{Cutter, drive};
+use crate::engine::PlayerId;
+use crate::ledger::TableId;
+use crate::pb;
+use printer::Printer;
+
+/// Options of `cut`.
+#[derive(Clone, Debug, clap::Args)]
+#[command(after_help = "\
+Start it before you sit down, on one device, and keep it running while you play. It waits until you have a seat and the
+table has a cut_time. It never acts for you, and prints no card. If the connection is lost, it connects again.
+
+Afterwards, `razz-dealer evidence --receipts` fetches your hands, and `razz-dealer verify --receipts` checks them. Only
+that check shows whether your cuts were used.
+
+Exit codes: 0 after Ctrl-C or when the table is closed, 2 wrong usage, a file that cannot be used, or the house refuses
+to show the table or skips over 10,000 hands, 3 the service is unavailable at the start, or the disk is full.")]
+pub(in crate::cli) struct CutArgs {
+    /// The table's id.
+    #[arg(value_name = "TABLE_ID", value_parser = parse_table)]
+    table: TableId,
+    /// Add a line for each hand to this file. It holds no secret. Keep it: without it, your cuts prove nothing.
+    #[arg(long, value_name = "FILE")]
+    receipts: PathBuf,
+    /// Who cuts. A player's own token implies it.
+    #[arg(long, value_name = "PLAYER_ID", value_parser = parse_player)]
+    player: Option<PlayerId>,
+    /// The address of the service, as in `localhost:50051`.
+    #[arg(long, default_value = "127.0.0.1:50051", value_name = "HOST:PORT")]
+    connect: Address,
+    #[command(flatten)]
+    access: AccessArgs,
+}
+
+/// Cuts until a signal ends the command, or the table is closed.
+pub(in crate::cli) async fn run(args: &CutArgs) -> anyhow::Result<u8> {
+    let (stop, printer) = (stop_signal()?, Printer::start());
+    let ended = tokio::select! {
+        ended = Box::pin(cut(args, &printer)) => ended.map(|()| "The table is closed."),
+        () = stop => Ok("Stopped."),
+    };
+    if let Ok(why) = &ended {
+        let (file, options) = (quoted(&args.receipts), args.access.command_line(&args.connect));
+        printer.say(format!("{why} Check your hands with the verifier key that the house has published:"));
+        printer.say(format!("  razz-dealer evidence --receipts {file} --out hands {options}"));
+        printer.say(format!("  razz-dealer verify hands --verifier-key KEY --receipts {file}"));
+    }
+    printer.finish();
+    ended.map(|_| CLEAN)
+}
+
+async fn cut(args: &CutArgs, printer: &Printer) -> anyhow::Result<()> {
+    let mut client = args.access.connect(&args.connect).await?;
+    let player = match &args.player {
+        Some(player) => player.clone(),
+        None => caller(&mut client).await?,
+    };
+    let name = || format!("receipts {}", args.receipts.display());
+    let mut cutter = Cutter::new(args.table, player.clone());
+    file::prepare(&args.receipts, &mut cutter).with_context(name)?;
+    printer.say(format!("Cutting for {player} at table {}. Press Ctrl-C to stop.", args.table));
+    let save = |lines: &str| file::append(&args.receipts, lines).with_context(name);
+    drive(client, cutter, save, |notice| printer.tell(&notice)).await
+}
+
+/// The player of the token or certificate.
+async fn caller(client: &mut Client) -> anyhow::Result<PlayerId> {
+    let info = match client.server.get_server_info(pb::GetServerInfoRequest {}).await {
+        Err(status) if reason(&status) == "NOT_AUTHENTICATED" => {
+            return Err(status).context("the service needs a valid token in --token-file");
+        }
+        info => info?.into_inner(),
+    };
+    PlayerId::new(&info.player_id).context("expected a player's token in --token-file, or --player")
+}

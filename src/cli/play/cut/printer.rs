@@ -1,0 +1,54 @@
+//! Prints on a thread of its own, so that a paused terminal or a full pipe delays no cut.
+
+use std::sync::mpsc;
+use std::thread;
+use std::time::Duration;
+
+use crate::cli::output::warn;
+use crate::cutter::Notice;
+use crate::text::for_message;
+
+/// How long the end of the command waits for blocked output.
+const FLUSH: Duration = Duration::from_secs(3);
+
+enum Line {
+    Plain(String),
+    Warning(String),
+}
+
+pub(super) struct Printer {
+    lines: mpsc::Sender<Line>,
+    printed: mpsc::Receiver<()>,
+}
+
+impl Printer {
+    pub fn start() -> Printer {
+        let ((lines, queue), (done, printed)) = (mpsc::channel(), mpsc::channel());
+        thread::spawn(move || {
+            for line in queue {
+                match line {
+                    Line::Plain(text) => say!("{}", for_message(&text)),
+                    Line::Warning(text) => warn(&format!("warning: {text}")),
+                }
+            }
+            done.send(())
+        });
+        Printer { lines, printed }
+    }
+
+    pub fn say(&self, text: String) {
+        // The thread lives as long as the sender.
+        let _ = self.lines.send(Line::Plain(text));
+    }
+
+    pub fn tell(&self, notice: &Notice) {
+        let line = if notice.is_warning() { Line::Warning } else { Line::Plain };
+        let _ = self.lines.send(line(notice.in_words()));
+    }
+
+    pub fn finish(self) {
+        drop(self.lines);
+        // The receipts have all that matters.
+        let _ = self.printed.recv_timeout(FLUSH);
+    }
+}

@@ -1,0 +1,124 @@
+//! Follows a table for a [`Cutter`], and carries out its effects.
+
+use std::time::Duration;
+
+use anyhow::{Result, bail};
+use tokio::task::JoinSet;
+use tokio::time::{sleep, timeout};
+
+use super::machine::{Call, Cutter, End, MAX_NOT_SHOWN};
+use super::notice::Notice;
+use crate::client::{Client, Failed, follow};
+use crate::engine::{Cut, PlayerId};
+use crate::ledger::TableId;
+use crate::pb;
+use crate::world::World;
+
+/// A stream is lost after three missing heartbeats.
+const SILENCE: Duration = Duration::from_secs(45);
+/// After these refusals, a stream can only begin anew. That loses no hand: a resumed one also shows only the latest.
+const CANNOT_RESUME: [&str; 2] = ["RESUME_TOKEN_INVALID", "HAND_ARCHIVED"];
+/// How long one attempt of a call may take.
+const ATTEMPT: Duration = Duration::from_secs(2);
+/// The pause before the first retry. Each pause is twice as long as the one before, up to the longest.
+const FIRST_PAUSE: Duration = Duration::from_millis(25);
+const LONGEST_PAUSE: Duration = Duration::from_secs(1);
+
+/// Cuts until the table is closed. `save` must sync its lines to disk, and `tell` must not block.
+pub(crate) async fn drive(
+    client: Client,
+    mut cutter: Cutter,
+    mut save: impl FnMut(&str) -> Result<()>,
+    mut tell: impl FnMut(Notice),
+) -> Result<()> {
+    let (world, table_id, player_id) = (World::system(), cutter.table.to_string(), cutter.player.as_str().to_owned());
+    let watch = || follow(&client, &table_id, &player_id);
+    let (mut updates, mut has_token, mut is_connected) = (watch(), false, true);
+    // Calls run beside the stream, so one that hangs hides no hand.
+    let mut calls: JoinSet<Option<Notice>> = JoinSet::new();
+    loop {
+        let news = tokio::select! {
+            news = timeout(SILENCE, updates.recv()) => news.ok().flatten(),
+            Some(ended) = calls.join_next() => {
+                if let Ok(Some(refusal)) = ended {
+                    tell(refusal);
+                }
+                continue;
+            }
+        };
+        let message = match news {
+            Some(Ok(message)) => Ok(message),
+            Some(Err(lost)) if lost.again => Err(lost.message),
+            Some(Err(refused)) if has_token && CANNOT_RESUME.contains(&refused.reason.as_str()) => {
+                (updates, has_token) = (watch(), false);
+                continue;
+            }
+            Some(Err(refused)) => return Err(refused.into()),
+            None => {
+                (updates, has_token) = (watch(), false);
+                Err(format!("the service has sent nothing for {SILENCE:?}"))
+            }
+        };
+        if std::mem::replace(&mut is_connected, message.is_ok()) != message.is_ok() {
+            tell(message.as_ref().err().cloned().map_or(Notice::Connected, Notice::Disconnected));
+        }
+        let Ok(message) = message else { continue };
+        let effects = cutter.see(&message, Cut(world.random()?));
+        has_token = true;
+        if !effects.lines.is_empty() {
+            save(&effects.lines)?;
+        }
+        if let Some(call) = effects.call {
+            let ids = [table_id.clone(), player_id.clone(), hex::encode(world.random::<16>()?)];
+            calls.abort_all();
+            calls.spawn(send(client.clone(), call, ids));
+        }
+        effects.notices.into_iter().for_each(&mut tell);
+        match effects.end {
+            Some(End::TableClosed) => return Ok(()),
+            Some(End::TooManyNotShown) => bail!("the house has skipped more than {MAX_NOT_SHOWN} hand numbers at once"),
+            None => {}
+        }
+    }
+}
+
+/// Cuts for these players until the tasks are dropped. They keep no receipts.
+pub(crate) fn cut_for_bots(client: &Client, table: TableId, players: Vec<PlayerId>) -> JoinSet<Result<()>> {
+    players.into_iter().map(|player| drive(client.clone(), Cutter::new(table, player), |_| Ok(()), drop)).collect()
+}
+
+/// Sends the same request until it is answered, and returns a refusal. `ids` name the table, player and request.
+async fn send(mut client: Client, call: Call, ids: [String; 3]) -> Option<Notice> {
+    let mut pause = FIRST_PAUSE;
+    let reason = loop {
+        match timeout(ATTEMPT, Box::pin(attempt(&mut client, &call, ids.clone()))).await {
+            Ok(Ok(())) => return None,
+            // An expired token may be replaced soon. The message is left out: it could repeat the cut.
+            Ok(Err(failed)) if !failed.again && failed.reason != "NOT_AUTHENTICATED" => break failed.reason,
+            _ => sleep(pause).await,
+        }
+        pause = LONGEST_PAUSE.min(pause * 2);
+    };
+    Some(match call {
+        Call::Pledge(_) => Notice::PledgeRefused(reason),
+        Call::Cut { number, .. } => Notice::CutRefused(number, reason),
+    })
+}
+
+async fn attempt(
+    client: &mut Client,
+    call: &Call,
+    [table_id, player_id, request_id]: [String; 3],
+) -> Result<(), Failed> {
+    match call {
+        Call::Pledge(pledge) => {
+            let pledge = pledge.bytes().to_vec();
+            client.fairness.pledge_cut(pb::PledgeCutRequest { table_id, player_id, pledge, request_id }).await?;
+        }
+        Call::Cut { hand, cut, next_pledge, .. } => {
+            let (hand_id, cut, next_pledge) = (hand.to_string(), cut.0.to_vec(), next_pledge.bytes().to_vec());
+            client.fairness.cut(pb::CutRequest { hand_id, player_id, cut, next_pledge, request_id }).await?;
+        }
+    }
+    Ok(())
+}

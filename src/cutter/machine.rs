@@ -1,0 +1,216 @@
+//! The four steps for each message. Randomness is an argument, and the effects are values.
+
+use std::collections::{BTreeSet, VecDeque};
+
+use super::notice::Notice;
+use super::saved::Saved;
+use super::shown::{self, Shown, has_cut_time};
+use crate::engine::{Cut, PlayerId, Pledge, Seat};
+use crate::evidence::receipts::{Receipt, Receipts, Seen};
+use crate::fairness::pledge_of;
+use crate::ledger::{HandId, TableId};
+use crate::pb;
+
+const MAX_UNUSED: usize = 8;
+/// The most lines without a hand that one message can cause.
+pub(super) const MAX_NOT_SHOWN: usize = 10_000;
+
+/// What to do after a message, in this order.
+#[derive(Default)]
+pub struct Effects {
+    /// Receipts, each with its LF. They must be on disk before the call leaves.
+    pub lines: String,
+    /// It makes any earlier call needless.
+    pub call: Option<Call>,
+    pub notices: Vec<Notice>,
+    pub end: Option<End>,
+}
+
+pub enum Call {
+    Pledge(Pledge),
+    Cut { hand: HandId, number: u64, cut: Cut, next_pledge: Pledge },
+}
+
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub enum End {
+    TableClosed,
+    TooManyNotShown,
+}
+
+/// Cuts for one player at one table.
+pub struct Cutter {
+    pub(super) table: TableId,
+    pub(super) player: PlayerId,
+    saved: Saved,
+    /// Oldest first.
+    unused: VecDeque<(Pledge, Cut)>,
+    /// The pledge of the latest cut that was sent.
+    sent: Option<Pledge>,
+    /// The latest hand number of the message before.
+    latest: u64,
+    stay: Stay,
+    /// Why nothing can be cut, as the player was last told.
+    obstacle: Option<Notice>,
+}
+
+/// What is forgotten when the player leaves their seat.
+#[derive(Default)]
+struct Stay {
+    seat: Option<Seat>,
+    /// The hand numbers for which `PledgeCut` was called.
+    pledged: BTreeSet<u64>,
+    /// The table has not shown the latest of these pledges yet.
+    is_unconfirmed: bool,
+    last_cut: Option<u64>,
+    /// The hand of the latest warning about another pledge.
+    warned: Option<u64>,
+}
+
+impl Cutter {
+    /// A program with an empty file.
+    pub fn new(table: TableId, player: PlayerId) -> Cutter {
+        let (saved, stay) = (Saved::default(), Stay::default());
+        Cutter { table, player, saved, unused: VecDeque::new(), sent: None, latest: 0, stay, obstacle: None }
+    }
+
+    /// Reads the text of the file.
+    ///
+    /// # Errors
+    /// Names the first line that is neither a receipt nor torn.
+    pub fn remember(&mut self, file: &str) -> Result<(), String> {
+        let mut receipts = Receipts::default();
+        receipts.add_file(file)?;
+        for receipt in receipts.all().filter(|it| it.table == self.table && it.player == self.player) {
+            self.saved.add(receipt);
+        }
+        Ok(())
+    }
+
+    /// Takes the steps for one message. `fresh` must be new random bytes each time.
+    pub fn see(&mut self, message: &pb::WatchTableResponse, fresh: Cut) -> Effects {
+        let mut effects = Effects::default();
+        let Some(table) = &message.table else { return effects };
+        let hand = table.hand.as_ref().and_then(|hand| Shown::of(hand, &self.player));
+        self.note_not_shown(table, hand.as_ref(), &mut effects);
+        if effects.end.is_some() {
+            return effects;
+        }
+        let own = table.players.iter().find(|seated| seated.player_id == self.player.as_str());
+        let seat = own.and_then(|own| shown::seat(own.seat));
+        // One message can cover both leaving and coming back.
+        let mut own_events = message.events.iter().filter(|event| event.player_id == self.player.as_str());
+        if seat != self.stay.seat || own_events.any(|event| event.r#type() == pb::GameEventType::SeatLeft) {
+            self.stay = Stay { seat, ..Stay::default() };
+        }
+        if let Some(hand) = &hand {
+            effects.call = self.cut(hand, fresh, &mut effects);
+            self.note(hand, &mut effects);
+        }
+        if table.status() == pb::TableStatus::Closed {
+            return Effects { end: Some(End::TableClosed), ..effects };
+        }
+        let obstacle =
+            if has_cut_time(table) { seat.is_none().then_some(Notice::NoSeat) } else { Some(Notice::NoCutTime) };
+        if obstacle != self.obstacle {
+            effects.notices.extend(obstacle.clone());
+            self.obstacle = obstacle;
+        }
+        // That call has the next pledge. So `fresh` is never needed twice.
+        let awaited = hand.and_then(|hand| hand.awaited);
+        let is_cutting = self.sent.as_ref().is_some_and(|sent| awaited == Some(&sent.bytes()[..]));
+        if let Some(own) = own.filter(|_| self.obstacle.is_none() && !is_cutting) {
+            self.pledge(shown::number(table.next_hand_number), &own.cut_pledge, fresh, &mut effects);
+        }
+        effects
+    }
+
+    /// Step 1.
+    fn note_not_shown(&mut self, table: &pb::Table, hand: Option<&Shown<'_>>, effects: &mut Effects) {
+        let named = table.hand.as_ref().map_or(0, |hand| hand.hand_number);
+        let latest = shown::number(named.max(table.next_hand_number.saturating_sub(1)));
+        let since = std::mem::replace(&mut self.latest, latest) + 1..=latest;
+        let Some(seat) = self.stay.seat else { return };
+        let without_player = hand.filter(|hand| hand.seat.is_none() && since.contains(&hand.number));
+        let is_known =
+            |number: &u64| hand.is_some_and(|it| it.number == *number) || self.saved.numbers.contains(number);
+        let mut missing = since.filter(|number| !is_known(number));
+        let numbers: Vec<u64> = missing.by_ref().take(MAX_NOT_SHOWN).collect();
+        effects.end = missing.next().map(|_| End::TooManyNotShown);
+        let runs = numbers.chunk_by(|a, b| a + 1 == *b);
+        effects.notices.extend(runs.map(|run| Notice::NotShown(run[0], run[run.len() - 1])));
+        effects.notices.extend(without_player.map(|hand| Notice::NotDealtIn(hand.number)));
+        for number in numbers {
+            self.save(number, seat, Seen::Nothing, effects);
+        }
+    }
+
+    /// Step 2.
+    fn cut(&mut self, hand: &Shown<'_>, fresh: Cut, effects: &mut Effects) -> Option<Call> {
+        let (number, seat, opening) = (hand.number, hand.seat?, hand.opening?);
+        let index = self.find_unused(hand.awaited?).filter(|_| !self.saved.cut_numbers.contains(&number))?;
+        let (pledge, cut) = self.unused.remove(index)?;
+        self.save(number, seat, Seen::Cut(hand.id, opening, pledge.clone()), effects);
+        (self.sent, self.stay.last_cut, self.stay.is_unconfirmed) = (Some(pledge), Some(number), false);
+        effects.notices.push(Notice::Cutting(number));
+        Some(Call::Cut { hand: hand.id, number, cut, next_pledge: self.keep(fresh) })
+    }
+
+    /// Step 3. After a cut, it finds nothing new.
+    fn note(&mut self, hand: &Shown<'_>, effects: &mut Effects) {
+        let Shown { id, number, .. } = *hand;
+        if let Some(seat) = hand.seat.filter(|seat| !self.saved.hands.contains(&(number, id, *seat))) {
+            self.save(number, seat, Seen::Hand(id), effects);
+            effects.notices.push(match hand.awaited {
+                _ if self.saved.cut_numbers.contains(&number) => Notice::Replaced(number),
+                Some(_) => Notice::UnknownCut(number),
+                None => Notice::NotAwaited(number),
+            });
+        }
+        if let Some(&seat) = self.saved.cut_seats.get(&id)
+            && let Some(other) = hand.opening.filter(|opening| !self.saved.openings.contains(&(id, opening.0)))
+        {
+            self.save(number, hand.seat.unwrap_or(seat), Seen::OtherOpening(id, other), effects);
+            effects.notices.push(Notice::SecondOpening(number));
+        }
+    }
+
+    /// Step 4. `held` is the pledge that the table shows for the hand `next`.
+    fn pledge(&mut self, next: u64, held: &[u8], fresh: Cut, effects: &mut Effects) {
+        if self.find_unused(held).is_some() {
+            effects.notices.extend(std::mem::take(&mut self.stay.is_unconfirmed).then_some(Notice::Ready(next)));
+            return;
+        }
+        if self.saved.cut_numbers.contains(&next) {
+            return;
+        }
+        if !held.is_empty() && self.stay.warned.replace(next) != Some(next) {
+            effects.notices.push(Notice::OtherPledge(next));
+        }
+        if self.stay.pledged.insert(next) {
+            let lost_with = self.stay.last_cut.filter(|last| held.is_empty() && last + 1 == next);
+            effects.notices.extend(lost_with.map(Notice::PledgeMissing));
+            effects.call = Some(Call::Pledge(self.keep(fresh)));
+            self.stay.is_unconfirmed = true;
+        }
+    }
+
+    fn find_unused(&self, pledge: &[u8]) -> Option<usize> {
+        self.unused.iter().position(|(own, _)| own.bytes() == pledge)
+    }
+
+    fn keep(&mut self, cut: Cut) -> Pledge {
+        if self.unused.len() == MAX_UNUSED {
+            self.unused.pop_front();
+        }
+        let pledge = pledge_of(&cut);
+        self.unused.push_back((pledge.clone(), cut));
+        pledge
+    }
+
+    fn save(&mut self, number: u64, seat: Seat, what: Seen, effects: &mut Effects) {
+        let receipt = Receipt { table: self.table, number, player: self.player.clone(), seat, seen: what };
+        self.saved.add(&receipt);
+        effects.lines += &receipt.to_string();
+        effects.lines.push('\n');
+    }
+}

@@ -1,0 +1,30 @@
+//! An index of the receipts of one player at one table.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use crate::engine::Seat;
+use crate::evidence::receipts::Receipt;
+use crate::ledger::HandId;
+
+#[derive(Default)]
+pub(super) struct Saved {
+    pub numbers: BTreeSet<u64>,
+    pub hands: BTreeSet<(u64, HandId, Seat)>,
+    /// Also the second ones.
+    pub openings: BTreeSet<(HandId, [u8; 32])>,
+    pub cut_numbers: BTreeSet<u64>,
+    pub cut_seats: BTreeMap<HandId, Seat>,
+}
+
+impl Saved {
+    pub fn add(&mut self, receipt: &Receipt) {
+        self.numbers.insert(receipt.number);
+        let Some(id) = receipt.hand() else { return };
+        self.hands.insert((receipt.number, id, receipt.seat));
+        self.openings.extend(receipt.opening().map(|opening| (id, opening.0)));
+        if receipt.pledge().is_some() {
+            self.cut_numbers.insert(receipt.number);
+            self.cut_seats.insert(id, receipt.seat);
+        }
+    }
+}

@@ -1,0 +1,174 @@
+//! `razz-dealer cut`, `evidence --receipts`, and bots that cut (R46).
+
+mod machine;
+mod room;
+
+use std::fs;
+use std::io::Write;
+use std::os::fd::OwnedFd;
+use std::os::unix::net::UnixStream;
+
+use razz_dealer::cli::watch::draw::{Scene, draw};
+use razz_dealer::client::{Client, follow, view_of};
+use razz_dealer::pb;
+use room::Room;
+use support::command::Running;
+use support::relay::Relay;
+use support::requests::{OTHER, TABLE, close_table, update};
+use support::wait::{InTime, PATIENCE, eventually};
+
+const CUT_TIME: Option<prost_types::Duration> = Some(prost_types::Duration { seconds: 10, nanos: 0 });
+const CUT: &str = "cut TABLE --receipts receipts as player-1";
+const EVIDENCE: &str = "evidence --receipts receipts --out hands as player-1";
+const VERIFY: &str = "verify hands --verifier-key db.tlog-key.pub --receipts receipts";
+
+#[tokio::test]
+async fn a_player_cuts_through_crashes_and_proves_it() {
+    let mut room = Room::open().await;
+    room.create(None).await;
+    let cut = room.start(CUT);
+    room.says("has no cut_time").await;
+    let settings = pb::TableSettings { cut_time: CUT_TIME, ..Default::default() };
+    room.client.tables.update_table(update(settings, &["cut_time"])).await.expect("updated");
+    room.says("You have no seat").await;
+    room.seat_two().await;
+    room.play().await;
+    room.says("Hand 1: receipt saved").await;
+    assert!(!room.read("output").contains("warning"), "{}", room.read("output"));
+
+    let mut room = room.restart("db").await;
+    room.says("Connected again").await;
+    room.deal().await;
+    room.cards().await;
+    room.ends(EVIDENCE, 3, &["no evidence for hand 2 of", "again later"]);
+    room.finish().await;
+    room.ends(EVIDENCE, 0, &["1 written, 1 already there, 0 missing"]);
+    room.ends(VERIFY, 0, &["2 of 2 hands count as full"]);
+
+    drop(cut);
+    fs::write(room.path("receipts"), room.read("receipts") + "{\"table_id").expect("a torn line");
+    let cut = room.start(CUT);
+    room.says("the pledge for hand 3 is from an earlier run").await;
+    room.says("Ready to cut hand 3").await;
+    room.play().await;
+    room.client.tables.close_table(close_table()).await.expect("closed");
+    assert_eq!(cut.ended(PATIENCE).code, Some(0));
+    room.says("razz-dealer evidence --receipts 'receipts' --out hands --connect").await;
+
+    // The hand of the other table comes first.
+    let own = r#""player_id":"player-1","seat":1"#;
+    let unknown = format!(r#"{{"table_id":"{}","hand_number":7,"hand_id":"{OTHER}",{own}}}"#, uuid::Uuid::nil());
+    let not_shown = format!(r#"{{"table_id":"{TABLE}","hand_number":8,{own}}}"#);
+    fs::write(room.path("receipts"), [room.read("receipts"), unknown, not_shown].join("\n")).expect("more lines");
+    room.ends(EVIDENCE, 1, &["1 written, 2 already there, 3 missing", "hand 7 of", "hand 8 of", "torn"]);
+    room.ends(VERIFY, 0, &["3 of 6 hands count as full", "3 without evidence"]);
+}
+
+#[tokio::test]
+async fn it_outlasts_blocked_output_and_a_restore() {
+    let mut room = Room::open().await;
+    room.create(CUT_TIME).await;
+    room.seat_two().await;
+    room.ends("backup --database sqlite:db --out old", 0, &[]);
+    for key in ["key", "tlog-key"] {
+        fs::copy(room.path(&format!("db.{key}")), room.path(&format!("old.{key}"))).expect(key);
+    }
+    let (mut full, reader) = UnixStream::pair().expect("sockets");
+    full.set_nonblocking(true).expect("a socket");
+    while full.write(&[0; 64]).is_ok() {}
+    full.set_nonblocking(false).expect("a socket");
+    let mut command = room.command(CUT);
+    command.stdout(OwnedFd::from(full));
+    let cut = Running::spawn(command);
+    room.play().await;
+
+    // The resume token is invalid now. Hand 1 is dealt again, and must not be cut again.
+    let mut room = room.restart("old").await;
+    room.client.dealer.deal(support::requests::deal(1)).await.expect("a deal");
+    room.finish().await;
+    room.play().await;
+    drop(reader);
+    cut.signal("INT");
+    assert_eq!(cut.ended(PATIENCE).code, Some(0));
+    let was_cut: Vec<bool> = room.read("receipts").lines().map(|line| line.contains("pledge")).collect();
+    assert_eq!(was_cut, [true, false, true]);
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_lost_call_is_repeated_and_no_cut_leaves_without_its_receipt() {
+    let mut room = Room::open().await;
+    room.create(CUT_TIME).await;
+    room.seat_two().await;
+    let relay = Relay::start(room.serve.addr().to_string()).await;
+    let cut = room.start(&format!("cut TABLE --receipts receipts --token-file player-1 --connect {}", relay.addr));
+    room.says("Ready to cut hand 1").await;
+    // In a CutRequest, the player is followed by field 3 with 32 bytes.
+    relay.stop_at(b"player-1\x1a\x20");
+    room.deal().await;
+    eventually("the cut", async || relay.has_stopped()).await;
+    assert!(room.read("receipts").contains("pledge"));
+    relay.cut();
+    relay.restore();
+    room.finish().await;
+    room.ends(EVIDENCE, 0, &[]);
+    room.ends(VERIFY, 0, &["1 of 1 hands count as full"]);
+
+    fs::remove_file(room.path("receipts")).expect("the file");
+    let waiting = room.deal().await;
+    assert_eq!(cut.ended(PATIENCE).code, Some(2));
+    let table = room.table_when("the table", |_| true).await;
+    assert!(table.players[0].cut_pledge.is_empty(), "a cut would have brought a pledge");
+
+    assert_eq!(view_of(&waiting).expect("a hand without cards").legal.seat, None);
+    let table = pb::Table { hand: Some(waiting), ..table };
+    let lines = draw(&Scene { table: &table, age: std::time::Duration::ZERO, events: &[], trouble: "" }, 80, 24);
+    assert_eq!(lines.last().expect("lines").render(80, false), "Waiting for player-1 to cut the deck.");
+}
+
+#[tokio::test]
+async fn wrong_files_and_options_are_refused() {
+    let room = Room::open().await;
+    let files: [(&[u8], &str); 3] =
+        [(b"\nmy notes", "line 2 is not a receipt"), (b"{}", "table_id"), (b"\xff\xfe{\0", "UTF-8")];
+    for (bytes, why) in files {
+        fs::write(room.path("receipts"), bytes).expect("a file");
+        room.ends(CUT, 2, &[why]);
+        assert_eq!(fs::read(room.path("receipts")).expect("the file"), bytes);
+    }
+    for (line, why) in [
+        ("cut TABLE --receipts . as player-1", "regular file"),
+        ("cut TABLE --receipts no/folder as player-1", "receipts no/folder"),
+        ("cut TABLE --receipts new as lobby", "--player"),
+        ("cut TABLE --receipts new --player bob as player-1", "another player"),
+        ("cut TABLE --receipts new as player-1", "TABLE_NOT_FOUND"),
+        ("evidence --out hands as player-1", "HAND_ID"),
+        ("evidence TABLE --receipts new --out hands as player-1", "cannot be used with"),
+        ("evidence --receipts lobby --out hands as player-1", "not a receipt"),
+        ("evidence --receipts new --out - as player-1", "folder"),
+        ("evidence --receipts new --out new as player-1", "folder new"),
+        ("bots --cut-time 11 as lobby", "0.1 to 10"),
+        ("bots TABLE --cut-time 1 as lobby", "cannot be used with"),
+    ] {
+        room.ends(line, 2, &[why]);
+    }
+}
+
+/// Waits for a hand in which exactly these seats cut.
+async fn cut_by(client: &Client, table_id: &str, seats: &str) {
+    let (mut updates, text) = (follow(client, table_id, ""), format!("The deck is cut by {seats}"));
+    let is_it = |event: &pb::GameEvent| event.text.trim_end_matches('.') == text;
+    while !updates.recv().await.expect("a stream").expect("an update").events.iter().any(is_it) {}
+}
+
+#[tokio::test]
+async fn bots_cut() {
+    let mut room = Room::open().await;
+    let bots = room.start("bots --players 2 --pace 0 --cut-time 10 as lobby");
+    room.says("bots play").await;
+    let listed = room.client.tables.list_tables(pb::ListTablesRequest::default()).await.expect("tables").into_inner();
+    for _ in 0..2 {
+        cut_by(&room.client, &listed.tables[0].table_id, "seats 1, 2").in_time("a cut hand").await;
+    }
+    bots.signal("INT");
+    assert_eq!(bots.ended(PATIENCE).code, Some(0));
+}

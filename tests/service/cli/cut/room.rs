@@ -1,0 +1,135 @@
+//! A real dealer that checks tokens, with a folder for the files of player 1.
+
+use std::fs::{self, File};
+use std::path::{Path, PathBuf};
+use std::process::Command;
+
+use razz_dealer::client::{Address, Client};
+use razz_dealer::pb;
+use support::command::{Ended, Running, Serve, command};
+use support::requests::{self, TABLE};
+use support::wait::{PATIENCE, eventually};
+
+pub struct Room {
+    pub serve: Serve,
+    /// That of the platform.
+    pub client: Client,
+    folder: tempfile::TempDir,
+}
+
+fn command_in(folder: &Path, line: &str) -> Command {
+    let mut command = command(&line.split(' ').collect::<Vec<_>>());
+    command.current_dir(folder);
+    command
+}
+
+fn serve(folder: &Path, listen: &str, database: &str) -> Serve {
+    let line = format!("serve --listen {listen} --database sqlite:{database} --token-keys keys.json --log-json");
+    Serve::spawn(command_in(folder, &line))
+}
+
+async fn platform(folder: &Path, serve: &Serve) -> Client {
+    Client::connect(Address::from(serve.addr()).with_token(Some(folder.join("lobby")))).await.expect("a client")
+}
+
+impl Room {
+    pub async fn open() -> Room {
+        let folder = tempfile::tempdir().expect("a folder");
+        let run = |line: &str| Running::spawn(command_in(folder.path(), line)).ended(PATIENCE).out;
+        run("tokens new-key key.pem --jwks keys.json");
+        for (name, role) in [("lobby", "platform --role cashier"), ("player-1", "player")] {
+            let token = run(&format!("tokens issue --key key.pem --role {role} --name {name} --days 1"));
+            fs::write(folder.path().join(name), token).expect("a token");
+        }
+        let serve = serve(folder.path(), "127.0.0.1:0", "db");
+        Room { client: platform(folder.path(), &serve).await, serve, folder }
+    }
+
+    /// Kills the dealer, and serves this database at the same address.
+    pub async fn restart(self, database: &str) -> Room {
+        let listen = self.serve.addr().to_string();
+        self.serve.kill();
+        let serve = serve(self.folder.path(), &listen, database);
+        Room { client: platform(self.folder.path(), &serve).await, serve, folder: self.folder }
+    }
+
+    pub fn path(&self, name: &str) -> PathBuf {
+        self.folder.path().join(name)
+    }
+
+    pub fn read(&self, name: &str) -> String {
+        fs::read_to_string(self.path(name)).expect(name)
+    }
+
+    /// In the line, `as NAME` stands for the address and a token.
+    pub fn command(&self, line: &str) -> Command {
+        let access = format!(" --connect {} --token-file ", self.serve.addr());
+        command_in(self.folder.path(), &line.replace("TABLE", TABLE).replace(" as ", &access))
+    }
+
+    #[track_caller]
+    pub fn ends(&self, line: &str, code: i32, parts: &[&str]) {
+        let Ended { code: found, out, err } = Running::spawn(self.command(line)).ended(PATIENCE);
+        let all = out + &err;
+        assert!(found == Some(code) && parts.iter().all(|part| all.contains(*part)), "{line}: {found:?}\n{all}");
+    }
+
+    /// Starts a command whose output [`Room::says`] reads.
+    pub fn start(&self, line: &str) -> Running {
+        let (mut command, output) = (self.command(line), File::create(self.path("output")).expect("a file"));
+        command.stderr(output.try_clone().expect("a file")).stdout(output);
+        Running::spawn(command)
+    }
+
+    pub async fn says(&self, text: &str) {
+        eventually(text, async || self.read("output").find(text).ok_or_else(|| self.read("output"))).await;
+    }
+
+    pub async fn create(&mut self, cut_time: Option<prost_types::Duration>) {
+        let time_to_act = Some(prost_types::Duration { seconds: 300, nanos: 0 });
+        let usual = requests::settings(pb::RulesPreset::FullTilt);
+        let settings = pb::TableSettings { cut_time, time_to_act, seat_count: 6, ..usual };
+        self.client.tables.create_table(requests::create(TABLE, settings)).await.expect("a table");
+    }
+
+    pub async fn seat_two(&mut self) {
+        for seat in [1, 2] {
+            self.client.wallets.deposit(requests::deposit(seat, 500)).await.expect("chips");
+            self.client.tables.take_seat(requests::take_seat(seat, 500)).await.expect("a seat");
+        }
+    }
+
+    pub async fn table_when(&self, what: &str, check: fn(&pb::Table) -> bool) -> pb::Table {
+        eventually(what, async || {
+            let answer = self.client.tables.clone().get_table(requests::get_table(TABLE)).await;
+            answer.expect("a table").into_inner().table.filter(check)
+        })
+        .await
+    }
+
+    /// Deals as soon as player 1 has a pledge.
+    pub async fn deal(&mut self) -> pb::Hand {
+        let table = self.table_when("a pledge", |table| !table.players[0].cut_pledge.is_empty()).await;
+        let answer = self.client.dealer.deal(requests::deal(table.next_hand_number)).await;
+        answer.expect("a deal").into_inner().hand.expect("a hand")
+    }
+
+    pub async fn cards(&self) -> pb::Hand {
+        let table = self.table_when("cards", |table| table.hand.as_ref().is_some_and(|hand| hand.cut.is_none())).await;
+        table.hand.expect("a hand")
+    }
+
+    pub async fn finish(&mut self) {
+        let mut hand = self.cards().await;
+        while let Some(turn) = hand.turn.take() {
+            let fold = requests::act(&hand, turn.seat, razz_dealer::engine::Action::Fold);
+            let answer = self.client.dealer.act(pb::ActRequest { action: turn.legal_actions[0].action, ..fold }).await;
+            hand = answer.expect("an action").into_inner().hand.expect("a hand");
+        }
+    }
+
+    pub async fn play(&mut self) {
+        self.deal().await;
+        self.finish().await;
+    }
+}
