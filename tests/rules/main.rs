@@ -1,6 +1,7 @@
 //! The tests that need no service and no async code: the rules of the game, records, shuffles, proofs and hand
 //! histories. They compute, so they are built with optimisation. `cargo test --test rules` runs them.
 
+mod cut;
 mod export;
 mod fuzz;
 mod hands;

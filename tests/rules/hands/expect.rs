@@ -3,7 +3,7 @@
 use std::fmt::Debug;
 
 use razz_dealer::engine::{
-    Action, Card, Chips, Event, LeaveCause, Offer, PlayerId, Seat, Sight, Status, Street, TableEvent, Viewer,
+    Action, Card, Chips, Due, Event, LeaveCause, Offer, PlayerId, Seat, Sight, Status, Street, TableEvent, Viewer,
     low_in_words,
 };
 
@@ -60,6 +60,8 @@ pub fn check(runner: &mut Runner, statement: &str) -> Result<(), String> {
         "level" => same(&Some(words.number()?), &hand.opening().level.map(u64::from)),
         "absent" => same(&words.seats()?, &Seat::all().filter(|seat| runner.table().is_absent(*seat)).collect()),
         "left" => left(runner, rest),
+        "awaits" => awaits(runner, rest),
+        "positions" => positions(runner, rest),
         "says" => same(&quoted(rest)?.to_owned(), &runner.said),
         _ => Err(format!("`{keyword}` is no statement")),
     }
@@ -127,6 +129,22 @@ fn dealt(runner: &Runner, mut words: Words<'_>) -> Result<(), String> {
             _ => None,
         }),
     )
+}
+
+/// `1 7 2 8`: each seat with its pledge, or `none`.
+fn awaits(runner: &Runner, rest: &str) -> Result<(), String> {
+    let hand = runner.hand();
+    let awaited = hand.pledges().filter(|(seat, _)| hand.missing_cuts().contains(*seat));
+    let found: Vec<String> = awaited.map(|(seat, pledge)| format!("{seat} {}", pledge.bytes()[0])).collect();
+    same(&rest.to_owned(), &if hand.due() == Due::Cuts { found.join(" ") } else { "none".to_owned() })
+}
+
+fn positions(runner: &Runner, rest: &str) -> Result<(), String> {
+    let found = fresh(runner, |event| match event {
+        Event::CardDealt { position, .. } => Some(position.to_string()),
+        _ => None,
+    });
+    same(&rest.to_owned(), &found.join(" "))
 }
 
 /// `48 [1 2 3] 14 [1 3]`, the main pot first, or `none`.

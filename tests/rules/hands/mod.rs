@@ -8,7 +8,7 @@
 //! - `rules PRESET`, `rule FIELD VALUE`, `stakes ante 1 bring-in 2 small-bet 10` (an omitted amount is the preset's
 //!   share), `rake 1 per 20 cap 3 for 2 none-on-third`, `settle-at-once`, `open-decks`, `clock 15` (seconds to act).
 //! - `seat-count 6`, `buy-in 50 to 200` (or `buy-in 50`: no maximum), `return-window 60` (seconds) hold at once.
-//!   So does `sit-out-limit 60`.
+//!   So does `sit-out-limit 60`. `cut-time 1` (seconds, or 0) lets players pledge.
 //! - `currency cup`, `levels in 60: ante 1 bring-in 2 small-bet 10 for 600, break for 300, ante 2 ...`: a tournament
 //!   that starts 60 seconds after the script. `create SETTING`: the table is created anew, with this setting.
 //! - `flip FIELD VALUE VALUE...`: plays the whole script once under each value of this rule. `flip shares PRESET...`
@@ -28,6 +28,8 @@
 //! - `3: raise 26 all-in`, `1 2 3: check`: the actions of players. `all-in` must be written if and only if the action
 //!   is all-in. `check-down`: everybody checks, as long as the player to act may check. `time-out 3 -> fold`: the time
 //!   of seat 3 is up, so it folds. `restart-clock`: the player to act has all their time again.
+//! - `pledge 1 7`: a pledge of 32 such bytes. `cut 1`, or `cut 1 next 8` with a pledge for the next hand. `end-cut`:
+//!   the time for cuts is up. All cuts give the same order, from position 51 down to 0.
 //! - `refused STATEMENT -> Variant { data }`: the order is refused with this error. `says "message"` on the next line
 //!   checks its message.
 //!
@@ -45,9 +47,11 @@
 //! - `level 2` (of the latest hand), `absent 1 3` (the dealer acts for them at once).
 //! - `left asked with 50`, `left eliminated in hand 1 from 4`: the latest order freed a seat. Other causes are `idle`
 //!   and `closed`.
+//! - `awaits 1 7 2 8`: the seats whose cuts the hand waits for, each with its pledge. `positions 51 50`: those that the
+//!   latest order dealt.
 //! - `still-open`: the script ends with its hand open. Without this statement, that is an error.
 //!
-//! After every event the chips are counted. No card may be dealt twice, or out of the order of the deck.
+//! After every event the chips are counted. No card may be dealt twice, or out of the order of an uncut deck.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
@@ -102,7 +106,7 @@ fn every_script_ends_as_written() {
 #[test]
 fn every_rule_has_a_script() {
     let named: BTreeSet<u8> = all_scripts().into_iter().flat_map(|script| script.rules).collect();
-    let missing: Vec<u8> = (1..=45).filter(|rule| !named.contains(rule)).collect();
+    let missing: Vec<u8> = (1..=47).filter(|rule| !named.contains(rule)).collect();
     assert!(missing.is_empty(), "no script has these rules in its header: {missing:?}");
 }
 

@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use razz_dealer::engine::{Action, CardKey, Chips, Command, PlayerId, Seat, TableCommand};
+use razz_dealer::engine::{Action, CardKey, Chips, Command, Cut, PlayerId, Pledge, Positions, Seat, TableCommand};
 
 use super::runner::Runner;
 use super::settings::settings;
@@ -26,6 +26,8 @@ pub enum Order {
         seat: Seat,
         action: Action,
     },
+    /// A cut, or the end of the wait for cuts.
+    Cut(Command),
     /// Settle, void, or restart the clock. Without a number it is the latest hand.
     End {
         hand: Option<u64>,
@@ -97,6 +99,12 @@ pub fn parse(runner: &Runner, text: &str) -> Result<Vec<Order>, NoOrder> {
             let player = runner.player_at(words.seat()?);
             Order::Table(TableCommand::SetCardKey { player, card_key: card_key(&mut words)? })
         }
+        "pledge" => {
+            let player = runner.player_at(words.seat()?);
+            Order::Table(TableCommand::PledgeCut { player, pledge: Pledge::new(bytes(&mut words)?) })
+        }
+        "cut" => cut(&mut words)?,
+        "end-cut" => Order::Cut(Command::EndCut { positions: backwards() }),
         "collect-rake" => Order::Table(TableCommand::CollectRake),
         "close" => Order::Table(TableCommand::Close),
         _ => return Err(NoOrder::Other),
@@ -120,8 +128,22 @@ fn card_key(words: &mut Words<'_>) -> Result<Option<CardKey>, String> {
     if words.takes("none") {
         return Ok(None);
     }
-    let byte = u8::try_from(words.number()?).map_err(|_| "a key is a number below 256")?;
-    Ok(Some(CardKey::new([byte; 32])))
+    Ok(Some(CardKey::new(bytes(words)?)))
+}
+
+fn bytes(words: &mut Words<'_>) -> Result<[u8; 32], String> {
+    Ok([u8::try_from(words.number()?).map_err(|_| "a key or a pledge is a number below 256")?; 32])
+}
+
+/// `1`, or `1 next 8`.
+fn cut(words: &mut Words<'_>) -> Result<Order, String> {
+    let seat = words.seat()?;
+    let next_pledge = if words.takes("next") { Some(Pledge::new(bytes(words)?)) } else { None };
+    Ok(Order::Cut(Command::Cut { seat, cut: Cut([0; 32]), next_pledge, positions: backwards() }))
+}
+
+fn backwards() -> Positions {
+    Positions::new(std::array::from_fn(|place| 51 - u8::try_from(place).expect("52 places")))
 }
 
 fn action(word: &str) -> Result<Action, String> {

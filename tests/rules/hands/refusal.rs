@@ -17,6 +17,8 @@ macro_rules! rejections {
                 // A script has no callers, so none can meet these. The service tests do.
                 Rejection::Removed => "Removed",
                 Rejection::StaysInTournament => "StaysInTournament",
+                // The engine hashes nothing. The simulation meets this one.
+                Rejection::CutMismatch { .. } => "CutMismatch",
             }
         }
     };
@@ -51,6 +53,12 @@ rejections!(
     NotReopened,
     ActionNotLegal,
     WrongAmount,
+    NoTurnYet,
+    StillCutting,
+    NoCutTime,
+    NoPledge,
+    AlreadyCut,
+    CutTooLate,
 );
 
 /// As a script writes it: `CapReached { max_raises: 3, legal: [fold, call 40] }`.

@@ -256,6 +256,7 @@ impl Runner {
             }
             Order::Act { seat, action, to, .. } => play(Command::Act { seat: *seat, action: *action, to: *to }),
             Order::TimeOut { .. } => play(Command::TimeOut),
+            Order::Cut(command) => play(command.clone()),
             Order::End { hand, command } => self.table.end(hand.unwrap_or(latest), command),
         };
         events.map(Fresh::Hand)

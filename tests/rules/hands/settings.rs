@@ -39,6 +39,7 @@ pub fn settings(runner: &Runner, text: &str) -> Result<Option<TableSettings>, No
             settings.return_window_ms = millis(&mut words)?;
         }
         "sit-out-limit" => settings.sit_out_limit_ms = millis(&mut words)?,
+        "cut-time" => settings.cut_time_ms = millis(&mut words)?,
         "currency" => {
             let name = words.next().unwrap_or_default();
             settings.currency = Currency::new(name).ok_or_else(|| format!("`{name}` is no currency"))?;

@@ -13,6 +13,7 @@ pub struct Stock {
     /// How many cards each seat has.
     held: PerSeat<usize>,
     dealt: usize,
+    is_cut: bool,
 }
 
 impl Stock {
@@ -23,6 +24,7 @@ impl Stock {
             placed: [None; Card::COUNT],
             held: PerSeat::default(),
             dealt: 0,
+            is_cut: false,
         }
     }
 
@@ -58,6 +60,7 @@ impl Stock {
     /// taken: by rank, then spades, hearts, diamonds, clubs.
     pub fn place(&mut self, events: &[Event]) -> Result<(), String> {
         for event in events {
+            self.is_cut |= matches!(event, Event::DeckCut { .. });
             let (position, stated) = match event {
                 Event::CardDealt { seat, position, .. } => {
                     let held = self.held[*seat];
@@ -67,14 +70,15 @@ impl Stock {
                 Event::CommonCardDealt { position, .. } => (*position, self.common),
                 _ => continue,
             };
-            if usize::from(position) != self.dealt {
+            let place = usize::from(position);
+            if self.placed[place].is_some() || !self.is_cut && place != self.dealt {
                 return Err(format!("R3: card {position} of the deck is dealt, but card {} is next", self.dealt));
             }
             let card = stated.or_else(|| self.free()).ok_or("all free cards are stated for other seats")?;
             if self.placed.contains(&Some(card)) {
                 return Err(format!("R3: {card} is dealt twice"));
             }
-            self.placed[self.dealt] = Some(card);
+            self.placed[place] = Some(card);
             self.dealt += 1;
         }
         Ok(())

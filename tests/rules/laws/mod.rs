@@ -10,6 +10,7 @@
 //! - After every event, a replay of the log gives the same hand, which decides the same.
 //! - Hidden cards decide nothing.
 //! - Chips come from a wallet in the table's currency, and go to one. A tournament table keeps R42 to R45.
+//! - A hand opens with the pledges that hold, waits for their cuts, and is dealt in their order (R46, R47).
 //!
 //! More checks in every tenth world:
 //! - Every seat and action is tried at every decision, with several amounts.
@@ -19,6 +20,7 @@
 //! - The same hand is played at the highest amounts.
 //! - Every view is searched for hidden cards.
 
+mod cuts;
 mod grid;
 mod noise;
 mod players;

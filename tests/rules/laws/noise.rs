@@ -44,6 +44,7 @@ pub fn around_the_hand(game: &mut Game, play: &mut Play) {
                 }
                 (_, TableEvent::SeatLeft { chips, .. }) => {
                     assert!(!game.table.is_dealt_in(seat), "left while dealt in");
+                    game.pledges[seat] = None;
                     game.assert_transfer(&event, player(seat).as_str(), game.held[seat]);
                     assert_eq!(units(*chips), std::mem::take(&mut game.held[seat]), "left with other chips");
                 }
@@ -59,6 +60,7 @@ pub fn around_the_hand(game: &mut Game, play: &mut Play) {
         Ok(None) => assert!(command == TableCommand::CollectRake && game.rake == 0, "{command:?} changes nothing"),
         Err(Rejection::SeatTaken { .. } | Rejection::AlreadySeated { .. }) => assert!(is_taken),
         Err(Rejection::StillDealtIn { .. }) => assert!(game.table.is_dealt_in(seat)),
+        Err(Rejection::NoSuchSeat { .. }) => assert!(seat.number() > game.table.state().settings.seat_count),
         Err(rejection) => {
             // R44: the seat is lost when the hand is paid, and no chips can save it.
             let is_out = game.table.state().settings.tournament.is_some() && game.table.chips().seats[seat].is_zero();

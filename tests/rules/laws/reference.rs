@@ -15,6 +15,8 @@ pub enum Next {
     Dealer(Event),
     /// This player must take one of these offers.
     Player(Seat, Vec<Offer>),
+    /// A cut of one of these seats, or the order of dealing.
+    Cuts(Vec<Seat>),
     /// Only a settlement, when somebody asks for it.
     PlayedOut,
     /// Nothing: the hand is over.
@@ -32,6 +34,8 @@ pub struct Chair {
     pub folded: bool,
     pub down: Vec<u8>,
     pub up: Vec<Card>,
+    /// After a cut, the positions that are put aside for this player (R47).
+    pile: Vec<u8>,
     pub offered: bool,
     pub shown: bool,
     pub mucked: bool,
@@ -63,6 +67,7 @@ pub struct Act {
 
 #[derive(Clone, Copy, PartialEq, Debug)]
 enum Phase {
+    Cut,
     Antes,
     Refund,
     Deal,
@@ -90,6 +95,8 @@ pub struct Reference {
     /// How many players could act when the round began.
     pub able_at_start: usize,
     position: u8,
+    /// The seats with a pledge that have not cut.
+    pub awaited: Vec<Seat>,
     pub common: Option<Card>,
     /// The street and the seat of every completion, bet and raise, in order.
     pub aggressions: Vec<(u8, Seat)>,
@@ -119,16 +126,20 @@ impl Reference {
             folded: false,
             down: Vec::new(),
             up: Vec::new(),
+            pile: Vec::new(),
             offered: false,
             shown: false,
             mucked: false,
         };
+        let awaited: Vec<Seat> =
+            opening.dealt_in.iter().filter(|it| it.cut_pledge.is_some()).map(|it| it.seat).collect();
         Reference {
             stakes: opening.settings.stakes,
             rules: opening.settings.rules,
             settles_at_once: opening.settings.settle_after_ms == 0,
             chairs: opening.dealt_in.iter().map(|dealt| chair((dealt.seat, units(dealt.stack)))).collect(),
-            phase: Phase::Antes,
+            phase: if awaited.is_empty() { Phase::Antes } else { Phase::Cut },
+            awaited,
             street: 0,
             plan: VecDeque::new(),
             acts: Vec::new(),
@@ -161,6 +172,13 @@ impl Reference {
     /// Takes in an event that happened.
     pub fn take(&mut self, event: &Event) {
         match event {
+            Event::CutMade { seat, .. } => self.awaited.retain(|other| other != seat),
+            Event::DeckCut { positions } => {
+                for (chair, &position) in (0..self.chairs.len()).cycle().zip(positions.order()) {
+                    self.chairs[chair].pile.insert(0, position);
+                }
+                self.phase = Phase::Antes;
+            }
             Event::AntePosted { seat, amount } => self.chair_mut(*seat).wager_to(units(*amount)),
             Event::ExcessReturned { seat, amount } => {
                 let chair = self.chair_mut(*seat);
@@ -170,6 +188,7 @@ impl Reference {
             Event::CardDealt { seat, position, card } => {
                 self.plan.pop_front();
                 self.position += 1;
+                self.chair_mut(*seat).pile.pop();
                 let up = (self.street, self.chair(*seat).down.len()) == (3, 2) || (4..=6).contains(&self.street);
                 match card {
                     Some(card) if up => self.chair_mut(*seat).up.push(*card),
@@ -218,6 +237,7 @@ impl Reference {
     pub fn next(&mut self, deck: &Deck) -> Next {
         loop {
             let next = match self.phase {
+                Phase::Cut => Some(Next::Cuts(self.awaited.clone())),
                 Phase::Antes => self.next_ante(),
                 Phase::Refund => self.next_refund(),
                 Phase::Deal => self.next_card(deck),
@@ -242,6 +262,7 @@ impl Reference {
 
     fn phase_after(&self) -> Phase {
         match self.phase {
+            Phase::Cut => Phase::Antes,
             Phase::Antes | Phase::Bet => Phase::Refund,
             Phase::Refund => self.phase_after_betting(),
             Phase::Deal => Phase::Bet,
@@ -298,9 +319,10 @@ impl Reference {
     }
 
     fn next_card(&self, deck: &Deck) -> Option<Next> {
-        let position = self.position;
+        let to = *self.plan.front()?;
+        let position = to.and_then(|seat| self.chair(seat).pile.last().copied()).unwrap_or(self.position);
         let card = deck.card(position)?;
-        Some(Next::Dealer(match *self.plan.front()? {
+        Some(Next::Dealer(match to {
             None => Event::CommonCardDealt { position, card },
             Some(seat) => {
                 let chair = self.chair(seat);

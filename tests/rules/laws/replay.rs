@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use razz_dealer::engine::{Chips, Currency, Event, Hand, Opening, PlayerName, Table, TableEvent};
+use razz_dealer::engine::{Chips, Currency, Event, Hand, Opening, PlayerName, Pledge, Table, TableEvent};
 use razz_dealer::lab::players::Dice;
 use support::world::NOW;
 
@@ -33,7 +33,7 @@ pub fn a_whole_hand_is_taken_over(play: &Play, table: &Table) {
 
 /// Openings that the table would not have made.
 fn other_openings(opening: &Opening) -> Vec<Opening> {
-    let changes: [fn(&mut Opening); 9] = [
+    let changes: [fn(&mut Opening); 11] = [
         |opening| opening.number += 1,
         |opening| opening.number -= 1,
         |opening| opening.settings.settle_after_ms += 1,
@@ -42,6 +42,11 @@ fn other_openings(opening: &Opening) -> Vec<Opening> {
         |opening| opening.currency = Currency::new("other").expect("a currency"),
         |opening| opening.level = opening.level.xor(Some(1)),
         |opening| opening.dealt_in[0].name = PlayerName::new("Big C"),
+        |opening| opening.cut_time_ms += 1,
+        |opening| {
+            let pledge = &mut opening.dealt_in[0].cut_pledge;
+            *pledge = pledge.take().xor(Some(Pledge::new([1; 32])));
+        },
         |opening| drop(opening.dealt_in.pop()),
     ];
     let other = |change: fn(&mut Opening)| {
@@ -113,6 +118,8 @@ fn may_come(event: &Event, next: &Next, reference: &Reference, play: &Play) -> b
         // Whether a hand must be shown depends on its down cards, which are not known here.
         (Event::ShowOffered { seat }, Next::Dealer(Event::HandShown { seat: due, .. }))
         | (Event::TimedOut { seat, .. }, Next::Player(due, _)) => seat == due,
+        (Event::CutMade { seat, .. }, Next::Cuts(awaited)) => awaited.contains(seat),
+        (_, Next::Cuts(_)) => matches!(event, Event::DeckCut { .. }),
         (_, Next::Dealer(due)) => event == due,
         (_, Next::Player(seat, offers)) => {
             offers.iter().any(|&offer| event_of(*seat, offer, reference, &play.deck) == *event)

@@ -27,6 +27,9 @@ pub struct Tally {
     pub folds_of_the_opener: u64,
     pub acts_for_absent: u64,
     pub double_eliminations: u64,
+    pub full_cuts: u64,
+    pub partial_cuts: u64,
+    pub voids_before_the_cut: u64,
 }
 
 impl Tally {
@@ -55,6 +58,8 @@ impl Tally {
             Some(Event::HandSettled { stacks, .. }) => stacks.iter().filter(|(_, stack)| stack.is_zero()).count(),
             _ => 0,
         };
+        let is_cut = play.log.iter().any(|event| matches!(event, Event::DeckCut { .. }));
+        let misses_cuts = !play.reference.awaited.is_empty();
         let decisions = u64::try_from(decisions).expect("a count");
         Tally {
             hands: 1,
@@ -77,6 +82,9 @@ impl Tally {
             folds_of_the_opener: u64::from(matches!(first_act, Some(Event::Folded { .. }))),
             acts_for_absent: count(|event| matches!(event, Event::TimedOut { away: true, .. })),
             double_eliminations: u64::from(is_tournament && out > 1),
+            full_cuts: u64::from(is_cut && !misses_cuts),
+            partial_cuts: u64::from(is_cut && misses_cuts),
+            voids_before_the_cut: u64::from(!is_cut && misses_cuts),
         }
     }
 
@@ -103,6 +111,9 @@ impl Tally {
             folds_of_the_opener: self.folds_of_the_opener + other.folds_of_the_opener,
             acts_for_absent: self.acts_for_absent + other.acts_for_absent,
             double_eliminations: self.double_eliminations + other.double_eliminations,
+            full_cuts: self.full_cuts + other.full_cuts,
+            partial_cuts: self.partial_cuts + other.partial_cuts,
+            voids_before_the_cut: self.voids_before_the_cut + other.voids_before_the_cut,
         }
     }
 
@@ -126,6 +137,9 @@ impl Tally {
             self.folds_of_the_opener,
             self.acts_for_absent,
             self.double_eliminations,
+            self.full_cuts,
+            self.partial_cuts,
+            self.voids_before_the_cut,
         ];
         all.into_iter().min().unwrap_or_default()
     }

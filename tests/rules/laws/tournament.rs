@@ -73,7 +73,7 @@ impl Game {
         self.schedule().is_some() && self.table.state().seats[seat].as_ref().is_some_and(|it| it.sitting_out)
     }
 
-    fn carry_out(&mut self, command: &TableCommand) -> Option<TableEvent> {
+    pub(super) fn carry_out(&mut self, command: &TableCommand) -> Option<TableEvent> {
         let event = self.table.decide(command, NOW).expect("accepted")?;
         self.table.apply(&event, NOW).expect("what was decided");
         Some(event)
@@ -137,7 +137,7 @@ impl Game {
             assert_eq!(self.carry_out(&TableCommand::FreeSeat { seat }), left);
             if let Some(event) = left {
                 self.assert_transfer(&event, &player(seat).to_string(), self.held[seat]);
-                self.held[seat] = 0;
+                (self.held[seat], self.pledges[seat]) = (0, None);
             }
         }
         assert!(!is_tournament || units(self.table.chips().rake) == 0, "R45: there is no rake");

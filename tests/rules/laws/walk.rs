@@ -5,14 +5,14 @@ use std::sync::Arc;
 
 use razz_dealer::engine::{
     Action, Chips, Command, Deck, DeckBond, DeckOrigin, Due, Event, Hand, HeadsUpCap, Micros, Offer, Outcome, PerSeat,
-    Rejection, Seat, Table, TableEvent, decide,
+    Pledge, Rejection, Seat, Table, TableEvent, decide,
 };
 use razz_dealer::lab::players::Dice;
 use support::world::{self, Temper};
 
 use super::reference::{Next, Reference, units};
 use super::tally::Tally;
-use super::{grid, noise, replay, scale, story, tournament, views};
+use super::{cuts, grid, noise, replay, scale, story, tournament, views};
 
 /// The seed of all random tables.
 const SEED: u64 = 20_260_101;
@@ -30,6 +30,8 @@ pub struct Game {
     pub(super) index: u64,
     /// The time of the latest deal. Only a tournament table looks at it.
     pub(super) now: Micros,
+    /// The pledges that must hold in the next hand.
+    pub(super) pledges: PerSeat<Option<Pledge>>,
 }
 
 /// One hand in play.
@@ -100,10 +102,10 @@ impl Game {
 
     /// A table that these dice decide about, with the decks of this number.
     pub fn with(mut dice: Dice, index: u64) -> Game {
-        let table = tournament::table(&mut dice, index);
+        let table = cuts::table(tournament::table(&mut dice, index), index);
         let temper = world::temper(&mut dice);
         let held = PerSeat::from_fn(|seat| units(table.chips().seats[seat]));
-        Game { dice, table, temper, held, rake: 0, index, now: world::NOW }
+        Game { dice, table, temper, held, rake: 0, index, now: world::NOW, pledges: PerSeat::default() }
     }
 
     /// Plays one hand. Returns `None` if fewer than two players have chips left. `thorough` turns on all checks.
@@ -116,9 +118,11 @@ impl Game {
         }
         let bond = DeckBond { origin: DeckOrigin::Scripted, root: [0; 32] };
         self.await_deal(&deck, bond);
+        self.pledge();
         let events = self.table.deal_at(self.now, number, &deck, bond).expect("two stacks are ready");
         let Some(Event::HandOpened(opening)) = events.first() else { panic!("{events:?}") };
         self.assert_opening(opening);
+        self.assert_pledges(opening);
         let mut play = Play {
             reference: Reference::new(opening),
             deck,
@@ -131,6 +135,7 @@ impl Game {
         let opened = Event::HandOpened(Arc::clone(opening));
         self.feed(&mut play, &Command::Deal(Arc::clone(opening)), events, VecDeque::from([opened]));
         self.move_somebody(&mut play);
+        self.cut(&mut play, thorough);
         let most = most_decisions(&play.reference);
         let mut decisions = 0;
         while let Next::Player(seat, offers) = self.reach_decision(&mut play, thorough) {
@@ -195,7 +200,7 @@ impl Game {
         self.command(play, &Command::Act { seat, action: offer.action, to }, expected);
     }
 
-    fn void(&mut self, play: &mut Play) {
+    pub(super) fn void(&mut self, play: &mut Play) {
         let reason: Arc<str> = "misdeal".into();
         let expected = VecDeque::from([Event::HandVoided { reason: Arc::clone(&reason) }]);
         self.command(play, &Command::Void { reason }, expected);
@@ -213,7 +218,7 @@ impl Game {
 
     /// Sends a command and checks its events: first those in `expected`, then the dealer's steps according to the
     /// reference.
-    fn command(&mut self, play: &mut Play, command: &Command, expected: VecDeque<Event>) {
+    pub(super) fn command(&mut self, play: &mut Play, command: &Command, expected: VecDeque<Event>) {
         let number = self.table.hand().number();
         let events = match command {
             // Needs no deck.

@@ -1,5 +1,5 @@
-//! Each field and event of format 4 is enough to make a record of that format, so that no older dealer misreads it.
-//! Without them, the golden records keep their bytes.
+//! Each field and event of format 4 or 5 is enough to make a record of that format, so that no older dealer misreads
+//! it. Without them, the golden records keep their bytes.
 
 use std::sync::Arc;
 
@@ -99,11 +99,12 @@ fn format(bytes: &[u8]) -> u8 {
 }
 
 #[test]
-fn each_addition_is_written_in_format_4_and_refused_in_an_older_one() {
-    for record in of_format_4() {
+fn each_addition_is_written_in_its_format_and_refused_in_an_older_one() {
+    let newest = super::cut::of_format_5().into_iter().map(|record| (5, record));
+    for (number, record) in of_format_4().into_iter().map(|record| (4, record)).chain(newest) {
         let mut bytes = record.encode();
-        assert_eq!((format(&bytes), record.read(&bytes).as_ref()), (4, Ok(&record)));
-        for older in 1..4 {
+        assert_eq!((format(&bytes), record.read(&bytes).as_ref()), (number, Ok(&record)));
+        for older in 1..number {
             bytes[1] = older;
             assert!(record.read(&bytes).is_err(), "{record:?} is read in format {older}");
         }
@@ -111,12 +112,14 @@ fn each_addition_is_written_in_format_4_and_refused_in_an_older_one() {
 }
 
 #[test]
-fn a_record_without_additions_is_never_in_format_4() {
+fn a_record_without_additions_is_never_in_their_formats() {
     for record in (0..10).flat_map(super::life).chain(super::wallet()).chain(super::golden()) {
         let mut bytes = record.encode();
         assert!(format(&bytes) < 4, "{record:?}");
-        bytes[1] = 4;
-        assert!(record.read(&bytes).is_err(), "{record:?} has a second encoding");
+        for newer in [4, 5] {
+            bytes[1] = newer;
+            assert!(record.read(&bytes).is_err(), "{record:?} has a second encoding");
+        }
     }
 }
 

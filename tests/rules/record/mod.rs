@@ -2,6 +2,7 @@
 //! bound to all before it.
 
 mod chain;
+mod cut;
 mod formats;
 pub mod golden;
 mod lives;
@@ -76,7 +77,7 @@ fn names(record: &Record) -> Vec<&'static str> {
 }
 
 /// The events of a hand and of a table, and the transfers.
-const EVENTS: usize = 21 + 16 + 5;
+const EVENTS: usize = 23 + 17 + 5;
 
 /// The kinds that the bytes name.
 fn written(record: &Record) -> Vec<String> {
@@ -100,7 +101,7 @@ fn written(record: &Record) -> Vec<String> {
 #[test]
 fn every_event_is_read_back_as_it_was_written() {
     let mut seen = BTreeSet::new();
-    for record in (0..200).flat_map(life).chain(wallet()).chain(formats::of_format_4()) {
+    for record in (0..200).flat_map(life).chain(wallet()).chain(formats::of_format_4()).chain(cut::of_format_5()) {
         assert_eq!(record.read(&record.encode()).as_ref(), Ok(&record));
         let (names, written) = (names(&record), written(&record));
         assert_eq!(names.len(), written.len());
@@ -133,7 +134,8 @@ fn a_down_card_leaves_no_trace_in_the_bytes() {
 
 #[test]
 fn changed_bytes_are_never_taken_for_the_same_record() {
-    for record in golden().chain(wallet()).chain(formats::of_format_4()).chain(life(3).into_iter().step_by(7)) {
+    let additions = formats::of_format_4().into_iter().chain(cut::of_format_5());
+    for record in golden().chain(wallet()).chain(additions).chain(life(3).into_iter().step_by(7)) {
         let bytes = record.encode();
         for place in 0..bytes.len() {
             assert_ne!(record.read(&bytes[..place]).as_ref(), Ok(&record), "cut at {place}");
@@ -154,7 +156,7 @@ fn records_with_changed_bytes_are_read_without_a_panic() {
     let scripted = HandRecord { proof: Proof { deck: Some(script), ..action.proof.clone() }, ..action };
     let records = (0..6).flat_map(life).chain(wallet()).chain(golden()).chain([Record::Hand(scripted)]);
     let (dice, mut read) = (&mut Dice(7), [0; 3]);
-    for record in records {
+    for record in records.chain(cut::of_format_5()) {
         let bytes = record.encode();
         for _ in 0..300 {
             let mut changed = bytes.clone();

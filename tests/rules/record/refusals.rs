@@ -173,6 +173,43 @@ fn a_field_of_a_table_out_of_its_range_is_named() {
 }
 
 #[test]
+fn a_field_of_a_cut_out_of_its_range_is_named() {
+    let made =
+        |seat, cut, next| event(Kind::CutMade(pb::CutMade { seat, cut: vec![1; cut], next_pledge: vec![1; next] }));
+    let positions = |count| event(Kind::DeckCut(pb::DeckCut { positions: (0..count).collect() }));
+    let opened = |pledge, cut_time_ms, time_to_act_ms| {
+        opening(|it| {
+            (it.dealt_in[0].cut_pledge, it.cut_time_ms) = (vec![1; pledge], cut_time_ms);
+            it.settings.as_mut().expect("settings").time_to_act_ms = time_to_act_ms;
+        })
+    };
+    let pledge = |bytes, hand| occupants(|all| (all[0].cut_pledge, all[0].pledged_for_hand) = (vec![1; bytes], hand));
+    let pledged = |seat| table_event(table_event::Kind::CutPledged(pb::CutPledged { seat }));
+    let range = "cut_time_ms must be 0, or from 100 to 10000 together with time_to_act_ms";
+    all_contain(&[
+        (made(0, 32, 0), "cut_made.seat must be from 1 to 8"),
+        (made(1, 0, 0), "cut_made.cut must be 32 bytes"),
+        (made(1, 33, 0), "cut_made.cut must be 32 bytes"),
+        (made(1, 32, 31), "cut_made.next_pledge must be 32 bytes"),
+        (positions(51), "deck_cut.positions must be 52 bytes"),
+        (positions(53), "deck_cut.positions must be 52 bytes"),
+        (opened(31, 100, 1), "dealt_in[0].cut_pledge must be 32 bytes"),
+        (opened(32, 0, 1), "cut_time_ms must be set if a seat has a cut_pledge"),
+        (opened(0, 100, 1), "cut_time_ms must be set if a seat has a cut_pledge"),
+        (opened(32, 99, 1), range),
+        (opened(32, 10_001, 1), range),
+        (opened(32, 100, 0), range),
+        (settings(|it| it.cut_time_ms = 100), range),
+        (settings(|it| (it.cut_time_ms, it.seat_count) = (100, 8)), "seat_count must be from 2 to 7"),
+        (pledge(31, 1), "occupants.cut_pledge must be 32 bytes"),
+        (pledge(32, 0), "pledged_for_hand must be set if there is a cut_pledge"),
+        (pledge(0, 1), "pledged_for_hand must be set if there is a cut_pledge"),
+        (pledged(1), "cut_pledged.seat must be a seat with a pledge"),
+        (pledged(3), "cut_pledged.seat must be a seat that is occupied"),
+    ]);
+}
+
+#[test]
 fn a_field_of_a_wallet_out_of_its_range_is_named() {
     let at_table = |edit: fn(&mut pb::AtTable)| {
         transferred(|moved| {

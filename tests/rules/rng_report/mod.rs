@@ -3,6 +3,7 @@
 mod biased;
 mod chance;
 mod command;
+mod cut;
 mod laws;
 mod picture;
 

@@ -1,0 +1,101 @@
+//! R47: after a cut, nothing that a player does changes anybody's cards.
+
+use razz_dealer::engine::{
+    Action, Card, Command, Cut, Deck, DeckBond, DeckOrigin, Event, PerSeat, Preset, Seat, Settings, Stakes, Table,
+    TableCommand, TableSettings,
+};
+use razz_dealer::fairness::{pledge_of, positions_of};
+use razz_dealer::lab::players::Dice;
+use support::world::{NOW, chips, player};
+
+/// A hand that is dealt from a sorted deck.
+#[derive(Clone)]
+pub struct CutHand {
+    table: Table,
+    deck: Deck,
+    /// The cards so far, in the order of dealing.
+    pub dealt: Vec<(Seat, Card)>,
+}
+
+impl CutHand {
+    /// These seats are dealt in, and have pledged if `pledges` says so. The ante is 1.
+    pub fn open(seats: &[Seat], stack: u64, pledges: bool) -> CutHand {
+        let stakes = Stakes::new(chips(1), chips(2), chips(10)).expect("stakes");
+        let settings = Settings::new(stakes, Preset::Pokerstars.rules()).into();
+        let table = Table::new(TableSettings { cut_time_ms: 1000, seat_count: Cut::MAX_SEATS, ..settings }, NOW);
+        let deck = Deck::new(Card::all().collect::<Vec<_>>().try_into().expect("52 cards")).expect("each card once");
+        let mut hand = CutHand { table, deck, dealt: Vec::new() };
+        for &seat in seats {
+            hand.change(&TableCommand::TakeSeat { seat: Some(seat), player: player(seat), chips: chips(stack) });
+            if pledges {
+                // The engine does not compare a cut with its pledge.
+                hand.change(&TableCommand::PledgeCut { player: player(seat), pledge: pledge_of(&Cut([0; 32])) });
+            }
+        }
+        let bond = DeckBond { origin: DeckOrigin::Scripted, root: [0; 32] };
+        hand.apply(&hand.table.deal(1, &hand.deck, bond).expect("a hand"));
+        hand
+    }
+
+    fn change(&mut self, command: &TableCommand) {
+        let event = self.table.decide(command, NOW).expect("accepted").expect("an event");
+        self.table.apply(&event, NOW).expect("what was decided");
+    }
+
+    fn apply(&mut self, events: &[Event]) {
+        for event in events {
+            self.table.apply_to_hand(event).expect("what was decided");
+            if let Event::CardDealt { seat, position, .. } = event {
+                self.dealt.push((*seat, self.deck.card(*position).expect("a card")));
+            }
+        }
+    }
+
+    fn play(&mut self, command: &Command) {
+        self.apply(&self.table.play(&self.deck, 1, command).expect("accepted"));
+    }
+
+    /// Returns the order that the cuts so far give.
+    pub fn cut(&mut self, seat: Seat, cut: Cut) -> [u8; Card::COUNT] {
+        let positions = positions_of(&[7; 32], self.table.hand().cuts().chain([(seat, cut)]));
+        let order = *positions.order();
+        self.play(&Command::Cut { seat, cut, next_pledge: None, positions });
+        order
+    }
+}
+
+/// The cards of each seat. The players cut in any order, and leave or fold at this percentage of their chances.
+fn cards(seats: &[Seat], cut: Option<Cut>, percent: u64, dice: &mut Dice) -> PerSeat<Vec<Card>> {
+    let (mut hand, mut order) = (CutHand::open(seats, 100, cut.is_some()), seats.to_vec());
+    dice.shuffle(&mut order);
+    for seat in order {
+        if let Some(cut) = cut {
+            hand.cut(seat, cut);
+        }
+        if dice.chance(percent) {
+            hand.change(&TableCommand::LeaveSeat { player: player(seat), after_hand: true });
+        }
+    }
+    while let Some(seat) = hand.table.hand().waits_for() {
+        let mut wanted = dice.chance(percent).then_some(Action::Fold).into_iter().chain([Action::Call]);
+        let action = wanted.find(|it| hand.table.hand().legal().offer(*it).is_some() && !hand.table.is_absent(seat));
+        hand.play(&action.map_or(Command::TimeOut, |action| Command::Act { seat, action, to: None }));
+    }
+    PerSeat::from_fn(|seat| hand.dealt.iter().filter(|dealt| dealt.0 == seat).map(|dealt| dealt.1).collect())
+}
+
+#[test]
+fn r47_nobody_changes_a_card_by_folding_or_leaving() {
+    let shifts = |number: u8, is_cut: bool| {
+        let (dice, cut) = (&mut Dice::new(47, number.into()), is_cut.then_some(Cut([number; 32])));
+        let mut seats: Vec<Seat> = Seat::all().take(Cut::MAX_SEATS.into()).collect();
+        dice.shuffle(&mut seats);
+        seats.truncate(usize::from(2 + number % 6));
+        let whole = cards(&seats, cut, 0, dice);
+        assert!(seats.iter().all(|&seat| whole[seat].len() == 7));
+        (1..=8).any(|run| cards(&seats, cut, 4 * run, dice).iter().any(|(seat, got)| !whole[seat].starts_with(got)))
+    };
+    assert_eq!((0..240).find(|&number| shifts(number, true)), None);
+    // The same play does shift the cards of a deck that is not cut, unless only two play.
+    assert!((0..240).filter(|&number| shifts(number, false)).count() > 180);
+}

@@ -1,0 +1,35 @@
+//! One honest cutter is enough. The house sorts the deck, and repeats the opening and the cuts of six seats.
+
+use razz_dealer::engine::{Cut, Seat};
+use razz_dealer::lab::players::Dice;
+
+use super::{names_of_findings, report};
+use crate::cut::CutHand;
+
+const HANDS: u64 = 100_000;
+
+#[test]
+fn a_sorted_deck_passes_with_one_honest_cutter_and_fails_without() {
+    let seats: Vec<Seat> = Seat::all().take(Cut::MAX_SEATS.into()).collect();
+    // The antes put all seats all-in, so the last cut deals 49 cards.
+    let (mut waiting, honest) = (CutHand::open(&seats, 1, true), seats[3]);
+    for &seat in seats.iter().filter(|&&seat| seat != honest) {
+        waiting.cut(seat, Cut([seat.number(); 32]));
+    }
+    let deal = |cut| {
+        let mut hand = waiting.clone();
+        let order = hand.cut(honest, cut);
+        assert_eq!(hand.dealt.len(), 49);
+        // The report needs all 52. In a sorted deck, a position is the index of its card.
+        std::array::from_fn(|place| hand.dealt.get(place).map_or(order[place], |(_, card)| card.index()))
+    };
+    let with = report(HANDS, |hand| {
+        let mut dice = Dice::new(46, hand);
+        deal(Cut(std::array::from_fn(|_| dice.below(256).to_le_bytes()[0])))
+    });
+    assert!(with.passes(), "{:?}: {:?}", names_of_findings(&with), with.kolmogorov_smirnov);
+
+    let chosen = deal(Cut([0; 32]));
+    let without = report(HANDS, |_| chosen);
+    assert!(!without.passes() && names_of_findings(&without).contains(&"position by card"));
+}
