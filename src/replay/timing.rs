@@ -125,8 +125,9 @@ impl Mistimed {
                 Some(Mistimed::Settlement { took, due })
             }
             Event::DeckCut { .. } if took.0 >= 0 => {
-                let (took, due) =
-                    (Span::between(began_at, record.origin.at), Span::of_ms([hand.opening().cut_time_ms]));
+                // If the clock was set back before a cut, the dealer has counted from that cut.
+                let took = Span::between(began_at.min(moved_at), record.origin.at);
+                let due = Span::of_ms([hand.opening().cut_time_ms]);
                 took.is_short_of(due).then_some(Mistimed::Cuts { took, due })
             }
             _ => None,

@@ -67,7 +67,7 @@ function earlySettlement({ opening, record, tookMs }) {
 
 /** @param {Step} step @param {HandRecord} first @returns {Warning | null} */
 function earlyDeal({ opening: { cutTimeMs }, record, tookMs }, first) {
-  const waitedMs = Number(timeOf(record) - timeOf(first)) / 1000;
+  const waitedMs = Math.max(Number(timeOf(record) - timeOf(first)) / 1000, tookMs);
   if (!commandOf(record).deckCut || tookMs < 0 || !isEarly(waitedMs, cutTimeMs)) return null;
   const facts = `The dealer dealt after ${timeText(waitedMs)}, but had to wait ${timeText(cutTimeMs)} for the cuts.`;
   return { name: "cuts not awaited", facts };

@@ -65,7 +65,7 @@ def about_time(hand: Hand) -> Iterator[Doubt]:
     for seq, (before, record) in enumerate(pairwise(hand.records), 2):
         took, back = time_of(record) - time_of(before), latest - time_of(record)
         doubts = list(about_record(record, hand.opened.settings, took, bank_used))
-        waited, due = time_of(record) - time_of(hand.records[0]), hand.opened.cut_time_ms
+        waited, due = max(time_of(record) - time_of(hand.records[0]), took), hand.opened.cut_time_ms
         if command_of(record).kind == "deck_cut" and took >= 0 and waited + MARGIN_US < 1000 * due:
             facts = f"the dealer waited {in_ms(waited)} for the cuts, but cut_time is {due} ms"
             doubts.append(Doubt("cuts not awaited", facts, SET_BACK))
