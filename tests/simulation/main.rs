@@ -2,7 +2,7 @@
 //! an answer is lost after the commit, a read is answered late, a dealer is killed, the database restarts, its clock
 //! jumps, a request is repeated. After each step, the chips of each currency add up (promise 2). Each acknowledged
 //! request is carried out exactly once. At the end, an audit finds nothing wrong, the signed log is whole (promise 5),
-//! each hand is proved, and the tournament table has kept R42 to R45.
+//! each hand is proved, and the tournament table has kept R42 to R45. At some tables the players cut (R46).
 //!
 //! `RAZZ_SIMULATION_SEED` is the first seed. `RAZZ_SIMULATION_ACTIONS` says how many records the dealers make in all
 //! runs together: with 1, there is one run.
@@ -67,7 +67,7 @@ fn run(seed: u64, records: u64) -> (u64, Hash, BTreeSet<&'static str>) {
             let mut caller = Caller::new(&fleet, seed, table, kind);
             callers.spawn_local(async move {
                 caller.play(records).await;
-                (caller.settings.currency, caller.deposited)
+                (caller.settings.currency, caller.deposited, caller.cuts.met)
             });
         }
         let mut clocks = JoinSet::new();
@@ -80,13 +80,15 @@ fn run(seed: u64, records: u64) -> (u64, Hash, BTreeSet<&'static str>) {
             let fleet = Rc::clone(&fleet);
             clocks.spawn_local(async move { fleet.keep_log(number).await });
         }
-        let (mut deposited, mut idle, mut steps) = (BTreeMap::new(), 0, 0_u64);
+        let (mut deposited, mut met, mut idle, mut steps) = (BTreeMap::new(), BTreeSet::new(), 0, 0_u64);
         while !callers.is_empty() {
             // Everybody who can goes on, until they wait for the store.
             tokio::time::advance(STEP).await;
             while let Some(ended) = callers.try_join_next() {
-                let (currency, chips) = ended.unwrap_or_else(|error| std::panic::resume_unwind(error.into_panic()));
+                let (currency, chips, cases) =
+                    ended.unwrap_or_else(|error| std::panic::resume_unwind(error.into_panic()));
                 *deposited.entry(currency).or_default() += chips;
+                met.extend(cases);
             }
             if let Some(Err(error)) = clocks.try_join_next() {
                 std::panic::resume_unwind(error.into_panic());
@@ -104,7 +106,7 @@ fn run(seed: u64, records: u64) -> (u64, Hash, BTreeSet<&'static str>) {
         }
         clocks.shutdown().await;
         fleet.take_over().await;
-        let met = seats::check(&fleet.store.data());
+        met.extend(seats::check(&fleet.store.data()));
         fleet.sign_log().await;
         log::check(&fleet.store.data());
         assert_eq!(fleet.store.data().deposited, deposited, "each deposit and withdrawal was carried out once");
@@ -184,7 +186,8 @@ fn many_dealers_play_as_one_whatever_goes_wrong() {
     });
     let met = met.into_inner().expect("no panic under this lock");
     println!("{} records in {} runs, with {met:?}", done.into_inner(), next.into_inner() - first);
-    assert!(actions < ACTIONS || met == seats::CASES.into(), "only these cases were met: {met:?}");
+    let all: BTreeSet<_> = seats::CASES.into_iter().chain(caller::cuts::CASES).collect();
+    assert!(actions < ACTIONS || met == all, "only these cases were met: {met:?}");
 }
 
 #[test]

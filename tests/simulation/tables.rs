@@ -3,7 +3,8 @@
 use std::sync::Arc;
 
 use razz_dealer::engine::{
-    Chips, Clock, Currency, Level, Micros, PlayerId, Preset, Rake, Seat, Settings, Stakes, TableSettings, Tournament,
+    Chips, Clock, Currency, Cut, Level, Micros, PlayerId, Preset, Rake, Seat, Settings, Stakes, TableSettings,
+    Tournament,
 };
 use razz_dealer::lab::players::Dice;
 
@@ -50,7 +51,10 @@ impl Kind {
             },
             spectator_delay_ms: 0,
         };
-        let table = TableSettings { currency: Currency::new(self.currency).expect("a currency"), ..hand.into() };
+        let mut table = TableSettings { currency: Currency::new(self.currency).expect("a currency"), ..hand.into() };
+        if is_timed && dice.chance(50) {
+            (table.cut_time_ms, table.seat_count) = (*Cut::WAIT_MS.start(), Cut::MAX_SEATS);
+        }
         if self.is_tournament {
             TableSettings { tournament: Some(schedule(now)), deal_after_ms: dice.chance(50).then_some(2), ..table }
         } else {

@@ -2,6 +2,7 @@
 //! and whatever happens to them.
 
 mod backlog;
+pub mod cut;
 mod elsewhere;
 mod fair;
 mod idle;

@@ -4,10 +4,10 @@ use std::sync::Arc;
 
 use razz_dealer::dealer::{Dealer, DealerError, Decks, HandAnswer, IdleHands, RequestContext, RequestId, TableRequest};
 use razz_dealer::engine::{
-    Action, Chips, Clock, Event, PlayerId, Preset, Seat, Settings, Stakes, TableCommand, TableEvent, TableSettings,
-    Viewer,
+    Action, Chips, Clock, Cut, Event, PlayerId, Preset, Seat, Settings, Stakes, TableCommand, TableEvent,
+    TableSettings, Viewer,
 };
-use razz_dealer::fairness::SealingKey;
+use razz_dealer::fairness::{SealingKey, pledge_of};
 use razz_dealer::ledger::TableId;
 use razz_dealer::record::{HandRecord, TableRecord};
 use razz_dealer::world::World;
@@ -30,6 +30,11 @@ pub fn settings() -> TableSettings {
 
 pub fn player(seat: u8) -> PlayerId {
     PlayerId::new(&format!("p{seat}")).expect("an id")
+}
+
+/// The cut of this seat for this hand.
+const fn cut_for(seat: u8, hand: u8) -> Cut {
+    Cut([10 * hand + seat; 32])
 }
 
 /// The table, and all that can go wrong there.
@@ -132,6 +137,25 @@ impl Room {
         self.act(0, &seen, action).await.expect("it is legal")
     }
 
+    /// Everybody folds who may, until the play is over.
+    pub async fn fold_out(&mut self) {
+        let mut seen = self.go_on().await;
+        while seen.view.legal.seat.is_some() {
+            seen = self.act(0, &seen, Action::Fold).await.expect("it is legal");
+        }
+    }
+
+    pub async fn pledge(&mut self, seat: u8, hand: u8) {
+        self.change(TableCommand::PledgeCut { player: player(seat), pledge: pledge_of(&cut_for(seat, hand)) }).await;
+    }
+
+    /// A player cuts through one of the dealers, and pledges for the next hand.
+    pub async fn cut(&mut self, dealer: usize, seat: u8, hand: u8) -> Result<HandAnswer, DealerError> {
+        let (context, next_pledge) = (self.context(), Some(pledge_of(&cut_for(seat, hand + 1))));
+        let cut = TableRequest::Cut { hand: hand.into(), player: player(seat), cut: cut_for(seat, hand), next_pledge };
+        self.dealer(dealer).play(self.table, &context, &cut, &Viewer::Public).await
+    }
+
     /// Time passes, in milliseconds. Dealers that are not paused look at their timers all the time.
     pub async fn wait(&mut self, millis: i64) {
         for step in 0..=millis / 500 {
@@ -181,6 +205,8 @@ fn tell(event: &Event) -> Option<String> {
         Event::Checked { seat } => format!("{seat} checks"),
         Event::BroughtIn { seat, .. } => format!("{seat} brings in"),
         Event::Called { seat, .. } => format!("{seat} calls"),
+        Event::CutMade { seat, .. } => format!("{seat} cuts"),
+        Event::DeckCut { .. } => "deck cut".to_owned(),
         _ => return None,
     })
 }

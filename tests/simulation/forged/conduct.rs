@@ -95,6 +95,9 @@ const CASES: &[(Rig, &str, &str)] = &[
     (Actor("SettingsChanged", "player:p1"), "asked for SettingsChanged", ""),
     (Actor("CardKeySet", "player:p1"), "", ""),
     (Actor("CardKeySet", "player:p2"), "only the player p1 or a platform can", ""),
+    (Actor("CutPledged", "player:p1"), "", ""),
+    (Actor("CutPledged", "player:p2"), "only the player p1 or a platform can", ""),
+    (Actor("CutPledged", "dealer"), "the dealer asked for CutPledged", ""),
     (Actor("SeatLeft", "dealer"), "the dealer asked for SeatLeft", ""),
     (Actor("SeatLeft", "player:p4"), "the record of its transfer names another request", ""),
     (Actor("LeavesAfterHand", "dealer"), "the dealer asked for LeavesAfterHand", ""),
@@ -162,19 +165,25 @@ impl Rig {
     }
 }
 
+impl Forgery {
+    /// Says how the first finding or warning, and the answer of the verifiers, differ from these.
+    pub(super) async fn mismatch(&self, stream: &Stream, finding: &str, answer: &str) -> Option<String> {
+        let verified = self.verify(stream);
+        let verified = verified.map(|(word, warnings)| [vec![word], warnings].concat().join(" ")).unwrap_or_default();
+        let report = self.reconcile().await;
+        let warning = report.warnings.first().map(|warning| format!("{warning} (a warning)"));
+        let found = report.records.findings.first().map(ToString::to_string).or(warning).unwrap_or_default();
+        assert_eq!(found.ends_with(WARNING), finding == WARNING, "expected {finding:?}, got {found:?}");
+        (!found.contains(finding) || found.is_empty() != finding.is_empty() || verified != answer)
+            .then(|| format!("expected {finding:?} and {answer:?}, got {found:?} and {verified:?}"))
+    }
+}
+
 #[tokio::test]
 async fn a_record_must_fit_its_actor_its_time_and_its_table() {
     let (house, mut wrong) = (Forgery::new().await, Vec::new());
     for (rig, finding, answer) in CASES {
-        let verified = house.verify(&rig.forge(&house));
-        let verified = verified.map(|(word, warnings)| [vec![word], warnings].concat().join(" ")).unwrap_or_default();
-        let report = house.reconcile().await;
-        let warning = report.warnings.first().map(|warning| format!("{warning} (a warning)"));
-        let found = report.records.findings.first().map(ToString::to_string).or(warning).unwrap_or_default();
-        assert_eq!(found.ends_with(WARNING), *finding == WARNING, "expected {finding:?}, got {found:?}");
-        if !found.contains(finding) || found.is_empty() != finding.is_empty() || verified != *answer {
-            wrong.push(format!("expected {finding:?} and {answer:?}, got {found:?} and {verified:?}"));
-        }
+        wrong.extend(house.mismatch(&rig.forge(&house), finding, answer).await);
     }
     assert!(wrong.is_empty(), "{}", wrong.join("\n"));
 }

@@ -15,9 +15,17 @@ use razz_dealer::fairness::{CardSecret, SealingKey};
 use razz_dealer::ledger::TableId;
 use razz_dealer::world::World;
 
+use crate::clock::cut::with_cuts;
 use crate::clock::room::{Room, TABLE, chips, player, settings};
 use crate::clock::with_clock;
 use crate::memory::MemoryStore;
+
+/// Two hands that are voided while they wait for cuts.
+pub const VOIDED: TableId = TableId([4; 16]);
+/// One hand with both pledged cuts.
+pub const FULL: TableId = TableId([5; 16]);
+/// One hand without the cut of seat 2.
+pub const PARTIAL: TableId = TableId([6; 16]);
 
 pub async fn play() -> Arc<MemoryStore> {
     let mut cash = with_clock(10_000, 20_000);
@@ -35,7 +43,39 @@ pub async fn play() -> Arc<MemoryStore> {
     void_a_hand(&mut room).await;
     leave_in_a_hand(&mut room).await;
     lose_all_chips(&mut room).await;
+    cut_decks(&mut room).await;
     room.store
+}
+
+pub async fn only_cuts() -> Arc<MemoryStore> {
+    let mut room = Room::new(settings(), 1, 0).await;
+    cut_decks(&mut room).await;
+    room.store
+}
+
+/// The positions of a cut deck depend on the hash of all that came before at its table. They would give away any
+/// change there, and hide a missing check. So each such hand has its own table, and the first table cuts no deck.
+async fn cut_decks(room: &mut Room) {
+    for table in [VOIDED, FULL, PARTIAL] {
+        room.open_table(table, with_cuts(), if table == VOIDED { 3 } else { 2 }).await;
+        room.pledge(1, 1).await;
+        room.pledge(2, 1).await;
+        room.deal().await;
+        room.wait(1_000).await;
+        room.cut(0, 1, 1).await.expect("in time");
+        if table == VOIDED {
+            void(room, 1).await;
+            room.pledge(3, 2).await;
+            room.deal().await;
+            void(room, 2).await;
+            continue;
+        }
+        if table == FULL {
+            room.cut(0, 2, 1).await.expect("in time");
+        }
+        room.wait(4_000).await;
+        room.fold_out().await;
+    }
 }
 
 async fn change_seats(room: &mut Room) {
@@ -72,10 +112,14 @@ async fn miss_turns(room: &mut Room) {
 }
 
 async fn void_a_hand(room: &mut Room) {
-    let void = TableRequest::Void { hand: room.deal().await.view.number, reason: "a misdeal".into() };
+    let hand = room.deal().await.view.number;
     room.change(SetConnected { player: player(2), connected: true }).await;
-    let context = room.context();
-    room.dealer(0).play(TABLE, &context, &void, &Viewer::Public).await.expect("voided");
+    void(room, hand).await;
+}
+
+async fn void(room: &mut Room, hand: u64) {
+    let (void, context) = (TableRequest::Void { hand, reason: "a misdeal".into() }, room.context());
+    room.dealer(0).play(room.table, &context, &void, &Viewer::Public).await.expect("voided");
 }
 
 /// Its deck is scripted. After a bet on fourth street, the two others leave.

@@ -1,6 +1,7 @@
 //! A house that changes a record of its history, hashes everything again, and signs it.
 
 mod conduct;
+mod cuts;
 mod fields;
 mod history;
 
@@ -31,7 +32,10 @@ struct Forgery {
 
 impl Forgery {
     async fn new() -> Forgery {
-        let store = Box::pin(history::play()).await;
+        Forgery::of(Box::pin(history::play()).await)
+    }
+
+    fn of(store: Arc<MemoryStore>) -> Forgery {
         let mut originals = Vec::new();
         let data = store.data();
         let mut add =

@@ -1,6 +1,8 @@
 //! A platform that plays one table. It calls any of the dealers, repeats whatever gets no clear answer, and checks that
 //! each request is carried out exactly once.
 
+pub mod cuts;
+
 use std::rc::Rc;
 
 use razz_dealer::dealer::{DealerError, HandAnswer, RequestContext, RequestId, TableRequest};
@@ -38,6 +40,7 @@ pub struct Caller {
     done: Vec<(String, Step)>,
     /// Acknowledged deposits less withdrawals.
     pub deposited: i64,
+    pub cuts: cuts::Cuts,
 }
 
 fn context(id: &str) -> RequestContext {
@@ -48,19 +51,20 @@ fn context(id: &str) -> RequestContext {
 impl Caller {
     pub fn new(fleet: &Rc<Fleet>, seed: u64, number: u8, kind: Kind) -> Caller {
         let mut dice = Dice::new(seed, 10 + u64::from(number));
-        let count = 2 + dice.below(7);
-        let now = Micros(fleet.store.data().clock);
+        let settings = kind.settings(&mut dice, Micros(fleet.store.data().clock));
+        let count = 2 + dice.below(u64::from(settings.seat_count) - 1);
         let players = Seat::all().take(usize::try_from(count).expect("few")).map(|seat| (seat, kind.player(seat)));
         Caller {
             fleet: Rc::clone(fleet),
             table: TableId([number; 16]),
-            settings: kind.settings(&mut dice, now),
+            settings,
             players: players.collect(),
             dice,
             hand: None,
             requests: 0,
             done: Vec::new(),
             deposited: 0,
+            cuts: cuts::Cuts::default(),
         }
     }
 
@@ -78,6 +82,7 @@ impl Caller {
                 0 => self.repeat().await,
                 1 => Box::pin(self.compete()).await,
                 2 => self.change_something().await,
+                3..6 if self.settings.cut_time_ms > 0 => self.pledge().await,
                 _ => self.go_on().await,
             }
         }
@@ -138,6 +143,7 @@ impl Caller {
     async fn go_on(&mut self) {
         let latest = self.hand.as_ref().map_or(0, |hand| hand.view.number);
         let step = match &self.hand {
+            Some(hand) if hand.cut.is_some() => return Box::pin(self.cut(hand.clone())).await,
             Some(hand) if hand.view.status == Status::Playing => self.act(&hand.clone()),
             Some(hand) if hand.view.status == Status::PlayedOut && self.dice.chance(50) => {
                 TableRequest::Settle { hand: hand.view.number }
@@ -262,6 +268,7 @@ impl Caller {
         let records = self.records();
         let answer = self.send(&id, &step).await;
         answer.unwrap_or_else(|error| panic!("{step:?} was carried out before, and a repeat gets {error:?}"));
+        self.cuts.met.extend(matches!(step, Step::Hand(TableRequest::Cut { .. })).then_some("repeated cut"));
         // Only the dealers themselves may have settled the hand meanwhile, or acted for players.
         assert!(self.records() <= records + 1 || self.is_timed(), "the repeat of {step:?} has changed something");
     }
@@ -276,23 +283,27 @@ impl Caller {
 
     /// Two callers act for the same player at once. One of them succeeds.
     async fn compete(&mut self) {
-        let Some(hand) = self.hand.clone().filter(|hand| hand.view.status == Status::Playing) else { return };
+        let Some(hand) = self.hand.clone().filter(|hand| hand.view.legal.seat.is_some()) else { return };
         let steps = [self.act(&hand), self.act(&hand)].map(Step::Hand);
+        let winners = self.race(steps).await.iter().flatten().count();
+        let is_late = winners == 0 && self.is_timed();
+        assert!(winners == 1 || is_late, "{winners} of two actions on the same state succeed");
+    }
+
+    /// Sends two requests at once.
+    async fn race(&mut self, steps: [Step; 2]) -> [Answer; 2] {
         let ids = [self.next_id(), self.next_id()];
         let mut other = Dice::new(self.requests, 3);
         let (mut mine, fleet) = (Dice::new(self.requests, 4), Rc::clone(&self.fleet));
-        let (one, two) = tokio::join!(
-            send(&fleet, self.table, &mut mine, context(&ids[0]), &steps[0]),
-            send(&fleet, self.table, &mut other, context(&ids[1]), &steps[1]),
-        );
-        let mut winners = 0;
-        for ((id, step), answer) in ids.iter().zip(&steps).zip([one, two]) {
-            winners += u32::from(answer.is_ok());
-            self.check(id, step, &answer);
-            self.take(answer);
+        let answers = <[Answer; 2]>::from(tokio::join!(
+            Box::pin(send(&fleet, self.table, &mut mine, context(&ids[0]), &steps[0])),
+            Box::pin(send(&fleet, self.table, &mut other, context(&ids[1]), &steps[1])),
+        ));
+        for ((id, step), answer) in ids.iter().zip(&steps).zip(&answers) {
+            self.check(id, step, answer);
+            self.take(Ok(answer.as_ref().ok().cloned().flatten()));
         }
-        let is_late = winners == 0 && self.is_timed();
-        assert!(winners == 1 || is_late, "{winners} of two actions on the same state succeed");
+        answers
     }
 
     /// Sends a request until there is a clear answer.
@@ -341,6 +352,8 @@ impl Caller {
                     | TableRequest::Act { hand, .. }
                     | TableRequest::TimeOut { hand, .. }
                     | TableRequest::RestartClock { hand, .. }
+                    | TableRequest::Cut { hand, .. }
+                    | TableRequest::EndCut { hand }
                     | TableRequest::Settle { hand }
                     | TableRequest::Void { hand, .. } => data.numbers.get(&(self.table, *hand)),
                     TableRequest::Table(_) | TableRequest::Update(_) => None,

@@ -1,0 +1,125 @@
+//! R46: a hand waits for `cut_time` and no longer, whatever happens to the programs, the dealers and the clock.
+
+use razz_dealer::audit::reconcile;
+use razz_dealer::dealer::DealerError;
+use razz_dealer::engine::{Cut, Rejection, TableSettings};
+
+use super::room::{Room, settings};
+
+/// Five seconds to cut, and a minute to act.
+pub fn with_cuts() -> TableSettings {
+    let mut settings = TableSettings { cut_time_ms: 5_000, seat_count: Cut::MAX_SEATS, ..settings() };
+    settings.hand.clock.time_to_act_ms = 60_000;
+    settings
+}
+
+/// A hand of three that waits for the cuts of seats 1 and 2.
+async fn opened(dealers: usize) -> Room {
+    let mut room = Room::new(with_cuts(), dealers, 3).await;
+    room.pledge(1, 1).await;
+    room.pledge(2, 1).await;
+    let hand = room.deal().await;
+    assert!(hand.clock.is_none() && hand.cut.is_some_and(|wait| wait.deadline.0 == hand.began_at.0 + 5_000_000));
+    room
+}
+
+#[tokio::test]
+async fn the_deadline_counts_from_the_opening_and_the_first_turn_from_the_cards() {
+    for is_full in [false, true] {
+        let mut room = opened(2).await;
+        room.wait(3_000).await;
+        room.cut(1, 1, 1).await.expect("in time");
+        room.wait(1_999).await;
+        assert_eq!(room.told(1), ["1 cuts"]);
+        if is_full {
+            room.cut(0, 2, 1).await.expect("in time");
+        } else {
+            room.wait(1).await;
+        }
+        let told = room.told(1);
+        assert_eq!(told[1 + usize::from(is_full)..], ["deck cut"]);
+        room.wait(59_999).await;
+        assert_eq!(room.told(1), told);
+        room.wait(1).await;
+        assert!(room.told(1)[told.len()].ends_with("timed out"), "{:?}", room.told(1));
+    }
+}
+
+#[tokio::test]
+async fn a_cut_counts_until_the_deck_is_cut() {
+    let mut room = opened(2).await;
+    room.pause(5_500);
+    room.cut(1, 1, 1).await.expect("no dealer was faster");
+    room.wait(0).await;
+    let late = room.cut(1, 2, 1).await;
+    assert!(matches!(late, Err(DealerError::Rejected { why: Rejection::CutTooLate { hand: 1 }, .. })), "{late:?}");
+    assert_eq!(room.told(1), ["1 cuts", "deck cut"]);
+}
+
+#[tokio::test]
+async fn a_dead_program_costs_one_wait() {
+    let mut room = opened(1).await;
+    assert!(room.cut(0, 1, 1).await.expect("in time").cut.is_some());
+    room.wait(5_000).await;
+    for hand in 2..=3 {
+        room.fold_out().await;
+        room.deal().await;
+        let seen = room.cut(0, 1, hand).await.expect("pledged with the cut before");
+        assert!(seen.cut.is_none() && seen.view.legal.seat.is_some() && seen.view.seats.len() == 3);
+    }
+    assert_eq!(room.done_by_dealer(), []);
+}
+
+#[tokio::test]
+async fn the_wait_of_a_killed_dealer_ends_within_seconds() {
+    for is_restart in [false, true] {
+        let mut room = opened(if is_restart { 1 } else { 2 }).await;
+        room.cut(0, 1, 1).await.expect("in time");
+        room.dealers[0] = None;
+        if is_restart {
+            room.start();
+        }
+        room.wait(4_999).await;
+        assert_eq!(room.told(1), ["1 cuts"]);
+        room.wait(4_000).await;
+        assert_eq!(room.told(1), ["1 cuts", "deck cut"]);
+    }
+}
+
+#[tokio::test]
+async fn long_turns_after_a_cut_are_not_loaded_again_but_are_taken_over() {
+    let mut room = opened(2).await;
+    // The other dealer loads the hand once, and learns that the deck is cut.
+    room.wait(15_000).await;
+    let reads = |room: &Room| {
+        let data = room.store.data();
+        (data.read, data.positions)
+    };
+    for _ in 0..3 {
+        room.go_on().await;
+        let before = reads(&room);
+        room.wait(50_000).await;
+        assert_eq!(reads(&room), before);
+    }
+    let told = room.told(1).len();
+    room.dealers[0] = None;
+    room.wait(14_000).await;
+    assert!(matches!(&room.told(1)[told..], [one] if one.ends_with("restarted")), "{:?}", room.told(1));
+}
+
+/// The audit must not blame the dealer for it either.
+#[tokio::test]
+async fn a_clock_that_is_set_back_holds_no_hand_up() {
+    for (step_ms, cuts) in [(500, false), (500, true), (3_600_000, false), (3_600_000, true)] {
+        let mut room = opened(1).await;
+        room.pause(-step_ms);
+        if cuts {
+            room.cut(0, 1, 1).await.expect("in time");
+        }
+        room.wait(8_000).await;
+        assert!(room.told(1).contains(&"deck cut".to_owned()), "{step_ms} ms, with a cut: {cuts}");
+        room.fold_out().await;
+        let audited = reconcile(&*room.store, None, &mut |_| {}).await.expect("it can be read");
+        assert_eq!(audited.findings, [], "{step_ms} ms, with a cut: {cuts}");
+    }
+}

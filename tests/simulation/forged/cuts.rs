@@ -1,0 +1,134 @@
+//! R46: a house that forges pledges, cuts, or the end of the wait.
+
+use std::sync::Arc;
+
+use razz_dealer::engine::{Event, Opening, Pledge, Positions};
+use razz_dealer::ledger::TableId;
+use razz_dealer::record::{HandRecord, Stream};
+
+use super::Forgery;
+use super::history::{FULL, PARTIAL, VOIDED};
+
+/// A change to the records of a hand.
+type Rig = fn(&mut Vec<HandRecord>);
+
+fn opening(records: &mut [HandRecord]) -> &mut Opening {
+    let Event::HandOpened(opening) = &mut records[0].events[0] else { panic!("no opening") };
+    Arc::make_mut(opening)
+}
+
+fn pledge(records: &mut [HandRecord], index: usize, byte: Option<u8>) {
+    opening(records).dealt_in[index].cut_pledge = byte.map(|byte| Pledge::new([byte; 32]));
+}
+
+/// Changes the cut, or drops the pledge that came with it.
+fn spoil(event: &mut Event, is_cut: bool) {
+    let Event::CutMade { cut, next_pledge, .. } = event else { panic!("no cut") };
+    if is_cut {
+        cut.0[31] ^= 1;
+    } else {
+        *next_pledge = None;
+    }
+}
+
+/// Swaps two positions that are never dealt, so that only the formula can tell.
+fn reorder(event: &mut Event) {
+    let Event::DeckCut { positions } = event else { panic!("no positions") };
+    let mut order = *positions.order();
+    order.swap(50, 51);
+    *positions = Positions::new(order);
+}
+
+/// The record after this one becomes a part of it.
+fn join(records: &mut Vec<HandRecord>, index: usize) {
+    let next = records.remove(index + 1);
+    records[index].events.extend(next.events);
+    records[index].proof = next.proof;
+}
+
+/// The dealer deals after the last cut, in a record of its own.
+fn deal_later(records: &mut Vec<HandRecord>) {
+    let mut deal = records[2].clone();
+    deal.events = records[2].events.split_off(1);
+    records[2].proof.salts.clear();
+    deal.origin.actor = "dealer".into();
+    records.insert(3, deal);
+}
+
+/// The cut is older than the opening, and the deal follows it after this time.
+fn set_back(records: &mut [HandRecord], wait_us: i64) {
+    records[1].origin.at.0 = records[0].origin.at.0 - 500_000;
+    records[2].origin.at.0 = records[1].origin.at.0 + wait_us;
+}
+
+const PLEDGE: &str = "a cut_pledge of HandOpened";
+const POSITIONS: &str = "the positions do not follow from the cuts";
+
+/// The table, the hand, the rig, a part of the first finding, and the answer of the verifiers.
+const CASES: &[(TableId, u64, Rig, &str, &str)] = &[
+    // A pledge is left out, replaced or invented. Only receipts show that to a verifier.
+    (VOIDED, 2, |it| pledge(it, 2, None), PLEDGE, "PROVED"),
+    (VOIDED, 1, |it| pledge(it, 1, Some(9)), PLEDGE, "PROVED"),
+    (VOIDED, 1, |it| pledge(it, 2, Some(9)), PLEDGE, "PROVED"),
+    (VOIDED, 2, |it| pledge(it, 0, None), PLEDGE, "PROVED"),
+    (VOIDED, 1, |it| spoil(&mut it[1].events[0], false), PLEDGE, "PROVED"),
+    (VOIDED, 1, |it| pledge(it, 0, None), "CutMade", "WRONG_CUT"),
+    (VOIDED, 1, |it| spoil(&mut it[1].events[0], true), "seat 1 has another cut than it pledged", "WRONG_CUT"),
+    (VOIDED, 1, |it| it.insert(1, it[1].clone()), "CutMade", "WRONG_CUT"),
+    (FULL, 1, |it| spoil(&mut it[2].events[0], true), "seat 2 has another cut than it pledged", "WRONG_CUT"),
+    (FULL, 1, |it| reorder(&mut it[2].events[1]), POSITIONS, "WRONG_CUT"),
+    (PARTIAL, 1, |it| reorder(&mut it[2].events[0]), POSITIONS, "WRONG_CUT"),
+    (FULL, 1, |it| it[0].origin.trace.push('x'), POSITIONS, "WRONG_CUT"),
+    (PARTIAL, 1, |it| drop(it.remove(1)), POSITIONS, "WRONG_CUT"),
+    (PARTIAL, 1, |it| it.swap(1, 2), POSITIONS, "WRONG_CUT"),
+    // The last cut has no DeckCut.
+    (VOIDED, 1, |it| pledge(it, 1, None), "record 3: it is not the effect of a command", "AGAINST_RULES"),
+    (FULL, 1, |it| drop(it[2].events.remove(1)), "AntePosted", "WRONG_CUT"),
+    (FULL, 1, deal_later, "command", "AGAINST_RULES"),
+    // One command hides in the record of another.
+    (FULL, 1, |it| join(it, 1), "seat 2 cuts, but that needs a record of its own", "AGAINST_RULES"),
+    (PARTIAL, 1, |it| join(it, 1), "the deck is cut, but that needs a record of its own", "AGAINST_RULES"),
+    // The cut came after 1 s, and the deal after 5 s.
+    (PARTIAL, 1, |it| it[2].origin.at.0 -= 10_000, "", "PROVED"),
+    (PARTIAL, 1, |it| it[2].origin.at.0 -= 10_001, "after 4.989 s, but cut_time is 5 s", "PROVED cuts not awaited"),
+    (PARTIAL, 1, |it| it[2].origin.at = it[1].origin.at, "after 1 s, but cut_time", "PROVED cuts not awaited"),
+    // The clock was set back before the cut. Then the wait counts from that.
+    (PARTIAL, 1, |it| set_back(it, 5_000_000), "", "PROVED"),
+    (PARTIAL, 1, |it| set_back(it, 4_000_000), "after 4 s, but cut_time", "PROVED cuts not awaited"),
+    (FULL, 1, |it| it[2].origin.actor = "player:p2".into(), "", "PROVED"),
+    (FULL, 1, |it| it[2].origin.actor = "player:p1".into(), "the player p1 asked for this cut", "WRONG_ACTOR"),
+    (FULL, 1, |it| it[1].origin.actor = "dealer".into(), "the dealer asked for this cut", "WRONG_ACTOR"),
+    (PARTIAL, 1, |it| it[2].origin.actor = "platform".into(), "asked for the end of the wait", "WRONG_ACTOR"),
+    (PARTIAL, 1, |it| it[2].origin.actor = "player:p1".into(), "asked for the end of the wait", "WRONG_ACTOR"),
+];
+
+/// A house whose history has this change. It may add or remove records.
+async fn forge(table: TableId, number: u64, rig: Rig) -> (Forgery, Stream) {
+    let store = Box::pin(super::history::only_cuts()).await;
+    let id = store.data().numbers[&(table, number)];
+    {
+        let mut data = store.data();
+        let rows = &mut data.hands.get_mut(&id).expect("a hand").records;
+        let mut records = rows.iter().map(|it| HandRecord::decode(&it.record.bytes).expect("a record")).collect();
+        rig(&mut records);
+        // The next hand is linked again by the old hash of the last record.
+        let last = rows.last().expect("records").clone();
+        *rows = vec![last; records.len()];
+        for ((row, record), seq) in rows.iter_mut().zip(records).zip(1..) {
+            (row.record.seq.0, row.record.bytes) = (seq, record.encode());
+        }
+    }
+    let house = Forgery::of(store);
+    house.rewrite(|_| None);
+    (house, Stream::Hand(id))
+}
+
+#[tokio::test]
+async fn a_cut_must_fit_its_pledge_its_record_its_time_and_its_actor() {
+    let mut wrong = Vec::new();
+    for (index, &(table, number, rig, finding, answer)) in CASES.iter().enumerate() {
+        let (house, stream) = forge(table, number, rig).await;
+        wrong.extend(house.mismatch(&stream, finding, answer).await.map(|what| format!("case {index}: {what}")));
+    }
+    assert!(wrong.is_empty(), "{}", wrong.join("\n"));
+}
