@@ -166,10 +166,10 @@ impl Cutter {
                 None => Notice::NotAwaited(number),
             });
         }
-        if let Some(&seat) = self.saved.cut_seats.get(&id)
+        if let Some(&(number, seat)) = self.saved.cuts.get(&id)
             && let Some(other) = hand.opening.filter(|opening| !self.saved.openings.contains(&(id, opening.0)))
         {
-            self.save(number, hand.seat.unwrap_or(seat), Seen::OtherOpening(id, other), effects);
+            self.save(number, seat, Seen::OtherOpening(id, other), effects);
             effects.notices.push(Notice::SecondOpening(number));
         }
     }

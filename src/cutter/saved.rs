@@ -13,7 +13,8 @@ pub(super) struct Saved {
     /// Also the second ones.
     pub openings: BTreeSet<(HandId, [u8; 32])>,
     pub cut_numbers: BTreeSet<u64>,
-    pub cut_seats: BTreeMap<HandId, Seat>,
+    /// The number and the seat of each cut.
+    pub cuts: BTreeMap<HandId, (u64, Seat)>,
 }
 
 impl Saved {
@@ -24,7 +25,7 @@ impl Saved {
         self.openings.extend(receipt.opening().map(|opening| (id, opening.0)));
         if receipt.pledge().is_some() {
             self.cut_numbers.insert(receipt.number);
-            self.cut_seats.insert(id, receipt.seat);
+            self.cuts.insert(id, (receipt.number, receipt.seat));
         }
     }
 }

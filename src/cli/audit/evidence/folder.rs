@@ -102,9 +102,6 @@ fn name_unknown(receipts: &Receipts) -> usize {
     for (table, number) in receipts.not_shown() {
         warn(&format!("no evidence for hand {number} of table {table}: it was not shown, so no receipt has its id"));
     }
-    if receipts.torn() > 0 {
-        warn(&format!("no evidence for torn lines of the receipts: {}", receipts.torn()));
-    }
     receipts.not_shown().count() + receipts.torn()
 }
 

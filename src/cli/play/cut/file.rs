@@ -2,6 +2,7 @@
 
 use std::fs::OpenOptions;
 use std::io::{self, Write};
+use std::os::unix::fs::FileExt;
 use std::path::Path;
 
 use anyhow::{Context, ensure};
@@ -19,15 +20,18 @@ pub(super) fn prepare(path: &Path, cutter: &mut Cutter) -> anyhow::Result<()> {
     cutter.remember(&text).map_err(anyhow::Error::msg)?;
     if text.is_empty() {
         sync_name(&path.canonicalize()?)?;
-    } else if !text.ends_with('\n') {
-        append(path, "\n")?;
     }
-    Ok(())
+    Ok(append(path, "")?)
 }
 
 /// Returns when the lines are on disk. The file is opened each time, so that none goes into a deleted one.
 pub(super) fn append(path: &Path, lines: &str) -> io::Result<()> {
-    let mut file = OpenOptions::new().append(true).open(path)?;
-    file.write_all(lines.as_bytes())?;
+    let mut file = OpenOptions::new().read(true).append(true).open(path)?;
+    // Another program on this file can have crashed since the last append.
+    let mut last = *b"\n";
+    if let Some(at) = file.metadata()?.len().checked_sub(1) {
+        file.read_exact_at(&mut last, at)?;
+    }
+    file.write_all([if last == *b"\n" { "" } else { "\n" }, lines].concat().as_bytes())?;
     file.sync_data()
 }

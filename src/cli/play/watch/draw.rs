@@ -120,8 +120,7 @@ fn outcome(table: &pb::Table, hand: &pb::Hand, age: Duration, width: usize) -> V
 }
 
 fn awaited(table: &pb::Table, hand: &pb::Hand) -> String {
-    let is_awaited = |seat: i32| hand.cut.iter().flat_map(|wait| &wait.awaited).any(|awaited| awaited.seat == seat);
-    let players = hand.players.iter().filter(|player| is_awaited(player.seat));
+    let players = hand.players.iter().filter(|player| hand.awaits_cut_of(player.seat));
     let names: Vec<String> = players.map(|player| isolate(&label(table, player.into())).into_owned()).collect();
     format!("Waiting for {} to cut the deck.", names.join(", "))
 }
