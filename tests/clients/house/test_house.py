@@ -78,7 +78,9 @@ class DishonestHouse(unittest.TestCase):
             error.add_note(f"The house {trick.name}. The program's output ends:\n{house.output.read_text()[-2000:]}")
             raise
         # The Python verifier is slow, so it reads each file only once. The summaries name the hands of each cause.
-        self.assertEqual(*(self.verify(one, house, house.evidence, checked, TRICKS) for one in (in_rust, in_python)))
+        summaries = [self.verify(one, house, house.evidence, checked, TRICKS) for one in (in_rust, in_python)]
+        self.assertEqual(*summaries)
+        self.assertIn("\nNot counted: 3 in between", summaries[0], "the hands of the last two tricks")
 
     def verify(self, verifier: Verifier, house: House, evidence: list[str], receipts: str, tricks: list[Trick]) -> str:
         """Returns the summary of the cuts."""

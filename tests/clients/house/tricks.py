@@ -193,8 +193,9 @@ TRICKS = [
         for field, values in MALFORMED.items()
         for value in values
     ),
-    # Known limits. Only the player can find these, by comparing the cards and the number of hands with what they saw.
+    # A known limit. Only the player can find it, by comparing the cards with those that they saw.
     Trick("shows another deal than it signs", show_other_deal, PROVED, ["full"]),
+    # The summary names these hands, but only the player knows that they played them.
     Trick("tells the program that the player has left", deny_seat, [], []),
     Trick("tells the program that the player is not dealt in", deny_deal, [], []),
 ]

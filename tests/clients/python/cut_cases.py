@@ -51,6 +51,7 @@ def odd_files(folder: Path) -> dict[str, dict[str, list[bytes]]]:
             "UTF-16": [f"\ufeff{good.decode()}".encode(order) for order in ("utf-16-le", "utf-16-be")],
             "other fields, and no last LF": [line(note={"at": [1.5, None, "\u2028"]}).strip()],
             "torn lines": [good[:70] + b'\n\0\0\0\n{"a":NaN}\n' + good + b"{"],
+            "a long gap": [good + line(unseen, hand_number=2**31 - 1)],
             "three devices": [line(uncut), good, line(unseen)],
             "hands not shown": [good + b"".join(line(unseen, hand_number=number) for number in range(30, 0, -1))],
         },

@@ -39,7 +39,9 @@ pub(super) fn line(checked: &CheckedHand, receipts: &Receipts) -> String {
             format!(
                 "Cut: full. You cut in {own}, and all pledged cuts are there. Nobody could pick the cards of this \
                  deal, even if the house had all other seats.{}",
-                receipts.cause(checked).map(but).unwrap_or_default()
+                receipts
+                    .cause(checked)
+                    .map_or_else(|| " The house could still have refused it, so judge all your hands.".to_owned(), but)
             )
         }
         Grade::Partial { deals } => format!(
@@ -71,7 +73,12 @@ pub(super) fn summary(hands: &[(Option<Cause>, Option<Numbered>)]) -> String {
     }
     let (all, others) = (hands.len(), causes.values().map(Vec::len).sum::<usize>());
     let mut lines = vec![format!("Cuts: {} of {all} hands count as full.", all - others)];
-    lines.extend(causes.iter().map(|(cause, hands)| format!("  {} {}{}", hands.len(), cause.name(), named(hands))));
+    for (cause, mut hands) in causes {
+        hands.sort_unstable();
+        let count = hands.len() as u64;
+        lines.push(format!("  {count} {}{}", cause.name(), named(hands.into_iter().flatten(), count)));
+    }
+    lines.extend(gaps(hands.iter().filter_map(|(_, at)| *at).collect()));
     lines.push(if others == all {
         "No hand counts as full, so nothing limits how far the house can have moved your results.".to_owned()
     } else {
@@ -88,16 +95,30 @@ pub(super) fn summary(hands: &[(Option<Cause>, Option<Numbered>)]) -> String {
     lines.join("\n")
 }
 
-/// `: hands 7, 8 of table ID; and 1 more`. Empty if no table is known.
-fn named(hands: &[Option<Numbered>]) -> String {
-    let mut known: Vec<Numbered> = hands.iter().flatten().copied().collect();
+/// The house could hide hands from the program. Only the player knows whether they sat these out.
+fn gaps(mut known: Vec<Numbered>) -> Option<String> {
     known.sort_unstable();
-    known.truncate(MAX_NAMED);
+    known.dedup();
+    let pairs = || known.iter().zip(known.iter().skip(1)).filter(|(before, after)| before.0 == after.0);
+    let count = pairs().map(|(before, after)| after.1 - before.1 - 1).fold(0, u64::saturating_add);
+    let hands = pairs().flat_map(|(before, after)| (before.1 + 1..after.1).map(|number| (before.0, number)));
+    (count > 0).then(|| {
+        format!(
+            "Not counted: {count} in between, without receipt or evidence{}. Did you play them?",
+            named(hands, count)
+        )
+    })
+}
+
+/// `: hands 7, 8 of table ID; and 1 more`. Empty if no table is known.
+fn named(sorted: impl Iterator<Item = Numbered>, count: u64) -> String {
+    let known: Vec<Numbered> = sorted.take(MAX_NAMED).collect();
+    let more = count - known.len() as u64;
     let of_table = |hands: &[Numbered]| {
         let numbers: Vec<String> = hands.iter().map(|(_, number)| number.to_string()).collect();
         format!("hand{} {} of table {}", if hands.len() > 1 { "s" } else { "" }, numbers.join(", "), hands[0].0)
     };
     let mut parts: Vec<String> = known.chunk_by(|a, b| a.0 == b.0).map(of_table).collect();
-    parts.extend((hands.len() > known.len()).then(|| format!("and {} more", hands.len() - known.len())));
+    parts.extend((more > 0).then(|| format!("and {more} more")));
     if known.is_empty() { String::new() } else { format!(": {}", parts.join("; ")) }
 }

@@ -1,8 +1,8 @@
 """Counts the hands that are full: "The summary" in docs/audit/cut-format.md."""
 
 from collections import defaultdict
-from collections.abc import Iterator
-from itertools import groupby
+from collections.abc import Iterable, Iterator
+from itertools import groupby, islice, pairwise
 from typing import NamedTuple
 from uuid import UUID
 
@@ -48,17 +48,25 @@ def grade_lines(checked: Checked, receipts: Receipts) -> Iterator[str]:
     hand, grade = checked.hand, checked.grade
     if hand.pledges or receipts.paths:
         cause = grade.name == "full" and standing_of(checked).cause(bool(receipts.ids[hand.slot] - {hand.id}))
-        yield f"Cut: {grade.name}. {grade.why}" + (f" But it does not count as full: {cause}." if cause else "")
+        limit = " The house could still have refused it, so judge all your hands." if grade.name == "full" else ""
+        yield f"Cut: {grade.name}. {grade.why}" + (f" But it does not count as full: {cause}." if cause else limit)
 
 
-def named(slots: list[Slot | None]) -> str:
-    first, parts = sorted(filter(None, slots))[:MAX_NAMED], []
+def named(in_order: Iterable[Slot], count: int) -> str:
+    first, parts = list(islice(in_order, MAX_NAMED)), []
     for table, group in groupby(first, key=lambda slot: slot[0]):
         numbers = [str(number) for _, number in group]
         parts.append(f"{'hands' if numbers[1:] else 'hand'} {', '.join(numbers)} of table {UUID(bytes=table)}")
-    if len(first) < len(slots):
-        parts.append(f"and {len(slots) - len(first)} more")
+    if len(first) < count:
+        parts.append(f"and {count - len(first)} more")
     return ": " + "; ".join(parts) if first else ""
+
+
+def gap_lines(known: set[Slot]) -> Iterator[str]:
+    gaps = [(table, low + 1, high) for (table, low), (other, high) in pairwise(sorted(known)) if table == other]
+    if count := sum(end - start for _, start, end in gaps):
+        hands = named(((table, number) for table, start, end in gaps for number in range(start, end)), count)
+        yield f"Not counted: {count} in between, without receipt or evidence{hands}. Did you play them?"
 
 
 class Tally:
@@ -109,7 +117,10 @@ class Tally:
             by_cause[self.cause_of(slot, hand_id)].append(slot)
         full, total = len(by_cause[None]), sum(map(len, by_cause.values()))
         yield f"Cuts: {full} of {total} hands count as full."
-        yield from (f"  {len(by_cause[cause])} {cause}{named(by_cause[cause])}" for cause in CAUSES if by_cause[cause])
+        for cause in CAUSES:
+            if slots := by_cause[cause]:
+                yield f"  {len(slots)} {cause}{named(sorted(filter(None, slots)), len(slots))}"
+        yield from gap_lines({slot for slots in by_cause.values() for slot in slots if slot})
         if not full:
             yield "No hand counts as full, so nothing limits how far the house can have moved your results."
             return
