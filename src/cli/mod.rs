@@ -188,7 +188,7 @@ async fn dispatch(cli: Cli) -> anyhow::Result<u8> {
         Command::Health(args) => health::run(&args).await,
         Command::Demo(args) => signals::run_until_signal(Box::pin(demo::run(args))).await?,
         Command::Watch(args) => signals::run_until_signal(Box::pin(watch::run(args))).await?,
-        Command::Bots(args) => bots::run(args).await?,
+        Command::Bots(args) => Box::pin(bots::run(args)).await?,
         Command::Cut(args) => Box::pin(play::cut::run(&args)).await?,
         Command::Replay(args) => signals::run_until_signal(Box::pin(replay::run_with(args))).await?,
         Command::Migrate(args) => admin::migrate::run(&args).await?,

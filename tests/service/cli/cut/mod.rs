@@ -73,7 +73,7 @@ async fn it_outlasts_blocked_output_and_a_restore() {
     for key in ["key", "tlog-key"] {
         fs::copy(room.path(&format!("db.{key}")), room.path(&format!("old.{key}"))).expect(key);
     }
-    let (mut full, reader) = UnixStream::pair().expect("sockets");
+    let (mut full, _reader) = UnixStream::pair().expect("sockets");
     full.set_nonblocking(true).expect("a socket");
     while full.write(&[0; 64]).is_ok() {}
     full.set_nonblocking(false).expect("a socket");
@@ -87,7 +87,6 @@ async fn it_outlasts_blocked_output_and_a_restore() {
     room.client.dealer.deal(support::requests::deal(1)).await.expect("a deal");
     room.finish().await;
     room.play().await;
-    drop(reader);
     cut.signal("INT");
     assert_eq!(cut.ended(PATIENCE).code, Some(0));
     let was_cut: Vec<bool> = room.read("receipts").lines().map(|line| line.contains("pledge")).collect();
