@@ -205,7 +205,7 @@ async fn if_the_database_is_unreachable_nothing_is_done() {
     assert_eq!(scene.look().await.expect("a hand").seq, scene.last.seq);
     sent(&mut scene.client, &deposit).await;
     assert_eq!(scene.records().await, [before[0] + 1, before[1], before[2] + 1]);
-    scene.end().await;
+    Box::pin(scene.end()).await;
 }
 
 #[tokio::test(flavor = "multi_thread")]
@@ -224,7 +224,7 @@ async fn a_connection_that_broke_while_it_was_idle_leaves_no_doubt() {
     tokio::time::sleep(Duration::from_millis(2_500)).await;
     assert_eq!(scene.records().await, before);
     scene.last = sent(&mut scene.client, &act).await;
-    scene.end().await;
+    Box::pin(scene.end()).await;
 }
 
 #[tokio::test(flavor = "multi_thread")]
@@ -252,7 +252,7 @@ async fn an_answer_lost_on_the_way_leaves_a_doubt_that_a_repeat_removes() {
             scene.last = done;
         }
     }
-    scene.end().await;
+    Box::pin(scene.end()).await;
 }
 
 #[tokio::test(flavor = "multi_thread")]
@@ -284,7 +284,7 @@ async fn no_call_hangs_on_a_silent_database() {
         scene.repeat(&deposit).await;
         assert_eq!(scene.look().await.expect("a hand").seq, scene.last.seq);
     }
-    scene.end().await;
+    Box::pin(scene.end()).await;
 }
 
 support::alone!(more_commands_than_there_may_be_are_refused_at_once, calls_to_a_silent_database_end_in_time);
@@ -320,7 +320,7 @@ async fn more_commands_than_there_may_be_are_refused_at_once() {
         Ok(done) => done,
         Err(_) => sent(&mut scene.client, &act).await,
     };
-    scene.end().await;
+    Box::pin(scene.end()).await;
 }
 
 #[tokio::test(flavor = "multi_thread")]
@@ -356,5 +356,5 @@ async fn a_statement_that_takes_too_long_does_nothing() {
     sent(&mut scene.client, &sit).await;
     let after = scene.records().await;
     assert_eq!([after[1], after[2]], [before[1] + 1, before[2] + 1]);
-    scene.end().await;
+    Box::pin(scene.end()).await;
 }

@@ -23,5 +23,5 @@ async fn a_dealer_without_its_database_is_alive_but_not_ready() {
         eventually("a change of readiness", async || ready() == expected).await;
         assert_eq!((ready(), live()), (expected, Some(0)), "reachable: {is_reachable}");
     }
-    scene.end().await;
+    Box::pin(scene.end()).await;
 }
