@@ -106,7 +106,7 @@ enum Command {
     )]
     Bots(bots::BotsArgs),
 
-    /// Cut the deck of each of your hands, so that the house cannot choose the deal.
+    /// Cut the deck of each of your hands, so that you can check that nobody picked the deal.
     Cut(Box<play::cut::CutArgs>),
     /// Write one file that proves a whole hand to anybody, offline.
     Evidence(Box<audit::evidence::EvidenceArgs>),

@@ -40,13 +40,17 @@ impl Notice {
         const OTHER: &str = "from an earlier run, another device or the house";
         match self {
             Notice::NoCutTime => "This table has no cut_time, so nobody can cut. Waiting until it has one.".to_owned(),
-            Notice::NoSeat => "You have no seat at this table. Waiting until you sit down.".to_owned(),
+            Notice::NoSeat => {
+                "You have no seat at this table. Waiting until you sit down. If you play at another table now, start \
+                 this command for that one."
+                    .to_owned()
+            }
             Notice::Ready(hand) => format!("The table has your pledge. Ready to cut hand {hand}."),
             Notice::Cutting(hand) => format!("Hand {hand}: receipt saved, sending your cut."),
             Notice::NotDealtIn(hand) => format!("Hand {hand}: you are not dealt in."),
             Notice::NotShown(first, last) if first == last => format!("hand {first}: not shown in time, so not cut"),
             Notice::NotShown(first, last) => format!("hands {first} to {last}: not shown in time, so not cut"),
-            Notice::NotAwaited(hand) => format!("hand {hand}: not cut: it lacks your pledge, or the wait was over"),
+            Notice::NotAwaited(hand) => format!("hand {hand}: not cut by this run: it does not wait for your cut"),
             Notice::UnknownCut(hand) => format!("hand {hand}: not cut: your seat has a pledge {OTHER}"),
             Notice::Replaced(hand) => {
                 format!("hand {hand}: not cut again: after your cut, the house shows another hand or seat")

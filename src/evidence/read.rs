@@ -61,6 +61,9 @@ impl AnyFile {
             return Err(unknown(&format!("at most {MAX_KIB} KiB")));
         }
         let text = json::decode(bytes).ok_or_else(|| unknown("text in UTF-8, or in UTF-16 with a byte order mark"))?;
+        if is_receipts(&text) {
+            return Err(ReadError::Unknown(FormError("it has receipts, so put --receipts before it".to_owned())));
+        }
         if text.bytes().filter(|byte| b"[{,".contains(byte)).count() > MAX_VALUES {
             return Err(unknown(&format!("at most {MAX_VALUES} commas and opening brackets")));
         }
@@ -72,6 +75,11 @@ impl AnyFile {
             _ => Err(unknown(&format!("an object with \"format\": \"{FORMAT}\" or \"{}\"", proof_file::FORMAT))),
         }
     }
+}
+
+/// Whether it begins as the files of our cutting programs do. No evidence or proof has this field.
+fn is_receipts(text: &str) -> bool {
+    text.trim_start_matches('\u{feff}').starts_with("{\"table_id\"")
 }
 
 fn evidence(value: Value) -> Read<EvidenceFile> {

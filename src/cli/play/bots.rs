@@ -63,14 +63,14 @@ pub(in crate::cli) async fn run(args: BotsArgs) -> anyhow::Result<u8> {
     let world = World::system();
     let mut client = args.access.connect(&args.connect).await?;
     let wanted = usize::from(args.players);
-    let wanted = if args.cut_time.is_some() { wanted.min(Cut::MAX_SEATS.into()) } else { wanted };
+    let at_new_table = if args.cut_time.is_some() { wanted.min(Cut::MAX_SEATS.into()) } else { wanted };
     let (table_id, players) = match args.table {
         Some(table_id) => {
             let get = pb::GetTableRequest { table_id: table_id.clone(), as_player: String::new() };
             let table = client.tables.get_table(get).await?.into_inner().table.unwrap_or_default();
             (table_id, room_for(&table, wanted).map_err(anyhow::Error::msg)?)
         }
-        None => (new_table(&mut client, &world, args.cut_time).await?, wanted),
+        None => (new_table(&mut client, &world, args.cut_time).await?, at_new_table),
     };
     if players < wanted {
         say!("There is no seat for more than {players} of the {wanted} bots.");

@@ -11,7 +11,7 @@ const LACKS = {
   noReceipt:
     "This page has no receipt of yours for this hand. If you cut it, add your newest file of receipts above. " +
     "The cuts of others prove nothing to you: the house can make them up.",
-  noPledge: "The hand did not wait for a cut of yours. Your program had promised none, or the house ignored it.",
+  noPledge: "The hand did not wait for a cut of yours. Your program had pledged none, or the house ignored it.",
   notSent: "By your receipts, your program did not cut this hand. If another device did, add its receipts too.",
   leftOut: "Your program cut, but the hand was dealt without your cut. It came too late, or the house held it back.",
   usedTwice: "Your receipts show the same cut for two deals, so the house may have known it. Use another program.",
@@ -39,12 +39,12 @@ export function verdictOfCut(checked) {
   }
   if (missing.length) {
     const seats = listText(missing.map((seat) => seatText(checked.hand.opening, seat)));
-    const facts = `Your cut was used. ${seats} had promised one too, but it came too late, or the house held it back.`;
+    const facts = `Your cut was used. ${seats} had pledged one too, but it came too late, or the house held it back.`;
     const title = `Cut: partial. The house had up to ${2 ** otherPledges} deals to pick from`;
     return { word, tone: "warn", title, lines: [facts, MANY_HANDS] };
   }
   const flaw = flawOf(checked);
-  const facts = "The deck was fixed first. Then your cut and all other promised cuts decided who gets which card.";
-  const meaning = flaw ? `But it does not count as full: ${flaw}` : "Nobody could pick the cards of this deal";
+  const facts = "The deck was fixed first. Then your cut and all other pledged cuts decided who gets which card.";
+  const meaning = flaw ? `But it counts against the house: ${flaw}` : "Nobody could pick the cards of this deal";
   return { word, tone: flaw ? "warn" : "good", title: `Cut: full. ${meaning}`, lines: [facts, MANY_HANDS] };
 }

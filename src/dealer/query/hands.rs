@@ -6,7 +6,7 @@ use crate::dealer::Dealer;
 use crate::dealer::error::DealerError;
 use crate::dealer::state::{HandAt, LoadedHand};
 use crate::dealer::view::{HandAnswer, delay, show};
-use crate::engine::{Seat, Viewer};
+use crate::engine::{Seat, SeatSet, Viewer};
 use crate::ledger::{HandId, TableId};
 use crate::record::Micros;
 
@@ -35,6 +35,8 @@ pub enum Waits {
     Player(Seat),
     /// For Settle, or until this time, when the dealer settles it.
     Settle(Micros),
+    /// For the cuts of these seats.
+    Cuts(SeatSet),
 }
 
 impl Dealer {
@@ -99,6 +101,6 @@ impl Dealer {
 
 /// `None` if the hand has ended since.
 fn waits(hand: HandAt<'_>) -> Option<Waits> {
-    let cutter = hand.cut_deadline().and_then(|_| hand.missing_cuts().first());
-    hand.waits_for().or(cutter).map(Waits::Player).or_else(|| hand.settles_at().map(Waits::Settle))
+    let cuts = hand.cut_deadline().map(|_| Waits::Cuts(hand.missing_cuts()));
+    hand.waits_for().map(Waits::Player).or(cuts).or_else(|| hand.settles_at().map(Waits::Settle))
 }

@@ -63,7 +63,7 @@ def result_of(vector: dict[str, Any]) -> dict[str, object]:
 
 def shared_part(text: str) -> list[str]:
     """First words, warnings, grades with their figures, and the whole summary."""
-    pattern = r"^WARNING: [^:]+|^[A-Z_]+(?=:)|^Cut: \w+|up to \d+ deals|not count as full: [^.]+|(?s:^Cuts: .*)"
+    pattern = r"^WARNING: [^:]+|^[A-Z_]+(?=:)|^Cut: \w+|up to \d+ deals|against the house: [^.]+|(?s:^Cuts: .*)"
     return re.findall(pattern, text, re.MULTILINE)
 
 
@@ -93,7 +93,7 @@ class Cut(unittest.TestCase):
         for name, evidence, receipts, answer in cases_in(FOLDER):
             with self.subTest(name):
                 text = self.verify(evidence, KEY, *(f"--receipts={path}" for path in receipts))
-                grade = ", ".join(re.findall(r"(?:Cut|not count as full): ([^.]+)", text))
+                grade = ", ".join(re.findall(r"(?:Cut|against the house): ([^.]+)", text))
                 self.assertEqual(grade or text.partition(":")[0] or "UNREADABLE", answer)
                 self.assertEqual("shuffled fairly" in text, answer in ("none", "PROVED"))
                 self.assertNotIn("without its key", text)
@@ -102,6 +102,13 @@ class Cut(unittest.TestCase):
         case = next(case for case in cases_in(FOLDER) if case.name == "the file of another seat")
         command = [os.environ["RAZZ_DEALER"], "verify", case.evidence, KEY, "--receipts", *case.receipts]
         self.assertRegex(subprocess.check_output(command, text=True, env={}), "Your cards .* due to seat 5")
+
+    def test_receipts_among_the_evidence_get_a_hint(self) -> None:
+        receipts = FOLDER / "misplaced.jsonl"
+        receipts.write_bytes(line_of(FOLDER, "full") * 2)
+        for command in [os.environ["RAZZ_DEALER"], "verify"], [sys.executable, "-B", main.__code__.co_filename]:
+            done = subprocess.run([*command, str(receipts), KEY], capture_output=True, text=True, check=False, env={})
+            self.assertEqual((done.returncode, "put --receipts before it" in done.stderr), (2, True), done.stderr)
 
     def test_a_proof_file_gets_the_seat_of_its_position(self) -> None:
         evidence, proof = FOLDER / "folded.json", FOLDER / "card.json"

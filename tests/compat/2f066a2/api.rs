@@ -464,7 +464,7 @@ use razz_dealer::dealer::TurnClock as _;
 const _: () = { fn f(x: &razz_dealer::dealer::TurnClock) { match *x { razz_dealer::dealer::TurnClock { deadline: ref a0, left: ref a1, bank: ref a2 } => { let _: &razz_dealer::engine::Micros = a0; let _: &std::time::Duration = a1; let _: &std::time::Duration = a2; } } } };
 const _: () = { fn f(x: razz_dealer::dealer::TurnClock) -> impl Clone + Copy + Eq + PartialEq + Send + Sync + Unpin + std::fmt::Debug { x } };
 use razz_dealer::dealer::Waits as _;
-const _: () = { fn f(x: &razz_dealer::dealer::Waits) { match *x { razz_dealer::dealer::Waits::Player { 0: ref a0 } => { let _: &razz_dealer::engine::Seat = a0; } razz_dealer::dealer::Waits::Settle { 0: ref a0 } => { let _: &razz_dealer::engine::Micros = a0; } } } };
+const _: () = { fn f(x: &razz_dealer::dealer::Waits) { match *x { razz_dealer::dealer::Waits::Player { 0: ref a0 } => { let _: &razz_dealer::engine::Seat = a0; } razz_dealer::dealer::Waits::Settle { 0: ref a0 } => { let _: &razz_dealer::engine::Micros = a0; } _ => {} } } };
 const _: () = { fn f(x: razz_dealer::dealer::Waits) -> impl Clone + Copy + Eq + PartialEq + Send + Sync + Unpin + std::fmt::Debug { x } };
 use razz_dealer::dealer::WalletAnswer as _;
 const _: () = { fn f(x: &razz_dealer::dealer::WalletAnswer) { match *x { razz_dealer::dealer::WalletAnswer { player: ref a0, balance: ref a1, tip: ref a2 } => { let _: &razz_dealer::engine::PlayerId = a0; let _: &i64 = a1; let _: &razz_dealer::record::Tip = a2; } } } };

@@ -100,6 +100,8 @@ async fn a_bad_cut_is_refused_and_the_hand_still_waits(ground: &Ground) {
     wait.awaited.pop();
     let waiting = s.latest().await;
     assert_eq!((waiting.seq, waiting.cut.as_ref()), (2, Some(&wait)));
+    let listed = support::command::run(&["recover", "--dry-run", "--database", &ground.dealer_url()]);
+    assert!(listed.out.contains("hand 1: waits for a cut from seat 1\n"), "{}{}", listed.out, listed.err);
     let with = |bytes: Vec<u8>| change!(fairness.cut(pb::CutRequest { cut: bytes, ..cut(1, &hand) }));
     let bad_next = pb::CutRequest { next_pledge: vec![1], ..cut(1, &hand) };
     let reused = pb::CutRequest { next_pledge: Vec::new(), ..first.clone() };

@@ -73,7 +73,9 @@ async fn write_all(args: &EvidenceArgs, source: &mut Source, receipts: &Receipts
                 draft.and_then(Draft::publish).with_context(|| path.display().to_string())?;
                 counts.written += 1;
             }
-            Err(error) if reason(&error) == "NOT_AUTHENTICATED" => return Err(error),
+            Err(error) if ["NOT_AUTHENTICATED", "NOT_ALLOWED"].iter().any(|it| reason(&error) == *it) => {
+                return Err(error);
+            }
             Err(error) => {
                 name(&in_words(&error));
                 let may_come = is_unavailable || reason(&error) == "HAND_IN_PROGRESS";
@@ -101,6 +103,9 @@ async fn write_all(args: &EvidenceArgs, source: &mut Source, receipts: &Receipts
 fn name_unknown(receipts: &Receipts) -> usize {
     for (table, number) in receipts.not_shown() {
         warn(&format!("no evidence for hand {number} of table {table}: it was not shown, so no receipt has its id"));
+    }
+    if receipts.not_shown().next().is_some() {
+        warn("`razz-dealer hands --table TABLE_ID` lists their ids. They were not cut, so none can count as full");
     }
     receipts.not_shown().count() + receipts.torn()
 }

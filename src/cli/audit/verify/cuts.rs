@@ -35,17 +35,17 @@ pub(super) fn line(checked: &CheckedHand, receipts: &Receipts) -> String {
     let own = receipts.seats(checked).in_words().unwrap_or_default();
     match receipts.grade(checked) {
         Grade::Full => {
-            let but = |cause: Cause| format!(" But the hand does not count as full: {}.", cause.name());
+            let limit = " But the house can spoil deals that it dislikes, so judge all your hands.";
+            let but = |cause: Cause| format!(" But the summary counts it against the house: {}.", cause.name());
             format!(
                 "Cut: full. You cut in {own}, and all pledged cuts are there. Nobody could pick the cards of this \
                  deal, even if the house had all other seats.{}",
-                receipts
-                    .cause(checked)
-                    .map_or_else(|| " The house could still have refused it, so judge all your hands.".to_owned(), but)
+                receipts.cause(checked).map_or_else(|| limit.to_owned(), but)
             )
         }
         Grade::Partial { deals } => format!(
-            "Cut: partial. Your cut is there, but no cut of {}. The house had up to {deals} deals to pick from.",
+            "Cut: partial. Your cut is there, but a pledged one is missing: {}. The house had up to {deals} \
+             deals to pick from.",
             checked.hand.missing_cuts().in_words().unwrap_or_default()
         ),
         Grade::None(why) => format!("Cut: none. {}", uncut(why)),
@@ -55,8 +55,8 @@ pub(super) fn line(checked: &CheckedHand, receipts: &Receipts) -> String {
 const fn uncut(why: Uncut) -> &'static str {
     match why {
         Uncut::NoReceipt => {
-            "You gave no receipt for this hand, and the house can make up the cuts of others. If you cut, name your \
-             file with --receipts."
+            "You gave no receipt for this hand, and the house can make up the cuts of others. If you cut, give the \
+             file that has it with --receipts."
         }
         Uncut::NotSent => "Your program did not cut in this hand, so the house could pick the deal.",
         Uncut::UsedTwice => "Your program used this cut for another opening too, so the house may have known it.",
@@ -86,8 +86,8 @@ pub(super) fn summary(hands: &[(Option<Cause>, Option<Numbered>)]) -> String {
         let tenths = (others * 1000).div_ceil(all);
         format!(
             "By picking among deals, the house can have moved your expected chance in an average hand by at most \
-             {}.{} percentage points.\nThat is no bound on chips. It assumes true decks, and that these are all the \
-             hands that you played.",
+             {}.{} percentage points.\nThat is no bound on chips. It assumes true decks, and that you saw exactly \
+             these hands, cards and actions.",
             tenths / 10,
             tenths % 10
         )

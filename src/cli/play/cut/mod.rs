@@ -48,6 +48,10 @@ pub(in crate::cli) struct CutArgs {
 
 /// Cuts until a signal ends the command, or the table is closed.
 pub(in crate::cli) async fn run(args: &CutArgs) -> anyhow::Result<u8> {
+    anyhow::ensure!(
+        args.receipts.as_os_str() != "-",
+        "--receipts must name a file, because each line is synced to disk"
+    );
     let (stop, printer) = (stop_signal()?, Printer::start());
     let ended = tokio::select! {
         ended = Box::pin(cut(args, &printer)) => ended.map(|()| "The table is closed."),

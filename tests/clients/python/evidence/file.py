@@ -36,6 +36,8 @@ def parse_json(raw: bytes) -> Any:
         raise Unreadable(f"the file is too large; at most {MAX_BYTES // 1024 // 1024} MiB are expected")
     try:
         text = raw.decode("utf-16" if raw[:2] in (b"\xff\xfe", b"\xfe\xff") else "utf-8-sig")
+        if text.startswith('{"table_id"'):
+            raise Unreadable("it has receipts, so put --receipts before it")
         if sum(map(text.count, ",[{")) > MAX_VALUES:
             raise Unreadable(f"at most {MAX_VALUES} commas and opening brackets are expected")
         return json.loads(text, parse_int=whole, object_pairs_hook=each_once)

@@ -11,6 +11,7 @@ from .receipts import Receipts, Slot
 
 CAUSES = ("false", "replaced", "without evidence", "voided", "none", "partial", "timed out", "down cards not proved")
 MAX_NAMED = 20
+JUDGE_ALL = " But the house can spoil deals that it dislikes, so judge all your hands."
 
 
 class Standing(NamedTuple):
@@ -48,8 +49,9 @@ def grade_lines(checked: Checked, receipts: Receipts) -> Iterator[str]:
     hand, grade = checked.hand, checked.grade
     if hand.pledges or receipts.paths:
         cause = grade.name == "full" and standing_of(checked).cause(bool(receipts.ids[hand.slot] - {hand.id}))
-        limit = " The house could still have refused it, so judge all your hands." if grade.name == "full" else ""
-        yield f"Cut: {grade.name}. {grade.why}" + (f" But it does not count as full: {cause}." if cause else limit)
+        limit = JUDGE_ALL if grade.name == "full" else ""
+        but = f" But the summary counts it against the house: {cause}." if cause else limit
+        yield f"Cut: {grade.name}. {grade.why}{but}"
 
 
 def named(in_order: Iterable[Slot], count: int) -> str:
@@ -129,4 +131,6 @@ class Tally:
             "By picking among deals, the house can have moved your expected chance in an average hand "
             f"by at most {tenths / 10:.1f} percentage points."
         )
-        yield "That is no bound on chips. It assumes true decks, and that these are all the hands that you played."
+        yield (
+            "That is no bound on chips. It assumes true decks, and that you saw exactly these hands, cards and actions."
+        )

@@ -17,7 +17,7 @@ const CAUSES = {
 
 /** What the page must say in these cases. */
 const WORDS: Record<string, RegExp> = {
-  partial: /up to 4 deals.*Seat 5 \(cutter-5\) had promised.*missing cut was really late/s,
+  partial: /up to 4 deals.*Seat 5 \(cutter-5\) had pledged.*missing cut was really late/s,
   "voided before": /No cards were dealt.*before its first card/s,
   "Ann is late": /dealt without your cut/,
   "the file of another seat": /Your receipts are for seat 5.*Seat 2 ·.*Your seat 5/s,
