@@ -73,9 +73,8 @@ async fn write_all(args: &EvidenceArgs, source: &mut Source, receipts: &Receipts
                 draft.and_then(Draft::publish).with_context(|| path.display().to_string())?;
                 counts.written += 1;
             }
-            Err(error) if ["NOT_AUTHENTICATED", "NOT_ALLOWED"].iter().any(|it| reason(&error) == *it) => {
-                return Err(error);
-            }
+            // An unknown hand gets NOT_ALLOWED, so that must not end the run.
+            Err(error) if reason(&error) == "NOT_AUTHENTICATED" => return Err(error),
             Err(error) => {
                 name(&in_words(&error));
                 let may_come = is_unavailable || reason(&error) == "HAND_IN_PROGRESS";

@@ -49,7 +49,7 @@ does not reach the log in time.
 
 With --receipts, it writes a file for each hand, as its player sees it. It keeps the files that are there, and names
 each hand that it does not get. Exit codes: 0 no hand is missing, 1 a hand is refused or its receipt has no id, 2 wrong
-usage, token or files, 3 the missing hands are still open or unavailable, so run it again later.")]
+usage or files, or an invalid token, 3 the missing hands are still open or unavailable, so run it again later.")]
 pub(in crate::cli) struct EvidenceArgs {
     /// The hand's id.
     #[arg(value_name = "HAND_ID", value_parser = parse_hand, required_unless_present = "receipts")]
