@@ -5,6 +5,7 @@ mod certificate;
 mod claims;
 mod issue;
 mod keys;
+mod revocations;
 mod signatures;
 mod token;
 
@@ -12,6 +13,7 @@ pub use certificate::BadCertificate;
 pub(crate) use claims::ClaimRules;
 pub use issue::SigningKey;
 pub use keys::{KeysError, TokenKeys};
+pub(crate) use revocations::{Revocations, Revoked, Verified};
 pub(crate) use token::Rejected;
 pub use token::{TokenRules, Unverified};
 
@@ -19,7 +21,7 @@ use crate::engine::{Micros, PlayerId};
 use crate::ledger::HOUSE;
 
 /// The longest name of a caller, in characters.
-const NAME_MAX: usize = 200;
+pub(crate) const NAME_MAX: usize = 200;
 
 /// What a caller may do.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

@@ -36,6 +36,7 @@ use crate::pb::history_service_client::HistoryServiceClient;
 use crate::pb::log_service_client::LogServiceClient;
 use crate::pb::report_service_client::ReportServiceClient;
 use crate::pb::server_service_client::ServerServiceClient;
+use crate::pb::staff_service_client::StaffServiceClient;
 use crate::pb::table_service_client::TableServiceClient;
 use crate::pb::wallet_service_client::WalletServiceClient;
 use crate::pb::watch_service_client::WatchServiceClient;
@@ -72,6 +73,8 @@ pub struct Client {
     pub server: ServerServiceClient<Connection>,
     /// What happens at tables and in hands, as it happens.
     pub watch: WatchServiceClient<Connection>,
+    /// Suspensions, revocations, and their records.
+    pub staff: StaffServiceClient<Connection>,
     /// For calls whose answers are decoded only in part.
     raw: Grpc<Connection>,
 }
@@ -98,6 +101,7 @@ impl Client {
 fn over(channel: Connection) -> Client {
     Client {
         dealer: DealerServiceClient::new(channel.clone()),
+        staff: StaffServiceClient::new(channel.clone()),
         tables: TableServiceClient::new(channel.clone()),
         wallets: WalletServiceClient::new(channel.clone()),
         fairness: FairnessServiceClient::new(channel.clone()),

@@ -126,6 +126,9 @@ pub enum DealerError {
     /// The store failed.
     #[error(transparent)]
     Store(StoreError),
+    /// No such player.
+    #[error("there is no player {0}: nobody with this id has a wallet. Upper and lower case differ")]
+    PlayerUnknown(PlayerId),
 }
 
 /// The limit that was reached.

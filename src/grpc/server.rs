@@ -10,7 +10,7 @@ use tonic_web::GrpcWebLayer;
 use tower::ServiceBuilder;
 use tower::util::{MapResponseLayer, option_layer};
 
-use super::access::{AccessLayer, Callers, FreshKeysLayer};
+use super::access::{AccessLayer, Callers, FreshKeysLayer, RevocationPoll};
 use super::layers::budget::BudgetLayer;
 use super::layers::contain::Contain;
 use super::layers::limits::{Allowances, CallerLimits};
@@ -140,10 +140,17 @@ pub(crate) async fn serve_calls(
     incoming: Incoming,
     dealer: Arc<Dealer>,
     writable: Option<Arc<dyn Writable>>,
-    stop: BoxFuture<()>,
+    mut stop: BoxFuture<()>,
 ) -> anyhow::Result<()> {
+    // Otherwise a restart would let a revoked token in.
+    let revocations = Arc::new(RevocationPoll::new(Arc::clone(&dealer), Arc::clone(&incoming.callers)));
+    tokio::select! {
+        biased;
+        () = revocations.load() => {}
+        () = &mut stop => return Ok(()),
+    }
     let (reporter, health) = tonic_health::server::health_reporter();
-    let routes = services::routes(&dealer, health)?;
+    let routes = services::routes(&dealer, Arc::clone(&revocations), health)?;
     let stop = services::health::report_until(stop, reporter, dealer, writable);
     let (origins, callers) = (Arc::clone(&incoming.web_origins), Arc::clone(&incoming.callers));
     let limits = incoming.settings.allowances.map(|allowances| Arc::new(CallerLimits::new(allowances)));
@@ -162,5 +169,6 @@ pub(crate) async fn serve_calls(
     tokio::select! {
         () = incoming.serve(Transport::new(Contain(service), is_web), stop) => Ok(()),
         () = callers.keep_current() => Ok(()),
+        () = revocations.run() => Ok(()),
     }
 }

@@ -1,11 +1,13 @@
 //! Bearer tokens: JSON Web Tokens, signed with `EdDSA`, ES256 or RS256.
 
+use std::sync::Arc;
+
 use jsonwebtoken::errors::ErrorKind;
 use jsonwebtoken::{Validation, decode, decode_header};
 use serde::Deserialize;
 use serde_json::{Map, Value};
 
-use super::{Caller, ClaimRules, NotACaller, Role, TokenKeys};
+use super::{Caller, ClaimRules, NotACaller, Role, TokenKeys, Verified};
 use crate::engine::Micros;
 
 /// How much the clock of whoever issues tokens may be ahead of ours, in seconds.
@@ -76,7 +78,8 @@ impl TokenRules {
     /// # Errors
     /// If the token is not valid now.
     pub fn verify(&self, keys: &TokenKeys, token: &str, now: Micros) -> Result<Caller, Unverified> {
-        self.verify_with(&ClaimRules::default(), keys, token, now).map_err(|why| match why {
+        let verified = self.verify_with(&ClaimRules::default(), keys, token, now);
+        verified.map(|verified| Arc::unwrap_or_clone(verified.caller)).map_err(|why| match why {
             Rejected::Unverified(why) => why,
             Rejected::Incomplete(_) | Rejected::WrongClient => Unverified::Incomplete,
         })
@@ -89,7 +92,7 @@ impl TokenRules {
         keys: &TokenKeys,
         token: &str,
         now: Micros,
-    ) -> Result<Caller, Rejected> {
+    ) -> Result<Verified, Rejected> {
         let incomplete = || Rejected::Incomplete(rules.role_claims());
         let claims = match self.signed_claims(keys, token) {
             Err(Unverified::Incomplete) => return Err(incomplete()),
@@ -103,7 +106,7 @@ impl TokenRules {
             }
         }
         let granted = rules.roles(&claims.others, &self.audience).ok_or_else(incomplete)?;
-        Ok(claims.caller(granted, now)?)
+        Ok(Verified { caller: Arc::new(claims.caller(granted, now)?), issued: claims.issued() })
     }
 
     /// The claims, if the signature and the issuer are right, and the audience if there is one.
@@ -144,6 +147,11 @@ impl TokenRules {
 }
 
 impl Claims {
+    /// An `iat` after the expiry is no date: perhaps it counts milliseconds. No revocation would ever reach it.
+    fn issued(&self) -> Option<Micros> {
+        self.others.get("iat")?.as_f64().filter(|issued| *issued <= self.exp).map(micros)
+    }
+
     fn caller(&self, roles: Vec<Role>, Micros(now): Micros) -> Result<Caller, Unverified> {
         #[expect(clippy::cast_precision_loss, reason = "it is exact for the next 200 years")]
         let now = now as f64 / 1e6;
@@ -153,8 +161,11 @@ impl Claims {
         if self.nbf.is_some_and(|begin| begin > now + CLOCK_GAP) {
             return Err(Unverified::TooEarly);
         }
-        #[expect(clippy::cast_possible_truncation, reason = "a conversion from f64 stops at the largest number")]
-        let expires = Micros((self.exp * 1e6) as i64);
-        Ok(Caller::new(&self.sub, roles, Some(expires))?)
+        Ok(Caller::new(&self.sub, roles, Some(micros(self.exp)))?)
     }
+}
+
+#[expect(clippy::cast_possible_truncation, reason = "a conversion from f64 stops at the largest number")]
+fn micros(seconds: f64) -> Micros {
+    Micros((seconds * 1e6) as i64)
 }

@@ -61,6 +61,9 @@ pub enum StoreError {
         /// The newest one that this version knows.
         known: i64,
     },
+    /// A suspension forbids it.
+    #[error("the player is suspended: staff must reinstate them first")]
+    Suspended,
 }
 
 impl StoreError {

@@ -17,6 +17,8 @@ mod migrations;
 mod parts;
 #[doc(hidden)]
 pub mod reports;
+pub(crate) mod staff;
+mod suspension;
 mod wallet_lists;
 #[doc(hidden)]
 pub mod webhooks;
@@ -281,6 +283,7 @@ pub trait Store: AuditReads + DeckKeys + HandLists {
             reports: self.log().and_then(LogStore::reports),
             webhooks: self.log().and_then(LogStore::webhooks),
             wallet_lists: self.wallet_lists(),
+            ..Parts::default()
         }
     }
 

@@ -1,6 +1,7 @@
 //! The optional parts of a store.
 
 use super::reports::ReportStore;
+use super::staff::StaffStore;
 use super::webhooks::WebhookStore;
 use super::{LogAudit, WalletLists};
 
@@ -17,11 +18,19 @@ pub struct Parts<'a> {
     pub webhooks: Option<&'a dyn WebhookStore>,
     /// The lists that cover several wallets.
     pub wallet_lists: Option<&'a dyn WalletLists>,
+    /// Suspensions, revocations and pauses.
+    pub(crate) staff: Option<&'a dyn StaffStore>,
 }
 
 impl<'a> Parts<'a> {
     /// Both of our stores use this, so neither can lack a part.
-    pub(super) fn all(store: &'a (impl LogAudit + ReportStore + WebhookStore + WalletLists)) -> Parts<'a> {
-        Parts { log_audit: Some(store), reports: Some(store), webhooks: Some(store), wallet_lists: Some(store) }
+    pub(super) fn all(store: &'a (impl LogAudit + ReportStore + WebhookStore + WalletLists + StaffStore)) -> Parts<'a> {
+        Parts {
+            log_audit: Some(store),
+            reports: Some(store),
+            webhooks: Some(store),
+            wallet_lists: Some(store),
+            staff: Some(store),
+        }
     }
 }

@@ -14,6 +14,10 @@ pub const REQUEST_ID_MAX_BYTES: usize = 64;
 /// The actor of a player's own requests begins with this. The player's id follows.
 pub const PLAYER: &str = record::PLAYER;
 
+/// The actor of all requests that do not come from players. They share their request ids, so a platform can repeat a
+/// request under another name.
+pub(crate) const PLATFORM: &str = "platform";
+
 /// A caller's id for one request: 1 to 64 printable ASCII characters.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct RequestId(String);
@@ -64,6 +68,11 @@ impl RequestContext {
             trace: String::new(),
             hand: None,
         }
+    }
+
+    /// For what the dealer does because this member of staff has asked for it.
+    pub(super) fn of_staff(id: &str, caller: &str) -> RequestContext {
+        RequestContext { actor: PLATFORM.to_owned(), caller: caller.to_owned(), ..RequestContext::of_dealer(id) }
     }
 
     /// The player who makes the request under their own identity.

@@ -196,7 +196,7 @@ impl Command<'_> {
             DealerError::BalanceTooLow { .. }
             | DealerError::ChipLimit
             | DealerError::UpgradeNotFinished(_)
-            | DealerError::Store(StoreError::DuplicateRequest) => {
+            | DealerError::Store(StoreError::DuplicateRequest | StoreError::Suspended) => {
                 let current = self.state.snapshot_in(self.table, self.slot).await?;
                 self.find_table_repeat(&current).await?.ok_or(error).map(Some)
             }

@@ -1,7 +1,7 @@
 //! Requests that change something: the only write path.
 //!
-//! `hands`, `tables`, `wallets` and `decks` have the public calls. `execute` takes a `request` to a table through
-//! `decide`, `prepare` and `commit`. `repeat` recognises a request that was executed before.
+//! `hands`, `tables`, `wallets`, `decks` and `staff` have the public calls. `execute` takes a `request` to a table
+//! through `decide`, `prepare` and `commit`. `repeat` recognises a request that was executed before.
 
 mod chores;
 mod commit;
@@ -18,10 +18,13 @@ mod prepare;
 mod proof;
 mod repeat;
 mod request;
+mod staff;
+mod suspension;
 mod tables;
 mod wallets;
 
 pub(super) use chores::chore_request;
+pub(crate) use context::PLATFORM;
 pub use context::{PLAYER, REQUEST_ID_MAX_BYTES, RequestContext, RequestId};
 pub(crate) use decks::DeckRequest;
 pub(super) use execute::execute;

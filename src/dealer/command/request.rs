@@ -195,6 +195,7 @@ fn table_hash(command: &TableCommand) -> RequestHash {
             request_hash("TakeSeat", &[&seat, player.as_str().as_bytes(), &chips_bytes(chips), name])
         }
         TableCommand::LeaveAfterPlay { player } => request_hash("LeaveAfterPlay", &[player.as_str().as_bytes()]),
+        TableCommand::Suspend { player } => request_hash("Suspend", &[player.as_str().as_bytes()]),
         TableCommand::NoteNoChips { seat } => request_hash("NoteNoChips", &[&[seat.number()]]),
         TableCommand::CloseAfterHand => request_hash("CloseAfterHand", &[]),
     }

@@ -92,6 +92,13 @@ impl Dealer {
         {
             done.table = Box::pin(do_chores(self, done.table)).await;
         }
+        // A suspended player can be moved, and must then sit out again.
+        if let Some(TableEvent::SeatTaken { player, .. }) = &done.event
+            && done.table.table.state().settings.tournament.is_some()
+            && Box::pin(self.finish_suspensions(Some(player))).await.map_err(DealerError::after_commit)?
+        {
+            done.table = Box::pin(self.state.snapshot(table)).await.map_err(DealerError::after_commit)?;
+        }
         // A player who has left may still repeat a request, and must wait for the hand like all spectators.
         let spectator = context.player().filter(|player| delay::waits_in_calls(&done.table, player));
         let viewer = spectator.unwrap_or(Viewer::Public);

@@ -59,6 +59,7 @@ impl Dealer {
                         }
                         // Without an earlier record of this request, only the limit can be the cause.
                         Err(StoreError::ChipLimit | StoreError::DuplicateRequest) => DealerError::ChipLimit,
+                        Err(refusal @ StoreError::Suspended) => refusal.into(),
                         Err(error) => return Err(error.into()),
                     }
                 }

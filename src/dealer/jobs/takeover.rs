@@ -168,10 +168,16 @@ impl Dealer {
     }
 
     /// Takes over the clock of tables where a dealer must deal the next hand or let a player go, and none does it.
+    /// Also finishes the suspensions that a crash has interrupted.
     ///
     /// # Errors
     /// If the store fails.
     pub async fn take_over_tables(&self) -> Result<(), DealerError> {
+        match self.finish_suspensions(None).await {
+            Err(error) if !error.is_outage() => tracing::warn!(%error, "a suspended player may still be dealt in"),
+            // The search below meets an outage too, and records it.
+            _ => {}
+        }
         let (state, mut after) = (&self.state, None);
         let soon = Micros(state.now().0.saturating_add(RECHECK));
         loop {

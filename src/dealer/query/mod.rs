@@ -9,6 +9,7 @@ mod histories;
 mod openings;
 mod proofs;
 mod reports;
+mod staff;
 mod tables;
 mod wallets;
 

@@ -31,7 +31,8 @@ pub(super) use timers::Timer;
 
 use super::limits::{Limits, Permits};
 use crate::fairness::SealingKeys;
-use crate::store::Store;
+use crate::store::staff::StaffStore;
+use crate::store::{Store, StoreError};
 use crate::world::World;
 
 /// What all floors of a dealer share. Only this folder adds methods to it, so none of them can call a higher floor.
@@ -62,5 +63,9 @@ impl State {
             readings: time::Readings::default(),
             upgrade: upgrade::Upgrade::default(),
         }
+    }
+
+    pub fn staff(&self) -> Result<&dyn StaffStore, StoreError> {
+        self.store.parts().staff.ok_or_else(|| StoreError::Unusable("this store keeps no staff records".to_owned()))
     }
 }

@@ -13,9 +13,12 @@ const SCHEMA_OF_REVISION_2: i64 = 2;
 const SCHEMA_OF_REPORT_GENERATIONS: i64 = 14;
 /// The first schema whose dealers know quiet openings of decks.
 const SCHEMA_OF_QUIET_OPENINGS: i64 = 6;
+/// The first schema whose dealers obey suspensions, revocations and pauses.
+const SCHEMA_OF_STAFF: i64 = 17;
 /// For each record format from 1, the first schema whose dealers read it. Format 1 has 0, so that an action never has
 /// to ask the store.
-const SCHEMA_OF_FORMAT: [i64; FORMAT as usize] = [0, SCHEMA_OF_REVISION_2, SCHEMA_OF_QUIET_OPENINGS, 7, 15];
+const SCHEMA_OF_FORMAT: [i64; FORMAT as usize] =
+    [0, SCHEMA_OF_REVISION_2, SCHEMA_OF_QUIET_OPENINGS, 7, SCHEMA_OF_STAFF];
 
 #[derive(Debug, Default)]
 pub(super) struct Upgrade {
@@ -36,6 +39,10 @@ impl State {
 
     pub async fn allows_report_generations(&self) -> Result<bool, DealerError> {
         self.all_dealers_know(SCHEMA_OF_REPORT_GENERATIONS).await
+    }
+
+    pub async fn allows_staff_records(&self) -> Result<bool, DealerError> {
+        self.all_dealers_know(SCHEMA_OF_STAFF).await
     }
 
     /// Chains a record to its stream, or refuses it while some dealer may be too old to read it. Every record passes

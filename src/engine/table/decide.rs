@@ -67,6 +67,7 @@ impl Table {
                 self.leave(asker, player, if *after_hand { IfDealtIn::Fold } else { IfDealtIn::Refuse })?
             }
             TableCommand::LeaveAfterPlay { player } => self.leave(asker, player, IfDealtIn::PlayOn)?,
+            TableCommand::Suspend { player } => return self.suspend(player),
             TableCommand::FreeSeat { seat } => {
                 let leaves = self.state.seats[*seat].as_ref().zip(self.must_leave(*seat, now.at));
                 return Ok(leaves.map(|(occupant, cause)| self.seat_left(*seat, &occupant.player, cause)));
@@ -193,6 +194,18 @@ impl Table {
             (IfDealtIn::Fold, Asker::Player | Asker::Anybody) => Ok(TableEvent::LeavesAfterHand { seat }),
             (IfDealtIn::PlayOn, _) if is_bound => Err(Rejection::Removed),
             (IfDealtIn::PlayOn, _) => Ok(TableEvent::LeavesAfterPlay { seat, removed: asker == Asker::Platform }),
+        }
+    }
+
+    fn suspend(&self, player: &PlayerId) -> Result<Option<TableEvent>, Rejection> {
+        match self.occupants().find(|(_, occupant)| occupant.player == *player) {
+            Some((seat, occupant)) if self.is_tournament() => {
+                Ok((!occupant.sitting_out).then_some(TableEvent::SatOut { seat, sitting_out: true }))
+            }
+            // An earlier `after_hand` stays: the dealer already acts for this player (R38).
+            Some((seat, occupant)) if occupant.leaving && self.is_dealt_in(seat) => Ok(None),
+            Some(_) => self.leave(Asker::Platform, player, IfDealtIn::PlayOn).map(Some),
+            None => Ok(None),
         }
     }
 

@@ -121,6 +121,11 @@ pub enum TableCommand {
         /// The hash of the cut.
         pledge: Pledge,
     },
+    /// The player is suspended. They finish the hand and leave. At a tournament table, they sit out instead (R42).
+    Suspend {
+        /// Who.
+        player: PlayerId,
+    },
 }
 
 /// Why a player left a table.

@@ -8,7 +8,8 @@ use std::time::Duration;
 
 use anyhow::Context;
 use lru::LruCache;
-use parking_lot::Mutex;
+use parking_lot::{Mutex, RwLock};
+use tokio::sync::watch;
 use tonic::codegen::http::HeaderMap;
 use tonic::codegen::http::header::AUTHORIZATION;
 
@@ -16,7 +17,9 @@ use super::key_source::KeySource;
 use crate::engine::Micros;
 use crate::grpc::net::BoxFuture;
 use crate::https::Proxy;
-use crate::identity::{BadCertificate, Caller, ClaimRules, Rejected, TokenKeys, TokenRules, Unverified};
+use crate::identity::{
+    BadCertificate, Caller, ClaimRules, Rejected, Revocations, Revoked, TokenKeys, TokenRules, Unverified, Verified,
+};
 use crate::world::World;
 
 /// How many callers are remembered. Checking a signature at each call would take longer than many calls.
@@ -26,7 +29,6 @@ const FORGED: NonZeroUsize = NonZeroUsize::new(1_000).unwrap();
 
 /// Everybody who may call.
 pub struct Callers {
-    world: World,
     known: Known,
 }
 
@@ -34,7 +36,39 @@ enum Known {
     /// The service does not check who calls.
     Anybody(Arc<Caller>),
     /// Each caller needs a token or a client certificate.
-    Checked { tokens: Option<Box<Tokens>>, state: Mutex<State> },
+    Checked(Arc<Checked>),
+}
+
+struct Checked {
+    world: World,
+    tokens: Option<Tokens>,
+    state: Mutex<State>,
+    revocations: RwLock<Revocations>,
+    /// Wakes the open calls when the keys or the revocations have changed.
+    changes: watch::Sender<()>,
+}
+
+/// What a caller shows.
+#[derive(Clone, Copy)]
+enum Proof<'a> {
+    Token(&'a str),
+    Certificate(&'a [u8]),
+}
+
+/// A valid proof. It may have expired or been revoked since.
+struct Accepted {
+    verified: Verified,
+    /// The token, and the key set that has verified it.
+    token: Option<(Box<str>, Arc<TokenKeys>)>,
+}
+
+/// Lets a call go on for as long as its caller is accepted.
+pub(super) struct Pass {
+    /// The time until the token or certificate expires. `None` for ever.
+    pub left: Option<Duration>,
+    checked: Arc<Checked>,
+    accepted: Arc<Accepted>,
+    changes: watch::Receiver<()>,
 }
 
 /// Where the key set comes from, and what tokens must say.
@@ -49,7 +83,7 @@ struct State {
     last_read: Result<Vec<u8>, String>,
     keys: Arc<TokenKeys>,
     /// By the whole token or certificate. A shortened hash could belong to two of them.
-    callers: LruCache<Box<[u8]>, Arc<Caller>>,
+    callers: LruCache<Box<[u8]>, Arc<Accepted>>,
     /// Tokens that no key has signed.
     forged: LruCache<Box<[u8]>, ()>,
 }
@@ -67,12 +101,14 @@ pub(super) enum NotAuthenticated {
     Token(#[from] Rejected),
     #[error(transparent)]
     Certificate(#[from] BadCertificate),
+    #[error(transparent)]
+    Revoked(#[from] Revoked),
 }
 
 impl Callers {
     /// The service does not check who calls, and everybody may do everything.
     pub fn anybody() -> Callers {
-        Callers { world: World::system(), known: Known::Anybody(Arc::new(Caller::anybody())) }
+        Callers { known: Known::Anybody(Arc::new(Caller::anybody())) }
     }
 
     /// Each caller needs a token that is signed with a key of this key set (JWKS), or else a client certificate.
@@ -101,46 +137,64 @@ impl Callers {
         let context = || format!("token keys {source}");
         let text = source.read_first().with_context(context)?;
         let keys = TokenKeys::read_usable(&text).with_context(context)?;
-        Ok(Callers { world, known: Known::checked(Some(Box::new(Tokens { source, rules, claims })), text, keys) })
+        Ok(Callers { known: Known::checked(world, Some(Tokens { source, rules, claims }), text, keys) })
     }
 
     /// Each caller needs a client certificate.
     pub fn with_certificates(world: World) -> Callers {
-        Callers { world, known: Known::checked(None, Vec::new(), TokenKeys::default()) }
+        Callers { known: Known::checked(world, None, Vec::new(), TokenKeys::default()) }
     }
 
-    /// Who makes this call, and how long the caller is still known. `None` for ever. If there is a token, the
-    /// certificate does not count.
+    /// Who makes this call. If there is a token, the certificate does not count. The pass is `None` if the service does
+    /// not check who calls.
     pub(super) fn identify(
         &self,
         headers: &HeaderMap,
         certificate: Option<&[u8]>,
-    ) -> Result<(Arc<Caller>, Option<Duration>), NotAuthenticated> {
-        let (tokens, state) = match &self.known {
+    ) -> Result<(Arc<Caller>, Option<Pass>), NotAuthenticated> {
+        let checked = match &self.known {
             Known::Anybody(caller) => return Ok((Arc::clone(caller), None)),
-            Known::Checked { tokens, state } => (tokens, state),
+            Known::Checked(checked) => checked,
         };
-        let now = self.world.now();
-        let caller = match (headers.contains_key(AUTHORIZATION), certificate) {
-            (true, _) => {
-                let token = bearer(headers).ok_or(NotAuthenticated::BadHeader)?;
-                let Tokens { rules, claims, .. } = tokens.as_deref().ok_or(NotAuthenticated::NoKeys)?;
-                remembered(state, token.as_bytes(), |keys| Ok(rules.verify_with(claims, keys, token, Micros(now))?))?
-            }
-            (false, Some(certificate)) => remembered(state, certificate, |_| Ok(Caller::of_certificate(certificate)?))?,
+        let proof = match (headers.contains_key(AUTHORIZATION), certificate) {
+            (true, _) => Proof::Token(bearer(headers).ok_or(NotAuthenticated::BadHeader)?),
+            (false, Some(certificate)) => Proof::Certificate(certificate),
             (false, None) => return Err(NotAuthenticated::Nothing),
         };
-        let Some(Micros(expires)) = caller.expires else { return Ok((caller, None)) };
-        match u64::try_from(expires.saturating_sub(now)) {
-            Ok(left @ 1..) => Ok((caller, Some(Duration::from_micros(left)))),
-            _ => Err(NotAuthenticated::Token(Unverified::Expired.into())),
+        // Before the check, so that no change falls between the two.
+        let (changes, now) = (checked.changes.subscribe(), checked.world.now());
+        let accepted = checked.remembered(proof)?;
+        checked.revocations.read().check(&accepted.verified)?;
+        let caller = Arc::clone(&accepted.verified.caller);
+        let left = match caller.expires.map(|Micros(expires)| u64::try_from(expires.saturating_sub(now))) {
+            None => None,
+            Some(Ok(left @ 1..)) => Some(Duration::from_micros(left)),
+            Some(_) => return Err(NotAuthenticated::Token(Unverified::Expired.into())),
+        };
+        Ok((caller, Some(Pass { left, checked: Arc::clone(checked), accepted, changes })))
+    }
+
+    pub(super) const fn are_checked(&self) -> bool {
+        matches!(self.known, Known::Checked(_))
+    }
+
+    /// Changes the revocations. All open calls are then checked again.
+    pub(super) fn update_revocations(&self, change: impl FnOnce(&mut Revocations)) {
+        if let Known::Checked(checked) = &self.known {
+            change(&mut checked.revocations.write());
+            checked.changes.send_replace(());
         }
+    }
+
+    fn tokens(&self) -> Option<(&Tokens, &Checked)> {
+        let Known::Checked(checked) = &self.known else { return None };
+        Some((checked.tokens.as_ref()?, checked))
     }
 
     /// If the token of a call names an unknown key, asks the provider for its keys. Returns a future if the call should
     /// wait for them.
     pub(super) fn refresh_for(&self, headers: &HeaderMap) -> Option<BoxFuture<()>> {
-        let Known::Checked { tokens: Some(tokens), state } = &self.known else { return None };
+        let (tokens, Checked { state, .. }) = self.tokens()?;
         let KeySource::Provider(provider) = &tokens.source else { return None };
         let token = bearer(headers)?;
         let keys = {
@@ -152,56 +206,99 @@ impl Callers {
 
     /// Reads the key set again whenever it changes. Never ends.
     pub(in crate::grpc) async fn keep_current(&self) {
-        let Known::Checked { tokens: Some(tokens), state } = &self.known else { return std::future::pending().await };
+        let Some((tokens, Checked { state, changes, .. })) = self.tokens() else { return std::future::pending().await };
         // The first set was read before logging started.
         warn_about_skipped(&tokens.source, &state.lock().keys);
-        tokens.source.follow(|read| state.lock().update(&tokens.source, read)).await;
+        let update = |read| {
+            if state.lock().update(&tokens.source, read) {
+                changes.send_replace(());
+            }
+        };
+        tokens.source.follow(update).await;
     }
 }
 
 impl Known {
-    fn checked(tokens: Option<Box<Tokens>>, text: Vec<u8>, keys: TokenKeys) -> Known {
+    fn checked(world: World, tokens: Option<Tokens>, text: Vec<u8>, keys: TokenKeys) -> Known {
         let (callers, forged) = (LruCache::new(REMEMBERED), LruCache::new(FORGED));
-        let state = State { last_read: Ok(text), keys: Arc::new(keys), callers, forged };
-        Known::Checked { tokens, state: Mutex::new(state) }
+        let state = Mutex::new(State { last_read: Ok(text), keys: Arc::new(keys), callers, forged });
+        let (revocations, changes) = (RwLock::default(), watch::Sender::new(()));
+        Known::Checked(Arc::new(Checked { world, tokens, state, revocations, changes }))
     }
 }
 
-/// The caller with this token or certificate. It is only checked if the caller is new.
-fn remembered(
-    state: &Mutex<State>,
-    proof: &[u8],
-    check: impl FnOnce(&TokenKeys) -> Result<Caller, NotAuthenticated>,
-) -> Result<Arc<Caller>, NotAuthenticated> {
-    const IS_FORGED: NotAuthenticated = NotAuthenticated::Token(Rejected::Unverified(Unverified::WrongSignature));
-    let keys = {
-        let mut state = state.lock();
-        if let Some(caller) = state.callers.get(proof) {
-            return Ok(Arc::clone(caller));
+impl Checked {
+    /// The caller with this token or certificate. It is only verified if the caller is new.
+    fn remembered(&self, proof: Proof<'_>) -> Result<Arc<Accepted>, NotAuthenticated> {
+        const IS_FORGED: NotAuthenticated = NotAuthenticated::Token(Rejected::Unverified(Unverified::WrongSignature));
+        let bytes = match proof {
+            Proof::Token(token) => token.as_bytes(),
+            Proof::Certificate(certificate) => certificate,
+        };
+        let keys = {
+            let mut state = self.state.lock();
+            if let Some(accepted) = state.callers.get(bytes) {
+                return Ok(Arc::clone(accepted));
+            }
+            if state.forged.get(bytes).is_some() {
+                return Err(IS_FORGED);
+            }
+            Arc::clone(&state.keys)
+        };
+        let checked = self.verify(proof, &keys).map(Arc::new);
+        let mut state = self.state.lock();
+        // Meanwhile, the keys may have changed.
+        if Arc::ptr_eq(&state.keys, &keys) {
+            match &checked {
+                Ok(accepted) => _ = state.callers.put(bytes.into(), Arc::clone(accepted)),
+                Err(why) if *why == IS_FORGED => _ = state.forged.put(bytes.into(), ()),
+                Err(_) => {}
+            }
         }
-        if state.forged.get(proof).is_some() {
-            return Err(IS_FORGED);
-        }
-        Arc::clone(&state.keys)
-    };
-    let checked = check(&keys).map(Arc::new);
-    let mut state = state.lock();
-    // Meanwhile, the keys may have changed.
-    if Arc::ptr_eq(&state.keys, &keys) {
-        match &checked {
-            Ok(caller) => _ = state.callers.put(proof.into(), Arc::clone(caller)),
-            Err(why) if *why == IS_FORGED => _ = state.forged.put(proof.into(), ()),
-            Err(_) => {}
+        checked
+    }
+
+    fn verify(&self, proof: Proof<'_>, keys: &Arc<TokenKeys>) -> Result<Accepted, NotAuthenticated> {
+        Ok(match proof {
+            Proof::Token(token) => {
+                let Tokens { rules, claims, .. } = self.tokens.as_ref().ok_or(NotAuthenticated::NoKeys)?;
+                let verified = rules.verify_with(claims, keys, token, Micros(self.world.now()))?;
+                Accepted { verified, token: Some((token.into(), Arc::clone(keys))) }
+            }
+            Proof::Certificate(certificate) => {
+                let caller = Arc::new(Caller::of_certificate(certificate)?);
+                Accepted { verified: Verified { caller, issued: None }, token: None }
+            }
+        })
+    }
+}
+
+impl Pass {
+    /// Waits until the token or certificate is revoked, or the key of the token is withdrawn.
+    pub async fn withdrawn(mut self) -> NotAuthenticated {
+        loop {
+            // It cannot fail: the pass keeps the sender alive.
+            _ = self.changes.changed().await;
+            if let Err(why) = self.check_again() {
+                return why;
+            }
         }
     }
-    checked
+
+    fn check_again(&mut self) -> Result<(), NotAuthenticated> {
+        let current = Arc::clone(&self.checked.state.lock().keys);
+        if let Some((token, _)) = self.accepted.token.as_ref().filter(|(_, keys)| !Arc::ptr_eq(keys, &current)) {
+            self.accepted = self.checked.remembered(Proof::Token(token))?;
+        }
+        Ok(self.checked.revocations.read().check(&self.accepted.verified)?)
+    }
 }
 
 impl State {
-    /// Takes a new key set. One that cannot be used changes nothing, and is logged once.
-    fn update(&mut self, source: &KeySource, read: Result<Vec<u8>, String>) {
+    /// Takes a key set, and says whether it is new. One that cannot be used changes nothing, and is logged once.
+    fn update(&mut self, source: &KeySource, read: Result<Vec<u8>, String>) -> bool {
         if read == self.last_read {
-            return;
+            return false;
         }
         let keys = match &read {
             Ok(text) => TokenKeys::read_usable(text).map_err(|error| format!("{error:#}")),
@@ -220,6 +317,7 @@ impl State {
             }
         }
         self.last_read = read;
+        true
     }
 }
 
@@ -233,7 +331,7 @@ impl fmt::Debug for Callers {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.write_str(match &self.known {
             Known::Anybody(_) => "Callers(anybody)",
-            Known::Checked { .. } => "Callers(checked)",
+            Known::Checked(_) => "Callers(checked)",
         })
     }
 }

@@ -5,7 +5,6 @@ use std::sync::Arc;
 use std::task::{Context, Poll, ready};
 
 use pin_project_lite::pin_project;
-use tokio::time::{Sleep, sleep};
 use tonic::Status;
 use tonic::body::Body;
 use tonic::codegen::Service;
@@ -13,7 +12,7 @@ use tonic::codegen::http::{Request, Response};
 use tower::Layer;
 
 use super::callers::{Callers, NotAuthenticated};
-use super::expiry::Expiring;
+use super::expiry::{Cutoff, Expiring};
 use crate::grpc::methods::{self, Allowed, Method};
 use crate::grpc::net::admission::Limit;
 use crate::grpc::net::peer::Peer;
@@ -63,9 +62,8 @@ impl Refusal {
 }
 
 impl<S> AccessService<S> {
-    /// Adds the caller to a request. If the answer must end when the caller is no longer known, the result is a timer
-    /// for that. An answer with a single message is always sent, because its call has been carried out.
-    fn admit(&self, request: &mut Request<Body>) -> Result<Option<Sleep>, Refusal> {
+    /// Adds the caller to a request, and returns what can end the call early.
+    fn admit(&self, request: &mut Request<Body>) -> Result<Option<Cutoff>, Refusal> {
         let Method { kind, allowed, .. } = methods::at(request.uri().path());
         let peer = request.extensions().get::<Peer>();
         if allowed == Allowed::Anybody {
@@ -75,7 +73,7 @@ impl<S> AccessService<S> {
             return Ok(None);
         }
         let known = self.callers.identify(request.headers(), peer.and_then(|peer| peer.certificate.as_deref()));
-        let (caller, left) = known.map_err(|why| {
+        let (caller, pass) = known.map_err(|why| {
             // To check a token takes longer than to send a bad one.
             if let (NotAuthenticated::Token(_), Some(peer)) = (&why, peer) {
                 peer.budget.add_wasted();
@@ -94,7 +92,7 @@ impl<S> AccessService<S> {
             ticket.admit(&caller).inspect_err(|_| budget.add_wasted()).map_err(Refusal::NoRoom)?;
         }
         request.extensions_mut().insert(caller);
-        Ok(left.filter(|_| kind.is_stream()).map(sleep))
+        Ok(pass.map(|pass| Cutoff::new(pass, kind)))
     }
 }
 
@@ -112,7 +110,7 @@ where
 
     fn call(&mut self, mut request: Request<Body>) -> Answering<S::Future> {
         match self.admit(&mut request) {
-            Ok(timer) => Answering::Allowed { timer, inner: self.inner.call(request) },
+            Ok(cutoff) => Answering::Allowed { cutoff, inner: self.inner.call(request) },
             Err(refusal) => Answering::Refused { refusal },
         }
     }
@@ -123,7 +121,7 @@ pin_project! {
     #[project = AnsweringProjection]
     pub(in crate::grpc) enum Answering<F> {
         Refused { refusal: Refusal },
-        Allowed { timer: Option<Sleep>, #[pin] inner: F },
+        Allowed { cutoff: Option<Cutoff>, #[pin] inner: F },
     }
 }
 
@@ -134,12 +132,16 @@ where
     type Output = Result<Response<Expiring<Body>>, E>;
 
     fn poll(self: Pin<&mut Self>, context: &mut Context<'_>) -> Poll<Self::Output> {
-        let (answer, timer) = match self.project() {
+        let (answer, cutoff) = match self.project() {
             // The status is made here, and not before, so that the refusal is counted with its reason.
             AnsweringProjection::Refused { refusal } => (refusal.status().into_http(), None),
-            AnsweringProjection::Allowed { timer, inner } => (ready!(inner.poll(context))?, timer.take()),
+            AnsweringProjection::Allowed { cutoff, inner } => match (inner.poll(context)?, &mut *cutoff) {
+                (Poll::Ready(answer), _) => (answer, cutoff.take()),
+                (Poll::Pending, Some(cutoff)) => (ready!(cutoff.poll(context)).into_http(), None),
+                (Poll::Pending, None) => return Poll::Pending,
+            },
         };
-        Poll::Ready(Ok(answer.map(|body| Expiring::new(body, timer))))
+        Poll::Ready(Ok(answer.map(|body| Expiring::new(body, cutoff))))
     }
 }
 

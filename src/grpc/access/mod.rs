@@ -6,8 +6,10 @@ mod fresh_keys;
 mod key_source;
 mod layer;
 mod players;
+mod revocations;
 
 pub use callers::Callers;
 pub(super) use fresh_keys::FreshKeysLayer;
 pub(super) use layer::AccessLayer;
 pub(super) use players::{Requester, open};
+pub(super) use revocations::RevocationPoll;

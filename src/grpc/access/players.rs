@@ -5,17 +5,13 @@ use std::sync::Arc;
 use tonic::metadata::MetadataMap;
 use tonic::{Request, Status};
 
-use crate::dealer::{PLAYER, RequestContext, RequestId};
+use crate::dealer::{PLATFORM, PLAYER, RequestContext, RequestId};
 use crate::engine::PlayerId;
 use crate::grpc::convert::{self, BadRequest};
 use crate::grpc::status;
 use crate::identity::{Caller, Role};
 use crate::ledger::HOUSE;
 use crate::{pb, telemetry};
-
-/// The actor of all requests that do not come from players. They share their request ids, so a platform can repeat a
-/// request under another name.
-const PLATFORM: &str = "platform";
 
 /// Who sent a request.
 pub(in crate::grpc) struct Requester {
@@ -139,6 +135,7 @@ fields! {
     ListDeckOpeningsRequest {}
     ListHandsRequest { only_player: [filter.get_or_insert_default().player_id] }
     ListSessionsRequest { only_player: [player_id] }
+    ListStaffRecordsRequest {}
     ListSuspiciousPairsRequest {}
     ListTablesRequest {}
     ListTransfersRequest { only_player: [player_id] }
@@ -147,11 +144,15 @@ fields! {
     PledgeCutRequest { player: [player_id] }
     RebuildReportsRequest {}
     ReconcileRequest {}
+    ReinstatePlayerRequest { player: [player_id] }
+    RestoreTokensRequest {}
+    RevokeTokensRequest {}
     SetCardKeyRequest { player: [player_id] }
     SetConnectedRequest { player: [player_id] }
     SettleRequest {}
     SitInRequest { player: [player_id] }
     SitOutRequest { player: [player_id] }
+    SuspendPlayerRequest { player: [player_id] }
     TakeSeatRequest { player: [player_id] }
     UpdateTableRequest {}
     VoidHandRequest {}

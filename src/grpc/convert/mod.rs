@@ -20,6 +20,7 @@ pub(super) mod reports;
 mod resume;
 mod server;
 mod settings;
+pub(super) mod staff;
 mod tournament;
 mod update;
 mod wallets;

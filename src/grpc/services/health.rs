@@ -22,7 +22,7 @@ const TIMEOUT: Duration = Duration::from_secs(2);
 const FAILURES: u32 = 3;
 
 const PROCESS: &str = "";
-const SERVICES: [&str; 8] = [
+const SERVICES: [&str; 11] = [
     pb::dealer_service_server::SERVICE_NAME,
     pb::table_service_server::SERVICE_NAME,
     pb::wallet_service_server::SERVICE_NAME,
@@ -31,6 +31,9 @@ const SERVICES: [&str; 8] = [
     pb::audit_service_server::SERVICE_NAME,
     pb::watch_service_server::SERVICE_NAME,
     pb::server_service_server::SERVICE_NAME,
+    pb::log_service_server::SERVICE_NAME,
+    pb::report_service_server::SERVICE_NAME,
+    pb::staff_service_server::SERVICE_NAME,
 ];
 
 /// Reports the health of the process and of the database until `stop` ends, and then that everything stops.

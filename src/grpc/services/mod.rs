@@ -13,6 +13,7 @@ mod pieces;
 mod reconcile;
 mod report;
 mod server;
+mod staff;
 mod table;
 mod wallet;
 mod watch;
@@ -24,6 +25,7 @@ use tonic_health::pb::health_server::{Health, HealthServer};
 
 pub(crate) use direct::Direct;
 
+use super::access::RevocationPoll;
 use super::net::memory::MAX_REQUEST_BYTES;
 use crate::dealer::Dealer;
 use crate::pb;
@@ -34,11 +36,16 @@ use crate::pb::history_service_server::HistoryServiceServer;
 use crate::pb::log_service_server::LogServiceServer;
 use crate::pb::report_service_server::ReportServiceServer;
 use crate::pb::server_service_server::ServerServiceServer;
+use crate::pb::staff_service_server::StaffServiceServer;
 use crate::pb::table_service_server::TableServiceServer;
 use crate::pb::wallet_service_server::WalletServiceServer;
 
 /// All services, with health checks and reflection.
-pub(super) fn routes(dealer: &Arc<Dealer>, health: HealthServer<impl Health>) -> anyhow::Result<Routes> {
+pub(super) fn routes(
+    dealer: &Arc<Dealer>,
+    revocations: Arc<RevocationPoll>,
+    health: HealthServer<impl Health>,
+) -> anyhow::Result<Routes> {
     const LIMIT: usize = MAX_REQUEST_BYTES;
     let reflection = || {
         tonic_reflection::server::Builder::configure()
@@ -48,6 +55,7 @@ pub(super) fn routes(dealer: &Arc<Dealer>, health: HealthServer<impl Health>) ->
             .register_encoded_file_descriptor_set(tonic_types::pb::FILE_DESCRIPTOR_SET)
     };
     let shared = || Arc::clone(dealer);
+    let staff = staff::Staff { dealer: shared(), revocations };
     Ok(Routes::new(health.max_decoding_message_size(LIMIT))
         .add_service(reflection().build_v1()?.max_decoding_message_size(LIMIT))
         .add_service(reflection().build_v1alpha()?.max_decoding_message_size(LIMIT))
@@ -60,5 +68,6 @@ pub(super) fn routes(dealer: &Arc<Dealer>, health: HealthServer<impl Health>) ->
         .add_service(ReportServiceServer::new(report::Reporting(shared())).max_decoding_message_size(LIMIT))
         .add_service(WalletServiceServer::new(wallet::Wallets(shared())).max_decoding_message_size(LIMIT))
         .add_service(ServerServiceServer::new(server::Serving(shared())).max_decoding_message_size(LIMIT))
+        .add_service(StaffServiceServer::new(staff).max_decoding_message_size(LIMIT))
         .add_service(watch::Watching(shared())))
 }

@@ -119,6 +119,12 @@ pub(super) fn token_expired() -> Status {
     not_authenticated(message.to_owned())
 }
 
+/// A command whose caller is no longer accepted. It may still be committed.
+pub(super) fn interrupted(why: &dyn std::fmt::Display) -> Status {
+    let message = format!("{why}; repeat the call with the same request_id to learn its outcome");
+    Parts::new(Code::Unavailable, ErrorReason::OutcomeUnknown).into_status(message)
+}
+
 /// The caller may not do this, or not for this player.
 pub(super) fn not_allowed(message: String) -> Status {
     Parts::new(Code::PermissionDenied, ErrorReason::NotAllowed).into_status(message)
@@ -264,6 +270,7 @@ fn parts(error: &DealerError) -> Parts {
         DealerError::UpgradeNotFinished(_) => Parts::refused(ErrorReason::UpgradeNotFinished),
         DealerError::RequestIdReused => Parts::refused(ErrorReason::RequestIdReused),
         DealerError::TableUnknown(_) => Parts::new(Code::NotFound, ErrorReason::TableNotFound),
+        DealerError::PlayerUnknown(_) => Parts::new(Code::NotFound, ErrorReason::PlayerNotFound),
         DealerError::TableExists(_) => Parts::new(Code::AlreadyExists, ErrorReason::TableAlreadyExists),
         DealerError::HandUnknown(_) => Parts::new(Code::NotFound, ErrorReason::HandNotFound),
         DealerError::NotInHand => Parts::refused(ErrorReason::NotInHand),
@@ -326,6 +333,7 @@ fn store_parts(error: &StoreError) -> Parts {
         StoreError::KeyRetired => unavailable(ErrorReason::KeyRetired),
         StoreError::OutcomeUnknown => unavailable(ErrorReason::OutcomeUnknown),
         StoreError::NotCashier => Parts::refused(ErrorReason::NotCashier),
+        StoreError::Suspended => Parts::refused(ErrorReason::PlayerSuspended),
         StoreError::Corrupt(_) => Parts::new(Code::DataLoss, ErrorReason::RecordDamaged),
         StoreError::NewerFormat { found, .. } => too_new(*found),
         // The dealer handles these itself. If one gets here, the dealer has a defect.

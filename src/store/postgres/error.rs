@@ -109,7 +109,9 @@ fn from_server(database: &PgDatabaseError) -> Failure {
         ("23514", "balance_too_low") => Failure::Refused(StoreError::BalanceTooLow),
         ("23514", "chip_limit") => Failure::Refused(StoreError::ChipLimit),
         ("42501", _) if database.message().contains("razz_cashier") => Failure::Refused(StoreError::NotCashier),
-        ("23505", "table_requests" | "wallet_requests") => Failure::Refused(StoreError::DuplicateRequest),
+        ("23505", "table_requests" | "wallet_requests" | "staff_requests") => {
+            Failure::Refused(StoreError::DuplicateRequest)
+        }
         // Two sessions added the same row, or waited for each other.
         ("23505" | "40001" | "40P01", _) => Failure::Raced,
         ("55P03", _) => Failure::Locked,

@@ -5,7 +5,7 @@
 //!
 //! Each floor uses only those before it: `clock`, `error`, `settings`, `values` and `warnings`; then `link`; then
 //! `migrate`, `notify`, `read` and `write`; then [`PostgresStore`], with its traits in `store`, `deck_keys`,
-//! `log`, `reports`, `wallet_lists` and `webhooks`.
+//! `log`, `reports`, `staff`, `wallet_lists` and `webhooks`.
 
 mod clock;
 mod deck_keys;
@@ -17,6 +17,7 @@ mod notify;
 mod read;
 mod reports;
 mod settings;
+mod staff;
 mod store;
 mod values;
 mod wallet_lists;

@@ -17,10 +17,11 @@ mod code {
 }
 
 /// The constraints and triggers that a correct command can meet, by the words that the schema refuses it with.
-const REFUSALS: [(&str, StoreError); 3] = [
+const REFUSALS: [(&str, StoreError); 4] = [
     ("CHECK constraint failed: balance_too_low", StoreError::BalanceTooLow),
     ("CHECK constraint failed: chip_limit", StoreError::ChipLimit),
     ("the key is retired", StoreError::KeyRetired),
+    ("UNIQUE constraint failed: staff_records.subject, staff_records.request_id", StoreError::DuplicateRequest),
 ];
 
 /// The meaning of an error.

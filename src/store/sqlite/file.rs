@@ -38,7 +38,7 @@ pub(crate) const JOURNAL: &str = "-journal";
 /// How the names of the files that come and go beside a database end.
 pub(crate) const SUFFIXES: [&str; 4] = [WAL, SHM, LOCK, JOURNAL];
 
-/// Later schemas add only indexes, so a reader needs no migration from this one on.
+/// Later schemas add nothing that a reader needs, so it runs no migration from this one on.
 const READABLE_SCHEMA: i64 = 11;
 
 /// A schema that this version knows.

@@ -18,6 +18,7 @@ mod log;
 mod log_audit;
 mod reports;
 mod rows;
+mod staff;
 mod strays;
 mod tables;
 mod types;

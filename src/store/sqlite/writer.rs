@@ -8,7 +8,7 @@ use tokio::sync::{Mutex, mpsc};
 
 use super::connection::{Connection, begin_write};
 use super::error::{meaning, refused_write};
-use super::{hands, tables};
+use super::{hands, staff, tables};
 use crate::record::Micros;
 use crate::store::batch::{Outcome, Waiting, fill, next_batch};
 use crate::store::{Commit, StoreError};
@@ -80,7 +80,9 @@ async fn write(
     at: Option<Micros>,
 ) -> Result<Vec<Outcome>, StoreError> {
     let mut savepoint = conn.begin().await.map_err(meaning)?;
+    let admitted = if let [commit] = commits { staff::admit(&mut savepoint, commit).await } else { Ok(()) };
     let written = match commits {
+        _ if admitted.is_err() => admitted.map(|()| Vec::new()),
         [Commit::Table(change)] => tables::change(&mut savepoint, change, at).await.map(|()| vec![Ok(())]),
         [Commit::Transfer(transfer)] => tables::transfer(&mut savepoint, transfer, at).await.map(|()| vec![Ok(())]),
         _ => hands::write(&mut savepoint, commits, at).await,

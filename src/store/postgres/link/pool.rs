@@ -36,7 +36,7 @@ pub(crate) trait Decoded: for<'r> FromRow<'r, PgRow> + Send + Unpin + 'static {}
 impl<T: for<'r> FromRow<'r, PgRow> + Send + Unpin + 'static> Decoded for T {}
 
 /// A statement without the type of its rows. So the code that runs it is compiled once, and not for each type.
-type Statement = Query<'static, Postgres, PgArguments>;
+pub(crate) type Statement = Query<'static, Postgres, PgArguments>;
 
 fn untyped<T: Decoded>(mut query: Rows<T>) -> Result<Statement, sqlx::Error> {
     let arguments = query.take_arguments().map_err(sqlx::Error::Encode)?;
@@ -168,11 +168,19 @@ impl Pool {
 
     /// Runs a write that adds no record, in a transaction of its own.
     pub async fn write<T: Decoded>(&self, query: Rows<T>) -> Result<Vec<T>, StoreError> {
+        self.write_after(Vec::new(), query).await
+    }
+
+    /// The same, after other statements in that transaction.
+    pub async fn write_after<T: Decoded>(&self, first: Vec<Statement>, query: Rows<T>) -> Result<Vec<T>, StoreError> {
         let _share = self.enter_share().await.map_err(Failure::of_read)?;
         let mut borrowed = self.borrow_checked().await.map_err(Failure::of_read)?;
         let (settings, session) = (&self.servers.settings, &mut borrowed.session);
         let done = with_warning(async {
             let mut transaction = session.conn.begin_with(AssertSqlSafe(begin(settings))).await?;
+            for statement in first {
+                statement.persistent(!settings.pooler).execute(&mut *transaction).await?;
+            }
             let rows = query.persistent(!settings.pooler).fetch_all(&mut *transaction).await?;
             transaction.commit().await?;
             Ok(rows)

@@ -8,6 +8,7 @@ WITH triggers (relation, names) AS (VALUES
     ('hands', 'final kept latest_of_its_table only_the_key'),
     ('hand_records', 'final kept'),
     ('hand_players', 'final kept'),
+    ('staff_records', 'final kept'),
     ('tlog_queue', 'kept'),
     ('tlog_leaves', 'final kept'),
     ('tlog_hashes', 'final kept'),
@@ -21,5 +22,6 @@ UNION ALL
 SELECT 'the primary key of ' || relation FROM triggers
 WHERE NOT EXISTS (SELECT FROM pg_index WHERE indrelid = to_regclass(relation) AND indisprimary AND indisvalid)
 UNION ALL
-SELECT 'the index ' || name FROM unnest(ARRAY['table_requests', 'table_transfers', 'wallet_requests']) AS name
+SELECT 'the index ' || name
+FROM unnest(ARRAY['table_requests', 'table_transfers', 'wallet_requests', 'staff_requests']) AS name
 WHERE to_regclass(name) IS NULL

@@ -2,8 +2,10 @@
 -- compares the result with a new database, so a migration that grants something must add it here.
 WITH on_tables (privilege, names) AS (VALUES
     ('SELECT', '_sqlx_migrations tables table_records hand_records hands hand_players wallets wallet_records deck_keys '
-        'tlog_queue tlog_leaves tlog_hashes tlog_head webhooks report_cursor report_hands report_seats report_rake'),
-    ('INSERT', 'tlog_hashes webhooks report_hands report_seats report_rake'),
+        'tlog_queue tlog_leaves tlog_hashes tlog_head webhooks report_cursor report_hands report_seats report_rake '
+        'staff_records pending_suspensions'),
+    ('INSERT', 'tlog_hashes webhooks report_hands report_seats report_rake pending_suspensions'),
+    ('DELETE', 'pending_suspensions'),
     ('UPDATE', 'webhooks')
 ), on_columns (privilege, relation, names) AS (VALUES
     ('INSERT', 'tables', 'id seq hash small_bet seat_count closed currency frees_seats'),
@@ -14,6 +16,7 @@ WITH on_tables (privilege, names) AS (VALUES
     ('INSERT', 'hands', 'hand table_id number key_id sealed'),
     ('INSERT', 'hand_players', 'hand seat player put_in won rake ended'),
     ('INSERT', 'wallet_records', 'player seq actor request_id amount table_id table_seq seat hash bytes'),
+    ('INSERT', 'staff_records', 'number kind subject reason caller request_id request_hash'),
     ('UPDATE', 'tlog_head', 'size root checkpoint'),
     ('UPDATE', 'report_cursor', 'size root unreadable'),
     ('UPDATE', 'report_rake', 'rake hands')

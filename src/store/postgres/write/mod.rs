@@ -2,6 +2,7 @@
 //! have a transaction of their own.
 
 mod statements;
+pub(super) mod suspension;
 mod transaction;
 mod trial;
 mod writer;

@@ -3,7 +3,7 @@
 
 use sqlx::{AssertSqlSafe, Connection as _, PgConnection};
 
-use super::statements;
+use super::{statements, suspension};
 use crate::engine::PlayerId;
 use crate::store::batch::Outcome;
 use crate::store::postgres::error::Failure;
@@ -25,8 +25,7 @@ pub(super) async fn run(pool: &Pool, epoch: Epoch, commit: &Commit) -> Outcome {
         let done = attempt(pool, epoch, commit).await;
         drop(measured);
         match done {
-            Ok(true) => return Ok(()),
-            Ok(false) => return Err(StoreError::Conflict),
+            Ok(outcome) => return outcome,
             Err(Failure::Raced) => {}
             Err(failure) => return Err(failure.of_commit()),
         }
@@ -34,8 +33,8 @@ pub(super) async fn run(pool: &Pool, epoch: Epoch, commit: &Commit) -> Outcome {
     Err(StoreError::Conflict)
 }
 
-/// Says whether it was done. If not, something has changed since the command was decided.
-async fn attempt(pool: &Pool, epoch: Epoch, commit: &Commit) -> Result<bool, Failure> {
+/// A conflict means that something has changed since the command was decided.
+async fn attempt(pool: &Pool, epoch: Epoch, commit: &Commit) -> Result<Outcome, Failure> {
     let (servers, settings) = (&pool.servers, &pool.servers.settings);
     let mut borrowed = pool.borrow_checked().await?;
     let prepared = !settings.pooler;
@@ -43,6 +42,10 @@ async fn attempt(pool: &Pool, epoch: Epoch, commit: &Commit) -> Result<bool, Fai
     let done = with_warning(async {
         let begin = format!("{}; SET LOCAL lock_timeout = {}", begin(settings), settings.lock_timeout().as_millis());
         let mut transaction = session.conn.begin_with(AssertSqlSafe(begin)).await?;
+        if !suspension::admit(&mut transaction, commit, prepared).await? {
+            transaction.rollback().await?;
+            return Ok(Err(StoreError::Suspended));
+        }
         let done = match commit {
             Commit::Table(change) => table(&mut transaction, epoch, change, prepared).await?,
             Commit::Transfer(moved) => transfer(&mut transaction, epoch, moved, prepared).await?,
@@ -55,7 +58,7 @@ async fn attempt(pool: &Pool, epoch: Epoch, commit: &Commit) -> Result<bool, Fai
         } else {
             transaction.rollback().await?;
         }
-        Ok(done)
+        Ok(done.then_some(()).ok_or(StoreError::Conflict))
     });
     let done = servers.with_timeout(session.server, settings.statement_timeout, done).await;
     let done = servers.confirm_if_warned(session, done).await;

@@ -1,0 +1,76 @@
+//! Keeps the revocations in memory, so that no call has to read them.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use tokio::sync::Mutex;
+use tokio::time::sleep;
+
+use super::callers::Callers;
+use crate::dealer::{Dealer, DealerError};
+use crate::identity::Revocations;
+use crate::store::staff::{StaffKind, StaffRecord};
+
+const INTERVAL: Duration = Duration::from_secs(1);
+
+pub(in crate::grpc) struct RevocationPoll {
+    dealer: Arc<Dealer>,
+    callers: Arc<Callers>,
+    /// The last record that was applied.
+    cursor: Mutex<Option<StaffRecord>>,
+}
+
+impl RevocationPoll {
+    pub fn new(dealer: Arc<Dealer>, callers: Arc<Callers>) -> RevocationPoll {
+        RevocationPoll { dealer, callers, cursor: Mutex::default() }
+    }
+
+    /// Polls for ever.
+    pub async fn run(&self) {
+        loop {
+            sleep(INTERVAL).await;
+            self.load().await;
+        }
+    }
+
+    /// Retries until the revocations are current.
+    pub async fn load(&self) {
+        let mut is_logged = false;
+        while let Err(error) = self.catch_up().await {
+            if !std::mem::replace(&mut is_logged, true) {
+                tracing::warn!(%error, "cannot read the revoked tokens; the known ones stay revoked");
+            }
+            sleep(INTERVAL).await;
+        }
+    }
+
+    /// Applies all that was committed before this call.
+    pub async fn catch_up(&self) -> Result<(), DealerError> {
+        if !self.callers.are_checked() {
+            return Ok(());
+        }
+        let mut cursor = self.cursor.lock().await;
+        let mut records = self.dealer.revocations(cursor.as_ref().map_or(0, |last| last.number)).await?;
+        // After a restore or a failover, the numbers of lost records are used again.
+        let is_rewound = cursor.is_some() && records.first() != cursor.as_ref();
+        if is_rewound {
+            records = self.dealer.revocations(0).await?;
+            tracing::error!("the database has lost revocations: compare `razz-dealer staff-records`, and repeat them");
+        } else if records.last() == cursor.as_ref() {
+            return Ok(());
+        }
+        *cursor = records.last().cloned();
+        self.callers.update_revocations(|revocations| {
+            if is_rewound {
+                *revocations = Revocations::default();
+            }
+            for StaffRecord { at, request, .. } in records {
+                match request.kind {
+                    StaffKind::Revoke => revocations.revoke(request.subject, at),
+                    _ => revocations.restore(&request.subject),
+                }
+            }
+        });
+        Ok(())
+    }
+}

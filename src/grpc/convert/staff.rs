@@ -1,0 +1,62 @@
+//! Staff records, and the fields of their requests.
+
+use std::sync::Arc;
+
+use super::answer::timestamp;
+use super::fields::{BadRequest, wrong};
+use super::ids::{self, text};
+use super::pages::{given, token, token_bytes};
+use crate::identity::NAME_MAX;
+use crate::pb::{self, StaffRecordKind as Kind};
+use crate::store::staff::{StaffKind, StaffRecord};
+
+/// Only the end of a suspension, revocation or pause needs no reason.
+pub fn reason(kind: StaffKind, reason: &str) -> Result<Arc<str>, BadRequest> {
+    match kind {
+        _ if !reason.trim().is_empty() => ids::reason(reason),
+        StaffKind::Reinstate | StaffKind::Restore | StaffKind::Resume => Ok(Arc::default()),
+        _ => Err(wrong("reason", "a few words for the record that say why")),
+    }
+}
+
+pub fn caller_name(name: &str) -> Result<Arc<str>, BadRequest> {
+    text("name", name, NAME_MAX)
+}
+
+/// Empty for all subjects.
+pub fn subject(subject: &str) -> Result<Arc<str>, BadRequest> {
+    given(subject, |subject| text("subject", subject, NAME_MAX)).map(Option::unwrap_or_default)
+}
+
+/// A page has the records before this number.
+pub fn cursor(page_token: &str) -> Result<i64, BadRequest> {
+    Ok(given(page_token, |token| token_bytes(token, 'f'))?.map_or(i64::MAX, i64::from_be_bytes))
+}
+
+pub fn page((records, next): (Vec<StaffRecord>, Option<i64>)) -> pb::ListStaffRecordsResponse {
+    pb::ListStaffRecordsResponse {
+        records: records.into_iter().map(record).collect(),
+        next_page_token: next.map(|next| token('f', &next.to_be_bytes())).unwrap_or_default(),
+    }
+}
+
+pub fn record(StaffRecord { number, at, request }: StaffRecord) -> pb::StaffRecord {
+    let kind = match request.kind {
+        StaffKind::Suspend | StaffKind::Freeze => Kind::PlayerSuspended,
+        StaffKind::Reinstate => Kind::PlayerReinstated,
+        StaffKind::Revoke => Kind::TokensRevoked,
+        StaffKind::Restore => Kind::TokensRestored,
+        StaffKind::Pause => Kind::TournamentPaused,
+        StaffKind::Resume => Kind::TournamentResumed,
+    };
+    pb::StaffRecord {
+        number,
+        kind: kind.into(),
+        subject: request.subject,
+        reason: request.reason,
+        caller_name: request.caller,
+        time: Some(timestamp(at)),
+        request_id: request.id,
+        block_withdrawals: request.kind == StaffKind::Freeze,
+    }
+}

@@ -1,0 +1,106 @@
+//! `StaffService`: suspensions, revocations, and their records.
+
+use std::sync::Arc;
+
+use tonic::{Request, Response, Status};
+
+use super::pieces::page;
+use crate::dealer::{Dealer, DealerError, RequestContext, to_the_end};
+use crate::grpc::access::{self, RevocationPoll};
+use crate::grpc::convert::{self, All, BadRequest, staff};
+use crate::pb;
+use crate::pb::staff_service_server::StaffService;
+use crate::store::staff::StaffKind;
+
+pub(super) struct Staff {
+    pub dealer: Arc<Dealer>,
+    pub revocations: Arc<RevocationPoll>,
+}
+
+impl Staff {
+    async fn of_player(
+        &self,
+        kind: StaffKind,
+        player: &str,
+        reason: &str,
+        context: Result<RequestContext, BadRequest>,
+    ) -> Result<pb::StaffRecord, Status> {
+        let (context, player, reason) = (context, convert::seated_player(player), staff::reason(kind, reason)).all()?;
+        let (dealer, request) = (Arc::clone(&self.dealer), context.staff_request(kind, player.as_str(), &reason));
+        Ok(staff::record(to_the_end(async move { dealer.change_suspension(&player, &request).await }).await?))
+    }
+
+    async fn of_tokens(
+        &self,
+        kind: StaffKind,
+        name: &str,
+        reason: &str,
+        context: Result<RequestContext, BadRequest>,
+    ) -> Result<pb::StaffRecord, Status> {
+        let (context, name, reason) = (context, staff::caller_name(name), staff::reason(kind, reason)).all()?;
+        let (dealer, request) = (Arc::clone(&self.dealer), context.staff_request(kind, &name, &reason));
+        let record = to_the_end(async move { dealer.change_revocation(&request).await }).await?;
+        // Only the other dealers wait for their next poll.
+        self.revocations.catch_up().await.map_err(DealerError::after_commit)?;
+        Ok(staff::record(record))
+    }
+}
+
+#[tonic::async_trait]
+impl StaffService for Staff {
+    async fn suspend_player(
+        &self,
+        request: Request<pb::SuspendPlayerRequest>,
+    ) -> Result<Response<pb::SuspendPlayerResponse>, Status> {
+        let (requester, request) = access::open(request)?;
+        let context = requester.context(&request.request_id);
+        let kind = if request.block_withdrawals { StaffKind::Freeze } else { StaffKind::Suspend };
+        let record = self.of_player(kind, &request.player_id, &request.reason, context).await?;
+        Ok(Response::new(pb::SuspendPlayerResponse { record: Some(record) }))
+    }
+
+    async fn reinstate_player(
+        &self,
+        request: Request<pb::ReinstatePlayerRequest>,
+    ) -> Result<Response<pb::ReinstatePlayerResponse>, Status> {
+        let (requester, request) = access::open(request)?;
+        let context = requester.context(&request.request_id);
+        let record = self.of_player(StaffKind::Reinstate, &request.player_id, &request.reason, context).await?;
+        Ok(Response::new(pb::ReinstatePlayerResponse { record: Some(record) }))
+    }
+
+    async fn revoke_tokens(
+        &self,
+        request: Request<pb::RevokeTokensRequest>,
+    ) -> Result<Response<pb::RevokeTokensResponse>, Status> {
+        let (requester, request) = access::open(request)?;
+        let context = requester.context(&request.request_id);
+        let record = self.of_tokens(StaffKind::Revoke, &request.name, &request.reason, context).await?;
+        Ok(Response::new(pb::RevokeTokensResponse { record: Some(record) }))
+    }
+
+    async fn restore_tokens(
+        &self,
+        request: Request<pb::RestoreTokensRequest>,
+    ) -> Result<Response<pb::RestoreTokensResponse>, Status> {
+        let (requester, request) = access::open(request)?;
+        let context = requester.context(&request.request_id);
+        let record = self.of_tokens(StaffKind::Restore, &request.name, &request.reason, context).await?;
+        Ok(Response::new(pb::RestoreTokensResponse { record: Some(record) }))
+    }
+
+    async fn list_staff_records(
+        &self,
+        request: Request<pb::ListStaffRecordsRequest>,
+    ) -> Result<Response<pb::ListStaffRecordsResponse>, Status> {
+        let (_, request) = access::open(request)?;
+        let (subject, size, before) = (
+            staff::subject(&request.subject),
+            convert::page_size(request.page_size),
+            staff::cursor(&request.page_token),
+        )
+            .all()?;
+        let subject = &*subject;
+        page(size, |size| async move { Ok(staff::page(self.dealer.staff_records(subject, before, size).await?)) }).await
+    }
+}

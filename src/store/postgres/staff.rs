@@ -1,0 +1,56 @@
+//! Staff records. They use the connections of the game, so that no slow list delays a revocation.
+
+use async_trait::async_trait;
+use sqlx::{query, query_as};
+
+use super::link::pool::Statement;
+use super::write::suspension::LOCK_PLAYER;
+use super::{PostgresStore, values};
+use crate::engine::PlayerId;
+use crate::store::StoreError;
+use crate::store::staff::{self, Pending, StaffQuery, StaffRecord, StaffRequest, StaffStore};
+
+const TIME: &str = "(extract(epoch FROM stored_at) * 1000000)::bigint";
+
+impl PostgresStore {
+    /// Adds a record after other statements, in one transaction. A duplicate request undoes them.
+    pub(super) async fn add_staff_record_after(
+        &self,
+        mut first: Vec<Statement>,
+        request: &StaffRequest,
+    ) -> Result<StaffRecord, StoreError> {
+        // Until the commit, nobody else takes a number.
+        first.push(query("SELECT pg_advisory_xact_lock(hashtext('razz_staff_records'))"));
+        let StaffRequest { kind, subject, reason, caller, id, hash } = request.clone();
+        let insert = query_as(staff::insert(TIME)).bind(kind.name()).bind(subject).bind(reason);
+        let mut rows = self.pool.write_after(first, insert.bind(caller).bind(id).bind(hash)).await?;
+        staff::record_of(rows.pop().ok_or(StoreError::OutcomeUnknown)?)
+    }
+}
+
+#[async_trait]
+impl StaffStore for PostgresStore {
+    async fn add_staff_record(&self, request: &StaffRequest) -> Result<StaffRecord, StoreError> {
+        let first = if request.kind.suspends() { &[LOCK_PLAYER, staff::ADD_PENDING][..] } else { &[] };
+        let first = first.iter().map(|sql| query(*sql).bind(request.subject.clone())).collect();
+        self.add_staff_record_after(first, request).await
+    }
+
+    async fn staff_records(&self, query: StaffQuery<'_>, limit: u32) -> Result<Vec<StaffRecord>, StoreError> {
+        let select = || {
+            let (sql, number, subject, id) = query.select(TIME);
+            query_as(sql).bind(number).bind(subject.to_owned()).bind(id.to_owned()).bind(i64::from(limit))
+        };
+        self.pool.read(select).await?.into_iter().map(staff::record_of).collect()
+    }
+
+    async fn pending_suspensions(&self, player: Option<&PlayerId>) -> Result<Vec<Pending>, StoreError> {
+        let select = || query_as::<_, (String, String)>(staff::PENDING).bind(player.map(ToString::to_string));
+        let rows = self.pool.read(select).await?;
+        rows.into_iter().map(|(id, player)| Ok(Pending { id, player: values::player(&player)? })).collect()
+    }
+
+    async fn remove_pending(&self, id: &str) -> Result<(), StoreError> {
+        self.pool.write(query_as::<_, ()>(staff::REMOVE_PENDING).bind(id.to_owned())).await.map(drop)
+    }
+}

@@ -1,0 +1,80 @@
+//! Staff records. The file has one writer, so no commit can race a suspension.
+
+use async_trait::async_trait;
+use sqlx::query::Query;
+use sqlx::sqlite::SqliteArguments;
+use sqlx::{Sqlite, SqliteConnection, query, query_as};
+
+use super::SqliteStore;
+use super::connection::begin_write;
+use super::error::{meaning, refused_write};
+use crate::engine::PlayerId;
+use crate::store::staff::{self, Pending, StaffQuery, StaffRecord, StaffRequest, StaffStore};
+use crate::store::suspension::{Guarded, STANDING, Verdict};
+use crate::store::{Commit, StoreError};
+
+const TIME: &str = "stored_at";
+
+/// Checks that this commit may follow in the same transaction.
+pub(super) async fn admit(conn: &mut SqliteConnection, commit: &Commit) -> Result<(), StoreError> {
+    let Some(guarded) = Guarded::of(commit) else { return Ok(()) };
+    let standing = query_as(STANDING).bind(&guarded.player).bind(&guarded.wallet);
+    match guarded.verdict(standing.fetch_optional(&mut *conn).await.map_err(meaning)?) {
+        Verdict::Allowed => Ok(()),
+        Verdict::Moved => query(staff::ADD_PENDING).bind(guarded.player).execute(conn).await.map(drop).map_err(meaning),
+        Verdict::Forbidden => Err(StoreError::Suspended),
+    }
+}
+
+impl SqliteStore {
+    /// Adds a record after other statements, in one transaction. A duplicate request undoes them.
+    pub(super) async fn add_staff_record_after(
+        &self,
+        first: Vec<Query<'static, Sqlite, SqliteArguments>>,
+        request: &StaffRequest,
+    ) -> Result<StaffRecord, StoreError> {
+        let mut connection = self.connection.lock().await;
+        let added = async {
+            let mut transaction = begin_write(connection.get().await?).await.map_err(meaning)?;
+            for statement in first {
+                statement.execute(&mut *transaction).await.map_err(meaning)?;
+            }
+            let StaffRequest { kind, subject, reason, caller, id, hash } = request;
+            let insert = query_as(staff::insert(TIME)).bind(kind.name()).bind(subject).bind(reason).bind(caller);
+            let mut rows = insert.bind(id).bind(hash).fetch_all(&mut *transaction).await.map_err(meaning)?;
+            match transaction.commit().await {
+                Ok(()) => staff::record_of(rows.pop().ok_or(StoreError::OutcomeUnknown)?),
+                Err(error) if refused_write(&error).is_some() => Err(meaning(error)),
+                Err(_) => Err(StoreError::OutcomeUnknown),
+            }
+        };
+        let added = added.await;
+        if added.as_ref().is_err_and(StoreError::is_outage) {
+            connection.disconnect().await;
+        }
+        added
+    }
+}
+
+#[async_trait]
+impl StaffStore for SqliteStore {
+    async fn add_staff_record(&self, request: &StaffRequest) -> Result<StaffRecord, StoreError> {
+        let pending = request.kind.suspends().then(|| query(staff::ADD_PENDING).bind(request.subject.clone()));
+        self.add_staff_record_after(Vec::from_iter(pending), request).await
+    }
+
+    async fn staff_records(&self, query: StaffQuery<'_>, limit: u32) -> Result<Vec<StaffRecord>, StoreError> {
+        let (sql, number, subject, id) = query.select(TIME);
+        let select = query_as(sql).bind(number).bind(subject).bind(id).bind(limit);
+        self.connection.lock().await.rows(select).await?.into_iter().map(staff::record_of).collect()
+    }
+
+    async fn pending_suspensions(&self, player: Option<&PlayerId>) -> Result<Vec<Pending>, StoreError> {
+        let rows = self.connection.lock().await.rows(query_as(staff::PENDING).bind(player)).await?;
+        Ok(rows.into_iter().map(|(id, player)| Pending { id, player }).collect())
+    }
+
+    async fn remove_pending(&self, id: &str) -> Result<(), StoreError> {
+        self.connection.lock().await.rows(query_as::<_, ()>(staff::REMOVE_PENDING).bind(id)).await.map(drop)
+    }
+}

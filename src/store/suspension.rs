@@ -1,0 +1,85 @@
+//! Which commits a suspension forbids. Each store checks this in the transaction of the commit: a check before it
+//! could lose a race with the suspension.
+
+use super::Commit;
+use super::staff::StaffKind;
+use crate::engine::{Chips, PlayerId, TableEvent};
+use crate::ledger::TransferKind;
+use crate::record::TableRecord;
+
+/// Selects the [`Standing`] of the player `$1` with the wallet `$2`. No row if they were never suspended.
+pub(super) const STANDING: &str = "\
+    SELECT kind, ( \
+        SELECT (SELECT bytes FROM table_records WHERE table_id = last.table_id AND seq = last.table_seq) \
+        FROM wallet_records AS last \
+        WHERE player = $2 AND (table_id IS NOT NULL OR amount < 0) ORDER BY last.seq DESC LIMIT 1 \
+    ) \
+    FROM staff_records WHERE subject = $1 AND kind IN ('suspend', 'freeze', 'reinstate') \
+    ORDER BY number DESC LIMIT 1";
+
+/// The kind of the record that holds, and the table record of the wallet's latest transfer that is no deposit.
+pub(super) type Standing = (String, Option<Vec<u8>>);
+
+/// A commit that depends on whether its player is suspended.
+pub(super) struct Guarded {
+    pub player: PlayerId,
+    pub wallet: PlayerId,
+    purpose: Purpose,
+}
+
+enum Purpose {
+    Play,
+    TournamentSeat(Chips),
+    Withdrawal,
+}
+
+#[derive(PartialEq, Eq)]
+pub(super) enum Verdict {
+    Allowed,
+    /// A suspended player is moved in a tournament, and must sit out again.
+    Moved,
+    Forbidden,
+}
+
+impl Guarded {
+    pub fn of(commit: &Commit) -> Option<Guarded> {
+        let (player, currency, purpose) = match commit {
+            Commit::Transfer(new) if new.transfer.kind == TransferKind::Withdrawal => {
+                (new.transfer.player.clone(), &new.transfer.currency, Purpose::Withdrawal)
+            }
+            Commit::Table(change) => {
+                let TableRecord { event, state, .. } = TableRecord::decode(&change.record.bytes).ok()?;
+                let (seat, purpose) = match event {
+                    TableEvent::SeatTaken { seat, chips, .. } if state.settings.tournament.is_some() => {
+                        (seat, Purpose::TournamentSeat(chips))
+                    }
+                    TableEvent::SeatTaken { seat, .. }
+                    | TableEvent::ChipsAdded { seat, .. }
+                    | TableEvent::SatOut { seat, sitting_out: false } => (seat, Purpose::Play),
+                    _ => return None,
+                };
+                (change.players[seat].clone()?, &change.currency, purpose)
+            }
+            _ => return None,
+        };
+        Some(Guarded { wallet: player.wallet_key(currency), player, purpose })
+    }
+
+    pub fn verdict(&self, standing: Option<Standing>) -> Verdict {
+        let Some((kind, last)) = standing else { return Verdict::Allowed };
+        match (StaffKind::named(&kind), &self.purpose) {
+            (Some(StaffKind::Reinstate), _) | (Some(StaffKind::Suspend), Purpose::Withdrawal) => Verdict::Allowed,
+            // A move brings no new chips into play. To refuse it would stop the whole tournament.
+            (_, Purpose::TournamentSeat(chips)) if last.as_deref().and_then(left_tournament_with) >= Some(*chips) => {
+                Verdict::Moved
+            }
+            _ => Verdict::Forbidden,
+        }
+    }
+}
+
+fn left_tournament_with(record: &[u8]) -> Option<Chips> {
+    let TableRecord { event, state, .. } = TableRecord::decode(record).ok()?;
+    let TableEvent::SeatLeft { chips, .. } = event else { return None };
+    state.settings.tournament.map(|_| chips)
+}
