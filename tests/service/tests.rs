@@ -17,6 +17,7 @@ mod identity;
 mod log;
 mod network;
 mod reports;
+mod staff;
 mod store;
 mod telemetry;
 mod watch;

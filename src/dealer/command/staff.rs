@@ -35,7 +35,9 @@ impl Dealer {
         request: &StaffRequest,
     ) -> Result<StaffRecord, DealerError> {
         // A mistyped id must not look like a success.
-        if self.wallets(&WalletFilter::Owner(player.clone()), None, 1).await?.0.is_empty() {
+        if let Some(wallets) = self.state.store.parts().wallet_lists
+            && wallets.list_wallets(&WalletFilter::Owner(player.clone()), None, 1).await?.is_empty()
+        {
             return Err(DealerError::PlayerUnknown(player.clone()));
         }
         let record = add_once(&self.state, request, self.state.staff()?.add_staff_record(request)).await?;

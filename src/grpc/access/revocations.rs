@@ -8,7 +8,6 @@ use tokio::time::sleep;
 
 use super::callers::Callers;
 use crate::dealer::{Dealer, DealerError};
-use crate::identity::Revocations;
 use crate::store::staff::{StaffKind, StaffRecord};
 
 const INTERVAL: Duration = Duration::from_secs(1);
@@ -52,18 +51,14 @@ impl RevocationPoll {
         let mut cursor = self.cursor.lock().await;
         let mut records = self.dealer.revocations(cursor.as_ref().map_or(0, |last| last.number)).await?;
         // After a restore or a failover, the numbers of lost records are used again.
-        let is_rewound = cursor.is_some() && records.first() != cursor.as_ref();
-        if is_rewound {
+        if cursor.is_some() && records.first() != cursor.as_ref() {
             records = self.dealer.revocations(0).await?;
-            tracing::error!("the database has lost revocations: compare `razz-dealer staff-records`, and repeat them");
+            tracing::error!("the database has lost revocations: repeat them, or they end when this dealer restarts");
         } else if records.last() == cursor.as_ref() {
             return Ok(());
         }
         *cursor = records.last().cloned();
         self.callers.update_revocations(|revocations| {
-            if is_rewound {
-                *revocations = Revocations::default();
-            }
             for StaffRecord { at, request, .. } in records {
                 match request.kind {
                     StaffKind::Revoke => revocations.revoke(request.subject, at),

@@ -36,7 +36,7 @@ macro_rules! change {
         $crate::api::calls::Call { name: stringify!($rpc), send: Box::new(send) }
     }};
 }
-pub(super) use change;
+pub(crate) use change;
 
 /// A call that is sent as it is.
 macro_rules! read {
@@ -51,7 +51,7 @@ macro_rules! read {
         $crate::api::calls::Call { name: stringify!($rpc), send: Box::new(send) }
     }};
 }
-pub(super) use read;
+pub(crate) use read;
 
 impl Call {
     pub async fn send(&self, scene: &Scene, id: &str) -> Answer {
@@ -80,7 +80,7 @@ macro_rules! refusal {
         }
     };
 }
-pub(super) use refusal;
+pub(crate) use refusal;
 
 /// One wrong field, and a part of what would be right.
 pub fn wrong(field: &str, expected: &str) -> Refusal {

@@ -20,7 +20,7 @@ use super::wire;
 
 /// These need a stream, a fault of the database, an archive, a lost key, a signed log, an upgrade, a tournament, a
 /// cut or another role. They have tests of their own.
-const ELSEWHERE: [&str; 23] = [
+const ELSEWHERE: [&str; 25] = [
     "NOT_AUTHENTICATED",
     "NOT_ALLOWED",
     "RESUME_TOKEN_INVALID",
@@ -33,6 +33,8 @@ const ELSEWHERE: [&str; 23] = [
     "RECORD_TOO_NEW",
     "INTERNAL",
     "NOT_CASHIER",
+    "PLAYER_SUSPENDED",
+    "PLAYER_NOT_FOUND",
     "DECK_UNREADABLE",
     "KEY_RETIRED",
     "RANDOMNESS_UNAVAILABLE",

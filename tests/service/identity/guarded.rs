@@ -13,6 +13,7 @@ use razz_dealer::fairness::SealingKey;
 use razz_dealer::grpc::{Callers, Incoming};
 use razz_dealer::identity::{Caller, Role, SigningKey, TokenRules};
 use razz_dealer::pb;
+use razz_dealer::store::Store;
 use razz_dealer::store::sqlite::SqliteStore;
 use razz_dealer::world::World;
 use serde_json::json;
@@ -62,6 +63,15 @@ impl Guarded {
     pub async fn start() -> Guarded {
         let folder = tempfile::tempdir().expect("a folder");
         let store = Arc::new(SqliteStore::open(&folder.path().join("x.db")).await.expect("a store"));
+        Guarded::in_folder(folder, store).await
+    }
+
+    /// The same on this store.
+    pub async fn over(store: Arc<dyn Store>) -> Guarded {
+        Guarded::in_folder(tempfile::tempdir().expect("a folder"), store).await
+    }
+
+    async fn in_folder(folder: TempDir, store: Arc<dyn Store>) -> Guarded {
         let dealer = Dealer::new(store.clone(), World::system(), SealingKey::new([5; 32]), Decks::OsEntropy);
         let dealer = Arc::new(dealer.with_log_keys(vec![crate::log::evidence::signer()]));
         dealer.log().start().await.expect("the log starts");

@@ -13,4 +13,4 @@ mod provider;
 mod requests;
 mod roles;
 mod streams;
-mod tokens;
+pub mod tokens;

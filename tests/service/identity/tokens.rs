@@ -40,7 +40,7 @@ fn ring_key() -> Ed25519KeyPair {
 }
 
 /// The right claims with these changes, signed with the right key.
-fn with_all(changes: &Value) -> String {
+pub fn with_all(changes: &Value) -> String {
     let mut claims = claims();
     for (name, value) in changes.as_object().expect("claims") {
         claims[name] = value.clone();

@@ -12,6 +12,7 @@ use super::played::{TABLE, are_expected};
 on_both!(plausible_values_and_added_rows_are_named);
 
 const DERIVED: &str = "Counted from the signed log. `razz-dealer report rebuild` counts again.";
+const STAFF: &str = "Staff records are not in the signed log.";
 const KEYS: &str = "No record says which keys were replaced.";
 
 /// The columns that no audit checks: their table, their names, and why.
@@ -25,6 +26,8 @@ const UNCHECKED: &[(&str, &str, &str)] = &[
         "name size root post_end failures holder not_before behind_since",
         "Only the receiver knows what it has got.",
     ),
+    ("staff_records", "number stored_at kind subject reason caller request_id request_hash", STAFF),
+    ("pending_suspensions", "id player", STAFF),
     ("deck_keys", "key_id retired", KEYS),
     ("old_keys", "key_id retired_at", KEYS),
     ("tlog_head", "checkpoint", "Its size and root are checked. Its name and signature need the log's key."),

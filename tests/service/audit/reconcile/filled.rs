@@ -18,6 +18,9 @@ use super::played::{Names, play};
 
 /// Rows for the tables that only a running service or a rotation of keys fills. `:B` is 32 bytes.
 const ROWS: &str = "INSERT INTO webhooks (name, size, root) VALUES ('hook', 0, :B); \
+                    INSERT INTO staff_records (number, kind, subject, reason, caller, request_id, request_hash) \
+                        VALUES (1, 'suspend', 'ann', 'why', 'desk', 'id', :B); \
+                    INSERT INTO pending_suspensions (player) VALUES ('ann'); \
                     INSERT INTO report_hands VALUES (1, 1, 1, 1, :B, :B, '', :B); \
                     INSERT INTO report_seats VALUES ('', 'ann', 1, 1, :B, 1, 0, 1); \
                     INSERT INTO report_rake VALUES ('', 0, false, 0, '', 1, 1)";

@@ -1,0 +1,47 @@
+//! Suspended players, revoked tokens, and their records.
+
+mod races;
+mod records;
+mod revocations;
+mod suspensions;
+
+use razz_dealer::client::{Client, reason};
+use razz_dealer::pb;
+use support::requests::{fresh, player};
+use tonic::Status;
+
+pub fn suspend(number: i32) -> pb::SuspendPlayerRequest {
+    let reason = "case 17".to_owned();
+    pb::SuspendPlayerRequest { player_id: player(number), reason, block_withdrawals: false, request_id: fresh() }
+}
+
+pub fn reinstate(number: i32) -> pb::ReinstatePlayerRequest {
+    pb::ReinstatePlayerRequest { player_id: player(number), reason: String::new(), request_id: fresh() }
+}
+
+pub fn revoke(name: &str) -> pb::RevokeTokensRequest {
+    pb::RevokeTokensRequest { name: name.to_owned(), reason: "a lost phone".to_owned(), request_id: fresh() }
+}
+
+pub fn restore(name: &str) -> pb::RestoreTokensRequest {
+    pb::RestoreTokensRequest { name: name.to_owned(), reason: String::new(), request_id: fresh() }
+}
+
+/// The reason of a refusal. Empty after a success.
+fn outcome<T>(answer: Result<T, Status>) -> String {
+    answer.err().map(|status| reason(&status)).unwrap_or_default()
+}
+
+/// All records of a subject, read in pages of two.
+async fn records(client: &mut Client, subject: &str) -> Vec<pb::StaffRecord> {
+    let (mut all, mut page_token) = (Vec::new(), String::new());
+    loop {
+        let request = pb::ListStaffRecordsRequest { subject: subject.to_owned(), page_size: 2, page_token };
+        let page = client.staff.list_staff_records(request).await.expect("a page").into_inner();
+        all.extend(page.records);
+        page_token = page.next_page_token;
+        if page_token.is_empty() {
+            return all;
+        }
+    }
+}

@@ -1,0 +1,74 @@
+//! What is on record, and what is refused.
+
+use razz_dealer::pb::{self, StaffRecordKind as Kind};
+use support::database::run;
+use support::house::Ground;
+use support::requests::{take_seat, withdraw};
+use support::scene::Scene;
+
+use super::{outcome, records, reinstate, restore, revoke, suspend};
+use crate::api::calls::{change, check_all, read, refusal, wrong};
+
+support::on_both!(each_request_is_recorded_once_and_a_wrong_one_changes_nothing);
+
+async fn each_request_is_recorded_once_and_a_wrong_one_changes_nothing(ground: &Ground) {
+    let mut s = Scene::over(ground.store().await).await;
+    s.seat_three(pb::RulesPreset::Club, true).await;
+    let first = pb::SuspendPlayerRequest { block_withdrawals: true, reason: "'); <b>=1 é".to_owned(), ..suspend(1) };
+    let record = s.client.staff.suspend_player(first.clone()).await.expect("suspended").into_inner().record;
+    assert_eq!(s.client.staff.suspend_player(first.clone()).await.expect("a repeat").into_inner().record, record);
+    s.client.staff.reinstate_player(reinstate(2)).await.expect("on record");
+    s.client.staff.restore_tokens(restore(&first.player_id)).await.expect("on record");
+
+    let of = |id: &str| pb::SuspendPlayerRequest { player_id: id.to_owned(), ..suspend(2) };
+    let because = |reason: &str| pb::SuspendPlayerRequest { reason: reason.to_owned(), ..suspend(2) };
+    let reused = pb::SuspendPlayerRequest { block_withdrawals: false, ..first.clone() };
+    let silent = pb::RevokeTokensRequest { reason: String::new(), ..revoke("ann") };
+    let nameless = pb::RevokeTokensRequest { request_id: String::new(), ..revoke("ann") };
+    let page = pb::ListStaffRecordsRequest { page_token: "x".to_owned(), ..Default::default() };
+    let rows = vec![
+        (change!(staff.suspend_player(of("nobody"))), refusal!("PLAYER_NOT_FOUND", "nobody")),
+        (change!(staff.reinstate_player(reinstate(9))), refusal!("PLAYER_NOT_FOUND")),
+        (change!(staff.suspend_player(of(""))), wrong("player_id", "1 to 64")),
+        (change!(staff.suspend_player(of("house"))), wrong("player_id", "a player")),
+        (change!(staff.suspend_player(because(""))), wrong("reason", "why")),
+        (change!(staff.suspend_player(because("  "))), wrong("reason", "why")),
+        (change!(staff.suspend_player(because("a\0"))), wrong("reason", "control")),
+        (change!(staff.suspend_player(because(&"x".repeat(201)))), wrong("reason", "1 to 200")),
+        (change!(staff.revoke_tokens(silent)), wrong("reason", "why")),
+        (change!(staff.revoke_tokens(revoke(""))), wrong("name", "1 to 200")),
+        (read!(staff.revoke_tokens(nameless)), wrong("request_id", "1 to 64")),
+        (read!(staff.suspend_player(reused)), refusal!("REQUEST_ID_REUSED")),
+        (read!(staff.list_staff_records(page)), wrong("page_token", "next_page_token")),
+        (change!(tables.take_seat(take_seat(1, 200))), refusal!("PLAYER_SUSPENDED")),
+        (change!(wallets.withdraw(withdraw(1, 1))), refusal!("PLAYER_SUSPENDED")),
+    ];
+    check_all(&mut s, rows).await;
+
+    let all = records(&mut s.client, "").await;
+    let kinds: Vec<_> = all.iter().map(|record| (record.number, record.kind())).collect();
+    assert_eq!(kinds, [(3, Kind::TokensRestored), (2, Kind::PlayerReinstated), (1, Kind::PlayerSuspended)]);
+    assert_eq!((&all[2].reason, &all[2].request_id, all[2].block_withdrawals), (&first.reason, &first.request_id, true));
+    assert_eq!(records(&mut s.client, &first.player_id).await, [all[0].clone(), record.expect("a record")]);
+    s.stop().await;
+}
+
+/// An older dealer would seat the player, and accept the token.
+#[tokio::test(flavor = "multi_thread")]
+async fn nothing_is_recorded_before_the_upgrade_is_finished() {
+    let ground = Ground::server().await;
+    run(&ground.url(), "CREATE OR REPLACE FUNCTION razz_oldest_dealer() RETURNS bigint LANGUAGE sql RETURN 11").await;
+    let mut s = Scene::over(ground.store().await).await;
+    s.seat_three(pb::RulesPreset::Club, true).await;
+    let calls = [
+        change!(staff.suspend_player(suspend(1))),
+        change!(staff.reinstate_player(reinstate(1))),
+        change!(staff.revoke_tokens(revoke("ann"))),
+        change!(staff.restore_tokens(restore("ann"))),
+    ];
+    check_all(&mut s, calls.map(|call| (call, refusal!("UPGRADE_NOT_FINISHED", "--finish"))).into()).await;
+    assert_eq!(records(&mut s.client, "").await, []);
+    assert_eq!(support::command::run(&["migrate", "--finish", "--database", &ground.url()]).code, Some(0));
+    assert_eq!(outcome(s.client.staff.suspend_player(suspend(1)).await), "");
+    s.stop().await;
+}

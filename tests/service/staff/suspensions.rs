@@ -1,0 +1,138 @@
+//! What a suspended player can and cannot do. Each case is a script about one player.
+
+use prost_types::Timestamp;
+use razz_dealer::engine::Chips;
+use razz_dealer::pb;
+use support::house::Ground;
+use support::requests::{
+    AN_HOUR, STAKES, add_chips, create, deal, deposit, fresh, get_table, leave_seat, player, settings, sit_in, sit_out,
+    take_seat, withdraw,
+};
+use support::scene::Scene;
+
+use super::{outcome, reinstate, suspend};
+
+support::on_both!(scripts_at_cash_and_tournament_tables);
+
+/// A step is a call, or `=STATE` of the seat. `!` expects `PLAYER_SUSPENDED`, and `#ID` is a request id. `cash` and
+/// `cup` go on at a new table, where two others sit. All tables have one currency.
+const SCRIPTS: &[&str] = &[
+    "cash sit suspend =gone sit! deposit withdraw reinstate sit =in",
+    "cash sit out suspend =gone",
+    "cash freeze withdraw! deposit suspend withdraw freeze withdraw! reinstate withdraw",
+    // The player finishes the hand, and is not in the next one.
+    "cash sit deal freeze =plays-on add! in! play deal =not-dealt",
+    "cash sit deal remove suspend =folds in! play deal =not-dealt",
+    // Repeats of committed requests succeed, and change nothing.
+    "cash sit#a add#b in#c withdraw#d freeze sit#a add#b in#c withdraw#d =gone",
+    "cash sit add#b in#c deal freeze add#b in#c =plays-on",
+    // A late retry undoes nothing.
+    "cash suspend#a reinstate#b sit suspend#a =in suspend reinstate#b sit!",
+    "cash reinstate#a suspend reinstate#a sit!",
+    // The wallet cannot take the stack.
+    "cash sit fill suspend =out in!",
+    "cup sit suspend =out in! add! deal =dealt reinstate =out in =in",
+    "cup suspend sit!",
+    // Moves.
+    "cup sit freeze leave cup sit#a =out sit#a =out leave deposit sit =out",
+    "cup sit leave suspend cup sit =out",
+    // None of these is a move.
+    "cup sit suspend cup sit!",
+    "cup sit suspend leave sit-more! cash sit!",
+    "cup sit leave withdraw deposit suspend cup sit!",
+    "cash sit suspend cup sit!",
+];
+
+struct Case<'a> {
+    scene: &'a mut Scene,
+    number: i32,
+    table_id: String,
+}
+
+impl Case<'_> {
+    async fn table(&mut self) -> pb::Table {
+        let answer = self.scene.client.tables.get_table(get_table(&self.table_id)).await;
+        answer.expect("a table").into_inner().table.expect("a table")
+    }
+
+    async fn new_table(&mut self, is_tournament: bool, serial: usize) {
+        self.table_id = format!("0198c0de-0000-7000-8000-{:06}{serial:06}", self.number);
+        let mut wanted =
+            pb::TableSettings { currency: "eur".to_owned(), time_to_act: AN_HOUR, ..settings(pb::RulesPreset::Club) };
+        if is_tournament {
+            let start_time = Some(Timestamp { seconds: 1_000_000_000, nanos: 0 });
+            let levels = vec![pb::Level { stakes: STAKES, duration: None }];
+            (wanted.stakes, wanted.tournament) = (None, Some(pb::Tournament { start_time, levels, ..Default::default() }));
+        }
+        self.scene.client.tables.create_table(create(&self.table_id, wanted)).await.expect("a table");
+        for (other, call) in [(1, "deposit"), (1, "sit"), (2, "deposit"), (2, "sit")] {
+            assert_eq!(self.call(other, call, fresh()).await, "");
+        }
+    }
+
+    async fn call(&mut self, who: i32, call: &str, request_id: String) -> String {
+        let (table_id, currency) = (self.table_id.clone(), "eur".to_owned());
+        macro_rules! send {
+            ($service:ident.$rpc:ident($request:expr) $(, $field:ident = $value:expr)*) => {{
+                let mut request = $request;
+                request.request_id = request_id;
+                $(request.$field = $value;)*
+                outcome(self.scene.client.$service.$rpc(request).await)
+            }};
+        }
+        match call {
+            "suspend" | "freeze" => send!(staff.suspend_player(suspend(who)), block_withdrawals = call == "freeze"),
+            "reinstate" => send!(staff.reinstate_player(reinstate(who))),
+            "deposit" => send!(wallets.deposit(deposit(who, 5000)), currency = currency),
+            "fill" => send!(wallets.deposit(deposit(who, Chips::MAX.units() - 4000)), currency = currency),
+            "withdraw" => send!(wallets.withdraw(withdraw(who, 10)), currency = currency),
+            "sit" => send!(tables.take_seat(take_seat(who, 1000)), table_id = table_id, seat = 0),
+            "sit-more" => send!(tables.take_seat(take_seat(who, 1001)), table_id = table_id, seat = 0),
+            "add" => send!(tables.add_chips(add_chips(who, 10)), table_id = table_id),
+            "in" => send!(tables.sit_in(sit_in(who)), table_id = table_id),
+            "out" => send!(tables.sit_out(sit_out(who)), table_id = table_id),
+            "leave" => send!(tables.leave_seat(leave_seat(who)), table_id = table_id),
+            "remove" => send!(tables.leave_seat(leave_seat(who)), table_id = table_id, after_hand = true),
+            "deal" => send!(dealer.deal(deal(self.table().await.next_hand_number)), table_id = table_id),
+            other => panic!("no step is called {other}"),
+        }
+    }
+
+    async fn states(&mut self) -> [&'static str; 2] {
+        let (table, id) = (self.table().await, player(self.number));
+        let seat = match table.players.iter().find(|seated| seated.player_id == id) {
+            None => "=gone",
+            Some(seated) if seated.plays_on => "=plays-on",
+            Some(seated) if seated.leaving => "=folds",
+            Some(seated) if seated.sitting_out => "=out",
+            Some(_) => "=in",
+        };
+        let is_dealt = table.hand.is_some_and(|hand| hand.players.iter().any(|dealt| dealt.player_id == id));
+        [seat, if is_dealt { "=dealt" } else { "=not-dealt" }]
+    }
+}
+
+async fn scripts_at_cash_and_tournament_tables(ground: &Ground) {
+    let mut scene = Scene::over(ground.store().await).await;
+    for (number, script) in (10..).zip(SCRIPTS) {
+        let mut case = Case { scene: &mut scene, number, table_id: String::new() };
+        assert_eq!(case.call(number, "deposit", fresh()).await, "");
+        for (index, step) in script.split(' ').enumerate() {
+            match step {
+                "cash" | "cup" => case.new_table(step == "cup", index).await,
+                "play" => {
+                    let hand = case.table().await.hand.expect("a hand");
+                    case.scene.play_out(hand).await;
+                }
+                _ if step.starts_with('=') => assert!(case.states().await.contains(&step), "step {index} of {script}"),
+                _ => {
+                    let (step, expected) = step.strip_suffix('!').map_or((step, ""), |step| (step, "PLAYER_SUSPENDED"));
+                    let (call, id) = step.split_once('#').map_or((step, fresh()), |(call, id)| (call, id.to_owned()));
+                    assert_eq!(Box::pin(case.call(number, call, id)).await, expected, "step {index} of {script}");
+                }
+            }
+        }
+    }
+    assert_eq!(scene.total_chips().await, 0, "it reconciles, and no chip is in the default currency");
+    scene.stop().await;
+}
