@@ -5,12 +5,13 @@ use tonic::Code;
 
 const REASONS: &str = include_str!("../../../proto/razz/dealer/v1/error_reason.proto");
 
-const SERVICES: [&str; 7] = [
+const SERVICES: [&str; 8] = [
     include_str!("../../../proto/razz/dealer/v1/audit_service.proto"),
     include_str!("../../../proto/razz/dealer/v1/dealer_service.proto"),
     include_str!("../../../proto/razz/dealer/v1/fairness_service.proto"),
     include_str!("../../../proto/razz/dealer/v1/history_service.proto"),
     include_str!("../../../proto/razz/dealer/v1/log_service.proto"),
+    include_str!("../../../proto/razz/dealer/v1/staff_service.proto"),
     include_str!("../../../proto/razz/dealer/v1/table_service.proto"),
     include_str!("../../../proto/razz/dealer/v1/wallet_service.proto"),
 ];

@@ -64,7 +64,7 @@ impl Authority {
     pub fn sign(&self, name: &str, days: i32) -> Pair {
         let folder = self.0.certificate.parent().expect("a folder");
         // Clients have such a URI, and servers such an address.
-        let names = format!("subjectAltName=IP:127.0.0.1,URI:razz://platform/{name}");
+        let names = format!("subjectAltName=IP:127.0.0.1,URI:razz://platform+operator/{name}");
         let pair = Pair::request(folder, name, &["-addext", &names]);
         let (path, days) = (text(&pair.certificate), days.to_string());
         let signs = ["-CA", &self.certificate(), "-CAkey", &text(&self.0.key), "-days", &days];

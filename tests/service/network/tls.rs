@@ -74,6 +74,13 @@ async fn only_clients_of_the_authority_may_call() {
     assert_eq!(run(&[&health[..], &shown].concat()).code, Some(0));
     let watched = ["show", "01981234-0000-7000-8000-000000000000", "--ca", &own.certificate(), "--connect", &address];
     assert!(run(&[&watched[..], &shown].concat()).err.contains("there is no hand"), "commands can use TLS");
+    let mut desk = own.client(serve.addr(), Some(&own.sign("desk", 2))).await.expect("a client");
+    let open = own.client(serve.addr(), Some(&known)).await.expect("a client");
+    desk.staff.revoke_tokens(crate::staff::revoke("known")).await.expect("revoked");
+    assert!(!answers(Ok(open.clone())).await, "a revoked certificate");
+    desk.staff.restore_tokens(crate::staff::restore("known")).await.expect("restored");
+    assert!(answers(Ok(open)).await, "a restored certificate");
+    drop(desk);
     assert_eq!(serve.terminate(), Some(0));
 }
 

@@ -121,7 +121,8 @@ async fn the_next_dealer_finishes_a_suspension_from_each_step(ground: &Ground) {
         client.wallets.deposit(deposit(number, 400)).await.expect("chips");
         assert_eq!([buy_in(client.clone(), TABLE, number).await, buy_in(client.clone(), OTHER, number).await], [""; 2]);
         let id = player(number);
-        let stop = format!("CREATE TRIGGER stop{number} BEFORE {write} ON {table} FOR EACH ROW WHEN ({whose} = '{id}')");
+        let stop =
+            format!("CREATE TRIGGER stop{number} BEFORE {write} ON {table} FOR EACH ROW WHEN ({whose} = '{id}')");
         let postgres = format!("{stop} EXECUTE FUNCTION razz_refuse('stop')");
         change_schema(ground, postgres, format!("{stop} BEGIN SELECT RAISE(ABORT, 'stop'); END")).await;
         client.staff.suspend_player(request.clone()).await.expect_err("it is not finished");

@@ -48,7 +48,10 @@ async fn each_request_is_recorded_once_and_a_wrong_one_changes_nothing(ground: &
     let all = records(&mut s.client, "").await;
     let kinds: Vec<_> = all.iter().map(|record| (record.number, record.kind())).collect();
     assert_eq!(kinds, [(3, Kind::TokensRestored), (2, Kind::PlayerReinstated), (1, Kind::PlayerSuspended)]);
-    assert_eq!((&all[2].reason, &all[2].request_id, all[2].block_withdrawals), (&first.reason, &first.request_id, true));
+    assert_eq!(
+        (&all[2].reason, &all[2].request_id, all[2].block_withdrawals),
+        (&first.reason, &first.request_id, true)
+    );
     assert_eq!(records(&mut s.client, &first.player_id).await, [all[0].clone(), record.expect("a record")]);
     s.stop().await;
 }

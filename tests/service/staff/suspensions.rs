@@ -62,7 +62,8 @@ impl Case<'_> {
         if is_tournament {
             let start_time = Some(Timestamp { seconds: 1_000_000_000, nanos: 0 });
             let levels = vec![pb::Level { stakes: STAKES, duration: None }];
-            (wanted.stakes, wanted.tournament) = (None, Some(pb::Tournament { start_time, levels, ..Default::default() }));
+            (wanted.stakes, wanted.tournament) =
+                (None, Some(pb::Tournament { start_time, levels, ..Default::default() }));
         }
         self.scene.client.tables.create_table(create(&self.table_id, wanted)).await.expect("a table");
         for (other, call) in [(1, "deposit"), (1, "sit"), (2, "deposit"), (2, "sit")] {
