@@ -210,6 +210,23 @@ const cases: Cases = {
     same((await failure(stuck.getServerInfo())).code, Code.DeadlineExceeded);
   },
 
+  async "staff suspend and revoke"({ connect, direct, setup, retries, table, seat, playerId }) {
+    const tableId = await table(playerId);
+    const first = await direct.suspendPlayer({ playerId, reason: "a test" });
+    same((await failure(seat(tableId, playerId))).reason, "PLAYER_SUSPENDED");
+    const second = await direct.reinstatePlayer({ playerId });
+    await seat(tableId, playerId);
+    same(await all(direct.each.listStaffRecords({ subject: playerId, pageSize: 1 })), [second.record, first.record]);
+
+    const tokens = [setup.leaked, () => setup.leaked];
+    const streams = tokens.map((token) => connect("direct", { token }).watchTable({ tableId }));
+    for (const stream of streams) await stream.next();
+    await direct.revokeTokens({ name: "leaked", reason: "a test" });
+    for (const stream of streams) same((await failure(all(stream))).reason, "NOT_AUTHENTICATED");
+    // Only the function is asked for another token, once.
+    same(retries.map(({ reason }) => reason), ["NOT_AUTHENTICATED"]);
+  },
+
   async "a retry waits as long as the dealer asks"({ connect, setup, retries }) {
     const client = connect("direct", { token: setup.player });
     await eventually("a retry", () => client.listTables().then(() => retries.length > 0));

@@ -94,6 +94,7 @@ class Stage:
             "staff": self.token("staff", "platform", "cashier", "operator"),
             "auditor": self.token("auditor", "auditor"),
             "player": self.token("player", "player"),
+            "leaked": self.token("leaked", "auditor"),
         }
 
     def run(self, *command: str) -> str:

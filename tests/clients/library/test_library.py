@@ -155,6 +155,24 @@ class Library(unittest.TestCase):
             error = self.failure(self.client("direct", token=token).get_server_info)
             self.assertEqual(error.reason, "NOT_AUTHENTICATED")
 
+    def test_staff_suspend_and_revoke(self) -> None:
+        table = self.table(self.player)
+        first = self.direct.suspend_player(player_id=self.player, reason="a test").record
+        self.assertEqual(self.failure(lambda: self.seat(table, self.player)).reason, "PLAYER_SUSPENDED")
+        second = self.direct.reinstate_player(player_id=self.player).record
+        self.seat(table, self.player)
+        self.assertEqual(list(self.direct.each.list_staff_records(subject=self.player, page_size=1)), [second, first])
+
+        tokens = SETUP["leaked"], lambda: SETUP["leaked"]
+        streams = [self.client("direct", token=token).watch_table(table_id=table) for token in tokens]
+        for stream in streams:
+            next(stream)
+        self.direct.revoke_tokens(name="leaked", reason="a test")
+        for stream in streams:
+            self.assertRaisesRegex(razz.RazzError, "^NOT_AUTHENTICATED", list, stream)
+        # Only the function is asked for another token, once.
+        self.assertEqual([error.reason for error in self.retries], ["NOT_AUTHENTICATED"])
+
     def test_a_retry_waits_as_long_as_the_dealer_asks(self) -> None:
         client = self.client("direct", token=SETUP["player"])
         while not self.retries:
