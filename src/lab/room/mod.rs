@@ -1,6 +1,7 @@
 //! A simulated card room on the pure engine: players of different skill, honest friends, and cheaters. It measures
-//! the report of suspicious pairs. The same [`Plan`] gives the same hands.
+//! the reports of suspicious pairs and quick losses. The same [`Plan`] gives the same hands.
 
+mod newcomer;
 mod odds;
 mod player;
 mod session;
@@ -10,6 +11,7 @@ use rand::seq::SliceRandom;
 use rand::{RngExt, SeedableRng};
 
 use crate::engine::{Event, Hand};
+pub use newcomer::{Manner, Newcomer};
 pub use player::{Cheat, Style, Turn};
 use session::{Guest, Session};
 

@@ -54,7 +54,7 @@ impl Turn {
         self.first(&[Action::Check, Action::BringIn, Action::Show]).unwrap_or(Action::Fold)
     }
 
-    fn stay(&self) -> Action {
+    pub(super) fn stay(&self) -> Action {
         self.first(&[Action::Call]).unwrap_or_else(|| self.give_up())
     }
 
@@ -134,6 +134,10 @@ pub enum Cheat {
     Collect,
     /// Neither bets nor raises when alone with the partner.
     Spare,
+    /// Raises at every turn, and folds on seventh street.
+    RaiseAndFold,
+    /// Raises at every turn while the partner is in the pot.
+    Raise,
 }
 
 impl Cheat {
@@ -155,6 +159,8 @@ impl Cheat {
             Cheat::Collect if alone && late && turn.legal.offer(Action::Bet).is_some() => Action::Bet,
             Cheat::Collect if alone && late && honest == Action::Fold => turn.stay(),
             Cheat::Spare if alone && honest != Action::Fold => turn.stay(),
+            Cheat::RaiseAndFold if turn.street == Street::Seventh => turn.give_up(),
+            Cheat::RaiseAndFold | Cheat::Raise => turn.attack(),
             _ => honest,
         }
     }

@@ -8,31 +8,41 @@ use rand::seq::SliceRandom;
 
 use super::{Cheat, Style, Turn, player_id};
 use crate::engine::{
-    Card, CardSet, Chips, Command, Currency, DealtIn, Deck, DeckBond, DeckOrigin, Event, Hand, Opening, PlayerId,
-    Preset, RULES_REVISION, Rake, Seat, Settings, Stakes, decide,
+    Action, Card, CardSet, Chips, Command, Currency, DealtIn, Deck, DeckBond, DeckOrigin, Event, Hand, Opening,
+    PlayerId, Preset, RULES_REVISION, Rake, Seat, Settings, Stakes, decide,
 };
 
 /// The chance that a player misses a turn.
 const TIME_OUT: f64 = 0.002;
+/// With fewer small bets, a player buys in again.
+pub(super) const SHORT_STACK: i64 = 4;
 
 /// A player at the table.
 pub(super) struct Guest {
     id: PlayerId,
     style: Style,
-    cheat: Option<Cheat>,
-    stack: Chips,
+    pub cheat: Option<Cheat>,
+    pub stack: Chips,
+    /// The chance that they call where their style would fold.
+    pub curiosity: f64,
 }
 
 impl Guest {
     pub fn new(number: usize, style: Style, cheat: Option<Cheat>) -> Guest {
-        Guest { id: PlayerId::new(&player_id(number)).expect("a valid id"), style, cheat, stack: Chips::ZERO }
+        Guest {
+            id: PlayerId::new(&player_id(number)).expect("a valid id"),
+            style,
+            cheat,
+            stack: Chips::ZERO,
+            curiosity: 0.0,
+        }
     }
 }
 
 /// Yields hands without end.
 pub(super) struct Session {
     /// From seat 1. None or two of them cheat.
-    guests: Vec<Guest>,
+    pub guests: Vec<Guest>,
     settings: Settings,
     cheating: f64,
     hands: u64,
@@ -51,7 +61,7 @@ impl Session {
     /// Lets short stacks buy in, and opens the next hand.
     fn open(&mut self) -> Opening {
         let small_bet = self.settings.stakes.small_bet();
-        for guest in self.guests.iter_mut().filter(|guest| guest.stack < small_bet.times(4)) {
+        for guest in self.guests.iter_mut().filter(|guest| guest.stack < small_bet.times(SHORT_STACK)) {
             guest.stack += small_bet.times(self.random.random_range(20..80));
         }
         self.hands += 1;
@@ -90,6 +100,9 @@ impl Session {
             style = style.against(guest(opponents().next()?).style);
         }
         let mut action = style.act(&turn, &mut self.random);
+        if action == Action::Fold && guest(seat).curiosity > 0.0 && self.random.random_bool(guest(seat).curiosity) {
+            action = turn.stay();
+        }
         if let Some(cheat) = guest(seat).cheat.filter(|_| cheats)
             && let Some(partner) = opponents().find(|&other| guest(other).cheat.is_some())
         {
