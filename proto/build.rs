@@ -8,7 +8,15 @@ use std::path::{Path, PathBuf};
 const API: &str = "razz/dealer/v1";
 
 /// Unary calls that were added to a released service.
-const ADDED_CALLS: &[&str] = &["list_deck_openings", "get_hand_records", "list_wallets", "pledge_cut", "cut"];
+const ADDED_CALLS: &[&str] = &[
+    "list_deck_openings",
+    "get_hand_records",
+    "list_wallets",
+    "pledge_cut",
+    "cut",
+    "list_results",
+    "list_quick_losses",
+];
 
 fn main() -> Result<(), Box<dyn Error>> {
     // Not all of proto/: the client libraries are there too.

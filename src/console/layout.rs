@@ -73,6 +73,7 @@ fn navigation(visit: &Visit) -> Markup {
         ("/hands", "Hands", visit.may("ListHands")),
         ("/players", "Players", !is_player),
         ("/player", "My account", is_player),
+        ("/results", "Results", visit.may("ListResults")),
         ("/suspicious", "Suspicious pairs", visit.may("ListSuspiciousPairs")),
         ("/audit", "Audit", visit.may("Reconcile")),
     ];

@@ -9,7 +9,9 @@ use hyper::http::request::Parts;
 use hyper::{Method, Request};
 
 use super::http::{self, Answer, Params, Response};
-use super::pages::{audit, downloads, hand, hands, live, pairs, player, room, search, sign_in, table, wallets};
+use super::pages::{
+    audit, downloads, hand, hands, live, pairs, player, results, room, search, sign_in, table, wallets,
+};
 use super::visit::Visit;
 use super::{Console, assets, forms, guard, layout};
 use crate::client::{Problem, ProblemKind};
@@ -63,6 +65,8 @@ fn route(visit: &Arc<Visit>, is_post: bool) -> BoxFuture<'_, Answer> {
         (GET, &["hands", id, file]) => downloads::file(visit, id, file).boxed(),
         (GET, ["players"]) => wallets::page(visit).boxed(),
         (GET, ["player"]) => player::page(visit).boxed(),
+        (GET, ["results"]) => results::page(visit).boxed(),
+        (GET, ["results.csv"]) => results::csv(visit).boxed(),
         (GET, ["pair"]) => pairs::pair(visit).boxed(),
         (GET, ["suspicious"]) => pairs::suspicious(visit).boxed(),
         (GET, ["audit"]) => audit::page(visit).boxed(),

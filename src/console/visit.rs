@@ -14,7 +14,8 @@ use crate::identity::Role;
 use crate::pb::{self, CallerRole};
 
 const CALL_TIMEOUT: Duration = Duration::from_secs(20);
-/// The search for suspicious pairs reads every hand of its period.
+/// These read every hand of their period.
+const SEARCHES: [&str; 3] = ["list_quick_losses", "list_results", "list_suspicious_pairs"];
 const SEARCH_TIMEOUT: Duration = Duration::from_mins(5);
 /// How long the retries of one call may wait in all.
 const RETRY_BUDGET: Duration = Duration::from_secs(2);
@@ -143,7 +144,7 @@ pub(super) async fn identify(console: &Console, token: Option<&str>) -> Answer<p
 }
 
 pub(super) async fn in_time<T, E: Into<Problem>>(method: &str, call: impl Future<Output = Result<T, E>>) -> Answer<T> {
-    let limit = if method == "list_suspicious_pairs" { SEARCH_TIMEOUT } else { CALL_TIMEOUT };
+    let limit = if SEARCHES.contains(&method) { SEARCH_TIMEOUT } else { CALL_TIMEOUT };
     let late = |_| Problem::new(ProblemKind::Failed, "the dealer did not answer in time");
     timeout(limit, call).await.map_err(late)?.map_err(Into::into)
 }

@@ -129,7 +129,7 @@ impl Permits {
         self.reports.acquire().await
     }
 
-    /// Waits for the permit to search for suspicious pairs. A search keeps a core busy, so only one runs at a time.
+    /// Waits for the permit to search for cheaters. A search keeps a core busy, so only one runs at a time.
     pub async fn search(&self) -> Result<MutexGuard<'_, ()>, DealerError> {
         lock(&self.search).await.map_err(|_| DealerError::Crowded { crowd: Crowd::Reads, limit: 1 })
     }

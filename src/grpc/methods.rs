@@ -36,6 +36,8 @@ const METHODS: &[(&str, Kind, &[Role])] = &[
     ("ReportService/GetBooks", Figures, &[Platform, Cashier, Auditor, Operator]),
     ("ReportService/GetPairReport", Figures, STAFF),
     ("ReportService/GetRakeReport", Figures, STAFF),
+    ("ReportService/ListQuickLosses", Figures, STAFF),
+    ("ReportService/ListResults", Figures, STAFF),
     ("ReportService/ListSessions", Figures, READERS),
     ("ReportService/ListSuspiciousPairs", Figures, STAFF),
     ("ReportService/RebuildReports", Unary, &[Operator]),

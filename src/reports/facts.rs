@@ -5,6 +5,8 @@ use prost::Message;
 use super::suspicion;
 use crate::engine::{Chips, Event, Hand, PerSeat, pots};
 use crate::ledger;
+use crate::store::StoreError;
+use crate::store::reports::damaged;
 
 /// The facts of one hand. They are stored in this encoding, so a change needs a new `reports::VERSION`.
 #[derive(Clone, PartialEq, Eq, Message)]
@@ -69,6 +71,18 @@ impl Facts {
     /// Each player with their part of the rake.
     pub fn rake(&self) -> impl Iterator<Item = (&str, i64)> {
         self.players().zip(self.rake.iter().copied())
+    }
+
+    /// Each player with their gain and their part of the rake.
+    pub(super) fn results(&self) -> impl Iterator<Item = (&str, i64, i64)> {
+        self.rake().zip(&self.gains).map(|((player, rake), gain)| (player, *gain, rake))
+    }
+
+    /// Decodes other facts into the memory of these.
+    pub(super) fn read(&mut self, bytes: &[u8]) -> Result<&Facts, StoreError> {
+        self.clear();
+        self.merge(bytes).map_err(|_| damaged())?;
+        Ok(self)
     }
 
     /// A player's gain and part of the rake. `None` if they were not dealt in.

@@ -1,4 +1,4 @@
-//! The reports of the back office: rake, sessions, pairs of players, and suspicious pairs.
+//! The reports of the back office: rake, results, sessions, pairs of players, suspicious pairs and quick losses.
 //!
 //! They are derived data. `Reports` reads the feed, and stores what [`count`] makes of each entry. A [`Snapshot`]
 //! answers questions about a prefix of the log. Commands never wait for either.
@@ -7,7 +7,9 @@ pub mod count;
 pub mod facts;
 mod pair;
 mod period;
+pub mod quick_losses;
 mod rake;
+mod results;
 mod sessions;
 mod snapshot;
 pub mod suspicion;
@@ -16,6 +18,7 @@ mod update;
 pub use pair::{PairReport, SharedHand};
 pub use period::Period;
 pub use rake::{Grouping, RakeReport, RakeRow};
+pub use results::{Figures, Results};
 pub use sessions::Session;
 pub use snapshot::{Coverage, Scan, Snapshot};
 pub(crate) use update::Reports;

@@ -4,12 +4,15 @@
 //! ones can be left out. This needs no transaction, and also holds from one page to the next.
 
 use prost::Message;
+use tokio::task::spawn_blocking;
 
 use super::facts::Facts;
 use super::{Period, VERSION};
 use crate::engine::{Currency, Micros};
+use crate::ledger::TableId;
 use crate::store::StoreError;
-use crate::store::reports::{HandRow, ReportStore, Stretch, damaged};
+use crate::store::reports::{HandRow, ReportStore, Selection, Slice, Stretch, damaged};
+use crate::world::panics::catch;
 
 /// How many hands are read at once. Other tasks run between two reads.
 pub(super) const HANDS_PER_READ: u32 = 1_000;
@@ -80,6 +83,31 @@ impl<'a> Snapshot<'a> {
     /// All hands of a period.
     pub fn scan(&'a self, currency: &'a Currency, period: &Period) -> Scan<'a> {
         Scan { snapshot: self, currency, first: (period.0.start, 0), end: period.0.end }
+    }
+
+    /// The hands and seats of a period. A table must have this currency.
+    pub fn select(&self, currency: &Currency, table: Option<TableId>, period: &Period) -> Selection {
+        let (currency, period) = (currency.clone(), period.0.clone());
+        Selection { currency, table, period, entries: self.coverage.entries, has_places: false }
+    }
+
+    /// Adds each slice to a sum. That takes milliseconds, so another thread does it while the next slice is read.
+    pub(super) async fn fold<T: Send + 'static>(
+        &self,
+        selection: &Selection,
+        mut sum: T,
+        add: fn(&mut T, &Slice) -> Result<(), StoreError>,
+    ) -> Result<T, StoreError> {
+        let mut read = Some(self.store.slice(selection, selection.first()).await?);
+        while let Some(slice) = read.take() {
+            let next = slice.next;
+            let adding = spawn_blocking(move || catch(move || add(&mut sum, &slice).map(|()| sum)));
+            if let Some(first) = next {
+                read = Some(self.store.slice(selection, first).await?);
+            }
+            sum = adding.await.ok().flatten().ok_or_else(damaged)??;
+        }
+        Ok(sum)
     }
 
     pub(super) async fn hands_of(

@@ -6,6 +6,7 @@ use std::time::Duration;
 use tokio::sync::Mutex;
 use tokio::time::{sleep, timeout};
 
+use super::results::KeptResults;
 use super::{Snapshot, VERSION, count};
 use crate::store::StoreError;
 use crate::store::reports::{Batch, Cursor, ReportStore};
@@ -28,6 +29,7 @@ pub(crate) struct Reports {
     /// Held during an update.
     updating: Arc<Mutex<()>>,
     freshness: Arc<parking_lot::Mutex<Freshness>>,
+    pub results: Arc<KeptResults>,
 }
 
 /// How old the reports are.
@@ -58,7 +60,7 @@ enum Updated {
 impl Reports {
     pub fn new(log: Arc<Log>) -> Reports {
         let freshness = Freshness { complete_at: Stopwatch::start(), goal: None };
-        Reports { log, updating: Arc::default(), freshness: Arc::new(freshness.into()) }
+        Reports { log, updating: Arc::default(), freshness: Arc::new(freshness.into()), results: Arc::default() }
     }
 
     /// How long ago the reports were complete. It does not ask the store, so it also grows while that hangs.

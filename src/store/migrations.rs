@@ -22,6 +22,7 @@ const POSTGRES: &[(i64, &str, &str)] = &[
     (13, "default_wallets", include_str!("../../migrations/postgres/0013_default_wallets.sql")),
     (14, "sequences", include_str!("../../migrations/postgres/0014_sequences.sql")),
     (15, "record_format", include_str!("../../migrations/postgres/0015_record_format.sql")),
+    (16, "report_seats", include_str!("../../migrations/postgres/0016_report_seats.sql")),
     (17, "staff_records", include_str!("../../migrations/postgres/0017_staff_records.sql")),
 ];
 
@@ -34,6 +35,7 @@ const SQLITE: &[(i64, &str, &str)] = &[
     (11, "reports", include_str!("../../migrations/sqlite/0011_reports.sql")),
     (14, "list_indexes", include_str!("../../migrations/sqlite/0014_list_indexes.sql")),
     (15, "record_format", include_str!("../../migrations/sqlite/0015_record_format.sql")),
+    (16, "report_seats", include_str!("../../migrations/sqlite/0016_report_seats.sql")),
     (17, "staff_records", include_str!("../../migrations/sqlite/0017_staff_records.sql")),
 ];
 

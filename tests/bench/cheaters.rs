@@ -1,11 +1,15 @@
-//! How many simulated cheaters are found: the tables of `docs/audit/suspicious-pairs.md`.
+//! How many simulated cheaters are found: the tables of `docs/audit/suspicious-pairs.md` and `quick-losses.md`.
 //!
-//! `cargo bench --bench cheaters`. Tune the detector only on seeds below 1,000, so that these stay a fair test.
+//! `cargo bench --bench cheaters` prints both, and with `-- quick-losses` only those. Tune only on seeds below 1,000,
+//! so that these stay a fair test.
 
+#[path = "../rules/quick_losses/rooms.rs"]
+mod newcomers;
 #[path = "../rules/suspicion/rooms.rs"]
 mod rooms;
 
-use razz_dealer::lab::room::Plan;
+use newcomers::{examine, listed, newcomer};
+use razz_dealer::lab::room::{Manner, Newcomer, Plan};
 use rooms::{CHEATERS, Score, room, score};
 
 /// For each figure.
@@ -22,6 +26,52 @@ fn row(first: &str, score: &Score) {
 }
 
 fn main() {
+    let wanted = std::env::args().skip(1).find(|arg| !arg.starts_with('-')).unwrap_or_default();
+    let parts: [(&str, fn()); _] =
+        [("pairs", pairs), ("quick-losses/dumps", dumps), ("quick-losses/honest", honest_losses)];
+    for (_, print) in parts.into_iter().filter(|part| part.0.contains(&wanted)) {
+        print();
+    }
+}
+
+fn dumps() {
+    let [two, six, eight] = [2, 6, 8].map(|seats| newcomer(Manner::DumpByFolding, seats));
+    let cases = [
+        ("heads-up", two),
+        ("heads-up, 60 small bets", Newcomer { buy_in_bets: 60, ..two }),
+        ("heads-up, 400 small bets", Newcomer { buy_in_bets: 400, ..two }),
+        ("heads-up, five buy-ins of 30", Newcomer { buy_ins: 5, buy_in_bets: 30, ..two }),
+        ("heads-up, 75 at each of two stakes", Newcomer { tables: &[20, 100], buy_in_bets: 75, ..two }),
+        ("heads-up, 25% cover", Newcomer { cheating: 0.75, ..two }),
+        ("heads-up, 50% cover", Newcomer { cheating: 0.5, ..two }),
+        ("alone with two accomplices", Newcomer { seats: 3, accomplices: 2, ..two }),
+        ("alone with three accomplices", Newcomer { seats: 4, accomplices: 3, ..two }),
+        ("six seats", six),
+        ("eight seats", eight),
+        ("eight seats, three accomplices", Newcomer { accomplices: 3, ..eight }),
+    ];
+    println!("\n| dump | by folding | by calling | by raising |\n| --- | --- | --- | --- |");
+    for ((name, case), seed) in cases.into_iter().zip((1000..).step_by(100)) {
+        let manners = [Manner::DumpByFolding, Manner::DumpByCalling, Manner::DumpByRaising];
+        let found = manners.map(|manner| format!("{}%", listed(&Newcomer { manner, ..case }, seed..seed + 100)));
+        println!("| {name} | {} |", found.join(" | "));
+    }
+}
+
+fn honest_losses() {
+    println!("\n| seats | novices | players who never fold |\n| --- | --- | --- |");
+    for (seats, seed) in [2, 3, 6].into_iter().zip((10_000..).step_by(1000)) {
+        let flagged = [Manner::Novice, Manner::NeverFolds].map(|manner| {
+            let count = listed(&Newcomer { buy_ins: 3, buy_in_bets: 50, ..newcomer(manner, seats) }, seed..seed + 300);
+            format!("{count} of 300")
+        });
+        println!("| {seats} | {} |", flagged.join(" | "));
+    }
+    let flags = examine(room(20_000, 300, 0.0).play()).len();
+    println!("\nFlags in an honest room of 200 regulars: {flags}");
+}
+
+fn pairs() {
     let mut seeds = 1000..;
     header("shared hands | chances taken");
     for shared in [1000, 300] {

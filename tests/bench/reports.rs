@@ -2,7 +2,7 @@
 //! and also that Postgres database, which must be empty.
 //!
 //! The engine plays the hands of 200 simulated players. They are counted as if at 25 tables that each deal
-//! a hand a minute. Their records are not stored, because no report reads them.
+//! a hand a minute. Their records are not stored, so the results are timed without the names of a page.
 
 use jiff::tz::TimeZone;
 use razz_dealer::engine::{Currency, Micros, PlayerId};
@@ -98,6 +98,11 @@ async fn measure(store: &dyn ReportStore, period: &Period) {
     .await;
     let pair = async || snapshot.pair(currency, players.each_ref(), period).await.expect("a report").hands.len();
     time("a pair", pair).await;
+    for (name, table) in [("results", None), ("results of a table", Some(TableId([1; 16])))] {
+        let selection = snapshot.select(currency, table, period);
+        time(name, async || snapshot.results(&selection).await.expect("results").total.played.hands).await;
+    }
+    time("quick losses", async || snapshot.quick_losses(currency, period).await.expect("a list").hands).await;
     time("suspicious pairs", async || {
         let (mut scan, mut detector) = (snapshot.scan(currency, period), Detector::default());
         while let Some(hands) = scan.next().await.expect("hands") {

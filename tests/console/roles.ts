@@ -7,10 +7,10 @@ import { Room } from "./support/room.js";
 import { commands, EVERYBODY, FORMS, pages } from "./support/routes.js";
 
 const MENUS: Record<string, string> = {
-  platform: "/ /hands /players /suspicious",
+  platform: "/ /hands /players /results /suspicious",
   cashier: "/ /players",
-  auditor: "/ /hands /players /suspicious /audit",
-  operator: "/ /hands /players /suspicious /audit",
+  auditor: "/ /hands /players /results /suspicious /audit",
+  operator: "/ /hands /players /results /suspicious /audit",
   ann: "/ /hands /player",
 };
 

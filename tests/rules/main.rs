@@ -9,6 +9,7 @@ mod laws;
 mod low;
 mod pots;
 mod proofs;
+mod quick_losses;
 mod record;
 mod revisions;
 mod rng_report;

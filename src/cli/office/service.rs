@@ -22,7 +22,7 @@ pub(in crate::cli) struct ServiceArgs {
     /// The service to ask.
     #[arg(long, value_name = "HOST:PORT", default_value = "127.0.0.1:50051")]
     connect: Address,
-    /// How long to wait for each answer. Without it: 60, and 900 for suspicious pairs.
+    /// How long to wait for each answer. Without it: 60, and 900 for results, suspicious pairs and quick losses.
     #[arg(long, value_name = "SECONDS", value_parser = clap::value_parser!(u64).range(1..=86_400))]
     timeout: Option<u64>,
     #[command(flatten)]
@@ -196,6 +196,8 @@ calls! {
     ListSessionsRequest => ListSessionsResponse [sessions: PlayerSession], reports.list_sessions;
     GetPairReportRequest => GetPairReportResponse [hands: SharedHand], reports.get_pair_report;
     ListSuspiciousPairsRequest => ListSuspiciousPairsResponse [pairs: PlayerPair], reports.list_suspicious_pairs;
+    ListResultsRequest => ListResultsResponse [results: PlayerResult], reports.list_results;
+    ListQuickLossesRequest => ListQuickLossesResponse [losses: QuickLoss], reports.list_quick_losses;
     GetBooksRequest => GetBooksResponse, reports.get_books;
     RebuildReportsRequest => RebuildReportsResponse, reports.rebuild_reports;
 }

@@ -22,6 +22,16 @@ pub fn hand(id: &str, number: i32) -> Markup {
     html! { a.nowrap href={ "/hands/" (id) } { "Hand " (number) } }
 }
 
+/// The hands behind a suspicion.
+pub fn examples(ids: &[String]) -> Markup {
+    html! {
+        p.names {
+            span.muted { "Look first at" }
+            @for (index, id) in ids.iter().enumerate() { a href={ "/hands/" (id) } { "example " (index + 1) } }
+        }
+    }
+}
+
 /// A button that opens a form with these values, if the visitor may call its method.
 pub fn form(visit: &Visit, method: &str, form: &str, label: &str, values: &[(&str, &str)]) -> Markup {
     html! { @if visit.may(method) { a.button href=(url(&format!("/do/{form}"), values)) { (label) } } }

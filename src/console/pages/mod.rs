@@ -10,6 +10,8 @@ pub(super) mod live;
 mod lobby;
 pub(super) mod pairs;
 pub(super) mod player;
+mod quick_losses;
+pub(super) mod results;
 pub(super) mod room;
 pub(super) mod search;
 pub(super) mod sign_in;

@@ -2,8 +2,8 @@
 
 use maud::{Markup, html};
 
-use super::days;
 use super::lobby::TableNames;
+use super::{days, quick_losses};
 use crate::console::html::parts::{self, amount};
 use crate::console::html::{links, words};
 use crate::console::http::{self, Answer, url};
@@ -85,6 +85,7 @@ pub async fn suspicious(visit: &Visit) -> Answer {
         }
         (parts::filter(visit, &FILTER[2..], &[]))
         div id="pairs" { (search(visit).await.unwrap_or_else(|why| parts::problem(&why))) }
+        (parts::panel("Quick losses", quick_losses::list(visit).await))
     };
     Ok(layout::page(visit, "Suspicious pairs", &content))
 }
@@ -125,12 +126,7 @@ fn suspicion(suspicion: &pb::Suspicion) -> Markup {
     html! {
         div.suspicion {
             p { span.tag.warn { (kind) } " " (words::text(&suspicion.text)) }
-            p.names {
-                span.muted { "Look first at" }
-                @for (index, id) in suspicion.hand_ids.iter().enumerate() {
-                    a href={ "/hands/" (id) } { "example " (index + 1) }
-                }
-            }
+            (links::examples(&suspicion.hand_ids))
         }
     }
 }

@@ -93,6 +93,7 @@ fn title(visit: &Visit, table: &pb::Table, settings: &pb::TableSettings) -> Mark
             }
             div.buttons {
                 a.button href=(url("/hands", &[("table", id)])) { "Past hands" }
+                @if visit.may("ListResults") { a.button href=(url("/results", &[("table", id)])) { "Results" } }
                 (form("CollectRake", "collect-rake", "Collect rake"))
                 @if is_open(table) {
                     (form("UpdateTable", "change-table", "Settings")) (form("CloseTable", "close-table", "Close"))

@@ -1,11 +1,14 @@
 //! The reports for a caller: up to date, with permits for their reads, and in pages.
 
+use std::ops::Range;
+
 use tokio::task::spawn_blocking;
 
 use crate::dealer::Dealer;
 use crate::dealer::error::{DealerError, InvalidFields};
 use crate::engine::{Currency, PlayerId};
 use crate::ledger::TableId;
+use crate::reports::quick_losses::QuickLosses;
 use crate::reports::suspicion::{Detector, Verdict};
 use crate::reports::{Coverage, Grouping, PairReport, Period, RakeReport, Session, Snapshot};
 use crate::store::reports::{Books, damaged};
@@ -42,8 +45,14 @@ impl ReportQuery {
 
     /// The rows of the page that is asked for.
     pub fn page_of<'a, T>(&self, rows: &'a mut [T]) -> &'a mut [T] {
-        let end = self.page_end().min(rows.len());
-        &mut rows[self.page.map_or(0, |page| page.offset.min(end))..end]
+        let range = self.range(rows.len());
+        &mut rows[range]
+    }
+
+    /// Where that page is among so many rows.
+    pub fn range(&self, rows: usize) -> Range<usize> {
+        let end = self.page_end().min(rows);
+        self.page.map_or(0, |page| page.offset.min(end))..end
     }
 
     /// The page after this one, if there is one with so many rows in all.
@@ -56,7 +65,7 @@ impl ReportQuery {
     }
 }
 
-type Covered<T> = Result<(T, Coverage), DealerError>;
+pub(super) type Covered<T> = Result<(T, Coverage), DealerError>;
 
 impl Dealer {
     pub(crate) async fn rake_report(&self, query: &ReportQuery, by: &Grouping) -> Covered<RakeReport> {
@@ -96,6 +105,13 @@ impl Dealer {
         Ok((verdict.ok_or_else(damaged)?, self.finish_report(snapshot).await?))
     }
 
+    pub(crate) async fn quick_losses(&self, query: &ReportQuery) -> Covered<QuickLosses> {
+        let _alone = self.state.permits.search().await?;
+        let snapshot = self.report_snapshot(query).await?;
+        let _permit = self.state.permits.report().await?;
+        Ok((snapshot.quick_losses(&query.currency, &query.period).await?, self.finish_report(snapshot).await?))
+    }
+
     pub(crate) async fn books(&self, currency: &Currency) -> Result<Books, DealerError> {
         let _permit = self.state.permits.report().await?;
         Ok(self.reports.store()?.books(currency).await?)
@@ -118,12 +134,12 @@ impl Dealer {
     }
 
     /// The next page may be asked of an older dealer, which refuses a token with a generation.
-    async fn finish_report(&self, snapshot: Snapshot<'_>) -> Result<Coverage, DealerError> {
+    pub(super) async fn finish_report(&self, snapshot: Snapshot<'_>) -> Result<Coverage, DealerError> {
         let (coverage, is_known) = (snapshot.finish().await?, self.state.allows_report_generations().await?);
         Ok(Coverage { generation: coverage.generation.filter(|_| is_known), ..coverage })
     }
 
-    async fn report_snapshot(&self, query: &ReportQuery) -> Result<Snapshot<'_>, DealerError> {
+    pub(super) async fn report_snapshot(&self, query: &ReportQuery) -> Result<Snapshot<'_>, DealerError> {
         let wanted = match query.page {
             Some(page) => Some(page.coverage.entries),
             None => self.reports.catch_up().await,

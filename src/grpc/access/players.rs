@@ -134,6 +134,8 @@ fields! {
     ListDeckKeysRequest {}
     ListDeckOpeningsRequest {}
     ListHandsRequest { only_player: [filter.get_or_insert_default().player_id] }
+    ListQuickLossesRequest {}
+    ListResultsRequest {}
     ListSessionsRequest { only_player: [player_id] }
     ListStaffRecordsRequest {}
     ListSuspiciousPairsRequest {}

@@ -7,12 +7,13 @@ use super::answer::{int, timestamp};
 use super::fields::{All, BadRequest, wrong};
 use super::ids::{currency, player_id, table_id};
 use super::pages::{given, micros, page_size, token, token_bytes};
-use crate::dealer::{ReportPage, ReportQuery};
+use crate::dealer::{NamedResults, ReportPage, ReportQuery};
 use crate::engine::PlayerId;
 use crate::ledger::TableId;
 use crate::pb;
+use crate::reports::quick_losses::{QuickLoss, QuickLosses};
 use crate::reports::suspicion::{Kind, Suspicion, SuspiciousPair, Verdict};
-use crate::reports::{Coverage, Grouping, PairReport, Period, RakeReport, RakeRow, Session, SharedHand};
+use crate::reports::{Coverage, Figures, Grouping, PairReport, Period, RakeReport, RakeRow, Session, SharedHand};
 use crate::store::reports::{Books, saturate};
 
 /// The fields that all reports share.
@@ -71,6 +72,10 @@ pub fn players(request: &pb::GetPairReportRequest) -> Result<[PlayerId; 2], BadR
     if one == other { Err(wrong("other_player_id", "another player than player_id")) } else { Ok([one, other]) }
 }
 
+pub fn table(request: &pb::ListResultsRequest) -> Result<Option<TableId>, BadRequest> {
+    given(&request.table_id, table_id)
+}
+
 const fn coverage(counted: Coverage) -> pb::ReportCoverage {
     pb::ReportCoverage {
         entry_count: counted.entries.cast_signed(),
@@ -106,6 +111,30 @@ pub fn rake(
         hand_count: report.total.hands,
         uncollected_rake: saturate(report.uncollected),
         next_page_token: page_token(next),
+        coverage: Some(coverage(counted)),
+    }
+}
+
+pub fn results(query: &ReportQuery, named: &NamedResults, counted: Coverage) -> pb::ListResultsResponse {
+    let row = |(player, own): &(String, Figures)| pb::PlayerResult {
+        player_id: player.clone(),
+        display_name: named.names.get(player).cloned().unwrap_or_default(),
+        bought_in: saturate(own.bought_in),
+        cashed_out: saturate(own.cashed_out),
+        result: saturate(own.result),
+        hand_count: own.played.hands,
+        rake: saturate(own.played.rake),
+    };
+    let (rows, total) = (&named.results.rows, named.results.total);
+    pb::ListResultsResponse {
+        results: rows[query.range(rows.len())].iter().map(row).collect(),
+        next_page_token: page_token(query.next_page(rows.len(), counted)),
+        currency: named.currency.to_string(),
+        hand_count: total.played.hands,
+        total_bought_in: saturate(total.bought_in),
+        total_cashed_out: saturate(total.cashed_out),
+        total_result: saturate(total.result),
+        total_rake: saturate(total.played.rake),
         coverage: Some(coverage(counted)),
     }
 }
@@ -194,6 +223,28 @@ fn suspicion(suspicion: &Suspicion) -> pb::Suspicion {
         hand_count: suspicion.hands.cast_signed(),
         chance: suspicion.chance,
         hand_ids: suspicion.examples.iter().map(ToString::to_string).collect(),
+    }
+}
+
+pub fn quick_losses(query: &ReportQuery, mut found: QuickLosses, counted: Coverage) -> pb::ListQuickLossesResponse {
+    let row = |QuickLoss { player, receivers, loss }: &QuickLoss| pb::QuickLoss {
+        player_id: player.clone(),
+        receiver_ids: receivers.clone(),
+        start_time: Some(timestamp(loss.began_at)),
+        end_time: Some(timestamp(loss.ended_at)),
+        hand_count: loss.hands.into(),
+        bought_in: saturate(loss.bought_in),
+        chips_lost: saturate(loss.chips),
+        small_bets_lost: loss.bets,
+        receiver_share: loss.share,
+        steadiness: loss.steadiness,
+        hand_ids: loss.examples.iter().map(ToString::to_string).collect(),
+    };
+    pb::ListQuickLossesResponse {
+        losses: query.page_of(&mut found.losses).iter().map(row).collect(),
+        next_page_token: page_token(query.next_page(found.losses.len(), counted)),
+        hand_count: found.hands,
+        coverage: Some(coverage(counted)),
     }
 }
 

@@ -27,6 +27,18 @@ impl ReportService for Reporting {
         Ok(Response::new(reports::rake(query, &by, report, coverage)))
     }
 
+    async fn list_results(
+        &self,
+        request: Request<pb::ListResultsRequest>,
+    ) -> Result<Response<pb::ListResultsResponse>, Status> {
+        let (_, request) = access::open(request)?;
+        let times = [request.start_time, request.end_time];
+        let query = reports::query(&request.currency, times, request.page_size, &request.page_token);
+        let (query, table) = (query, reports::table(&request)).all()?;
+        let (results, coverage) = self.0.results(&query, table).await?;
+        Ok(Response::new(reports::results(&query, &results, coverage)))
+    }
+
     async fn list_sessions(
         &self,
         request: Request<pb::ListSessionsRequest>,
@@ -64,6 +76,17 @@ impl ReportService for Reporting {
             std::future::ready(Ok(reports::suspicious(&query, verdict.clone(), coverage)))
         })
         .await
+    }
+
+    async fn list_quick_losses(
+        &self,
+        request: Request<pb::ListQuickLossesRequest>,
+    ) -> Result<Response<pb::ListQuickLossesResponse>, Status> {
+        let (_, request) = access::open(request)?;
+        let times = [request.start_time, request.end_time];
+        let query = reports::query(&request.currency, times, request.page_size, &request.page_token)?;
+        let (found, coverage) = self.0.quick_losses(&query).await?;
+        Ok(Response::new(reports::quick_losses(&query, found, coverage)))
     }
 
     async fn get_books(&self, request: Request<pb::GetBooksRequest>) -> Result<Response<pb::GetBooksResponse>, Status> {

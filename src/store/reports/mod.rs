@@ -1,6 +1,7 @@
 //! What the reports store. Migration 11 explains the tables.
 
 pub(super) mod rows;
+mod slice;
 
 use std::collections::BTreeMap;
 use std::ops::Range;
@@ -11,6 +12,7 @@ use super::StoreError;
 use crate::engine::{Currency, Micros, PlayerId};
 use crate::evidence::Head;
 use crate::ledger::{HandId, Seq, TableId};
+pub use slice::{Selection, Slice};
 
 /// How far the reports have read the log.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -60,6 +62,13 @@ pub enum SeatChange {
     ChipsAdded = 1,
     /// Left.
     Left = 2,
+}
+
+impl SeatChange {
+    fn of_kind(kind: i64) -> Result<SeatChange, StoreError> {
+        let changes = [SeatChange::Taken, SeatChange::ChipsAdded, SeatChange::Left];
+        changes.into_iter().find(|change| *change as i64 == kind).ok_or_else(damaged)
+    }
 }
 
 /// A change of a player's seat.
@@ -202,6 +211,12 @@ pub trait ReportStore: Send + Sync {
 
     /// All changes of a player's seats, in the order of the log.
     async fn seat_changes(&self, currency: &Currency, player: &PlayerId) -> Result<Vec<SeatRow>, StoreError>;
+
+    /// Some thousand hands and changes of seats. `first` is [`Selection::first`], or the `next` of the slice before.
+    async fn slice(&self, selection: &Selection, first: i64) -> Result<Slice, StoreError>;
+
+    /// The record of the table in which each of these players last sat down, before the end of the selection.
+    async fn seatings(&self, selection: &Selection, players: &[&str]) -> Result<Vec<Vec<u8>>, StoreError>;
 
     /// The tables that hold rake now, and how much.
     async fn uncollected(&self, currency: &Currency) -> Result<Vec<(TableId, i64)>, StoreError>;

@@ -56,9 +56,7 @@ pub fn hands(rows: Vec<HandColumns>) -> Result<Vec<HandRow>, StoreError> {
 
 pub fn seats(rows: Vec<SeatColumns>) -> Result<Vec<SeatRow>, StoreError> {
     let seat = |(index, at, table, seq, kind, chips): SeatColumns| {
-        let changes = [SeatChange::Taken, SeatChange::ChipsAdded, SeatChange::Left];
-        let change = changes.into_iter().find(|change| *change as i64 == kind).ok_or_else(super::damaged)?;
-        Ok(SeatRow { stamp: stamp(index, at, table, seq)?, change, chips })
+        Ok(SeatRow { stamp: stamp(index, at, table, seq)?, change: SeatChange::of_kind(kind)?, chips })
     };
     rows.into_iter().map(seat).collect()
 }

@@ -10,7 +10,7 @@ use support::requests::player;
 use support::wait::eventually;
 
 use super::expected::{Expected, micros};
-use super::room::PLAYERS;
+use super::room::{PLAYERS, TABLES};
 
 pub const ALWAYS: Range<i64> = 0..i64::MAX;
 
@@ -47,6 +47,9 @@ pub async fn everything(client: &mut Client) {
         let end_of = |index: usize| micros(expected.hands[index].end_time);
         for period in [ALWAYS, end_of(1)..end_of(expected.hands.len() - 1)] {
             rake(client, &expected, &period, "", &|_| 0).await;
+            for table in TABLES.iter().filter(|table| table.1 == currency).map(|table| table.0).chain([""]) {
+                results(client, &expected, &period, table).await;
+            }
             for (one, other) in [(1, 2), (3, 1), (3, 4), (5, 4), (1, 9)] {
                 pair(client, &expected, &period, &player(one), &player(other)).await;
             }
@@ -91,6 +94,35 @@ pub async fn rake(
         };
         assert_eq!(rows.into_iter().map(named).collect::<BTreeMap<_, _>>(), wanted, "{by:?} {zone} {period:?}");
     }
+}
+
+/// Returns the names, in the order of the ids.
+pub async fn results(client: &mut Client, expected: &Expected, period: &Range<i64>, table: &str) -> Vec<String> {
+    let pages = pages!(client.list_results(pb::ListResultsRequest {
+        start_time: Some(time(period.start)),
+        end_time: Some(time(period.end)),
+        table_id: table.into(),
+        currency: if table.is_empty() { expected.currency.clone() } else { String::new() },
+        page_size: 3,
+        page_token: String::new(),
+    }));
+    let mut rows: Vec<_> = pages.iter().flat_map(|page| page.results.clone()).collect();
+    let names: BTreeMap<_, _> =
+        rows.iter_mut().map(|row| (row.player_id.clone(), std::mem::take(&mut row.display_name))).collect();
+    assert_eq!(rows, expected.results(period, table), "{period:?} {table}");
+    let hands = expected.during(period).filter(|hand| table.is_empty() || hand.table_id == table);
+    let (rake, hands) = hands.fold((0, 0), |(rake, hands), hand| (rake + hand.rake, hands + 1));
+    let sum = |figure: fn(&pb::PlayerResult) -> i64| rows.iter().map(figure).sum::<i64>();
+    assert_eq!([sum(|row| row.result), sum(|row| row.rake)], [-rake, rake]);
+    for page in pages {
+        assert_eq!([page.total_result, page.total_rake, page.hand_count], [-rake, rake, hands]);
+        assert_eq!(
+            [page.total_bought_in, page.total_cashed_out],
+            [sum(|row| row.bought_in), sum(|row| row.cashed_out)]
+        );
+        assert_eq!(page.currency, expected.currency);
+    }
+    names.into_values().collect()
 }
 
 async fn pair(client: &mut Client, expected: &Expected, period: &Range<i64>, one: &str, other: &str) {

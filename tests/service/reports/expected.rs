@@ -1,4 +1,4 @@
-//! Every report, computed from the JSON export and `ListTransfers` alone.
+//! Every report, computed from the JSON export and `ListTransfers`. The feed only dates the transfers.
 
 use std::collections::BTreeMap;
 use std::ops::Range;
@@ -62,6 +62,26 @@ fn index_of(hand: &pb::Hand, player: &str) -> Option<usize> {
     hand.players.iter().position(|it| it.player_id == player)
 }
 
+/// A transfer has the time of the database, which a scripted clock does not move. Gives each buy-in and cash-out the
+/// time of its table's record.
+async fn date_by_tables(client: &mut Client, transfers: &mut [pb::Transfer]) {
+    let is_at_seat = |it: &&mut pb::Transfer| matches!(it.r#type(), TransferType::BuyIn | TransferType::CashOut);
+    let mut open: Vec<_> = transfers.iter_mut().filter(is_at_seat).collect();
+    let mut feed = client.log.watch_log(pb::WatchLogRequest::default()).await.expect("the feed").into_inner();
+    let read = async {
+        while !open.is_empty() {
+            for entry in feed.message().await.expect("no error").expect("entries").entries {
+                let Some(pb::log_entry::Kind::TableChange(change)) = entry.kind else { continue };
+                let key = (&change.table_id, &change.player_id, change.chips);
+                if let Some(index) = open.iter().position(|it| (&it.table_id, &it.player_id, it.amount.abs()) == key) {
+                    open.remove(index).time = change.time;
+                }
+            }
+        }
+    };
+    read.in_time("a record for each transfer").await;
+}
+
 impl Expected {
     pub async fn read(client: &mut Client, currency: &str) -> Expected {
         let filter = Some(pb::HandFilter { currency: currency.into(), ..Default::default() });
@@ -83,6 +103,7 @@ impl Expected {
             let list = pb::ListTransfersRequest { oldest_first: true, page_size: 1000, ..list };
             transfers.extend(client.wallets.list_transfers(list).await.expect("a list").into_inner().transfers);
         }
+        Box::pin(date_by_tables(client, &mut transfers)).await;
         let voided = hands.extract_if(.., |hand| hand.status() == pb::HandStatus::Voided).count();
         Expected { currency: currency.into(), hands, voided, transfers }
     }
@@ -127,6 +148,30 @@ impl Expected {
             }
         }
         rows.retain(|_, row| *row != [0; 3]);
+        rows
+    }
+
+    /// Without names. An empty `table` means all.
+    pub fn results(&self, period: &Range<i64>, table: &str) -> Vec<pb::PlayerResult> {
+        let is_there = |id: &str| !id.is_empty() && (table.is_empty() || id == table);
+        let mut rows = BTreeMap::<&str, pb::PlayerResult>::new();
+        for hand in self.during(period).filter(|hand| is_there(&hand.table_id)) {
+            for (index, dealt) in hand.players.iter().enumerate() {
+                let row = rows.entry(&dealt.player_id).or_default();
+                row.result += dealt.won - dealt.paid_in;
+                row.rake += rake_of(hand, index);
+                row.hand_count += 1;
+            }
+        }
+        let moved = self.transfers.iter().filter(|it| is_there(&it.table_id) && it.player_id != "house");
+        for transfer in moved.filter(|it| period.contains(&micros(it.time))) {
+            let row = rows.entry(&transfer.player_id).or_default();
+            row.bought_in -= transfer.amount.min(0);
+            row.cashed_out += transfer.amount.max(0);
+        }
+        let mut rows: Vec<_> =
+            rows.into_iter().map(|(id, row)| pb::PlayerResult { player_id: id.into(), ..row }).collect();
+        rows.sort_by_key(|row| -row.result);
         rows
     }
 

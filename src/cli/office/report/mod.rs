@@ -2,6 +2,8 @@
 
 mod house;
 mod players;
+mod quick_losses;
+mod results;
 mod scope;
 mod suspicious;
 
@@ -23,6 +25,11 @@ unavailable.")]
 pub(in crate::cli) enum Report {
     /// The rake by day, table or player.
     Rake(house::RakeArgs),
+    /// What each player brought, took away and won, in a period or at a table.
+    #[command(after_help = "\
+A result comes from the hands, and is after the rake. It differs from cash-outs less buy-ins if the player had a seat
+at the start or the end of the period.")]
+    Results(results::ResultsArgs),
     /// A player's stays at tables, with buy-in, result, hands and rake.
     #[command(after_help = "A session that overlaps the period counts as a whole. Its result is after the rake.")]
     Sessions(players::SessionsArgs),
@@ -35,6 +42,11 @@ pub(in crate::cli) enum Report {
     /// Pairs who may be dumping chips or playing softly. A reason to look, never a proof.
     #[command(after_help = "The service reads every hand of the period, which can take a while. --limit counts pairs.")]
     Suspicious(scope::ScopeArgs),
+    /// Players who lost their buy-ins quickly and steadily, to at most three others. A reason to look, never a proof.
+    #[command(after_help = "\
+A loss may begin up to 24 hours before the period.
+Losses in 12 hands or fewer, and those that look like normal play, are missed.")]
+    QuickLosses(scope::ScopeArgs),
     /// Deposits less withdrawals, against wallets, seats and rake. If they differ, the exit code is 1.
     Books(house::BooksArgs),
     /// Discard the stored reports, so that the service builds them again from the signed log.
@@ -50,9 +62,11 @@ reports are kept, and the exit code is 1.")]
 pub(in crate::cli) async fn run(report: &Report) -> anyhow::Result<u8> {
     match report {
         Report::Rake(args) => house::rake(args).await,
+        Report::Results(args) => results::run(args).await,
         Report::Sessions(args) => players::sessions(args).await,
         Report::Pair(args) => players::pair(args).await,
         Report::Suspicious(args) => suspicious::run(args).await,
+        Report::QuickLosses(args) => quick_losses::run(args).await,
         Report::Books(args) => house::books(args).await,
         Report::Rebuild(service) => rebuild(service).await,
     }

@@ -1,5 +1,7 @@
 //! What a report counts: a currency, a period, and a part of the log.
 
+use std::time::Duration;
+
 use serde_json::json;
 
 use crate::cli::office::options::{CurrencyArgs, ListArgs, PeriodArgs};
@@ -8,6 +10,9 @@ use crate::cli::office::service::ServiceArgs;
 use crate::cli::office::times::Period;
 use crate::cli::output::warn;
 use crate::pb;
+
+/// For a report that reads every hand of the period.
+pub(super) const SCAN_TIMEOUT: Duration = Duration::from_mins(15);
 
 #[derive(Clone, Debug, clap::Args)]
 pub(in crate::cli) struct ScopeArgs {
@@ -29,6 +34,16 @@ impl ScopeArgs {
     /// The frame of a report. If the figures are incomplete, this warns. The title says so too, because a saved report
     /// does not have the warning.
     pub(super) fn frame(&self, subject: &str, period: &Period, coverage: Option<pb::ReportCoverage>) -> Frame {
+        ScopeArgs::frame_in(self.currency.name(), subject, period, coverage)
+    }
+
+    /// The same in a currency that the service has named.
+    pub(super) fn frame_in(
+        currency: &str,
+        subject: &str,
+        period: &Period,
+        coverage: Option<pb::ReportCoverage>,
+    ) -> Frame {
         let pb::ReportCoverage { entry_count, pending_count, unreadable_count } = coverage.unwrap_or_default();
         let gaps = [
             (pending_count, "are not counted yet", "Try again later"),
@@ -41,6 +56,6 @@ impl ScopeArgs {
         }
         let coverage =
             json!({"entry_count": entry_count, "pending_count": pending_count, "unreadable_count": unreadable_count});
-        Frame::new(&format!("{subject}{mark}"), Some(self.currency.name())).period(period).field("coverage", coverage)
+        Frame::new(&format!("{subject}{mark}"), Some(currency)).period(period).field("coverage", coverage)
     }
 }

@@ -1,8 +1,6 @@
 //! `report suspicious`. People get a paragraph for each pair. CSV and JSON have a row for each suspicion.
 
-use std::time::Duration;
-
-use super::scope::ScopeArgs;
+use super::scope::{SCAN_TIMEOUT, ScopeArgs};
 use crate::cli::exit::CLEAN;
 use crate::cli::office::columns::Cell::{self, Ids, Integer, Real};
 use crate::cli::office::columns::{Column, detail, grouped};
@@ -10,9 +8,6 @@ use crate::cli::office::options::Format;
 use crate::cli::office::printer::warn_if_cut;
 use crate::cli::output::warn;
 use crate::pb;
-
-/// The service reads every hand of the period before it answers.
-const TIMEOUT: Duration = Duration::from_mins(15);
 
 const CAUTION: &str = "A suspicion is a reason to look, never a proof.";
 
@@ -31,7 +26,7 @@ const COLUMNS: &[Column<(pb::PlayerPair, pb::Suspicion)>] = &[
 ];
 
 pub(super) async fn run(scope: &ScopeArgs) -> anyhow::Result<u8> {
-    let (period, service) = (scope.period()?, scope.service.connect_with_timeout(TIMEOUT).await?);
+    let (period, service) = (scope.period()?, scope.service.connect_with_timeout(SCAN_TIMEOUT).await?);
     let ([start_time, end_time], currency) = (period.bounds(), scope.currency.name().to_owned());
     let request = pb::ListSuspiciousPairsRequest { start_time, end_time, currency, ..Default::default() };
     let (report, mut pages) = service.list(request, scope.list.limit()).await?;

@@ -14,7 +14,7 @@ use crate::ledger::TableId;
 use crate::store::StoreError;
 use crate::store::log::bigint;
 use crate::store::reports::{
-    Batch, Books, Cursor, HandRow, ReportStore, Scope, SeatRow, Stamp, Stretch, Sums, rows, saturate,
+    Batch, Books, Cursor, HandRow, ReportStore, Scope, SeatRow, Selection, Slice, Stamp, Stretch, Sums, rows, saturate,
 };
 
 #[async_trait]
@@ -83,6 +83,39 @@ impl ReportStore for PostgresStore {
                 .read(|| query_as(rows::SEATS).bind(currency.to_string()).bind(player.to_string()))
                 .await?,
         )
+    }
+
+    async fn slice(&self, selection: &Selection, first: i64) -> Result<Slice, StoreError> {
+        let Selection { currency, period, entries, has_places, .. } = selection;
+        let query = || query_as(selection.next_sql()).bind(currency.to_string()).bind(selection.table_bytes());
+        let next: Vec<(Option<i64>,)> =
+            self.office.reports.read_in_order(|| query().bind(first).bind(selection.end())).await?;
+        let next = next.first().and_then(|row| row.0);
+        let query = || {
+            query_as(selection.slice_sql("bytea"))
+                .bind(currency.to_string())
+                .bind(selection.table_bytes())
+                .bind(first)
+                .bind(next.unwrap_or(selection.end()))
+                .bind(period.start.0)
+                .bind(period.end.0)
+                .bind(bigint(*entries))
+                .bind(*has_places)
+        };
+        Slice::new(self.office.reports.read(query).await?, next)
+    }
+
+    async fn seatings(&self, selection: &Selection, players: &[&str]) -> Result<Vec<Vec<u8>>, StoreError> {
+        let query = || {
+            query_as(include_str!("seatings.sql"))
+                .bind(column(players, ToString::to_string))
+                .bind(selection.currency.to_string())
+                .bind(bigint(selection.entries))
+                .bind(selection.period.end.0)
+                .bind(selection.table_bytes())
+        };
+        let records: Vec<(Vec<u8>,)> = self.office.reports.read_in_order(query).await?;
+        Ok(records.into_iter().map(|(bytes,)| bytes).collect())
     }
 
     async fn uncollected(&self, currency: &Currency) -> Result<Vec<(TableId, i64)>, StoreError> {

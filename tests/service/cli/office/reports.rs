@@ -71,3 +71,32 @@ async fn reports_print_the_figures_of_the_hands() {
     wait_for_reports(&office).await;
     assert_eq!(csv("rake"), by_day);
 }
+
+#[tokio::test(flavor = "multi_thread")]
+async fn results_and_quick_losses_show_a_dump() {
+    let ground = Ground::file();
+    let mut scene = Scene::over(ground.store().await).await;
+    let hands = crate::reports::quick_losses::dump(&mut scene).await;
+    let office = Office(scene.address());
+    let csv = "player_id,display_name,hand_count,bought_in,cashed_out,rake,result\r\n\
+               player-2,,14,800,0,0,434\r\nplayer-1,\"'=1+1, \"\"x\"\"\",14,800,0,0,-434\r\n";
+    let cases: [(&str, i32, &[&str]); _] = [
+        ("results --csv", 0, &[csv]),
+        (&format!("results --table {TABLE} --csv"), 0, &[csv]),
+        ("results --table main", 0, &["Results at table main", "-434", "1,600"]),
+        ("results --json --limit 1", 0, &[r#""total_bought_in":1600"#, r#""has_more":true"#]),
+        ("results --currency play", 0, &["Nothing was found."]),
+        ("results --until 2025-06-15", 0, &["Nothing was found."]),
+        ("results --table Side", 2, &["no table is named"]),
+        (&format!("results --table {TABLE} --currency play"), 2, &["the currency of the table"]),
+        ("quick-losses", 0, &["lost 434 (54 small bets) in 14 hands", "player-2 got 100%", &hands[0].hand_id]),
+        ("quick-losses --csv", 0, &["\nplayer-1,player-2,", ",14,800,434,54.25,1.0,3.74", "never a proof"]),
+        ("quick-losses --json", 0, &[r#""receiver_ids":["player-2"]"#]),
+        ("quick-losses --from 2025-06-16", 0, &["No quick loss was found.", "are missed"]),
+        ("quick-losses --currency play", 0, &["No quick loss was found."]),
+    ];
+    for (line, code, parts) in cases {
+        let ended = office.run(&format!("report {line}"), code);
+        says(&(ended.out + &ended.err), parts);
+    }
+}

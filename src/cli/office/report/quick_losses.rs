@@ -1,0 +1,65 @@
+//! `report quick-losses`. People get a paragraph for each player, and CSV and JSON a row.
+
+use super::scope::{SCAN_TIMEOUT, ScopeArgs};
+use crate::cli::exit::CLEAN;
+use crate::cli::office::columns::Cell::{self, Ids, Integer, Real};
+use crate::cli::office::columns::{Column, detail, grouped};
+use crate::cli::office::options::Format;
+use crate::cli::office::printer::warn_if_cut;
+use crate::cli::output::warn;
+use crate::pb;
+
+const CAUTION: &str = "A quick loss is a reason to look, never a proof. \
+                       Losses in 12 hands or fewer, and those that look like normal play, are missed.";
+
+const COLUMNS: &[Column<pb::QuickLoss>] = &[
+    detail("player_id", |loss| Cell::text(&loss.player_id)),
+    detail("receiver_ids", |loss| Ids(loss.receiver_ids.clone())),
+    detail("start_time", |loss| Cell::time(loss.start_time)),
+    detail("end_time", |loss| Cell::time(loss.end_time)),
+    detail("hand_count", |loss| Integer(loss.hand_count)),
+    detail("bought_in", |loss| Integer(loss.bought_in)),
+    detail("chips_lost", |loss| Integer(loss.chips_lost)),
+    detail("small_bets_lost", |loss| Real(loss.small_bets_lost)),
+    detail("receiver_share", |loss| Real(loss.receiver_share)),
+    detail("steadiness", |loss| Real(loss.steadiness)),
+    detail("hand_ids", |loss| Ids(loss.hand_ids.clone())),
+];
+
+pub(super) async fn run(scope: &ScopeArgs) -> anyhow::Result<u8> {
+    let (period, service) = (scope.period()?, scope.service.connect_with_timeout(SCAN_TIMEOUT).await?);
+    let ([start_time, end_time], currency) = (period.bounds(), scope.currency.name().to_owned());
+    let request = pb::ListQuickLossesRequest { start_time, end_time, currency, ..Default::default() };
+    let (report, mut pages) = service.list(request, scope.list.limit()).await?;
+    let frame = scope.frame("Quick losses", &period, report.coverage).field("note", CAUTION);
+    let (frame, format) = (frame.total("hand_count", "Hands in the period", report.hand_count), scope.list.format());
+    if format == Format::Csv {
+        warn(CAUTION);
+    }
+    if format != Format::Text {
+        return frame.print(format, COLUMNS, pages, Ok).await;
+    }
+    let mut lines = Vec::new();
+    while let Some(losses) = pages.next().await? {
+        lines.extend(losses.iter().flat_map(paragraph));
+    }
+    let conclusion =
+        if lines.is_empty() { "No quick loss was found." } else { "`razz-dealer show HAND_ID` shows a hand." };
+    lines.extend([conclusion, CAUTION].map(str::to_owned));
+    frame.print_text(lines);
+    warn_if_cut(&pages);
+    Ok(CLEAN)
+}
+
+fn paragraph(loss: &pb::QuickLoss) -> Vec<String> {
+    let pb::QuickLoss { player_id, hand_count, small_bets_lost: bets, steadiness, .. } = loss;
+    let (lost, bought) = (grouped(loss.chips_lost), grouped(loss.bought_in));
+    let (receivers, percent) = (loss.receiver_ids.join(" and "), 100.0 * loss.receiver_share);
+    let mut lines = vec![
+        format!("{player_id} bought in for {bought}, and lost {lost} ({bets:.0} small bets) in {hand_count} hands"),
+        format!("  {receivers} got {percent:.0}% of it. Steadiness: {steadiness:.1}"),
+    ];
+    lines.extend(loss.hand_ids.iter().map(|id| format!("    look at {id}")));
+    lines.push(String::new());
+    lines
+}

@@ -1,0 +1,76 @@
+//! The results of all players, with their names.
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
+
+use super::reports::{Covered, ReportQuery};
+use crate::dealer::Dealer;
+use crate::dealer::error::{DealerError, InvalidFields};
+use crate::engine::{Currency, TableEvent};
+use crate::ledger::TableId;
+use crate::record::TableRecord;
+use crate::reports::Results;
+use crate::store::reports::Selection;
+
+/// Each name comes in a record of the whole table.
+const NAMES_PER_READ: usize = 100;
+
+pub(crate) struct NamedResults {
+    pub currency: Currency,
+    pub results: Arc<Results>,
+    /// By id, for the players of the page.
+    pub names: BTreeMap<String, String>,
+}
+
+impl Dealer {
+    pub(crate) async fn results(&self, query: &ReportQuery, table: Option<TableId>) -> Covered<NamedResults> {
+        let currency = self.currency_of_results(&query.currency, table).await?;
+        let snapshot = self.report_snapshot(query).await?;
+        let _permit = self.state.permits.report().await?;
+        let selection = snapshot.select(&currency, table, &query.period);
+        let results = match query.page.and_then(|_| self.reports.results.get(&snapshot, &selection)) {
+            Some(kept) => kept,
+            None => Arc::new(snapshot.results(&selection).await?),
+        };
+        let page = query.range(results.rows.len());
+        if page.end < results.rows.len() {
+            self.reports.results.keep(&snapshot, &selection, &results);
+        }
+        let players: Vec<&str> = results.rows[page].iter().map(|row| row.0.as_str()).collect();
+        let names = self.player_names(&selection, &players).await?;
+        Ok((NamedResults { currency, results, names }, self.finish_report(snapshot).await?))
+    }
+
+    async fn currency_of_results(&self, asked: &Currency, table: Option<TableId>) -> Result<Currency, DealerError> {
+        let Some(table) = table else { return Ok(asked.clone()) };
+        let _permit = self.state.permits.read().await?;
+        let own = self.state.snapshot(table).await?.table.state().settings.currency.clone();
+        if asked.is_default() || *asked == own {
+            return Ok(own);
+        }
+        let expected = "the currency of the table, or nothing".to_owned();
+        Err(DealerError::Invalid(InvalidFields { fields: vec![("currency".to_owned(), expected)] }))
+    }
+
+    async fn player_names(
+        &self,
+        selection: &Selection,
+        players: &[&str],
+    ) -> Result<BTreeMap<String, String>, DealerError> {
+        let mut names = BTreeMap::new();
+        for players in players.chunks(NAMES_PER_READ) {
+            let store = self.reports.store()?;
+            for bytes in store.seatings(selection, players).await? {
+                match TableRecord::decode(&bytes).map(|record| record.event) {
+                    Ok(TableEvent::SeatTaken { player, name: Some(name), .. }) => {
+                        names.insert(player.to_string(), name.as_str().to_owned());
+                    }
+                    Ok(_) => {}
+                    // The figures do not depend on it.
+                    Err(why) => tracing::warn!("the results lack a name, because its record cannot be read: {why}"),
+                }
+            }
+        }
+        Ok(names)
+    }
+}

@@ -1,0 +1,56 @@
+// The results and the quick losses.
+
+import assert from "node:assert/strict";
+import { ActionType } from "razz-dealer";
+import { follow, newTab, shows } from "./support/browser.js";
+import { inspect } from "./support/inspect.js";
+import { eventually, test } from "./support/process.js";
+import { present, Room } from "./support/room.js";
+
+test("a closed table leads to its results, and its dump is beside the suspicious pairs", async () => {
+  const room = await Room.open();
+  const stakes = { smallBet: 10n, ante: 9n, bringIn: 5n };
+  const tableId = await room.table({ bob: 900 }, { stakes, rake: { none: true } });
+  const displayName = '=1+1, "<img src=x>"';
+  await room.api.deposit({ playerId: "ann", amount: 900n });
+  await room.api.takeSeat({ tableId, playerId: "ann", buyIn: 900n, displayName });
+  const { BRING_IN, COMPLETE, FOLD, RAISE } = ActionType;
+  for (let count = 0; count < 13; count++) {
+    await room.play(tableId, (hand) => (hand.turn?.playerId === "ann" ? [COMPLETE, RAISE, FOLD] : [BRING_IN, RAISE]));
+  }
+  for (const playerId of ["ann", "bob"]) await room.api.leaveSeat({ tableId, playerId });
+  await room.api.closeTable({ tableId });
+  await eventually(async () => assert.equal((await room.api.listResults()).totalCashedOut, 1800n));
+
+  const auditor = await room.visitor("auditor");
+  const tab = await newTab(auditor);
+  await tab.goto(`/tables/${tableId}`);
+  await tab.locator("main").getByRole("link", { name: "Results" }).click();
+  await shows(tab, "h1", "Results at Friday night");
+  await shows(tab, "#results tbody", /bob.*\+507.*ann\s+=1\+1, "<img src=x>"\s+13\s+900\s+393\s+0\s+−507/s);
+  await inspect(tab, "results-full");
+  const file = await auditor.get(present(await tab.getByRole("link", { name: "Download CSV" }).getAttribute("href")));
+  assert.deepEqual(file.body.split("\r\n"), [
+    "player_id,display_name,hand_count,bought_in,cashed_out,rake,result",
+    "bob,,13,900,1407,0,507",
+    `ann,"'=1+1, ""<img src=x>""",13,900,393,0,-507`,
+    "",
+  ]);
+  await follow(tab, "Suspicious pairs");
+  await shows(tab, "#quick-losses", /ann sat down at .* and lost to bob.*507.*100%.*example 5/s);
+  await inspect(tab, "quick-losses-full");
+
+  const cases: [string, number, RegExp][] = [
+    ["/results?to=2020-01-01", 200, /Nobody has played/],
+    ["/results?from=soon", 200, /Expected a date/],
+    ["/results.csv?from=soon", 400, /Expected a date/],
+    ["/results?table=x", 400, /table_id/],
+    [`/results.csv?table=${crypto.randomUUID()}`, 404, /Not found/],
+    ["/suspicious?to=2020-01-01", 200, /No quick loss was found/],
+  ];
+  for (const [path, status, text] of cases) {
+    const answer = await auditor.get(path);
+    assert.equal(answer.status, status, path);
+    assert.match(answer.body, text);
+  }
+});

@@ -1,0 +1,104 @@
+//! The rule of quick losses: at each of its limits, and with simulated players.
+
+mod rooms;
+
+use Step::{Add, Lose, Sit, Stakes};
+use prost::{Message, encoding};
+use razz_dealer::engine::Micros;
+use razz_dealer::lab::room::Manner;
+use razz_dealer::ledger::HandId;
+use razz_dealer::reports::facts::Facts;
+use razz_dealer::reports::quick_losses::{Finder, QuickLoss};
+use razz_dealer::store::reports::SeatChange;
+use rooms::{listed, newcomer};
+
+/// What Ann does.
+#[derive(Clone, Copy)]
+enum Step {
+    Sit(i64),
+    Add(i64),
+    /// The small bet from here on. At first it is 10.
+    Stakes(i64),
+    /// In each of so many hands, so many chips to this player.
+    Lose(usize, i64, &'static str),
+}
+
+fn facts(small_bet: i64, chips: i64, other: &str) -> Facts {
+    let mut bytes = Vec::new();
+    encoding::string::encode(1, &format!("ann {other}"), &mut bytes);
+    encoding::int64::encode_packed(2, &[0, 0], &mut bytes);
+    encoding::uint64::encode_packed(3, &[(chips < 0).into(), (chips >= 0).into(), chips.unsigned_abs()], &mut bytes);
+    encoding::int64::encode(4, &small_bet, &mut bytes);
+    encoding::sint64::encode_packed(6, &[-chips, chips], &mut bytes);
+    Facts::decode(&bytes[..]).expect("facts")
+}
+
+/// Each byte of a hand's id is the index of its step.
+fn find(steps: &[Step]) -> Vec<QuickLoss> {
+    let (mut finder, mut small_bet) = (Finder::default(), 10);
+    for (index, step) in (0_u8..).zip(steps) {
+        let at = Micros(index.into());
+        match *step {
+            Sit(chips) => finder.seat(at, "ann", SeatChange::Taken, chips),
+            Add(chips) => finder.seat(at, "ann", SeatChange::ChipsAdded, chips),
+            Stakes(chips) => small_bet = chips,
+            Lose(hands, chips, to) => {
+                (0..hands).for_each(|_| finder.hand(at, HandId([index; 16]), &facts(small_bet, chips, to)));
+            }
+        }
+    }
+    finder.finish().losses
+}
+
+#[test]
+fn each_limit_of_the_rule_is_exact() {
+    const DUMP: Step = Lose(20, 25, "b");
+    let (b, c, d) = (Lose(7, 50, "b"), Lose(5, 50, "c"), Lose(4, 50, "d"));
+    let cases: &[(&str, &[Step], &str)] = &[
+        ("50 bets, and half", &[Sit(1000), DUMP], "500 of 1000 in 20 to b"),
+        ("50 bets in thirds", &[Sit(1), Stakes(3), Lose(75, 2, "b")], "150 of 1 in 75 to b"),
+        ("below 50 bets", &[Sit(500), Lose(1, -1, "b"), DUMP], ""),
+        ("below half", &[Sit(1001), DUMP], ""),
+        ("added chips count", &[Sit(1000), Add(1), DUMP], ""),
+        ("later chips and wins do not", &[Sit(500), DUMP, Add(9000), Lose(9, -99, "b")], "500 of 500 in 20 to b"),
+        ("no seating", &[Add(500), DUMP], ""),
+        ("13 equal hands", &[Sit(900), Lose(13, 50, "b")], "650 of 900 in 13 to b"),
+        ("12 equal hands", &[Sit(900), Lose(12, 50, "b")], ""),
+        ("3.5", &[Sit(900), Lose(1, 100, "b"), Lose(12, 50, "b")], "700 of 900 in 13 to b"),
+        ("below 3.5", &[Sit(900), Lose(1, 101, "b"), Lose(12, 50, "b")], ""),
+        ("hand 100", &[Sit(500), Lose(80, 0, "c"), DUMP, DUMP], "500 of 500 in 100 to b"),
+        ("hand 101", &[Sit(500), Lose(81, 0, "c"), DUMP], ""),
+        ("each seating begins anew", &[Sit(9), Lose(9, -99, "c"), Sit(600), DUMP], "500 of 600 in 20 to b"),
+        ("across tables", &[Sit(400), b, Sit(400), c, Sit(400), d], "800 of 1200 in 16 to b c d"),
+        ("tables at once", &[Sit(200), Sit(200), Sit(200), Sit(200), DUMP], "500 of 800 in 20 to b"),
+        ("seats without play", &[Sit(900), Sit(900), Sit(800), DUMP], "500 of 800 in 20 to b"),
+        ("80% to three", &[Sit(1990), Lose(5, 40, "e"), b, c, d], "1000 of 1990 in 21 to b c e"),
+        ("below 80%", &[Sit(1990), Lose(5, 40, "e"), Lose(1, 1, "f"), b, c, d], ""),
+        ("net", &[Sit(900), Lose(10, 20, "c"), Lose(10, -20, "c"), DUMP, DUMP], "1000 of 900 in 60 to b"),
+        ("mixed stakes", &[Sit(400), b, Stakes(100), Sit(4000), Lose(6, 500, "c")], "3350 of 4400 in 13 to b c"),
+        ("a gain in chips", &[Sit(400), Stakes(1000), Lose(1, -1000, "c"), Stakes(10), DUMP, DUMP], ""),
+        ("once", &[Sit(500), DUMP, Lose(80, 0, "b"), Sit(700), Lose(20, 30, "c")], "600 of 700 in 20 to c"),
+    ];
+    for (name, steps, expected) in cases {
+        let words = |QuickLoss { loss, receivers, .. }: &QuickLoss| {
+            format!("{} of {} in {} to {}", loss.chips, loss.bought_in, loss.hands, receivers.join(" "))
+        };
+        assert_eq!(find(steps).iter().map(words).collect::<Vec<_>>().join(", "), *expected, "{name}");
+    }
+}
+
+#[test]
+fn the_examples_are_the_largest_losses_in_small_bets() {
+    let steps = [Sit(9), Lose(20, 25, "b"), Lose(2, 40, "b"), Sit(9), Stakes(1), Lose(1, 5, "b"), Lose(1, 3, "b")];
+    assert_eq!(find(&steps)[0].loss.examples, [5, 2, 2, 6, 1].map(|step| HandId([step; 16])));
+}
+
+#[test]
+fn most_simulated_dumps_are_listed_and_few_novices() {
+    for (manner, expected) in
+        [(Manner::DumpByFolding, 16..=20), (Manner::DumpByCalling, 16..=20), (Manner::Novice, 0..=1)]
+    {
+        let count = listed(&newcomer(manner, 2), 0..20);
+        assert!(expected.contains(&count), "{manner:?}: {count}");
+    }
+}

@@ -1,0 +1,74 @@
+//! Dumps at a real table reach the caller. `tests/rules/quick_losses/` tests the rule itself.
+
+use razz_dealer::engine::Action::{BringIn, Call, Complete, Fold, Raise};
+use razz_dealer::pb;
+use support::house::Ground;
+use support::requests::{self as ask, player};
+use support::scene::{Scene, view};
+
+use super::compare::{counted, time};
+use super::expected::micros;
+
+support::on_both!(a_dump_is_listed_in_each_period_in_which_it_meets_the_rule);
+
+/// Player 1 buys in for 800, and loses 14 hands to player 2. A large ante keeps the hands short.
+pub async fn dump(scene: &mut Scene) -> Vec<pb::Hand> {
+    let stakes = Some(pb::Stakes { small_bet: 8, ante: Some(7), bring_in: 4 });
+    let usual = ask::settings(pb::RulesPreset::Pokerstars);
+    scene.create(pb::TableSettings { stakes, display_name: "Main".into(), ..usual }).await;
+    for (number, name) in [(1, "=1+1, \"x\""), (2, "")] {
+        scene.deposit(number, 800).await;
+        let seat = pb::TakeSeatRequest { display_name: name.into(), ..ask::take_seat(number, 800) };
+        scene.client.tables.take_seat(seat).await.expect("a seat");
+    }
+    let mut hands = Vec::new();
+    for _ in 0..14 {
+        let mut hand = scene.deal().await;
+        while let Some(seat) = hand.turn.as_ref().map(|turn| turn.seat) {
+            // Player 1 always completes, so player 2 makes the last raise.
+            let wishes = if seat == 1 { [Complete, Raise, Fold] } else { [BringIn, Raise, Call] };
+            let legal = view(&hand).legal;
+            let action = wishes.into_iter().find(|wish| legal.offer(*wish).is_some()).expect("an action");
+            hand = scene.act(ask::act(&hand, seat, action)).await;
+        }
+        hands.push(hand);
+    }
+    counted(&mut scene.client).await;
+    hands
+}
+
+async fn a_dump_is_listed_in_each_period_in_which_it_meets_the_rule(ground: &Ground) {
+    let mut scene = Scene::over(ground.store().await).await;
+    let hands = dump(&mut scene).await;
+    let end = |number: usize| micros(hands[number - 1].end_time);
+    // The period and the currency, how many hands they have, and how many the loss has.
+    let cases = [
+        (0..i64::MAX, "", 14, Some(14_u8)),
+        (0..end(14), "", 13, Some(13)),
+        (0..end(13), "", 12, None),
+        (end(13)..i64::MAX, "", 2, Some(14)),
+        (end(14) + 1..i64::MAX, "", 0, None),
+        (0..i64::MAX, "play", 0, None),
+    ];
+    for (period, currency, hand_count, lost) in cases {
+        let (start_time, end_time, currency) = (Some(time(period.start)), Some(time(period.end)), currency.into());
+        let request = pb::ListQuickLossesRequest { start_time, end_time, currency, ..Default::default() };
+        let found = scene.client.reports.list_quick_losses(request).await.expect("a list").into_inner();
+        assert_eq!((found.hand_count, found.losses.len()), (hand_count, lost.iter().len()), "{period:?}");
+        let Some((count, loss)) = lost.zip(found.losses.first()) else { continue };
+        assert!((loss.steadiness - f64::from(count).sqrt()).abs() < 1e-9 && micros(loss.start_time) < end(1));
+        let expected = pb::QuickLoss {
+            player_id: player(1),
+            receiver_ids: vec![player(2)],
+            end_time: Some(time(end(count.into()))),
+            hand_count: count.into(),
+            bought_in: 800,
+            chips_lost: 31 * i64::from(count),
+            small_bets_lost: 3.875 * f64::from(count),
+            receiver_share: 1.0,
+            hand_ids: hands[..5].iter().map(|hand| hand.hand_id.clone()).collect(),
+            ..*loss
+        };
+        assert_eq!(*loss, expected);
+    }
+}
