@@ -129,6 +129,9 @@ pub enum DealerError {
     /// No such player.
     #[error("there is no player {0}: nobody with this id has a wallet. Upper and lower case differ")]
     PlayerUnknown(PlayerId),
+    /// A cash table has no clock to pause.
+    #[error("table {0} is a cash table, and has no tournament clock: deal_after starts and stops its deals")]
+    NotATournament(TableId),
 }
 
 /// The limit that was reached.

@@ -50,6 +50,8 @@ const METHODS: &[(&str, Kind, &[Role])] = &[
     ("StaffService/SuspendPlayer", Unary, &[Platform, Operator]),
     ("TableService/AddChips", Unary, &[Platform]),
     ("TableService/CloseTable", Unary, &[Platform]),
+    ("TableService/PauseTournament", Unary, &[Platform]),
+    ("TableService/ResumeTournament", Unary, &[Platform]),
     ("TableService/CreateTable", Unary, &[Platform]),
     ("TableService/GetTable", Read, READERS),
     ("TableService/LeaveSeat", Unary, &[Platform, Player]),

@@ -142,11 +142,11 @@ pub(crate) async fn serve_calls(
     writable: Option<Arc<dyn Writable>>,
     mut stop: BoxFuture<()>,
 ) -> anyhow::Result<()> {
-    // Otherwise a restart would let a revoked token in.
+    // Otherwise a restart would let a revoked token in, or show a wrong level.
     let revocations = Arc::new(RevocationPoll::new(Arc::clone(&dealer), Arc::clone(&incoming.callers)));
     tokio::select! {
         biased;
-        () = revocations.load() => {}
+        _ = futures_util::future::join(revocations.load(), dealer.load_clocks()) => {}
         () = &mut stop => return Ok(()),
     }
     let (reporter, health) = tonic_health::server::health_reporter();

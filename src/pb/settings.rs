@@ -42,9 +42,13 @@ fn tournament(tournament: &engine::Tournament) -> Tournament {
         stakes: level.stakes.as_ref().map(stakes),
         duration: duration(level.length_ms),
     };
+    let stops = tournament.stops();
     Tournament {
         start_time: Some(timestamp(tournament.start())),
         levels: tournament.levels().iter().map(level).collect(),
+        stops_in_outage: tournament.stops_in_outage(),
+        pause_time: stops.pause_time.map(timestamp),
+        paused_for: (stops.paused_ms > 0).then(|| micros(stops.paused_ms.saturating_mul(1000))),
     }
 }
 
@@ -52,6 +56,12 @@ fn tournament(tournament: &engine::Tournament) -> Tournament {
 pub(crate) fn timestamp(Micros(at): Micros) -> prost_types::Timestamp {
     let nanos = i32::try_from(at.rem_euclid(1_000_000) * 1000).unwrap_or_default();
     prost_types::Timestamp { seconds: at.div_euclid(1_000_000), nanos }
+}
+
+/// So many microseconds, not below 0, as a message.
+pub(crate) fn micros(length: i64) -> prost_types::Duration {
+    let prost_types::Timestamp { seconds, nanos } = timestamp(Micros(length));
+    prost_types::Duration { seconds, nanos }
 }
 
 fn exactly(millis: u32) -> prost_types::Duration {

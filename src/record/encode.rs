@@ -194,7 +194,15 @@ fn table_settings(table: &TableSettings) -> pb::TableSettings {
 
 fn tournament(tournament: &Tournament) -> pb::Tournament {
     let level = |level: &Level| pb::Level { stakes: level.stakes.as_ref().map(stakes), length_ms: level.length_ms };
-    pb::Tournament { start_us: tournament.start().0, levels: tournament.levels().iter().map(level).collect() }
+    let stops = tournament.stops();
+    pb::Tournament {
+        start_us: tournament.start().0,
+        levels: tournament.levels().iter().map(level).collect(),
+        stops_in_outage: tournament.stops_in_outage(),
+        clock_version: stops.version,
+        pause_us: stops.pause_time.map(|at| at.0),
+        paused_ms: stops.paused_ms,
+    }
 }
 
 fn transfer(transfer: &Transfer) -> pb::Transfer {

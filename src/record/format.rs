@@ -84,6 +84,8 @@ impl Record for TableRecord {
             (4, "play_on", anybody(|it| it.plays_on) || matches!(event, TableEvent::LeavesAfterPlay { .. })),
             (4, "CloseTable with after_hand", state.closing || matches!(event, TableEvent::ClosesAfterHand)),
             (4, "a leave_reason", is_unseated),
+            (5, "stops_in_outage", state.settings.stops_in_outage()),
+            (5, "a pause of a tournament", state.settings.stops().version > 0),
             (5, "cut_time", state.settings.cut_time_ms > 0 || anybody(|it| it.cut_pledge.is_some())),
         ])
     }

@@ -65,6 +65,7 @@ pub(crate) fn check_table_actor(table: &TableState, record: &TableRecord) -> Res
     let is_cash = table.settings.tournament.is_none();
     let is_barred = |seat: &Seat| occupant(seat).is_some_and(Occupant::is_barred);
     let entitled = match &record.event {
+        TableEvent::SettingsChanged(new) if new.stops() != table.settings.stops() => DEALER,
         TableEvent::TableCreated
         | TableEvent::SettingsChanged(_)
         | TableEvent::SeatTaken { .. }

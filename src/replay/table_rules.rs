@@ -4,7 +4,9 @@
 //! hand, and a record passes if it was allowed before the settlement or after it.
 
 use super::timing::{CLOCK_SET_BACK, Span};
-use crate::engine::{Chips, LeaveCause, Micros, Occupant, Opening, PlayerId, Seat, Table, TableEvent, TableState};
+use crate::engine::{
+    Chips, LeaveCause, Micros, Occupant, Opening, PlayerId, Seat, Table, TableEvent, TableSettings, TableState,
+};
 use crate::record::{Actor, Origin, TableRecord};
 
 /// Checks the next record of a table.
@@ -29,6 +31,9 @@ pub(crate) fn check_change(table: &Table, record: &TableRecord) -> Result<(), St
         (TableEvent::SettingsChanged(_) | TableEvent::SeatTaken { .. }, Some(seat)) if seat.number() > seat_count => {
             Err(format!("somebody sits in seat {seat}, but the table has {seat_count} seats"))
         }
+        (TableEvent::SettingsChanged(new), _) if new.stops() != state.settings.stops() => {
+            check_clock_copy(&state.settings, new)
+        }
         (TableEvent::SeatTaken { player, chips, .. }, _) => check_buy_in(state, player, *chips, at),
         (TableEvent::ChipsAdded { seat, chips, .. }, _) => {
             let before = hand.player(*seat).map(|player| player.brought).or((!has_hand).then_some(Chips::ZERO));
@@ -51,6 +56,17 @@ pub(crate) fn check_change(table: &Table, record: &TableRecord) -> Result<(), St
         }
         _ => Ok(()),
     }
+}
+
+fn check_clock_copy(old: &TableSettings, new: &TableSettings) -> Result<(), String> {
+    let (before, after) = (old.stops(), new.stops());
+    if after.version <= before.version || after.paused_ms < before.paused_ms {
+        return Err("its copy of the tournament's clock is not newer than the one before (R43)".to_owned());
+    }
+    if old.with_stops(after) != *new {
+        return Err("it copies the tournament's clock, but also changes another setting".to_owned());
+    }
+    Ok(())
 }
 
 fn check_buy_in(state: &TableState, player: &PlayerId, chips: Chips, at: Micros) -> Result<(), String> {
@@ -106,6 +122,9 @@ pub(crate) fn check_deal(
     }
     if Actor::of(&deal.actor) != Actor::Dealer {
         return Ok(());
+    }
+    if table.settings.is_paused() {
+        return Err("the dealer dealt it unasked, but the tournament is paused (R43)".to_owned());
     }
     let pause = Span::of_ms([pause_ms.ok_or("the dealer dealt it unasked, but the table has no deal_after")?]);
     match ended_at.map(|ended_at| Span::between(ended_at, deal.at)) {

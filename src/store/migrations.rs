@@ -24,6 +24,7 @@ const POSTGRES: &[(i64, &str, &str)] = &[
     (15, "record_format", include_str!("../../migrations/postgres/0015_record_format.sql")),
     (16, "report_seats", include_str!("../../migrations/postgres/0016_report_seats.sql")),
     (17, "staff_records", include_str!("../../migrations/postgres/0017_staff_records.sql")),
+    (18, "tournament_clocks", include_str!("../../migrations/postgres/0018_tournament_clocks.sql")),
 ];
 
 const SQLITE: &[(i64, &str, &str)] = &[
@@ -37,6 +38,7 @@ const SQLITE: &[(i64, &str, &str)] = &[
     (15, "record_format", include_str!("../../migrations/sqlite/0015_record_format.sql")),
     (16, "report_seats", include_str!("../../migrations/sqlite/0016_report_seats.sql")),
     (17, "staff_records", include_str!("../../migrations/sqlite/0017_staff_records.sql")),
+    (18, "tournament_clocks", include_str!("../../migrations/sqlite/0018_tournament_clocks.sql")),
 ];
 
 /// Lines that begin like this are not run. They need CREATEROLE even if the role exists, so `migrate` creates the

@@ -19,6 +19,7 @@ mod parts;
 pub mod reports;
 pub(crate) mod staff;
 mod suspension;
+pub(crate) mod tournaments;
 mod wallet_lists;
 #[doc(hidden)]
 pub mod webhooks;

@@ -2,6 +2,7 @@
 
 use super::reports::ReportStore;
 use super::staff::StaffStore;
+use super::tournaments::ClockStore;
 use super::webhooks::WebhookStore;
 use super::{LogAudit, WalletLists};
 
@@ -20,17 +21,22 @@ pub struct Parts<'a> {
     pub wallet_lists: Option<&'a dyn WalletLists>,
     /// Suspensions, revocations and pauses.
     pub(crate) staff: Option<&'a dyn StaffStore>,
+    /// The clocks of tournaments.
+    pub(crate) clocks: Option<&'a dyn ClockStore>,
 }
 
 impl<'a> Parts<'a> {
     /// Both of our stores use this, so neither can lack a part.
-    pub(super) fn all(store: &'a (impl LogAudit + ReportStore + WebhookStore + WalletLists + StaffStore)) -> Parts<'a> {
+    pub(super) fn all(
+        store: &'a (impl LogAudit + ReportStore + WebhookStore + WalletLists + StaffStore + ClockStore),
+    ) -> Parts<'a> {
         Parts {
             log_audit: Some(store),
             reports: Some(store),
             webhooks: Some(store),
             wallet_lists: Some(store),
             staff: Some(store),
+            clocks: Some(store),
         }
     }
 }

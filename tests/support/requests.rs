@@ -112,7 +112,7 @@ pub fn collect_rake() -> pb::CollectRakeRequest {
 
 /// Deals the hand with this number.
 pub fn deal(hand_number: i32) -> pb::DealRequest {
-    pb::DealRequest { table_id: TABLE.to_owned(), hand_number, request_id: fresh() }
+    pb::DealRequest { table_id: TABLE.to_owned(), hand_number, request_id: fresh(), during_pause: false }
 }
 
 /// An action of this player, who has seen this state of the hand.

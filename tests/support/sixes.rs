@@ -180,7 +180,7 @@ impl Sixes {
     /// Deals the hand with this number.
     pub fn deal(&mut self, hand_number: i32) -> Request {
         let (table_id, request_id) = (self.id.clone(), self.request_id());
-        Request::Deal(pb::DealRequest { table_id, hand_number, request_id })
+        Request::Deal(pb::DealRequest { table_id, hand_number, request_id, during_pause: false })
     }
 
     /// The player whose turn it is acts. The answer shows what `as_player` may see. Empty: open cards only.

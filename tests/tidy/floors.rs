@@ -20,7 +20,7 @@ pub const FLOORS: &[(&str, &[&str])] = &[
     ]),
     ("src/store/postgres", &[
         "clock error settings values warnings", "link", "migrate notify read write", "PostgresStore",
-        "deck_keys log reports staff store wallet_lists webhooks",
+        "deck_keys log reports staff store tournaments wallet_lists webhooks",
     ]),
 ];
 

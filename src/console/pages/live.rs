@@ -75,7 +75,8 @@ pub async fn play(visit: &Visit, id: &str) -> Answer {
     let number = |name| visit.params.get(name).parse::<i32>().unwrap_or_default();
     let done = match visit.params.get("move") {
         "deal" => {
-            let request = pb::DealRequest { table_id, hand_number: number("hand_number"), request_id };
+            let request =
+                pb::DealRequest { table_id, hand_number: number("hand_number"), request_id, during_pause: false };
             call!(visit, dealer.deal(request)).map(drop)
         }
         "sit-in" => call!(visit, tables.sit_in(pb::SitInRequest { table_id, player_id, request_id })).map(drop),

@@ -54,7 +54,7 @@ fn is_still_due(cached: &CachedTable, request: &TableRequest, now: Micros) -> bo
         TableRequest::TimeOut { .. } => due.is_some_and(|duty| duty.at <= now),
         TableRequest::RestartClock { .. } => due.is_some_and(|duty| duty.task == Task::TimeOut),
         TableRequest::Settle { .. } => due.is_some() || cached.table.hand().opening().settings.settle_after_ms == 0,
-        TableRequest::Deal { .. } | TableRequest::EndCut { .. } => due.is_some(),
+        TableRequest::Deal { .. } | TableRequest::DealInPause { .. } | TableRequest::EndCut { .. } => due.is_some(),
         // The engine checks a chore itself. The others have no timer.
         TableRequest::Table(_)
         | TableRequest::Update(_)
@@ -74,9 +74,12 @@ async fn effect_of(
     let table = &cached.table;
     let of_hand = |events: Vec<Event>| (!events.is_empty()).then(|| (Effect::Hand(events), state.now()));
     Ok(match request {
-        TableRequest::Deal { hand } => {
+        TableRequest::Deal { hand } | TableRequest::DealInPause { hand } => {
             // Check this first, so that a refused command uses no random numbers.
             table.ready_to_deal(*hand)?;
+            if matches!(request, TableRequest::Deal { .. }) {
+                table.check_not_paused()?;
+            }
             let revision = Box::pin(state.rules_revision()).await?;
             let next = state.next_deck(cached.id, *hand)?;
             let (events, at) = (table.deal_by(revision, next.at, *hand, &next.deck.deck, next.bond)?, next.at);

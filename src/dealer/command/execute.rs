@@ -3,6 +3,7 @@
 use std::sync::Arc;
 
 use super::MAX_ATTEMPTS;
+use super::clock_copy::copy_clock;
 use super::commit::commit;
 use super::context::RequestContext;
 use super::decide::{Effect, decide};
@@ -94,6 +95,12 @@ impl Command<'_> {
             && (self.context.check_hand(hand.log.id).is_err() || repeat::seq_in(hand, self.context).is_some())
         {
             return Box::pin(self.repeated_or_wrong_hand(&cached, hand)).await;
+        }
+        if (self.request.deals() || self.request.changes_settings())
+            && cached.table.state().settings.tournament.is_some()
+            && Box::pin(copy_clock(self.dealer, self.slot, &cached)).await?
+        {
+            return Ok(None);
         }
         let (mut effect, at) = match decide(self.state, &cached, self.context, self.request, self.arrived).await {
             Ok(Some(decided)) => decided,

@@ -53,7 +53,9 @@ impl Dealer {
         request: &TableRequest,
     ) -> Result<Done, DealerError> {
         let done = match request {
-            TableRequest::Deal { .. } => Box::pin(execute_after_eliminations(self, table, context, request)).await?,
+            TableRequest::Deal { .. } | TableRequest::DealInPause { .. } => {
+                Box::pin(execute_after_eliminations(self, table, context, request)).await?
+            }
             _ => execute(self, table, context, request).await?,
         };
         let is_action = |&hand: &u64| matches!(request, TableRequest::Act { .. }) && request.hand() == Some(hand);
@@ -89,7 +91,7 @@ impl Dealer {
             return show::hand(&self.state, then, viewer).await.map_err(DealerError::after_commit);
         }
         let why = match (request, then.outcome()) {
-            (TableRequest::Deal { .. }, _) => Rejection::AlreadyDealt { hand },
+            (TableRequest::Deal { .. } | TableRequest::DealInPause { .. }, _) => Rejection::AlreadyDealt { hand },
             (TableRequest::Cut { player, .. }, _) => {
                 let seat = then.seat_of(player).ok_or(DealerError::NotInHand)?;
                 then.awaited_pledge(seat).err().unwrap_or(Rejection::CutTooLate { hand })

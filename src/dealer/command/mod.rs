@@ -4,6 +4,7 @@
 //! through `decide`, `prepare` and `commit`. `repeat` recognises a request that was executed before.
 
 mod chores;
+mod clock_copy;
 mod commit;
 mod context;
 mod cut;
@@ -21,9 +22,11 @@ mod request;
 mod staff;
 mod suspension;
 mod tables;
+mod tournament;
 mod wallets;
 
 pub(super) use chores::chore_request;
+pub(super) use clock_copy::is_overdue;
 pub(crate) use context::PLATFORM;
 pub use context::{PLAYER, REQUEST_ID_MAX_BYTES, RequestContext, RequestId};
 pub(crate) use decks::DeckRequest;

@@ -74,6 +74,11 @@ pub enum TableRequest {
         /// The hand's number.
         hand: u64,
     },
+    /// As [`TableRequest::Deal`], also while a tournament is paused.
+    DealInPause {
+        /// The hand's number: the next one of the table.
+        hand: u64,
+    },
 }
 
 /// A change to some of the settings of a table. The others stay as they are at that moment.
@@ -99,6 +104,7 @@ impl TableRequest {
     pub(super) const fn hand(&self) -> Option<u64> {
         match self {
             TableRequest::Deal { hand }
+            | TableRequest::DealInPause { hand }
             | TableRequest::Act { hand, .. }
             | TableRequest::TimeOut { hand, .. }
             | TableRequest::RestartClock { hand, .. }
@@ -108,6 +114,14 @@ impl TableRequest {
             | TableRequest::Void { hand, .. } => Some(*hand),
             TableRequest::Table(_) | TableRequest::Update(_) => None,
         }
+    }
+
+    pub(super) const fn deals(&self) -> bool {
+        matches!(self, TableRequest::Deal { .. } | TableRequest::DealInPause { .. })
+    }
+
+    pub(super) const fn changes_settings(&self) -> bool {
+        matches!(self, TableRequest::Update(_) | TableRequest::Table(TableCommand::ChangeSettings(_)))
     }
 
     /// Adds the table, the hand and the action to the details of a call.
@@ -123,6 +137,7 @@ impl TableRequest {
     pub(super) fn hash(&self) -> RequestHash {
         match self {
             TableRequest::Deal { hand } => request_hash("Deal", &[&hand.to_be_bytes()]),
+            TableRequest::DealInPause { hand } => request_hash("DealInPause", &[&hand.to_be_bytes()]),
             // With another expected_seq it is another action, and not a repeat.
             TableRequest::Act { hand, player, action, expected_seq } => {
                 let (player, seq) = (player.as_str().as_bytes(), expected_seq.unwrap_or_default().to_be_bytes());

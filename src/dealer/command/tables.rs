@@ -1,5 +1,7 @@
 //! Commands that create and change tables.
 
+use std::sync::Arc;
+
 use super::chores::do_chores;
 use super::context::{RequestContext, request_hash};
 use super::execute::execute;
@@ -11,9 +13,9 @@ use crate::dealer::error::DealerError;
 use crate::dealer::limits::lock;
 use crate::dealer::state::CachedTable;
 use crate::dealer::view::{TableAnswer, TableChanged, delay, show};
-use crate::engine::{Table, TableCommand, TableEvent, TableSettings, Viewer};
+use crate::engine::{Stops, Table, TableCommand, TableEvent, TableSettings, Viewer};
 use crate::ledger::TableId;
-use crate::record::{Stream, TableRecord, Tip};
+use crate::record::{RequestHash, Stream, TableRecord, Tip};
 use crate::store::{Commit, StoreError};
 use crate::telemetry;
 
@@ -28,8 +30,32 @@ impl Dealer {
         settings: TableSettings,
         context: &RequestContext,
     ) -> Result<TableAnswer, DealerError> {
+        self.create_table_as(id, &settings, &settings, context).await
+    }
+
+    /// The same, but a repeat is recognised by the `hashed` settings.
+    pub(crate) async fn create_table_as(
+        &self,
+        id: TableId,
+        settings: &TableSettings,
+        hashed: &TableSettings,
+        context: &RequestContext,
+    ) -> Result<TableAnswer, DealerError> {
         let _permit = self.state.permits.command()?;
-        let hash = request_hash("CreateTable", &[&settings_bytes(&settings)]);
+        let [settings, hashed] = [settings, hashed].map(|given| given.with_stops(Stops::default()));
+        let hash = request_hash("CreateTable", &[&settings_bytes(&hashed)]);
+        let created = Box::pin(self.commit_new_table(id, settings, hash, context)).await?;
+        let joined = Box::pin(self.join_clock(created)).await.map_err(DealerError::after_commit)?;
+        show::table(&self.state, &joined, &Viewer::Public).await.map_err(DealerError::after_commit)
+    }
+
+    async fn commit_new_table(
+        &self,
+        id: TableId,
+        settings: TableSettings,
+        hash: RequestHash,
+        context: &RequestContext,
+    ) -> Result<Arc<CachedTable>, DealerError> {
         telemetry::describe_call(|call| call.table = Some(id.0));
         let slot = self.state.cache.slot(id);
         let _guard = lock(&slot.writer).await?;
@@ -41,13 +67,13 @@ impl Dealer {
         let change = table_change(&new, &new, sealed, context, None);
         (new.tip, new.public_tip) = (change.record.tip(), change.record.tip());
         match self.state.store.commit(new.epoch, Commit::Table(Box::new(change))).await {
-            Ok(()) => Ok(TableAnswer::of(&new, None, now)),
+            Ok(()) => Ok(Arc::new(new)),
             Err(StoreError::Conflict | StoreError::DuplicateRequest) => {
                 let repeat = repeat::find(&self.state, Scope::NewTable(id), context, hash).await?;
                 let repeat = repeat.ok_or(DealerError::TableExists(id))?;
                 let now = self.state.snapshot_in(id, &slot).await.map_err(DealerError::after_commit)?;
                 repeat.confirm(&self.state, now.epoch).await?;
-                show::table(&self.state, &now, &Viewer::Public).await.map_err(DealerError::after_commit)
+                Ok(now)
             }
             Err(error) => Err(error.into()),
         }
@@ -86,6 +112,9 @@ impl Dealer {
         context: &RequestContext,
     ) -> Result<TableChanged, DealerError> {
         let mut done = execute(self, table, context, request).await?;
+        if request.changes_settings() {
+            done.table = Box::pin(self.join_clock(done.table)).await.map_err(DealerError::after_commit)?;
+        }
         // If no hand is open, the caller expects the table to be closed when the call returns.
         if matches!(request, TableRequest::Table(TableCommand::CloseAfterHand | TableCommand::Close))
             && done.table.table.state().closing

@@ -7,6 +7,7 @@ mod keys;
 mod presence;
 mod takeover;
 mod tasks;
+mod tournaments;
 mod upkeep;
 
 use std::pin::Pin;
@@ -39,6 +40,8 @@ impl Dealer {
             }),
             Box::pin(endless("watchers", Arc::clone(&self).feed_watchers())),
             Box::pin(endless("takeover", takeover::run(Arc::clone(&self)))),
+            Box::pin(endless("heartbeats", tournaments::keep_beating(Arc::clone(&self)))),
+            Box::pin(endless("tournaments", tournaments::keep_repairing(Arc::clone(&self)))),
             Box::pin(endless("maintenance", upkeep::maintain_store(Arc::clone(&self)))),
             Box::pin(endless("log", async move { log.run().await })),
             Box::pin(endless("reports", self.reports.clone().run())),

@@ -65,7 +65,9 @@ impl Dealer {
                 lobby.next = Some((at, key));
                 let read = row.map_err(DealerError::from).and_then(|listed: ListedTable| {
                     let record = PlayedTable::read(key, &listed.record, listed.previous);
-                    record.map_err(|why| DealerError::bad_table(key, &why))
+                    let mut record = record.map_err(|why| DealerError::bad_table(key, &why))?;
+                    self.state.clocks.show_outage(&mut record.state, now);
+                    Ok(record)
                 });
                 match read {
                     Ok(record) if has_stakes(filter, &record.state, now) => lobby.tables.push((key, record.state)),
@@ -90,7 +92,7 @@ impl Dealer {
 
 /// Whether the next hand of a table would have a small bet that the filter asks for.
 fn has_stakes(filter: &LobbyFilter, table: &TableState, now: Micros) -> bool {
-    let of_level = table.settings.tournament.as_ref().and_then(|it| it.level_at(it.next_play(now)).stakes);
+    let of_level = table.settings.tournament.as_ref().and_then(|it| it.next_stakes(now));
     let bet = of_level.unwrap_or(table.settings.hand.stakes).small_bet();
     filter.min_small_bet.is_none_or(|least| bet >= least) && filter.max_small_bet.is_none_or(|most| bet <= most)
 }

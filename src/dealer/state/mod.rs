@@ -3,6 +3,7 @@
 
 mod backlog;
 mod cache;
+mod clocks;
 mod cursor;
 mod decks;
 mod due;
@@ -42,6 +43,7 @@ pub(super) struct State {
     pub keys: SealingKeys,
     pub cache: cache::TableCache,
     pub timers: timers::Timers,
+    pub clocks: clocks::ActiveClocks,
     pub outages: Outages,
     pub permits: Permits,
     decks: Decks,
@@ -57,6 +59,7 @@ impl State {
             keys,
             cache: cache::TableCache::new(limits.cache_bytes),
             timers: timers::Timers::default(),
+            clocks: clocks::ActiveClocks::default(),
             outages: Outages::default(),
             permits: Permits::new(limits),
             decks,

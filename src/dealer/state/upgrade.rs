@@ -14,7 +14,7 @@ const SCHEMA_OF_REPORT_GENERATIONS: i64 = 14;
 /// The first schema whose dealers know quiet openings of decks.
 const SCHEMA_OF_QUIET_OPENINGS: i64 = 6;
 /// The first schema whose dealers obey suspensions, revocations and pauses.
-const SCHEMA_OF_STAFF: i64 = 17;
+const SCHEMA_OF_STAFF: i64 = 18;
 /// For each record format from 1, the first schema whose dealers read it. Format 1 has 0, so that an action never has
 /// to ask the store.
 const SCHEMA_OF_FORMAT: [i64; FORMAT as usize] =

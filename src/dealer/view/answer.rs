@@ -1,6 +1,6 @@
 //! What the dealer answers: a hand or a table as one viewer may see it.
 
-use crate::dealer::state::{CachedTable, HandAt};
+use crate::dealer::state::{CachedTable, HandAt, State};
 use crate::dealer::turn::TurnClock;
 use crate::engine::{
     Chips, CurrentLevel, Deck, DeckBond, Hand, PerSeat, PlayerId, Pledge, Positions, Seat, TableEvent, TableState,
@@ -132,16 +132,19 @@ impl HandAnswer {
 }
 
 impl TableAnswer {
-    pub(crate) fn of(cached: &CachedTable, hand: Option<HandAnswer>, now: Micros) -> TableAnswer {
-        let table = &cached.table;
+    pub(crate) fn of(state: &State, cached: &CachedTable, hand: Option<HandAnswer>) -> TableAnswer {
+        let (table, now) = (&cached.table, state.now());
+        let mut shown = table.state().clone();
+        state.clocks.show_outage(&mut shown, now);
+        let level = shown.settings.tournament.as_ref().map(|tournament| tournament.level_at(now));
         TableAnswer {
             id: cached.id,
             tip: cached.public_tip,
-            state: table.state().clone(),
+            state: shown,
             chips: PerSeat::from_fn(|seat| table.chips_in_front(seat)),
             hand,
             next_hand: table.next_number(),
-            level: table.state().settings.tournament.as_ref().map(|tournament| tournament.level_at(now)),
+            level,
             pledges: PerSeat::from_fn(|seat| table.state().pledge_for(seat, table.next_number(), Some(table.hand()))),
         }
     }

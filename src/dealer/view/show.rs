@@ -122,5 +122,5 @@ pub(crate) async fn table_with(
         Some(shown) => Some(hand(state, shown, viewer).await?),
         None => None,
     };
-    Ok(TableAnswer::of(table, shown, state.now()))
+    Ok(TableAnswer::of(state, table, shown))
 }

@@ -245,6 +245,12 @@ pub enum Rejection {
         /// The player's seat.
         seat: Seat,
     },
+    /// The platform has paused the tournament (R43).
+    #[error(
+        "the tournament is paused: call ResumeTournament. Until then, a deal needs during_pause, and the clock must \
+         not have stopped in a break or before the start"
+    )]
+    ClockStopped,
 }
 
 fn buy_in(min: Chips, max: Option<Chips>) -> String {

@@ -236,6 +236,11 @@ impl Preset {
         }
     }
 
+    /// Its rules at a tournament table. Two players in a hand are rarely the last two, so the cap always holds.
+    pub(crate) const fn tournament_rules(self) -> HouseRules {
+        HouseRules { heads_up_cap: HeadsUpCap::Always, ..self.rules() }
+    }
+
     /// All fields. The others are written as their differences from `PokerStars`.
     pub const fn rules(self) -> HouseRules {
         let pokerstars = HouseRules {

@@ -105,7 +105,7 @@ impl Table {
     /// If all sit out, nobody slows the hands down, and the antes would be gone in seconds (R42).
     pub(crate) fn pause_ms(&self) -> Option<u32> {
         let settings = &self.state.settings;
-        let pause = settings.deal_after_ms?;
+        let pause = settings.deal_after_ms.filter(|_| !settings.is_paused())?;
         let is_deserted = self.is_tournament() && self.ready().all(|(seat, occupant)| self.sits_out(seat, occupant));
         Some(if is_deserted { pause.max(settings.hand.clock.time_to_act_ms) } else { pause })
     }
@@ -121,13 +121,19 @@ impl Table {
     /// As [`Table::deal`], at the level that holds at this time (R43).
     ///
     /// # Errors
-    /// As [`Table::ready_to_deal`], and before the start of a tournament or in a break.
+    /// As [`Table::ready_to_deal`], and before the start of a tournament, in a break or in a pause.
     #[doc(hidden)]
     pub fn deal_at(&self, now: Micros, number: u64, deck: &Deck, bond: DeckBond) -> Result<Vec<Event>, Refused> {
+        self.ready_to_deal(number)?;
+        self.check_not_paused()?;
         self.deal_by(RULES_REVISION, now, number, deck, bond)
     }
 
-    /// As [`Table::deal_at`], by this revision of the rules.
+    pub(crate) fn check_not_paused(&self) -> Result<(), Rejection> {
+        if self.state.settings.is_paused() { Err(Rejection::ClockStopped) } else { Ok(()) }
+    }
+
+    /// As [`Table::deal_at`], by this revision of the rules, and also in a pause.
     pub(crate) fn deal_by(
         &self,
         revision: u32,
@@ -138,7 +144,9 @@ impl Table {
     ) -> Result<Vec<Event>, Refused> {
         self.ready_to_deal(number)?;
         let opening = self.next_opening(bond, revision, self.level_number(now));
-        let opening = opening.ok_or_else(|| Rejection::TournamentPaused { until: self.next_play(now) })?;
+        let opening = opening.ok_or_else(|| {
+            self.check_not_paused().err().unwrap_or(Rejection::TournamentPaused { until: self.next_play(now) })
+        })?;
         decide(&Hand::default(), deck, &Command::Deal(Arc::new(opening)))
     }
 

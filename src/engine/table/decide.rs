@@ -135,7 +135,7 @@ impl Table {
         if let Some(seat) = last.filter(|seat| seat.number() > settings.seat_count) {
             return Err(Rejection::SeatInUse { seat });
         }
-        Ok(TableEvent::SettingsChanged(settings.clone()))
+        Ok(TableEvent::SettingsChanged(settings.with_stops(self.state.settings.stops())))
     }
 
     fn add_chips(&self, seat: Seat, player: &PlayerId, chips: Chips) -> Result<TableEvent, Rejection> {

@@ -7,6 +7,7 @@ pub(super) mod decide;
 pub(super) mod event;
 pub(super) mod occupant;
 pub(super) mod settings;
+pub(super) mod stops;
 pub(super) mod tournament;
 
 use super::hand::apply::Impossible;

@@ -11,6 +11,7 @@ use super::super::values::player_id::PlayerId;
 use super::super::values::seat::{PerSeat, Seat};
 use super::super::values::time::{Micros, Now};
 use super::occupant::Occupant;
+use super::stops::{Stops, TournamentKey};
 use super::tournament::Tournament;
 
 /// The settings of a table. Changes apply from the next hand on.
@@ -47,7 +48,38 @@ impl TableSettings {
         if new.currency != self.currency {
             return Some("currency");
         }
-        (new.tournament.is_some() != self.tournament.is_some()).then_some("tournament")
+        if new.tournament.is_some() != self.tournament.is_some() {
+            return Some("tournament");
+        }
+        self.leaves_stopped_clock(new).then_some("tournament.start_time")
+    }
+
+    /// Whether `new` has another start, although the clock has stopped at some time.
+    pub(crate) fn leaves_stopped_clock(&self, new: &TableSettings) -> bool {
+        self.stops().version > 0 && new.tournament_key() != self.tournament_key()
+    }
+
+    pub(crate) fn tournament_key(&self) -> Option<TournamentKey> {
+        self.tournament.as_ref().map(|it| TournamentKey { currency: self.currency.clone(), start: it.start() })
+    }
+
+    /// The table's copy of the tournament's clock. At a cash table, it has never stopped.
+    pub(crate) fn stops(&self) -> Stops {
+        self.tournament.as_deref().map(Tournament::stops).unwrap_or_default()
+    }
+
+    pub(crate) fn is_paused(&self) -> bool {
+        self.stops().pause_time.is_some()
+    }
+
+    pub(crate) fn stops_in_outage(&self) -> bool {
+        self.tournament.as_deref().is_some_and(Tournament::stops_in_outage)
+    }
+
+    /// The same with another copy of the clock.
+    pub(crate) fn with_stops(&self, stops: Stops) -> TableSettings {
+        let copy = |it: &Tournament| Arc::new(it.clone().with_clock(it.stops_in_outage(), stops));
+        TableSettings { tournament: self.tournament.as_deref().map(copy), ..self.clone() }
     }
 }
 
@@ -128,6 +160,11 @@ impl TableState {
     #[doc(hidden)]
     pub const fn frees_seats(&self) -> bool {
         self.settings.tournament.is_some() || self.settings.sit_out_limit_ms > 0
+    }
+
+    /// The tournament whose clock this table follows. One that deals no more hands follows none.
+    pub(crate) fn clock_key(&self) -> Option<TournamentKey> {
+        self.settings.tournament_key().filter(|_| !self.closed && !self.closing)
     }
 
     /// Whether the dealer acts for this player at once, even if they have missed no turn (R38, R42).

@@ -1,7 +1,8 @@
-//! The schedule of a tournament (R43). The level follows from the time alone, so no timer can be lost.
+//! The schedule of a tournament (R43). The level follows from the time and the stops, so no timer can be lost.
 
 use super::super::rules::stakes::Stakes;
 use super::super::values::time::Micros;
+use super::stops::Stops;
 
 /// A level, or a break.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -18,6 +19,8 @@ pub struct Tournament {
     start: Micros,
     /// Not empty, and the last one has stakes. So play always resumes.
     levels: Vec<Level>,
+    stops_in_outage: bool,
+    stops: Stops,
 }
 
 /// Why levels are no schedule. Indexes count from 0.
@@ -44,7 +47,7 @@ pub struct CurrentLevel {
     pub number: u32,
     /// `None` before the start and in a break.
     pub stakes: Option<Stakes>,
-    /// When the next level or break begins. `None` in the last level.
+    /// When the next level or break begins. `None` in the last level, and in a pause.
     pub ends_at: Option<Micros>,
 }
 
@@ -69,7 +72,22 @@ impl Tournament {
                 _ => {}
             }
         }
-        Ok(Tournament { start, levels })
+        Ok(Tournament { start, levels, stops_in_outage: false, stops: Stops::default() })
+    }
+
+    /// The same schedule with this clock.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn with_clock(self, stops_in_outage: bool, stops: Stops) -> Tournament {
+        Tournament { stops_in_outage, stops, ..self }
+    }
+
+    pub(crate) const fn stops_in_outage(&self) -> bool {
+        self.stops_in_outage
+    }
+
+    pub(crate) const fn stops(&self) -> Stops {
+        self.stops
     }
 
     /// When the first level begins.
@@ -94,7 +112,26 @@ impl Tournament {
 
     /// The level that holds at this time. A level includes its first microsecond, but not its end.
     pub fn level_at(&self, at: Micros) -> CurrentLevel {
-        let mut current = CurrentLevel { number: 0, stakes: None, ends_at: Some(self.start) };
+        match self.stops.pause_time {
+            Some(since) => CurrentLevel { ends_at: None, ..self.running_level(since) },
+            None => self.running_level(at),
+        }
+    }
+
+    /// In a pause, what is left of the level, in microseconds. `None` before the start and in the last level.
+    pub(crate) fn time_left(&self) -> Option<i64> {
+        let since = self.stops.pause_time?;
+        let level = self.running_level(since);
+        level.ends_at.filter(|_| level.number > 0).map(|end| end.0.saturating_sub(since.0))
+    }
+
+    /// The stakes of the level at this time, or else of the next one that has any.
+    pub(crate) fn next_stakes(&self, at: Micros) -> Option<Stakes> {
+        self.levels.iter().skip(self.level_at(at).number.saturating_sub(1) as usize).find_map(|level| level.stakes)
+    }
+
+    fn running_level(&self, at: Micros) -> CurrentLevel {
+        let mut current = CurrentLevel { number: 0, stakes: None, ends_at: Some(self.stops.delayed(self.start)) };
         for (index, level) in self.levels.iter().enumerate() {
             let Some(begins) = current.ends_at.filter(|end| *end <= at) else { break };
             let end = Micros(begins.0.saturating_add(i64::from(level.length_ms) * 1000));
@@ -104,7 +141,7 @@ impl Tournament {
         current
     }
 
-    /// The first time from `at` on at which a hand can be dealt.
+    /// The first time from `at` on at which a hand can be dealt. Nobody knows that in a pause: then it is `at`.
     pub fn next_play(&self, mut at: Micros) -> Micros {
         while let CurrentLevel { stakes: None, ends_at: Some(end), .. } = self.level_at(at) {
             at = end;

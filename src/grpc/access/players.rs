@@ -113,6 +113,8 @@ fields! {
     ActRequest { player: [player_id] as_player: [as_player] }
     AddChipsRequest { player: [player_id] }
     CloseTableRequest {}
+    PauseTournamentRequest {}
+    ResumeTournamentRequest {}
     CollectRakeRequest {}
     CreateTableRequest {}
     CutRequest { player: [player_id] }

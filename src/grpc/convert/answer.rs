@@ -2,7 +2,7 @@
 
 use super::hand::hand;
 use crate::dealer::{DealerError, TableAnswer, WalletAnswer};
-use crate::engine::{Chips, CurrentLevel, LeaveCause, Micros, Occupant, PlayerName, Seat, TableState};
+use crate::engine::{Chips, CurrentLevel, LeaveCause, Micros, Occupant, PlayerName, Seat, TableState, Tournament};
 use crate::ledger::{Seq, TableId, TransferKind};
 use crate::pb;
 pub(super) use crate::pb::timestamp;
@@ -61,17 +61,19 @@ pub fn table(answer: &TableAnswer) -> pb::Table {
         seq: int(answer.tip.seq.0),
         record_hash: answer.tip.hash.0.to_vec(),
         create_time: Some(timestamp(state.created_at)),
-        level: answer.level.map(level),
+        level: state.settings.tournament.as_ref().zip(answer.level).map(|(tournament, now)| level(tournament, now)),
         closing: state.closing,
     }
 }
 
-fn level(level: CurrentLevel) -> pb::CurrentLevel {
+fn level(tournament: &Tournament, level: CurrentLevel) -> pb::CurrentLevel {
     pb::CurrentLevel {
         number: int(level.number.into()),
         stakes: level.stakes.as_ref().map(pb::stakes),
         is_break: level.number > 0 && level.stakes.is_none(),
         next_level_time: level.ends_at.map(timestamp),
+        paused: tournament.stops().pause_time.is_some(),
+        time_left: tournament.time_left().map(pb::micros),
     }
 }
 
@@ -86,7 +88,7 @@ pub fn table_summary((table, state): &(TableId, TableState), now: Micros) -> pb:
         status: status(state).into(),
         settings: Some(pb::table_settings(&state.settings)),
         player_ids: players.collect(),
-        level: state.settings.tournament.as_ref().map(|tournament| level(tournament.level_at(now))),
+        level: state.settings.tournament.as_ref().map(|tournament| level(tournament, tournament.level_at(now))),
         closing: state.closing,
     }
 }

@@ -48,7 +48,7 @@ pub(super) use pages::{lobby_filter, lobby_page, lobby_token, page_size, transfe
 pub(super) use proofs::{card_proofs, opened_deck};
 pub(super) use resume::{hand_cursor, resume_hand_token, resume_table_token, table_cursor};
 pub(super) use server::{deck_keys, key_page, server_info};
-pub(super) use settings::settings;
+pub(super) use settings::{hashed_settings, settings};
 pub(super) use update::update;
 pub(super) use wallets::{
     TransferList, deposit, transfer_cursor_token, transfer_list, wallet_filter, wallet_key, wallet_page, wallet_token,

@@ -34,7 +34,7 @@ pub fn settings(given: Option<&pb::TableSettings>) -> Result<TableSettings, BadR
         game(given, usual),
         if given.tournament.is_some() && given.rake.is_none() { Ok(None) } else { rake(given.rake.as_ref()) },
         preset,
-        rules(given.rules.as_ref().unwrap_or(&pb::HouseRules::default()), usual),
+        rules(given.rules.as_ref().unwrap_or(&pb::HouseRules::default()), usual, given.tournament.is_some()),
         currency("settings.currency", &given.currency),
     );
     let (display_name, seat_count, (min, max), limits, settle_after_ms, times, game, rake, _, rules, currency) =
@@ -62,6 +62,16 @@ pub fn settings(given: Option<&pb::TableSettings>) -> Result<TableSettings, BadR
         sit_out_limit_ms,
         cut_time_ms,
     })
+}
+
+/// The settings in the hash of a `CreateTable`. Earlier versions gave a tournament the `heads_up_cap` of a cash table.
+/// The hash still does, so that each version recognises the repeat of a request that another has executed.
+pub fn hashed_settings(request: &pb::CreateTableRequest, resolved: &TableSettings) -> TableSettings {
+    let mut hashed = resolved.clone();
+    if request.settings.as_ref().and_then(|given| given.rules).is_some_and(|rules| rules.heads_up_cap == 0) {
+        hashed.hand.rules.heads_up_cap = hashed.hand.rules.preset.rules().heads_up_cap;
+    }
+    hashed
 }
 
 fn display_name(name: &str) -> Result<&str, BadRequest> {
@@ -169,8 +179,8 @@ fn coded<T: Coded>(field: &str, code: i32, preset: Option<T>) -> Result<T, BadRe
 }
 
 /// A field that is not set comes from the preset.
-fn rules(given: &pb::HouseRules, preset: Preset) -> Result<HouseRules, BadRequest> {
-    let usual = preset.rules();
+fn rules(given: &pb::HouseRules, preset: Preset, is_tournament: bool) -> Result<HouseRules, BadRequest> {
+    let usual = if is_tournament { preset.tournament_rules() } else { preset.rules() };
     let (suit_order, heads_up_cap, first_to_show, losing_hands, mucked_hands, odd_chip, max_raises) = (
         coded("settings.rules.suit_order", given.suit_order, Some(usual.suit_order)),
         coded("settings.rules.heads_up_cap", given.heads_up_cap, Some(usual.heads_up_cap)),

@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use super::fields::{All, BadRequest, wrong};
 use super::settings::{duration, stakes};
-use crate::engine::{Level, Micros, Preset, Stakes, Tournament, TournamentError};
+use crate::engine::{Level, Micros, Preset, Stakes, Stops, Tournament, TournamentError};
 use crate::pb;
 
 const LEVELS: &str = "settings.tournament.levels";
@@ -22,7 +22,7 @@ pub(super) fn game(given: &pb::TableSettings, preset: Preset) -> Result<(Stakes,
     if given.stakes.is_some() && stakes("settings.stakes", given.stakes.as_ref(), preset).ok() != Some(first) {
         return Err(no_stakes());
     }
-    Ok((first, Some(Arc::new(tournament))))
+    Ok((first, Some(Arc::new(tournament.with_clock(schedule.stops_in_outage, Stops::default())))))
 }
 
 pub(super) fn no_stakes() -> BadRequest {

@@ -8,14 +8,19 @@ use super::fields::{BadRequest, wrong};
 use super::settings::settings;
 use super::tournament::no_stakes;
 use crate::dealer::SettingsUpdate;
-use crate::pb;
+use crate::engine::HouseRules;
+use crate::pb::{self, Coded};
 
 pub fn update(request: &pb::UpdateTableRequest) -> Result<SettingsUpdate, BadRequest> {
     let paths = request.update_mask.as_ref().map(|mask| mask.paths.clone()).unwrap_or_default();
     if paths.is_empty() {
         return Err(wrong("update_mask", "at least one setting, such as \"rake\" or \"rules.max_raises\""));
     }
-    let new = request.settings.clone().unwrap_or_default();
+    let mut new = request.settings.clone().unwrap_or_default();
+    if let Some(tournament) = &mut new.tournament {
+        // They are read-only, so they do not make a repeat another request.
+        (tournament.pause_time, tournament.paused_for) = (None, None);
+    }
     let mut unknown = BadRequest::default();
     let is_unknown = |path: &&String| !replace(&mut pb::TableSettings::default(), &new, path);
     // A long answer would not fit into the headers of an error.
@@ -51,10 +56,27 @@ pub fn update(request: &pb::UpdateTableRequest) -> Result<SettingsUpdate, BadReq
             }
             // They are those of the first level, which may have changed.
             after.stakes = None;
+            if !paths.iter().any(|path| path == "rules.heads_up_cap") {
+                keep_cap(after.rules.as_mut(), &now.hand.rules);
+            }
         }
-        settings(Some(&after))
+        let after = settings(Some(&after))?;
+        if now.leaves_stopped_clock(&after) {
+            let expected = "the start that the table has: it is fixed once a pause or an outage has stopped the clock";
+            return Err(wrong("settings.tournament.start_time", expected));
+        }
+        Ok(after)
     };
     Ok(SettingsUpdate { bytes, apply: Arc::new(apply) })
+}
+
+/// Earlier versions gave tournament tables with the preset WSOP no cap. To name the same preset again does not add one.
+fn keep_cap(new: Option<&mut pb::HouseRules>, now: &HouseRules) {
+    if let Some(new) = new.filter(|new| new.preset == now.preset.code() && new.heads_up_cap == 0)
+        && now.heads_up_cap == now.preset.rules().heads_up_cap
+    {
+        new.heads_up_cap = now.heads_up_cap.code();
+    }
 }
 
 /// Replaces one setting. False if there is no such setting.
@@ -77,6 +99,7 @@ fn replace(now: &mut pb::TableSettings, new: &pb::TableSettings, path: &str) -> 
             match field {
                 "start_time" => now.start_time = new.start_time,
                 "levels" => now.levels = new.levels,
+                "stops_in_outage" => now.stops_in_outage = new.stops_in_outage,
                 _ => return false,
             }
         }

@@ -23,7 +23,8 @@ impl DealerService for Dealing {
             convert::hand_number(request.hand_number),
         )
             .all()?;
-        let hand = self.0.play(table, &context, &TableRequest::Deal { hand }, &Viewer::Public).await?;
+        let deal = if request.during_pause { TableRequest::DealInPause { hand } } else { TableRequest::Deal { hand } };
+        let hand = self.0.play(table, &context, &deal, &Viewer::Public).await?;
         Ok(Response::new(pb::DealResponse { hand: Some(convert::hand(&hand)) }))
     }
 

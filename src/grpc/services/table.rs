@@ -9,11 +9,12 @@ use super::wallet::wallet_after;
 use crate::dealer::{Dealer, DealerError, RequestContext, TableChanged, to_the_end};
 use crate::engine::{PlayerId, Rejection, TableCommand, TableEvent, Viewer};
 use crate::grpc::access::{self, Requester};
-use crate::grpc::convert::{self, All, BadRequest};
+use crate::grpc::convert::{self, All, BadRequest, staff};
 use crate::grpc::status::rejection;
 use crate::ledger::TableId;
 use crate::pb;
 use crate::pb::table_service_server::TableService;
+use crate::store::staff::StaffKind;
 
 pub(super) struct Tables(pub Arc<Dealer>);
 
@@ -26,6 +27,19 @@ impl Tables {
     ) -> Result<TableChanged, DealerError> {
         let dealer = Arc::clone(&self.0);
         to_the_end(async move { dealer.change_table(table, command, &context).await }).await
+    }
+
+    async fn pause_or_resume(
+        &self,
+        kind: StaffKind,
+        table: &str,
+        reason: &str,
+        context: Result<RequestContext, BadRequest>,
+    ) -> Result<(pb::Table, pb::StaffRecord), Status> {
+        let (context, table, reason) = (context, convert::table_id(table), staff::reason(kind, reason)).all()?;
+        let (dealer, request) = (Arc::clone(&self.0), context.staff_request(kind, &table.to_string(), &reason));
+        let (table, record) = to_the_end(Box::pin(async move { dealer.change_pause(table, &request).await })).await?;
+        Ok((convert::table(&table), staff::record(record)))
     }
 
     /// The player's wallet in the currency of the table.
@@ -59,7 +73,9 @@ impl TableService for Tables {
         )
             .all()?;
         let dealer = Arc::clone(&self.0);
-        let table = to_the_end(async move { dealer.create_table(table, settings, &context).await }).await?;
+        let hashed = convert::hashed_settings(&request, &settings);
+        let table =
+            to_the_end(async move { dealer.create_table_as(table, &settings, &hashed, &context).await }).await?;
         Ok(Response::new(pb::CreateTableResponse { table: Some(convert::table(&table)) }))
     }
 
@@ -125,6 +141,28 @@ impl TableService for Tables {
         }
         let closed = closed?;
         Ok(Response::new(pb::CloseTableResponse { table: Some(convert::table(&closed.table)) }))
+    }
+
+    async fn pause_tournament(
+        &self,
+        request: Request<pb::PauseTournamentRequest>,
+    ) -> Result<Response<pb::PauseTournamentResponse>, Status> {
+        let (requester, request) = access::open(request)?;
+        let context = requester.context(&request.request_id);
+        let (table, record) =
+            self.pause_or_resume(StaffKind::Pause, &request.table_id, &request.reason, context).await?;
+        Ok(Response::new(pb::PauseTournamentResponse { table: Some(table), record: Some(record) }))
+    }
+
+    async fn resume_tournament(
+        &self,
+        request: Request<pb::ResumeTournamentRequest>,
+    ) -> Result<Response<pb::ResumeTournamentResponse>, Status> {
+        let (requester, request) = access::open(request)?;
+        let context = requester.context(&request.request_id);
+        let (table, record) =
+            self.pause_or_resume(StaffKind::Resume, &request.table_id, &request.reason, context).await?;
+        Ok(Response::new(pb::ResumeTournamentResponse { table: Some(table), record: Some(record) }))
     }
 
     async fn take_seat(&self, request: Request<pb::TakeSeatRequest>) -> Result<Response<pb::TakeSeatResponse>, Status> {

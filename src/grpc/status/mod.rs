@@ -271,6 +271,7 @@ fn parts(error: &DealerError) -> Parts {
         DealerError::RequestIdReused => Parts::refused(ErrorReason::RequestIdReused),
         DealerError::TableUnknown(_) => Parts::new(Code::NotFound, ErrorReason::TableNotFound),
         DealerError::PlayerUnknown(_) => Parts::new(Code::NotFound, ErrorReason::PlayerNotFound),
+        DealerError::NotATournament(_) => Parts::refused(ErrorReason::NotATournament),
         DealerError::TableExists(_) => Parts::new(Code::AlreadyExists, ErrorReason::TableAlreadyExists),
         DealerError::HandUnknown(_) => Parts::new(Code::NotFound, ErrorReason::HandNotFound),
         DealerError::NotInHand => Parts::refused(ErrorReason::NotInHand),

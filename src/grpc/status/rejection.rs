@@ -35,6 +35,7 @@ pub(super) fn parts(why: &Rejection, hand: Option<HandId>) -> Parts {
         Rejection::TournamentPaused { until } => {
             refused(ErrorReason::TournamentPaused).fact("resumeTime", &pb::timestamp(*until))
         }
+        Rejection::ClockStopped => refused(ErrorReason::TournamentPaused),
         Rejection::EliminationPending { .. } => Parts::new(Code::Unavailable, ErrorReason::Conflict),
         Rejection::SettingFixed { setting } => field(&format!("settings.{setting}"), "what the table was created with"),
         Rejection::StillDealtIn { .. } => of_hand(refused(ErrorReason::StillInHand)),

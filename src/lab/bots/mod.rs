@@ -199,7 +199,9 @@ impl TableBots {
             Step::SitIn(player) => {
                 Request::SitIn(pb::SitInRequest { table_id, player_id: player.to_owned(), request_id })
             }
-            Step::Deal(hand_number) => Request::Deal(pb::DealRequest { table_id, hand_number, request_id }),
+            Step::Deal(hand_number) => {
+                Request::Deal(pb::DealRequest { table_id, hand_number, request_id, during_pause: false })
+            }
         };
         passed(self.calls.send(&request).await)
     }

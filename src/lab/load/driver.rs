@@ -242,7 +242,7 @@ impl Driver {
             }
             hand => {
                 let hand_number = hand.as_ref().map_or(0, |(hand, _)| hand.hand_number) + 1;
-                Request::Deal(pb::DealRequest { table_id, hand_number, request_id })
+                Request::Deal(pb::DealRequest { table_id, hand_number, request_id, during_pause: false })
             }
         }
     }

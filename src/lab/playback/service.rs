@@ -97,7 +97,7 @@ impl Service {
             table.sit(&format!("table-{}-p{number}", self.tables), player.seat, player.stack).await?;
         }
         let (table_id, request_id) = (table.id.clone(), table.request_id());
-        let deal = pb::DealRequest { table_id, hand_number: 1, request_id };
+        let deal = pb::DealRequest { table_id, hand_number: 1, request_id, during_pause: false };
         let hand = table.client.dealer.deal(deal).await?.into_inner().hand;
         let view = table.update(hand)?;
         Ok((table, view))

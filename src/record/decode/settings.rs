@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use super::{Fault, Read, chips, coded, currency, fault, given};
 use crate::engine::{
-    Chips, Clock, Cut, HouseRules, Level, Micros, Rake, Seat, Settings, Stakes, TableSettings, Tournament,
+    Chips, Clock, Cut, HouseRules, Level, Micros, Rake, Seat, Settings, Stakes, Stops, TableSettings, Tournament,
 };
 use crate::pb::record as pb;
 
@@ -45,7 +45,13 @@ fn tournament(tournament: &pb::Tournament) -> Read<Arc<Tournament>> {
     };
     let levels: Read<Vec<Level>> = tournament.levels.iter().map(level).collect();
     let valid = levels.ok().and_then(|levels| Tournament::new(Micros(tournament.start_us), levels).ok());
-    valid.map(Arc::new).ok_or_else(|| fault("state.settings.tournament.levels", "levels that R43 allows"))
+    let valid = valid.ok_or_else(|| fault("state.settings.tournament.levels", "levels that R43 allows"))?;
+    let pause_time = tournament.pause_us.map(Micros);
+    let stops = Stops { version: tournament.clock_version, pause_time, paused_ms: tournament.paused_ms };
+    if !stops.are_valid(valid.start()) {
+        return Err(fault("state.settings.tournament", "a clock with a version, and times from 1970 to 9999"));
+    }
+    Ok(Arc::new(valid.with_clock(tournament.stops_in_outage, stops)))
 }
 
 fn read(settings: &pb::Settings) -> Read<Settings> {

@@ -5,7 +5,7 @@
 //!
 //! Each floor uses only those before it: `clock`, `error`, `settings`, `values` and `warnings`; then `link`; then
 //! `migrate`, `notify`, `read` and `write`; then [`PostgresStore`], with its traits in `store`, `deck_keys`,
-//! `log`, `reports`, `staff`, `wallet_lists` and `webhooks`.
+//! `log`, `reports`, `staff`, `tournaments`, `wallet_lists` and `webhooks`.
 
 mod clock;
 mod deck_keys;
@@ -19,6 +19,7 @@ mod reports;
 mod settings;
 mod staff;
 mod store;
+mod tournaments;
 mod values;
 mod wallet_lists;
 mod warnings;

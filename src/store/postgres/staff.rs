@@ -14,6 +14,7 @@ const TIME: &str = "(extract(epoch FROM stored_at) * 1000000)::bigint";
 
 impl PostgresStore {
     /// Adds a record after other statements, in one transaction. A duplicate request undoes them.
+    /// `Conflict` if one of them finds no row.
     pub(super) async fn add_staff_record_after(
         &self,
         mut first: Vec<Statement>,
@@ -24,7 +25,7 @@ impl PostgresStore {
         let StaffRequest { kind, subject, reason, caller, id, hash } = request.clone();
         let insert = query_as(staff::insert(TIME)).bind(kind.name()).bind(subject).bind(reason);
         let mut rows = self.pool.write_after(first, insert.bind(caller).bind(id).bind(hash)).await?;
-        staff::record_of(rows.pop().ok_or(StoreError::OutcomeUnknown)?)
+        staff::record_of(rows.pop().ok_or(StoreError::Conflict)?)
     }
 }
 

@@ -21,6 +21,7 @@ mod rows;
 mod staff;
 mod strays;
 mod tables;
+mod tournaments;
 mod types;
 mod untouched;
 mod wallet_lists;

@@ -28,6 +28,7 @@ pub(super) async fn admit(conn: &mut SqliteConnection, commit: &Commit) -> Resul
 
 impl SqliteStore {
     /// Adds a record after other statements, in one transaction. A duplicate request undoes them.
+    /// `Conflict` if one of them finds no row.
     pub(super) async fn add_staff_record_after(
         &self,
         first: Vec<Query<'static, Sqlite, SqliteArguments>>,
@@ -37,7 +38,9 @@ impl SqliteStore {
         let added = async {
             let mut transaction = begin_write(connection.get().await?).await.map_err(meaning)?;
             for statement in first {
-                statement.execute(&mut *transaction).await.map_err(meaning)?;
+                if statement.execute(&mut *transaction).await.map_err(meaning)?.rows_affected() == 0 {
+                    return Err(StoreError::Conflict);
+                }
             }
             let StaffRequest { kind, subject, reason, caller, id, hash } = request;
             let insert = query_as(staff::insert(TIME)).bind(kind.name()).bind(subject).bind(reason).bind(caller);

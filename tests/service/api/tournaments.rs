@@ -26,7 +26,7 @@ fn cup() -> pb::TableSettings {
         stakes: None,
         currency: "cup".to_owned(),
         time_to_act: AN_HOUR,
-        tournament: Some(pb::Tournament { start_time: LATER, levels }),
+        tournament: Some(pb::Tournament { start_time: LATER, levels, ..pb::Tournament::default() }),
         ..settings(pb::RulesPreset::Club)
     }
 }

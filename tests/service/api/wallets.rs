@@ -198,7 +198,7 @@ async fn what_older_dealers_do_not_know_waits_for_the_end_of_the_upgrade() {
     let levels = vec![pb::Level { stakes: support::requests::STAKES, duration: minute }];
     let start_time = Some(prost_types::Timestamp { seconds: 1_750_000_000, nanos: 0 });
     let tournament = pb::TableSettings {
-        tournament: Some(pb::Tournament { start_time, levels }),
+        tournament: Some(pb::Tournament { start_time, levels, ..pb::Tournament::default() }),
         stakes: None,
         time_to_act: minute,
         ..settings_in("cup")

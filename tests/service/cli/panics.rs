@@ -83,7 +83,8 @@ async fn deal_after_a_panic(by_clock: bool) {
         scene.update(pb::TableSettings { deal_after, ..pb::TableSettings::default() }, &["deal_after"]).await;
         eventually("a deal", async || scene.table().await.next_hand_number != 1).await;
     } else {
-        let first = pb::DealRequest { table_id: TABLE.to_owned(), hand_number: 1, request_id: fresh() };
+        let first =
+            pb::DealRequest { table_id: TABLE.to_owned(), hand_number: 1, request_id: fresh(), during_pause: false };
         scene.client.dealer.deal(first.clone()).await.expect_err("the call fails");
         scene.client.dealer.deal(first).await.expect("its retry works");
     }

@@ -132,7 +132,12 @@ impl Guarded {
             };
             platform.tables.take_seat(seat).await.expect("a seat");
         }
-        let deal = pb::DealRequest { table_id: TABLE.to_owned(), hand_number: 1, request_id: "deal".to_owned() };
+        let deal = pb::DealRequest {
+            table_id: TABLE.to_owned(),
+            hand_number: 1,
+            request_id: "deal".to_owned(),
+            during_pause: false,
+        };
         platform.dealer.deal(deal).await.expect("a hand").into_inner().hand.expect("a hand")
     }
 

@@ -118,7 +118,8 @@ fn rake_rule(hand: &Hand) -> Option<String> {
 fn facts(checked: &CheckedHand) -> [String; 5] {
     let CheckedHand { id, logged, hand, .. } = checked;
     let (stakes, rules) = (hand.stakes(), hand.rules());
-    let is_preset = HouseRules { rake: None, ..*rules } == rules.preset.rules();
+    let is_preset = HouseRules { rake: None, ..*rules } == rules.preset.rules()
+        || hand.opening().level.is_some() && *rules == rules.preset.tournament_rules();
     let began_at = Timestamp::from_second(checked.records[0].origin.at.0.div_euclid(1_000_000));
     let dealt_at = began_at.map(|at| format!(", dealt at {at}")).unwrap_or_default();
     let claim = if checked.warnings.is_empty() { "Every" } else { "Apart from the warnings, every" };

@@ -118,7 +118,7 @@ impl Demo {
 
     async fn play(&mut self) -> anyhow::Result<()> {
         let (table_id, request_id) = (TABLE.to_owned(), self.request_id());
-        let deal = pb::DealRequest { table_id, hand_number: 1, request_id };
+        let deal = pb::DealRequest { table_id, hand_number: 1, request_id, during_pause: false };
         let mut hand = self.client.dealer.deal(deal).await?.into_inner().hand.context("the answer has no hand")?;
         let mut view = read(&hand)?;
         story::dealt(&view);

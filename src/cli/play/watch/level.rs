@@ -41,7 +41,7 @@ fn successor(table: &pb::Table, now: Micros) -> Option<pb::CurrentLevel> {
         number: level.number + 1,
         stakes: next.stakes,
         is_break: next.stakes.is_none(),
-        next_level_time: None,
+        ..pb::CurrentLevel::default()
     };
     // The last level never ends, whatever its duration.
     if after(table, &begun).is_some() {
@@ -66,7 +66,7 @@ mod tests {
         let duration = Some(prost_types::Duration { seconds: 60, nanos: 0 });
         let levels = [true, false, true].map(|plays| pb::Level { stakes: plays.then(pb::Stakes::default), duration });
         let start_time = Some(prost_types::Timestamp { seconds: 600, nanos: 0 });
-        let tournament = Some(pb::Tournament { start_time, levels: levels.into() });
+        let tournament = Some(pb::Tournament { start_time, levels: levels.into(), ..pb::Tournament::default() });
         let before = pb::Table {
             settings: Some(pb::TableSettings { tournament, ..pb::TableSettings::default() }),
             level: Some(pb::CurrentLevel { next_level_time: start_time, ..pb::CurrentLevel::default() }),

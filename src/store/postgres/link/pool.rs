@@ -171,7 +171,7 @@ impl Pool {
         self.write_after(Vec::new(), query).await
     }
 
-    /// The same, after other statements in that transaction.
+    /// The same, after other statements in that transaction. If one of them finds no row, nothing is written.
     pub async fn write_after<T: Decoded>(&self, first: Vec<Statement>, query: Rows<T>) -> Result<Vec<T>, StoreError> {
         let _share = self.enter_share().await.map_err(Failure::of_read)?;
         let mut borrowed = self.borrow_checked().await.map_err(Failure::of_read)?;
@@ -179,7 +179,10 @@ impl Pool {
         let done = with_warning(async {
             let mut transaction = session.conn.begin_with(AssertSqlSafe(begin(settings))).await?;
             for statement in first {
-                statement.persistent(!settings.pooler).execute(&mut *transaction).await?;
+                if statement.persistent(!settings.pooler).execute(&mut *transaction).await?.rows_affected() == 0 {
+                    transaction.rollback().await?;
+                    return Ok(Vec::new());
+                }
             }
             let rows = query.persistent(!settings.pooler).fetch_all(&mut *transaction).await?;
             transaction.commit().await?;

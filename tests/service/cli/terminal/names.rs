@@ -32,7 +32,7 @@ fn names_in_any_script_keep_the_columns() {
 fn the_head_has_the_currency_and_the_level() {
     let stakes = Some(pb::Stakes { small_bet: 100, ..pb::Stakes::default() });
     let next_level_time = Some(prost_types::Timestamp { seconds: 60, nanos: 0 });
-    let level = pb::CurrentLevel { number: 2, stakes, is_break: false, next_level_time };
+    let level = pb::CurrentLevel { number: 2, stakes, is_break: false, next_level_time, ..pb::CurrentLevel::default() };
     let pause = pb::CurrentLevel { stakes: None, is_break: true, ..level };
     let cases = [
         (None, true, "20/40 limit, currency cup, 5 of 8 seats taken, closing\nHand 12"),

@@ -1,0 +1,96 @@
+//! Brings the clock of a tournament up to date, and copies it to one table.
+
+use std::sync::Arc;
+
+use super::MAX_ATTEMPTS;
+use super::commit::commit;
+use super::context::{RequestContext, request_hash};
+use super::prepare::prepare_table;
+use crate::dealer::Dealer;
+use crate::dealer::error::DealerError;
+use crate::dealer::limits::lock;
+use crate::dealer::state::{CachedTable, Slot, State};
+use crate::engine::{Micros, TableEvent, Tournament, TournamentClock, TournamentKey};
+use crate::ledger::TableId;
+use crate::store::StoreError;
+use crate::store::tournaments::ClockChange;
+
+/// Whoever finds an older heartbeat writes one, and does not wait for the job. In microseconds.
+const LATE: u64 = 4_000_000;
+
+/// Whether the job's plain heartbeat is not enough: it is late, there was an outage, or the time was set back.
+pub(crate) fn is_overdue(clock: TournamentClock, now: Micros) -> bool {
+    clock.gap(now).unsigned_abs() > LATE
+}
+
+/// A clock, and the time of the read.
+pub(super) async fn read_clock(state: &State, key: &TournamentKey) -> Result<(TournamentClock, Micros), StoreError> {
+    let stored = state.clock_store()?.clocks(Some(key)).await?.pop();
+    let now = stored.as_ref().and_then(|stored| stored.read_at).unwrap_or_else(|| state.now());
+    Ok((stored.map_or(TournamentClock::new(key.start), |stored| stored.clock), now))
+}
+
+/// Counts an outage, applies `change`, and returns the clock. If nothing changes, nothing is written.
+pub(super) async fn update_clock(
+    state: &State,
+    key: &TournamentKey,
+    change: &(dyn Fn(TournamentClock, Micros) -> TournamentClock + Sync),
+) -> Result<TournamentClock, DealerError> {
+    for _ in 0..MAX_ATTEMPTS {
+        let began = state.now();
+        let (old, now) = read_clock(state, key).await?;
+        let new = change(if is_overdue(old, now) { old.beat(now) } else { old }, now);
+        let is_stored = new == old || state.clock_store()?.change_clock(ClockChange { key, old, new }).await?;
+        // A long wait for the answer may itself have been an outage.
+        if is_stored && (new.alive_at.is_none() || state.now().0.abs_diff(began.0) <= LATE) {
+            return Ok(new);
+        }
+    }
+    Err(DealerError::Busy)
+}
+
+/// The clock as a table with this schedule needs it.
+fn needed_by(schedule: &Tournament, clock: TournamentClock, now: Micros) -> TournamentClock {
+    match clock.alive_at {
+        None => clock.with_heartbeats(schedule.stops_in_outage(), now),
+        // An outage takes the clock back to the last heartbeat. No hand may have been dealt at a later level.
+        Some(last) if last < now && schedule.level_at(last) != schedule.level_at(now) => clock.beat(now),
+        Some(_) => clock,
+    }
+}
+
+/// Copies a newer clock to a table whose lock the caller has. Returns whether `cached` is out of date now.
+pub(super) async fn copy_clock(
+    dealer: &Dealer,
+    slot: &Arc<Slot>,
+    cached: &Arc<CachedTable>,
+) -> Result<bool, DealerError> {
+    let (state, table) = (&*dealer.state, cached.table.state());
+    let key = table.clock_key().filter(|_| state.store.parts().clocks.is_some());
+    let Some((key, schedule)) = key.zip(table.settings.tournament.as_deref()) else { return Ok(false) };
+    let stops = update_clock(state, &key, &|clock, now| needed_by(schedule, clock, now)).await?.stops;
+    if stops.version <= schedule.stops().version {
+        return Ok(false);
+    }
+    let context = RequestContext::of_dealer(&format!("tournament clock {}", cached.tip.seq.0));
+    let origin = context.origin(request_hash("CopyClock", &[&stops.version.to_be_bytes()]), state.now());
+    let event = TableEvent::SettingsChanged(table.settings.with_stops(stops));
+    let prepared = prepare_table(state, cached, &context, origin, event, None).await?;
+    match commit(dealer, slot, cached, prepared).await {
+        Ok(_) | Err(StoreError::Conflict | StoreError::DuplicateRequest) => Ok(true),
+        Err(error) => Err(error.into()),
+    }
+}
+
+/// A table, after it has got the present clock.
+pub(super) async fn with_current_clock(dealer: &Dealer, table: TableId) -> Result<Arc<CachedTable>, DealerError> {
+    let slot = dealer.state.cache.slot(table);
+    let _guard = lock(&slot.writer).await?;
+    for _ in 0..MAX_ATTEMPTS {
+        let cached = dealer.state.snapshot_in(table, &slot).await?;
+        if !Box::pin(copy_clock(dealer, &slot, &cached)).await? {
+            return Ok(cached);
+        }
+    }
+    Err(DealerError::Busy)
+}

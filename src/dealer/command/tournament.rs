@@ -1,0 +1,128 @@
+//! What concerns all tables of a tournament: pauses, the copies of its clock, and the end of its heartbeats.
+
+use std::sync::Arc;
+
+use futures_util::future::join_all;
+
+use super::MAX_ATTEMPTS;
+use super::clock_copy::{read_clock, update_clock, with_current_clock};
+use super::staff::add_once;
+use crate::dealer::Dealer;
+use crate::dealer::error::{DealerError, isolated};
+use crate::dealer::state::{CachedTable, State};
+use crate::dealer::view::{TableAnswer, show};
+use crate::engine::{Currencies, Micros, TableSettings, TournamentKey, Viewer};
+use crate::ledger::TableId;
+use crate::replay::PlayedTable;
+use crate::store::staff::{StaffKind, StaffRecord, StaffRequest};
+use crate::store::tournaments::ClockChange;
+use crate::store::{LobbyFilter, Row, StoreError};
+
+/// How many tables are read at once.
+const PAGE: u32 = 25;
+/// How many tables get their copy at once. Each takes a connection from the game.
+const COPIES: usize = 3;
+
+impl Dealer {
+    /// Pauses or resumes the tournament of a table. When it returns, all its tables have the clock.
+    pub(crate) async fn change_pause(
+        &self,
+        table: TableId,
+        request: &StaffRequest,
+    ) -> Result<(TableAnswer, StaffRecord), DealerError> {
+        let state = &*self.state;
+        let key = {
+            let _permit = state.permits.read().await?;
+            state.snapshot(table).await?.table.state().settings.tournament_key()
+        };
+        let key = key.ok_or(DealerError::NotATournament(table))?;
+        let record = add_once(state, request, store_pause(state, &key, request)).await?;
+        self.spread_clock(&key).await.map_err(DealerError::after_commit)?;
+        let cached = state.snapshot(table).await.map_err(DealerError::after_commit)?;
+        Ok((show::table(state, &cached, &Viewer::Public).await.map_err(DealerError::after_commit)?, record))
+    }
+
+    /// Counts an outage, and copies the clock to each table that has an older one.
+    pub(in crate::dealer) async fn spread_clock(&self, key: &TournamentKey) -> Result<(), DealerError> {
+        let version = update_clock(&self.state, key, &|clock, _| clock).await?.stops.version;
+        let stale = find_tables(&self.state, key, usize::MAX, &|table| table.stops().version < version).await?;
+        let mut result = Ok(());
+        for tables in stale.chunks(COPIES) {
+            let copies: Vec<_> = tables.iter().map(|id| isolated(Box::pin(with_current_clock(self, *id)))).collect();
+            for copied in join_all(copies).await {
+                match copied {
+                    Err(error) if error.is_outage() => return Err(error),
+                    // A table that fails must not keep the clock from the others.
+                    copied => result = copied.and(result),
+                }
+            }
+        }
+        result?;
+        Ok(self.state.clock_store()?.mark_copied(key, version).await?)
+    }
+
+    /// Ends the heartbeats of a clock, unless an open table has `stops_in_outage`.
+    pub(in crate::dealer) async fn review_heartbeats(&self, key: &TournamentKey) -> Result<(), DealerError> {
+        let state = &*self.state;
+        if !find_tables(state, key, 1, &TableSettings::stops_in_outage).await?.is_empty() {
+            return Ok(());
+        }
+        update_clock(state, key, &|clock, now| clock.with_heartbeats(false, now)).await?;
+        // A table that was created meanwhile has relied on the heartbeats. It starts them again.
+        let created = find_tables(state, key, 1, &TableSettings::stops_in_outage).await?.pop();
+        let Some(created) = created else { return Ok(()) };
+        with_current_clock(self, created).await.map(drop)
+    }
+
+    /// Joins a table with new settings to the clock of its tournament. This follows the commit: so either a pause finds
+    /// the table, or the table finds the pause.
+    pub(super) async fn join_clock(&self, cached: Arc<CachedTable>) -> Result<Arc<CachedTable>, DealerError> {
+        let key = cached.table.state().clock_key().filter(|_| self.state.store.parts().clocks.is_some());
+        let Some(key) = key else { return Ok(cached) };
+        if !cached.table.state().settings.stops_in_outage() && read_clock(&self.state, &key).await?.0.alive_at.is_some()
+        {
+            self.review_heartbeats(&key).await?;
+        }
+        with_current_clock(self, cached.id).await
+    }
+}
+
+async fn store_pause(state: &State, key: &TournamentKey, request: &StaffRequest) -> Result<StaffRecord, StoreError> {
+    for _ in 0..MAX_ATTEMPTS {
+        let (old, now) = read_clock(state, key).await?;
+        let new = if request.kind == StaffKind::Pause { old.pause(now) } else { old.resume(now) };
+        if new == old {
+            return state.staff()?.add_staff_record(request).await;
+        }
+        match state.clock_store()?.change_clock_for(ClockChange { key, old, new }, request).await {
+            Err(StoreError::Conflict) => {}
+            stored => return stored,
+        }
+    }
+    Err(StoreError::Busy)
+}
+
+/// The tables that follow this clock and pass the test, until there are `enough`. A table in the currency that cannot
+/// be read may be one of them, so it counts.
+async fn find_tables(
+    state: &State,
+    key: &TournamentKey,
+    enough: usize,
+    test: &(dyn Fn(&TableSettings) -> bool + Sync),
+) -> Result<Vec<TableId>, StoreError> {
+    let filter = LobbyFilter { currencies: Currencies::One(key.currency.clone()), ..LobbyFilter::default() };
+    let (mut found, mut before) = (Vec::new(), None::<(Micros, TableId)>);
+    loop {
+        let page = state.store.lobby(&filter, before, PAGE).await?;
+        before = page.get(PAGE as usize - 1).map(|last| last.key);
+        for Row { key: (_, id), row } in page {
+            let record = row.ok().and_then(|listed| PlayedTable::read(id, &listed.record, listed.previous).ok());
+            if record.is_none_or(|it| it.state.clock_key().as_ref() == Some(key) && test(&it.state.settings)) {
+                found.push(id);
+            }
+        }
+        if before.is_none() || found.len() >= enough {
+            return Ok(found);
+        }
+    }
+}

@@ -1,0 +1,80 @@
+//! The heartbeats of tournament clocks, and the copies that an outage or a crash has left stale.
+//!
+//! The heartbeats are a job of their own. They wait for no permit and no table, so load does not look like an outage.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use tokio::time::sleep;
+
+use crate::dealer::Dealer;
+use crate::dealer::command::is_overdue;
+use crate::dealer::error::{DealerError, isolated};
+use crate::dealer::state::State;
+use crate::store::StoreError;
+use crate::store::tournaments::StoredClock;
+
+const INTERVAL: Duration = Duration::from_secs(2);
+
+/// If another dealer's heartbeat is younger than this, none is written. In microseconds.
+const FRESH: i64 = 500_000;
+
+/// Every so many rounds, a dealer checks whether each tournament still needs heartbeats.
+const REVIEW_ROUNDS: usize = 15;
+
+impl Dealer {
+    /// Waits until the active clocks are read. Before that, an answer could show a level that an outage has put off.
+    pub(crate) async fn load_clocks(&self) {
+        while let Err(error) = self.state.read_active_clocks().await {
+            tracing::warn!(%error, "cannot read the clocks of tournaments");
+            sleep(INTERVAL).await;
+        }
+    }
+}
+
+/// Never ends.
+pub(super) async fn keep_beating(dealer: Arc<Dealer>) {
+    loop {
+        if let Err(error) = beat(&dealer.state).await {
+            tracing::warn!(%error, "the clocks of tournaments get no heartbeat");
+        }
+        sleep(INTERVAL).await;
+    }
+}
+
+async fn beat(state: &State) -> Result<(), StoreError> {
+    state.read_active_clocks().await?;
+    let clocks = state.clocks.all();
+    let now = clocks.first().and_then(|stored| stored.read_at).unwrap_or_else(|| state.now());
+    if clocks.iter().any(|stored| stored.clock.gap(now) > FRESH) {
+        state.clock_store()?.beat_clocks(now).await?;
+        state.read_active_clocks().await?;
+    }
+    Ok(())
+}
+
+/// Never ends.
+pub(super) async fn keep_repairing(dealer: Arc<Dealer>) {
+    dealer.load_clocks().await;
+    for round in (0..REVIEW_ROUNDS).cycle() {
+        for (index, stored) in dealer.state.clocks.all().into_iter().enumerate() {
+            let reviews = index % REVIEW_ROUNDS == round;
+            let Err(error) = isolated(Box::pin(repair(&dealer, &stored, reviews))).await else { continue };
+            tracing::warn!(currency = %stored.key.currency, %error, "a table may lack the clock of its tournament");
+            if error.is_outage() {
+                break;
+            }
+        }
+        sleep(INTERVAL).await;
+    }
+}
+
+async fn repair(dealer: &Dealer, stored: &StoredClock, reviews: bool) -> Result<(), DealerError> {
+    if !stored.is_copied || is_overdue(stored.clock, dealer.state.now()) {
+        dealer.spread_clock(&stored.key).await?;
+    }
+    if reviews && stored.clock.alive_at.is_some() {
+        dealer.review_heartbeats(&stored.key).await?;
+    }
+    Ok(())
+}

@@ -1,0 +1,42 @@
+//! The active clocks of tournaments, as last read. With them, an answer shows the right level during an outage, and
+//! after it while the table has no new copy yet. No command depends on them.
+
+use std::collections::BTreeMap;
+
+use parking_lot::Mutex;
+
+use super::State;
+use crate::engine::{Micros, TableState, TournamentKey};
+use crate::store::StoreError;
+use crate::store::tournaments::{ClockStore, StoredClock};
+
+#[derive(Default)]
+pub(crate) struct ActiveClocks(Mutex<BTreeMap<TournamentKey, StoredClock>>);
+
+impl ActiveClocks {
+    pub fn all(&self) -> Vec<StoredClock> {
+        self.0.lock().values().cloned().collect()
+    }
+
+    /// Adds an outage that the table has not copied yet. A pause is shown only with its own record.
+    pub fn show_outage(&self, table: &mut TableState, now: Micros) {
+        let Some(clock) = table.clock_key().and_then(|key| Some(self.0.lock().get(&key)?.clock)) else { return };
+        let (copy, stops) = (table.settings.stops(), clock.beat(now).stops);
+        if stops.version > copy.version && stops.pause_time.or(copy.pause_time).is_none() {
+            table.settings = table.settings.with_stops(stops);
+        }
+    }
+}
+
+impl State {
+    pub fn clock_store(&self) -> Result<&dyn ClockStore, StoreError> {
+        self.store.parts().clocks.ok_or_else(|| StoreError::Unusable("this store keeps no tournament clocks".into()))
+    }
+
+    pub async fn read_active_clocks(&self) -> Result<(), StoreError> {
+        let Some(store) = self.store.parts().clocks else { return Ok(()) };
+        let active = store.clocks(None).await?.into_iter().map(|stored| (stored.key.clone(), stored)).collect();
+        *self.clocks.0.lock() = active;
+        Ok(())
+    }
+}

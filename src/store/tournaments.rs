@@ -1,0 +1,108 @@
+//! The clocks of tournaments. Both stores run the statements here.
+
+use async_trait::async_trait;
+use sqlx::AssertSqlSafe;
+
+use super::StoreError;
+use super::staff::{StaffRecord, StaffRequest};
+use crate::engine::{Currency, Micros, Stops, TournamentClock, TournamentKey};
+
+#[derive(Clone, Debug)]
+pub(crate) struct StoredClock {
+    pub key: TournamentKey,
+    pub clock: TournamentClock,
+    /// Whether all tables have this version.
+    pub is_copied: bool,
+    /// The time of a shared database at the read. After it was set, two dealers disagree about it for a while. Their
+    /// own readings would then make an outage of each other's heartbeats.
+    pub read_at: Option<Micros>,
+}
+
+/// A compare-and-swap of a clock.
+#[derive(Clone, Copy)]
+pub(crate) struct ClockChange<'a> {
+    pub key: &'a TournamentKey,
+    pub old: TournamentClock,
+    pub new: TournamentClock,
+}
+
+#[async_trait]
+pub(crate) trait ClockStore: Send + Sync {
+    /// The clock with this key. Without a key: all that have heartbeats, or that some table may still have to copy.
+    async fn clocks(&self, key: Option<&TournamentKey>) -> Result<Vec<StoredClock>, StoreError>;
+
+    /// False if the clock has changed since it was read.
+    async fn change_clock(&self, change: ClockChange<'_>) -> Result<bool, StoreError>;
+
+    /// The same with a staff record, in one transaction. Fails with `Conflict` or `DuplicateRequest`.
+    async fn change_clock_for(
+        &self,
+        change: ClockChange<'_>,
+        request: &StaffRequest,
+    ) -> Result<StaffRecord, StoreError>;
+
+    /// The heartbeat of all running clocks that have had no outage. It is one write, however many there are.
+    async fn beat_clocks(&self, now: Micros) -> Result<(), StoreError>;
+
+    async fn mark_copied(&self, key: &TournamentKey, version: u32) -> Result<(), StoreError>;
+}
+
+/// Takes the time, and [`TournamentClock::MAX_GAP`]. The first condition is that of the index.
+pub(super) const BEAT: &str = "UPDATE tournament_clocks SET alive_at = $1 \
+    WHERE (alive_at IS NOT NULL OR copied < version) AND pause_time IS NULL AND alive_at BETWEEN $1 - $2 AND $1";
+pub(super) const MARK_COPIED: &str = "UPDATE tournament_clocks SET copied = $3 \
+    WHERE currency = $1 AND start_time = $2 AND version = $3 AND copied < $3";
+
+/// Takes the currency, and [`ClockChange::numbers`]. It changes and returns one row, or none.
+pub(super) const SWAP: &str = "INSERT INTO tournament_clocks AS stored \
+    (currency, start_time, version, pause_time, paused_for, alive_at) VALUES ($1, $2, $3, $4, $5, $6) \
+    ON CONFLICT (currency, start_time) DO UPDATE SET version = $3, pause_time = $4, paused_for = $5, alive_at = $6 \
+    WHERE stored.version = $7 AND stored.alive_at IS NOT DISTINCT FROM $8 RETURNING version";
+
+impl ClockChange<'_> {
+    pub(super) fn numbers(self) -> [Option<i64>; 7] {
+        let ClockChange { key, old, new } = self;
+        let time = |at: Option<Micros>| at.map(|at| at.0);
+        [
+            Some(key.start.0),
+            Some(i64::from(new.stops.version)),
+            time(new.stops.pause_time),
+            Some(new.stops.paused_ms),
+            time(new.alive_at),
+            Some(i64::from(old.stops.version)),
+            time(old.alive_at),
+        ]
+    }
+}
+
+pub(super) type ClockRow = (String, i64, i64, Option<i64>, i64, Option<i64>, i64, Option<i64>);
+
+/// Takes the fields of the key, if there is one. `now` is the store's expression for [`StoredClock::read_at`].
+pub(super) fn select(has_key: bool, now: &str) -> AssertSqlSafe<String> {
+    let clause = if has_key { "currency = $1 AND start_time = $2" } else { "alive_at IS NOT NULL OR copied < version" };
+    AssertSqlSafe(format!(
+        "SELECT currency, start_time, version, pause_time, paused_for, alive_at, copied, {now} \
+         FROM tournament_clocks WHERE {clause}"
+    ))
+}
+
+/// A list leaves out a damaged clock, so that it stops no other tournament. Each deal of its own reports it.
+pub(super) fn clocks_of(rows: Vec<ClockRow>, has_key: bool) -> Result<Vec<StoredClock>, StoreError> {
+    rows.into_iter().map(clock_of).filter(|clock| has_key || clock.is_ok()).collect()
+}
+
+fn clock_of(row: ClockRow) -> Result<StoredClock, StoreError> {
+    let (currency, start, version, pause_time, paused_ms, alive_at, copied, now) = row;
+    let damaged = || StoreError::Corrupt(format!("the row of {currency:?} in tournament_clocks is not a valid clock"));
+    let (start, pause_time, alive_at) = (Micros(start), pause_time.map(Micros), alive_at.map(Micros));
+    let stops = Stops { version: u32::try_from(version).map_err(|_| damaged())?, pause_time, paused_ms };
+    if !stops.are_valid(start) || alive_at.is_some_and(|at| at < start) {
+        return Err(damaged());
+    }
+    Ok(StoredClock {
+        key: TournamentKey { currency: Currency::new(&currency).ok_or_else(damaged)?, start },
+        clock: TournamentClock { start, stops, alive_at },
+        is_copied: copied >= version,
+        read_at: now.map(Micros),
+    })
+}
