@@ -1,5 +1,5 @@
--- The clock that the tables with one currency and start share. It has a row from its first pause, or its first table
--- with stops_in_outage. Times are in microseconds since 1970.
+-- The clock that the tables with one currency and start share. It has a row from its first staff record, or its
+-- first table with stops_in_outage. Times are in microseconds since 1970.
 CREATE TABLE tournament_clocks (
     currency   text NOT NULL,
     start_time bigint NOT NULL,

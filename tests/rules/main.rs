@@ -14,6 +14,7 @@ mod record;
 mod revisions;
 mod rng_report;
 mod shuffle;
+mod stops;
 mod suspicion;
 
 use std::time::Duration;

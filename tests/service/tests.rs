@@ -20,4 +20,5 @@ mod reports;
 mod staff;
 mod store;
 mod telemetry;
+mod tournaments;
 mod watch;

@@ -58,6 +58,14 @@ pub fn close_table() -> pb::CloseTableRequest {
     pb::CloseTableRequest { table_id: TABLE.to_owned(), request_id: fresh(), ..pb::CloseTableRequest::default() }
 }
 
+pub fn pause(table_id: &str) -> pb::PauseTournamentRequest {
+    pb::PauseTournamentRequest { table_id: table_id.to_owned(), reason: "a dispute".to_owned(), request_id: fresh() }
+}
+
+pub fn resume(table_id: &str) -> pb::ResumeTournamentRequest {
+    pb::ResumeTournamentRequest { table_id: table_id.to_owned(), reason: String::new(), request_id: fresh() }
+}
+
 /// A player sits down in the seat with the same number.
 pub fn take_seat(number: i32, buy_in: i64) -> pb::TakeSeatRequest {
     let (table_id, player_id) = (TABLE.to_owned(), player(number));

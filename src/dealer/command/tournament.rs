@@ -91,9 +91,7 @@ async fn store_pause(state: &State, key: &TournamentKey, request: &StaffRequest)
     for _ in 0..MAX_ATTEMPTS {
         let (old, now) = read_clock(state, key).await?;
         let new = if request.kind == StaffKind::Pause { old.pause(now) } else { old.resume(now) };
-        if new == old {
-            return state.staff()?.add_staff_record(request).await;
-        }
+        // Also if nothing changes. Otherwise the latest staff record could contradict the clock.
         match state.clock_store()?.change_clock_for(ClockChange { key, old, new }, request).await {
             Err(StoreError::Conflict) => {}
             stored => return stored,

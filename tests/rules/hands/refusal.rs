@@ -17,6 +17,7 @@ macro_rules! rejections {
                 // A script has no callers, so none can meet these. The service tests do.
                 Rejection::Removed => "Removed",
                 Rejection::StaysInTournament => "StaysInTournament",
+                Rejection::ClockStopped => "ClockStopped",
                 // The engine hashes nothing. The simulation meets this one.
                 Rejection::CutMismatch { .. } => "CutMismatch",
             }

@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 use prost::Message;
 use razz_dealer::engine::{
-    Currency, Event, LeaveCause, Level, Micros, Occupant, Opening, PlayerName, Stakes, TableEvent, Tournament,
+    Currency, Event, LeaveCause, Level, Micros, Occupant, Opening, PlayerName, Stakes, Stops, TableEvent, Tournament,
 };
 use razz_dealer::ledger::{Transfer, TransferKind};
 use razz_dealer::pb::record as pb;
@@ -27,6 +27,16 @@ fn tournament() -> Arc<Tournament> {
     let levels = [(stakes(1), u32::MAX), (None, 1), (stakes(2), 0)];
     let levels = levels.map(|(stakes, length_ms)| Level { stakes, length_ms });
     Arc::new(Tournament::new(Micros(-7), levels.to_vec()).expect("a schedule"))
+}
+
+fn with_clocks() -> [Record; 3] {
+    let resumed = Stops { version: 2, pause_time: None, paused_ms: 1 };
+    [(true, Stops::default()), (false, resumed), (false, Stops { pause_time: Some(Micros(0)), ..resumed })].map(
+        |(is_on, stops)| {
+            let schedule = Arc::unwrap_or_clone(tournament()).with_clock(is_on, stops);
+            table(|record| record.state.settings.tournament = Some(Arc::new(schedule)))
+        },
+    )
 }
 
 fn opening(edit: fn(&mut Opening)) -> Record {
@@ -100,7 +110,7 @@ fn format(bytes: &[u8]) -> u8 {
 
 #[test]
 fn each_addition_is_written_in_its_format_and_refused_in_an_older_one() {
-    let newest = super::cut::of_format_5().into_iter().map(|record| (5, record));
+    let newest = super::cut::of_format_5().into_iter().chain(with_clocks()).map(|record| (5, record));
     for (number, record) in of_format_4().into_iter().map(|record| (4, record)).chain(newest) {
         let mut bytes = record.encode();
         assert_eq!((format(&bytes), record.read(&bytes).as_ref()), (number, Ok(&record)));
@@ -139,6 +149,7 @@ fn an_addition_out_of_its_range_is_named() {
     };
     for (said, field) in [
         (refused(|state| settings(state).currency = "Cup".into()), "settings.currency"),
+        (refused(|state| settings(state).tournament.as_mut().expect("a schedule").paused_ms = 1), "with a version"),
         (refused(|state| levels(state).clear()), "tournament.levels"),
         (refused(|state| levels(state).truncate(2)), "tournament.levels"),
         (refused(|state| levels(state)[0].length_ms = 0), "tournament.levels"),

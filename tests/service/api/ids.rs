@@ -4,8 +4,8 @@ use razz_dealer::engine::Action;
 use razz_dealer::pb;
 use support::requests::{
     OTHER, TABLE, act, add_chips, card_proofs, close_table, collect_rake, create, deal, deposit, evidence, get_hand,
-    get_table, leave_seat, open_deck, set_card_key, settings, settle, sit_in, sit_out, take_seat, update, void,
-    withdraw,
+    get_table, leave_seat, open_deck, pause, resume, set_card_key, settings, settle, sit_in, sit_out, take_seat,
+    update, void, withdraw,
 };
 use support::scene::Scene;
 
@@ -30,6 +30,8 @@ fn changing_table(id: &str) -> Vec<Call> {
         change!(tables.sit_out(at!(sit_out(1)))),
         change!(tables.sit_in(at!(sit_in(1)))),
         change!(tables.close_table(at!(close_table()))),
+        change!(tables.pause_tournament(pause(id))),
+        change!(tables.resume_tournament(resume(id))),
         change!(fairness.set_card_key(at!(set_card_key(1, &[])))),
         change!(fairness.pledge_cut(at!(pledge(1, 1)))),
         change!(wallets.collect_rake(at!(collect_rake()))),

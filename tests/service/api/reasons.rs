@@ -9,8 +9,8 @@ use razz_dealer::lab::embedded::Embedded;
 use razz_dealer::pb;
 use razz_dealer::world::World;
 use support::requests::{
-    AN_HOUR, OTHER, TABLE, act, add_chips, close_table, create, deal, deposit, get_hand, get_table, leave_seat, player,
-    settings, settle, sit_out, take_seat, void, withdraw,
+    AN_HOUR, OTHER, TABLE, act, add_chips, close_table, create, deal, deposit, get_hand, get_table, leave_seat, pause,
+    player, resume, settings, settle, sit_out, take_seat, void, withdraw,
 };
 use support::scene::{Scene, seat};
 
@@ -69,6 +69,8 @@ fn before_a_hand(used: String) -> Rows {
         (change!(tables.add_chips(add_chips(1, 101))), refusal!("BUY_IN_OUT_OF_RANGE" { "min": 0, "max": 300 })),
         (change!(wallets.withdraw(withdraw(1, 301))), refusal!("BALANCE_TOO_LOW" { "balance": 300 }, "needs 301")),
         (change!(wallets.deposit(deposit(1, 1_000_000_000_000_000))), refusal!("CHIP_LIMIT_REACHED")),
+        (change!(tables.pause_tournament(pause(TABLE))), refusal!("NOT_A_TOURNAMENT", "cash table")),
+        (change!(tables.resume_tournament(resume(TABLE))), refusal!("NOT_A_TOURNAMENT", "cash table")),
         (change!(dealer.deal(deal(2))), refusal!("HAND_NUMBER_WRONG" { "nextHandNumber": 1 }, "not 2")),
         (read!(dealer.get_hand(get_hand(OTHER, ""))), refusal!("HAND_NOT_FOUND", OTHER)),
         (read!(log.get_checkpoint(pb::GetCheckpointRequest::default())), refusal!("LOG_NOT_SIGNED", "tlog start")),

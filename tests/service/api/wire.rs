@@ -23,7 +23,7 @@ use tonic::{Code, Status};
 
 use super::calls::{Answering, Call, Refusal, change, refusal};
 
-const PATHS: [&str; 32] = [
+const PATHS: [&str; 34] = [
     "DealerService/Deal",
     "DealerService/Act",
     "DealerService/Settle",
@@ -50,6 +50,8 @@ const PATHS: [&str; 32] = [
     "TableService/SitOut",
     "TableService/SitIn",
     "TableService/CloseTable",
+    "TableService/PauseTournament",
+    "TableService/ResumeTournament",
     "WalletService/Deposit",
     "WalletService/Withdraw",
     "WalletService/GetWallet",

@@ -1,6 +1,8 @@
 //! Records that add up, but blame the wrong actor, come too early, or break a rule of their table.
 
-use razz_dealer::engine::{Event, Micros, TableEvent, TableSettings};
+use std::sync::Arc;
+
+use razz_dealer::engine::{Event, Micros, Stops, TableEvent, TableSettings};
 use razz_dealer::record::{HandRecord, Origin, Stream, TableRecord, WalletRecord};
 
 use self::Rig::{Actor, Hand, Settings, Table};
@@ -27,6 +29,15 @@ fn time_out(record: &mut HandRecord, before: Micros, away: bool) -> Option<()> {
     let Event::Checked { seat } = record.events[0] else { return None };
     record.events.insert(0, Event::TimedOut { seat, away });
     (record.origin.actor, record.origin.at) = ("dealer".into(), Micros(before.0 + 1_000));
+    Some(())
+}
+
+/// A change of a tournament's settings becomes a pause.
+fn pause(record: &mut TableRecord, actor: &str, stops_in_outage: bool) -> Option<()> {
+    let schedule = record.state.settings.tournament.as_mut().filter(|_| record.event.name() == "SettingsChanged")?;
+    let stops = Stops { version: 1, pause_time: Some(record.origin.at), paused_ms: 0 };
+    *schedule = Arc::new((**schedule).clone().with_clock(stops_in_outage, stops));
+    (record.origin.actor, record.origin.caller) = (actor.into(), String::new());
     Some(())
 }
 
@@ -93,6 +104,10 @@ const CASES: &[(Rig, &str, &str)] = &[
     (Actor("HandSettled", "player:p1"), "asked for the settlement", "WRONG_ACTOR"),
     (Actor("HandVoided", "dealer"), "asked for a void", "WRONG_ACTOR"),
     (Actor("SettingsChanged", "player:p1"), "asked for SettingsChanged", ""),
+    (Actor("SettingsChanged", "dealer"), "the dealer asked for SettingsChanged", ""),
+    (Table(|it| pause(it, "platform", false)), "a platform asked for SettingsChanged, but only the dealer", ""),
+    (Table(|it| pause(it, "dealer", true)), "but also changes another setting", ""),
+    (Table(|it| pause(it, "dealer", false)), "dealt it unasked, but the tournament is paused", ""),
     (Actor("CardKeySet", "player:p1"), "", ""),
     (Actor("CardKeySet", "player:p2"), "only the player p1 or a platform can", ""),
     (Actor("CutPledged", "player:p1"), "", ""),

@@ -149,7 +149,8 @@ async fn lose_all_chips(room: &mut Room) {
     (both.hand.stakes, both.currency) = (stakes, Currency::new("cup").expect("a currency"));
     let cash = TableSettings { sit_out_limit_ms: 600_000, ..both.clone() };
     for (id, settings) in [(2, cash), (3, TableSettings { tournament, ..both })] {
-        room.open_table(TableId([id; 16]), settings, 2).await;
+        room.open_table(TableId([id; 16]), settings.clone(), 2).await;
+        room.change(ChangeSettings(settings)).await;
         room.wait(0).await;
         let seen = room.go_on().await;
         room.act(0, &seen, Action::Fold).await.expect("it is legal");

@@ -30,6 +30,11 @@ const UNCHECKED: &[(&str, &str, &str)] = &[
     ("pending_suspensions", "id player", STAFF),
     ("deck_keys", "key_id retired", KEYS),
     ("old_keys", "key_id retired_at", KEYS),
+    (
+        "tournament_clocks",
+        "currency start_time version pause_time paused_for alive_at copied",
+        "Hands are checked against the copies in their tables' records.",
+    ),
     ("tlog_head", "checkpoint", "Its size and root are checked. Its name and signature need the log's key."),
     ("tlog_queue", "id", "The order of leaves is checked once they are in the signed log."),
     (

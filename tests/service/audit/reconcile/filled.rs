@@ -23,6 +23,7 @@ const ROWS: &str = "INSERT INTO webhooks (name, size, root) VALUES ('hook', 0, :
                     INSERT INTO pending_suspensions (player) VALUES ('ann'); \
                     INSERT INTO report_hands VALUES (1, 1, 1, 1, :B, :B, '', :B); \
                     INSERT INTO report_seats VALUES ('', 'ann', 1, 1, :B, 1, 0, 1); \
+                    INSERT INTO tournament_clocks VALUES ('cup', 1, 0, NULL, 0, NULL, 0); \
                     INSERT INTO report_rake VALUES ('', 0, false, 0, '', 1, 1)";
 
 const FREE_POSTGRES: &str = "
