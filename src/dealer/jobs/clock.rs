@@ -9,6 +9,7 @@ use std::time::Duration;
 use tokio::sync::Semaphore;
 
 use super::tasks::{Outcome, perform};
+use super::tournaments::{keep_beating, keep_repairing};
 use crate::dealer::Dealer;
 use crate::dealer::error::{DealerError, isolated};
 use crate::dealer::state::{Outages, TablePlace, Task, Timer};
@@ -26,7 +27,7 @@ pub(super) const RECHECK: i64 = 10_000_000;
 impl Dealer {
     /// Does what is due at tables without a request, for as long as the dealer serves.
     pub async fn run_clock(self: Arc<Dealer>) {
-        tokio::join!(self.fire_timers(), self.keep_following());
+        tokio::join!(self.fire_timers(), self.keep_following(), keep_beating(&self), keep_repairing(&self));
     }
 
     async fn fire_timers(self: &Arc<Dealer>) {

@@ -40,8 +40,6 @@ impl Dealer {
             }),
             Box::pin(endless("watchers", Arc::clone(&self).feed_watchers())),
             Box::pin(endless("takeover", takeover::run(Arc::clone(&self)))),
-            Box::pin(endless("heartbeats", tournaments::keep_beating(Arc::clone(&self)))),
-            Box::pin(endless("tournaments", tournaments::keep_repairing(Arc::clone(&self)))),
             Box::pin(endless("maintenance", upkeep::maintain_store(Arc::clone(&self)))),
             Box::pin(endless("log", async move { log.run().await })),
             Box::pin(endless("reports", self.reports.clone().run())),

@@ -1,8 +1,7 @@
 //! The heartbeats of tournament clocks, and the copies that an outage or a crash has left stale.
 //!
-//! The heartbeats are a job of their own. They wait for no permit and no table, so load does not look like an outage.
+//! The heartbeats are a loop of their own. They wait for no permit and no table, so load does not look like an outage.
 
-use std::sync::Arc;
 use std::time::Duration;
 
 use tokio::time::sleep;
@@ -33,7 +32,7 @@ impl Dealer {
 }
 
 /// Never ends.
-pub(super) async fn keep_beating(dealer: Arc<Dealer>) {
+pub(super) async fn keep_beating(dealer: &Dealer) {
     loop {
         if let Err(error) = beat(&dealer.state).await {
             tracing::warn!(%error, "the clocks of tournaments get no heartbeat");
@@ -54,12 +53,12 @@ async fn beat(state: &State) -> Result<(), StoreError> {
 }
 
 /// Never ends.
-pub(super) async fn keep_repairing(dealer: Arc<Dealer>) {
+pub(super) async fn keep_repairing(dealer: &Dealer) {
     dealer.load_clocks().await;
     for round in (0..REVIEW_ROUNDS).cycle() {
         for (index, stored) in dealer.state.clocks.all().into_iter().enumerate() {
             let reviews = index % REVIEW_ROUNDS == round;
-            let Err(error) = isolated(Box::pin(repair(&dealer, &stored, reviews))).await else { continue };
+            let Err(error) = isolated(Box::pin(repair(dealer, &stored, reviews))).await else { continue };
             tracing::warn!(currency = %stored.key.currency, %error, "a table may lack the clock of its tournament");
             if error.is_outage() {
                 break;

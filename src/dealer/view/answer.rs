@@ -132,7 +132,7 @@ impl HandAnswer {
 }
 
 impl TableAnswer {
-    pub(crate) fn of(state: &State, cached: &CachedTable, hand: Option<HandAnswer>) -> TableAnswer {
+    pub(super) fn of(state: &State, cached: &CachedTable, hand: Option<HandAnswer>) -> TableAnswer {
         let (table, now) = (&cached.table, state.now());
         let mut shown = table.state().clone();
         state.clocks.show_outage(&mut shown, now);

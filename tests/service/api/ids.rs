@@ -87,7 +87,7 @@ async fn request_ids_that_are_none() {
     calls.push(change!(tables.create_table(create(OTHER, settings(pb::RulesPreset::Club)))));
     calls.push(change!(wallets.deposit(deposit(1, 1))));
     calls.push(change!(wallets.withdraw(withdraw(1, 1))));
-    assert_eq!(calls.len(), 19, "the changing calls of the contract");
+    assert_eq!(calls.len(), 21, "the changing calls of the contract");
     for call in calls {
         for id in ["", &"x".repeat(65), "é", "a\tb"] {
             wrong("request_id", "1 to 64 printable ASCII characters").check(call.name, call.send(&s, id).await);

@@ -15,7 +15,7 @@ use support::scene::Scene;
 use support::wait::InTime;
 use uuid::Uuid;
 
-use super::{HOUR, THIRD, cup, dealt, listed_at, open, schedule, stops, table};
+use super::{HOUR, THIRD, cup, listed_at, open, schedule, stops, table};
 
 on_both!(
     r43_only_a_deal_with_during_pause_passes_and_never_in_a_break,
@@ -24,6 +24,7 @@ on_both!(
     all_tables_agree_after_racing_calls,
 );
 
+/// A dealer without jobs, so each call must make its own copies.
 async fn serve(ground: &Ground) -> Scene {
     let store = ground.store().await;
     let dealer = Dealer::new(Arc::clone(&store), World::system(), key(1), Decks::OsEntropy);
@@ -94,7 +95,7 @@ async fn settings_cannot_move_the_clock(ground: &Ground) {
     let mut s = serve(ground).await;
     let mut given = cup(1, false);
     open(&mut s.client, TABLE, &given, &[1, 2]).await;
-    dealt(&mut s.client, TABLE, 1).await;
+    s.deal().await;
     s.client.tables.pause_tournament(pause(TABLE)).await.expect("paused");
     let paused = s.table().await;
     let shown = paused.settings.clone().expect("settings");
@@ -156,13 +157,34 @@ async fn all_tables_agree_after_racing_calls(ground: &Ground) {
     ground.reconcile().await;
 }
 
+#[tokio::test]
+async fn an_outage_takes_back_no_level_that_was_played() {
+    let ground = Ground::file();
+    let mut settings = cup(0, true);
+    let level_two = (schedule(&mut settings).start_time.expect("a start").seconds + HOUR) * 1_000_000;
+    // The last heartbeat, a deal a second later, and a restart after three levels.
+    for (step, after) in [-1, 0, 3 * HOUR].into_iter().enumerate() {
+        let (store, world) = (ground.store().await, World::scripted(level_two + after * 1_000_000, 1, 11));
+        let dealer = Dealer::new(Arc::clone(&store), world, key(1), Decks::OsEntropy);
+        let mut s = Scene::serve(store, Arc::new(dealer), Incoming::from).await;
+        if step == 0 {
+            open(&mut s.client, TABLE, &settings, &[1, 2]).await;
+        } else {
+            assert_eq!(s.table().await.level.expect("a level").number, 2);
+            let hand = s.deal().await;
+            assert_eq!(s.play_out(hand).await.tournament_level, 2);
+        }
+        s.stop().await;
+    }
+}
+
 #[tokio::test(flavor = "multi_thread")]
 async fn no_clock_stops_before_the_upgrade_is_finished() {
     let ground = Ground::server().await;
     run(&ground.url(), "CREATE OR REPLACE FUNCTION razz_oldest_dealer() RETURNS bigint LANGUAGE sql RETURN 17").await;
     let mut s = serve(&ground).await;
     open(&mut s.client, TABLE, &cup(1, false), &[1, 2]).await;
-    dealt(&mut s.client, TABLE, 1).await;
+    s.deal().await;
     let tables = &mut s.client.tables;
     for refusal in [
         tables.pause_tournament(pause(TABLE)).await.err(),
