@@ -36,10 +36,13 @@ pub enum Role {
     Operator,
     /// Brings chips in from outside, and takes them out.
     Cashier,
+    /// Staff who run tables. They see no hidden card, and cannot act for a player.
+    TableManager,
 }
 
 impl Role {
-    /// All roles, with the names that tokens and certificates use.
+    /// The roles but for [`Role::TableManager`], with the names that tokens and certificates use. The length is part of
+    /// the type, so it cannot grow.
     pub const ALL: [(Role, &str); 5] = [
         (Role::Platform, "platform"),
         (Role::Player, "player"),
@@ -48,14 +51,20 @@ impl Role {
         (Role::Cashier, "cashier"),
     ];
 
+    /// Every role, with its name.
+    #[doc(hidden)]
+    pub fn every() -> impl Iterator<Item = (Role, &'static str)> {
+        Role::ALL.into_iter().chain([(Role::TableManager, "table-manager")])
+    }
+
     /// The role with this name.
     pub fn named(name: &str) -> Option<Role> {
-        Role::ALL.iter().find(|(_, known)| *known == name).map(|(role, _)| *role)
+        Role::every().find(|(_, known)| *known == name).map(|(role, _)| role)
     }
 
     /// Its name in tokens and certificates.
     pub fn name(self) -> &'static str {
-        Role::ALL.iter().find(|(role, _)| *role == self).map_or("", |(_, name)| name)
+        Role::every().find(|(role, _)| *role == self).map_or("", |(_, name)| name)
     }
 }
 
@@ -76,7 +85,7 @@ pub struct Caller {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum NotACaller {
     /// No role that this service knows.
-    #[error("it has none of the roles platform, player, auditor, operator and cashier")]
+    #[error("it has none of the roles platform, player, auditor, operator, cashier and table-manager")]
     NoRole,
     /// A player with another role could look at the cards of others.
     #[error("a player cannot have another role")]

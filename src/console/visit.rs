@@ -63,6 +63,7 @@ impl Visit {
             CallerRole::Auditor => Some(Role::Auditor),
             CallerRole::Operator => Some(Role::Operator),
             CallerRole::Cashier => Some(Role::Cashier),
+            CallerRole::TableManager => Some(Role::TableManager),
             CallerRole::Unspecified => None,
         })
     }

@@ -132,6 +132,9 @@ pub enum DealerError {
     /// A cash table has no clock to pause.
     #[error("table {0} is a cash table, and has no tournament clock: deal_after starts and stops its deals")]
     NotATournament(TableId),
+    /// A table manager may not do this.
+    #[error("only a platform may {0}")]
+    PlatformOnly(&'static str),
 }
 
 /// The limit that was reached.

@@ -30,7 +30,7 @@ use std::sync::Arc;
 use tokio::sync::OwnedSemaphorePermit;
 
 pub use cancel::to_the_end;
-pub(crate) use command::{DeckRequest, PLATFORM};
+pub(crate) use command::{DeckRequest, PLATFORM, Rights};
 pub use command::{PLAYER, REQUEST_ID_MAX_BYTES, RequestContext, RequestId, SettingsUpdate, TableRequest};
 pub use error::{Crowd, DealerError, InvalidFields};
 pub use jobs::{IdleHands, Presence, Round};

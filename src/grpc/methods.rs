@@ -6,11 +6,12 @@ use std::sync::LazyLock;
 use Kind::{Export, Figures, Health, HealthWatch, List, Lobby, Read, Reflection, Report, Unary, Watch};
 
 use crate::identity::Role;
-use crate::identity::Role::{Auditor, Cashier, Operator, Platform, Player};
+use crate::identity::Role::{Auditor, Cashier, Operator, Platform, Player, TableManager};
 
-const EVERYBODY: &[Role] = &[Platform, Player, Cashier, Auditor, Operator];
-const STAFF: &[Role] = &[Platform, Auditor, Operator];
-const READERS: &[Role] = &[Platform, Player, Auditor, Operator];
+const EVERYBODY: &[Role] = &[Platform, Player, Cashier, Auditor, Operator, TableManager];
+const STAFF: &[Role] = &[Platform, Auditor, Operator, TableManager];
+const READERS: &[Role] = &[Platform, Player, Auditor, Operator, TableManager];
+const MANAGERS: &[Role] = &[Platform, TableManager];
 
 /// The methods of the package `razz.dealer.v1`.
 const METHODS: &[(&str, Kind, &[Role])] = &[
@@ -19,9 +20,9 @@ const METHODS: &[(&str, Kind, &[Role])] = &[
     ("AuditService/OpenDeck", Unary, &[Auditor]),
     ("AuditService/Reconcile", Report, &[Auditor, Operator]),
     ("DealerService/Act", Unary, &[Platform, Player]),
-    ("DealerService/Deal", Unary, &[Platform]),
+    ("DealerService/Deal", Unary, MANAGERS),
     ("DealerService/GetHand", Read, READERS),
-    ("DealerService/Settle", Unary, &[Platform]),
+    ("DealerService/Settle", Unary, MANAGERS),
     ("DealerService/VoidHand", Unary, &[Operator]),
     ("FairnessService/Cut", Unary, &[Platform, Player]),
     ("FairnessService/GetCardProofs", Read, READERS),
@@ -33,7 +34,7 @@ const METHODS: &[(&str, Kind, &[Role])] = &[
     ("LogService/GetCheckpoint", Read, EVERYBODY),
     ("LogService/GetEvidence", List, READERS),
     ("LogService/WatchLog", Watch, STAFF),
-    ("ReportService/GetBooks", Figures, &[Platform, Cashier, Auditor, Operator]),
+    ("ReportService/GetBooks", Figures, &[Platform, Cashier, Auditor, Operator, TableManager]),
     ("ReportService/GetPairReport", Figures, STAFF),
     ("ReportService/GetRakeReport", Figures, STAFF),
     ("ReportService/ListQuickLosses", Figures, STAFF),
@@ -48,19 +49,19 @@ const METHODS: &[(&str, Kind, &[Role])] = &[
     ("StaffService/RestoreTokens", Unary, &[Operator]),
     ("StaffService/RevokeTokens", Unary, &[Operator]),
     ("StaffService/SuspendPlayer", Unary, &[Platform, Operator]),
-    ("TableService/AddChips", Unary, &[Platform]),
-    ("TableService/CloseTable", Unary, &[Platform]),
-    ("TableService/PauseTournament", Unary, &[Platform]),
-    ("TableService/ResumeTournament", Unary, &[Platform]),
-    ("TableService/CreateTable", Unary, &[Platform]),
+    ("TableService/AddChips", Unary, MANAGERS),
+    ("TableService/CloseTable", Unary, MANAGERS),
+    ("TableService/PauseTournament", Unary, MANAGERS),
+    ("TableService/ResumeTournament", Unary, MANAGERS),
+    ("TableService/CreateTable", Unary, MANAGERS),
     ("TableService/GetTable", Read, READERS),
-    ("TableService/LeaveSeat", Unary, &[Platform, Player]),
+    ("TableService/LeaveSeat", Unary, &[Platform, Player, TableManager]),
     ("TableService/ListTables", Lobby, READERS),
     ("TableService/SetConnected", Unary, &[Platform]),
     ("TableService/SitIn", Unary, &[Platform, Player]),
     ("TableService/SitOut", Unary, &[Platform, Player]),
-    ("TableService/TakeSeat", Unary, &[Platform]),
-    ("TableService/UpdateTable", Unary, &[Platform]),
+    ("TableService/TakeSeat", Unary, MANAGERS),
+    ("TableService/UpdateTable", Unary, MANAGERS),
     ("WalletService/CollectRake", Unary, &[Operator]),
     ("WalletService/Deposit", Unary, &[Cashier]),
     ("WalletService/GetWallet", Read, EVERYBODY),

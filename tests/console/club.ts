@@ -9,7 +9,7 @@ import { eventually, test } from "./support/process.js";
 import { present, Room, WILD } from "./support/room.js";
 import { commands } from "./support/routes.js";
 
-test("an owner runs a club through every form", async () => {
+test("a host runs a club through every form, without the role platform", async () => {
   const room = await Room.open();
   const tab = await newTab(new Visitor(room.url));
   const refuses = async (label: string, why: RegExp) => {
@@ -19,7 +19,7 @@ test("an owner runs a club through every form", async () => {
     await field.and(tab.locator(":focus")).waitFor();
   };
   await tab.goto("/players");
-  await submit(tab, { Token: room.token("owner") }, "Sign in");
+  await submit(tab, { Token: room.token("host") }, "Sign in");
   await shows(tab, "h1", "Players");
   assert.equal(await tab.evaluate(() => document.cookie), "");
 
@@ -100,7 +100,7 @@ test("an owner runs a club through every form", async () => {
   await shows(tab, "#rake", new RegExp(`Rake in 7 days\\s+${rake}\\b`));
 
   await follow(tab, "Audit");
-  await shows(tab, "#opened-decks", /Hand 1.*Kitchen.*owner.*A complaint/s);
+  await shows(tab, "#opened-decks", /Hand 1.*Kitchen.*host.*A complaint/s);
   await tab.getByRole("checkbox").check();
   // The request waits until the bar is there.
   await tab.route("/audit/reconcile", (route) => tab.waitForSelector("progress").then(() => route.continue()));

@@ -8,6 +8,7 @@ import { commands, EVERYBODY, FORMS, pages } from "./support/routes.js";
 
 const MENUS: Record<string, string> = {
   platform: "/ /hands /players /results /suspicious",
+  "table-manager": "/ /hands /players /results /suspicious",
   cashier: "/ /players",
   auditor: "/ /hands /players /results /suspicious /audit",
   operator: "/ /hands /players /results /suspicious /audit",
@@ -50,10 +51,12 @@ for (const builtIn of [false, true]) {
     const room = await Room.open({ builtIn });
     const visitors: Record<string, Visitor> = { stranger: new Visitor(room.url) };
     for (const name of [...EVERYBODY, "bob"]) visitors[name] = await room.visitor(name);
-    for await (const [who, path, values] of commands(room)) {
+    for await (const [first, path, values, peer = first] of commands(room)) {
+      const who = builtIn ? peer : first;
+      const others = EVERYBODY.filter((it) => it !== first && it !== peer);
       const before = await room.state();
       const disguise = { as_player: values.player_id ?? "bob" };
-      for (const name of ["stranger", ...EVERYBODY, ...(who === "ann" ? ["bob"] : [])].filter((it) => it !== who)) {
+      for (const name of ["stranger", ...others, ...(who === "ann" ? ["bob"] : [])]) {
         for (const more of [{}, disguise]) {
           const { status, headers, body } = await visitors[name].confirm(withQuery(path, more), { ...values, ...more });
           const isRefused = name === "stranger" ? headers.location === "/sign-in?form=1" : /role="alert"/.test(body);

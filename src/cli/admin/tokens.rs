@@ -40,9 +40,10 @@ pub struct Issue {
     /// The file with the secret key.
     #[arg(long, value_name = "PRIVATE.pem")]
     key: PathBuf,
-    /// What the caller may do. Repeat the option for several roles. A player has no other role.
+    /// What the caller may do. Repeat the option for several roles. A player has no other role. Give staff
+    /// table-manager, and platform only to programs: it can see all cards.
     #[arg(long, value_name = "ROLE", required = true, value_parser = clap::builder::PossibleValuesParser::new(
-        Role::ALL.map(|(_, name)| name)))]
+        Role::every().map(|(_, name)| name)))]
     role: Vec<String>,
     /// The name of the caller. It stands in every record that the caller makes. For a player, it is the `player_id`.
     #[arg(long, value_name = "NAME")]

@@ -31,6 +31,7 @@ const FORMS: [&Form; 11] = [
 
 fn find(visit: &Visit, name: &str) -> Answer<&'static Form> {
     let form = FORMS.into_iter().find(|form| form.name == name).ok_or_else(http::not_found)?;
+    let form = if name == seats::REMOVE.name && !visit.may("Act") { &seats::REMOVE_AFTER_PLAY } else { form };
     visit.require(form.method).map(|()| form)
 }
 

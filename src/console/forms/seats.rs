@@ -42,7 +42,14 @@ pub const REMOVE: Form = Form {
     subject: Subject::Seat,
     fields: &[],
     asks_first: true,
-    run: |visit| Box::pin(remove(visit)),
+    run: |visit| Box::pin(remove(visit, false)),
+};
+
+/// It replaces [`REMOVE`] for visitors who may not act for the player.
+pub const REMOVE_AFTER_PLAY: Form = Form {
+    effect: "The player's chips go to their wallet. A player who is in a hand first plays it to its end.",
+    run: |visit| Box::pin(remove(visit, true)),
+    ..REMOVE
 };
 
 pub const CLOSE: Form = Form {
@@ -73,9 +80,9 @@ async fn add_chips(visit: &Visit) -> Answer {
     call!(visit, tables.add_chips(request)).map(|_| done_at_table(visit))
 }
 
-async fn remove(visit: &Visit) -> Answer {
+async fn remove(visit: &Visit, play_on: bool) -> Answer {
     let [table_id, player_id, request_id] = ids(visit);
-    let request = pb::LeaveSeatRequest { table_id, player_id, request_id, after_hand: true, play_on: false };
+    let request = pb::LeaveSeatRequest { table_id, player_id, request_id, after_hand: !play_on, play_on };
     call!(visit, tables.leave_seat(request)).map(|_| done_at_table(visit))
 }
 

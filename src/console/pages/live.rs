@@ -79,6 +79,9 @@ pub async fn play(visit: &Visit, id: &str) -> Answer {
                 pb::DealRequest { table_id, hand_number: number("hand_number"), request_id, during_pause: false };
             call!(visit, dealer.deal(request)).map(drop)
         }
+        "settle" => {
+            call!(visit, dealer.settle(pb::SettleRequest { hand_id: visit.param("hand_id"), request_id })).map(drop)
+        }
         "sit-in" => call!(visit, tables.sit_in(pb::SitInRequest { table_id, player_id, request_id })).map(drop),
         "sit-out" => call!(visit, tables.sit_out(pb::SitOutRequest { table_id, player_id, request_id })).map(drop),
         action => {

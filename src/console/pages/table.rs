@@ -151,6 +151,9 @@ fn actions(visit: &Visit, table: &pb::Table, settings: &pb::TableSettings) -> Ma
             (hidden("hand_number", &table.next_hand_number.to_string()))
             button.primary name="move" value="deal" { "Deal" }
         }
+        @if let Some(hand) = hand.filter(|hand| hand.status() == pb::HandStatus::PlayedOut && visit.may("Settle")) {
+            (hidden("hand_id", &hand.hand_id)) button name="move" value="settle" { "Pay the hand now" }
+        }
         @if visit.is_demo() && own.is_none() && has_free_seat(table, settings) && settings.tournament.is_none() {
             a.button.primary href=(lobby::seat_url(visit, &table.table_id, settings)) { "Take a seat" }
         }
@@ -193,7 +196,7 @@ fn seats(visit: &Visit, table: &pb::Table, settings: &pb::TableSettings) -> Mark
                     (play(visit, table, &html! { button name="move" value="sit-out" { "Sit out" } }))
                 }
                 @if is_open(table) { (links::form(visit, "AddChips", "add-chips", "Add chips", &values)) }
-                @if visit.may_see(&player.player_id) {
+                @if visit.may_see(&player.player_id) && (!player.leaving || visit.may("Act")) {
                     (links::form(visit, "LeaveSeat", "remove", if is_own { "Leave" } else { "Remove" }, &values))
                 }
             }

@@ -11,6 +11,7 @@ use super::in_time;
 use super::prepare::{prepare_deal, prepare_hand, prepare_table, transfer};
 use super::repeat::{self, Scope};
 use super::request::TableRequest;
+use super::rights::Rights;
 use crate::dealer::Dealer;
 use crate::dealer::cancel::check_cancelled;
 use crate::dealer::error::DealerError;
@@ -32,7 +33,18 @@ pub(crate) struct Done {
 }
 
 /// Executes a request, once for its request id. A repeat changes nothing.
-pub(crate) async fn execute(
+pub(crate) fn execute(
+    dealer: &Dealer,
+    table: TableId,
+    context: &RequestContext,
+    request: &TableRequest,
+) -> impl Future<Output = Result<Done, DealerError>> {
+    execute_with(Rights::Full, dealer, table, context, request)
+}
+
+/// As [`execute`], for a caller with these rights.
+pub(super) async fn execute_with(
+    rights: Rights,
     dealer: &Dealer,
     table: TableId,
     context: &RequestContext,
@@ -42,7 +54,8 @@ pub(crate) async fn execute(
     let state = &*dealer.state;
     let slot = state.cache.slot(table);
     let arrived = in_time::arrival(state, &slot, request);
-    let command = Command { dealer, state, table, slot: &slot, context, request, hash: request.hash(), arrived };
+    let command =
+        Command { dealer, state, table, slot: &slot, context, request, hash: request.hash(), arrived, rights };
     // What the dealer itself must do is never refused. Otherwise players could stop the clock with many calls.
     let admitted = async {
         let is_own = context.actor == DEALER;
@@ -75,6 +88,7 @@ struct Command<'a> {
     request: &'a TableRequest,
     hash: RequestHash,
     arrived: Option<Micros>,
+    rights: Rights,
 }
 
 /// `Ok(None)` means that the cached table was stale. The next attempt has the current one.
@@ -106,6 +120,11 @@ impl Command<'_> {
             Ok(Some(decided)) => decided,
             no_effect => return Box::pin(self.without_effect(cached, no_effect.err())).await,
         };
+        if let Effect::Table(event) = &effect
+            && let Err(refusal) = self.rights.check(cached.table.state(), event)
+        {
+            return Box::pin(self.without_effect(cached, Some(refusal))).await;
+        }
         if depends_on_connection(&cached, &effect) && Box::pin(self.is_stale(&cached)).await? {
             return Ok(None);
         }

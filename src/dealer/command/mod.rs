@@ -19,6 +19,7 @@ mod prepare;
 mod proof;
 mod repeat;
 mod request;
+mod rights;
 mod staff;
 mod suspension;
 mod tables;
@@ -33,6 +34,7 @@ pub(crate) use decks::DeckRequest;
 pub(super) use execute::execute;
 pub(super) use locks::WalletLocks;
 pub use request::{SettingsUpdate, TableRequest};
+pub(crate) use rights::Rights;
 
 /// How many times a command is decided again after another dealer was faster. Then the caller is asked to retry.
 const MAX_ATTEMPTS: u32 = 16;

@@ -4,10 +4,11 @@ use std::sync::Arc;
 
 use super::chores::do_chores;
 use super::context::{RequestContext, request_hash};
-use super::execute::execute;
+use super::execute::execute_with;
 use super::prepare::table_change;
 use super::repeat::{self, Scope};
 use super::request::{SettingsUpdate, TableRequest, settings_bytes};
+use super::rights::Rights;
 use crate::dealer::Dealer;
 use crate::dealer::error::DealerError;
 use crate::dealer::limits::lock;
@@ -89,7 +90,7 @@ impl Dealer {
         command: TableCommand,
         context: &RequestContext,
     ) -> Result<TableChanged, DealerError> {
-        self.change(table, &TableRequest::Table(command), context).await
+        self.change(Rights::Full, table, &TableRequest::Table(command), context).await
     }
 
     /// Changes some of the settings.
@@ -102,16 +103,18 @@ impl Dealer {
         update: SettingsUpdate,
         context: &RequestContext,
     ) -> Result<TableAnswer, DealerError> {
-        Ok(self.change(table, &TableRequest::Update(update), context).await?.table)
+        Ok(self.change(Rights::Full, table, &TableRequest::Update(update), context).await?.table)
     }
 
-    async fn change(
+    /// Changes seats or settings, for a caller with these rights.
+    pub(crate) async fn change(
         &self,
+        rights: Rights,
         table: TableId,
         request: &TableRequest,
         context: &RequestContext,
     ) -> Result<TableChanged, DealerError> {
-        let mut done = execute(self, table, context, request).await?;
+        let mut done = execute_with(rights, self, table, context, request).await?;
         if request.changes_settings() {
             done.table = Box::pin(self.join_clock(done.table)).await.map_err(DealerError::after_commit)?;
         }

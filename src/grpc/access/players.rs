@@ -5,7 +5,7 @@ use std::sync::Arc;
 use tonic::metadata::MetadataMap;
 use tonic::{Request, Status};
 
-use crate::dealer::{PLATFORM, PLAYER, RequestContext, RequestId};
+use crate::dealer::{DealerError, PLATFORM, PLAYER, RequestContext, RequestId, Rights};
 use crate::engine::PlayerId;
 use crate::grpc::convert::{self, BadRequest};
 use crate::grpc::status;
@@ -22,6 +22,15 @@ pub(in crate::grpc) struct Requester {
 }
 
 impl Requester {
+    /// How much the caller may change at a table.
+    pub fn rights(&self) -> Rights {
+        if self.caller.is(Role::TableManager) && !self.caller.is(Role::Platform) {
+            Rights::TableManager
+        } else {
+            Rights::Full
+        }
+    }
+
     /// What the record of a command says about its request.
     pub fn context(&self, request_id: &str) -> Result<RequestContext, BadRequest> {
         let id = convert::request_id(request_id);
@@ -62,7 +71,11 @@ pub(in crate::grpc) fn open<T: NamesPlayers>(request: Request<T>) -> Result<(Req
         let message = format!("this request needs the role {}", needed.name());
         return Err(status::not_allowed(message));
     }
-    Ok((Requester { caller, metadata }, message))
+    let requester = Requester { caller, metadata };
+    if let Some(what) = message.not_for_managers().filter(|_| requester.rights() == Rights::TableManager) {
+        return Err(DealerError::PlatformOnly(what).into());
+    }
+    Ok((requester, message))
 }
 
 fn only_own(own: &PlayerId, named: &mut String) -> Result<(), Status> {
@@ -97,6 +110,11 @@ pub(in crate::grpc) trait NamesPlayers {
     fn needed_role(&self) -> Option<Role> {
         None
     }
+
+    /// What it asks for that a table manager may do at no table. [`Rights`] has what depends on the table.
+    fn not_for_managers(&self) -> Option<&'static str> {
+        None
+    }
 }
 
 macro_rules! fields {
@@ -116,7 +134,6 @@ fields! {
     PauseTournamentRequest {}
     ResumeTournamentRequest {}
     CollectRakeRequest {}
-    CreateTableRequest {}
     CutRequest { player: [player_id] }
     DealRequest {}
     DepositRequest { player: [player_id] }
@@ -132,7 +149,6 @@ fields! {
     GetServerInfoRequest {}
     GetTableRequest { as_player: [as_player] }
     GetWalletRequest { player: [player_id] }
-    LeaveSeatRequest { player: [player_id] }
     ListDeckKeysRequest {}
     ListDeckOpeningsRequest {}
     ListHandsRequest { only_player: [filter.get_or_insert_default().player_id] }
@@ -163,6 +179,22 @@ fields! {
     WatchHandRequest { as_player: [as_player] }
     WatchLogRequest {}
     WatchTableRequest { as_player: [as_player] }
+}
+
+impl NamesPlayers for pb::CreateTableRequest {
+    fn not_for_managers(&self) -> Option<&'static str> {
+        self.settings.as_ref()?.open_decks.then_some("create a table with open_decks, which shows folded cards")
+    }
+}
+
+impl NamesPlayers for pb::LeaveSeatRequest {
+    fn player(&mut self) -> Option<&mut String> {
+        Some(&mut self.player_id)
+    }
+
+    fn not_for_managers(&self) -> Option<&'static str> {
+        self.after_hand.then_some("set after_hand for a player, because it can fold their hand: use play_on")
+    }
 }
 
 impl NamesPlayers for pb::GetEvidenceRequest {

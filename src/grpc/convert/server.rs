@@ -24,6 +24,7 @@ const fn caller_role(role: Role) -> pb::CallerRole {
         Role::Auditor => pb::CallerRole::Auditor,
         Role::Operator => pb::CallerRole::Operator,
         Role::Cashier => pb::CallerRole::Cashier,
+        Role::TableManager => pb::CallerRole::TableManager,
     }
 }
 

@@ -6,7 +6,7 @@ use tonic::{Request, Response, Status};
 
 use super::pieces::{each, page};
 use super::wallet::wallet_after;
-use crate::dealer::{Dealer, DealerError, RequestContext, TableChanged, to_the_end};
+use crate::dealer::{Dealer, DealerError, RequestContext, Rights, TableChanged, TableRequest, to_the_end};
 use crate::engine::{PlayerId, Rejection, TableCommand, TableEvent, Viewer};
 use crate::grpc::access::{self, Requester};
 use crate::grpc::convert::{self, All, BadRequest, staff};
@@ -25,8 +25,18 @@ impl Tables {
         command: TableCommand,
         context: RequestContext,
     ) -> Result<TableChanged, DealerError> {
+        self.change_with(Rights::Full, table, TableRequest::Table(command), context).await
+    }
+
+    async fn change_with(
+        &self,
+        rights: Rights,
+        table: TableId,
+        request: TableRequest,
+        context: RequestContext,
+    ) -> Result<TableChanged, DealerError> {
         let dealer = Arc::clone(&self.0);
-        to_the_end(async move { dealer.change_table(table, command, &context).await }).await
+        to_the_end(async move { dealer.change(rights, table, &request, &context).await }).await
     }
 
     async fn pause_or_resume(
@@ -117,8 +127,7 @@ impl TableService for Tables {
         let (context, table, update) =
             (requester.context(&request.request_id), convert::table_id(&request.table_id), convert::update(&request))
                 .all()?;
-        let dealer = Arc::clone(&self.0);
-        let table = to_the_end(async move { dealer.update_settings(table, update, &context).await }).await?;
+        let table = self.change_with(requester.rights(), table, TableRequest::Update(update), context).await?.table;
         Ok(Response::new(pb::UpdateTableResponse { table: Some(convert::table(&table)) }))
     }
 
@@ -211,7 +220,7 @@ impl TableService for Tables {
         } else {
             TableCommand::LeaveSeat { player: player.clone(), after_hand: request.after_hand }
         };
-        let left = self.change(table, command, context).await?;
+        let left = self.change_with(requester.rights(), table, TableRequest::Table(command), context).await?;
         let amount = match left.event {
             Some(TableEvent::SeatLeft { chips, .. }) => chips.units(),
             _ => 0,

@@ -274,6 +274,7 @@ fn parts(error: &DealerError) -> Parts {
         DealerError::NotATournament(_) => Parts::refused(ErrorReason::NotATournament),
         DealerError::TableExists(_) => Parts::new(Code::AlreadyExists, ErrorReason::TableAlreadyExists),
         DealerError::HandUnknown(_) => Parts::new(Code::NotFound, ErrorReason::HandNotFound),
+        DealerError::PlatformOnly(_) => Parts::new(Code::PermissionDenied, ErrorReason::NotAllowed),
         DealerError::NotInHand => Parts::refused(ErrorReason::NotInHand),
         DealerError::HandChanged { latest, turn, .. } => {
             Parts::new(Code::Aborted, ErrorReason::HandChanged).fact("seq", latest).turn(turn.as_deref())

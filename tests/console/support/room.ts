@@ -6,7 +6,7 @@ import { ActionType, type Client, createClient, type Hand, RulesPreset } from "r
 import { Visitor } from "./http.js";
 import { defer, newFolder, PATIENCE_MS, run, Server } from "./process.js";
 
-export const STAFF = ["platform", "cashier", "auditor", "operator"];
+export const STAFF = ["platform", "cashier", "auditor", "operator", "table-manager"];
 /** Checks, calls and shows, so the hand reaches a showdown. */
 export const CALM = [ActionType.BRING_IN, ActionType.CHECK, ActionType.CALL, ActionType.SHOW];
 export const WILD = [ActionType.RAISE, ActionType.COMPLETE, ActionType.BET, ...CALM];
@@ -58,9 +58,9 @@ export class Room {
     return new Server(this.folder, "console", ...options).consoleUrl();
   }
 
-  /** Staff are named after their role, and "owner" has all of these roles. Any other name is that of a player. */
+  /** Staff are named after their role. "owner" has all of these, and "host" all but platform. Others are players. */
   token(name: string): string {
-    const roles = name === "owner" ? STAFF : [STAFF.includes(name) ? name : "player"];
+    const roles = { owner: STAFF, host: STAFF.slice(1) }[name] ?? [STAFF.includes(name) ? name : "player"];
     const options = [...roles.flatMap((role) => ["--role", role]), "--name", name, "--days", "1"];
     return run(this.folder, "tokens", "issue", "--key", "tokens.pem", ...options);
   }

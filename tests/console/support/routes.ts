@@ -5,16 +5,17 @@ import { FILES, type Values } from "./http.js";
 import { type Room, STAFF } from "./room.js";
 
 export const EVERYBODY = [...STAFF, "ann"];
-const ANALYSTS = ["platform", "auditor", "operator"];
+const MANAGERS = ["platform", "table-manager"];
+const ANALYSTS = [...MANAGERS, "auditor", "operator"];
 const READERS = [...ANALYSTS, "ann"];
 
 export const FORMS: Record<string, string[]> = {
-  "create-table": ["platform"],
-  "change-table": ["platform"],
-  "close-table": ["platform"],
-  seat: ["platform"],
-  "add-chips": ["platform"],
-  remove: ["platform", "ann"],
+  "create-table": MANAGERS,
+  "change-table": MANAGERS,
+  "close-table": MANAGERS,
+  seat: MANAGERS,
+  "add-chips": MANAGERS,
+  remove: [...MANAGERS, "ann"],
   deposit: ["cashier"],
   withdraw: ["cashier", "operator"],
   "collect-rake": ["operator"],
@@ -48,23 +49,23 @@ export function pages({ tableId, handId }: Hand): Record<string, string[]> {
   };
 }
 
-/** Each command in turn, with the one visitor for whom it works. The caller must then carry it out. */
-export async function* commands(room: Room): AsyncGenerator<[who: string, path: string, form: Values]> {
+/** Each command in turn, with the one or two visitors for whom it works. The caller must then carry it out. */
+export async function* commands(room: Room): AsyncGenerator<[who: string, path: string, form: Values, peer?: string]> {
   const table_id = await room.table();
   const { handId } = await room.play(table_id);
   const settings = { "settings.rules": "RULES_PRESET_FULL_TILT", "settings.stakes.small_bet": "40" };
   const [play, bob] = [`/tables/${table_id}/play`, { table_id, player_id: "bob", amount: "1" }];
-  yield ["platform", "/do/create-table", settings];
-  yield ["platform", "/do/change-table", { table_id, ...settings }];
+  yield ["table-manager", "/do/create-table", settings, "platform"];
+  yield ["table-manager", "/do/change-table", { table_id, ...settings }, "platform"];
   yield ["cashier", "/do/deposit", { player_id: "ann", amount: "1" }];
   yield ["cashier", "/do/withdraw", { player_id: "ann", amount: "1" }];
   yield ["operator", "/do/collect-rake", { table_id }];
   yield ["operator", "/do/withdraw", { player_id: "house", amount: "1" }];
   yield ["auditor", "/do/open-deck", { hand_id: handId, opened_by: "audit", reason: "a complaint" }];
-  yield ["platform", "/do/add-chips", bob];
-  yield ["platform", "/do/remove", bob];
-  yield ["platform", "/do/seat", { ...bob, buy_in: "300" }];
-  yield ["platform", play, { move: "deal", hand_number: "2" }];
+  yield ["table-manager", "/do/add-chips", bob, "platform"];
+  yield ["table-manager", "/do/remove", bob, "platform"];
+  yield ["table-manager", "/do/seat", { ...bob, buy_in: "300" }, "platform"];
+  yield ["table-manager", play, { move: "deal", hand_number: "2" }, "platform"];
   const hand = (await room.api.getTable({ tableId: table_id })).table?.hand;
   const turn = { hand_id: hand?.handId ?? "", seq: String(hand?.seq), player_id: hand?.turn?.playerId ?? "" };
   yield [turn.player_id, play, { ...turn, move: "ACTION_TYPE_BRING_IN" }];
@@ -72,5 +73,5 @@ export async function* commands(room: Room): AsyncGenerator<[who: string, path: 
   await room.api.leaveSeat({ tableId: table_id, playerId: "ann" });
   yield ["bob", play, { ...bob, move: "sit-out" }];
   yield ["bob", play, { ...bob, move: "sit-in" }];
-  yield ["platform", "/do/close-table", { table_id }];
+  yield ["table-manager", "/do/close-table", { table_id }, "platform"];
 }

@@ -5,4 +5,5 @@ mod deals;
 mod entropy;
 mod keys;
 mod leaks;
+mod manager;
 mod sealed;

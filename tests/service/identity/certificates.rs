@@ -26,6 +26,7 @@ fn one_uri_of_a_certificate_says_who_calls() {
     assert_eq!((&caller.name[..], &caller.roles[..]), ("lobby", &[Role::Platform, Role::Cashier][..]));
     let left = caller.expires.expect("an end").0 - now();
     assert!((86_000..=86_400).contains(&(left / 1_000_000)), "it is known for a day, not {left} µs");
+    assert_eq!(of("URI:razz://table-manager/eve").expect("a caller").roles, [Role::TableManager]);
     let player = of("URI:razz://player/ann").expect("a player").player.expect("a player");
     assert_eq!(player.as_str(), "ann");
     for (names, words) in [

@@ -1,6 +1,6 @@
 //! Tokens as Auth0, Keycloak and Cognito issue them, with the options of the manual.
 
-use razz_dealer::pb::CallerRole::{self, Auditor, Cashier, Platform, Player};
+use razz_dealer::pb::CallerRole::{self, Auditor, Cashier, Platform, Player, TableManager};
 use serde_json::{Value, json};
 use support::command::Serve;
 
@@ -58,6 +58,9 @@ async fn auth0() {
     let machine = json!({ "sub": "app@clients", "aud": api, "permissions": ["platform", "cashier"] });
     let cases: &[Case] = &[
         (json!({ "permissions": ["read:news", "player"] }), Ok(&[Player])),
+        (json!({ "permissions": ["table-manager"] }), Ok(&[TableManager])),
+        (json!({ "permissions": ["manager"] }), Err("none of the roles")),
+        (json!({ "permissions": ["table-manager", "player"] }), Err("cannot have another role")),
         (machine, Ok(&[Platform, Cashier])),
         (json!({ "permissions": [], NAMESPACED: ["auditor"] }), Ok(&[Auditor])),
         (json!({ NAMESPACED: "auditor" }), Ok(&[Auditor])),

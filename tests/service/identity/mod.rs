@@ -6,6 +6,7 @@ mod commands;
 mod database_login;
 pub mod guarded;
 mod key_urls;
+mod manager;
 mod outgoing;
 mod own;
 mod presence;

@@ -128,7 +128,7 @@ async fn only_an_auditor_opens_a_deck_and_their_name_is_recorded() {
     let scene = Guarded::start().await;
     let hand = played(&scene).await;
     let with_deck = pb::GetEvidenceRequest { open_deck: Some(opening()), ..evidence(&hand, "") };
-    for (role, _) in Role::ALL {
+    for (role, _) in Role::every() {
         let answer = when_logged(&mut scene.client(&[role], "ann").await, &with_deck).await;
         let expected = (role != Role::Auditor).then_some("NOT_ALLOWED");
         assert_eq!(answer.err().map(|status| reason(&status)).as_deref(), expected, "{role:?}");

@@ -45,8 +45,8 @@ fn promised(name: &str) -> Vec<Role> {
     let (before, _) = text.split_once(&format!("rpc {method}(")).expect("the method");
     let (_, callers) = before.rsplit_once("// Callers: ").expect("a comment");
     let callers = callers.split("// Reasons").next().unwrap_or_default();
-    let words: Vec<&str> = callers.split(|letter: char| !letter.is_ascii_alphabetic()).collect();
-    Role::ALL.iter().filter(|(_, name)| words.contains(name)).map(|(role, _)| *role).collect()
+    let words: Vec<&str> = callers.split(|letter: char| !letter.is_ascii_alphabetic() && letter != '-').collect();
+    Role::every().filter(|(_, name)| words.contains(name)).map(|(role, _)| role).collect()
 }
 
 #[test]
@@ -57,7 +57,7 @@ fn the_table_is_that_of_the_contract() {
     for name in methods.keys() {
         let roles = table.get(&name[..]).unwrap_or_else(|| panic!("{name} is missing in the table of roles"));
         let (found, promised) = (|role| roles.contains(&role), promised(name));
-        for (role, word) in Role::ALL {
+        for (role, word) in Role::every() {
             assert_eq!(found(role), promised.contains(&role), "{name}: may a caller with the role {word} call it?");
         }
     }
@@ -111,7 +111,7 @@ fn is_allowed(name: &str, role: Role, names_player: bool, is_own: bool, is_platf
     let may_name = match role {
         Role::Platform => true,
         Role::Player => is_own || !names_player || name == LOBBY,
-        Role::Auditor | Role::Operator | Role::Cashier => !is_platform_only,
+        Role::Auditor | Role::Operator | Role::Cashier | Role::TableManager => !is_platform_only,
     };
     // Only an operator may take chips out of the wallet of the house, and nobody here asks for that.
     may_call && may_name && (name, role) != ("WalletService/Withdraw", Role::Operator)
@@ -124,10 +124,11 @@ async fn every_method_with_every_role_about_oneself_and_others() {
     let scene = Guarded::start().await;
     let hand = scene.deal().await.hand_id;
     let channel = scene.channel().await;
-    let tokens = Role::ALL.map(|(role, word)| {
+    let tokens = Role::every().map(|(role, word)| {
         let name = if role == Role::Player { "ann" } else { word };
         (role, word, token(&key(1), &[role], name, 3600))
     });
+    let tokens: Vec<_> = tokens.collect();
     for (name, kind) in methods() {
         for (hand, player) in [(&hand[..], "ann"), (&hand, "bob"), (NOTHING, "ann"), (NOTHING, "bob"), (&hand, "")] {
             let (message, names_player) = request(&kind, hand, player);

@@ -1,0 +1,57 @@
+//! What a table manager may not do to a table: uncover cards, or decide how a player's hand goes on.
+
+use crate::dealer::error::DealerError;
+use crate::engine::{Clock, LosingHands, MuckedHands, Occupant, Settings, TableEvent, TableState};
+
+/// How much a caller may change. The records do not say it.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub(crate) enum Rights {
+    /// All that the rules allow.
+    Full,
+    /// Those of a table manager who is no platform.
+    TableManager,
+}
+
+impl Rights {
+    /// Checks an event against the state that it was decided on. The commit fails if that state is stale.
+    pub(super) fn check(self, before: &TableState, event: &TableEvent) -> Result<(), DealerError> {
+        let refused = match event {
+            _ if self == Rights::Full => None,
+            TableEvent::SettingsChanged(new) => {
+                let is_anybody_seated = before.seats.iter().any(|(_, occupant)| occupant.is_some());
+                refused_change(&before.settings.hand, &new.hand, is_anybody_seated)
+            }
+            TableEvent::LeavesAfterPlay { seat, .. } if before.seats[*seat].as_ref().is_some_and(has_given_up) => {
+                Some("make this player play on: they already leave after the hand")
+            }
+            _ => None,
+        };
+        refused.map_or(Ok(()), |what| Err(DealerError::PlatformOnly(what)))
+    }
+}
+
+const fn has_given_up(occupant: &Occupant) -> bool {
+    occupant.leaving && !occupant.plays_on
+}
+
+fn refused_change(old: &Settings, new: &Settings, is_anybody_seated: bool) -> Option<&'static str> {
+    let turns_on = |is_on: fn(&Settings) -> bool| is_on(new) && !is_on(old);
+    let shows_more = turns_on(|it| it.rules.losing_hands == LosingHands::Shown)
+        || turns_on(|it| it.rules.mucked_hands == MuckedHands::PlayersOfTheHand);
+    if turns_on(|it| it.open_decks) {
+        Some("turn on open_decks, which shows folded cards")
+    } else if is_anybody_seated && is_tighter(old.clock, new.clock) {
+        Some("add a clock, or shorten time_to_act, time_bank or reconnect_time, while anybody is seated")
+    } else if is_anybody_seated && shows_more {
+        Some("change to rules that show losing or mucked hands to more people, while anybody is seated")
+    } else {
+        None
+    }
+}
+
+fn is_tighter(old: Clock, new: Clock) -> bool {
+    let is_shorter = new.time_to_act_ms < old.time_to_act_ms
+        || new.time_bank_ms < old.time_bank_ms
+        || new.reconnect_ms < old.reconnect_ms;
+    new.is_on() && (is_shorter || !old.is_on())
+}

@@ -1,0 +1,153 @@
+//! The leak hunt with a table manager: every call of the contract, during a hand and after it (promise 3).
+
+use std::collections::BTreeSet;
+
+use prost::Message;
+use prost_reflect::{DescriptorPool, DynamicMessage, MethodDescriptor, Value};
+use razz_dealer::grpc::ROLES;
+use razz_dealer::identity::Role;
+use razz_dealer::pb::{self, ActionType};
+use support::codec::Raw;
+use support::requests::{self, OTHER, TABLE, fresh};
+use support::scene::down_cards;
+use support::wait::InTime;
+use tonic::{Request, Status};
+
+use crate::identity::guarded::{Guarded, key, token};
+
+/// A request that succeeds if the caller and the state of the table allow it.
+fn request(method: &MethodDescriptor, hand: &pb::Hand, as_player: &str, format: i32) -> Vec<u8> {
+    let settings = requests::settings(pb::RulesPreset::FullTilt);
+    match method.name() {
+        "CreateTable" => return requests::create(OTHER, settings).encode_to_vec(),
+        "UpdateTable" => return requests::update(settings, &["stakes"]).encode_to_vec(),
+        _ => {}
+    }
+    let mut message = DynamicMessage::new(method.input());
+    let text = |text: &str| Value::String(text.to_owned());
+    for field in method.input().fields() {
+        let value = match (field.name(), method.name()) {
+            ("table_id", _) => text(TABLE),
+            ("hand_id", _) => text(&hand.hand_id),
+            ("player_id", "TakeSeat" | "AddChips" | "LeaveSeat") => text("player-3"),
+            ("player_id", _) => text("ann"),
+            ("other_player_id", _) => text("bob"),
+            ("as_player", _) => text(as_player),
+            ("request_id", "Deal") => text("deal"),
+            ("request_id" | "reason" | "opened_by", _) => text(&fresh()),
+            ("hand_number", _) => Value::I32(1),
+            ("amount" | "buy_in", _) => Value::I64(10),
+            ("format", _) => Value::EnumNumber(format),
+            _ => continue,
+        };
+        message.set_field(&field, value);
+    }
+    message.encode_to_vec()
+}
+
+/// The messages of an answer. Of an endless stream, it reads the first.
+async fn call(scene: &Guarded, role: Role, method: &MethodDescriptor, request: Vec<u8>) -> Result<Vec<Value>, Status> {
+    let mut raw = tonic::client::Grpc::new(scene.channel().await);
+    raw.ready().await.expect("ready");
+    let mut request = Request::new(request);
+    // The name of a player gives staff no cards.
+    let bearer = format!("Bearer {}", token(&key(1), &[role], "ann", 3600));
+    request.metadata_mut().insert("authorization", bearer.parse().expect("a header"));
+    let path = format!("/{}/{}", method.parent_service().full_name(), method.name()).parse().expect("a path");
+    let mut stream = raw.server_streaming(request, path, Raw).await?.into_inner();
+    let mut messages = Vec::new();
+    while let Some(bytes) = stream.message().in_time("a message").await? {
+        messages.push(Value::Message(DynamicMessage::decode(method.output(), &bytes[..]).expect("a message")));
+        if method.name().starts_with("Watch") {
+            break;
+        }
+    }
+    Ok(messages)
+}
+
+/// Whether any text has one of these cards, alone or in a row as in PHH. Hashes and ids have codes by chance.
+fn has_card(value: &Value, cards: &[String]) -> bool {
+    let is_card =
+        |code: &[u8]| matches!(code, [rank, suit] if b"23456789TJQKA".contains(rank) && b"shdc".contains(suit));
+    match value {
+        Value::Message(message) => message.fields().any(|(_, value)| has_card(value, cards)),
+        Value::List(values) => values.iter().any(|value| has_card(value, cards)),
+        Value::String(text) => text
+            .split(|letter: char| !letter.is_ascii_alphanumeric() && !"+/=-_".contains(letter))
+            .any(|word| word.as_bytes().chunks(2).all(is_card) && cards.iter().any(|card| word.contains(card))),
+        _ => false,
+    }
+}
+
+#[derive(Default)]
+struct Hunt {
+    /// The calls that the manager got an answer to.
+    answered: BTreeSet<String>,
+    /// The calls in which the same search finds the cards that a platform gets.
+    found: BTreeSet<String>,
+}
+
+impl Hunt {
+    async fn run(&mut self, scene: &Guarded, hand: &pb::Hand) {
+        scene.dealer.log().catch_up().await.expect("the log");
+        let (mut platform, mut hidden) = (scene.client(&[Role::Platform], "lobby").await, Vec::new());
+        for (place, player) in hand.players.iter().enumerate() {
+            let own = platform.dealer.get_hand(requests::get_hand(&hand.hand_id, &player.player_id)).await;
+            hidden.extend(down_cards(&own.expect("a hand").into_inner().hand.expect("a hand").players[place]));
+        }
+        let pool = DescriptorPool::decode(pb::FILE_DESCRIPTOR_SET).expect("descriptors");
+        let methods: Vec<_> = pool.services().flat_map(|service| service.methods().collect::<Vec<_>>()).collect();
+        for method in &methods {
+            let has = |field| method.input().get_field_by_name(field).is_some();
+            for format in 1..=if has("format") { 4 } else { 1 } {
+                for as_player in ["", "ann"] {
+                    let answer =
+                        call(scene, Role::TableManager, method, request(method, hand, as_player, format)).await;
+                    self.answered.extend(answer.is_ok().then(|| method.name().to_owned()));
+                    let seen = answer.map_or_else(|status| Value::String(status.message().to_owned()), Value::List);
+                    assert!(!has_card(&seen, &hidden), "{} has one of {hidden:?}", method.name());
+                }
+                if has("as_player")
+                    && let Ok(seen) = call(scene, Role::Platform, method, request(method, hand, "ann", format)).await
+                    && has_card(&Value::List(seen), &hidden)
+                {
+                    self.found.insert(method.name().to_owned());
+                }
+            }
+        }
+    }
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn no_call_shows_a_table_manager_a_hidden_card() {
+    let scene = Guarded::start().await;
+    let (mut hand, mut hunt) = (scene.deal().await, Hunt::default());
+    let mut platform = scene.client(&[Role::Platform, Role::Cashier], "lobby").await;
+    platform.wallets.deposit(requests::deposit(3, 500)).await.expect("chips");
+    while let Some(turn) = hand.turn.clone() {
+        let mut wishes = vec![ActionType::BringIn, ActionType::Check, ActionType::Call];
+        if hand.street() == pb::Street::Seventh {
+            hunt.run(&scene, &hand).await;
+            wishes = vec![ActionType::Bet, ActionType::Fold];
+        }
+        let action = wishes.into_iter().find(|wish| turn.legal_actions.iter().any(|legal| legal.action() == *wish));
+        let act = pb::ActRequest {
+            hand_id: hand.hand_id,
+            player_id: turn.player_id,
+            action: action.expect("an action").into(),
+            expected_seq: hand.seq,
+            request_id: fresh(),
+            as_player: String::new(),
+        };
+        hand = platform.dealer.act(act).await.expect("an action").into_inner().hand.expect("a hand");
+    }
+    hunt.run(&scene, &hand).await;
+    // A cash table has no pause.
+    let allowed =
+        ROLES.iter().filter(|(name, roles)| roles.contains(&Role::TableManager) && !name.ends_with("Tournament"));
+    let allowed: BTreeSet<_> = allowed.filter_map(|(name, _)| Some(name.split_once('/')?.1.to_owned())).collect();
+    assert_eq!(hunt.answered, allowed);
+    let with_cards = "ExportHands GetCardProofs GetEvidence GetHand GetHandHistory GetTable WatchHand WatchTable";
+    assert_eq!(Vec::from_iter(hunt.found).join(" "), with_cards);
+    scene.stop().await;
+}
