@@ -93,6 +93,10 @@ enum Command {
     /// Report the rake, sessions, pairs of players, suspicious pairs, or the books.
     #[command(subcommand)]
     Report(Box<office::report::Report>),
+    #[command(flatten)]
+    Staff(Box<office::staff::Change>),
+    /// List the suspensions, revocations and pauses, newest first: who asked, when and why.
+    StaffRecords(Box<office::staff_records::StaffRecordsArgs>),
 
     /// Show a table of a running service, live.
     #[command(after_help = "Ctrl-C ends it. If the output is not a terminal, each event is printed as a line. Set \
@@ -139,9 +143,9 @@ enum Command {
     /// Show the options of `serve`.
     #[command(subcommand)]
     Config(config::ConfigCommand),
-    /// Issue tokens for callers, if you have no identity provider.
+    /// Issue tokens for callers, if you have no identity provider. Revoke the tokens of any issuer.
     #[command(subcommand)]
-    Tokens(tokens::Tokens),
+    Tokens(TokenCommand),
     /// Update the schema of a Postgres database, as the role that owns it.
     Migrate(admin::migrate::MigrateArgs),
 
@@ -165,6 +169,14 @@ enum Command {
     Completions(shell::CompletionsArgs),
     /// Write the manual pages of all commands to a folder.
     Man(shell::ManArgs),
+}
+
+#[derive(Debug, Subcommand)]
+enum TokenCommand {
+    #[command(flatten)]
+    Offline(tokens::Tokens),
+    #[command(flatten)]
+    AtService(Box<office::staff::TokenChange>),
 }
 
 /// Runs the command and returns its exit code.
@@ -201,7 +213,10 @@ async fn dispatch(cli: Cli) -> anyhow::Result<u8> {
             config::print(&options)
         }
         Command::Cards(cards) => cards::run(&cards)?,
-        Command::Tokens(tokens) => tokens::run(&tokens)?,
+        Command::Tokens(TokenCommand::Offline(tokens)) => tokens::run(&tokens)?,
+        Command::Tokens(TokenCommand::AtService(change)) => Box::pin(office::staff::change_tokens(*change)).await?,
+        Command::Staff(change) => Box::pin(office::staff::change(*change)).await?,
+        Command::StaffRecords(args) => Box::pin(office::staff_records::run(&args)).await?,
         Command::Load(args) => signals::run_until_signal(Box::pin(load::run(args))).await?,
         Command::Export(args) => signals::run_until_signal(Box::pin(export::run(*args))).await?,
         Command::Reconcile(args) => reconcile::run_with(*args).await?,

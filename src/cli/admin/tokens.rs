@@ -30,7 +30,7 @@ pub enum Tokens {
         #[arg(long, value_name = "FILE")]
         jwks: PathBuf,
     },
-    /// Print a new token. A single token cannot be revoked. To revoke all tokens of a key, remove it from the key set.
+    /// Print a new token. `tokens revoke` ends those of one name. To end all of a key, remove it from the key set.
     Issue(Issue),
 }
 

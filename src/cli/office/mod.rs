@@ -1,6 +1,6 @@
-//! The commands of the back office: lists and reports of a running service.
+//! The commands of the back office: lists and reports of a running service, and its suspensions and pauses.
 //!
-//! A command is a request and a table of columns. `service` reads the pages, and `printer` writes them in one of three
+//! A list is a request and a table of columns. `service` reads the pages, and `printer` writes them in one of three
 //! formats.
 
 mod columns;
@@ -10,4 +10,6 @@ mod options;
 mod printer;
 pub(super) mod report;
 mod service;
+pub(super) mod staff;
+pub(super) mod staff_records;
 mod times;

@@ -48,6 +48,19 @@ impl Frame {
         frame.field("time_zone", zone::name(&period.zone)).field("from", from).field("until", until)
     }
 
+    /// For a list with times, but without a period.
+    pub fn time_zone(self, zone: TimeZone) -> Frame {
+        let title = format!("{}, times in {}", self.title, zone::name(&zone));
+        let frame = self.field("time_zone", zone::name(&zone));
+        Frame { title, zone, ..frame }
+    }
+
+    /// Adds something to check if there are no rows.
+    pub fn hint(mut self, hint: &'static str) -> Frame {
+        self.hints.push(hint);
+        self
+    }
+
     /// Marks a list that is only about the players whom the user has named.
     pub fn of_players(mut self) -> Frame {
         self.hints.insert(0, "the spelling of each player's id (case matters)");

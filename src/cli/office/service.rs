@@ -192,6 +192,13 @@ calls! {
     ListTablesRequest => ListTablesResponse [tables: TableSummary, damaged_table_ids], tables.list_tables;
     ListHandsRequest => ListHandsResponse [hands: HandSummary, damaged_hand_ids], histories.list_hands;
     ListWalletsRequest => ListWalletsResponse [wallets: Wallet], wallets.list_wallets;
+    ListStaffRecordsRequest => ListStaffRecordsResponse [records: StaffRecord], staff.list_staff_records;
+    SuspendPlayerRequest => SuspendPlayerResponse, staff.suspend_player;
+    ReinstatePlayerRequest => ReinstatePlayerResponse, staff.reinstate_player;
+    RevokeTokensRequest => RevokeTokensResponse, staff.revoke_tokens;
+    RestoreTokensRequest => RestoreTokensResponse, staff.restore_tokens;
+    PauseTournamentRequest => PauseTournamentResponse, tables.pause_tournament;
+    ResumeTournamentRequest => ResumeTournamentResponse, tables.resume_tournament;
     GetRakeReportRequest => GetRakeReportResponse [rows: RakeReportRow], reports.get_rake_report;
     ListSessionsRequest => ListSessionsResponse [sessions: PlayerSession], reports.list_sessions;
     GetPairReportRequest => GetPairReportResponse [hands: SharedHand], reports.get_pair_report;

@@ -10,6 +10,9 @@ use crate::record::Micros;
 /// As in `Level 3. A break begins at 2027-01-31 20:15:00 UTC.` `None` at a cash table.
 pub(super) fn in_words(table: &pb::Table) -> Option<String> {
     let level = table.level.as_ref()?;
+    if level.paused {
+        return Some(in_pause(level));
+    }
     let next_time = level.next_level_time.and_then(|time| Timestamp::from_second(time.seconds).ok());
     let Some(next_time) = next_time else { return Some(format!("Level {}, the last one.", level.number)) };
     let at = next_time.strftime("%Y-%m-%d %H:%M:%S UTC");
@@ -22,6 +25,16 @@ pub(super) fn in_words(table: &pb::Table) -> Option<String> {
         _ if level.is_break => format!("Break. {next} begins at {at}."),
         number => format!("Level {number}. {next} begins at {at}."),
     })
+}
+
+fn in_pause(level: &pb::CurrentLevel) -> String {
+    let left = level.time_left.map(|left| format!("{}:{:02}", left.seconds / 60, left.seconds % 60));
+    match (level.number, left) {
+        (0, _) => "Paused before the start.".to_owned(),
+        (_, Some(left)) if level.is_break => format!("Paused. The break has {left} left."),
+        (number, Some(left)) => format!("Paused. Level {number} has {left} left."),
+        (number, None) => format!("Paused. Level {number}, the last one."),
+    }
 }
 
 /// Moves on to the level that holds at this time. The service sends no update when a level begins.

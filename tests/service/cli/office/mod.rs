@@ -3,6 +3,7 @@
 mod lists;
 mod reports;
 mod scripted;
+mod staff;
 mod times;
 
 use std::net::SocketAddr;

@@ -1,0 +1,99 @@
+//! The commands that suspend, revoke and pause, and the list of their records.
+
+use std::process::Stdio;
+
+use razz_dealer::client::reason;
+use razz_dealer::identity::Role;
+use razz_dealer::pb;
+use serde_json::json;
+use support::command::lines_in_time;
+use support::requests::{self, AN_HOUR, OTHER, STAKES, TABLE};
+use support::wait::eventually;
+
+use super::{Office, says};
+use crate::identity::guarded::{Guarded, key, now, token};
+
+/// The option for a caller who is named after their role.
+fn access(scene: &Guarded, role: Role) -> String {
+    let file = scene.keys().with_file_name(role.name());
+    std::fs::write(&file, token(&key(1), &[role], role.name(), 3600)).expect("written");
+    format!("--token-file {}", file.display().to_string().replace(' ', "~"))
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn an_operator_suspends_and_revokes_and_staff_read_why() {
+    let scene = Guarded::start().await;
+    scene.deal().await;
+    let (office, mut bob) = (Office(scene.address()), scene.client(&[Role::Player], "bob").await);
+    let [operator, manager, player] =
+        [Role::Operator, Role::TableManager, Role::Player].map(|role| access(&scene, role));
+    for (line, who, words) in [
+        ("suspend ann", &operator, "--reason"),
+        ("suspend ann --reason=", &operator, "reason"),
+        ("suspend Ann --reason typo", &operator, "Ann"),
+        ("suspend ann --reason rude", &manager, "operator"),
+        ("tokens revoke bob --reason=", &operator, "reason"),
+        ("tokens restore bob", &manager, "operator"),
+        (&format!("pause {TABLE} --reason dinner"), &manager, "cash table"),
+        ("resume Nowhere", &manager, "no table is named"),
+        ("staff-records", &player, "needs the role"),
+    ] {
+        says(&office.run(&format!("{line} {who}"), 2).err, &[words]);
+    }
+    let mut cashier = scene.client(&[Role::Cashier], "cage").await;
+    for (line, words, refusal) in [
+        ("suspend ann --reason =1+1", "record 1: ann is suspended, and can still withdraw", None),
+        ("suspend ann --reason fraud --block-withdrawals", "cannot withdraw", Some("PLAYER_SUSPENDED")),
+        ("reinstate ann", "ann may play", None),
+        ("tokens revoke bob --reason lost~phone", "\"bob\" are revoked", None),
+        ("tokens restore bob --reason found", "stay revoked", None),
+    ] {
+        says(&office.run(&format!("{line} {operator}"), 0).out, &[words]);
+        let withdraw = pb::WithdrawRequest { player_id: "ann".to_owned(), ..requests::withdraw(1, 1) };
+        assert_eq!(cashier.wallets.withdraw(withdraw).await.err().map(|status| reason(&status)).as_deref(), refusal);
+    }
+    eventually("a refusal", async || bob.server.get_server_info(pb::GetServerInfoRequest {}).await.is_err()).await;
+
+    let list = |more: &str| format!("staff-records {manager}{more}");
+    assert_eq!(office.column(&list(" --limit 3"), "kind"), ["tokens_restored", "tokens_revoked", "player_reinstated"]);
+    assert_eq!(json!(office.column(&list(" --subject ann"), "withdrawals")), json!([null, "blocked", "allowed"]));
+    says(&office.run(&list(""), 0).out, &["Europe/Berlin", "operator  lost phone"]);
+    let header = "number,time,kind,subject,withdrawals,caller_name,reason,request_id\r\n";
+    says(&office.run(&list(" --csv"), 0).out, &[header, "'=1+1"]);
+    says(&office.run(&list(" --subject Ann"), 0).err, &["spelling"]);
+    scene.stop().await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_table_manager_pauses_and_a_watcher_sees_it() {
+    let scene = Guarded::start().await;
+    let tournament = pb::Tournament {
+        start_time: Some(prost_types::Timestamp { seconds: now() / 1_000_000 - 60, nanos: 0 }),
+        levels: vec![pb::Level { stakes: STAKES, duration: AN_HOUR }; 2],
+        ..Default::default()
+    };
+    let settings = pb::TableSettings {
+        display_name: "Final".to_owned(),
+        rules: Some(requests::preset(pb::RulesPreset::FullTilt)),
+        currency: "cup".to_owned(),
+        time_to_act: AN_HOUR,
+        tournament: Some(tournament),
+        ..Default::default()
+    };
+    let mut client = scene.client(&[Role::TableManager], "eve").await;
+    client.tables.create_table(requests::create(OTHER, settings)).await.expect("a table");
+    let (office, manager) = (Office(scene.address()), access(&scene, Role::TableManager));
+    let mut watcher = office.command(&format!("watch {manager}")).stdout(Stdio::piped()).spawn().expect("it starts");
+    let mut levels = lines_in_time(watcher.stdout.take().expect("a pipe")).filter(|line| line.contains("Level 1"));
+    let mut seen = vec![levels.next()];
+    for (line, words) in [("pause final --reason dinner", "is paused"), (&format!("resume {OTHER}"), "goes on")] {
+        says(&office.run(&format!("{line} {manager}"), 0).out, &[words]);
+        seen.push(levels.next());
+    }
+    watcher.kill().and_then(|()| watcher.wait()).expect("it ends");
+    for (line, words) in seen.into_iter().zip(["begins at", "Paused. Level 1 has 5", "begins at"]) {
+        says(&line.expect("a level"), &[words]);
+    }
+    assert_eq!(office.column(&format!("staff-records --subject {OTHER} {manager}"), "reason"), ["", "dinner"]);
+    scene.stop().await;
+}
