@@ -11,7 +11,7 @@ use crate::identity::Role;
 use crate::text;
 
 /// What a page says after a form has led to it.
-const DONE: [(&str, &str); 11] = [
+const DONE: [(&str, &str); 17] = [
     ("create-table", "The table is open."),
     ("change-table", "The settings are saved. Stakes, rules and rake apply from the next hand."),
     ("close-table", "The table closes as soon as no hand is open."),
@@ -23,6 +23,12 @@ const DONE: [(&str, &str); 11] = [
     ("void", "The hand is voided."),
     ("collect-rake", "The rake is in the wallet of the house."),
     ("no-rake", "This table had no rake to collect."),
+    ("suspend", "The suspension is recorded."),
+    ("reinstate", "The reinstatement is recorded."),
+    ("revoke-tokens", "The revocation is recorded. All dealers apply it within 3 seconds."),
+    ("restore-tokens", "The restoration is recorded. Revoked tokens with a time of issue stay revoked."),
+    ("pause", "The pause is recorded."),
+    ("resume", "The end of the pause is recorded."),
 ];
 
 pub(super) fn page(visit: &Visit, title: &str, content: &Markup) -> Response {
@@ -75,6 +81,7 @@ fn navigation(visit: &Visit) -> Markup {
         ("/player", "My account", is_player),
         ("/results", "Results", visit.may("ListResults")),
         ("/suspicious", "Suspicious pairs", visit.may("ListSuspiciousPairs")),
+        ("/staff-records", "Staff records", visit.may("ListStaffRecords")),
         ("/audit", "Audit", visit.may("Reconcile")),
     ];
     html! {

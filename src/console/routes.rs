@@ -10,7 +10,7 @@ use hyper::{Method, Request};
 
 use super::http::{self, Answer, Params, Response};
 use super::pages::{
-    audit, downloads, hand, hands, live, pairs, player, results, room, search, sign_in, table, wallets,
+    audit, downloads, hand, hands, live, pairs, player, results, room, search, sign_in, staff, table, wallets,
 };
 use super::visit::Visit;
 use super::{Console, assets, forms, guard, layout};
@@ -71,6 +71,7 @@ fn route(visit: &Arc<Visit>, is_post: bool) -> BoxFuture<'_, Answer> {
         (GET, ["suspicious"]) => pairs::suspicious(visit).boxed(),
         (GET, ["audit"]) => audit::page(visit).boxed(),
         (POST, ["audit", "reconcile"]) => audit::reconcile(visit).boxed(),
+        (GET, ["staff-records"]) => staff::page(visit).boxed(),
         (GET, &["do", form]) => forms::show(visit, form).boxed(),
         (POST, &["do", form]) => forms::submit(visit, form).boxed(),
         _ => std::future::ready(Err(http::not_found())).boxed(),

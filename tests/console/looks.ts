@@ -28,7 +28,9 @@ test("the pages of a full room pass axe, are small, and fit a phone", async () =
   await watch(player, tableId);
   await inspect(player, "table-full");
   const tab = await newTab(await room.visitor("owner"));
+  await room.api.suspendPlayer({ playerId: "ann", reason: "W".repeat(200) });
   await tour(tab, "full", {
+    "staff-records": "/staff-records",
     room: "/",
     hands: "/hands",
     players: "/players",

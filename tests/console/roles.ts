@@ -4,14 +4,14 @@ import assert from "node:assert/strict";
 import { all, Visitor, withQuery } from "./support/http.js";
 import { test } from "./support/process.js";
 import { Room } from "./support/room.js";
-import { commands, EVERYBODY, FORMS, pages } from "./support/routes.js";
+import { commands, EVERYBODY, FORMS, pages, READERS } from "./support/routes.js";
 
 const MENUS: Record<string, string> = {
-  platform: "/ /hands /players /results /suspicious",
-  "table-manager": "/ /hands /players /results /suspicious",
+  platform: "/ /hands /players /results /suspicious /staff-records",
+  "table-manager": "/ /hands /players /results /suspicious /staff-records",
   cashier: "/ /players",
-  auditor: "/ /hands /players /results /suspicious /audit",
-  operator: "/ /hands /players /results /suspicious /audit",
+  auditor: "/ /hands /players /results /suspicious /staff-records /audit",
+  operator: "/ /hands /players /results /suspicious /staff-records /audit",
   ann: "/ /hands /player",
 };
 
@@ -19,9 +19,13 @@ test("each role gets its pages, is offered its forms, and finds no link that it 
   const room = await Room.open({ builtIn: true });
   const hand = await room.play(await room.table());
   await room.deal(hand.tableId);
+  const [running, paused] = [await room.tournament("cup"), await room.tournament("open")];
+  await room.api.pauseTournament({ tableId: paused, reason: "dinner" });
+  await room.api.suspendPlayer({ playerId: "bob", reason: "a chargeback" });
+  const tournaments = { [`/tables/${running}`]: READERS, [`/tables/${paused}`]: READERS };
   for (const name of EVERYBODY) {
     const [visitor, links] = [await room.visitor(name), new Set<string>()];
-    for (const [path, allowed] of Object.entries(pages(hand))) {
+    for (const [path, allowed] of Object.entries({ ...pages(hand), ...tournaments })) {
       for (const url of [path, withQuery(path, { as_player: "bob", role: "operator" })]) {
         const { status, body } = await visitor.get(url);
         assert.equal(status, allowed.includes(name) ? 200 : 403, `${status} for ${name} at ${url}`);

@@ -2,9 +2,11 @@
 
 import assert from "node:assert/strict";
 import { HandStatus } from "razz-dealer";
-import { withQuery, words } from "./support/http.js";
-import { test } from "./support/process.js";
+import { newTab, shows, watch } from "./support/browser.js";
+import { all, withQuery, words } from "./support/http.js";
+import { eventually, test } from "./support/process.js";
 import { present, Room } from "./support/room.js";
+import { pages } from "./support/routes.js";
 
 test("a table manager cannot hurry or fold a player, and pays a hand that waits", async () => {
   const room = await Room.open({ builtIn: true });
@@ -24,4 +26,58 @@ test("a table manager cannot hurry or fold a player, and pays a hand that waits"
   assert.match(await manager.page(`/tables/${table_id}`), /value="settle"/);
   await manager.confirm(`/tables/${table_id}/play`, { move: "settle", hand_id: hand.handId });
   assert.equal((await room.hand(hand.handId)).status, HandStatus.SETTLED);
+});
+
+test("staff see that a player is suspended and why, and the player never reads the reason", async () => {
+  const room = await Room.open({ builtIn: true });
+  const hand = await room.play(await room.table());
+  const [operator, manager, ann] = await Promise.all(["operator", "table-manager", "ann"].map((n) => room.visitor(n)));
+  const form = { player_id: "ann", reason: "<i>private-reason", block_withdrawals: "on" };
+  assert.match((await operator.confirm("/do/suspend", { ...form, reason: "" })).body, /field is required/);
+  assert.equal((await operator.confirm("/do/suspend", { ...form, player_id: "Ann" })).status, 404);
+  assert.match(await manager.page("/staff-records"), /No records/);
+  assert.match(words((await operator.confirm("/do/suspend", { ...form, stage: "" })).body), /Block withdrawals Yes/);
+  await operator.confirm("/do/suspend", form);
+  // A later record of another kind does not hide it.
+  await operator.confirm("/do/restore-tokens", { name: "ann" });
+  for (const path of ["/player?id=ann", "/staff-records?subject=ann"]) {
+    assert.match(words(await manager.page(path)), /Suspended, withdrawals blocked.*operator.*&lt;i&gt;private-reason/);
+  }
+  assert.match(await manager.page("/staff-records?subject=bob"), /No records/);
+  for (const path of Object.keys(pages(hand))) assert.doesNotMatch((await ann.get(path)).body, /private-reason/);
+  const seat = () => manager.confirm("/do/seat", { table_id: hand.tableId, player_id: "ann", buy_in: "100" });
+  assert.match((await seat()).body, /is suspended/);
+  await operator.confirm("/do/reinstate", { player_id: "ann" });
+  assert.match(await manager.page("/player?id=ann"), /Not suspended/);
+  assert.equal((await seat()).status, 303);
+});
+
+test("the live table shows a pause, and ends when its viewer is revoked", async () => {
+  const room = await Room.open();
+  const table_id = await room.tournament("cup");
+  const [host, tab] = [await room.visitor("host"), await newTab(await room.visitor("ann"))];
+  const table = `/tables/${table_id}`;
+  await watch(tab, table_id);
+  const updates = await host.watch(table_id);
+  await host.confirm("/do/pause", { table_id, reason: "private-reason" });
+  await shows(tab, "#title", /paused.*clock stands at 5\d:\d\d/s);
+  assert.doesNotMatch(await tab.content(), /private-reason/);
+  assert.doesNotMatch(await host.page(table), /value="deal"/);
+  assert.match(await host.page("/?currency=cup"), /level 1, paused/);
+  assert.match(words(await host.page("/staff-records")), /Tournament paused Friday night host private-reason/);
+
+  const settings = async () => (await room.api.getTable({ tableId: table_id })).table?.settings;
+  const [paused, form] = [await settings(), await host.page(withQuery("/do/change-table", { table_id }))];
+  const before = all(form, /name="before" value="(.*?)"/g)[0].replaceAll("&amp;", "&");
+  const values = { ...Object.fromEntries(new URLSearchParams(before)), "settings.display_name": "Final" };
+  await host.confirm("/do/change-table", { table_id, before, ...values });
+  assert(paused?.tournament?.stopsInOutage);
+  assert.deepEqual(await settings(), { ...paused, displayName: "Final" });
+
+  await host.confirm("/do/revoke-tokens", { name: "ann", reason: "a lost phone" });
+  await tab.waitForURL(/sign-in/);
+  updates.length = 0;
+  await host.confirm("/do/resume", { table_id });
+  await eventually(() => assert(updates.some(({ regions }) => regions.actions?.includes('value="deal"'))));
+  assert.doesNotMatch(await (await room.visitor("ann")).page(table), /paused/);
 });

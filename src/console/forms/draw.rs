@@ -37,6 +37,7 @@ pub fn fields(visit: &Visit, form: &Form, about: &About, values: &Params, proble
 pub fn question(visit: &Visit, form: &Form, about: &About, values: &Params) -> Response {
     let fact = |field: &Field| match number(values, field.name) {
         Some(number) if field.kind == Kind::Number => (field.label, parts::amount(number)),
+        _ if field.kind == Kind::Checkbox => (field.label, parts::plain("Yes")),
         _ => (field.label, words::text(values.get(field.name))),
     };
     let given = form.fields.iter().filter(|field| values.has(field.name));

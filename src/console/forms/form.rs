@@ -27,6 +27,8 @@ pub struct Form {
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub enum Subject {
     Room,
+    /// That of `player_id`.
+    Player,
     /// That of `player_id` and `currency`.
     Wallet,
     /// That of `table_id`.

@@ -6,6 +6,7 @@ mod form;
 mod hands;
 mod seats;
 mod settings;
+mod staff;
 mod subject;
 mod wallets;
 
@@ -15,7 +16,7 @@ use super::http::{self, Answer};
 use super::visit::Visit;
 use crate::client::ProblemKind;
 
-const FORMS: [&Form; 11] = [
+const FORMS: [&Form; 17] = [
     &settings::CREATE,
     &settings::CHANGE,
     &seats::CLOSE,
@@ -27,6 +28,12 @@ const FORMS: [&Form; 11] = [
     &wallets::COLLECT_RAKE,
     &hands::VOID,
     &hands::OPEN_DECK,
+    &staff::SUSPEND,
+    &staff::REINSTATE,
+    &staff::REVOKE,
+    &staff::RESTORE,
+    &staff::PAUSE,
+    &staff::RESUME,
 ];
 
 fn find(visit: &Visit, name: &str) -> Answer<&'static Form> {

@@ -5,7 +5,7 @@ use maud::{Markup, html};
 use super::form::{Subject, refusal};
 use crate::client::Problem;
 use crate::console::html::{links, parts, words};
-use crate::console::http::Answer;
+use crate::console::http::{Answer, url};
 use crate::console::visit::Visit;
 use crate::pb;
 
@@ -26,6 +26,11 @@ pub struct About {
 pub async fn read(visit: &Visit, subject: Subject) -> Answer<About> {
     match subject {
         Subject::Room => Ok(About::default()),
+        Subject::Player => {
+            let id = visit.params.get("player_id");
+            let (facts, back) = (vec![("Player", words::text(id))], Some(url("/player", &[("id", id)])));
+            Ok(About { facts, keys: &["player_id"], back, ..About::default() })
+        }
         Subject::Wallet => Ok(with_wallet(visit, About::default()).await),
         Subject::BuyIn => Ok(with_wallet(visit, table(visit, visit.params.get("table_id")).await?).await),
         Subject::Table => table(visit, visit.params.get("table_id")).await,

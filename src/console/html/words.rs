@@ -60,12 +60,13 @@ pub fn stakes(stakes: Option<pb::Stakes>) -> String {
 
 /// The stakes of a table, with the level of a tournament.
 pub fn game(settings: &pb::TableSettings, level: Option<&pb::CurrentLevel>) -> String {
-    match level {
+    let game = match level {
         None => stakes(settings.stakes),
         Some(level) if level.is_break => "Break".to_owned(),
         Some(level) if level.number == 0 => "Not started".to_owned(),
         Some(level) => format!("{}, level {}", stakes(level.stakes), level.number),
-    }
+    };
+    if level.is_some_and(|level| level.paused) { game + ", paused" } else { game }
 }
 
 /// A table without a name is called by the end of its id: many ids begin with a time.

@@ -15,5 +15,6 @@ pub(super) mod results;
 pub(super) mod room;
 pub(super) mod search;
 pub(super) mod sign_in;
+pub(super) mod staff;
 pub(super) mod table;
 pub(super) mod wallets;

@@ -3,7 +3,7 @@
 use maud::{Markup, html};
 
 use super::lobby::TableNames;
-use super::{hands, wallets};
+use super::{hands, staff, wallets};
 use crate::console::html::parts::{self, amount, panel};
 use crate::console::html::{charts, links, words};
 use crate::console::http::{self, Answer, url};
@@ -42,6 +42,7 @@ pub async fn page(visit: &Visit) -> Answer {
                 }
             }
         }
+        @if visit.may("ListStaffRecords") && !is_house { (panel("Status", staff::standing(visit, id).await)) }
         (panel("Wallets", Ok(wallets)))
         @if visit.may("ListSessions") && !is_house { (panel("Sessions", sessions(visit, &names, id).await)) }
         (panel("Transfers", transfers(visit, &names, id).await))

@@ -66,6 +66,11 @@ fn is_open(table: &pb::Table) -> bool {
     table.status() == pb::TableStatus::Open && !table.closing
 }
 
+/// The level, if the tournament is paused. A closed table keeps the clock that it closed with.
+fn pause(table: &pb::Table) -> Option<&pb::CurrentLevel> {
+    table.level.as_ref().filter(|level| level.paused && is_open(table))
+}
+
 fn has_free_seat(table: &pb::Table, settings: &pb::TableSettings) -> bool {
     is_open(table) && i32::try_from(table.players.len()).is_ok_and(|taken| taken < settings.seat_count)
 }
@@ -96,8 +101,20 @@ fn title(visit: &Visit, table: &pb::Table, settings: &pb::TableSettings) -> Mark
                 @if visit.may("ListResults") { a.button href=(url("/results", &[("table", id)])) { "Results" } }
                 (form("CollectRake", "collect-rake", "Collect rake"))
                 @if is_open(table) {
+                    @if pause(table).is_some() { (form("ResumeTournament", "resume", "Resume")) }
+                    @else if level.is_some() { (form("PauseTournament", "pause", "Pause")) }
                     (form("UpdateTable", "change-table", "Settings")) (form("CloseTable", "close-table", "Close"))
                 }
+            }
+        }
+        @if let Some(level) = pause(table) {
+            p.notice.warn role="status" {
+                "The tournament is paused. Open hands play on. "
+                @if let Some(left) = level.time_left {
+                    (format!("The level clock stands at {}:{:02}. ", left.seconds / 60, left.seconds % 60))
+                }
+                // The record may name another table of the tournament.
+                @if visit.may("ListStaffRecords") { a href="/staff-records" { "Who paused it, and why" } }
             }
         }
     }
@@ -147,7 +164,7 @@ fn actions(visit: &Visit, table: &pb::Table, settings: &pb::TableSettings) -> Ma
         @if own.is_some_and(|own| own.sitting_out) && is_open(table) {
             button.primary name="move" value="sit-in" { "Sit in" }
         }
-        @if may_deal {
+        @if may_deal && pause(table).is_none() {
             (hidden("hand_number", &table.next_hand_number.to_string()))
             button.primary name="move" value="deal" { "Deal" }
         }

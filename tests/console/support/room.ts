@@ -76,10 +76,18 @@ export class Room {
     const settings = { displayName: "Friday night", rake: { amount: 1n, step: 10n }, ...usual, ...more };
     await this.api.createTable({ tableId, settings });
     for (const [playerId, chips] of Object.entries(stacks)) {
-      await this.api.deposit({ playerId, amount: BigInt(chips + 1000) });
+      await this.api.deposit({ playerId, amount: BigInt(chips + 1000), currency: more.currency });
       await this.api.takeSeat({ tableId, playerId, buyIn: BigInt(chips) });
     }
     return tableId;
+  }
+
+  /** A table of ann and bob, a minute into the first of two levels of an hour. */
+  tournament(currency: string): Promise<string> {
+    const [duration, startTime] = [{ seconds: 3600n }, { seconds: BigInt(Date.now()) / 1000n - 60n }];
+    const levels = [20n, 40n].map((smallBet) => ({ stakes: { smallBet }, duration }));
+    const tournament = { startTime, levels, stopsInOutage: true };
+    return this.table(undefined, { currency, tournament, timeToAct: duration, stakes: undefined, rake: undefined });
   }
 
   async deal(tableId: string): Promise<Hand> {
@@ -116,6 +124,6 @@ export class Room {
       const { table } = await this.api.getTable({ tableId });
       state.push(`${tableId} ${table?.seq} ${table?.hand?.handNumber} ${table?.hand?.seq}`);
     }
-    return state;
+    return [...state, `${(await this.api.listStaffRecords()).records[0]?.number} staff records`];
   }
 }

@@ -7,7 +7,7 @@ import { type Room, STAFF } from "./room.js";
 export const EVERYBODY = [...STAFF, "ann"];
 const MANAGERS = ["platform", "table-manager"];
 const ANALYSTS = [...MANAGERS, "auditor", "operator"];
-const READERS = [...ANALYSTS, "ann"];
+export const READERS = [...ANALYSTS, "ann"];
 
 export const FORMS: Record<string, string[]> = {
   "create-table": MANAGERS,
@@ -21,6 +21,12 @@ export const FORMS: Record<string, string[]> = {
   "collect-rake": ["operator"],
   void: ["operator"],
   "open-deck": ["auditor"],
+  suspend: ["platform", "operator"],
+  reinstate: ["platform", "operator"],
+  "revoke-tokens": ["operator"],
+  "restore-tokens": ["operator"],
+  pause: MANAGERS,
+  resume: MANAGERS,
 };
 
 /** The pages about a hand of ann and bob. */
@@ -41,6 +47,7 @@ export function pages({ tableId, handId }: Hand): Record<string, string[]> {
     "/results.csv": ANALYSTS,
     "/suspicious?from=2020-01-01": ANALYSTS,
     "/audit": ["auditor", "operator"],
+    "/staff-records": ANALYSTS,
     [`/tables/${tableId}`]: READERS,
     [`/tables/${tableId}/events`]: READERS,
     [`/hands/${handId}?step=999`]: READERS,
@@ -74,4 +81,11 @@ export async function* commands(room: Room): AsyncGenerator<[who: string, path: 
   yield ["bob", play, { ...bob, move: "sit-out" }];
   yield ["bob", play, { ...bob, move: "sit-in" }];
   yield ["table-manager", "/do/close-table", { table_id }, "platform"];
+  yield ["operator", "/do/suspend", { player_id: "bob", reason: "a chargeback" }, "platform"];
+  yield ["operator", "/do/reinstate", { player_id: "bob" }, "platform"];
+  yield ["operator", "/do/revoke-tokens", { name: "dan", reason: "a lost phone" }];
+  yield ["operator", "/do/restore-tokens", { name: "dan" }];
+  const cup = { table_id: await room.tournament("cup") };
+  yield ["table-manager", "/do/pause", { ...cup, reason: "dinner" }, "platform"];
+  yield ["table-manager", "/do/resume", cup, "platform"];
 }
