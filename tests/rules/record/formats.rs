@@ -149,7 +149,10 @@ fn an_addition_out_of_its_range_is_named() {
     };
     for (said, field) in [
         (refused(|state| settings(state).currency = "Cup".into()), "settings.currency"),
-        (refused(|state| settings(state).tournament.as_mut().expect("a schedule").paused_ms = 1), "with a version"),
+        (
+            refused(|state| settings(state).tournament.as_mut().expect("a schedule").paused_ms = 1),
+            "settings.tournament",
+        ),
         (refused(|state| levels(state).clear()), "tournament.levels"),
         (refused(|state| levels(state).truncate(2)), "tournament.levels"),
         (refused(|state| levels(state)[0].length_ms = 0), "tournament.levels"),

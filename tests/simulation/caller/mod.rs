@@ -349,6 +349,7 @@ impl Caller {
             Step::Hand(request) => {
                 let hand = match request {
                     TableRequest::Deal { hand }
+                    | TableRequest::DealInPause { hand }
                     | TableRequest::Act { hand, .. }
                     | TableRequest::TimeOut { hand, .. }
                     | TableRequest::RestartClock { hand, .. }
