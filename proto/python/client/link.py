@@ -63,7 +63,7 @@ class Link(Generic[Channel]):
         if tls and parts[1] != "https":
             raise ValueError("with tls, the address must begin with https://")
         self._tls = (tls or grpc.ssl_channel_credentials()) if parts[1] == "https" else None
-        self._target = parts[2] + (parts[3] or (":443" if self._tls else ":80"))
+        self.target = parts[2] + (parts[3] or (":443" if self._tls else ":80"))
         self._insecure_channel, self._secure_channel = insecure_channel, secure_channel
         self.headers: Headers = ()
         self._connections: list[Connection[Channel]] = []
@@ -86,9 +86,9 @@ class Link(Generic[Channel]):
             connection = next(usable, None)
             if connection is None:
                 connection = Connection(
-                    self._secure_channel(self._target, self._tls, OPTIONS)
+                    self._secure_channel(self.target, self._tls, OPTIONS)
                     if self._tls
-                    else self._insecure_channel(self._target, OPTIONS)
+                    else self._insecure_channel(self.target, OPTIONS)
                 )
                 self._connections.append(connection)
             connection.calls += 1

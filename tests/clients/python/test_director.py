@@ -1,26 +1,20 @@
-"""Tests director.py. RAZZ_DEALER names the program: the test starts its own dealer, because it kills it."""
+"""Tests the ranking, and director.py as a program."""
 
-import os
+import json
 import re
-import signal
+import shutil
 import subprocess
 import sys
-import time
 import unittest
-from collections import Counter
-from pathlib import Path
-from tempfile import TemporaryDirectory
 
-import grpc
 import razz.dealer.v1 as razz
-import tournament_bots
-from director import FEE, STARTING_CHIPS, Dealer, Director, Plan, call, prizes
+from razz.dealer.v1.client.directing import Places, bots, prizes
+from tournament_room import HERE, Room, results
 
-HERE = Path(__file__).parent
-NAME, CASH = "cup", 1000
-PLAYERS = tournament_bots.PLAYERS
 # Who is killed when this many players are left. Two tables still play then, so the end is not near.
 KILLS = {17: "dealer", 16: "director", 11: "dealer"}
+# All that the director of 0.1.0 saved.
+OLD_PLAN = ("name", "entrants", "start_time", "level_seconds", "resume_token")
 
 
 class Ranking(unittest.TestCase):
@@ -35,132 +29,106 @@ class Ranking(unittest.TestCase):
             ([], 0, []),
         ]:
             with self.subTest(ranking=ranking):
-                found = prizes([list(tied) for tied in ranking], pool)
+                found = prizes([list(tied) for tied in ranking], pool, [50, 30, 20])
                 self.assertEqual([(place, prize) for place, _, prize in found], expected)
 
-    def test_r44_ranks_by_hand_and_then_by_starting_stack(self):
-        director = Director(None, Plan(NAME, dict.fromkeys("abcdef", ""), 0, 1, ""))
-        # The elimination at the other table lies between those of one hand.
-        departures = [("a", "x", 1, 900), ("b", "x", 2, 300), ("c", "y", 2, 10), ("d", "x", 2, 50), ("e", "x", 2, 300)]
-        for second, (player, table, hand, stack) in enumerate(departures):
-            change = razz.TableChange(player_id=player, table_id=table, hand_number=hand, starting_stack=stack,
-                                      leave_reason=razz.LEAVE_REASON_ELIMINATED, time={"seconds": second})
-            director.note_departure(change)
-        self.assertEqual(director.ranking(), [["f"], ["c"], ["b", "e"], ["d"], ["a"]])
+    def test_r44_ranks_by_hand_or_round_and_then_by_starting_stack(self) -> None:
+        # An elimination is a player, a table, a hand and a stack. At `round`, hand 2 of both tables ends as one.
+        for events, expected in [
+            ("ax19 bx23 cy21 dx22 ex23", "f c be d a"),
+            ("ax21 by29 round", "cdef ab"),
+            ("ax21 bx23 cy22 dx23 round ex31", "f e bcd a"),
+            ("ax21 by19 cy25 round dy39 ex31", "f e d ac b"),
+            ("ax19 round bx31", "cdef b a"),
+        ]:
+            places = Places()
+            for second, event in enumerate(events.split(), 1):
+                if event == "round":
+                    places.end_round({"x": 2, "y": 2})
+                    continue
+                player, table, hand, stack = event
+                places.add_elimination(razz.TableChange(player_id=player, table_id=table, hand_number=int(hand),
+                                                        starting_stack=int(stack), time={"seconds": second}))
+            self.assertEqual(" ".join(map("".join, places.ranking("abcdef"))), expected, events)
 
 
-class Tournament(unittest.TestCase):
-    def setUp(self):
-        # A deadline for all waits of a test. The traceback shows which one hangs.
-        signal.signal(signal.SIGALRM, lambda *_: self.fail("the test does not end"))
-        signal.alarm(300)
-        self.addCleanup(signal.alarm, 0)
-        self.folder = Path(self.enterContext(TemporaryDirectory()))
-        self.program = os.environ["RAZZ_DEALER"]
-        self.address = "127.0.0.1:0"
-        self.start_dealer()
-        self.channel = grpc.insecure_channel(self.address, [("grpc.max_reconnect_backoff_ms", 200)])
-        self.dealer = Dealer(self.channel)
-
-    def spawn(self, *command, **options):
-        process = self.enterContext(subprocess.Popen(command, text=True, **options))
-        self.addCleanup(process.kill)
-        return process
-
-    def start_dealer(self):
-        log = self.folder / "dealer.log"
-        with log.open("w") as file:
-            self.service = self.spawn(self.program, "serve", "--listen", self.address, "--database",
-                                      self.folder / "razz.db", stdout=file, stderr=file, env={})
-        while not (found := re.search(r"127\.0\.0\.1:[1-9]\d*\b(?=\D)", log.read_text())):
-            self.assertIsNone(self.service.poll(), log.read_text())
-            time.sleep(0.02)
-        self.address = found[0]
-
-    def direct(self, kills):
-        """Runs the director until it ends or is killed, and returns its lines. Removes the kills that are done."""
-        director = self.spawn(sys.executable, "-Bu", HERE / "director.py", self.address, NAME, "--players", "players",
-                              "--level-seconds=1", "--start-in=1", cwd=self.folder, stdout=subprocess.PIPE)
-        lines = []
+class Program(Room):
+    def direct(self, kills: dict[int, str]) -> str:
+        """Runs the director until it ends or is killed, and returns its output. Removes the kills that are done."""
+        director = self.spawn(sys.executable, "-Bu", HERE / "director.py", self.address, "cup", "--players", "players",
+                              "--level-seconds=1", "--start-in=1", stdout=subprocess.PIPE)
+        output = ""
         for line in director.stdout:
-            lines.append(line)
+            output += line
             print(line, end="")
             left = re.search(r"(\d+) left", line)
             victim = left and kills.pop(int(left[1]), None)
             if victim == "director":
                 director.kill()
                 self.assertEqual(director.wait(), -9)
-                return lines
+                return output
             if victim == "dealer":
-                self.service.kill()
-                self.assertEqual(self.service.wait(), -9)
                 self.assertIsNone(director.poll())
-                self.start_dealer()
+                self.restart_dealer()
         self.assertEqual(director.wait(), 0)
-        return lines
+        return output
 
-    def run_to_success(self, *command):
-        done = subprocess.run(command, capture_output=True, text=True, check=False, env={})
-        self.assertEqual(done.returncode, 0, done.stdout + done.stderr)
-        return done.stdout
-
-    def transfers(self, player, currency=""):
-        request = razz.ListTransfersRequest(player_id=player, currency=currency, oldest_first=True)
-        return call(self.dealer.wallets.ListTransfers, request).transfers
-
-    def test_one_winner_has_all_chips_although_the_dealer_and_the_director_are_killed(self):
-        lines = [f"{player} {name}\n" for player, name in (PLAYERS | {"bot-20": "too long " * 9}).items()]
-        (self.folder / "players").write_text("".join([*lines, "penniless\n"]), encoding="utf-8")
-        for player in PLAYERS:
-            call(self.dealer.wallets.Deposit, razz.DepositRequest(player_id=player, amount=CASH, request_id="cash"))
-        tournament_bots.start(self.channel, NAME)
-
-        kills = dict(KILLS)
+    def test_one_winner_has_all_chips_although_the_dealer_and_the_director_are_killed(self) -> None:
+        self.open()
+        self.enter(bots.PLAYERS | {"bot-20": "too long " * 9})
+        self.addCleanup(bots.start(self.dealer, "cup").set)
+        kills, state = dict(KILLS), self.folder / "cup.json"
         self.direct(kills)
-        lines = self.direct(kills)
+        plan = json.loads(state.read_text())
+        state.write_text(json.dumps({key: plan[key] for key in OLD_PLAN}))
+        output = self.direct(kills)
         self.assertEqual(kills, {})
         # A run after the end repeats every call. The checks below show that this changes nothing.
-        self.assertEqual(self.direct({}), lines)
+        self.assertEqual(self.direct({}), output)
 
-        results = [found.groups() for line in lines if (found := re.match(r"Place (\d+): (\S+) wins (\d+)", line))]
-        self.assertCountEqual([player for _, player, _ in results], PLAYERS)
-        self.assertEqual([place for place, _, _ in results[:2]], ["1", "2"])
-        self.check_cash(results)
-        self.check_chips(winner=results[0][1])
+        self.assertCountEqual([player for _, player, _ in results(output)], bots.PLAYERS)
+        self.assertGreater(output.count("sits at"), len(bots.PLAYERS), "nobody was moved")
+        self.check_books(output, bots.PLAYERS, fee=100, chips=1500)
         self.check_evidence()
-        self.run_to_success(self.program, "reconcile", "--connect", self.address)
+        self.assertEqual([table.settings.tournament.stops_in_outage for table in self.tables()], [True] * 3)
 
-    def check_cash(self, results):
-        self.assertEqual(sum(int(prize) for _, _, prize in results), FEE * len(PLAYERS))
-        for place, player, prize in results:
-            won = [(int(prize), f"{NAME}: place {place}")] if int(prize) else []
-            found = [(transfer.amount, transfer.reference) for transfer in self.transfers(player)]
-            self.assertEqual(found, [(CASH, ""), (-FEE, f"{NAME}: fee"), *won])
-        for player in ("penniless", "house"):
-            self.assertFalse(self.transfers(player))
-
-    def check_chips(self, winner):
-        wallets = call(self.dealer.wallets.ListWallets, razz.ListWalletsRequest(currency=NAME)).wallets
-        self.assertEqual({one.player_id: one.balance for one in wallets if one.balance},
-                         {winner: STARTING_CHIPS * len(PLAYERS)})
-        tables = call(self.dealer.tables.ListTables, razz.ListTablesRequest(currency=NAME, include_closed=True)).tables
-        self.assertEqual([(one.status, len(one.player_ids)) for one in tables], [(razz.TABLE_STATUS_CLOSED, 0)] * 3)
-        types = Counter(transfer.type for player in PLAYERS for transfer in self.transfers(player, NAME))
-        self.assertEqual(types[razz.TRANSFER_TYPE_DEPOSIT], len(PLAYERS))
-        self.assertGreater(types[razz.TRANSFER_TYPE_BUY_IN], len(PLAYERS), "nobody was moved")
-
-    def check_evidence(self):
+    def check_evidence(self) -> None:
         """Both verifiers prove the first and the last hand of a player with a name that is not ASCII."""
-        request = razz.ListHandsRequest(filter=razz.HandFilter(player_id="bot-1", currency=NAME), page_size=1000)
-        hands = call(razz.HistoryServiceStub(self.channel).ListHands, request).hands
-        evidence = self.folder / "evidence"
-        evidence.mkdir()
+        hands, folder = self.hands("bot-1"), self.folder / "evidence"
+        folder.mkdir()
         for hand in (hands[0], hands[-1]):
-            request = razz.GetEvidenceRequest(hand_id=hand.hand_id, as_player="bot-1")
-            (evidence / f"{hand.hand_id}.json").write_text(call(self.dealer.log.GetEvidence, request).evidence)
-        key = call(self.dealer.log.GetCheckpoint, razz.GetCheckpointRequest()).verifier_keys[0]
+            evidence = self.dealer.get_evidence(hand_id=hand.hand_id, as_player="bot-1").evidence
+            (folder / f"{hand.hand_id}.json").write_text(evidence)
+        key = self.dealer.get_checkpoint().verifier_keys[0]
         for verifier in ([self.program, "verify"], [sys.executable, "-B", HERE / "verify_evidence.py"]):
-            self.assertRegex(self.run_to_success(*verifier, evidence, "--verifier-key", key), "^PROVED")
+            self.assertRegex(self.run_to_end(*verifier, folder, "--verifier-key", key), "^PROVED")
+
+    def test_a_copy_runs_alone_on_its_own_terms_with_a_token_and_tls(self) -> None:
+        shutil.copy(HERE / "director.py", self.folder)
+        certify = """req -x509 -newkey rsa:2048 -nodes -subj /CN=dealer -out ca
+            -keyout key -addext subjectAltName=IP:127.0.0.1 -addext basicConstraints=critical,CA:FALSE"""
+        self.run_to_end(shutil.which("openssl"), *certify.split())
+        self.run_to_end(self.program, "tokens", "new-key", "signer", "--jwks=jwks")
+        for role in ("operator", "platform"):
+            issue = ["tokens", "issue", "--key=signer", "--name=cup", "--days=1", "--role=cashier", f"--role={role}"]
+            (self.folder / role).write_text(self.run_to_end(self.program, *issue))
+        self.options = ["--token-keys=jwks", "--tls-certificate=ca", "--tls-key=key"]
+        terms = "--fee 7 --chips 9 --levels 1000000000000 --prizes 67,33 --seats 7"
+        command = [sys.executable, "-I", "director.py", f"https://{self.serve()[1]}", "cup", "--demo", "--ca=ca",
+                   "--token-file=platform", "--start-in=0", *terms.split()]
+        for option, code, advice in [
+            ("--fee=0", 2, "from 1 to"),
+            ("--levels=5,break", 2, "end with"),
+            ("--prizes=60,30", 2, "add up to 100"),
+            ("--token-file=operator", 1, "platform"),
+        ]:
+            self.assertIn(advice, self.run_to_end(*command, option, code=code))
+            self.assertFalse((self.folder / "cup.json").exists())
+        output = self.run_to_end(*command)
+        self.assertIn("sits at table 1 with 9\n", output)
+        won = [prize for _, _, prize in results(output)]
+        self.assertEqual((won[0], sum(won)), (94, 140))
+        self.assertIn(terms, self.run_to_end(*command, "--prizes=100", code=1))
 
 
 if __name__ == "__main__":

@@ -1,0 +1,25 @@
+"""The parts that any director of a tournament needs. See docs/api/director.md."""
+
+from . import bots
+from .connection import Dealer, add_access_options, connect, expecting
+from .files import read_players, save
+from .hand_for_hand import HandForHand
+from .places import Places, prizes
+from .staff import is_suspended, stop_in_outages
+from .terms import Terms
+
+__all__ = [
+    "Dealer",
+    "HandForHand",
+    "Places",
+    "Terms",
+    "add_access_options",
+    "bots",
+    "connect",
+    "expecting",
+    "is_suspended",
+    "prizes",
+    "read_players",
+    "save",
+    "stop_in_outages",
+]

@@ -1,0 +1,39 @@
+"""Plays for everybody at the tables of one currency, at random. `director.py --demo` uses it."""
+
+import random
+import threading
+from contextlib import suppress
+
+import razz.dealer.v1 as razz
+
+NAMES = ["Jürgen", "Big C", "さくら", "Ann", "Ann", *(f"Bot {number}" for number in range(6, 21))]
+# The display name for each player id.
+PLAYERS = {f"bot-{number}": name for number, name in enumerate(NAMES, 1)}
+
+
+def play_hand(dealer: razz.Client, table: razz.Table) -> None:
+    for player in table.players:
+        if player.sitting_out and not player.leaving:
+            # A suspended player cannot come back, and the others still play.
+            with suppress(razz.RazzError):
+                dealer.sit_in(table_id=table.table_id, player_id=player.player_id)
+    hand = table.hand
+    while hand.HasField("turn"):
+        action = random.choice(hand.turn.legal_actions).action
+        hand = dealer.act(hand_id=hand.hand_id, player_id=hand.turn.player_id, action=action,
+                          expected_seq=hand.seq).hand
+
+
+def play(dealer: razz.Client, currency: str, stop: threading.Event) -> None:
+    while not stop.wait(0.05):
+        # The dealer can be away, or the hand can have changed. The next round reads the tables again.
+        with suppress(razz.RazzError):
+            for summary in dealer.each.list_tables(currency=currency):
+                play_hand(dealer, dealer.get_table(table_id=summary.table_id).table)
+
+
+def start(dealer: razz.Client, currency: str) -> threading.Event:
+    """The bots play until the event is set, or the program ends."""
+    stop = threading.Event()
+    threading.Thread(target=play, args=(dealer, currency, stop), daemon=True).start()
+    return stop

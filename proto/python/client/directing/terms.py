@@ -1,0 +1,64 @@
+"""What the players of a tournament pay for, and the options that set it."""
+
+import argparse
+from dataclasses import asdict, dataclass, fields
+
+MAX_CHIPS = 10**15
+
+
+@dataclass(frozen=True)
+class Terms:
+    fee: int
+    """In the default currency."""
+    chips: int
+    """The starting stack, in the currency of the tournament."""
+    levels: list[int | None]
+    """The small bet of each level. None is a break."""
+    prizes: list[int]
+    """Percent of the fees, from the first place down."""
+    seats: int
+    """At each table."""
+
+    def __str__(self) -> str:
+        levels, prizes = ",".join(str(bet or "break") for bet in self.levels), ",".join(map(str, self.prizes))
+        return f"--fee {self.fee} --chips {self.chips} --levels {levels} --prizes {prizes} --seats {self.seats}"
+
+    def add_options(self, parser: argparse.ArgumentParser) -> None:
+        """With these terms as their defaults."""
+        group = parser.add_argument_group("terms", f"Default: {self}")
+        group.add_argument("--fee", type=whole, help="what each player pays, in the default currency")
+        group.add_argument("--chips", type=whole, help="the starting stack")
+        group.add_argument("--levels", type=small_bets, help="for each level a small bet, or `break`")
+        group.add_argument("--prizes", type=percentages, help="percent of the fees, for each place")
+        group.add_argument("--seats", type=lambda text: whole(text, 2, 8), help="at each table")
+        parser.set_defaults(**asdict(self))
+
+    @staticmethod
+    def from_options(args: argparse.Namespace) -> "Terms":
+        return Terms(*(getattr(args, field.name) for field in fields(Terms)))
+
+    def check_totals(self, players: int) -> None:
+        """All chips, and all fees, must fit into one wallet."""
+        if max(self.fee, self.chips) * players > MAX_CHIPS:
+            raise ValueError(f"With {players} players, --fee and --chips can be at most {MAX_CHIPS // players}")
+
+
+def whole(text: str, least: int = 1, most: int = 10**12) -> int:
+    if not text.strip().isdecimal() or not least <= int(text) <= most:
+        raise argparse.ArgumentTypeError(f"{text!r} must be a whole number from {least} to {most}")
+    return int(text)
+
+
+def small_bets(text: str) -> list[int | None]:
+    # A level needs an ante, which is a fifth of the bet.
+    bets = [None if word.strip() == "break" else whole(word, least=5) for word in text.split(",")]
+    if len(bets) > 200 or bets[-1] is None:
+        raise argparse.ArgumentTypeError("give 1 to 200 levels, and end with a small bet, as in 40,break,80")
+    return bets
+
+
+def percentages(text: str) -> list[int]:
+    shares = [whole(word, most=100) for word in text.split(",")]
+    if sum(shares) != 100 or shares != sorted(shares, reverse=True):
+        raise argparse.ArgumentTypeError("the shares must add up to 100, with the largest first, as in 50,30,20")
+    return shares
