@@ -16,8 +16,6 @@ const ADDED_CALLS: &[&str] = &[
     "cut",
     "list_results",
     "list_quick_losses",
-    "pause_tournament",
-    "resume_tournament",
 ];
 
 fn main() -> Result<(), Box<dyn Error>> {

@@ -73,7 +73,7 @@ pub struct Client {
     pub server: ServerServiceClient<Connection>,
     /// What happens at tables and in hands, as it happens.
     pub watch: WatchServiceClient<Connection>,
-    /// Suspensions, revocations, and their records.
+    /// Suspensions, revocations, pauses, and their records.
     pub staff: StaffServiceClient<Connection>,
     /// For calls whose answers are decoded only in part.
     raw: Grpc<Connection>,

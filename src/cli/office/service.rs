@@ -197,8 +197,8 @@ calls! {
     ReinstatePlayerRequest => ReinstatePlayerResponse, staff.reinstate_player;
     RevokeTokensRequest => RevokeTokensResponse, staff.revoke_tokens;
     RestoreTokensRequest => RestoreTokensResponse, staff.restore_tokens;
-    PauseTournamentRequest => PauseTournamentResponse, tables.pause_tournament;
-    ResumeTournamentRequest => ResumeTournamentResponse, tables.resume_tournament;
+    PauseTournamentRequest => PauseTournamentResponse, staff.pause_tournament;
+    ResumeTournamentRequest => ResumeTournamentResponse, staff.resume_tournament;
     GetRakeReportRequest => GetRakeReportResponse [rows: RakeReportRow], reports.get_rake_report;
     ListSessionsRequest => ListSessionsResponse [sessions: PlayerSession], reports.list_sessions;
     GetPairReportRequest => GetPairReportResponse [hands: SharedHand], reports.get_pair_report;

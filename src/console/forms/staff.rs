@@ -123,13 +123,13 @@ async fn restore(visit: &Visit) -> Answer {
 async fn pause(visit: &Visit) -> Answer {
     let [table_id, reason, request_id] = values(visit, "table_id");
     let request = pb::PauseTournamentRequest { table_id, reason, request_id };
-    call!(visit, tables.pause_tournament(request)).map(|_| done_at_table(visit))
+    call!(visit, staff.pause_tournament(request)).map(|_| done_at_table(visit))
 }
 
 async fn resume(visit: &Visit) -> Answer {
     let [table_id, reason, request_id] = values(visit, "table_id");
     let request = pb::ResumeTournamentRequest { table_id, reason, request_id };
-    call!(visit, tables.resume_tournament(request)).map(|_| done_at_table(visit))
+    call!(visit, staff.resume_tournament(request)).map(|_| done_at_table(visit))
 }
 
 fn done_at_player(visit: &Visit) -> Response {

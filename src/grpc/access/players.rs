@@ -131,8 +131,6 @@ fields! {
     ActRequest { player: [player_id] as_player: [as_player] }
     AddChipsRequest { player: [player_id] }
     CloseTableRequest {}
-    PauseTournamentRequest {}
-    ResumeTournamentRequest {}
     CollectRakeRequest {}
     CutRequest { player: [player_id] }
     DealRequest {}
@@ -161,11 +159,13 @@ fields! {
     ListTransfersRequest { only_player: [player_id] }
     ListWalletsRequest { only_player: [player_id] }
     OpenDeckRequest {}
+    PauseTournamentRequest {}
     PledgeCutRequest { player: [player_id] }
     RebuildReportsRequest {}
     ReconcileRequest {}
     ReinstatePlayerRequest { player: [player_id] }
     RestoreTokensRequest {}
+    ResumeTournamentRequest {}
     RevokeTokensRequest {}
     SetCardKeyRequest { player: [player_id] }
     SetConnectedRequest { player: [player_id] }

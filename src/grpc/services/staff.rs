@@ -1,4 +1,4 @@
-//! `StaffService`: suspensions, revocations, and their records.
+//! `StaffService`: suspensions, revocations, pauses, and their records.
 
 use std::sync::Arc;
 
@@ -44,6 +44,19 @@ impl Staff {
         self.revocations.catch_up().await.map_err(DealerError::after_commit)?;
         Ok(staff::record(record))
     }
+
+    async fn of_tournament(
+        &self,
+        kind: StaffKind,
+        table: &str,
+        reason: &str,
+        context: Result<RequestContext, BadRequest>,
+    ) -> Result<(pb::Table, pb::StaffRecord), Status> {
+        let (context, table, reason) = (context, convert::table_id(table), staff::reason(kind, reason)).all()?;
+        let (dealer, request) = (Arc::clone(&self.dealer), context.staff_request(kind, &table.to_string(), &reason));
+        let (table, record) = to_the_end(Box::pin(async move { dealer.change_pause(table, &request).await })).await?;
+        Ok((convert::table(&table), staff::record(record)))
+    }
 }
 
 #[tonic::async_trait]
@@ -87,6 +100,27 @@ impl StaffService for Staff {
         let context = requester.context(&request.request_id);
         let record = self.of_tokens(StaffKind::Restore, &request.name, &request.reason, context).await?;
         Ok(Response::new(pb::RestoreTokensResponse { record: Some(record) }))
+    }
+
+    async fn pause_tournament(
+        &self,
+        request: Request<pb::PauseTournamentRequest>,
+    ) -> Result<Response<pb::PauseTournamentResponse>, Status> {
+        let (requester, request) = access::open(request)?;
+        let context = requester.context(&request.request_id);
+        let (table, record) = self.of_tournament(StaffKind::Pause, &request.table_id, &request.reason, context).await?;
+        Ok(Response::new(pb::PauseTournamentResponse { table: Some(table), record: Some(record) }))
+    }
+
+    async fn resume_tournament(
+        &self,
+        request: Request<pb::ResumeTournamentRequest>,
+    ) -> Result<Response<pb::ResumeTournamentResponse>, Status> {
+        let (requester, request) = access::open(request)?;
+        let context = requester.context(&request.request_id);
+        let (table, record) =
+            self.of_tournament(StaffKind::Resume, &request.table_id, &request.reason, context).await?;
+        Ok(Response::new(pb::ResumeTournamentResponse { table: Some(table), record: Some(record) }))
     }
 
     async fn list_staff_records(

@@ -9,12 +9,11 @@ use super::wallet::wallet_after;
 use crate::dealer::{Dealer, DealerError, RequestContext, Rights, TableChanged, TableRequest, to_the_end};
 use crate::engine::{PlayerId, Rejection, TableCommand, TableEvent, Viewer};
 use crate::grpc::access::{self, Requester};
-use crate::grpc::convert::{self, All, BadRequest, staff};
+use crate::grpc::convert::{self, All};
 use crate::grpc::status::rejection;
 use crate::ledger::TableId;
 use crate::pb;
 use crate::pb::table_service_server::TableService;
-use crate::store::staff::StaffKind;
 
 pub(super) struct Tables(pub Arc<Dealer>);
 
@@ -37,19 +36,6 @@ impl Tables {
     ) -> Result<TableChanged, DealerError> {
         let dealer = Arc::clone(&self.0);
         to_the_end(async move { dealer.change(rights, table, &request, &context).await }).await
-    }
-
-    async fn pause_or_resume(
-        &self,
-        kind: StaffKind,
-        table: &str,
-        reason: &str,
-        context: Result<RequestContext, BadRequest>,
-    ) -> Result<(pb::Table, pb::StaffRecord), Status> {
-        let (context, table, reason) = (context, convert::table_id(table), staff::reason(kind, reason)).all()?;
-        let (dealer, request) = (Arc::clone(&self.0), context.staff_request(kind, &table.to_string(), &reason));
-        let (table, record) = to_the_end(Box::pin(async move { dealer.change_pause(table, &request).await })).await?;
-        Ok((convert::table(&table), staff::record(record)))
     }
 
     /// The player's wallet in the currency of the table.
@@ -150,28 +136,6 @@ impl TableService for Tables {
         }
         let closed = closed?;
         Ok(Response::new(pb::CloseTableResponse { table: Some(convert::table(&closed.table)) }))
-    }
-
-    async fn pause_tournament(
-        &self,
-        request: Request<pb::PauseTournamentRequest>,
-    ) -> Result<Response<pb::PauseTournamentResponse>, Status> {
-        let (requester, request) = access::open(request)?;
-        let context = requester.context(&request.request_id);
-        let (table, record) =
-            self.pause_or_resume(StaffKind::Pause, &request.table_id, &request.reason, context).await?;
-        Ok(Response::new(pb::PauseTournamentResponse { table: Some(table), record: Some(record) }))
-    }
-
-    async fn resume_tournament(
-        &self,
-        request: Request<pb::ResumeTournamentRequest>,
-    ) -> Result<Response<pb::ResumeTournamentResponse>, Status> {
-        let (requester, request) = access::open(request)?;
-        let context = requester.context(&request.request_id);
-        let (table, record) =
-            self.pause_or_resume(StaffKind::Resume, &request.table_id, &request.reason, context).await?;
-        Ok(Response::new(pb::ResumeTournamentResponse { table: Some(table), record: Some(record) }))
     }
 
     async fn take_seat(&self, request: Request<pb::TakeSeatRequest>) -> Result<Response<pb::TakeSeatResponse>, Status> {

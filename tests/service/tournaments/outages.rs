@@ -56,7 +56,7 @@ async fn pause_in(hand: i32, [one, other]: &mut [Client; 2]) -> (i32, i64) {
     for id in TABLES {
         dealt(other, id, hand).await;
     }
-    let paused = one.tables.pause_tournament(pause(THIRD)).await.expect("paused").into_inner().table.expect("a table");
+    let paused = one.staff.pause_tournament(pause(THIRD)).await.expect("paused").into_inner().table.expect("a table");
     for id in TABLES {
         let seen = table(other, id).await;
         assert_eq!((seen.level, stops(&seen)), (paused.level, stops(&paused)));
@@ -74,7 +74,7 @@ async fn begin(clients: &mut [Client; 2], mut settings: pb::TableSettings) -> i6
     pause_in(1, clients).await;
     clients[0].tables.leave_seat(leave_seat(3)).await.expect("no hand was dealt");
     sit(&mut clients[1], OTHER, 3).await;
-    let resumed = clients[1].tables.resume_tournament(resume(TABLE)).await.expect("resumed").into_inner();
+    let resumed = clients[1].staff.resume_tournament(resume(TABLE)).await.expect("resumed").into_inner();
     for id in TABLES {
         dealt(&mut clients[0], id, 2).await;
     }
@@ -98,7 +98,7 @@ async fn three_tables_stay_at_one_level_through_pauses_a_move_and_an_outage(grou
     ground.damage(AGE).await;
     let dealer = ground.serve();
     let client = &mut dealer.client().await;
-    client.tables.resume_tournament(resume(OTHER)).await.expect("resumed");
+    client.staff.resume_tournament(resume(OTHER)).await.expect("resumed");
     for id in TABLES {
         assert_eq!(dealt(client, id, 3).await.tournament_level, 1);
     }

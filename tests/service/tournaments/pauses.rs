@@ -45,7 +45,7 @@ async fn r43_only_a_deal_with_during_pause_passes_and_never_in_a_break(ground: &
         let created =
             open(&mut s.client, id, &pb::TableSettings { deal_after: None, ..cup(age, false) }, &[1, 2]).await;
         assert_eq!((created.seq, stops(&created)), (1, (None, 0)));
-        let paused = s.client.tables.pause_tournament(pause(id)).await.expect("paused").into_inner();
+        let paused = s.client.staff.pause_tournament(pause(id)).await.expect("paused").into_inner();
         let level = paused.table.and_then(|it| it.level).expect("a level");
         assert_eq!((level.number, level.paused, level.next_level_time), (number, true, None));
         assert_eq!(level.time_left.is_some_and(|left| (1..=HOUR).contains(&left.seconds)), number > 0);
@@ -72,20 +72,20 @@ async fn a_late_retry_undoes_nothing(ground: &Ground) {
     open(&mut s.client, TABLE, &cup(1, true), &[]).await;
     let ask = pb::WatchTableRequest { table_id: TABLE.to_owned(), ..pb::WatchTableRequest::default() };
     let mut updates = s.client.watch.watch_table(ask).await.expect("a stream").into_inner();
-    let (tables, early, first) = (&mut s.client.tables, resume(TABLE), pause(TABLE));
-    tables.resume_tournament(early.clone()).await.expect("only a record");
-    let paused = tables.pause_tournament(first.clone()).await.expect("paused").into_inner();
+    let (staff, early, first) = (&mut s.client.staff, resume(TABLE), pause(TABLE));
+    staff.resume_tournament(early.clone()).await.expect("only a record");
+    let paused = staff.pause_tournament(first.clone()).await.expect("paused").into_inner();
     while updates.message().in_time("the pause").await.expect("read").expect("an update").table != paused.table {}
     drop(updates);
-    assert_eq!(tables.resume_tournament(early).await.expect("a repeat").into_inner().table, paused.table);
-    assert_eq!(tables.pause_tournament(pause(TABLE)).await.expect("twice").into_inner().table, paused.table);
-    tables.resume_tournament(resume(TABLE)).await.expect("resumed");
-    assert_eq!(tables.pause_tournament(first.clone()).await.expect("a repeat").into_inner().record, paused.record);
+    assert_eq!(staff.resume_tournament(early).await.expect("a repeat").into_inner().table, paused.table);
+    assert_eq!(staff.pause_tournament(pause(TABLE)).await.expect("twice").into_inner().table, paused.table);
+    staff.resume_tournament(resume(TABLE)).await.expect("resumed");
+    assert_eq!(staff.pause_tournament(first.clone()).await.expect("a repeat").into_inner().record, paused.record);
     for (why, refused) in
         [("another", "REQUEST_ID_REUSED"), (" ", "FIELD_INVALID"), (&"x".repeat(201), "FIELD_INVALID")]
     {
         let ask = pb::PauseTournamentRequest { reason: why.to_owned(), ..first.clone() };
-        assert_eq!(reason(&tables.pause_tournament(ask).await.expect_err(why)), refused);
+        assert_eq!(reason(&staff.pause_tournament(ask).await.expect_err(why)), refused);
     }
     assert_eq!((stops(&s.table().await).0, count_records(&mut s.client).await), (None, 4));
     s.stop().await;
@@ -96,7 +96,7 @@ async fn settings_cannot_move_the_clock(ground: &Ground) {
     let mut given = cup(1, false);
     open(&mut s.client, TABLE, &given, &[1, 2]).await;
     s.deal().await;
-    s.client.tables.pause_tournament(pause(TABLE)).await.expect("paused");
+    s.client.staff.pause_tournament(pause(TABLE)).await.expect("paused");
     let paused = s.table().await;
     let shown = paused.settings.clone().expect("settings");
     assert_eq!(stops(&s.update(given.clone(), &["tournament"]).await), stops(&paused));
@@ -104,7 +104,7 @@ async fn settings_cannot_move_the_clock(ground: &Ground) {
     let elsewhere = pb::TableSettings { currency: "plate".to_owned(), ..shown.clone() };
     assert_eq!(stops(&open(&mut s.client, THIRD, &elsewhere, &[]).await), (None, 0));
 
-    s.client.tables.resume_tournament(resume(OTHER)).await.expect("resumed");
+    s.client.staff.resume_tournament(resume(OTHER)).await.expect("resumed");
     let resumed = stops(&s.table().await);
     assert_eq!(stops(&s.update(shown.clone(), &["tournament"]).await), (None, resumed.1));
     assert_eq!(stops(&open(&mut s.client, &Uuid::from_u128(7).to_string(), &shown, &[]).await), resumed);
@@ -118,7 +118,7 @@ async fn settings_cannot_move_the_clock(ground: &Ground) {
 
     // A table that closes gets no copy, but still names its tournament.
     s.client.tables.close_table(pb::CloseTableRequest { after_hand: true, ..close_table() }).await.expect("closing");
-    s.client.tables.pause_tournament(pause(TABLE)).await.expect("paused");
+    s.client.staff.pause_tournament(pause(TABLE)).await.expect("paused");
     assert_eq!(stops(&s.table().await), resumed);
     assert!(stops(&table(&mut s.client, OTHER).await).0.is_some());
     s.stop().await;
@@ -139,8 +139,8 @@ async fn all_tables_agree_after_racing_calls(ground: &Ground) {
             }
         };
         let (paused, resumed, ()) = tokio::join!(
-            s.client.tables.pause_tournament(pause(TABLE)),
-            other.tables.resume_tournament(resume(TABLE)),
+            s.client.staff.pause_tournament(pause(TABLE)),
+            other.staff.resume_tournament(resume(TABLE)),
             create_some,
         );
         let [paused, resumed] =
@@ -185,10 +185,10 @@ async fn no_clock_stops_before_the_upgrade_is_finished() {
     let mut s = serve(&ground).await;
     open(&mut s.client, TABLE, &cup(1, false), &[1, 2]).await;
     s.deal().await;
-    let tables = &mut s.client.tables;
+    let (tables, staff) = (&mut s.client.tables, &mut s.client.staff);
     for refusal in [
-        tables.pause_tournament(pause(TABLE)).await.err(),
-        tables.resume_tournament(resume(TABLE)).await.err(),
+        staff.pause_tournament(pause(TABLE)).await.err(),
+        staff.resume_tournament(resume(TABLE)).await.err(),
         tables.create_table(create(OTHER, cup(1, true))).await.err(),
         tables.update_table(update(cup(1, true), &["tournament.stops_in_outage"])).await.err(),
     ] {
