@@ -104,6 +104,8 @@ def add_access_options(parser: argparse.ArgumentParser) -> None:
     group = parser.add_argument_group("access")
     group.add_argument("--token-file", type=Path, metavar="FILE", help="a token with the roles platform and cashier")
     group.add_argument("--ca", type=Path, metavar="FILE", help="use TLS, and trust the authorities in this PEM file")
+    group.add_argument("--certificate", type=Path, metavar="FILE", help="a client certificate, instead of a token")
+    group.add_argument("--certificate-key", type=Path, metavar="FILE", help="its private key")
 
 
 def read_pem(path: Path) -> bytes:
@@ -114,5 +116,8 @@ def read_pem(path: Path) -> bytes:
 
 def connect(args: argparse.Namespace) -> Dealer:
     """The token's file is read again when the dealer refuses the token, so it can be renewed during a tournament."""
-    tls = grpc.ssl_channel_credentials(read_pem(args.ca)) if args.ca else None
+    if bool(args.certificate) != bool(args.certificate_key):
+        raise ValueError("Give --certificate and --certificate-key together")
+    ca, key, own = (read_pem(path) if path else None for path in (args.ca, args.certificate_key, args.certificate))
+    tls = grpc.ssl_channel_credentials(ca, key, own) if ca or own else None
     return Dealer(args.address, token=args.token_file.read_text if args.token_file else None, tls=tls)
