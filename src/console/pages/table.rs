@@ -101,8 +101,10 @@ fn title(visit: &Visit, table: &pb::Table, settings: &pb::TableSettings) -> Mark
                 @if visit.may("ListResults") { a.button href=(url("/results", &[("table", id)])) { "Results" } }
                 (form("CollectRake", "collect-rake", "Collect rake"))
                 @if is_open(table) {
-                    @if pause(table).is_some() { (form("ResumeTournament", "resume", "Resume")) }
-                    @else if level.is_some() { (form("PauseTournament", "pause", "Pause")) }
+                    // In hand-for-hand the clock stands still, but the director deals until staff pause too.
+                    @if pause(table).is_some() {
+                        (form("ResumeTournament", "resume", "Resume")) (form("PauseTournament", "pause", "Pause again"))
+                    } @else if level.is_some() { (form("PauseTournament", "pause", "Pause")) }
                     (form("UpdateTable", "change-table", "Settings")) (form("CloseTable", "close-table", "Close"))
                 }
             }

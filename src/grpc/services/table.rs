@@ -9,7 +9,7 @@ use super::wallet::wallet_after;
 use crate::dealer::{Dealer, DealerError, RequestContext, Rights, TableChanged, TableRequest, to_the_end};
 use crate::engine::{PlayerId, Rejection, TableCommand, TableEvent, Viewer};
 use crate::grpc::access::{self, Requester};
-use crate::grpc::convert::{self, All};
+use crate::grpc::convert::{self, All, BadRequest};
 use crate::grpc::status::rejection;
 use crate::ledger::TableId;
 use crate::pb;

@@ -107,12 +107,16 @@ class Program(Room):
         shutil.copy(HERE / "director.py", self.folder)
         certify = """req -x509 -newkey rsa:2048 -nodes -subj /CN=dealer -out ca
             -keyout key -addext subjectAltName=IP:127.0.0.1 -addext basicConstraints=critical,CA:FALSE"""
-        self.run_to_end(shutil.which("openssl"), *certify.split())
+        authority = "req -x509 -newkey rsa:2048 -nodes -subj /CN=clients -out clients -keyout clients.key"
+        own = """req -x509 -key key -subj /CN=cup -out own -CA clients -CAkey clients.key
+            -addext subjectAltName=URI:razz://platform+cashier/cup -addext basicConstraints=critical,CA:FALSE"""
+        for request in (certify, authority, own):
+            self.run_to_end(shutil.which("openssl"), *request.split())
         self.run_to_end(self.program, "tokens", "new-key", "signer", "--jwks=jwks")
         for role in ("operator", "platform"):
             issue = ["tokens", "issue", "--key=signer", "--name=cup", "--days=1", "--role=cashier", f"--role={role}"]
             (self.folder / role).write_text(self.run_to_end(self.program, *issue))
-        self.options = ["--token-keys=jwks", "--tls-certificate=ca", "--tls-key=key"]
+        self.options = ["--token-keys=jwks", "--tls-certificate=ca", "--tls-key=key", "--client-ca=clients"]
         terms = "--fee 7 --chips 9 --levels 1000000000000 --prizes 67,33 --seats 7"
         command = [sys.executable, "-I", "director.py", f"https://{self.serve()[1]}", "cup", "--demo", "--ca=ca",
                    "--token-file=platform", "--start-in=0", *terms.split()]
@@ -129,6 +133,9 @@ class Program(Room):
         won = [prize for _, _, prize in results(output)]
         self.assertEqual((won[0], sum(won)), (94, 140))
         self.assertIn(terms, self.run_to_end(*command, "--prizes=100", code=1))
+        command.remove("--token-file=platform")
+        again = self.run_to_end(*command, "--certificate=own", "--certificate-key=key")
+        self.assertEqual(results(again), results(output))
 
 
 if __name__ == "__main__":
