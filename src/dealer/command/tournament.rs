@@ -49,11 +49,11 @@ impl Dealer {
         let mut result = Ok(());
         for tables in stale.chunks(COPIES) {
             let copies: Vec<_> = tables.iter().map(|id| isolated(Box::pin(with_current_clock(self, *id)))).collect();
-            for copied in join_all(copies).await {
-                match copied {
+            for outcome in join_all(copies).await {
+                match outcome {
                     Err(error) if error.is_outage() => return Err(error),
                     // A table that fails must not keep the clock from the others.
-                    copied => result = copied.and(result),
+                    outcome => result = outcome.and(result),
                 }
             }
         }

@@ -90,7 +90,7 @@ async fn check_settings(one: &Guarded, other: &Guarded) {
 #[tokio::test(flavor = "multi_thread")]
 async fn no_setting_uncovers_cards_or_hurries_a_player_on_sqlite() {
     let scene = Guarded::start().await;
-    check_settings(&scene, &scene).await;
+    Box::pin(check_settings(&scene, &scene)).await;
     scene.stop().await;
 }
 
@@ -98,7 +98,7 @@ async fn no_setting_uncovers_cards_or_hurries_a_player_on_sqlite() {
 async fn no_setting_uncovers_cards_or_hurries_a_player_at_two_dealers() {
     let database = Database::fresh().await;
     let (one, other) = (Guarded::over(database.store().await).await, Guarded::over(database.store().await).await);
-    check_settings(&one, &other).await;
+    Box::pin(check_settings(&one, &other)).await;
     one.stop().await;
     other.stop().await;
 }

@@ -89,7 +89,7 @@ async fn nobody_keeps_a_seat_whoever_wins_the_race() {
         }
     }
     let numbers: Vec<i64> = records(&mut members[0].client, "").await.iter().rev().map(|it| it.number).collect();
-    assert_eq!(numbers, Vec::from_iter(1..=24));
+    assert_eq!(numbers, (1..=24).collect::<Vec<_>>());
     shut_down(members).await;
     assert_eq!(deadlocks(&fleet).await, 0);
     fleet.reconcile().await;

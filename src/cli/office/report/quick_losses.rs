@@ -53,10 +53,10 @@ pub(super) async fn run(scope: &ScopeArgs) -> anyhow::Result<u8> {
 
 fn paragraph(loss: &pb::QuickLoss) -> Vec<String> {
     let pb::QuickLoss { player_id, hand_count, small_bets_lost: bets, steadiness, .. } = loss;
-    let (lost, bought) = (grouped(loss.chips_lost), grouped(loss.bought_in));
+    let (chips, bought) = (grouped(loss.chips_lost), grouped(loss.bought_in));
     let (receivers, percent) = (loss.receiver_ids.join(" and "), 100.0 * loss.receiver_share);
     let mut lines = vec![
-        format!("{player_id} bought in for {bought}, and lost {lost} ({bets:.0} small bets) in {hand_count} hands"),
+        format!("{player_id} bought in for {bought}, and lost {chips} ({bets:.0} small bets) in {hand_count} hands"),
         format!("  {receivers} got {percent:.0}% of it. Steadiness: {steadiness:.1}"),
     ];
     lines.extend(loss.hand_ids.iter().map(|id| format!("    look at {id}")));
