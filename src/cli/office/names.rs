@@ -74,7 +74,10 @@ impl TableNames {
         let name = for_terminal(name);
         match ids[..] {
             [id] => Ok(id.to_owned()),
-            [] => bail!("no table is named \"{name}\": `razz-dealer tables --include-closed` lists names and ids"),
+            [] => bail!(
+                "no table is named \"{name}\": `razz-dealer tables --include-closed` lists names and ids. \
+                 With --all-currencies, it also lists those of tournaments and other currencies"
+            ),
             _ => bail!("{} tables are named \"{name}\". Give one of their ids:\n{}", ids.len(), ids.join("\n")),
         }
     }

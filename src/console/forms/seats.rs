@@ -55,7 +55,8 @@ pub const REMOVE_AFTER_PLAY: Form = Form {
 pub const CLOSE: Form = Form {
     name: "close-table",
     title: "Close the table",
-    effect: "The open hand is finished. Then all chips go to the wallets. The table cannot be opened again.",
+    effect: "The open hand is finished. Then all chips go to the wallets. The table cannot be opened again. \
+             Leave the tables of a running tournament to its director.",
     method: "CloseTable",
     subject: Subject::Table,
     fields: &[],

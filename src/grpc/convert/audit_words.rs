@@ -4,7 +4,7 @@ use crate::pb;
 
 /// What is stored, but compared with nothing. The limits in `docs/audit/check-the-records.md` list the columns.
 const NEVER_CHECKED: [&str; 4] = [
-    "the reports of rake, sessions and pairs: run `razz-dealer report rebuild` before you pay by them",
+    "the reports of rake, results, sessions, pairs and losses: run `razz-dealer report rebuild` before you pay by them",
     "the order of different tables in exports and in the queue of the log, and differences in time of up to 5 s",
     "the positions of webhooks, the lists of old keys and of migrations, and the signature of the stored checkpoint",
     "the staff records of suspensions, revocations and pauses",

@@ -90,13 +90,17 @@ class Player:
     seats_taken: int = 0
 
 
+def table_id_of(name: str, number: int) -> str:
+    return str(uuid5(NAMESPACE_OID, f"{name}/{number}"))
+
+
 class Director:
     def __init__(self, dealer: Dealer, plan: Plan, state: Path) -> None:
         self.dealer, self.plan, self.state = dealer, plan, state
         chips = plan.terms.chips
         self.players = {player: Player(player, number, chips, chips) for number, player in enumerate(plan.entrants)}
         numbers = range(1, math.ceil(len(self.players) / plan.terms.seats) + 1)
-        self.table_numbers = {str(uuid5(NAMESPACE_OID, f"{plan.name}/{number}")): number for number in numbers}
+        self.table_numbers = {table_id_of(plan.name, number): number for number in numbers}
         # Only open tables get players. A breaking table is closed when its last player has left.
         self.open = list(self.table_numbers)
         self.breaking: list[str] = []
@@ -300,7 +304,10 @@ def new_plan(dealer: Dealer, args: argparse.Namespace) -> Plan:
         sys.exit("This dealer has no currencies. Upgrade it first.")
     # This table does not exist. A caller who could take fees, but not run tables, is refused here.
     with directing.expecting("TABLE_NOT_FOUND"):
-        dealer.close_table(table_id=str(uuid5(NAMESPACE_OID, f"{args.name}/0")), request_id="close")
+        dealer.close_table(table_id=table_id_of(args.name, 0), request_id="close")
+    if any(table.table_id == table_id_of(args.name, 1)
+           for table in dealer.each.list_tables(currency=args.name, include_closed=True)):
+        sys.exit(f"The name {args.name} was used before. Choose a new one, or continue with its plan in --state.")
     plan = Plan(args.name, {}, args.level_seconds, next(dealer.feed()).resume_token, terms, stops_clock=None)
     for player, display_name in players.items():
         if directing.is_suspended(dealer, player):
@@ -318,6 +325,7 @@ def saved_plan(args: argparse.Namespace) -> Plan:
         sys.exit(f"{args.state} belongs to the tournament {plan.name}. Name another file with --state.")
     if plan.terms != Terms.from_options(args):
         sys.exit(f"{plan.name} has begun with other options. Continue it with: {plan.terms}")
+    print(f"Continuing {plan.name} with the players in {args.state}. Other players need a new name.", file=sys.stderr)
     return plan
 
 
@@ -335,6 +343,8 @@ def register(dealer: Dealer, plan: Plan, args: argparse.Namespace) -> None:
             if error.reason not in excuses:
                 raise
             print(f"{player} {excuses[error.reason]}, and does not play")
+    if len(paid) < 2:
+        print("Fewer than two have paid. Each line needs an id, and a space before any name.", file=sys.stderr)
     random.SystemRandom().shuffle(paid)
     plan.entrants, plan.start_time = dict(paid), int(time.time()) + args.start_in
     plan.save(args.state)

@@ -364,6 +364,8 @@ def parse(words: list[str]) -> argparse.Namespace:
     args = parser.parse_args(words)
     if not re.fullmatch("[a-z0-9_-]{0,40}", args.currency):
         parser.error("a currency has up to 40 characters from a-z, 0-9, - and _")
+    if args.command in ("status", "resume") and not args.file.exists():
+        parser.error(f"there is no file {args.file}")
     return args
 
 

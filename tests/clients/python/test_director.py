@@ -133,6 +133,7 @@ class Program(Room):
         won = [prize for _, _, prize in results(output)]
         self.assertEqual((won[0], sum(won)), (94, 140))
         self.assertIn(terms, self.run_to_end(*command, "--prizes=100", code=1))
+        self.assertIn("was used before", self.run_to_end(*command, "--state=other", code=1))
         command.remove("--token-file=platform")
         again = self.run_to_end(*command, "--certificate=own", "--certificate-key=key")
         self.assertEqual(results(again), results(output))

@@ -43,8 +43,11 @@ pub(super) async fn run(scope: &ScopeArgs) -> anyhow::Result<u8> {
     while let Some(losses) = pages.next().await? {
         lines.extend(losses.iter().flat_map(paragraph));
     }
-    let conclusion =
-        if lines.is_empty() { "No quick loss was found." } else { "`razz-dealer show HAND_ID` shows a hand." };
+    let conclusion = match (lines.is_empty(), report.hand_count) {
+        (true, 0) => "No quick loss was found, but there were no hands: check the period and the currency.",
+        (true, _) => "No quick loss was found.",
+        (false, _) => "`razz-dealer show HAND_ID` shows a hand.",
+    };
     lines.extend([conclusion, CAUTION].map(str::to_owned));
     frame.print_text(lines);
     warn_if_cut(&pages);
