@@ -118,7 +118,8 @@ pub(in crate::cli) async fn change(change: Change) -> anyhow::Result<u8> {
             let request =
                 pb::SuspendPlayerRequest { player_id: player.to_string(), reason, block_withdrawals, request_id };
             let record = service.connect().await?.call(request).await?.record;
-            let can = if block_withdrawals { "cannot withdraw" } else { "can still withdraw; this lifts any earlier block" };
+            let can =
+                if block_withdrawals { "cannot withdraw" } else { "can still withdraw; this lifts any earlier block" };
             done(record, &format!("{player} is suspended, and {can}"))
         }
         Change::Reinstate { player, args: UndoArgs { reason, service } } => {

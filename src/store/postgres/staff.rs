@@ -42,7 +42,8 @@ impl StaffStore for PostgresStore {
             let (sql, number, subject, id) = query.select(TIME);
             query_as(sql).bind(number).bind(subject.to_owned()).bind(id.to_owned()).bind(i64::from(limit))
         };
-        self.pool.read(select).await?.into_iter().map(staff::record_of).collect()
+        // Without statistics, as after a restore, the planner would sort all rows for each page.
+        self.pool.read_in_order(select).await?.into_iter().map(staff::record_of).collect()
     }
 
     async fn pending_suspensions(&self, player: Option<&PlayerId>) -> Result<Vec<Pending>, StoreError> {

@@ -44,7 +44,7 @@ pub(super) async fn run(scope: &ScopeArgs) -> anyhow::Result<u8> {
         lines.extend(losses.iter().flat_map(paragraph));
     }
     let conclusion = match (lines.is_empty(), report.hand_count) {
-        (true, 0) => "No quick loss was found, but there were no hands: check the period and the currency.",
+        (true, 0) => "No quick loss was found. There were no hands: check the period and the currency.",
         (true, _) => "No quick loss was found.",
         (false, _) => "`razz-dealer show HAND_ID` shows a hand.",
     };
