@@ -11,7 +11,7 @@ const NAME: Field = Field::required(
     "name",
     "Name",
     Kind::Text,
-    "As in the token. For a player: their id. Upper and lower case differ.",
+    "The name in the token, or the id of a player. Upper and lower case differ.",
 );
 
 pub const SUSPEND: Form = Form {
