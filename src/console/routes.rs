@@ -10,7 +10,7 @@ use hyper::{Method, Request};
 
 use super::http::{self, Answer, Params, Response};
 use super::pages::{
-    audit, downloads, hand, hands, live, pairs, player, results, room, search, sign_in, staff, table, wallets,
+    audit, downloads, hand, hands, live, pairs, play, player, results, room, search, sign_in, staff, table, wallets,
 };
 use super::visit::Visit;
 use super::{Console, assets, forms, guard, layout};
@@ -58,7 +58,7 @@ fn route(visit: &Arc<Visit>, is_post: bool) -> BoxFuture<'_, Answer> {
         (GET, ["search"]) => search::page(visit).boxed(),
         (GET, &["tables", id]) => table::page(visit, id).boxed(),
         (GET, &["tables", id, "events"]) => live::events(visit, id).boxed(),
-        (POST, &["tables", id, "play"]) => live::play(visit, id).boxed(),
+        (POST, &["tables", id, "play"]) => play::submit(visit, id).boxed(),
         (GET, ["hands"]) => hands::page(visit).boxed(),
         (GET, &["hands", id]) => hand::page(visit, id).boxed(),
         (GET, &["hands", id, "steps"]) => hand::frames(visit, id).boxed(),

@@ -9,6 +9,7 @@ pub(super) mod hands;
 pub(super) mod live;
 mod lobby;
 pub(super) mod pairs;
+pub(super) mod play;
 pub(super) mod player;
 mod quick_losses;
 pub(super) mod results;

@@ -122,7 +122,7 @@ fn title(visit: &Visit, table: &pb::Table, settings: &pb::TableSettings) -> Mark
     }
 }
 
-/// A form for [`super::live::play`].
+/// A form for [`super::play::submit`].
 fn play(visit: &Visit, table: &pb::Table, content: &Markup) -> Markup {
     // The id stays the same until the table changes, so the form is not drawn again under the visitor's finger.
     let request_id = format!("{}-{}-{}", visit.id, table.seq, table.next_hand_number);
