@@ -5,7 +5,7 @@ use super::{Finding, Place};
 use crate::engine::{Currency, TableState};
 use crate::ledger::TableId;
 use crate::record::{Micros, Seq};
-use crate::store::{StoreError, TableColumns};
+use crate::store::{StoreError, TableColumns, guests_column};
 
 impl Audit<'_> {
     /// Compares the columns of a table's row with its currency, and with its state after the record `seq`.
@@ -48,6 +48,9 @@ impl Audit<'_> {
         self.compare(at, "`closed` in its row", &columns.closed, &state.closed);
         self.compare(at, "`leaving` in its row", &columns.leaving, &state.has_leavers());
         self.compare(at, "`frees_seats` in its row", &columns.frees_seats, &state.frees_seats());
+        let quoted = |guests: Option<String>| in_words(guests.map(|guests| format!("{guests:?}")));
+        let [found, expected] = [columns.guests.clone(), settings.guests.as_deref().map(guests_column)].map(quoted);
+        self.compare(at, "`guests` in its row", &found, &expected);
         // Postgres gets it with the second record. Until then, nobody sits at the table.
         if columns.seq > 1 || columns.deal_after.is_some() {
             let (found, expected) = (columns.deal_after.map(capped), settings.deal_after_ms.map(capped));

@@ -1,6 +1,6 @@
 //! Stakes and settings as messages.
 
-use super::{Coded, HouseRules, Level, Rake, RakeCap, Stakes, TableSettings, Tournament};
+use super::{Coded, Guests, HouseRules, Level, Rake, RakeCap, Stakes, TableSettings, Tournament};
 use crate::engine::{self, Chips, Micros};
 
 /// Stakes as a message.
@@ -34,6 +34,11 @@ pub fn table_settings(settings: &engine::TableSettings) -> TableSettings {
         tournament: settings.tournament.as_deref().map(tournament),
         sit_out_limit: duration(settings.sit_out_limit_ms),
         cut_time: duration(settings.cut_time_ms),
+        self_service: settings.self_service,
+        guests: settings
+            .guests
+            .as_ref()
+            .map(|all| Guests { player_ids: all.iter().map(ToString::to_string).collect() }),
     }
 }
 

@@ -93,8 +93,8 @@ fn table_event(event: &TableEvent) -> pb::table_event::Kind {
     match event {
         TableEvent::TableCreated => Kind::TableCreated(pb::TableCreated {}),
         TableEvent::SettingsChanged(_) => Kind::SettingsChanged(pb::SettingsChanged {}),
-        TableEvent::SeatTaken { seat, chips, .. } => {
-            Kind::SeatTaken(pb::SeatTaken { seat: number(*seat), chips: chips.units() })
+        TableEvent::SeatTaken { seat, chips, sitting_out, .. } => {
+            Kind::SeatTaken(pb::SeatTaken { seat: number(*seat), chips: chips.units(), sitting_out: *sitting_out })
         }
         TableEvent::ChipsAdded { seat, chips, .. } => {
             Kind::ChipsAdded(pb::ChipsAdded { seat: number(*seat), chips: chips.units() })
@@ -189,6 +189,8 @@ fn table_settings(table: &TableSettings) -> pb::TableSettings {
         tournament: table.tournament.as_deref().map(tournament),
         sit_out_limit_ms: table.sit_out_limit_ms,
         cut_time_ms: table.cut_time_ms,
+        self_service: table.self_service,
+        guests: table.guests.as_ref().map(|all| pb::Guests { players: all.iter().map(ToString::to_string).collect() }),
     }
 }
 

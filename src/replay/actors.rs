@@ -68,11 +68,12 @@ pub(crate) fn check_table_actor(table: &TableState, record: &TableRecord) -> Res
         TableEvent::SettingsChanged(new) if new.stops() != table.settings.stops() => DEALER,
         TableEvent::TableCreated
         | TableEvent::SettingsChanged(_)
-        | TableEvent::SeatTaken { .. }
-        | TableEvent::ChipsAdded { .. }
         | TableEvent::Removed { .. }
         | TableEvent::DeckOpened { .. }
         | TableEvent::ClosesAfterHand => PLATFORM,
+        TableEvent::SeatTaken { player, .. } | TableEvent::ChipsAdded { player, .. } => {
+            Entitled { player: table.lets_buy_in(player).then_some(player), ..PLATFORM }
+        }
         TableEvent::FoundAbsent { .. }
         | TableEvent::RanOutOfChips { .. }
         | TableEvent::SeatLeft { cause: LeaveCause::Idle | LeaveCause::Closed, .. } => DEALER,

@@ -1,5 +1,7 @@
 //! The effects of commands, as they are committed.
 
+use std::sync::Arc;
+
 use std::collections::BTreeSet;
 
 use super::{LatestHand, SealedDeck};
@@ -120,6 +122,13 @@ pub struct TableChange {
     pub currency: Currency,
     /// Whether the dealer must do something about a player whom a hand leaves without chips.
     pub frees_seats: bool,
+    /// Who is invited after the change, if the table is private.
+    pub guests: Option<Arc<[PlayerId]>>,
+}
+
+/// The column `guests` of a table. No id has a space.
+pub(crate) fn guests_column(guests: &[PlayerId]) -> String {
+    guests.iter().map(PlayerId::as_str).collect::<Vec<_>>().join(" ")
 }
 
 /// A transfer. It is refused if the wallet has changed.

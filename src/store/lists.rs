@@ -22,6 +22,9 @@ pub struct LobbyFilter {
     pub closed: bool,
     /// Only tables in these currencies.
     pub currencies: Currencies,
+    /// Of the private tables, only those where this player is a guest or sits. The dealer could filter them too, but
+    /// then a page token could name one.
+    pub viewer: Option<PlayerId>,
 }
 
 /// A table of the lobby. Its last record holds the settings and the players.

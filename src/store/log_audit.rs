@@ -34,6 +34,7 @@ pub struct TableColumns {
     pub deal_after: Option<i64>,
     pub leaving: bool,
     pub frees_seats: bool,
+    pub guests: Option<String>,
     /// `hand_open` or `wake_after` is set, but `hand` is not.
     pub lacks_hand: bool,
     /// In microseconds since 1970.
@@ -83,7 +84,7 @@ macro_rules! from_row {
 
 from_row! {
     TableColumns: seq currency small_bet seat_count closed deal_after leaving frees_seats lacks_hand created_at
-    first_stored_at first_seq bank_seq transfer_seq
+    first_stored_at first_seq bank_seq transfer_seq guests
 }
 from_row! { HandColumns: hand number wake_after min_ended max_ended last_end }
 

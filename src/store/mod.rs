@@ -37,6 +37,7 @@ use crate::ledger::{HandId, TableId};
 use crate::record::{Hash, Micros, Sealed, Seq, Tip};
 
 pub use audit_reads::{AuditReads, AuditedHand, Row, StoredRecord, StoredTransfer, StoredWallet, Stray, Total};
+pub(crate) use commit::guests_column;
 pub use commit::{Act, Commit, Deal, End, NewTransfer, RequestKey, TableChange};
 pub(crate) use commit::{wake_after_ms, wake_in_play_ms};
 pub use deck_keys::{DeckKeys, SealedDeck, StoredDeck};

@@ -281,6 +281,7 @@ impl Model {
             transfer,
             currency: state.settings.currency.clone(),
             frees_seats: state.frees_seats(),
+            guests: state.settings.guests.clone(),
         }))
     }
 

@@ -71,7 +71,8 @@ fn ids(visit: &Visit) -> [String; 3] {
 async fn seat(visit: &Visit) -> Answer {
     let ([table_id, player_id, request_id], display_name) = (ids(visit), visit.param("display_name"));
     let (buy_in, seat) = (number(&visit.params, "buy_in").unwrap_or_default(), small_number(&visit.params, "seat"));
-    let request = pb::TakeSeatRequest { table_id, player_id, buy_in, seat, request_id, display_name };
+    let request =
+        pb::TakeSeatRequest { table_id, player_id, buy_in, seat, request_id, display_name, sitting_out: false };
     call!(visit, tables.take_seat(request)).map(|_| done_at_table(visit))
 }
 

@@ -8,7 +8,7 @@ use super::repeat::{self, Scope};
 use super::request::TableRequest;
 use crate::dealer::Dealer;
 use crate::dealer::error::DealerError;
-use crate::dealer::view::{HandAnswer, delay, show};
+use crate::dealer::view::{HandAnswer, delay, guests, show};
 use crate::engine::{Outcome, Rejection, Viewer};
 use crate::ledger::TableId;
 
@@ -27,16 +27,21 @@ impl Dealer {
         viewer: &Viewer,
     ) -> Result<HandAnswer, DealerError> {
         delay::check_command(&self.state, table, context.hand, viewer).await?;
+        guests::check_command(&self.state, table, context.hand, viewer).await?;
         let done = match self.execute_and_settle(table, context, request).await {
             Err(DealerError::Rejected {
                 why: Rejection::HandOver { hand } | Rejection::AlreadyDealt { hand }, ..
             }) => {
                 return Box::pin(self.answer_ended(table, hand, context, request, viewer)).await;
             }
+            Err(refusal) if guests::tells_of_table(&refusal) => {
+                return guests::check_command(&self.state, table, context.hand, viewer).await.and(Err(refusal));
+            }
             done => done?,
         };
         match done.table.latest() {
             Some(latest) if request.hand() == Some(latest.number()) => {
+                guests::check_hand(&done.table, latest, viewer).map_err(DealerError::after_commit)?;
                 show::hand(&self.state, latest, viewer).await.map_err(DealerError::after_commit)
             }
             // This is a repeat, and another dealer has dealt the next hand.

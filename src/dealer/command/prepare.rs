@@ -146,6 +146,7 @@ pub(super) fn table_change(
         transfer,
         currency: next.table.state().settings.currency.clone(),
         frees_seats: next.table.state().frees_seats(),
+        guests: next.table.state().settings.guests.clone(),
     }
 }
 

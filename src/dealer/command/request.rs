@@ -4,7 +4,9 @@ use std::sync::Arc;
 
 use super::context::request_hash;
 use crate::dealer::error::InvalidFields;
-use crate::engine::{Action, Chips, Cut, PlayerId, Pledge, Seat, TableCommand, TableEvent, TableSettings, TableState};
+use crate::engine::{
+    Action, Chips, Cut, PlayerId, PlayerName, Pledge, Seat, TableCommand, TableEvent, TableSettings, TableState,
+};
 use crate::ledger::TableId;
 use crate::record::{Micros, Origin, RequestHash, Seq, TableRecord};
 use crate::telemetry::CallDetails;
@@ -208,6 +210,11 @@ fn table_hash(command: &TableCommand) -> RequestHash {
         TableCommand::TakeSeatAs { seat, player, chips, name } => {
             let (seat, name) = ([seat.map_or(0, Seat::number)], name.as_str().as_bytes());
             request_hash("TakeSeat", &[&seat, player.as_str().as_bytes(), &chips_bytes(chips), name])
+        }
+        TableCommand::TakeSeatSittingOut { seat, player, chips, name } => {
+            let (seat, name) =
+                ([seat.map_or(0, Seat::number)], name.as_ref().map_or("", PlayerName::as_str).as_bytes());
+            request_hash("TakeSeatSittingOut", &[&seat, player.as_str().as_bytes(), &chips_bytes(chips), name])
         }
         TableCommand::LeaveAfterPlay { player } => request_hash("LeaveAfterPlay", &[player.as_str().as_bytes()]),
         TableCommand::Suspend { player } => request_hash("Suspend", &[player.as_str().as_bytes()]),

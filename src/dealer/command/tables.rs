@@ -13,7 +13,7 @@ use crate::dealer::Dealer;
 use crate::dealer::error::DealerError;
 use crate::dealer::limits::lock;
 use crate::dealer::state::CachedTable;
-use crate::dealer::view::{TableAnswer, TableChanged, delay, show};
+use crate::dealer::view::{TableAnswer, TableChanged, delay, guests, show};
 use crate::engine::{Stops, Table, TableCommand, TableEvent, TableSettings, Viewer};
 use crate::ledger::TableId;
 use crate::record::{RequestHash, Stream, TableRecord, Tip};
@@ -114,7 +114,13 @@ impl Dealer {
         request: &TableRequest,
         context: &RequestContext,
     ) -> Result<TableChanged, DealerError> {
-        let mut done = execute_with(rights, self, table, context, request).await?;
+        let caller = context.player().unwrap_or(Viewer::Public);
+        guests::check_command(&self.state, table, None, &caller).await?;
+        let done = execute_with(rights, self, table, context, request).await;
+        if done.as_ref().map_or_else(guests::tells_of_table, |done| !done.is_new) {
+            guests::check_command(&self.state, table, None, &caller).await?;
+        }
+        let mut done = done?;
         if request.changes_settings() {
             done.table = Box::pin(self.join_clock(done.table)).await.map_err(DealerError::after_commit)?;
         }
@@ -132,8 +138,7 @@ impl Dealer {
             done.table = Box::pin(self.state.snapshot(table)).await.map_err(DealerError::after_commit)?;
         }
         // A player who has left may still repeat a request, and must wait for the hand like all spectators.
-        let spectator = context.player().filter(|player| delay::waits_in_calls(&done.table, player));
-        let viewer = spectator.unwrap_or(Viewer::Public);
+        let viewer = if delay::waits_in_calls(&done.table, &caller) { caller } else { Viewer::Public };
         let table = show::table(&self.state, &done.table, &viewer).await.map_err(DealerError::after_commit)?;
         Ok(TableChanged { table, event: done.event })
     }

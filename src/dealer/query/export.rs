@@ -8,6 +8,7 @@ use std::time::Duration;
 use super::histories::HandHistory;
 use crate::dealer::Dealer;
 use crate::dealer::error::DealerError;
+use crate::dealer::view::guests;
 use crate::engine::{Currencies, Micros, Seat, SeatSet, Viewer};
 use crate::ledger::{HandId, TableId};
 use crate::record::{HandRecord, Sealed, Seq, Stream, TableRecord, Tip};
@@ -33,6 +34,8 @@ pub struct Export {
     viewer: Viewer,
     /// The last hand that was exported.
     cursor: HandEnd,
+    /// The number of the last end that was looked at. Hands of a private table can lie between the cursor and it.
+    passed: u64,
     /// The number of the last end that this export includes. `None` before the first page.
     until: Option<u64>,
     /// Hands that were found, and come next.
@@ -103,12 +106,23 @@ impl Dealer {
     /// Begins an export, or continues one from its cursor. It includes all hands that are over at its first page.
     pub fn begin_export(&self, query: HandQuery, viewer: Viewer, from: HandEnd) -> Export {
         let (found, tables) = (VecDeque::new(), Some(BTreeMap::new()));
-        Export { query, viewer, cursor: from, until: None, found, search: SEARCH.0, tables, is_over: false }
+        Export {
+            query,
+            viewer,
+            cursor: from,
+            passed: from.number,
+            until: None,
+            found,
+            search: SEARCH.0,
+            tables,
+            is_over: false,
+        }
     }
 
     /// The next hands of an export, as its viewer may see them. A page can be empty. `None` after the last one.
     ///
-    /// An export ends early before a hand that its viewer has to wait for as a spectator.
+    /// An export ends early before a hand that its viewer has to wait for as a spectator. It leaves out the
+    /// hands that a private table hides from them.
     ///
     /// # Errors
     /// If the store fails, a hand cannot be read, or the record does not contain the cursor that the export began at.
@@ -119,7 +133,7 @@ impl Dealer {
         if page.is_err() {
             // The cursor must not pass hands that the caller did not get.
             (export.cursor, export.found, export.is_over) = (before, VecDeque::new(), false);
-            export.search = SEARCH.0;
+            (export.passed, export.search) = (before.number, SEARCH.0);
         }
         page
     }
@@ -137,7 +151,7 @@ impl Dealer {
             *export.until.insert(self.state.store.last_end().await?)
         };
         if export.found.is_empty() && export.search > 0 {
-            let found = self.state.store.ends(&export.query, export.cursor.number, until, export.search).await?;
+            let found = self.state.store.ends(&export.query, export.passed, until, export.search).await?;
             export.search = if found.len() < export.search as usize { 0 } else { SEARCH.1.min(export.search * 4) };
             export.found = found.into();
         }
@@ -146,7 +160,11 @@ impl Dealer {
         let ids: Vec<HandId> = page.iter().map(|end| end.hand).collect();
         let mut hands = Vec::with_capacity(page.len());
         for (end, records) in page.into_iter().zip(self.records_of_each(&ids).await?) {
+            export.passed = end.number;
             match self.exported(export, end.hand, records).await {
+                Err(DealerError::HandUnknown(_)) if Box::pin(self.is_private(end.hand, &export.viewer)).await? => {
+                    continue;
+                }
                 Err(DealerError::HandUnknown(_)) => {
                     export.is_over = true;
                     break;
@@ -157,6 +175,12 @@ impl Dealer {
             export.cursor = end;
         }
         Ok(Some(hands))
+    }
+
+    /// Whether the viewer is a stranger to the table of this hand.
+    async fn is_private(&self, hand: HandId, viewer: &Viewer) -> Result<bool, DealerError> {
+        let table = self.state.load_hand(hand).await?.get().table;
+        Ok(guests::check_table(&*self.state.snapshot(table).await?, viewer).is_err())
     }
 
     /// A hand that has ended.

@@ -4,7 +4,7 @@ use tokio::task::yield_now;
 
 use crate::dealer::Dealer;
 use crate::dealer::error::DealerError;
-use crate::dealer::view::{TableAnswer, show};
+use crate::dealer::view::{TableAnswer, guests, show};
 use crate::engine::{TableState, Viewer};
 use crate::ledger::TableId;
 use crate::record::Micros;
@@ -25,6 +25,7 @@ impl Dealer {
     pub async fn table(&self, table: TableId, viewer: &Viewer) -> Result<TableAnswer, DealerError> {
         let _permit = self.state.permits.read().await?;
         let cached = self.state.snapshot(table).await?;
+        guests::check_table(&cached, viewer)?;
         show::table(&self.state, &cached, viewer).await
     }
 
@@ -49,6 +50,8 @@ impl Dealer {
     ) -> Result<(Lobby, Vec<TableId>), DealerError> {
         let (mut lobby, mut damaged) = (Lobby { tables: Vec::new(), next: before }, Vec::new());
         let (mut left, mut skipped) = (limit, 0);
+        // The store has left out the private tables of others. But the record counts, not its copy in a column.
+        let is_visible = |table: &TableState| filter.viewer.as_ref().is_none_or(|player| table.admits(player));
         while left > 0 && skipped < MAX_SKIPPED {
             let batch = left.saturating_add(skipped).min(BATCH);
             let rows = {
@@ -70,7 +73,9 @@ impl Dealer {
                     Ok(record)
                 });
                 match read {
-                    Ok(record) if has_stakes(filter, &record.state, now) => lobby.tables.push((key, record.state)),
+                    Ok(record) if has_stakes(filter, &record.state, now) && is_visible(&record.state) => {
+                        lobby.tables.push((key, record.state))
+                    }
                     Ok(_) => {
                         skipped += 1;
                         continue;

@@ -161,6 +161,8 @@ impl CachedTable {
         let awards = hand.awards().iter().map(award).sum::<usize>();
         let cuts = if hand.opening().cut_time_ms > 0 { CUT_BYTES } else { 0 };
         let requests = self.latest.as_ref().map_or(0, |latest| latest.log.requests.bytes());
-        size_of::<CachedTable>() + size_of::<Opening>() + 16 + dealt_in + names + awards + requests + cuts
+        let guests = self.table.state().settings.guests.as_deref().unwrap_or_default();
+        let guests = guests.iter().map(|guest| guest.as_str().len() + 32).sum::<usize>();
+        size_of::<CachedTable>() + size_of::<Opening>() + 16 + dealt_in + names + awards + requests + cuts + guests
     }
 }

@@ -15,10 +15,12 @@ const SCHEMA_OF_REPORT_GENERATIONS: i64 = 14;
 const SCHEMA_OF_QUIET_OPENINGS: i64 = 6;
 /// The first schema whose dealers obey suspensions, revocations and pauses.
 const SCHEMA_OF_STAFF: i64 = 18;
+/// The first schema whose dealers hide private tables.
+const SCHEMA_OF_GUESTS: i64 = 19;
 /// For each record format from 1, the first schema whose dealers read it. Format 1 has 0, so that an action never has
 /// to ask the store.
 const SCHEMA_OF_FORMAT: [i64; FORMAT as usize] =
-    [0, SCHEMA_OF_REVISION_2, SCHEMA_OF_QUIET_OPENINGS, 7, SCHEMA_OF_STAFF];
+    [0, SCHEMA_OF_REVISION_2, SCHEMA_OF_QUIET_OPENINGS, 7, SCHEMA_OF_GUESTS];
 
 #[derive(Debug, Default)]
 pub(super) struct Upgrade {

@@ -6,6 +6,7 @@
 
 use std::time::Duration;
 
+use super::guests;
 use crate::dealer::error::DealerError;
 use crate::dealer::state::{CachedTable, HandAt, Hidden, LoadedHand, MAX_DELAY_MS, State, TablePlace, time_left};
 use crate::engine::{Chips, PerSeat, Viewer};
@@ -84,23 +85,26 @@ pub(crate) async fn released_part(
 /// The records of a hand that this viewer may see in a call. `None` if they may see all.
 ///
 /// # Errors
-/// [`DealerError::HandUnknown`] if they may see none.
+/// [`DealerError::HandUnknown`] if they may see none, as a stranger to a private table too.
 pub(crate) async fn visible_part(
     state: &State,
     hand: HandAt<'_>,
     viewer: &Viewer,
 ) -> Result<Option<Vec<Sealed>>, DealerError> {
-    let Viewer::Player(player) = viewer else { return Ok(None) };
-    let longest_ms = hand.opening().settings.spectator_delay_ms.max(MAX_DELAY_MS);
-    if hand.seat_of(player).is_some() || time_left(state.present(), hand.log.at, longest_ms) == 0 {
+    if guests::is_exempt(hand, viewer) {
         return Ok(None);
     }
     let table = state.snapshot(hand.table).await?;
-    let part = if is_spectator(&table, viewer) { released_part(state, &table, hand).await? } else { None };
+    guests::check_hand(&table, hand, viewer)?;
+    let longest_ms = hand.opening().settings.spectator_delay_ms.max(MAX_DELAY_MS);
+    if !is_spectator(&table, viewer) || time_left(state.present(), hand.log.at, longest_ms) == 0 {
+        return Ok(None);
+    }
+    let part = released_part(state, &table, hand).await?;
     if part.as_ref().is_some_and(Vec::is_empty) { Err(DealerError::HandUnknown(hand.log.id)) } else { Ok(part) }
 }
 
-/// Refuses a hand to a player who has to wait for a part of it.
+/// Refuses a hand to a player who may not see all of it.
 pub(crate) async fn check_hand(state: &State, hand: HandAt<'_>, viewer: &Viewer) -> Result<(), DealerError> {
     visible_part(state, hand, viewer).await?.map_or(Ok(()), |_| Err(DealerError::HandUnknown(hand.log.id)))
 }

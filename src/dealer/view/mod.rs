@@ -3,6 +3,7 @@
 mod answer;
 pub(super) mod delay;
 mod evidence;
+pub(super) mod guests;
 pub(super) mod show;
 
 pub use answer::{CutWait, HandAnswer, OpenedHand, TableAnswer, TableChanged, WalletAnswer};

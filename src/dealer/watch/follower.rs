@@ -11,10 +11,11 @@ use super::change::Change;
 use super::hub::Hub;
 use super::missed::{next_change, split_released};
 use crate::dealer::error::DealerError;
-use crate::dealer::state::{CachedTable, LoadedHand, State, TablePlace};
+use crate::dealer::state::{CachedTable, HandAt, LoadedHand, State, TablePlace};
 use crate::dealer::view::delay::is_spectator;
+use crate::dealer::view::guests;
 use crate::engine::Viewer;
-use crate::ledger::TableId;
+use crate::ledger::{HandId, TableId};
 use crate::world::Stopwatch;
 
 /// How long a stream is silent at most. Proxies close idle connections.
@@ -26,6 +27,25 @@ const MAX_PENDING: usize = 250;
 /// A long change is shown in parts, at most one in this time. Each part costs reads.
 const SPLIT_INTERVAL: Duration = Duration::from_secs(1);
 
+/// What a stream is about. That decides what its viewer gets as a stranger to a private table.
+#[derive(Clone, Copy)]
+enum Subject {
+    Table,
+    Hand(HandId),
+    /// A hand that the viewer may see, whoever the guests are.
+    OwnHand,
+}
+
+impl Subject {
+    fn check(self, table: &CachedTable, viewer: &Viewer) -> Result<(), DealerError> {
+        match self {
+            Subject::Table => guests::check_table(table, viewer),
+            Subject::Hand(hand) => guests::check_table(table, viewer).map_err(|_| DealerError::HandUnknown(hand)),
+            Subject::OwnHand => Ok(()),
+        }
+    }
+}
+
 pub(super) struct Follower {
     pub state: Arc<State>,
     pub viewer: Viewer,
@@ -34,6 +54,7 @@ pub(super) struct Follower {
     /// The end of the last change that has arrived.
     pub cursor: TablePlace,
     table: TableId,
+    subject: Subject,
     receiver: Receiver<Arc<Change>>,
     /// Changes up to this snapshot are read from the store.
     goal: Option<Arc<CachedTable>>,
@@ -45,11 +66,12 @@ pub(super) struct Follower {
 }
 
 impl Follower {
-    /// Follows a table from now on. Also returns the snapshot that it starts at.
+    /// Follows a table from now on, for a stream of it or of this hand. Also returns the snapshot that it starts at.
     pub async fn start(
         state: &Arc<State>,
         hub: &Hub,
         table: TableId,
+        hand: Option<HandAt<'_>>,
         viewer: &Viewer,
     ) -> Result<(Follower, Arc<CachedTable>), DealerError> {
         let _permit = state.permits.read().await?;
@@ -57,12 +79,19 @@ impl Follower {
         let receiver = hub.subscribe(table, TablePlace::public(&before));
         // Read again: what happened before the subscription is in here, all the rest comes through the channel.
         let now = state.snapshot(table).await?;
+        let subject = match hand {
+            None => Subject::Table,
+            Some(hand) if guests::is_exempt(hand, viewer) => Subject::OwnHand,
+            Some(hand) => Subject::Hand(hand.log.id),
+        };
+        subject.check(&now, viewer)?;
         let follower = Follower {
             state: Arc::clone(state),
             viewer: viewer.clone(),
             is_released: false,
             cursor: TablePlace::public(&now),
             table,
+            subject,
             receiver,
             goal: None,
             pending: VecDeque::new(),
@@ -103,6 +132,8 @@ impl Follower {
         loop {
             // A viewer who has a seat by now does not wait. If the queue is full, only the goal shows that.
             let newest = self.goal.as_ref().or(self.pending.back().map(|last| &last.table));
+            // The stream of a removed guest ends at once, also if changes still wait for their delay.
+            newest.map_or(Ok(()), |newest| self.subject.check(newest, &self.viewer))?;
             let is_seated = newest.is_some_and(|newest| !is_spectator(newest, &self.viewer));
             let held =
                 if self.hold.1.is_zero() { self.hold.1 } else { self.hold.1.saturating_sub(self.hold.0.elapsed()) };

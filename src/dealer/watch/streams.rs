@@ -61,7 +61,7 @@ impl Dealer {
         viewer: &Viewer,
         from: Option<TablePlace>,
     ) -> Result<TableWatch, DealerError> {
-        let (mut follower, now) = Follower::start(&self.state, &self.hub, table, viewer).await?;
+        let (mut follower, now) = Follower::start(&self.state, &self.hub, table, None, viewer).await?;
         let hidden = if from.is_none() && delay::is_spectator(&now, viewer) && !self.state.hides_nothing(&now) {
             let _permit = self.state.permits.read().await?;
             Box::pin(delay::first_hidden(&self.state, &now)).await?
@@ -96,7 +96,7 @@ impl Dealer {
             self.state.load_hand(hand).await?
         };
         let (table, number, tip) = (loaded.get().table, loaded.get().number(), loaded.get().log.tip);
-        let (mut follower, now) = Follower::start(&self.state, &self.hub, table, viewer).await?;
+        let (mut follower, now) = Follower::start(&self.state, &self.hub, table, Some(loaded.get()), viewer).await?;
         let waiting = Box::pin(self.while_hidden(&now, loaded.get(), viewer, from)).await?;
         let sent = from.or(waiting.as_ref().map(|shown| shown.tip)).unwrap_or(tip);
         follower.seek(TablePlace { hands: number, hand: Some(hand), hand_tip: sent, ..follower.cursor }, &now);

@@ -251,6 +251,9 @@ pub enum Rejection {
          not have stopped in a break or before the start"
     )]
     ClockStopped,
+    /// A player tried to sit down or add chips where only staff can do that.
+    #[error("this table has no self_service: only the role platform or table-manager can seat players and add chips")]
+    NoSelfService,
 }
 
 fn buy_in(min: Chips, max: Option<Chips>) -> String {

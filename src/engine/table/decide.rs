@@ -52,15 +52,23 @@ impl Table {
         command: &TableCommand,
         now: Now,
     ) -> Result<Option<TableEvent>, Rejection> {
+        if asker == Asker::Player && command.buyer().is_some_and(|player| !self.state.lets_buy_in(player)) {
+            return Err(Rejection::NoSelfService);
+        }
         if self.state.closed && command.begins_something() || self.state.closing && command.needs_next_hand() {
             return Err(Rejection::TableClosed);
         }
         let seat_of = |player: &PlayerId| self.seat_of(player).ok_or(Rejection::NotSeated);
         Ok(Some(match command {
             TableCommand::ChangeSettings(settings) => self.change_settings(settings)?,
-            TableCommand::TakeSeat { seat, player, chips } => self.take_seat(*seat, player, *chips, None, now)?,
+            TableCommand::TakeSeat { seat, player, chips } => {
+                self.take_seat(*seat, player, *chips, None, false, now)?
+            }
             TableCommand::TakeSeatAs { seat, player, chips, name } => {
-                self.take_seat(*seat, player, *chips, Some(name), now)?
+                self.take_seat(*seat, player, *chips, Some(name), false, now)?
+            }
+            TableCommand::TakeSeatSittingOut { seat, player, chips, name } => {
+                self.take_seat(*seat, player, *chips, name.as_ref(), true, now)?
             }
             TableCommand::AddChips { player, chips } => self.add_chips(seat_of(player)?, player, *chips)?,
             TableCommand::LeaveSeat { player, after_hand } => {
@@ -84,12 +92,7 @@ impl Table {
                 TableEvent::ConnectionChanged { seat: seat_of(player)?, connected: *connected }
             }
             TableCommand::SetSittingOut { player, sitting_out } => {
-                let seat = seat_of(player)?;
-                let is_removed = self.state.seats[seat].as_ref().is_some_and(Occupant::is_barred);
-                if is_removed && !*sitting_out && asker == Asker::Player {
-                    return Err(Rejection::Removed);
-                }
-                TableEvent::SatOut { seat, sitting_out: *sitting_out }
+                self.sit_out(asker, seat_of(player)?, *sitting_out)?
             }
             TableCommand::SetCardKey { player, card_key } => {
                 TableEvent::CardKeySet { seat: seat_of(player)?, card_key: card_key.clone() }
@@ -112,6 +115,14 @@ impl Table {
                 return Ok((!self.state.closing && !is_done).then_some(TableEvent::ClosesAfterHand));
             }
         }))
+    }
+
+    fn sit_out(&self, asker: Asker, seat: Seat, sitting_out: bool) -> Result<TableEvent, Rejection> {
+        let is_removed = self.state.seats[seat].as_ref().is_some_and(Occupant::is_barred);
+        if is_removed && !sitting_out && asker == Asker::Player {
+            return Err(Rejection::Removed);
+        }
+        Ok(TableEvent::SatOut { seat, sitting_out })
     }
 
     fn pledge(&self, seat: Seat, pledge: &Pledge) -> Result<TableEvent, Rejection> {
@@ -153,6 +164,7 @@ impl Table {
         player: &PlayerId,
         chips: Chips,
         name: Option<&PlayerName>,
+        sitting_out: bool,
         now: Now,
     ) -> Result<TableEvent, Rejection> {
         let seat_count = self.state.settings.seat_count;
@@ -169,7 +181,7 @@ impl Table {
         let seat = seat.ok_or(Rejection::TableFull { seat_count })?;
         let (min, max) = self.state.buy_in(player, now);
         check_buy_in(chips, min, max)?;
-        Ok(TableEvent::SeatTaken { seat, player: player.clone(), chips, name: name.cloned() })
+        Ok(TableEvent::SeatTaken { seat, player: player.clone(), chips, name: name.cloned(), sitting_out })
     }
 
     /// Whether the table has had this hand.

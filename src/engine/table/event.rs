@@ -126,6 +126,17 @@ pub enum TableCommand {
         /// Who.
         player: PlayerId,
     },
+    /// As [`TableCommand::TakeSeat`], but the player sits out from the start.
+    TakeSeatSittingOut {
+        /// Where. `None` for the lowest free seat.
+        seat: Option<Seat>,
+        /// Who.
+        player: PlayerId,
+        /// How much, at least 1.
+        chips: Chips,
+        /// What people call the player.
+        name: Option<PlayerName>,
+    },
 }
 
 /// Why a player left a table.
@@ -154,8 +165,18 @@ impl TableCommand {
 
     /// Whether it is pointless if no more hand is dealt.
     pub(super) const fn needs_next_hand(&self) -> bool {
-        use TableCommand::{AddChips, ChangeSettings, PledgeCut, TakeSeat, TakeSeatAs};
-        matches!(self, ChangeSettings(_) | TakeSeat { .. } | TakeSeatAs { .. } | AddChips { .. } | PledgeCut { .. })
+        self.buyer().is_some() || matches!(self, TableCommand::ChangeSettings(_) | TableCommand::PledgeCut { .. })
+    }
+
+    /// The player who brings chips with it.
+    pub(super) const fn buyer(&self) -> Option<&PlayerId> {
+        match self {
+            TableCommand::TakeSeat { player, .. }
+            | TableCommand::TakeSeatAs { player, .. }
+            | TableCommand::TakeSeatSittingOut { player, .. }
+            | TableCommand::AddChips { player, .. } => Some(player),
+            _ => None,
+        }
     }
 }
 
@@ -176,6 +197,8 @@ pub enum TableEvent {
         chips: Chips,
         /// Under which name.
         name: Option<PlayerName>,
+        /// The player sits out from the start.
+        sitting_out: bool,
     },
     /// A player brought more chips.
     ChipsAdded {

@@ -178,12 +178,12 @@ impl Table {
                 }
                 self.state.settings = settings.clone();
             }
-            TableEvent::SeatTaken { seat, player, chips, name } => {
+            TableEvent::SeatTaken { seat, player, chips, name, sitting_out } => {
                 if self.state.seats[*seat].is_some() || self.seat_of(player).is_some() {
                     return Err(impossible("SeatTaken"));
                 }
-                self.state.seats[*seat] =
-                    Some(Occupant { name: name.clone(), ..Occupant::new(player.clone(), self.next_number()) });
+                let new = Occupant::new(player.clone(), self.next_number());
+                self.state.seats[*seat] = Some(Occupant { name: name.clone(), sitting_out: *sitting_out, ..new });
                 self.state.forget(player, at);
                 self.chips.seats[*seat] = *chips;
             }

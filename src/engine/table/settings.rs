@@ -40,9 +40,16 @@ pub struct TableSettings {
     pub sit_out_limit_ms: u32,
     /// How long a hand waits for the players' cuts, in milliseconds (R46). 0: nobody cuts.
     pub cut_time_ms: u32,
+    /// Players can sit down and add chips under their own identity. Only at a cash table.
+    pub self_service: bool,
+    /// Who is invited, if the table is private.
+    pub guests: Option<Arc<[PlayerId]>>,
 }
 
 impl TableSettings {
+    /// Each record of a table holds all its guests.
+    pub(crate) const MAX_GUESTS: usize = 100;
+
     /// The setting that `new` would change although it is fixed.
     pub(super) fn fixed_against(&self, new: &TableSettings) -> Option<&'static str> {
         if new.currency != self.currency {
@@ -99,6 +106,8 @@ impl From<Settings> for TableSettings {
             tournament: None,
             sit_out_limit_ms: 0,
             cut_time_ms: 0,
+            self_service: false,
+            guests: None,
         }
     }
 }
@@ -160,6 +169,17 @@ impl TableState {
     #[doc(hidden)]
     pub const fn frees_seats(&self) -> bool {
         self.settings.tournament.is_some() || self.settings.sit_out_limit_ms > 0
+    }
+
+    /// Whether this player may know of the table.
+    pub(crate) fn admits(&self, player: &PlayerId) -> bool {
+        let is_seated = || self.seats.iter().any(|(_, seat)| seat.as_ref().is_some_and(|it| it.player == *player));
+        self.settings.guests.as_ref().is_none_or(|guests| is_seated() || guests.contains(player))
+    }
+
+    /// Whether this player may sit down and add chips under their own identity.
+    pub(crate) fn lets_buy_in(&self, player: &PlayerId) -> bool {
+        self.settings.self_service && self.settings.tournament.is_none() && self.admits(player)
     }
 
     /// The tournament whose clock this table follows. One that deals no more hands follows none.

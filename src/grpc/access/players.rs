@@ -155,7 +155,7 @@ fields! {
     ListSessionsRequest { only_player: [player_id] }
     ListStaffRecordsRequest {}
     ListSuspiciousPairsRequest {}
-    ListTablesRequest {}
+    ListTablesRequest { as_player: [as_player] }
     ListTransfersRequest { only_player: [player_id] }
     ListWalletsRequest { only_player: [player_id] }
     OpenDeckRequest {}

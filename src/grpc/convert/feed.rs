@@ -72,7 +72,9 @@ fn table_change(table: TableId, seq: Seq, record: &TableRecord, is_auditor: bool
         TableEvent::TableCreated | TableEvent::SettingsChanged(_) => {
             change.settings = Some(pb::table_settings(&state.settings));
         }
-        TableEvent::SeatTaken { name, .. } => change.display_name = display_name(name.as_ref()),
+        TableEvent::SeatTaken { name, sitting_out, .. } => {
+            (change.display_name, change.sitting_out) = (display_name(name.as_ref()), *sitting_out);
+        }
         TableEvent::SeatLeft { player, cause, .. } => {
             (change.player_id, change.leave_reason) = (player.to_string(), leave_reason(*cause).into());
             if let LeaveCause::Eliminated { hand, stack } = *cause {

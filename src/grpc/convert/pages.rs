@@ -37,15 +37,16 @@ pub(super) fn currencies(prefix: &str, name: &str, all: bool) -> Result<Currenci
 
 pub fn lobby_filter(request: &pb::ListTablesRequest) -> Result<LobbyFilter, BadRequest> {
     let bet = |field, units| if units == 0 { Ok(None) } else { chips(field, units, 1).map(Some) };
-    let (min_small_bet, max_small_bet, player, currencies) = (
+    let (min_small_bet, max_small_bet, player, currencies, viewer) = (
         bet("min_small_bet", request.min_small_bet),
         bet("max_small_bet", request.max_small_bet),
         given(&request.player_id, |text| player_id("player_id", text)),
         currencies("", &request.currency, request.all_currencies),
+        given(&request.as_player, |text| player_id("as_player", text)),
     )
         .all()?;
     let (free_seat, closed) = (request.has_free_seat, request.include_closed);
-    Ok(LobbyFilter { free_seat, min_small_bet, max_small_bet, player, closed, currencies })
+    Ok(LobbyFilter { free_seat, min_small_bet, max_small_bet, player, closed, currencies, viewer })
 }
 
 pub fn transfer_query(request: &pb::ListTransfersRequest) -> Result<TransferQuery, BadRequest> {

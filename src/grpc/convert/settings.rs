@@ -1,10 +1,15 @@
 //! The settings of a table: a preset with some fields changed.
 
+use std::sync::Arc;
+
 use super::clock::{Times, times};
 use super::fields::{All, BadRequest, wrong};
-use super::ids::{chips, currency};
+use super::ids::{chips, currency, player_id};
 use super::tournament::game;
-use crate::engine::{Chips, Cut, HouseRules, Preset, Rake, Seat, Settings, Stakes, StakesError, TableSettings};
+use crate::engine::{
+    Chips, Cut, HouseRules, PlayerId, Preset, Rake, Seat, Settings, Stakes, StakesError, TableSettings,
+};
+use crate::ledger::HOUSE;
 use crate::pb::{self, Coded};
 
 /// The longest name of a table, in characters.
@@ -21,7 +26,7 @@ pub fn settings(given: Option<&pb::TableSettings>) -> Result<TableSettings, BadR
     // This preset has usual stakes. So if the preset is wrong, the other fields that are wrong are named too.
     let usual = preset.clone().unwrap_or(Preset::FullTilt);
     let read = (
-        display_name(&given.display_name),
+        (display_name(&given.display_name), given.guests.as_ref().map(guests).transpose()).all(),
         seat_count(given.seat_count, given.cut_time.is_some_and(|time| time != prost_types::Duration::default())),
         (chips("settings.min_buy_in", given.min_buy_in, 0), chips("settings.max_buy_in", given.max_buy_in, 0)).all(),
         (
@@ -37,9 +42,8 @@ pub fn settings(given: Option<&pb::TableSettings>) -> Result<TableSettings, BadR
         rules(given.rules.as_ref().unwrap_or(&pb::HouseRules::default()), usual, given.tournament.is_some()),
         currency("settings.currency", &given.currency),
     );
-    let (display_name, seat_count, (min, max), limits, settle_after_ms, times, game, rake, _, rules, currency) =
-        read.all()?;
-    let ((return_window_ms, sit_out_limit_ms), (stakes, tournament)) = (limits, game);
+    let (names, seat_count, (min, max), limits, settle_after_ms, times, game, rake, _, rules, currency) = read.all()?;
+    let ((display_name, guests), (return_window_ms, sit_out_limit_ms), (stakes, tournament)) = (names, limits, game);
     let Times { clock, deal_after: deal_after_ms, spectator_delay: spectator_delay_ms, cut: cut_time_ms } = times;
     let (min_buy_in, max_buy_in) = (min.max(Chips::ONE), Some(max).filter(|max| !max.is_zero()));
     if max_buy_in.is_some_and(|max| max < min_buy_in) {
@@ -61,6 +65,8 @@ pub fn settings(given: Option<&pb::TableSettings>) -> Result<TableSettings, BadR
         tournament,
         sit_out_limit_ms,
         cut_time_ms,
+        self_service: given.self_service,
+        guests,
     })
 }
 
@@ -78,6 +84,24 @@ fn display_name(name: &str) -> Result<&str, BadRequest> {
     let fits = name.chars().count() <= NAME_MAX && !name.chars().any(char::is_control);
     let expected = || format!("up to {NAME_MAX} characters without control characters");
     if fits { Ok(name) } else { Err(wrong("settings.display_name", expected())) }
+}
+
+fn guests(given: &pb::Guests) -> Result<Arc<[PlayerId]>, BadRequest> {
+    let (mut guests, most) = (Vec::new(), TableSettings::MAX_GUESTS);
+    for (index, id) in given.player_ids.iter().enumerate() {
+        let field = format!("settings.guests.player_ids[{index}]");
+        let guest = player_id(&field, id)?;
+        if id == HOUSE {
+            return Err(wrong(&field, "a player; \"house\" is the wallet of the house"));
+        }
+        if !guests.contains(&guest) {
+            guests.push(guest);
+        }
+        if guests.len() > most {
+            return Err(wrong("settings.guests.player_ids", format!("up to {most} players")));
+        }
+    }
+    Ok(guests.into())
 }
 
 fn seat_count(count: i32, has_cut: bool) -> Result<u8, BadRequest> {

@@ -41,6 +41,7 @@ fn fits_tournament(given: &pb::TableSettings) -> Result<(), BadRequest> {
         ("max_buy_in", given.max_buy_in > 0, nothing),
         ("return_window", is_set(given.return_window), nothing),
         ("sit_out_limit", is_set(given.sit_out_limit), nothing),
+        ("self_service", given.self_service, "false at a tournament table: its director seats the players"),
     ];
     let failed = checks.into_iter().filter(|(_, is_wrong, _)| *is_wrong);
     let fields: Vec<_> =

@@ -103,6 +103,8 @@ fn replace(now: &mut pb::TableSettings, new: &pb::TableSettings, path: &str) -> 
                 _ => return false,
             }
         }
+        // An empty list keeps the table private. Only "guests" can make it public.
+        Some(("guests", "player_ids")) => now.guests = Some(new.guests.clone().unwrap_or_default()),
         Some(_) => return false,
         None => match path {
             "display_name" => now.display_name.clone_from(&new.display_name),
@@ -124,6 +126,8 @@ fn replace(now: &mut pb::TableSettings, new: &pb::TableSettings, path: &str) -> 
             "currency" => now.currency.clone_from(&new.currency),
             "tournament" => now.tournament.clone_from(&new.tournament),
             "sit_out_limit" => now.sit_out_limit = new.sit_out_limit,
+            "self_service" => now.self_service = new.self_service,
+            "guests" => now.guests.clone_from(&new.guests),
             _ => return false,
         },
     }

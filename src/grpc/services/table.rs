@@ -148,6 +148,9 @@ impl TableService for Tables {
         )
             .all()?;
         let command = match name {
+            name if request.sitting_out => {
+                TableCommand::TakeSeatSittingOut { seat, player: player.clone(), chips, name }
+            }
             Some(name) => TableCommand::TakeSeatAs { seat, player: player.clone(), chips, name },
             None => TableCommand::TakeSeat { seat, player: player.clone(), chips },
         };

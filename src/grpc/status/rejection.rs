@@ -29,7 +29,7 @@ pub(super) fn parts(why: &Rejection, hand: Option<HandId>) -> Parts {
         }
         Rejection::AlreadySeated { seat } => refused(ErrorReason::AlreadySeated).fact("seat", seat),
         Rejection::NotSeated => refused(ErrorReason::NotSeated),
-        Rejection::Removed | Rejection::StaysInTournament => {
+        Rejection::Removed | Rejection::StaysInTournament | Rejection::NoSelfService => {
             Parts::new(Code::PermissionDenied, ErrorReason::NotAllowed)
         }
         Rejection::TournamentPaused { until } => {

@@ -2,9 +2,10 @@
 
 use std::sync::Arc;
 
-use super::{Fault, Read, chips, coded, currency, fault, given};
+use super::{Fault, Read, chips, coded, currency, fault, given, player};
 use crate::engine::{
-    Chips, Clock, Cut, HouseRules, Level, Micros, Rake, Seat, Settings, Stakes, Stops, TableSettings, Tournament,
+    Chips, Clock, Cut, HouseRules, Level, Micros, PlayerId, Rake, Seat, Settings, Stakes, Stops, TableSettings,
+    Tournament,
 };
 use crate::pb::record as pb;
 
@@ -31,7 +32,17 @@ pub(super) fn table_settings(table: &pb::TableSettings) -> Read<TableSettings> {
         tournament: table.tournament.as_ref().map(tournament).transpose()?,
         sit_out_limit_ms: table.sit_out_limit_ms,
         cut_time_ms: cut_time("state.settings.cut_time_ms", table.cut_time_ms, table.hand.as_ref())?,
+        self_service: table.self_service,
+        guests: table.guests.as_ref().map(guests).transpose()?,
     })
+}
+
+fn guests(guests: &pb::Guests) -> Read<Arc<[PlayerId]>> {
+    let field = "state.settings.guests.players";
+    if guests.players.len() > TableSettings::MAX_GUESTS {
+        return Err(fault(field, "up to 100 players"));
+    }
+    guests.players.iter().map(|id| player(field, id)).collect()
 }
 
 pub(super) fn cut_time(field: &'static str, millis: u32, settings: Option<&pb::Settings>) -> Read<u32> {

@@ -17,7 +17,8 @@ pub(super) fn event(kind: &Kind, state: &TableState) -> Read<TableEvent> {
         Kind::SeatTaken(taken) => {
             let seat = seat("seat_taken.seat", taken.seat)?;
             let Occupant { player, name, .. } = occupant("seat_taken.seat", seat)?.clone();
-            TableEvent::SeatTaken { seat, player, name, chips: chips("seat_taken.chips", taken.chips)? }
+            let chips = chips("seat_taken.chips", taken.chips)?;
+            TableEvent::SeatTaken { seat, player, name, chips, sitting_out: taken.sitting_out }
         }
         Kind::ChipsAdded(added) => {
             let seat = seat("chips_added.seat", added.seat)?;

@@ -1,14 +1,14 @@
 -- Moves a table to its next record, or creates it with its first one. The record is stored already.
 INSERT INTO tables (
-    id, seq, hash, small_bet, seat_count, closed, deal_after, leaving, currency, frees_seats,
+    id, seq, hash, small_bet, seat_count, closed, deal_after, leaving, currency, frees_seats, guests,
     player1, player2, player3, player4, player5, player6, player7, player8, created_at
 )
 VALUES (
-    ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?,
+    ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?,
     coalesce(?, CAST(unixepoch('subsec') * 1000000 AS INTEGER))
 )
 ON CONFLICT (id) DO UPDATE SET
-    seq = excluded.seq, hash = excluded.hash,
+    seq = excluded.seq, hash = excluded.hash, guests = excluded.guests,
     small_bet = excluded.small_bet, seat_count = excluded.seat_count, closed = excluded.closed,
     deal_after = excluded.deal_after, leaving = excluded.leaving, frees_seats = excluded.frees_seats,
     player1 = excluded.player1, player2 = excluded.player2, player3 = excluded.player3, player4 = excluded.player4,

@@ -29,8 +29,11 @@ pub(super) fn lobby(
                      WHERE player >= ?6 AND player < ?6 || '!' AND table_id IS NOT NULL)";
     let bought_in = if filter.player.is_some() && filter.closed { bought_in } else { "" };
     let in_currency = filter.currencies.only().map_or("", |_| "AND tables.currency = ?8");
-    let sql =
-        format!("{LOBBY} {open} {bought_in} {in_currency} ORDER BY tables.created_at DESC, tables.id DESC LIMIT ?7");
+    let visible = "AND (tables.guests IS NULL OR instr(' ' || tables.guests || ' ', ' ' || ?9 || ' ') \
+                   OR ?9 IN (player1, player2, player3, player4, player5, player6, player7, player8))";
+    let visible = if filter.viewer.is_some() { visible } else { "" };
+    let order = "ORDER BY tables.created_at DESC, tables.id DESC LIMIT ?7";
+    let sql = format!("{LOBBY} {open} {bought_in} {in_currency} {visible} {order}");
     let (created_at, id) = before.unwrap_or((END_OF_TIME, TableId([u8::MAX; 16])));
     query_as(AssertSqlSafe(sql))
         .bind(created_at)
@@ -41,6 +44,7 @@ pub(super) fn lobby(
         .bind(filter.player.clone())
         .bind(limit)
         .bind(filter.currencies.only().map(|currency| currency.as_str().to_owned()))
+        .bind(filter.viewer.clone())
 }
 
 pub(super) fn transfers(query: &TransferQuery, after: Option<Seq>, limit: u32) -> Rows<StoredTransfer> {

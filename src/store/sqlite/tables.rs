@@ -6,7 +6,7 @@ use super::error::meaning;
 use crate::engine::Seat;
 use crate::ledger::TableId;
 use crate::record::{Hash, Micros, Seq};
-use crate::store::{LatestHand, NewTransfer, StoreError, TableChange};
+use crate::store::{LatestHand, NewTransfer, StoreError, TableChange, guests_column};
 
 /// Writes a change to a table, and the transfer that belongs to it.
 pub(super) async fn change(
@@ -32,7 +32,8 @@ pub(super) async fn change(
     let query = sqlx::query(include_str!("change_table.sql")).bind(change.table).bind(change.record.seq);
     let query = query.bind(change.record.hash).bind(change.small_bet);
     let query = query.bind(change.seat_count).bind(change.closed).bind(change.deal_after_ms).bind(change.leaving);
-    let mut query = query.bind(change.currency.as_str()).bind(change.frees_seats);
+    let query = query.bind(change.currency.as_str()).bind(change.frees_seats);
+    let mut query = query.bind(change.guests.as_deref().map(guests_column));
     for (_, player) in change.players.iter() {
         query = query.bind(player.as_ref().map(|player| player.as_str().to_owned()));
     }

@@ -8,9 +8,9 @@ WITH on_tables (privilege, names) AS (VALUES
     ('DELETE', 'pending_suspensions'),
     ('UPDATE', 'webhooks tournament_clocks')
 ), on_columns (privilege, relation, names) AS (VALUES
-    ('INSERT', 'tables', 'id seq hash small_bet seat_count closed currency frees_seats'),
+    ('INSERT', 'tables', 'id seq hash small_bet seat_count closed currency frees_seats guests'),
     ('UPDATE', 'tables', 'seq hash small_bet seat_count closed deal_after leaving hands hand hand_open wake_after '
-        'last_hash p1 p2 p3 p4 p5 p6 p7 p8 s1 s2 s3 s4 s5 s6 s7 s8 rake frees_seats'),
+        'last_hash p1 p2 p3 p4 p5 p6 p7 p8 s1 s2 s3 s4 s5 s6 s7 s8 rake frees_seats guests'),
     ('INSERT', 'table_records', 'table_id seq actor request_id hash bytes'),
     ('INSERT', 'hand_records', 'hand seq hash bytes'),
     ('INSERT', 'hands', 'hand table_id number key_id sealed'),

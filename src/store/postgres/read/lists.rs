@@ -46,6 +46,7 @@ pub(crate) fn lobby(filter: &LobbyFilter, before: Option<(Micros, TableId)>, lim
         .bind(filter.player.as_ref().map(|player| player.as_str().to_owned()))
         .bind(i64::from(limit))
         .bind(filter.currencies.only().map(|currency| currency.as_str().to_owned()))
+        .bind(filter.viewer.as_ref().map(|player| player.as_str().to_owned()))
 }
 
 impl LobbyRow {

@@ -11,7 +11,7 @@ use crate::store::postgres::link::options::begin;
 use crate::store::postgres::link::pool::Pool;
 use crate::store::postgres::values::{to_i32, uuid};
 use crate::store::postgres::warnings::with_warning;
-use crate::store::{Commit, Deal, Epoch, NewTransfer, StoreError, TableChange};
+use crate::store::{Commit, Deal, Epoch, NewTransfer, StoreError, TableChange, guests_column};
 use crate::telemetry::{Batch, Step};
 
 /// How often a transaction is tried again, if another session was faster.
@@ -86,6 +86,7 @@ async fn table(
     prepared: bool,
 ) -> Result<bool, sqlx::Error> {
     let (is_new, seat_count) = (change.record.seq.0 == 1, i16::from(change.seat_count));
+    let guests = change.guests.as_deref().map(guests_column);
     let (lock, update) = if is_new {
         (include_str!("sql/new_table.sql"), None)
     } else {
@@ -94,7 +95,7 @@ async fn table(
     let query = sqlx::query(lock).bind(uuid(change.table.0));
     let query = if is_new {
         let query = query.bind(&change.record.hash.0[..]).bind(change.small_bet).bind(seat_count);
-        query.bind(change.currency.as_str()).bind(change.frees_seats)
+        query.bind(change.currency.as_str()).bind(change.frees_seats).bind(&guests)
     } else {
         let latest = change.latest.as_ref();
         let (hand, is_open) = (latest.map(|hand| uuid(hand.id.0)), latest.is_some_and(|hand| hand.is_open));
@@ -116,7 +117,7 @@ async fn table(
         let query = query.bind(change.small_bet).bind(seat_count).bind(change.closed);
         let query =
             query.bind(change.deal_after_ms.map(|pause| i32::try_from(pause).unwrap_or(i32::MAX))).bind(change.leaving);
-        query.bind(change.frees_seats).persistent(prepared).execute(&mut *conn).await?;
+        query.bind(change.frees_seats).bind(&guests).persistent(prepared).execute(&mut *conn).await?;
     }
     let query = sqlx::query(include_str!("sql/table_record.sql"))
         .bind(uuid(change.table.0))
