@@ -14,7 +14,8 @@ test("demo --web leads from a seat to a verified hand, shows its cheaters, and l
   const tab = await newTab(new Visitor(await demo.consoleUrl()));
   await tab.goto("/");
   await inspect(tab, "room-demo");
-  for (const label of ["Take a seat", "Continue", "Take the seat"]) await follow(tab, label);
+  await tab.getByRole("button", { name: /^Sit down with [\d,]+$/ }).click();
+  await shows(tab, ".seat.own", "Guest");
 
   // The first button folds where it can. The bots take their time with the rest of the hand.
   const played = await tab.waitForFunction(

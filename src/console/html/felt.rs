@@ -11,32 +11,37 @@ const POSITIONS: [&str; 9] = ["", "0", "04", "035", "0246", "02356", "013457", "
 /// The places of a hand that are dealt face down.
 const DOWN: [usize; 3] = [0, 1, 6];
 
-/// A live table. The seat of the player `own` is at the bottom.
-pub fn table(table: &pb::Table, own: &str) -> Markup {
+/// A live table. The seat of the player `own` is at the bottom. `button` can draw a free seat.
+pub fn table(table: &pb::Table, own: &str, button: &dyn Fn(i32) -> Option<Markup>) -> Markup {
     let hand = table.hand.as_ref();
     let dealt_in = hand.map_or(&[][..], |hand| &hand.players);
     let count = table.settings.as_ref().map_or(0, |settings| settings.seat_count);
+    let shows_id = table.settings.as_ref().is_some_and(|settings| settings.self_service);
     let is_over = hand.is_some_and(|hand| hand.end_time.is_some());
     let seat = |number| {
         let seated = table.players.iter().find(|player| player.seat == number);
         let dealt = dealt_in.iter().find(|player| player.seat == number);
         // Somebody else can have the seat by now.
         let dealt = dealt.filter(|dealt| seated.map_or(!is_over, |seated| seated.player_id == dealt.player_id));
-        (number <= count || seated.is_some() || dealt.is_some()).then_some(Seat { number, seated, dealt })
+        (number <= count || seated.is_some() || dealt.is_some()).then(|| Seat { number, seated, dealt, shows_id, button: button(number) })
     };
     draw(&(1..=8).filter_map(seat).collect::<Vec<_>>(), hand, own)
 }
 
 /// A hand, with only its own players.
 pub fn hand(hand: &pb::Hand, own: &str) -> Markup {
-    let seats = hand.players.iter().take(8).map(|dealt| Seat { number: dealt.seat, seated: None, dealt: Some(dealt) });
+    let seats = hand.players.iter().take(8).map(|dealt| Seat { number: dealt.seat, dealt: Some(dealt), ..Seat::default() });
     draw(&seats.collect::<Vec<_>>(), Some(hand), own)
 }
 
+#[derive(Default)]
 struct Seat<'a> {
     number: i32,
     seated: Option<&'a pb::TablePlayer>,
     dealt: Option<&'a pb::HandPlayer>,
+    /// Players who choose their own names could pose as each other.
+    shows_id: bool,
+    button: Option<Markup>,
 }
 
 impl Seat<'_> {
@@ -98,12 +103,12 @@ fn middle(hand: &pb::Hand) -> Markup {
                 } }
             }
         }
-        @if !hand.common_card.is_empty() { p { "Common card " (card(&hand.common_card, false)) } }
+        @if !hand.common_card.is_empty() { p.common { "Common card " (card(&hand.common_card, false)) } }
     }
 }
 
 fn seat(seat: &Seat<'_>, hand: Option<&pb::Hand>, own: &str) -> Markup {
-    let Some((id, name, chips)) = seat.player() else { return html! { div.free { "Seat " (seat.number) " is free" } } };
+    let Some((id, name, chips)) = seat.player() else { return seat.button.clone().unwrap_or_else(|| html! { div.free { "Seat " (seat.number) " is free" } }); };
     let turn = hand.and_then(|hand| hand.turn.as_ref()).filter(|turn| turn.seat == seat.number);
     let must_cut = hand.is_some_and(|hand| hand.awaits_cut_of(seat.number));
     let stage = hand.map(pb::Hand::status).unwrap_or_default();
@@ -114,26 +119,37 @@ fn seat(seat: &Seat<'_>, hand: Option<&pb::Hand>, own: &str) -> Markup {
     html! {
         div.seat.turn[turn.is_some()].out[is_out].own[id == own].winner[won > 0] {
             div.plate {
-                span.name title={ "Seat " (seat.number) ": " (id) } { (words::name(name, id)) }
-                span.stack { (number(chips)) }
-                span.state { @if status.is_empty() { "Seat " (seat.number) } @else { (status) } }
-                @if let Some(turn) = turn { span.acts { "To act" (clock(turn)) } }
-                @if must_cut { span.acts { "To cut" } }
+                div {
+                    span.name title={ "Seat " (seat.number) ": " (id) } { (words::name(name, id)) }
+                    @if seat.shows_id && !name.trim().is_empty() && name != id { span.id { (words::text(id)) } }
+                    span.stack { (number(chips)) }
+                }
+                div {
+                    span.state { @if status.is_empty() { "Seat " (seat.number) } @else { (status) } }
+                    @if let Some(turn) = turn { span.acts { "To act" (clock(turn)) } }
+                    @if must_cut { span.acts { "To cut" } }
+                    @if won > 0 { span.wager.won { "Wins " (number(won)) } }
+                    @else if bet > 0 && is_playing { span.wager.bet { "Bet " (number(bet)) } }
+                }
             }
             (cards(seat.dealt.map_or(&[], |dealt| &dealt.cards)))
-            div.wager {
-                @if won > 0 { span.won { "Wins " (number(won)) } }
-                @else if bet > 0 && is_playing { span.bet { "Bet " (number(bet)) } }
-            }
         }
     }
 }
 
-/// A script counts it down from `data-ms`, because the clock of the browser may be wrong.
 fn clock(turn: &pb::Turn) -> Markup {
     let Some(left) = turn.time_left else { return html! {} };
-    let millis = left.seconds * 1000 + i64::from(left.nanos / 1_000_000);
-    html! { " " span role="timer" data-ms=(millis) { (format!("{}:{:02}", left.seconds / 60, left.seconds % 60)) } }
+    html! { " " (timer(left.seconds * 1000 + i64::from(left.nanos / 1_000_000))) }
+}
+
+/// A script counts it down from `data-ms`, because the clock of the browser may be wrong.
+pub fn timer(left_ms: i64) -> Markup {
+    html! { span role="timer" data-ms=(left_ms.max(0)) { (minutes(left_ms.max(0) / 1000)) } }
+}
+
+/// As in `9:05`.
+pub fn minutes(seconds: i64) -> String {
+    format!("{}:{:02}", seconds / 60, seconds % 60)
 }
 
 pub fn cards(cards: &[String]) -> Markup {

@@ -2,6 +2,7 @@
 
 pub(super) mod charts;
 pub(super) mod felt;
+pub(super) mod level;
 pub(super) mod links;
 pub(super) mod parts;
 pub(super) mod words;

@@ -3,7 +3,6 @@
 use maud::{Markup, html};
 
 use crate::console::html::{links, parts, words};
-use crate::console::http::url;
 use crate::console::visit::Visit;
 use crate::pb;
 
@@ -47,14 +46,4 @@ pub fn list(visit: &Visit, tables: &[pb::TableSummary], none: &str) -> Markup {
         ]
     };
     parts::list(["Table", "Stakes", "#Seats", "Players"], tables.iter().map(row), none)
-}
-
-/// The form that seats the visitor of the demo, with a usual buy-in.
-pub fn seat_url(visit: &Visit, table: &str, settings: &pb::TableSettings) -> String {
-    let usual = settings.stakes.unwrap_or_default().small_bet.saturating_mul(20).max(settings.min_buy_in);
-    let buy_in = if settings.max_buy_in > 0 { usual.min(settings.max_buy_in) } else { usual }.to_string();
-    url(
-        "/do/seat",
-        &[("table_id", table), ("player_id", visit.player()), ("display_name", "Guest"), ("buy_in", &buy_in)],
-    )
 }

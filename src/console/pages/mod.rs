@@ -1,6 +1,8 @@
 //! The pages. Each makes its calls, and draws their answers.
 
 pub(super) mod audit;
+mod bar;
+mod buy_in;
 mod days;
 pub(super) mod downloads;
 mod evidence;

@@ -1,11 +1,25 @@
 //! The visitor's moves at a table.
 
-use maud::html;
+use maud::{Markup, html};
 
+use super::buy_in;
+use super::table::own_seat;
+use crate::console::html::parts::hidden;
 use crate::console::html::words;
 use crate::console::http::{self, Answer};
 use crate::console::visit::Visit;
 use crate::pb;
+
+pub fn path(table_id: &str) -> String {
+    format!("/tables/{table_id}/play")
+}
+
+/// A form for [`submit`].
+pub fn form(visit: &Visit, table: &pb::Table, content: &Markup) -> Markup {
+    // The id stays the same until the table changes, so the form is not drawn again under the visitor's finger.
+    let request_id = format!("{}-{}-{}-{}", visit.id, table.table_id, table.seq, table.next_hand_number);
+    html! { form method="post" action=(path(&table.table_id)) { (hidden("request_id", &request_id)) (content) } }
+}
 
 /// A click at the table. The player is always the visitor.
 pub async fn submit(visit: &Visit, id: &str) -> Answer {
@@ -20,6 +34,7 @@ pub async fn submit(visit: &Visit, id: &str) -> Answer {
         "settle" => {
             call!(visit, dealer.settle(pb::SettleRequest { hand_id: visit.param("hand_id"), request_id })).map(drop)
         }
+        "sit-down" | "rebuy" => buy(visit, id).await,
         "sit-in" => call!(visit, tables.sit_in(pb::SitInRequest { table_id, player_id, request_id })).map(drop),
         "sit-out" => call!(visit, tables.sit_out(pb::SitOutRequest { table_id, player_id, request_id })).map(drop),
         action => {
@@ -42,4 +57,50 @@ pub async fn submit(visit: &Visit, id: &str) -> Answer {
         Err(problem) if problem.reason == "HAND_CHANGED" => html! { "The hand has moved on." },
         Err(problem) => words::sentence(&problem.message),
     }))
+}
+
+/// Moves the amount on the button to the table. If the wallet has less by now, it moves that.
+async fn buy(visit: &Visit, id: &str) -> Answer<()> {
+    let amount = visit.params.get("amount").parse().unwrap_or_default();
+    let request = pb::GetTableRequest { table_id: id.to_owned(), as_player: visit.as_player() };
+    let table = call!(visit, tables.get_table(request))?.table.unwrap_or_default();
+    let (own, is_rebuy) = (own_seat(visit, &table), visit.params.get("move") == "rebuy");
+    let mut done = bring(visit, id, is_rebuy, amount).await;
+    if done.as_ref().is_err_and(|problem| problem.reason == "BALANCE_TOO_LOW")
+        && let Some(settings) = &table.settings
+        && let Some(balance) = buy_in::balance(visit, settings).await.filter(|balance| (1..amount).contains(balance))
+    {
+        done = bring(visit, id, is_rebuy, balance).await;
+    }
+    done?;
+    if is_rebuy && own.is_some_and(|own| own.sitting_out && !own.leaving) {
+        let (player_id, request_id) = (visit.player().to_owned(), visit.param("request_id") + "-in");
+        call!(visit, tables.sit_in(pb::SitInRequest { table_id: id.to_owned(), player_id, request_id }))?;
+    }
+    Ok(())
+}
+
+async fn bring(visit: &Visit, id: &str, is_rebuy: bool, amount: i64) -> Answer<()> {
+    let (table_id, player_id) = (id.to_owned(), visit.player().to_owned());
+    // "Sit in" can be in the same form. Without an id, the dealer must refuse.
+    let request_id = visit.param("request_id") + if visit.params.has("request_id") { "-buy" } else { "" };
+    let done = if is_rebuy {
+        call!(visit, tables.add_chips(pb::AddChipsRequest { table_id, player_id, amount, request_id })).map(drop)
+    } else {
+        let request = pb::TakeSeatRequest {
+            table_id,
+            player_id,
+            buy_in: amount,
+            seat: visit.params.get("seat").parse().unwrap_or_default(),
+            request_id,
+            display_name: if visit.is_demo() { "Guest" } else { "" }.to_owned(),
+            sitting_out: false,
+        };
+        call!(visit, tables.take_seat(request)).map(drop)
+    };
+    match done {
+        // An earlier tap has done it, with another seat or amount.
+        Err(problem) if matches!(problem.reason.as_str(), "ALREADY_SEATED" | "REQUEST_ID_REUSED") => Ok(()),
+        done => done,
+    }
 }

@@ -3,7 +3,7 @@
 use jiff::civil::Date;
 use maud::{Markup, html};
 
-use super::{days, lobby};
+use super::{buy_in, days, lobby};
 use crate::console::html::parts::{self, amount, panel};
 use crate::console::html::{charts, links, words};
 use crate::console::http::Answer;
@@ -47,16 +47,17 @@ async fn tables(visit: &Visit) -> Answer<Markup> {
             @else { a href="/?closed=1" { "Show closed tables" } }
         }
     };
-    Ok(html! { @if visit.is_demo() { (welcome(visit, &page.tables)) } (panel("Tables", Ok(list))) })
+    Ok(html! { @if visit.is_demo() { (welcome(visit, &page.tables).await) } (panel("Tables", Ok(list))) })
 }
 
-fn welcome(visit: &Visit, tables: &[pb::TableSummary]) -> Markup {
+async fn welcome(visit: &Visit, tables: &[pb::TableSummary]) -> Markup {
     let own = tables.iter().find(|table| table.player_ids.iter().any(|id| id == visit.player()));
-    let free = tables.iter().find_map(|table| {
-        let settings = table.settings.as_ref().filter(|it| it.currency.is_empty())?;
-        let has_room = (1..settings.seat_count).contains(&i32::try_from(table.player_ids.len()).ok()?);
-        (has_room && !table.closing).then(|| lobby::seat_url(visit, &table.table_id, settings))
-    });
+    let mut free = None;
+    for table in tables.iter().filter(|table| !table.player_ids.is_empty()) {
+        if own.is_none() && free.is_none() {
+            free = buy_in::sit_down(visit, table).await;
+        }
+    }
     html! {
         section.welcome {
             div {
@@ -67,7 +68,7 @@ fn welcome(visit: &Visit, tables: &[pb::TableSummary]) -> Markup {
                 }
             }
             @if let Some(table) = own { a.button.primary href={ "/tables/" (table.table_id) } { "Back to your table" } }
-            @else if let Some(url) = free { a.button.primary href=(url) { "Take a seat" } }
+            @else if let Some(button) = free { (button) }
         }
     }
 }

@@ -1,0 +1,35 @@
+//! The level and the clock of a tournament.
+
+use maud::{Markup, html};
+
+use super::felt::{minutes, timer};
+use super::words::{self, number};
+use crate::pb;
+
+/// As in `Level 1 ends in 9:59 · next 40/80, ante 8`. Empty at a cash table.
+pub fn line(table: &pb::Table, now_us: i64) -> Markup {
+    let tournament = table.settings.as_ref().and_then(|settings| settings.tournament.as_ref());
+    let Some((level, tournament)) = table.level.as_ref().zip(tournament) else { return html! {} };
+    let later = usize::try_from(level.number).ok().and_then(|done| tournament.levels.get(done..)).unwrap_or_default();
+    let (name, verb) = match level.number {
+        0 => ("Play".to_owned(), "starts"),
+        _ if level.is_break => ("Break".to_owned(), "ends"),
+        count => (format!("Level {count}"), "ends"),
+    };
+    html! {
+        p.level {
+            b {
+                (name)
+                @if level.paused {
+                    " paused" @if let Some(left) = level.time_left { " at " (minutes(left.seconds)) }
+                } @else if let Some(end) = level.next_level_time {
+                    " " (verb) " in " (timer(end.seconds * 1000 + i64::from(end.nanos / 1_000_000) - now_us / 1000))
+                }
+            }
+            @if let Some(stakes) = later.iter().find_map(|level| level.stakes) {
+                @if later[0].stakes.is_none() { " · a break, then " } @else { " · next " }
+                (words::stakes(Some(stakes))) ", ante " (number(stakes.ante()))
+            } @else { " · the stakes rise no more" }
+        }
+    }
+}
