@@ -23,14 +23,21 @@ pub fn table(table: &pb::Table, own: &str, button: &dyn Fn(i32) -> Option<Markup
         let dealt = dealt_in.iter().find(|player| player.seat == number);
         // Somebody else can have the seat by now.
         let dealt = dealt.filter(|dealt| seated.map_or(!is_over, |seated| seated.player_id == dealt.player_id));
-        (number <= count || seated.is_some() || dealt.is_some()).then(|| Seat { number, seated, dealt, shows_id, button: button(number) })
+        (number <= count || seated.is_some() || dealt.is_some()).then(|| Seat {
+            number,
+            seated,
+            dealt,
+            shows_id,
+            button: button(number),
+        })
     };
     draw(&(1..=8).filter_map(seat).collect::<Vec<_>>(), hand, own)
 }
 
 /// A hand, with only its own players.
 pub fn hand(hand: &pb::Hand, own: &str) -> Markup {
-    let seats = hand.players.iter().take(8).map(|dealt| Seat { number: dealt.seat, dealt: Some(dealt), ..Seat::default() });
+    let seats =
+        hand.players.iter().take(8).map(|dealt| Seat { number: dealt.seat, dealt: Some(dealt), ..Seat::default() });
     draw(&seats.collect::<Vec<_>>(), Some(hand), own)
 }
 
@@ -108,7 +115,9 @@ fn middle(hand: &pb::Hand) -> Markup {
 }
 
 fn seat(seat: &Seat<'_>, hand: Option<&pb::Hand>, own: &str) -> Markup {
-    let Some((id, name, chips)) = seat.player() else { return seat.button.clone().unwrap_or_else(|| html! { div.free { "Seat " (seat.number) " is free" } }); };
+    let Some((id, name, chips)) = seat.player() else {
+        return seat.button.clone().unwrap_or_else(|| html! { div.free { "Seat " (seat.number) " is free" } });
+    };
     let turn = hand.and_then(|hand| hand.turn.as_ref()).filter(|turn| turn.seat == seat.number);
     let must_cut = hand.is_some_and(|hand| hand.awaits_cut_of(seat.number));
     let stage = hand.map(pb::Hand::status).unwrap_or_default();

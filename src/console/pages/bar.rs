@@ -115,4 +115,3 @@ fn label(legal: &pb::LegalAction) -> String {
         ActionType::Unspecified => "Unknown action".to_owned(),
     }
 }
-

@@ -25,7 +25,9 @@ pub fn serves_self(visit: &Visit, settings: &pb::TableSettings) -> bool {
 pub enum Need {
     Seat,
     /// The player has `held` chips that count against the largest buy-in.
-    Chips { held: i64 },
+    Chips {
+        held: i64,
+    },
 }
 
 fn need(visit: &Visit, table: &pb::Table) -> Option<Need> {
@@ -137,7 +139,7 @@ pub async fn sit_down(visit: &Visit, table: &pb::TableSummary) -> Option<Markup>
     let offer = Funds::read(visit, &table.table_id, settings).await.meet(Need::Seat, settings);
     Some(html! {
         form.buttons method="post" action=(play::path(&table.table_id)) {
-            (hidden("request_id", &format!("{}-{}", visit.id, table.table_id))) (offer.button())
+            (hidden("request_id", &play::request_id(visit, &table.table_id))) (offer.button())
             @if let Some(advice) = &offer.advice { small { (advice) } }
         }
     })

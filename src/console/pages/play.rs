@@ -14,10 +14,15 @@ pub fn path(table_id: &str) -> String {
     format!("/tables/{table_id}/play")
 }
 
+/// One visit can draw several tables. The ids are cut, so that what is appended fits into 64 characters.
+pub fn request_id(visit: &Visit, table_id: &str) -> String {
+    format!("{:.23}-{}", visit.id, table_id.get(24..).unwrap_or_default())
+}
+
 /// A form for [`submit`].
 pub fn form(visit: &Visit, table: &pb::Table, content: &Markup) -> Markup {
     // The id stays the same until the table changes, so the form is not drawn again under the visitor's finger.
-    let request_id = format!("{}-{}-{}-{}", visit.id, table.table_id, table.seq, table.next_hand_number);
+    let request_id = format!("{}-{}-{}", request_id(visit, &table.table_id), table.seq, table.next_hand_number);
     html! { form method="post" action=(path(&table.table_id)) { (hidden("request_id", &request_id)) (content) } }
 }
 

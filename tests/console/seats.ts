@@ -1,0 +1,108 @@
+// Sitting down, arriving and rebuying, and what a table says about itself.
+
+import assert from "node:assert/strict";
+import { click, newTab, shows, watch } from "./support/browser.js";
+import { all, words } from "./support/http.js";
+import { test } from "./support/process.js";
+import { present, Room, WILD } from "./support/room.js";
+
+const SELF = { selfService: true, maxBuyIn: 1000n };
+
+test("the amount on the button works, also without a script, and only once", async () => {
+  const room = await Room.open({ builtIn: true });
+  const ann = await room.visitor("ann");
+  const returnWindow = { seconds: 3600n };
+  // Ann has left each table with 700 chips. Then: its settings, her balance, the bar, and what a tap moves.
+  const cases: [Parameters<Room["table"]>[1], bigint, RegExp, bigint?][] = [
+    [{ maxBuyIn: 1000n }, 1500n, /Sit down with 1,000/, 1000n],
+    [{ maxBuyIn: 1000n }, 600n, /Sit down with 600/, 600n],
+    [{}, 1500n, /Sit down with 400/, 400n],
+    [{ minBuyIn: 500n }, 1500n, /Sit down with 500/, 500n],
+    [{ returnWindow }, 1500n, /Sit down with 700/, 700n],
+    [{ returnWindow }, 650n, /You need 50 more. Ask the host/],
+    [{ minBuyIn: 500n }, 300n, /You need 200 more. Ask the host/],
+    [{}, 0n, /Your wallet is empty. Ask the host/],
+    [{ selfService: false }, 1500n, /^A hand needs two players.$/],
+  ];
+  for (const [index, [settings, balance, text, chips]] of cases.entries()) {
+    const currency = `case-${index}`;
+    const tableId = await room.table({ ann: 700 }, { selfService: true, currency, ...settings });
+    await room.api.leaveSeat({ tableId, playerId: "ann" });
+    await room.api.withdraw({ playerId: "ann", currency, amount: 1700n - balance });
+    const path = `/tables/${tableId}`;
+    const [bar] = all(await ann.page(path), /id="actions">(.*?)<\/form>/g);
+    assert.match(words(bar), text);
+    const fields = [...bar.matchAll(/name="(\w+)" value="(.*?)"/g)].map(([, name, value]) => [name, value]);
+    const tap = () => ann.post(`${path}/play`, { move: "sit-down", amount: "400", ...Object.fromEntries(fields) });
+    for (const { headers } of await Promise.all([tap(), tap()])) assert.equal(headers.location, chips && path);
+    assert.equal((await room.api.getTable({ tableId })).table?.players[0]?.chips, chips, String(text));
+  }
+});
+
+test("a guest takes a free seat, and a player without chips rebuys after a deposit", async () => {
+  const room = await Room.open({ builtIn: true });
+  const tableId = await room.table({}, { ...SELF, guests: { playerIds: ["ann", "bob", "cat"] } });
+  const players = async () => present((await room.api.getTable({ tableId })).table).players;
+  for (const playerId of ["ann", "bob"]) await room.api.deposit({ playerId, amount: 10n });
+  await room.api.takeSeat({ tableId, playerId: "bob", buyIn: 10n, displayName: "cat" });
+  const ann = await newTab(await room.visitor("ann"));
+  await watch(ann, tableId);
+  await shows(ann, "#title", "private");
+  await shows(ann, "#seats", /Guests:\s+ann\s+bob\s+cat/);
+  await shows(ann, ".seat", /cat\s+bob/);
+  await click(ann, "Take seat 5");
+  await shows(ann, '[data-seat="5"] .own', /ann\s+10/);
+
+  // Both are all-in. Only a split pot needs a further hand.
+  while ((await players()).every((player) => player.chips > 0n)) await room.play(tableId, () => WILD);
+  const { playerId } = present((await players()).find((player) => player.chips === 0n));
+  await room.api.sitOut({ tableId, playerId });
+  const tab = await newTab(await room.visitor(playerId));
+  await watch(tab, tableId);
+  await click(tab, "Rebuy 1,000");
+  await shows(tab, "#refusal", /wallet/);
+  await room.api.deposit({ playerId, amount: 2500n });
+  await tab.getByText("Rebuy 1,000").dblclick();
+  await shows(tab, "#actions", /^You are in the next hand.$/);
+  await shows(tab, "#refusal", /^$/);
+  assert.equal(await room.balance(playerId), 1500);
+});
+
+test("a rebuy fills up a short stack once, with what the wallet has by then", async () => {
+  const room = await Room.open({ builtIn: true });
+  const [tableId, ann] = [await room.table({ ann: 150, bob: 500 }, SELF), await room.visitor("ann")];
+  const path = `/tables/${tableId}`;
+  assert.match(await ann.page(path), /Rebuy 850/);
+  await room.deal(tableId);
+  assert.doesNotMatch(await ann.page(path), /Rebuy/);
+  await room.api.withdraw({ playerId: "ann", amount: 700n });
+  const tap = () => ann.post(`${path}/play`, { move: "rebuy", amount: "850", request_id: "tap" });
+  assert.deepEqual([(await tap()).status, await room.balance("ann")], [303, 0]);
+  await room.api.deposit({ playerId: "ann", amount: 100n });
+  assert.deepEqual([(await tap()).status, await room.balance("ann")], [303, 100]);
+});
+
+test("a tournament table shows its level, its clock and the next stakes, and has no rake to collect", async () => {
+  const room = await Room.open({ builtIn: true });
+  const [host, duration] = [await room.visitor("host"), { seconds: 3600n }];
+  const levels = [20n, 40n, 0n, 100n].map((smallBet) => ({ stakes: smallBet ? { smallBet } : undefined, duration }));
+  const cases: [minutes: number, running: RegExp, paused: RegExp][] = [
+    [-29, /Play starts in 2\d:\d\d · next 20\/40, ante 4/, /Play paused · next 20\/40/],
+    [1, /Level 1 ends in 5\d:\d\d · next 40\/80, ante 8/, /Level 1 paused at 5\d:\d\d · next/],
+    [61, /Level 2 ends in 5\d:\d\d · a break, then 100\/200/, /Level 2 paused at/],
+    [121, /Break ends in 5\d:\d\d · next 100\/200/, /Break paused at/],
+    [181, /Level 4 · the stakes rise no more/, /Level 4 paused · /],
+  ];
+  for (const [minutes, running, paused] of cases) {
+    const tournament = { startTime: { seconds: BigInt(Date.now() - minutes * 60_000) / 1000n }, levels };
+    const game = { tournament, timeToAct: duration, stakes: undefined, rake: undefined };
+    const tableId = await room.table({}, { currency: "cup", ...game });
+    const before = words(await host.page(`/tables/${tableId}`));
+    assert.match(before, running);
+    assert.doesNotMatch(before, /Collect rake/);
+    await room.api.pauseTournament({ tableId, reason: "dinner" });
+    const after = await host.page(`/tables/${tableId}`);
+    for (const text of [paused, /“Pause again” stops/]) assert.match(words(after), text);
+    assert.doesNotMatch(after, /role="timer"/);
+  }
+});
