@@ -9,7 +9,7 @@ import { test } from "./support/process.js";
 import { present, Room, WILD } from "./support/room.js";
 
 const PHONE = { width: 390, height: 664 };
-const OTHERS = [[360, 640], [740, 340], [1280, 760]].map(([width, height]) => ({ width, height }));
+const OTHERS = [[360, 640], [740, 340], [1280, 800]].map(([width, height]) => ({ width, height }));
 
 /** Runs in the page. */
 function faultsOfLayout(): string[] {
@@ -17,7 +17,7 @@ function faultsOfLayout(): string[] {
   const check = (selector: string, fault: string, isGood: (box: DOMRect, element: Element) => boolean) => {
     for (const element of document.querySelectorAll(selector)) {
       if (isGood(element.getBoundingClientRect(), element)) continue;
-      faults.push(`${element.className} "${element.textContent}" ${fault}`);
+      faults.push(`${element.className} "${element.textContent?.slice(0, 20)}" ${fault}`);
     }
   };
   const reaches = (one: DOMRect, other: DOMRect) => one.right > other.left + 1 && one.bottom > other.top + 1;
