@@ -52,7 +52,8 @@ const playerId = (index: number) => `${index}`.padEnd(64, "W");
 
 async function seventhStreet(room: Room, stacks: bigint[]): Promise<Hand> {
   const game = { stakes: { smallBet: 20_000n }, timeToAct: { seconds: 3000n } };
-  const tableId = await room.table({}, { ...game, displayName: "W".repeat(100), selfService: true });
+  const seatCount = stacks.length;
+  const tableId = await room.table({}, { ...game, seatCount, displayName: "W".repeat(100), selfService: true });
   for (const [index, amount] of stacks.entries()) {
     await room.api.deposit({ playerId: playerId(index), amount });
     await room.api.takeSeat({ tableId, playerId: playerId(index), buyIn: amount, displayName: "W".repeat(40) });
@@ -84,5 +85,15 @@ test("2 to 8 players with long names fit on a phone, on seventh street and at th
   }
   await watch(tab, await room.table(undefined, { selfService: true }));
   bars.add(await measure(tab, "free-seats", OTHERS));
+  const tableId = await room.tournament("cup");
+  for (let index = 0; index < 6; index++) {
+    await room.api.deposit({ playerId: playerId(index), amount: 500n, currency: "cup" });
+    await room.api.takeSeat({ tableId, playerId: playerId(index), buyIn: 500n });
+  }
+  await room.deal(tableId);
+  await room.api.pauseTournament({ tableId, reason: "dinner" });
+  // Neither the notice of a form nor that of the pause may push the table down.
+  await watch(tab, `${tableId}?done=seat`);
+  bars.add(await measure(tab, "tournament", OTHERS.slice(0, 2)));
   assert.equal(bars.size, 1, `the bar moves: ${[...bars]}`);
 });
