@@ -24,6 +24,7 @@ mod input;
 pub mod keyfile;
 pub mod lab;
 pub mod ledger;
+mod lists;
 pub mod pb;
 mod postgres_url;
 pub mod record;

@@ -78,7 +78,8 @@ const WALLS: &[(&str, &[&str])] = &[
     ),
     ("client", &["engine", "input", "pb", "trust"]),
     ("cutter", &["client", "engine", "evidence", "fairness", "ledger", "pb", "record", "world"]),
-    ("console", &["client", "engine", "evidence", "identity", "ledger", "pb", "text", "world"]),
+    ("lists", &["pb", "text"]),
+    ("console", &["client", "engine", "evidence", "identity", "ledger", "lists", "pb", "text", "world"]),
     (
         "lab",
         &[

@@ -14,7 +14,7 @@ const NAMED_TABLES: usize = 5000;
 
 #[derive(Default)]
 pub(super) struct TableNames {
-    by_id: BTreeMap<String, String>,
+    pub by_id: BTreeMap<String, String>,
     /// How many tables have each name.
     uses: BTreeMap<String, usize>,
 }
@@ -52,7 +52,7 @@ impl TableNames {
     }
 
     /// Empty if it is not known.
-    pub fn name(&self, id: &str) -> &str {
+    fn name(&self, id: &str) -> &str {
         self.by_id.get(id).map_or("", String::as_str)
     }
 

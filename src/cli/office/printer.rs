@@ -1,11 +1,9 @@
 //! Prints a list as text, CSV or JSON. CSV and JSON go out page by page, so a list of any length needs little memory.
 
-use std::borrow::Borrow;
-
 use jiff::tz::TimeZone;
 use serde_json::Value;
 
-use super::columns::{Cell, Column, align};
+use super::columns::align;
 use super::names::TableNames;
 use super::options::Format;
 use super::service::{List, Pages};
@@ -13,6 +11,7 @@ use super::times::Period;
 use crate::cli::args::zone;
 use crate::cli::exit::{CLEAN, FINDING};
 use crate::cli::output::{warn, write};
+use crate::lists::{Cell, Column, csv_line};
 use crate::text::{for_json, for_message};
 
 /// All that is printed around the rows.
@@ -43,7 +42,7 @@ impl Frame {
     }
 
     pub fn period(self, period: &Period) -> Frame {
-        let [from, until] = period.bounds().map(|time| Cell::time(time).to_json(&period.zone, &self.names));
+        let [from, until] = period.bounds().map(|time| Cell::time(time).to_json(&period.zone, &self.names.by_id));
         let frame = Frame { title: format!("{}, {period}", self.title), zone: period.zone.clone(), ..self };
         frame.field("time_zone", zone::name(&period.zone)).field("from", from).field("until", until)
     }
@@ -137,11 +136,6 @@ pub(super) fn warn_if_cut<L: List>(pages: &Pages<'_, L>) {
     }
 }
 
-/// It ends as in RFC 4180, like the lines of `export`.
-fn csv_line(fields: &[impl Borrow<str>]) -> String {
-    fields.join(",") + "\r\n"
-}
-
 /// The inside of a JSON object, in this order.
 fn members(fields: &[(&str, Value)]) -> String {
     let members: Vec<String> = fields.iter().map(|(key, value)| format!("\"{key}\":{value}")).collect();
@@ -161,8 +155,10 @@ struct Printer<'a, R> {
 
 impl<'a, R> Printer<'a, R> {
     fn new(frame: Frame, format: Format, columns: &'a [Column<R>]) -> Self {
-        let columns: Vec<_> =
-            columns.iter().filter(|column| format != Format::Text || column.heading.is_some()).collect();
+        // People see the column of the currency only if the title names none.
+        let is_in_title = frame.fields.iter().any(|(key, value)| *key == "currency" && !value.is_null());
+        let is_shown = |column: &Column<R>| column.heading.is_some() && !(is_in_title && column.key == "currency");
+        let columns: Vec<_> = columns.iter().filter(|column| format != Format::Text || is_shown(column)).collect();
         let buffer = match format {
             Format::Text => String::new(),
             Format::Csv => csv_line(&columns.iter().map(|column| column.key).collect::<Vec<_>>()),
@@ -178,11 +174,11 @@ impl<'a, R> Printer<'a, R> {
         match self.format {
             Format::Text => self.table.push(cells.map(|(_, cell)| cell).collect()),
             Format::Csv => {
-                let fields: Vec<_> = cells.map(|(_, cell)| cell.to_csv(zone, names)).collect();
+                let fields: Vec<_> = cells.map(|(_, cell)| cell.to_csv(zone, &names.by_id)).collect();
                 self.buffer.push_str(&csv_line(&fields));
             }
             Format::Json => {
-                let fields: Vec<_> = cells.map(|(key, cell)| (key, cell.to_json(zone, names))).collect();
+                let fields: Vec<_> = cells.map(|(key, cell)| (key, cell.to_json(zone, &names.by_id))).collect();
                 self.buffer.extend([if self.is_empty { "\n{" } else { ",\n{" }, &members(&fields), "}"]);
             }
         }

@@ -2,11 +2,11 @@
 
 use jiff::tz::TimeZone;
 
-use super::columns::{Cell, Column, detail, shown};
 use super::options::ListArgs;
 use super::printer::Frame;
 use super::service::ServiceArgs;
 use crate::cli::args::zone;
+use crate::lists::records;
 use crate::pb;
 
 /// Options of `staff-records`.
@@ -27,23 +27,6 @@ pub(in crate::cli) struct StaffRecordsArgs {
 
 /// Prints the records.
 pub(in crate::cli) async fn run(args: &StaffRecordsArgs) -> anyhow::Result<u8> {
-    let columns: [Column<pb::StaffRecord>; _] = [
-        shown("number", "Number", |record| Cell::Integer(record.number)),
-        shown("time", "Time", |record| Cell::time(record.time)),
-        shown("kind", "Kind", |record| {
-            Cell::Text(record.kind().as_str_name().trim_start_matches("STAFF_RECORD_KIND_").to_lowercase())
-        }),
-        shown("subject", "Subject", |record| Cell::text(&record.subject)),
-        shown("withdrawals", "Withdrawals", |record| match record.kind() {
-            pb::StaffRecordKind::PlayerSuspended => {
-                Cell::text(if record.block_withdrawals { "blocked" } else { "allowed" })
-            }
-            _ => Cell::Absent,
-        }),
-        shown("caller_name", "By", |record| Cell::text(&record.caller_name)),
-        shown("reason", "Reason", |record| Cell::text(&record.reason)),
-        detail("request_id", |record| Cell::text(&record.request_id)),
-    ];
     let frame = match &args.subject {
         Some(subject) => Frame::new(&format!("Staff records of {subject}"), None)
             .hint("the spelling of the subject (case matters, and that of a pause is the id of its table)"),
@@ -54,5 +37,5 @@ pub(in crate::cli) async fn run(args: &StaffRecordsArgs) -> anyhow::Result<u8> {
         pb::ListStaffRecordsRequest { subject: args.subject.clone().unwrap_or_default(), ..Default::default() };
     let (_, pages) = service.list(request, args.list.limit()).await?;
     let frame = frame.time_zone(args.time_zone.clone().unwrap_or_else(zone::of_machine));
-    frame.print(args.list.format(), &columns, pages, Ok).await
+    frame.print(args.list.format(), records::STAFF_RECORDS, pages, Ok).await
 }

@@ -3,13 +3,13 @@
 use super::scope::ScopeArgs;
 use crate::cli::args::zone;
 use crate::cli::exit::{CLEAN, FINDING};
-use crate::cli::office::columns::Cell::{self, Integer, TableName};
-use crate::cli::office::columns::{Column, detail, grouped, shown};
+use crate::cli::office::columns::grouped;
 use crate::cli::office::names::TableNames;
 use crate::cli::office::options::{CurrencyArgs, FormatArgs};
 use crate::cli::office::printer::Frame;
 use crate::cli::office::service::ServiceArgs;
 use crate::cli::output::warn;
+use crate::lists::reports;
 use crate::pb;
 
 /// Options of `report rake`.
@@ -29,25 +29,11 @@ enum Grouping {
     Player,
 }
 
-type RakeColumn = Column<pb::RakeReportRow>;
-
-const HANDS: RakeColumn = shown("hand_count", "Hands", |row| Integer(row.hand_count));
-const RAKE: RakeColumn = shown("rake", "Rake", |row| Integer(row.rake));
-const BY_DAY: &[RakeColumn] = &[shown("day", "Day", |row| Cell::text(&row.day)), HANDS, RAKE];
-const BY_PLAYER: &[RakeColumn] = &[shown("player_id", "Player", |row| Cell::text(&row.player_id)), HANDS, RAKE];
-const BY_TABLE: &[RakeColumn] = &[
-    detail("table_id", |row| Cell::text(&row.table_id)),
-    shown("table_name", "Table", |row| TableName(row.table_id.clone())),
-    HANDS,
-    RAKE,
-    shown("uncollected_rake", "Uncollected now", |row| Integer(row.uncollected_rake)),
-];
-
 pub(super) async fn rake(RakeArgs { by, scope }: &RakeArgs) -> anyhow::Result<u8> {
     let (subject, grouping, columns) = match by {
-        Grouping::Day => ("Rake by day", pb::RakeGrouping::Day, BY_DAY),
-        Grouping::Table => ("Rake by table", pb::RakeGrouping::Table, BY_TABLE),
-        Grouping::Player => ("Rake by player", pb::RakeGrouping::Player, BY_PLAYER),
+        Grouping::Day => ("Rake by day", pb::RakeGrouping::Day, reports::RAKE_BY_DAY),
+        Grouping::Table => ("Rake by table", pb::RakeGrouping::Table, reports::RAKE_BY_TABLE),
+        Grouping::Player => ("Rake by player", pb::RakeGrouping::Player, reports::RAKE_BY_PLAYER),
     };
     let (period, service) = (scope.period()?, scope.service.connect().await?);
     let [start_time, end_time] = period.bounds();

@@ -2,10 +2,9 @@
 
 use super::scope::ScopeArgs;
 use crate::cli::args::parse_player;
-use crate::cli::office::columns::Cell::{self, Absent, Integer, TableName};
-use crate::cli::office::columns::{Column, detail, shown};
 use crate::cli::office::names::TableNames;
 use crate::engine::PlayerId;
+use crate::lists::reports;
 use crate::pb;
 
 /// Options of `report sessions`.
@@ -18,20 +17,6 @@ pub(in crate::cli) struct SessionsArgs {
     scope: ScopeArgs,
 }
 
-const SESSIONS: &[Column<pb::PlayerSession>] = &[
-    detail("player_id", |session| Cell::text(&session.player_id)),
-    shown("start_time", "Sat down", |session| Cell::time(session.start_time)),
-    shown("end_time", "Left", |session| Cell::time(session.end_time)),
-    detail("table_id", |session| Cell::text(&session.table_id)),
-    shown("table_name", "Table", |session| TableName(session.table_id.clone())),
-    shown("hand_count", "Hands", |session| Integer(session.hand_count)),
-    shown("bought_in", "Bought in", |session| Integer(session.bought_in)),
-    // A zero would look as if a player who still sits there had lost everything.
-    shown("cashed_out", "Cashed out", |session| session.end_time.map_or(Absent, |_| Integer(session.cashed_out))),
-    shown("rake", "Rake", |session| Integer(session.rake)),
-    shown("result", "Result", |session| Integer(session.result)),
-];
-
 pub(super) async fn sessions(SessionsArgs { player, scope }: &SessionsArgs) -> anyhow::Result<u8> {
     let (period, service) = (scope.period()?, scope.service.connect().await?);
     let [start_time, end_time] = period.bounds();
@@ -40,7 +25,7 @@ pub(super) async fn sessions(SessionsArgs { player, scope }: &SessionsArgs) -> a
     let (report, pages) = service.list(request, scope.list.limit()).await?;
     let names = TableNames::newest(&service, Some(scope.currency.name())).await?;
     let frame = scope.frame(&format!("Sessions of {player}"), &period, report.coverage).of_players().names(names);
-    frame.print(scope.list.format(), SESSIONS, pages, Ok).await
+    frame.print(scope.list.format(), reports::SESSIONS, pages, Ok).await
 }
 
 /// Options of `report pair`.
@@ -55,15 +40,6 @@ pub(in crate::cli) struct PairArgs {
     #[command(flatten)]
     scope: ScopeArgs,
 }
-
-const SHARED_HANDS: &[Column<pb::SharedHand>] = &[
-    shown("hand_id", "Id", |hand| Cell::text(&hand.hand_id)),
-    shown("end_time", "Settled", |hand| Cell::time(hand.end_time)),
-    detail("table_id", |hand| Cell::text(&hand.table_id)),
-    shown("table_name", "Table", |hand| TableName(hand.table_id.clone())),
-    shown("hand_number", "Hand", |hand| Integer(hand.hand_number.into())),
-    shown("net_flow", "Net flow", |hand| Integer(hand.net_flow)),
-];
 
 pub(super) async fn pair(PairArgs { player, other, scope }: &PairArgs) -> anyhow::Result<u8> {
     anyhow::ensure!(player != other, "expected two different players, but both are {player}");
@@ -90,5 +66,5 @@ pub(super) async fn pair(PairArgs { player, other, scope }: &PairArgs) -> anyhow
         .total("chips_lost", &format!("Chips from {player} to {other}"), pair.chips_lost)
         .total("chips_won", &format!("Chips from {other} to {player}"), pair.chips_won)
         .total("net_flow", &format!("Net flow from {player} to {other}"), pair.net_flow);
-    frame.print(scope.list.format(), SHARED_HANDS, pages, Ok).await
+    frame.print(scope.list.format(), reports::SHARED_HANDS, pages, Ok).await
 }

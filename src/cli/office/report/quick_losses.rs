@@ -2,29 +2,15 @@
 
 use super::scope::{SCAN_TIMEOUT, ScopeArgs};
 use crate::cli::exit::CLEAN;
-use crate::cli::office::columns::Cell::{self, Ids, Integer, Real};
-use crate::cli::office::columns::{Column, detail, grouped};
+use crate::cli::office::columns::grouped;
 use crate::cli::office::options::Format;
 use crate::cli::office::printer::warn_if_cut;
 use crate::cli::output::warn;
+use crate::lists::reports;
 use crate::pb;
 
 const CAUTION: &str = "A quick loss is a reason to look, never a proof. \
                        Losses in 12 hands or fewer, and those that look like normal play, are missed.";
-
-const COLUMNS: &[Column<pb::QuickLoss>] = &[
-    detail("player_id", |loss| Cell::text(&loss.player_id)),
-    detail("receiver_ids", |loss| Ids(loss.receiver_ids.clone())),
-    detail("start_time", |loss| Cell::time(loss.start_time)),
-    detail("end_time", |loss| Cell::time(loss.end_time)),
-    detail("hand_count", |loss| Integer(loss.hand_count)),
-    detail("bought_in", |loss| Integer(loss.bought_in)),
-    detail("chips_lost", |loss| Integer(loss.chips_lost)),
-    detail("small_bets_lost", |loss| Real(loss.small_bets_lost)),
-    detail("receiver_share", |loss| Real(loss.receiver_share)),
-    detail("steadiness", |loss| Real(loss.steadiness)),
-    detail("hand_ids", |loss| Ids(loss.hand_ids.clone())),
-];
 
 pub(super) async fn run(scope: &ScopeArgs) -> anyhow::Result<u8> {
     let (period, service) = (scope.period()?, scope.service.connect_with_timeout(SCAN_TIMEOUT).await?);
@@ -37,7 +23,7 @@ pub(super) async fn run(scope: &ScopeArgs) -> anyhow::Result<u8> {
         warn(CAUTION);
     }
     if format != Format::Text {
-        return frame.print(format, COLUMNS, pages, Ok).await;
+        return frame.print(format, reports::QUICK_LOSSES, pages, Ok).await;
     }
     let mut lines = Vec::new();
     while let Some(losses) = pages.next().await? {

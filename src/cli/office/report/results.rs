@@ -3,9 +3,8 @@
 use uuid::Uuid;
 
 use super::scope::{SCAN_TIMEOUT, ScopeArgs};
-use crate::cli::office::columns::Cell::{self, Integer};
-use crate::cli::office::columns::{Column, shown};
 use crate::cli::office::names::TableNames;
+use crate::lists::reports;
 use crate::pb;
 
 /// Options of `report results`.
@@ -17,16 +16,6 @@ pub(in crate::cli) struct ResultsArgs {
     #[command(flatten)]
     scope: ScopeArgs,
 }
-
-const COLUMNS: &[Column<pb::PlayerResult>] = &[
-    shown("player_id", "Player", |row| Cell::text(&row.player_id)),
-    shown("display_name", "Name", |row| Cell::text(&row.display_name)),
-    shown("hand_count", "Hands", |row| Integer(row.hand_count)),
-    shown("bought_in", "Bought in", |row| Integer(row.bought_in)),
-    shown("cashed_out", "Cashed out", |row| Integer(row.cashed_out)),
-    shown("rake", "Rake", |row| Integer(row.rake)),
-    shown("result", "Result", |row| Integer(row.result)),
-];
 
 pub(super) async fn run(ResultsArgs { table, scope }: &ResultsArgs) -> anyhow::Result<u8> {
     let (period, service) = (scope.period()?, scope.service.connect_with_timeout(SCAN_TIMEOUT).await?);
@@ -46,5 +35,5 @@ pub(super) async fn run(ResultsArgs { table, scope }: &ResultsArgs) -> anyhow::R
         .total("total_cashed_out", "Cashed out", report.total_cashed_out)
         .total("total_rake", "Rake", report.total_rake)
         .total("total_result", "Sum of the results", report.total_result);
-    frame.print(scope.list.format(), COLUMNS, pages, Ok).await
+    frame.print(scope.list.format(), reports::RESULTS, pages, Ok).await
 }

@@ -1,0 +1,114 @@
+//! The columns of what the dealer has recorded.
+
+use super::Cell::{self, Absent, Currency, Ids, Integer, TableName};
+use super::{Column, detail, shown};
+use crate::pb;
+
+pub(crate) const TABLES: &[Column<(pb::TableSettings, pb::TableSummary)>] = &[
+    shown("table_id", "Id", |(_, table)| Cell::text(&table.table_id)),
+    shown("table_name", "Name", |(settings, _)| Cell::text(&settings.display_name)),
+    shown("status", "Status", |(_, table)| Cell::text(table_status(table))),
+    shown("currency", "Currency", |(settings, _)| Currency(settings.currency.clone())),
+    // For a tournament, the list has only the stakes of the first level. They would pass for the present ones.
+    shown("small_bet", "Small bet", |(settings, _)| {
+        small_bet(settings.stakes.filter(|_| settings.tournament.is_none()))
+    }),
+    shown("seat_count", "Seats", |(settings, _)| Integer(settings.seat_count.into())),
+    shown("player_ids", "Players", |(_, table)| Ids(table.player_ids.clone())),
+];
+
+pub(crate) const HANDS: &[Column<pb::HandSummary>] = &[
+    shown("hand_id", "Id", |hand| Cell::text(&hand.hand_id)),
+    shown("start_time", "Began", |hand| Cell::time(hand.start_time)),
+    detail("end_time", |hand| Cell::time(hand.end_time)),
+    detail("table_id", |hand| Cell::text(&hand.table_id)),
+    shown("table_name", "Table", |hand| TableName(hand.table_id.clone())),
+    shown("hand_number", "Hand", |hand| Integer(hand.hand_number.into())),
+    shown("status", "Status", |hand| Cell::text(hand_status(hand.status()))),
+    shown("currency", "Currency", |hand| Currency(hand.currency.clone())),
+    detail("small_bet", |hand| small_bet(hand.stakes)),
+    shown("total_pot", "Pot", |hand| Integer(hand.total_pot)),
+    shown("rake", "Rake", |hand| Integer(hand.rake)),
+    detail("player_ids", |hand| players(hand, |_| true)),
+    shown("winner_ids", "Winners", |hand| players(hand, |player| player.won > 0)),
+    detail("result", |hand| Cell::text(&hand.result)),
+];
+
+pub(crate) const WALLETS: &[Column<pb::Wallet>] = &[
+    shown("player_id", "Player", |wallet| Cell::text(&wallet.player_id)),
+    shown("currency", "Currency", |wallet| Currency(wallet.currency.clone())),
+    shown("balance", "Balance", |wallet| Integer(wallet.balance)),
+    shown("transfer_count", "Transfers", |wallet| Integer(wallet.seq.into())),
+];
+
+pub(crate) const STAFF_RECORDS: &[Column<pb::StaffRecord>] = &[
+    shown("number", "Number", |record| Cell::Integer(record.number)),
+    shown("time", "Time", |record| Cell::time(record.time)),
+    shown("kind", "Kind", |record| {
+        Cell::Text(record.kind().as_str_name().trim_start_matches("STAFF_RECORD_KIND_").to_lowercase())
+    }),
+    shown("subject", "Subject", |record| Cell::text(&record.subject)),
+    shown("withdrawals", "Withdrawals", |record| match record.kind() {
+        pb::StaffRecordKind::PlayerSuspended => {
+            Cell::text(if record.block_withdrawals { "blocked" } else { "allowed" })
+        }
+        _ => Cell::Absent,
+    }),
+    shown("caller_name", "By", |record| Cell::text(&record.caller_name)),
+    shown("reason", "Reason", |record| Cell::text(&record.reason)),
+    detail("request_id", |record| Cell::text(&record.request_id)),
+];
+
+pub(crate) const TRANSFERS: &[Column<pb::Transfer>] = &[
+    detail("player_id", |transfer| Cell::text(&transfer.player_id)),
+    detail("currency", |transfer| Currency(transfer.currency.clone())),
+    detail("seq", |transfer| Integer(transfer.seq.into())),
+    detail("time", |transfer| Cell::time(transfer.time)),
+    detail("type", |transfer| {
+        Cell::Text(transfer.r#type().as_str_name().trim_start_matches("TRANSFER_TYPE_").to_lowercase())
+    }),
+    detail("amount", |transfer| Integer(transfer.amount)),
+    detail("balance", |transfer| Integer(transfer.balance)),
+    detail("table_id", |transfer| Cell::text(&transfer.table_id)),
+    detail("table_name", |transfer| TableName(transfer.table_id.clone())),
+    detail("reference", |transfer| Cell::text(&transfer.reference)),
+];
+
+pub(crate) const DECK_OPENINGS: &[Column<pb::DeckOpening>] = &[
+    detail("time", |opening| Cell::time(opening.time)),
+    detail("hand_id", |opening| Cell::text(&opening.hand_id)),
+    detail("table_id", |opening| Cell::text(&opening.table_id)),
+    detail("table_name", |opening| TableName(opening.table_id.clone())),
+    detail("hand_number", |opening| Integer(opening.hand_number.into())),
+    detail("opened_by", |opening| Cell::text(&opening.opened_by)),
+    detail("caller_name", |opening| Cell::text(&opening.caller_name)),
+    detail("reason", |opening| Cell::text(&opening.reason)),
+    detail("quiet", |opening| Cell::Text(opening.quiet.to_string())),
+];
+
+fn table_status(table: &pb::TableSummary) -> &'static str {
+    match table.status() {
+        pb::TableStatus::Open if table.closing => "closing",
+        pb::TableStatus::Open => "open",
+        pb::TableStatus::Closed => "closed",
+        pb::TableStatus::Unspecified => "unknown",
+    }
+}
+
+fn small_bet(stakes: Option<pb::Stakes>) -> Cell {
+    stakes.map_or(Absent, |stakes| Integer(stakes.small_bet))
+}
+
+fn hand_status(status: pb::HandStatus) -> &'static str {
+    match status {
+        pb::HandStatus::Playing => "playing",
+        pb::HandStatus::PlayedOut => "played_out",
+        pb::HandStatus::Settled => "settled",
+        pb::HandStatus::Voided => "voided",
+        pb::HandStatus::Unspecified => "unknown",
+    }
+}
+
+fn players(hand: &pb::HandSummary, is_wanted: fn(&pb::HandSummaryPlayer) -> bool) -> Cell {
+    Ids(hand.players.iter().filter(|player| is_wanted(player)).map(|player| player.player_id.clone()).collect())
+}
