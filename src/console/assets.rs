@@ -14,6 +14,8 @@ pub(super) fn at(path: &str) -> Option<Response> {
         "/assets/audit.js" => (SCRIPT, include_str!("assets/audit.js")),
         "/assets/dom.js" => (SCRIPT, include_str!("assets/dom.js")),
         "/assets/form.js" => (SCRIPT, include_str!("assets/form.js")),
+        "/assets/guests.js" => (SCRIPT, include_str!("assets/guests.js")),
+        "/assets/home.js" => (SCRIPT, include_str!("assets/home.js")),
         "/assets/live.js" => (SCRIPT, include_str!("assets/live.js")),
         "/assets/replay.js" => (SCRIPT, include_str!("assets/replay.js")),
         "/check-a-hand.html" => return verify::file(path).map(|(kind, body)| http::download(&path[1..], kind, body)),

@@ -13,6 +13,8 @@ use url::form_urlencoded;
 
 use crate::client::{Problem, ProblemKind};
 
+/// What pages call the currency without a name. No other one can be called so.
+pub(super) const DEFAULT_CURRENCY: &str = "(default)";
 const MAX_FORM_BYTES: usize = 32 * 1024;
 const FORM_TIMEOUT: Duration = Duration::from_secs(10);
 
@@ -37,7 +39,8 @@ impl Params {
 
     /// Empty if it is missing. Pasted values often have spaces around them, so those are dropped.
     pub fn get(&self, name: &str) -> &str {
-        self.0.iter().find(|(key, _)| key == name).map_or("", |(_, value)| value.trim())
+        let value = self.0.iter().find(|(key, _)| key == name).map_or("", |(_, value)| value.trim());
+        if name.ends_with("currency") && value == DEFAULT_CURRENCY { "" } else { value }
     }
 
     pub fn has(&self, name: &str) -> bool {

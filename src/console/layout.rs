@@ -49,9 +49,11 @@ pub(super) fn document(visit: Option<&Visit>, title: &str, content: &Markup) -> 
                 link rel="stylesheet" href="/assets/table.css";
             }
             body {
-                header.top {
+                header.top.short[visit.is_none_or(|visit| visit.is(Role::Player))] {
                     a.skip href="#main" { "Skip to the content" }
-                    a.brand href="/" { img src="/assets/icon.svg" alt="" width="26" height="26"; "Razz dealer" }
+                    a.brand href="/" aria-label="Razz dealer" {
+                        img src="/assets/icon.svg" alt="" width="26" height="26"; span { "Razz dealer" }
+                    }
                     @if let Some(visit) = visit { (navigation(visit)) }
                 }
                 main id="main" {
@@ -61,6 +63,9 @@ pub(super) fn document(visit: Option<&Visit>, title: &str, content: &Markup) -> 
                 footer {
                     @if let Some(visit) = visit {
                         a href=(links::verify(&visit.console)) { "Check a hand yourself" }
+                        @if !visit.caller.caller_name.is_empty() {
+                            span { "Signed in as " (visit.roles().map(Role::name).collect::<Vec<_>>().join(", ")) }
+                        }
                         span { "Times in " (visit.console.time_zone.iana_name().unwrap_or("the console's zone")) }
                         span { "razz-dealer " (visit.caller.version) }
                     } @else {
@@ -81,6 +86,7 @@ fn navigation(visit: &Visit) -> Markup {
         ("/player", "My account", is_player),
         ("/results", "Results", visit.may("ListResults")),
         ("/suspicious", "Suspicious pairs", visit.may("ListSuspiciousPairs")),
+        ("/suspicious#quick-losses", "Quick losses", visit.may("ListQuickLosses")),
         ("/staff-records", "Staff records", visit.may("ListStaffRecords")),
         ("/audit", "Audit", visit.may("Reconcile")),
     ];
@@ -96,10 +102,7 @@ fn navigation(visit: &Visit) -> Markup {
         }
         @if !visit.caller.caller_name.is_empty() {
             form.who method="post" action="/sign-out" {
-                span {
-                    (words::text(&visit.caller.caller_name))
-                    small { (visit.roles().map(Role::name).collect::<Vec<_>>().join(", ")) }
-                }
+                (words::text(&visit.caller.caller_name))
                 button { "Sign out" }
             }
         }

@@ -26,6 +26,7 @@ mod forms;
 mod guard;
 mod html;
 mod http;
+mod known;
 mod layout;
 mod pages;
 mod routes;

@@ -10,7 +10,8 @@ use hyper::{Method, Request};
 
 use super::http::{self, Answer, Params, Response};
 use super::pages::{
-    audit, downloads, hand, hands, live, pairs, play, player, results, room, search, sign_in, staff, table, wallets,
+    audit, csv, downloads, hand, hands, live, pairs, play, player, results, room, search, sign_in, staff, table,
+    wallets,
 };
 use super::visit::Visit;
 use super::{Console, assets, forms, guard, layout};
@@ -66,7 +67,6 @@ fn route(visit: &Arc<Visit>, is_post: bool) -> BoxFuture<'_, Answer> {
         (GET, ["players"]) => wallets::page(visit).boxed(),
         (GET, ["player"]) => player::page(visit).boxed(),
         (GET, ["results"]) => results::page(visit).boxed(),
-        (GET, ["results.csv"]) => results::csv(visit).boxed(),
         (GET, ["pair"]) => pairs::pair(visit).boxed(),
         (GET, ["suspicious"]) => pairs::suspicious(visit).boxed(),
         (GET, ["audit"]) => audit::page(visit).boxed(),
@@ -74,6 +74,7 @@ fn route(visit: &Arc<Visit>, is_post: bool) -> BoxFuture<'_, Answer> {
         (GET, ["staff-records"]) => staff::page(visit).boxed(),
         (GET, &["do", form]) => forms::show(visit, form).boxed(),
         (POST, &["do", form]) => forms::submit(visit, form).boxed(),
+        (GET, &[file]) => csv::file(visit, file),
         _ => std::future::ready(Err(http::not_found())).boxed(),
     }
 }

@@ -24,12 +24,12 @@ test("a host runs a club through every form, without the role platform", async (
   assert.equal(await tab.evaluate(() => document.cookie), "");
 
   await follow(tab, "Deposit");
-  await submit(tab, { Player: "ann", Amount: "1,000" }, "Continue");
-  await refuses("Amount", /digits only/);
+  await submit(tab, { Player: "ann", Amount: "1.000" }, "Continue");
+  await refuses("Amount", /1500 or 1,500/);
   await submit(tab, { Amount: "100" }, "Continue");
   await shows(tab, "main", /Is this right.*ann.*100.*A new wallet/s);
   await follow(tab, "Change");
-  await submit(tab, { Amount: "1000" }, "Continue");
+  await submit(tab, { Amount: "1,000" }, "Continue");
   assert.equal(await room.balance("ann"), 0);
   await tab.getByRole("button", { name: "Deposit" }).dblclick();
   await shows(tab, "main", "The deposit is booked");
@@ -42,13 +42,21 @@ test("a host runs a club through every form, without the role platform", async (
 
   await follow(tab, "Room");
   await follow(tab, "New table");
+  assert.equal(await tab.locator("main :is(input, select):visible").count(), 5);
+  await click(tab, "More");
   const noClocks = { "Time to act": "", "Pause between hands": "" };
   await submit(tab, { Name: "Kitchen", Seats: "9", Rake: "1", "Rake step": "20", ...noClocks }, "Create the table");
   await refuses("Seats", /8/);
+  await click(tab, "More");
+  await tab.getByLabel("Add a player").selectOption("ann");
   await submit(tab, { Seats: "4" }, "Create the table");
+  await refuses("Guests", /tick “Private”/);
+  await tab.getByLabel("Private").check();
+  await follow(tab, "Create the table");
   const [{ tableId, settings }] = (await room.api.listTables()).tables;
   const table = async () => present((await room.api.getTable({ tableId })).table);
   assert.deepEqual([settings?.displayName, settings?.seatCount, settings?.rake?.step], ["Kitchen", 4, 20n]);
+  assert.deepEqual(settings?.guests?.playerIds, ["ann"]);
   await follow(tab, "Settings");
   // What a colleague changes meanwhile stays.
   await room.api.updateTable({ tableId, settings: { seatCount: 5 }, updateMask: { paths: ["seat_count"] } });
@@ -60,6 +68,7 @@ test("a host runs a club through every form, without the role platform", async (
   await follow(tab, "Seat a player");
   await submit(tab, { Player: "nan", "Buy-in": "700" }, "Continue");
   await refuses("Player", /no wallet/);
+  await tab.getByLabel("Deal them in at once").check();
   await submit(tab, { Player: "ann", "Buy-in": "700", Name: "Big A" }, "Continue");
   await follow(tab, "Take the seat");
   await refuses("Buy-in", /600/);

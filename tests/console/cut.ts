@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 import { createHash, randomBytes } from "node:crypto";
-import { follow, newTab, shows, submit, watch } from "./support/browser.js";
+import { click, follow, newTab, shows, submit, watch } from "./support/browser.js";
 import { drawnCards } from "./support/http.js";
 import { inspect, SCREENSHOTS } from "./support/inspect.js";
 import { test } from "./support/process.js";
@@ -13,12 +13,13 @@ test("the console sets up a table with a cut, and shows its hands", async () => 
   const tab = await newTab(await room.visitor("owner"));
   const picture = (name: string) => (SCREENSHOTS ? inspect(tab, name) : undefined);
   await tab.goto("/do/create-table");
+  await click(tab, "More");
   await submit(tab, { "Time to cut": "10", Seats: "8", "Time to act": "" }, "Create the table");
-  await shows(tab, "main", /from 2 to 7 seats.*time_to_act/s);
+  await shows(tab, "main", /from 2 to 7 seats.*a time to act/s);
   await picture("cut-form");
   await submit(tab, { Seats: "", "Time to act": "3000", "Pause between hands": "" }, "Create the table");
   await follow(tab, "Settings");
-  assert.equal(await tab.getByLabel("Time to cut", { exact: true }).inputValue(), "10");
+  assert.equal(await tab.getByLabel("Time to cut", { exact: true }).inputValue(), "10 s");
   await submit(tab, { Name: "Kitchen" }, "Change the settings");
   const [{ tableId, settings }] = (await room.api.listTables()).tables;
   assert.deepEqual([settings?.displayName, settings?.seatCount, settings?.cutTime?.seconds], ["Kitchen", 7, 10n]);

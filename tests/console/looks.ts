@@ -1,5 +1,6 @@
 // Each page, empty and full. The demo has the pages that need many hands.
 
+import assert from "node:assert/strict";
 import { Street } from "razz-dealer";
 import { click, download, expectFault, follow, newTab, shows, submit, type Tab, watch } from "./support/browser.js";
 import { type Values, Visitor } from "./support/http.js";
@@ -69,6 +70,12 @@ test("so do the pages of an empty room", async () => {
   const room = await Room.open();
   const tab = await newTab(await room.visitor("owner"));
   await tour(tab, "empty", { room: "/", suspicious: "/suspicious", "sign-in": "/sign-in" });
+  await tab.goto("/");
+  for (const [width, most] of [[375, 90], [1280, 64]]) {
+    await tab.setViewportSize({ width, height: 664 });
+    const { height } = present(await tab.locator("header").boundingBox());
+    assert(height <= most, `with all roles, the header is ${height} pixels high at ${width}`);
+  }
   // These differ from the full ones only by the words for an empty list.
   const lists = { hands: "/hands", players: "/players", player: "/player?id=ann", pair: "/pair", audit: "/audit" };
   if (SCREENSHOTS) await tour(tab, "empty", { ...lists, search: "/search?q=ann" });

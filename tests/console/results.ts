@@ -29,6 +29,9 @@ test("a closed table leads to its results, and its dump is beside the suspicious
   await shows(tab, "h1", "Results at Friday night");
   await shows(tab, "#results tbody", /bob.*\+507.*ann\s+=1\+1, "<img src=x>"\s+13\s+900\s+393\s+0\s+−507/s);
   await inspect(tab, "results-full");
+  await tab.setViewportSize({ width: 375, height: 664 });
+  const edges = await tab.locator("#results td.n").evaluateAll((all) => all.map((it) => it.getBoundingClientRect().x));
+  assert.deepEqual(edges.slice(0, 5), edges.slice(5), "a row with a name wraps unlike one without");
   const file = await auditor.get(present(await tab.getByRole("link", { name: "Download CSV" }).getAttribute("href")));
   assert.deepEqual(file.body.split("\r\n"), [
     "player_id,display_name,hand_count,bought_in,cashed_out,rake,result",
@@ -36,15 +39,16 @@ test("a closed table leads to its results, and its dump is beside the suspicious
     `ann,"'=1+1, ""<img src=x>""",13,900,393,0,-507`,
     "",
   ]);
-  await follow(tab, "Suspicious pairs");
+  await follow(tab, "Quick losses");
   await shows(tab, "#quick-losses", /ann sat down at .* and lost to bob.*507.*100%.*example 5/s);
   await inspect(tab, "quick-losses-full");
 
   const cases: [string, number, RegExp][] = [
     ["/results?to=2020-01-01", 200, /Nobody has played/],
+    ["/quick-losses.csv", 200, /\r\nann,bob,.*,13,900,507,/],
     ["/results?from=soon", 200, /Expected a date/],
     ["/results.csv?from=soon", 400, /Expected a date/],
-    ["/results?table=x", 400, /table_id/],
+    ["/results?table=x", 400, /names no table/],
     [`/results.csv?table=${crypto.randomUUID()}`, 404, /Not found/],
     ["/suspicious?to=2020-01-01", 200, /No quick loss was found/],
   ];

@@ -7,6 +7,7 @@ use super::subject::About;
 use crate::client::Problem;
 use crate::console::html::{parts, words};
 use crate::console::http::{Params, Response, url};
+use crate::console::known::Known;
 use crate::console::layout;
 use crate::console::visit::Visit;
 
@@ -14,18 +15,31 @@ use crate::console::visit::Visit;
 pub fn fields(visit: &Visit, form: &Form, about: &About, values: &Params, problem: Option<&Problem>) -> Response {
     let errors: Vec<_> = form.fields.iter().map(|field| field.error(problem?)).collect();
     let (first_error, placed) = (errors.iter().position(Option::is_some), errors.iter().flatten().count());
-    let content = html! {
-        @if let Some(problem) = problem {
-            @if problem.reason == "REQUEST_ID_REUSED" {
-                p.notice.bad role="alert" { "This form was already carried out, with other values. Open a new one." }
-            } @else if placed < problem.fields.len().max(1) { (parts::problem(problem)) }
-        }
-        @if !about.facts.is_empty() { (parts::facts(&about.facts)) }
-        div.fields {
-            @for (index, (field, error)) in form.fields.iter().zip(&errors).enumerate() {
-                (input(field, values.get(field.name), *error, first_error == Some(index)))
+    let known = &about.known;
+    let inputs = |is_more: bool| {
+        html! {
+            div.fields {
+                @for (index, (field, error)) in form.fields.iter().zip(&errors).enumerate() {
+                    @if field.is_more == is_more && (field.kind != Kind::Currency || known.has_currencies) {
+                        (input(field, values.get(field.name), error.as_deref(), first_error == Some(index), known))
+                    }
+                }
             }
         }
+    };
+    let unplaced = problem.filter(|problem| placed < problem.fields.len().max(1));
+    // The settings that a table has are not hidden.
+    let is_open = about.settings.is_some()
+        || unplaced.is_some()
+        || form.fields.iter().zip(&errors).any(|(field, error)| field.is_more && error.is_some());
+    let content = html! {
+        @if let Some(problem) = unplaced { (parts::problem(problem)) }
+        @if !about.facts.is_empty() { (parts::facts(&about.facts)) }
+        (inputs(false))
+        @if form.fields.iter().any(|field| field.is_more) {
+            details open[is_open] { summary { "More" } (inputs(true)) }
+        }
+        @if form.fields.iter().any(|field| field.kind == Kind::Player) { (parts::known_players(&known.players)) }
         p.buttons {
             @if form.asks_first && !form.fields.is_empty() { button.primary { "Continue" } } @else { (confirm(form)) }
             (cancel(about))
@@ -68,19 +82,17 @@ fn page(visit: &Visit, form: &Form, about: &About, values: &Params, heading: &st
             h1 { (heading) }
             p.muted { (form.effect) }
             @for name in about.keys.iter().chain(&["request_id", "before"]) { (parts::hidden(name, values.get(name))) }
+            @if values.has("sitting_out") { (parts::hidden("sitting_out", "on")) }
             (content)
         }
     };
     layout::page(visit, form.title, &content)
 }
 
-fn input(field: &Field, value: &str, error: Option<&str>, has_focus: bool) -> Markup {
+fn input(field: &Field, value: &str, error: Option<&str>, has_focus: bool, known: &Known) -> Markup {
     let (name, note, invalid) = (field.name, format!("{}-note", field.name), error.map(|_| "true"));
-    let keyboard = match field.kind {
-        Kind::Number => Some("numeric"),
-        Kind::Seconds => Some("decimal"),
-        _ => None,
-    };
+    let keyboard = (field.kind == Kind::Number).then_some("numeric");
+    let has_list = matches!(field.kind, Kind::Player | Kind::Players) && !known.players.is_empty();
     html! {
         div.field {
             @if field.kind == Kind::Checkbox {
@@ -96,11 +108,21 @@ fn input(field: &Field, value: &str, error: Option<&str>, has_focus: bool) -> Ma
                     }
                 } @else {
                     input id=(name) name=(name) value=(value) inputmode=[keyboard] autocapitalize="off"
+                        list=[(has_list && field.kind == Kind::Player).then_some("known-players")]
                         required[field.is_required] autofocus[has_focus] aria-describedby=(note) aria-invalid=[invalid];
                 }
             }
+            @if has_list && field.kind == Kind::Players {
+                select id="pick" data-field=(name) aria-label="Add a player" {
+                    option value="" { "Add a player…" } @for id in &known.players { option { (id) } }
+                }
+                script type="module" src="/assets/guests.js" {}
+            }
             div id=(note) {
-                @if let Some(error) = error { p.error { (words::sentence(error)) } } small { (field.hint) }
+                @if let Some(error) = error { p.error { (words::text(error)) } } small { (field.hint) }
+                @if has_list && known.has_more_players {
+                    small { " The list has only the first players. Type the id of any other." }
+                }
             }
         }
     }

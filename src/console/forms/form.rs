@@ -3,7 +3,9 @@
 
 use futures_util::future::BoxFuture;
 
+use super::typed;
 use crate::client::{Problem, ProblemKind};
+use crate::console::html::refusals;
 use crate::console::http::{self, Answer, Params, Response};
 use crate::console::visit::Visit;
 
@@ -48,6 +50,8 @@ pub struct Field {
     pub kind: Kind,
     pub hint: &'static str,
     pub is_required: bool,
+    /// Whether it is under "More".
+    pub is_more: bool,
     /// The dealer's reasons that are about this field.
     pub reasons: &'static [&'static str],
 }
@@ -55,6 +59,12 @@ pub struct Field {
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub enum Kind {
     Text,
+    /// An id, typed or picked from a list.
+    Player,
+    /// Several of them. A form has at most one such field.
+    Players,
+    /// It is left out in a house with one currency.
+    Currency,
     Number,
     Seconds,
     Checkbox,
@@ -64,11 +74,16 @@ pub enum Kind {
 
 impl Field {
     pub const fn optional(name: &'static str, label: &'static str, kind: Kind, hint: &'static str) -> Field {
-        Field { name, label, kind, hint, is_required: false, reasons: &[] }
+        Field { name, label, kind, hint, is_required: false, is_more: false, reasons: &[] }
     }
 
     pub const fn required(name: &'static str, label: &'static str, kind: Kind, hint: &'static str) -> Field {
         Field { is_required: true, ..Field::optional(name, label, kind, hint) }
+    }
+
+    /// An optional field under "More".
+    pub const fn more(name: &'static str, label: &'static str, kind: Kind, hint: &'static str) -> Field {
+        Field { is_more: true, ..Field::optional(name, label, kind, hint) }
     }
 
     pub const fn refused_with(self, reasons: &'static [&'static str]) -> Field {
@@ -76,20 +91,22 @@ impl Field {
     }
 
     /// What a problem says about this field.
-    pub fn error<'a>(&self, problem: &'a Problem) -> Option<&'a str> {
-        let own = problem.fields.iter().find(|(path, _)| path.starts_with(self.name)).map(|(_, why)| why.as_str());
-        own.or(self.reasons.contains(&problem.reason.as_str()).then_some(&problem.message))
+    pub fn error(&self, problem: &Problem) -> Option<String> {
+        let own = problem.fields.iter().find(|(path, _)| path.starts_with(self.name));
+        let own = own.map(|(_, why)| refusals::of_field(problem, why));
+        own.or_else(|| self.reasons.contains(&problem.reason.as_str()).then(|| refusals::explain(problem)))
     }
 
     fn check(&self, values: &Params) -> Option<&'static str> {
         match self.kind {
             _ if !values.has(self.name) => self.is_required.then_some("this field is required"),
-            // `1,000` and `1.000` mean different amounts in different countries.
             Kind::Number if number(values, self.name).is_none() => {
-                Some("expected a whole number in digits only, such as 1500")
+                Some("expected a whole number without a point, such as 5, 1500 or 1,500")
             }
             Kind::Number if self.is_required && number(values, self.name) == Some(0) => Some("expected more than 0"),
-            Kind::Seconds if seconds(values, self.name).is_none() => Some("expected seconds, such as 30 or 2.5"),
+            Kind::Seconds if seconds(values, self.name).is_none() => {
+                Some("expected a time without a comma, such as 30 s, 1.5 s, 1500 s, 5 min or 2 h")
+            }
             _ => None,
         }
     }
@@ -109,7 +126,7 @@ pub fn refusal(fields: &[(&str, &str)]) -> Problem {
 }
 
 pub fn number(values: &Params, name: &str) -> Option<i64> {
-    values.get(name).parse().ok().filter(|number| *number >= 0)
+    if name.ends_with("small_bet") { typed::small_bet(values.get(name)) } else { typed::whole(values.get(name)) }
 }
 
 /// 0 if it is missing. One that is too large stays too large.
@@ -118,7 +135,7 @@ pub fn small_number(values: &Params, name: &str) -> i32 {
 }
 
 pub fn seconds(values: &Params, name: &str) -> Option<prost_types::Duration> {
-    format!("{}s", values.get(name)).parse().ok()
+    typed::duration(values.get(name))
 }
 
 /// Leads to the page that shows what the form has done. A reload of that page repeats nothing.

@@ -8,6 +8,7 @@ mod seats;
 mod settings;
 mod staff;
 mod subject;
+mod typed;
 mod wallets;
 
 use form::Form;
@@ -38,19 +39,21 @@ const FORMS: [&Form; 17] = [
 
 fn find(visit: &Visit, name: &str) -> Answer<&'static Form> {
     let form = FORMS.into_iter().find(|form| form.name == name).ok_or_else(http::not_found)?;
-    let form = if name == seats::REMOVE.name && !visit.may("Act") { &seats::REMOVE_AFTER_PLAY } else { form };
+    let form = seats::variant(visit, &visit.params, form);
     visit.require(form.method).map(|()| form)
 }
 
 pub(super) async fn show(visit: &Visit, name: &str) -> Answer {
     let (form, mut values) = (find(visit, name)?, visit.params.clone());
-    let about = subject::read(visit, form.subject).await?;
+    let about = subject::read(visit, form).await?;
     values.set("request_id", visit.id.clone());
     match form.method {
         "CreateTable" | "UpdateTable" => settings::fill(&mut values, about.settings.as_ref()),
         "OpenDeck" => values.set("opened_by", visit.caller.caller_name.clone()),
+        "TakeSeat" => seats::fill(visit, &mut values, about.settings.as_ref()),
         _ => {}
     }
+    let form = seats::variant(visit, &values, form);
     Ok(draw::fields(visit, form, &about, &values, None))
 }
 
@@ -64,7 +67,7 @@ pub(super) async fn submit(visit: &Visit, name: &str) -> Answer {
             answer => return answer,
         }
     }
-    let about = subject::read(visit, form.subject).await?;
+    let about = subject::read(visit, form).await?;
     Ok(match problem.as_ref().or(about.problem.as_ref()) {
         None if stage != "edit" => draw::question(visit, form, &about, values),
         problem => draw::fields(visit, form, &about, values, problem),

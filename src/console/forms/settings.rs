@@ -1,7 +1,8 @@
 //! Forms that create a table and change its settings.
 
-use super::form::Kind::{Checkbox, Choice, Number, Seconds, Text};
+use super::form::Kind::{Checkbox, Choice, Currency, Number, Players, Seconds, Text};
 use super::form::{Field, Form, Subject, done, done_at_table, number, refusal, seconds, small_number};
+use super::typed;
 use crate::console::http::{self, Answer, Params};
 use crate::console::visit::Visit;
 use crate::pb;
@@ -17,31 +18,40 @@ const PRESETS: &[(&str, &str)] = &[
 const CUT_HINT: &str = "Lets the players' programs cut the deck. From 0.1 to 10 seconds: try 1. \
                         It needs a time to act, and at most 7 seats. Empty: no cut.";
 
+const PRIVATE: &str = "settings.private";
+const GUESTS: &str = "settings.guests";
+
 const FIELDS: &[Field] = &[
     Field::optional("settings.display_name", "Name", Text, ""),
-    Field::required("settings.rules", "Rules", Choice(PRESETS), "If in doubt, take Full Tilt."),
-    Field::optional("settings.seat_count", "Seats", Number, "From 2 to 8. Empty: 8, or 7 with a time to cut."),
     Field::required("settings.stakes.small_bet", "Small bet", Number, "The big bet is twice as much."),
-    Field::optional("settings.stakes.ante", "Ante", Number, "Empty: as usual under these rules."),
-    Field::optional("settings.stakes.bring_in", "Bring-in", Number, "Empty: as usual under these rules."),
-    Field::optional("settings.rake.amount", "Rake", Number, "Chips for each step. Empty: no rake."),
-    Field::optional("settings.rake.step", "Rake step", Number, "A rake of 1 with a step of 20 is 5%."),
-    Field::optional("settings.rake.caps", "Rake cap", Text, "As in 30, or by players: 2=10 3=20."),
-    Field::optional("settings.min_buy_in", "Smallest buy-in", Number, "Empty: one chip."),
-    Field::optional("settings.max_buy_in", "Largest buy-in", Number, "Empty: no limit."),
-    Field::optional("settings.sit_out_limit", "Limit for sitting out", Seconds, "In seconds. Empty: none."),
-    Field::optional("settings.time_to_act", "Time to act", Seconds, "In seconds. Empty: no clock."),
-    Field::optional("settings.time_bank", "Time bank", Seconds, "In seconds. Empty: none."),
-    Field::optional("settings.cut_time", "Time to cut", Seconds, CUT_HINT),
-    Field::optional("settings.deal_after", "Pause between hands", Seconds, "In seconds. Empty: staff click Deal."),
-    Field::optional("settings.spectator_delay", "Delay for spectators", Seconds, "In seconds. Empty: none."),
-    Field::optional("settings.rake.none_on_third_street", "No rake on third street", Checkbox, "If a hand ends there."),
+    Field::optional("settings.seat_count", "Seats", Number, "From 2 to 8. Empty: as many as possible."),
+    Field::optional("settings.time_to_act", "Time to act", Seconds, "Such as 30 s or 2 min. Empty: no clock."),
+    Field::optional("settings.self_service", "Self-service", Checkbox, "Players sit down and add chips themselves."),
+    Field::more(PRIVATE, "Private", Checkbox, "Only staff, guests and seated players see the table."),
+    Field::more(GUESTS, "Guests", Players, "Of a private table. Up to 100, with spaces between them."),
+    Field {
+        is_required: true,
+        ..Field::more("settings.rules", "Rules", Choice(PRESETS), "If in doubt, take Full Tilt.")
+    },
+    Field::more("settings.stakes.ante", "Ante", Number, "Empty: as usual under these rules."),
+    Field::more("settings.stakes.bring_in", "Bring-in", Number, "Empty: as usual under these rules."),
+    Field::more("settings.rake.amount", "Rake", Number, "Chips for each step. Empty: no rake."),
+    Field::more("settings.rake.step", "Rake step", Number, "A rake of 1 with a step of 20 is 5%."),
+    Field::more("settings.rake.caps", "Rake cap", Text, "Such as 30, or by players: 2=10 3=20."),
+    Field::more("settings.min_buy_in", "Smallest buy-in", Number, "Empty: one chip."),
+    Field::more("settings.max_buy_in", "Largest buy-in", Number, "Empty: no limit."),
+    Field::more("settings.sit_out_limit", "Limit for sitting out", Seconds, "Such as 10 min. Empty: none."),
+    Field::more("settings.time_bank", "Time bank", Seconds, "Such as 2 min. Empty: none."),
+    Field::more("settings.cut_time", "Time to cut", Seconds, CUT_HINT),
+    Field::more("settings.deal_after", "Pause between hands", Seconds, "Such as 5 s. Empty: staff click Deal."),
+    Field::more("settings.spectator_delay", "Delay for spectators", Seconds, "Such as 2 min. Empty: none."),
+    Field::more("settings.rake.none_on_third_street", "No rake on third street", Checkbox, "If a hand ends there."),
     // It is the last one, because it cannot be changed.
-    Field::optional("settings.currency", "Currency", Text, "Empty: the default. It never changes."),
+    Field::more("settings.currency", "Currency", Currency, "Empty: the default. It never changes."),
 ];
 
 /// What the form for a new table begins with.
-const USUAL: [(&str, &str); 3] = [("stakes.small_bet", "20"), ("time_to_act", "30"), ("deal_after", "5")];
+const USUAL: [(&str, &str); 3] = [("stakes.small_bet", "20"), ("time_to_act", "30 s"), ("deal_after", "5 s")];
 
 pub const CREATE: Form = Form {
     name: "create-table",
@@ -80,7 +90,8 @@ async fn create(visit: &Visit) -> Answer {
 async fn change(visit: &Visit) -> Answer {
     let before = Params::parse(visit.params.get("before").as_bytes());
     let changed = FIELDS.iter().filter(|field| visit.params.get(field.name) != before.get(field.name));
-    let mut paths: Vec<String> = changed.filter_map(|field| field.name.split('.').nth(1)).map(str::to_owned).collect();
+    let changed = changed.map(|field| if field.name == PRIVATE { GUESTS } else { field.name });
+    let mut paths: Vec<String> = changed.filter_map(|name| name.split('.').nth(1)).map(str::to_owned).collect();
     paths.sort();
     paths.dedup();
     if !paths.is_empty() {
@@ -129,17 +140,40 @@ fn read(values: &Params) -> Answer<pb::TableSettings> {
         spectator_delay: seconds(values, "settings.spectator_delay"),
         sit_out_limit: seconds(values, "settings.sit_out_limit"),
         currency: values.get("settings.currency").to_owned(),
+        self_service: values.has("settings.self_service"),
+        guests: guests(values)?,
         ..Default::default()
     })
 }
 
+/// An id can have a comma. So those that the table has already are taken as they are.
+fn guests(values: &Params) -> Answer<Option<pb::Guests>> {
+    let (typed, before) = (values.get(GUESTS), Params::parse(values.get("before").as_bytes()));
+    if !values.has(PRIVATE) {
+        let why = "only a private table has guests: tick “Private”, or leave this empty";
+        return if ["", before.get(GUESTS)].contains(&typed) { Ok(None) } else { Err(refusal(&[(GUESTS, why)])) };
+    }
+    let mut player_ids = Vec::new();
+    for word in typed.split_whitespace() {
+        let is_old = before.get(GUESTS).split(' ').any(|id| id == word);
+        let id = if is_old { word } else { word.trim_end_matches(',') }.to_owned();
+        if !is_old && id.contains(',') {
+            return Err(refusal(&[(GUESTS, "expected a space between two players, as in: ann bob")]));
+        }
+        if !id.is_empty() && !player_ids.contains(&id) {
+            player_ids.push(id);
+        }
+    }
+    Ok(Some(pb::Guests { player_ids }))
+}
+
 fn caps(text: &str) -> Option<Vec<pb::RakeCap>> {
-    if let Ok(max_rake) = text.parse() {
+    if let Some(max_rake) = typed::whole(text) {
         return Some((2..=8).map(|player_count| pb::RakeCap { player_count, max_rake }).collect());
     }
     let cap = |cap: &str| {
         let (players, chips) = cap.trim_end_matches(',').split_once('=')?;
-        Some(pb::RakeCap { player_count: players.parse().ok()?, max_rake: chips.parse().ok()? })
+        Some(pb::RakeCap { player_count: players.parse().ok()?, max_rake: typed::whole(chips)? })
     };
     text.split_whitespace().map(cap).collect()
 }
@@ -158,7 +192,14 @@ pub fn fill(values: &mut Params, settings: Option<&pb::TableSettings>) {
 fn written(settings: &pb::TableSettings) -> Vec<(&'static str, String)> {
     let (stakes, rake) = (settings.stakes.unwrap_or_default(), settings.rake.clone().unwrap_or_default());
     let chips = |chips: i64| if chips == 0 { String::new() } else { chips.to_string() };
-    let time = |time: Option<prost_types::Duration>| time.map(|it| it.to_string().replace('s', "")).unwrap_or_default();
+    let time = |time: Option<prost_types::Duration>| {
+        let time = time.and_then(|time| std::time::Duration::try_from(time).ok());
+        time.map(|time| {
+            format!("{:.3}", time.as_secs_f64()).trim_end_matches('0').trim_end_matches('.').to_owned() + " s"
+        })
+        .unwrap_or_default()
+    };
+    let tick = |is_on: bool| if is_on { "on" } else { "" }.to_owned();
     let one_cap =
         rake.caps.first().map(|cap| cap.max_rake.to_string()).filter(|it| caps(it).as_ref() == Some(&rake.caps));
     let each_cap: Vec<_> = rake.caps.iter().map(|cap| format!("{}={}", cap.player_count, cap.max_rake)).collect();
@@ -172,7 +213,10 @@ fn written(settings: &pb::TableSettings) -> Vec<(&'static str, String)> {
         ("rake.amount", chips(rake.amount)),
         ("rake.step", chips(rake.step)),
         ("rake.caps", one_cap.unwrap_or_else(|| each_cap.join(" "))),
-        ("rake.none_on_third_street", if rake.none_on_third_street { "on" } else { "" }.to_owned()),
+        ("rake.none_on_third_street", tick(rake.none_on_third_street)),
+        ("self_service", tick(settings.self_service)),
+        ("private", tick(settings.guests.is_some())),
+        ("guests", settings.guests.as_ref().map(|guests| guests.player_ids.join(" ")).unwrap_or_default()),
         ("min_buy_in", chips(settings.min_buy_in)),
         ("max_buy_in", chips(settings.max_buy_in)),
         ("sit_out_limit", time(settings.sit_out_limit)),

@@ -10,14 +10,14 @@ const OPTIONAL_REASON: Field = Field::optional("reason", "Reason", Kind::Text, "
 const NAME: Field = Field::required(
     "name",
     "Name",
-    Kind::Text,
+    Kind::Player,
     "The name in the token, or the id of a player. Upper and lower case differ.",
 );
 
 pub const SUSPEND: Form = Form {
     name: "suspend",
     title: "Suspend the player",
-    effect: "The player cannot buy in, in any currency. At a cash table they finish the hand and leave. \
+    effect: "The player cannot buy in at any table. At a cash table they finish the hand and leave. \
              In a tournament they sit out. This replaces an earlier suspension.",
     method: "SuspendPlayer",
     subject: Subject::Player,

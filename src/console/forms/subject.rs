@@ -2,11 +2,14 @@
 
 use maud::{Markup, html};
 
-use super::form::{Subject, refusal};
-use crate::client::Problem;
-use crate::console::html::{links, parts, words};
+use super::form::{Form, Kind, Subject, refusal};
+use crate::client::{Problem, ProblemKind};
+use crate::console::html::{links, parts, refusals, words};
 use crate::console::http::{Answer, url};
+use crate::console::known::Known;
 use crate::console::visit::Visit;
+use crate::identity::Role;
+use crate::ledger::HOUSE;
 use crate::pb;
 
 #[derive(Default)]
@@ -21,9 +24,24 @@ pub struct About {
     pub settings: Option<pb::TableSettings>,
     /// What is wrong with the fields that name the subject.
     pub problem: Option<Problem>,
+    pub known: Known,
 }
 
-pub async fn read(visit: &Visit, subject: Subject) -> Answer<About> {
+pub async fn read(visit: &Visit, form: &Form) -> Answer<About> {
+    let mut about = look_up(visit, form.subject).await?;
+    if form.fields.iter().any(|field| matches!(field.kind, Kind::Player | Kind::Players | Kind::Currency)) {
+        about.known = Known::read(visit).await;
+        about.known.players.retain(|id| id != HOUSE || form.method == "Withdraw");
+    }
+    Ok(about)
+}
+
+/// The player whom the form names, or else the one who is signed in.
+pub fn player(visit: &Visit) -> String {
+    if visit.params.has("player_id") { visit.param("player_id") } else { visit.caller.player_id.clone() }
+}
+
+async fn look_up(visit: &Visit, subject: Subject) -> Answer<About> {
     match subject {
         Subject::Room => Ok(About::default()),
         Subject::Player => {
@@ -32,11 +50,11 @@ pub async fn read(visit: &Visit, subject: Subject) -> Answer<About> {
             Ok(About { facts, keys: &["player_id"], back, ..About::default() })
         }
         Subject::Wallet => Ok(with_wallet(visit, About::default()).await),
-        Subject::BuyIn => Ok(with_wallet(visit, table(visit, visit.params.get("table_id")).await?).await),
+        Subject::BuyIn => buy_in(visit).await,
         Subject::Table => table(visit, visit.params.get("table_id")).await,
         Subject::Seat => {
             let mut about = table(visit, visit.params.get("table_id")).await?;
-            about.facts.push(("Player", words::text(visit.params.get("player_id"))));
+            about.facts.push(("Player", words::text(&player(visit))));
             Ok(About { keys: &["table_id", "player_id"], ..about })
         }
         Subject::Hand => {
@@ -47,6 +65,20 @@ pub async fn read(visit: &Visit, subject: Subject) -> Answer<About> {
             Ok(About { keys: &["hand_id"], back: Some(format!("/hands/{}", hand.hand_id)), ..about })
         }
     }
+}
+
+async fn buy_in(visit: &Visit) -> Answer<About> {
+    let mut about = with_wallet(visit, table(visit, visit.params.get("table_id")).await?).await;
+    let settings = about.settings.clone().unwrap_or_default();
+    let limits = [("Smallest buy-in", settings.min_buy_in), ("Largest buy-in", settings.max_buy_in)];
+    about.facts.extend(limits.into_iter().filter(|it| it.1 > 1).map(|(name, chips)| (name, parts::amount(chips))));
+    if visit.is(Role::Player) {
+        if !settings.self_service {
+            return Err(Problem::new(ProblemKind::NotAllowed, refusals::NO_SELF_SERVICE));
+        }
+        about.facts.extend(about.balance.take().map(|balance| ("Your balance", balance)));
+    }
+    Ok(about)
 }
 
 async fn table(visit: &Visit, id: &str) -> Answer<About> {
@@ -61,15 +93,20 @@ async fn table(visit: &Visit, id: &str) -> Answer<About> {
 
 /// Adds the wallet of the player in the form, in the currency of the table or of the form.
 async fn with_wallet(visit: &Visit, mut about: About) -> About {
-    if !visit.params.has("player_id") {
+    let player_id = player(visit);
+    if player_id.is_empty() {
         return about;
     }
     let currency = about.settings.as_ref().map_or_else(|| visit.param("currency"), |table| table.currency.clone());
-    let request = pb::GetWalletRequest { player_id: visit.param("player_id"), currency };
+    let request = pb::GetWalletRequest { player_id, currency };
     match call!(visit, wallets.get_wallet(request)).map(|answer| answer.wallet.unwrap_or_default()) {
         Ok(wallet) if wallet.seq > 0 => about.balance = Some(parts::amount(wallet.balance)),
         Ok(_) if about.settings.is_some() => {
-            let why = "this player has no wallet in the table's currency: check the spelling, or deposit first";
+            let why = if visit.is(Role::Player) {
+                "you have no chips for this table yet: ask the host for some"
+            } else {
+                "this player has no wallet for this table: check the spelling, or deposit first"
+            };
             about.problem = Some(refusal(&[("player_id", why)]));
         }
         Ok(_) => about.balance = Some(html! { span.tag.warn { "A new wallet: check the spelling" } }),

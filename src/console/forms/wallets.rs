@@ -6,17 +6,17 @@ use crate::console::visit::Visit;
 use crate::pb;
 
 const PAYMENT: &[Field] = &[
-    Field::required("player_id", "Player", Kind::Text, "Their id, without spaces. Upper and lower case differ."),
+    Field::required("player_id", "Player", Kind::Player, "Pick one, or type an id. Upper and lower case differ."),
     Field::required("amount", "Amount", Kind::Number, "In chips.")
         .refused_with(&["BALANCE_TOO_LOW", "CHIP_LIMIT_REACHED"]),
-    Field::optional("currency", "Currency", Kind::Text, "Empty: the default currency."),
+    Field::optional("currency", "Currency", Kind::Currency, "Empty: the default currency."),
     Field::optional("reference", "Reference", Kind::Text, "Optional. The player sees it, and it stays for ever."),
 ];
 
 pub const DEPOSIT: Form = Form {
     name: "deposit",
     title: "Deposit",
-    effect: "Brings chips from outside into a player's wallet.",
+    effect: "Brings chips from outside into a player's wallet. A new id adds a player.",
     method: "Deposit",
     subject: Subject::Wallet,
     fields: PAYMENT,

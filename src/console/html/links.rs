@@ -54,3 +54,13 @@ pub fn pager(visit: &Visit, name: &str, next: &str) -> Markup {
         }
     }
 }
+
+/// The button that saves a whole list.
+pub fn csv(list: &str, query: &[(&str, &str)]) -> Markup {
+    html! { p.buttons.save { a.button href=(url(&format!("/{list}.csv"), query)) { "Download CSV" } } }
+}
+
+/// The same, for a list that these parameters of the page select.
+pub fn csv_of(visit: &Visit, list: &str, names: &[&str]) -> Markup {
+    csv(list, &names.iter().map(|name| (*name, visit.params.get(name))).collect::<Vec<_>>())
+}

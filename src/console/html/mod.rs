@@ -5,4 +5,5 @@ pub(super) mod felt;
 pub(super) mod level;
 pub(super) mod links;
 pub(super) mod parts;
+pub(super) mod refusals;
 pub(super) mod words;

@@ -2,10 +2,9 @@
 
 use maud::{Markup, html};
 
-use super::words;
+use super::{refusals, words};
 use crate::client::Problem;
 use crate::console::http::Answer;
-use crate::console::visit::Visit;
 use crate::pb;
 
 /// A part of a page. If its call has failed, the rest of the page still appears. Its id is its title in lower case.
@@ -19,7 +18,7 @@ pub fn panel(title: &str, content: Answer<Markup>) -> Markup {
 }
 
 pub fn problem(problem: &Problem) -> Markup {
-    html! { p.notice.bad role="alert" { (words::sentence(&problem.message)) } }
+    html! { p.notice.bad role="alert" { (words::text(&refusals::explain(problem))) } }
 }
 
 /// Names the hands or tables that a list could not read.
@@ -71,22 +70,9 @@ pub fn hidden(name: &str, value: &str) -> Markup {
     html! { input type="hidden" name=(name) value=(value); }
 }
 
-/// A form that opens this page with other values. Each field is a parameter and its label.
-pub fn filter(visit: &Visit, fields: &[(&str, &str)], kept: &[&str]) -> Markup {
-    html! {
-        form.filter {
-            @for name in kept { (hidden(name, visit.params.get(name))) }
-            @for &(name, label) in fields {
-                label {
-                    (label)
-                    input name=(name) value=(visit.params.get(name)) autocapitalize="off"
-                        type=(if matches!(name, "from" | "to") { "date" } else { "text" })
-                        placeholder=[(name == "currency").then_some("(default)")];
-                }
-            }
-            button { "Show" }
-        }
-    }
+/// The choices of each field with `list="known-players"`.
+pub fn known_players(ids: &[String]) -> Markup {
+    html! { @if !ids.is_empty() { datalist id="known-players" { @for id in ids { option value=(id) {} } } } }
 }
 
 /// Says so if a report is incomplete.

@@ -3,6 +3,7 @@
 use jiff::Timestamp;
 use maud::{Markup, html};
 
+use crate::console::http::DEFAULT_CURRENCY;
 use crate::console::visit::Visit;
 use crate::pb;
 
@@ -16,15 +17,20 @@ pub fn name(display_name: &str, id: &str) -> Markup {
     text(if display_name.trim().is_empty() { id } else { display_name })
 }
 
-/// A message of the dealer as a sentence. A first word that can be an id or a field keeps its case.
+/// A message as a sentence. For a problem, use [`super::refusals::explain`].
 pub fn sentence(message: &str) -> Markup {
+    text(&as_sentence(message))
+}
+
+/// A first word that can be an id keeps its case.
+pub fn as_sentence(message: &str) -> String {
     const STARTS: [&str; 12] =
         ["a", "another", "expected", "hand", "no", "only", "seat", "the", "there", "this", "too", "you"];
     let mut sentence = message.trim_end_matches('.').to_owned() + ".";
     if message.split_once(' ').is_some_and(|(first, _)| STARTS.contains(&first)) {
         sentence[..1].make_ascii_uppercase();
     }
-    text(&sentence)
+    sentence
 }
 
 /// As in `12,500`.
@@ -45,7 +51,7 @@ pub fn gain(chips: i64) -> Markup {
 }
 
 pub fn currency(name: &str) -> &str {
-    if name.is_empty() { "(default)" } else { name }
+    if name.is_empty() { DEFAULT_CURRENCY } else { name }
 }
 
 pub fn time(visit: &Visit, time: Option<prost_types::Timestamp>) -> Markup {

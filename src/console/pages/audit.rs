@@ -63,6 +63,7 @@ async fn openings(visit: &Visit) -> Answer<Markup> {
         (parts::damaged("a record of table", &page.damaged_table_ids))
         (parts::list(["Hand", "Table", "Opened", "By", "Reason"], page.openings.iter().map(row), none))
         (links::pager(visit, "opened-decks", &page.next_page_token))
+        @if !is_whole || !page.openings.is_empty() { (links::csv("opened-decks", &[])) }
     })
 }
 

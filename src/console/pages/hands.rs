@@ -2,8 +2,8 @@
 
 use maud::{Markup, html};
 
-use super::days;
 use super::lobby::TableNames;
+use super::{days, filter};
 use crate::console::html::{links, parts, words};
 use crate::console::http::Answer;
 use crate::console::layout;
@@ -14,20 +14,20 @@ use crate::pb::{self, HandStatus};
 pub async fn page(visit: &Visit) -> Answer {
     visit.require("ListHands")?;
     let (names, table) = (TableNames::read(visit).await, visit.params.get("table"));
-    let hands = async {
-        let (start_time, end_time) = days::period(visit)?;
-        let (player_id, table_id) = (visit.param("player"), table.to_owned());
-        let filter =
-            pb::HandFilter { player_id, table_id, start_time, end_time, all_currencies: true, ..Default::default() };
-        list(visit, &names, filter, 30).await
-    };
+    let hands = async { list(visit, &names, wanted(visit)?, 30).await };
     let fields = [("player", "Player"), ("from", "First day"), ("to", "Last day")];
     let content = html! {
         h1 { "Hands" @if uuid::Uuid::try_parse(table).is_ok() { " at " (names.link(visit, table)) } }
-        (parts::filter(visit, &fields[usize::from(visit.is(Role::Player))..], &["table"]))
+        (filter::form(visit, &fields[usize::from(visit.is(Role::Player))..], &["table"]).await)
         section.panel id="hands" { (hands.await.unwrap_or_else(|why| parts::problem(&why))) }
     };
     Ok(layout::page(visit, "Hands", &content))
+}
+
+pub fn wanted(visit: &Visit) -> Answer<pb::HandFilter> {
+    let (start_time, end_time) = days::period(visit)?;
+    let (player_id, table_id) = (visit.param("player"), visit.param("table"));
+    Ok(pb::HandFilter { player_id, table_id, start_time, end_time, all_currencies: true, ..Default::default() })
 }
 
 /// The hands of one player show their result. Others show the rake.
@@ -56,11 +56,13 @@ pub async fn list(visit: &Visit, names: &TableNames, filter: pb::HandFilter, pag
         ]
     };
     let last = if player.is_empty() { "#Rake" } else { "#Result" };
+    let [table, from, to] = ["table", "from", "to"].map(|name| (name, visit.params.get(name)));
     let headings = ["Hand", "Began", "Table", "Stakes", "Winner", "#Pot", last];
     Ok(html! {
         (parts::damaged("hand", &page.damaged_hand_ids))
         (parts::list(headings, page.hands.iter().map(row), "No hands."))
         (links::pager(visit, "hands", &page.next_page_token))
+        @if !page.hands.is_empty() { (links::csv("hands", &[("player", &player), table, from, to])) }
     })
 }
 

@@ -28,15 +28,27 @@ impl TableNames {
     }
 }
 
+pub fn request(visit: &Visit) -> pb::ListTablesRequest {
+    let (page_token, include_closed) = (visit.param("tables"), visit.params.has("closed"));
+    pb::ListTablesRequest { page_token, include_closed, all_currencies: true, page_size: 25, ..Default::default() }
+}
+
+/// The name of a table as a link, with its marks.
+pub fn title(visit: &Visit, table: &pb::TableSummary) -> Markup {
+    let settings = table.settings.as_ref();
+    html! {
+        b { (links::table(visit, &table.table_id, &words::table_name(&table.table_id, settings))) }
+        @if settings.is_some_and(|settings| settings.guests.is_some()) { " " span.tag { "private" } }
+        @if table.status() == pb::TableStatus::Closed { " " span.tag { "closed" } }
+        @else if table.closing { " " span.tag { "closing" } }
+    }
+}
+
 pub fn list(visit: &Visit, tables: &[pb::TableSummary], none: &str) -> Markup {
     let row = |table: &pb::TableSummary| {
         let settings = table.settings.clone().unwrap_or_default();
         [
-            html! {
-                b { (links::table(visit, &table.table_id, &words::table_name(&table.table_id, Some(&settings)))) }
-                @if table.status() == pb::TableStatus::Closed { " " span.tag { "closed" } }
-                @else if table.closing { " " span.tag { "closing" } }
-            },
+            title(visit, table),
             html! {
                 (words::game(&settings, table.level.as_ref()))
                 @if !settings.currency.is_empty() { " " span.tag { (settings.currency) } }

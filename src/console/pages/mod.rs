@@ -3,11 +3,14 @@
 pub(super) mod audit;
 mod bar;
 mod buy_in;
+pub(super) mod csv;
 mod days;
 pub(super) mod downloads;
 mod evidence;
+mod filter;
 pub(super) mod hand;
 pub(super) mod hands;
+mod home;
 pub(super) mod live;
 mod lobby;
 pub(super) mod pairs;

@@ -3,7 +3,7 @@
 use maud::{Markup, html};
 
 use super::lobby::TableNames;
-use super::{days, quick_losses};
+use super::{days, filter, quick_losses};
 use crate::console::html::parts::{self, amount};
 use crate::console::html::{links, words};
 use crate::console::http::{self, Answer, url};
@@ -20,7 +20,7 @@ pub async fn pair(visit: &Visit) -> Answer {
     visit.require("GetPairReport")?;
     let content = html! {
         h1 { "Two players" }
-        (parts::filter(visit, &FILTER, &[]))
+        (filter::form(visit, &FILTER, &[]).await)
         section.panel id="hands" {
             @if visit.params.has("a") && visit.params.has("b") {
                 (shared_hands(visit).await.unwrap_or_else(|why| parts::problem(&why)))
@@ -33,17 +33,7 @@ pub async fn pair(visit: &Visit) -> Answer {
 }
 
 async fn shared_hands(visit: &Visit) -> Answer<Markup> {
-    let (start_time, end_time) = days::period(visit)?;
-    let [player_id, other_player_id, currency, page_token] = ["a", "b", "currency", "hands"].map(|it| visit.param(it));
-    let request = pb::GetPairReportRequest {
-        player_id,
-        other_player_id,
-        start_time,
-        end_time,
-        currency,
-        page_size: 30,
-        page_token,
-    };
+    let request = pair_request(visit)?;
     let (report, names) = (call!(visit, reports.get_pair_report(request))?, TableNames::read(visit).await);
     let pair = report.pair.unwrap_or_default();
     let row = |hand: &pb::SharedHand| {
@@ -56,6 +46,7 @@ async fn shared_hands(visit: &Visit) -> Answer<Markup> {
         (parts::coverage(report.coverage))
         (parts::list(["Hand", "Settled", "Table", &result], report.hands.iter().map(row), "They shared no hand."))
         (links::pager(visit, "hands", &report.next_page_token))
+        @if !report.hands.is_empty() { (links::csv_of(visit, "pair", &FILTER.map(|(name, _)| name))) }
     })
 }
 
@@ -83,7 +74,7 @@ pub async fn suspicious(visit: &Visit) -> Answer {
             "Players who treat each other unlike everybody else, judged by their public actions. "
             b { "A suspicion is a reason to look, never a proof." }
         }
-        (parts::filter(visit, &FILTER[2..], &[]))
+        (filter::form(visit, &FILTER[2..], &[]).await)
         div id="pairs" { (search(visit).await.unwrap_or_else(|why| parts::problem(&why))) }
         (parts::panel("Quick losses", quick_losses::list(visit).await))
     };
@@ -91,9 +82,7 @@ pub async fn suspicious(visit: &Visit) -> Answer {
 }
 
 async fn search(visit: &Visit) -> Answer<Markup> {
-    let (start_time, end_time) = days::period(visit)?;
-    let (currency, page_token) = (visit.param("currency"), visit.param("pairs"));
-    let request = pb::ListSuspiciousPairsRequest { start_time, end_time, page_size: 15, page_token, currency };
+    let request = search_request(visit)?;
     let found = call!(visit, reports.list_suspicious_pairs(request))?;
     let [from, to, currency] = ["from", "to", "currency"].map(|name| (name, visit.params.get(name)));
     Ok(html! {
@@ -110,6 +99,7 @@ async fn search(visit: &Visit) -> Answer<Markup> {
             section.panel { p.empty { "No pair stands out. That is no proof of an honest room." } }
         }
         (links::pager(visit, "pairs", &found.next_page_token))
+        @if !found.pairs.is_empty() { (links::csv("suspicious", &[from, to, currency])) }
         p.muted {
             "Examined: " (words::count(found.hand_count, "hand"))
             " and " (words::count(found.tested_pair_count, "pair")) "."
@@ -129,4 +119,24 @@ fn suspicion(suspicion: &pb::Suspicion) -> Markup {
             (links::examples(&suspicion.hand_ids))
         }
     }
+}
+
+pub fn pair_request(visit: &Visit) -> Answer<pb::GetPairReportRequest> {
+    let (start_time, end_time) = days::period(visit)?;
+    let [player_id, other_player_id, currency, page_token] = ["a", "b", "currency", "hands"].map(|it| visit.param(it));
+    Ok(pb::GetPairReportRequest {
+        player_id,
+        other_player_id,
+        start_time,
+        end_time,
+        currency,
+        page_size: 30,
+        page_token,
+    })
+}
+
+pub fn search_request(visit: &Visit) -> Answer<pb::ListSuspiciousPairsRequest> {
+    let (start_time, end_time) = days::period(visit)?;
+    let (currency, page_token) = (visit.param("currency"), visit.param("pairs"));
+    Ok(pb::ListSuspiciousPairsRequest { start_time, end_time, page_size: 15, page_token, currency })
 }

@@ -3,7 +3,7 @@
 use maud::{Markup, html};
 
 use super::lobby::TableNames;
-use super::{hands, staff, wallets};
+use super::{hands, room, staff, wallets};
 use crate::console::html::parts::{self, amount, panel};
 use crate::console::html::{charts, links, words};
 use crate::console::http::{self, Answer, url};
@@ -17,7 +17,7 @@ const ROWS: i32 = 10;
 const SESSIONS: i32 = 25;
 
 pub async fn page(visit: &Visit) -> Answer {
-    let id = if visit.params.has("id") { visit.params.get("id") } else { visit.player() };
+    let id = owner(visit);
     if id.is_empty() {
         return Ok(http::redirect("/players"));
     }
@@ -44,17 +44,26 @@ pub async fn page(visit: &Visit) -> Answer {
         }
         @if visit.may("ListStaffRecords") && !is_house { (panel("Status", staff::standing(visit, id).await)) }
         (panel("Wallets", Ok(wallets)))
-        @if visit.may("ListSessions") && !is_house { (panel("Sessions", sessions(visit, &names, id).await)) }
-        (panel("Transfers", transfers(visit, &names, id).await))
+        @if visit.may("ListSessions") && !is_house { (panel("Sessions", sessions(visit, &names).await)) }
+        (panel("Transfers", transfers(visit, &names).await))
         @if visit.may("ListHands") && !is_house { (panel("Hands", hands::list(visit, &names, filter, ROWS).await)) }
+        @if visit.is(Role::Player) {
+            details { summary { "The signed log" } (panel("Newest checkpoint", room::checkpoint(visit).await)) }
+        }
     };
     Ok(layout::page(visit, id, &content))
 }
 
-async fn sessions(visit: &Visit, names: &TableNames, id: &str) -> Answer<Markup> {
-    let (player_id, currency, page_token) = (id.to_owned(), visit.param("currency"), visit.param("sessions"));
-    let request =
-        pb::ListSessionsRequest { player_id, currency, page_token, page_size: SESSIONS, ..Default::default() };
+fn owner(visit: &Visit) -> &str {
+    if visit.params.has("id") { visit.params.get("id") } else { visit.player() }
+}
+
+fn wallet(visit: &Visit) -> [(&str, &str); 2] {
+    [("id", owner(visit)), ("currency", visit.params.get("currency"))]
+}
+
+async fn sessions(visit: &Visit, names: &TableNames) -> Answer<Markup> {
+    let request = sessions_request(visit);
     let page = call!(visit, reports.list_sessions(request))?;
     let row = |session: &pb::PlayerSession| {
         [
@@ -83,12 +92,12 @@ async fn sessions(visit: &Visit, names: &TableNames, id: &str) -> Answer<Markup>
         }
         (parts::list(headings, page.sessions.iter().map(row), "No sessions."))
         (links::pager(visit, "sessions", &page.next_page_token))
+        @if !page.sessions.is_empty() { (links::csv("sessions", &wallet(visit))) }
     })
 }
 
-async fn transfers(visit: &Visit, names: &TableNames, id: &str) -> Answer<Markup> {
-    let (player_id, currency, page_token) = (id.to_owned(), visit.param("currency"), visit.param("transfers"));
-    let request = pb::ListTransfersRequest { player_id, currency, page_token, page_size: ROWS, ..Default::default() };
+async fn transfers(visit: &Visit, names: &TableNames) -> Answer<Markup> {
+    let request = transfers_request(visit);
     let page = call!(visit, wallets.list_transfers(request))?;
     let row = |transfer: &pb::Transfer| {
         let kind = match transfer.r#type() {
@@ -111,5 +120,17 @@ async fn transfers(visit: &Visit, names: &TableNames, id: &str) -> Answer<Markup
     Ok(html! {
         (parts::list(headings, page.transfers.iter().map(row), "No transfers."))
         (links::pager(visit, "transfers", &page.next_page_token))
+        @if !page.transfers.is_empty() { (links::csv("transfers", &wallet(visit))) }
     })
+}
+
+pub fn sessions_request(visit: &Visit) -> pb::ListSessionsRequest {
+    let (player_id, currency, page_token) = (owner(visit).to_owned(), visit.param("currency"), visit.param("sessions"));
+    pb::ListSessionsRequest { player_id, currency, page_token, page_size: SESSIONS, ..Default::default() }
+}
+
+pub fn transfers_request(visit: &Visit) -> pb::ListTransfersRequest {
+    let (player_id, currency, page_token) =
+        (owner(visit).to_owned(), visit.param("currency"), visit.param("transfers"));
+    pb::ListTransfersRequest { player_id, currency, page_token, page_size: ROWS, ..Default::default() }
 }

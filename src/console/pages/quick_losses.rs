@@ -10,9 +10,7 @@ use crate::console::visit::Visit;
 use crate::pb;
 
 pub async fn list(visit: &Visit) -> Answer<Markup> {
-    let (start_time, end_time) = days::period(visit)?;
-    let (currency, page_token) = (visit.param("currency"), visit.param("quick-losses"));
-    let request = pb::ListQuickLossesRequest { start_time, end_time, currency, page_size: 15, page_token };
+    let request = request(visit)?;
     let found = call!(visit, reports.list_quick_losses(request))?;
     Ok(html! {
         p.muted {
@@ -23,6 +21,7 @@ pub async fn list(visit: &Visit) -> Answer<Markup> {
         @for one in &found.losses { (loss(visit, one)) }
         @if found.losses.is_empty() { p.empty { "No quick loss was found." } }
         (links::pager(visit, "quick-losses", &found.next_page_token))
+        @if !found.losses.is_empty() { (links::csv_of(visit, "quick-losses", &["from", "to", "currency"])) }
     })
 }
 
@@ -46,4 +45,10 @@ fn loss(visit: &Visit, loss: &pb::QuickLoss) -> Markup {
             (links::examples(&loss.hand_ids))
         }
     }
+}
+
+pub fn request(visit: &Visit) -> Answer<pb::ListQuickLossesRequest> {
+    let (start_time, end_time) = days::period(visit)?;
+    let (currency, page_token) = (visit.param("currency"), visit.param("quick-losses"));
+    Ok(pb::ListQuickLossesRequest { start_time, end_time, currency, page_size: 15, page_token })
 }

@@ -3,28 +3,33 @@
 use jiff::civil::Date;
 use maud::{Markup, html};
 
-use super::{buy_in, days, lobby};
+use super::{buy_in, days, filter, home, lobby};
 use crate::console::html::parts::{self, amount, panel};
 use crate::console::html::{charts, links, words};
 use crate::console::http::Answer;
 use crate::console::layout;
 use crate::console::visit::Visit;
 use crate::evidence::Checkpoint;
+use crate::identity::Role;
 use crate::pb;
 
 const CHART_DAYS: usize = 7;
 
 pub async fn page(visit: &Visit) -> Answer {
+    if visit.is(Role::Player) {
+        return home::page(visit).await;
+    }
     let content = html! {
         div.heading {
             h1 { "The room" }
             div.buttons {
+                @if visit.may("Deposit") { (links::form(visit, "CreateTable", "new-game", "New game", &[])) }
                 (links::form(visit, "CreateTable", "create-table", "New table", &[]))
                 (links::form(visit, "Deposit", "deposit", "Deposit", &[("currency", visit.params.get("currency"))]))
             }
         }
         @if visit.may("ListTables") { (tables(visit).await?) }
-        @if visit.may("GetBooks") { (parts::filter(visit, &[("currency", "Currency of the figures")], &[])) }
+        @if visit.may("GetBooks") { (filter::form(visit, &[("currency", "Currency of the figures")], &[]).await) }
         div.columns {
             @if visit.may("GetRakeReport") { (panel("Rake", rake(visit).await)) }
             @if visit.may("GetBooks") { (panel("Books", books(visit).await)) }
@@ -34,17 +39,16 @@ pub async fn page(visit: &Visit) -> Answer {
     Ok(layout::page(visit, "The room", &content))
 }
 
-async fn tables(visit: &Visit) -> Answer<Markup> {
-    let (page_token, include_closed) = (visit.param("tables"), visit.params.has("closed"));
-    let usual = pb::ListTablesRequest { all_currencies: true, page_size: 25, ..Default::default() };
-    let page = call!(visit, tables.list_tables(pb::ListTablesRequest { page_token, include_closed, ..usual }))?;
+pub async fn tables(visit: &Visit) -> Answer<Markup> {
+    let page = call!(visit, tables.list_tables(lobby::request(visit)))?;
     let list = html! {
         (parts::damaged("table", &page.damaged_table_ids))
         (lobby::list(visit, &page.tables, "No table is open."))
         (links::pager(visit, "tables", &page.next_page_token))
-        p.muted {
-            @if include_closed { a href="/" { "Hide closed tables" } }
+        div.below {
+            @if visit.params.has("closed") { a href="/" { "Hide closed tables" } }
             @else { a href="/?closed=1" { "Show closed tables" } }
+            @if !page.tables.is_empty() { (links::csv_of(visit, "tables", &["closed"])) }
         }
     };
     Ok(html! { @if visit.is_demo() { (welcome(visit, &page.tables).await) } (panel("Tables", Ok(list))) })
@@ -73,15 +77,19 @@ async fn welcome(visit: &Visit, tables: &[pb::TableSummary]) -> Markup {
     }
 }
 
-async fn rake(visit: &Visit) -> Answer<Markup> {
-    let days = days::last(visit, CHART_DAYS);
-    let request = pb::GetRakeReportRequest {
-        start_time: days::start_of(visit, days[0]),
+/// The rake of all days.
+pub fn rake_request(visit: &Visit) -> pb::GetRakeReportRequest {
+    pb::GetRakeReportRequest {
         group_by: pb::RakeGrouping::Day.into(),
         currency: visit.param("currency"),
         time_zone: visit.console.time_zone.iana_name().unwrap_or_default().to_owned(),
         ..Default::default()
-    };
+    }
+}
+
+async fn rake(visit: &Visit) -> Answer<Markup> {
+    let days = days::last(visit, CHART_DAYS);
+    let request = pb::GetRakeReportRequest { start_time: days::start_of(visit, days[0]), ..rake_request(visit) };
     let report = call!(visit, reports.get_rake_report(request))?;
     let row = |day: &Date| report.rows.iter().find(|row| row.day == day.to_string()).cloned().unwrap_or_default();
     let bars: Vec<_> = days.iter().map(|day| (day.strftime("%b %-d").to_string(), row(day).rake)).collect();
@@ -93,6 +101,7 @@ async fn rake(visit: &Visit) -> Answer<Markup> {
         (parts::figures(&figures.map(|(name, value)| (name, amount(value)))))
         @if report.hand_count > 0 { (charts::bars(&bars)) }
         @else { p.empty { "No hand was played in the last 7 days." } }
+        (links::csv_of(visit, "rake", &["currency"]))
     })
 }
 
@@ -110,13 +119,13 @@ async fn books(visit: &Visit) -> Answer<Markup> {
         @if books.difference != 0 {
             p.notice.bad { "The books differ by " (amount(books.difference)) ". Run an audit." }
         }
-        @else if books.deposits == 0 { p.notice { "Nothing was ever deposited in this currency." } }
+        @else if books.deposits == 0 { p.notice { "Nothing was deposited yet." } }
         @else { p.notice.good { "Every chip is accounted for." } }
         div.sums { (parts::facts(&facts.map(|(name, value)| (name, amount(value))))) }
     })
 }
 
-async fn checkpoint(visit: &Visit) -> Answer<Markup> {
+pub async fn checkpoint(visit: &Visit) -> Answer<Markup> {
     let newest = call!(visit, log.get_checkpoint(pb::GetCheckpointRequest::default()))?;
     let keys = &visit.console.verifier_keys;
     let is_signed = newest.checkpoint.parse::<Checkpoint>().is_ok_and(|note| note.verify(keys).is_ok());

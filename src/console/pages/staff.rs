@@ -2,6 +2,7 @@
 
 use maud::{Markup, html};
 
+use super::filter;
 use super::lobby::TableNames;
 use crate::console::html::{links, parts, words};
 use crate::console::http::{Answer, url};
@@ -10,14 +11,14 @@ use crate::console::visit::Visit;
 use crate::pb::{self, StaffRecordKind as Kind};
 
 pub async fn page(visit: &Visit) -> Answer {
-    let (subject, page_token) = (visit.param("subject"), visit.param("records"));
-    let request = pb::ListStaffRecordsRequest { subject, page_size: 50, page_token };
+    let request = request(visit);
     let page = call!(visit, staff.list_staff_records(request))?;
     let names = TableNames::read(visit).await;
     let rows = page.records.iter().map(|record| row(visit, &names, record));
     let list = html! {
         (parts::list(["Time", "Kind", "Subject", "By", "Reason", "#Number"], rows, "No records."))
         (links::pager(visit, "records", &page.next_page_token))
+        @if !page.records.is_empty() { (links::csv_of(visit, "staff-records", &["subject"])) }
         p.muted { "These records are not in the signed log, and the audit does not check them." }
     };
     let name = [("name", visit.params.get("subject"))];
@@ -29,7 +30,7 @@ pub async fn page(visit: &Visit) -> Answer {
                 (links::form(visit, "RestoreTokens", "restore-tokens", "Restore tokens", &name))
             }
         }
-        (parts::filter(visit, &[("subject", "Player, name, or table id")], &[]))
+        (filter::form(visit, &[("subject", "Player, name, or table id")], &[]).await)
         (parts::panel("Records", Ok(list)))
     };
     Ok(layout::page(visit, "Staff records", &content))
@@ -103,4 +104,9 @@ async fn suspension(visit: &Visit, player: &str) -> Answer<Option<pb::StaffRecor
         }
         request.page_token = page.next_page_token;
     }
+}
+
+pub fn request(visit: &Visit) -> pb::ListStaffRecordsRequest {
+    let (subject, page_token) = (visit.param("subject"), visit.param("records"));
+    pb::ListStaffRecordsRequest { subject, page_size: 50, page_token }
 }

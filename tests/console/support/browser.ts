@@ -66,7 +66,7 @@ export function shows(page: Page, selector: string, text: string | RegExp): Prom
 }
 
 export function click(page: Page, label: string): Promise<void> {
-  return page.locator("a, button").getByText(label, { exact: true }).first().click();
+  return page.locator("a, button, summary").getByText(label, { exact: true }).first().click();
 }
 
 /** Clicks, and waits for the next page. */

@@ -1,0 +1,11 @@
+// Adds the player who is picked from the list to the field above it.
+
+import { byId } from "./dom.js";
+
+const list = /** @type {HTMLSelectElement} */ (byId("pick"));
+const field = /** @type {HTMLInputElement} */ (byId(list.dataset.field ?? ""));
+
+list.addEventListener("change", () => {
+  field.value = [...new Set([...field.value.split(/\s+/), list.value])].join(" ").trim();
+  list.value = "";
+});

@@ -1,0 +1,23 @@
+// Keeps the first page of a player without a seat up to date, so that a new table appears by itself.
+
+import { byId } from "./dom.js";
+
+const LONGEST_PAUSE_MS = 10_000;
+
+/** @param {number} pause */
+async function look(pause) {
+  try {
+    if (document.hidden) return;
+    const response = await fetch(location.href, { signal: AbortSignal.timeout(30_000) });
+    // The visitor is no longer signed in.
+    if (response.redirected) location.reload();
+    const fresh = new DOMParser().parseFromString(await response.text(), "text/html").getElementById("home");
+    if (fresh && fresh.textContent !== byId("home").textContent) byId("home").replaceWith(fresh);
+  } catch {
+    // The next look may work.
+  } finally {
+    setTimeout(look, pause, Math.min(pause * 1.1, LONGEST_PAUSE_MS));
+  }
+}
+
+setTimeout(look, 2000, 2000);

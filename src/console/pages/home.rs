@@ -1,0 +1,113 @@
+//! The first page of a player: their balance and their tables.
+
+use maud::{Markup, html};
+
+use super::{lobby, room};
+use crate::console::html::parts::{amount, panel};
+use crate::console::html::words;
+use crate::console::http::Answer;
+use crate::console::layout;
+use crate::console::visit::Visit;
+use crate::pb;
+
+/// How many public tables are offered. The list of all tables has the rest.
+const MAX_OPEN: usize = 10;
+
+#[derive(Default)]
+struct Tables {
+    seated: Vec<pb::TableSummary>,
+    invited: Vec<pb::TableSummary>,
+    open: Vec<pb::TableSummary>,
+    has_others: bool,
+}
+
+pub async fn page(visit: &Visit) -> Answer {
+    let request = pb::ListWalletsRequest { all_currencies: true, page_size: 1000, ..Default::default() };
+    let (wallets, tables) = (call!(visit, wallets.list_wallets(request))?.wallets, tables(visit).await?);
+    let groups = [("Your tables", &tables.seated), ("You are invited", &tables.invited), ("Free seats", &tables.open)];
+    let content = html! {
+        div id="home" {
+            h1 { "Hello, " (words::text(visit.player())) }
+            (balances(&wallets))
+            @for (title, tables) in groups {
+                @if !tables.is_empty() { (panel(title, Ok(html! { @for table in tables { (offer(visit, table)) } }))) }
+            }
+            @if groups.iter().all(|(_, tables)| tables.is_empty()) {
+                section.panel {
+                    p.empty { "There is no table for you yet. It will appear here as soon as it is ready." }
+                }
+            }
+            @if tables.has_others || visit.params.has("closed") { (room::tables(visit).await?) }
+        }
+        @if tables.seated.is_empty() { script type="module" src="/assets/home.js" {} }
+    };
+    Ok(layout::page(visit, "The room", &content))
+}
+
+async fn tables(visit: &Visit) -> Answer<Tables> {
+    let mut request = pb::ListTablesRequest { all_currencies: true, page_size: 1000, ..Default::default() };
+    let mut tables = Tables::default();
+    loop {
+        let page = call!(visit, tables.list_tables(request.clone()))?;
+        tables.has_others |= !page.damaged_table_ids.is_empty();
+        for table in page.tables {
+            if is_seated(visit, &table) {
+                tables.seated.push(table);
+            } else if table.settings.as_ref().is_some_and(|settings| settings.guests.is_some()) {
+                tables.invited.push(table);
+            } else if can_join(&table) && tables.open.len() < MAX_OPEN {
+                tables.open.push(table);
+            } else {
+                tables.has_others = true;
+            }
+        }
+        if page.next_page_token.is_empty() {
+            return Ok(tables);
+        }
+        request.page_token = page.next_page_token;
+    }
+}
+
+fn is_seated(visit: &Visit, table: &pb::TableSummary) -> bool {
+    table.player_ids.iter().any(|id| id == visit.player())
+}
+
+fn can_join(table: &pb::TableSummary) -> bool {
+    let taken = i32::try_from(table.player_ids.len()).unwrap_or(i32::MAX);
+    !table.closing && table.settings.as_ref().is_some_and(|it| it.self_service && taken < it.seat_count)
+}
+
+/// Each past tournament leaves an empty wallet. Those are only on the page of the account.
+fn balances(wallets: &[pb::Wallet]) -> Markup {
+    let shown: Vec<_> = wallets.iter().filter(|wallet| wallet.currency.is_empty() || wallet.balance > 0).collect();
+    html! {
+        dl.figures id="balance" {
+            @for wallet in &shown {
+                div {
+                    dt { "Your balance" @if !wallet.currency.is_empty() { " in " (wallet.currency) } }
+                    dd { (amount(wallet.balance)) }
+                }
+            }
+            @if shown.is_empty() { div { dt { "Your balance" } dd { "0" } } }
+        }
+    }
+}
+
+fn offer(visit: &Visit, table: &pb::TableSummary) -> Markup {
+    let (settings, path) = (table.settings.clone().unwrap_or_default(), format!("/tables/{}", table.table_id));
+    html! {
+        div.offer {
+            div {
+                p { (lobby::title(visit, table)) }
+                p.muted {
+                    (words::game(&settings, table.level.as_ref()))
+                    @if !settings.currency.is_empty() { " · " (settings.currency) }
+                    " · " (table.player_ids.len()) " of " (settings.seat_count) " seats taken"
+                }
+            }
+            @if is_seated(visit, table) { a.button.primary href=(path) { "Back to your table" } }
+            @else if can_join(table) { a.button.primary href=(path) { "Join" } }
+            @else { a.button href=(path) { "Watch" } }
+        }
+    }
+}
