@@ -175,6 +175,8 @@ enum Command {
 enum TokenCommand {
     #[command(flatten)]
     Offline(tokens::Tokens),
+    /// Write a private HTML file with a link and a QR code for each person. A link signs them in to the console.
+    Invite(Box<admin::invite::InviteArgs>),
     #[command(flatten)]
     AtService(Box<office::staff::TokenChange>),
 }
@@ -214,6 +216,7 @@ async fn dispatch(cli: Cli) -> anyhow::Result<u8> {
         }
         Command::Cards(cards) => cards::run(&cards)?,
         Command::Tokens(TokenCommand::Offline(tokens)) => tokens::run(&tokens)?,
+        Command::Tokens(TokenCommand::Invite(args)) => admin::invite::run(&args)?,
         Command::Tokens(TokenCommand::AtService(change)) => Box::pin(office::staff::change_tokens(*change)).await?,
         Command::Staff(change) => Box::pin(office::staff::change(*change)).await?,
         Command::StaffRecords(args) => Box::pin(office::staff_records::run(&args)).await?,

@@ -18,6 +18,7 @@ pub(super) fn at(path: &str) -> Option<Response> {
         "/assets/home.js" => (SCRIPT, include_str!("assets/home.js")),
         "/assets/live.js" => (SCRIPT, include_str!("assets/live.js")),
         "/assets/replay.js" => (SCRIPT, include_str!("assets/replay.js")),
+        "/assets/sign-in.js" => (SCRIPT, include_str!("assets/sign-in.js")),
         "/check-a-hand.html" => return verify::file(path).map(|(kind, body)| http::download(&path[1..], kind, body)),
         _ => verify::file(path)?,
     };

@@ -46,16 +46,25 @@ fn host(request: &Parts) -> Option<Authority> {
 pub(super) fn check(request: &Parts, access: &Access) -> Result<(), &'static str> {
     let host = host(request).ok_or("the request names no host")?;
     // Any site can point a name of its own at 127.0.0.1.
+    // A proxy that adds neither header, and names a loopback host, looks like a browser on this machine.
     let is_forwarded = ["forwarded", "x-forwarded-for"].iter().any(|name| request.headers.contains_key(*name));
     if *access != Access::Tokens && (is_forwarded || !is_loopback(host.host())) {
         return Err("the dealer has no access control, so the console answers only at localhost, and to no proxy");
     }
-    let is_own_origin = header(request, "origin").split_once("://").is_some_and(|(_, origin)| host == origin)
+    let is_own_origin = is_origin_of(header(request, "origin"), &host)
         && ["", "same-origin"].contains(&header(request, "sec-fetch-site"));
     if [Method::GET, Method::HEAD].contains(&request.method) || is_own_origin {
         return Ok(());
     }
     Err("this form did not come from the console, so nothing was done. A proxy must pass the header Host on")
+}
+
+/// An origin leaves out the usual port of its scheme. A proxy may name it.
+fn is_origin_of(origin: &str, host: &Authority) -> bool {
+    origin.split_once("://").is_some_and(|(scheme, origin)| {
+        let has_usual_port = matches!((scheme, host.port_u16()), ("https", Some(443)) | ("http", Some(80)));
+        *host == origin || (has_usual_port && host.host().eq_ignore_ascii_case(origin))
+    })
 }
 
 fn is_loopback(host: &str) -> bool {
@@ -84,9 +93,11 @@ pub(super) fn token(request: &Parts) -> Option<String> {
 }
 
 /// The cookie that answers a POST. `Origin` tells whether the browser uses TLS, also behind a proxy.
-pub(super) fn cookie(request: &Parts, token: Option<&str>) -> String {
+/// Without a lifetime, it ends when the browser closes.
+pub(super) fn cookie(request: &Parts, token: &str, lifetime_seconds: Option<i64>) -> String {
     let secure = if header(request, "origin").starts_with("https:") { "; Secure" } else { "" };
-    format!("{}={}; Path=/; HttpOnly; SameSite=Strict{secure}", cookie_name(request), token.unwrap_or("; Max-Age=0"))
+    let age = lifetime_seconds.map(|seconds| format!("; Max-Age={seconds}")).unwrap_or_default();
+    format!("{}={token}{age}; Path=/; HttpOnly; SameSite=Strict{secure}", cookie_name(request))
 }
 
 /// The path if it stays on this site, and otherwise the start page. Browsers read `\` as `/`, and drop tabs.

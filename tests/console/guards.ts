@@ -69,8 +69,8 @@ test("signing in sets a guarded cookie for a valid token, and never leads to ano
   for (const start of ["https://", "//", "/\\", "/\t/", " //", "javascript:", "/\r\nLocation: //"]) {
     const next = `${start}other.example`;
     assert.equal((await visitor.post("/sign-in", { token, next })).headers.location, "/", next);
-    const { headers } = await visitor.get(withQuery("/sign-in", { next }), { "sec-fetch-site": "cross-site" });
-    assert.equal(headers.refresh, "0; url=/", next);
+    const { body } = await visitor.get(withQuery("/sign-in", { next }), { "sec-fetch-site": "cross-site" });
+    assert.match(body, /content="0; url=\/".*data-next="\/"/, next);
   }
 
   const unsigned = room.token("owner").replace(/[^.]*$/, token.split(".")[2]);

@@ -3,6 +3,7 @@
 pub(super) mod backup;
 pub mod config;
 pub mod health;
+pub(super) mod invite;
 pub mod keys;
 pub(super) mod migrate;
 pub mod recover;

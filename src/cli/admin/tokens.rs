@@ -13,6 +13,7 @@ use crate::cli::files::{Draft, PRIVATE};
 use crate::engine::Micros;
 use crate::identity::{Caller, Role, SigningKey, TokenKeys, TokenRules};
 use crate::input;
+use crate::ledger::HOUSE;
 use crate::world::World;
 
 /// A day, in microseconds.
@@ -51,6 +52,13 @@ pub struct Issue {
     /// How many days the token is valid.
     #[arg(long, value_name = "N", default_value_t = 30, value_parser = clap::value_parser!(i64).range(1..=3650))]
     days: i64,
+    #[command(flatten)]
+    claims: Claims,
+}
+
+// The options that `issue` and `invite` share.
+#[derive(Clone, Debug, clap::Args)]
+pub(super) struct Claims {
     /// The audience of the token (`aud`). It must be the --token-audience of the service.
     #[arg(long, env = "RAZZ_TOKEN_AUDIENCE", value_name = "AUDIENCE", default_value = "razz-dealer")]
     audience: String,
@@ -109,15 +117,35 @@ fn write_whole(path: &Path, text: &str) -> anyhow::Result<()> {
     Ok(())
 }
 
-impl Issue {
-    fn token(&self, now: Micros) -> anyhow::Result<String> {
-        let pem = Zeroizing::new(input::read(&self.key).with_context(|| format!("key file {}", self.key.display()))?);
-        let key = SigningKey::read(&pem);
-        let key = key.with_context(|| format!("key file {}: expected a secret Ed25519 key", self.key.display()))?;
-        let roles = self.role.iter().filter_map(|name| Role::named(name)).collect();
-        let caller = Caller::new(&self.name, roles, Some(Micros(now.0 + self.days * DAY)))?;
+pub(super) fn read_key(path: &Path) -> anyhow::Result<SigningKey> {
+    let pem = Zeroizing::new(input::read(path).with_context(|| format!("key file {}", path.display()))?);
+    SigningKey::read(&pem).with_context(|| format!("key file {}: expected a secret Ed25519 key", path.display()))
+}
+
+pub(super) const fn after_days(now: Micros, days: i64) -> Micros {
+    Micros(now.0 + days * DAY)
+}
+
+pub(super) fn caller(name: &str, roles: Vec<Role>, expires: Micros) -> anyhow::Result<Caller> {
+    ensure!(
+        name != HOUSE || roles != [Role::Player],
+        "the name {HOUSE} is reserved for the wallet that takes the rake: give the player another name"
+    );
+    Ok(Caller::new(name, roles, Some(expires))?)
+}
+
+impl Claims {
+    pub(super) fn rules(&self) -> anyhow::Result<TokenRules> {
         ensure!(!self.audience.is_empty(), "--audience: expected a name, such as razz-dealer");
         let issuer = Some(self.issuer.clone()).filter(|issuer| !issuer.is_empty());
-        Ok(key.issue(&caller, &TokenRules { audience: self.audience.clone(), issuer }, now)?)
+        Ok(TokenRules { audience: self.audience.clone(), issuer })
+    }
+}
+
+impl Issue {
+    fn token(&self, now: Micros) -> anyhow::Result<String> {
+        let key = read_key(&self.key)?;
+        let roles = self.role.iter().filter_map(|name| Role::named(name)).collect();
+        Ok(key.issue(&caller(&self.name, roles, after_days(now, self.days))?, &self.claims.rules()?, now)?)
     }
 }

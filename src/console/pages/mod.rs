@@ -11,6 +11,7 @@ mod filter;
 pub(super) mod hand;
 pub(super) mod hands;
 mod home;
+mod invitation;
 pub(super) mod live;
 mod lobby;
 pub(super) mod pairs;

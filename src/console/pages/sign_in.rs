@@ -2,10 +2,11 @@
 
 use axum::response::IntoResponse;
 use hyper::Method;
-use hyper::header::{REFRESH, SET_COOKIE};
+use hyper::header::SET_COOKIE;
 use hyper::http::request::Parts;
-use maud::html;
+use maud::{Markup, html};
 
+use super::invitation;
 use crate::console::html::{parts, words};
 use crate::console::http::{self, Params, Response};
 use crate::console::{Console, guard, layout, visit};
@@ -19,41 +20,75 @@ pub fn ask(request: &Parts) -> Response {
 }
 
 pub fn page(request: &Parts, params: &Params) -> Response {
-    let page = form(params, params.has("ended").then_some("the token has expired, or is no longer accepted"));
-    // A link from another site comes without the cookie. A second try from here has it.
-    if guard::header(request, "sec-fetch-site") == "cross-site" {
-        return ([(REFRESH, format!("0; url={}", guard::own_path(params.get("next"))))], page).into_response();
+    draw(request, params, params.has("ended").then_some("the token has expired, or is no longer accepted"))
+}
+
+/// Only the script can see whether the address has an invitation, so it decides whether the form is shown.
+fn draw(request: &Parts, params: &Params, error: Option<&str>) -> Response {
+    let form = form(params, error);
+    let (site, next) = (guard::header(request, "sec-fetch-site"), next(params));
+    // A link from another site comes without the cookie, and over plain HTTP without a sign of where it is from.
+    // A second request from here has the cookie.
+    let may_be_signed_in = guard::token(request).is_none() && ["", "cross-site"].contains(&site);
+    let content = html! {
+        script type="module" src="/assets/sign-in.js" {}
+        div id="sign-in" hidden data-next=(next) data-check=[may_be_signed_in.then_some("1")] { (form) }
+        section.panel.narrow id="unreachable" role="alert" hidden {
+            h1 { "No connection" }
+            p { "The dealer cannot be reached. Check your Wi-Fi." }
+            p.buttons { button.primary name="again" { "Try again" } }
+        }
+    };
+    let without_script = html! {
+        @if site == "cross-site" { meta http-equiv="refresh" content={ "0; url=" (next) }; }
+        p.notice.warn { "An invitation needs JavaScript. Without it, paste the part of the link after the # here." }
+        (form)
+    };
+    layout::document(None, "Sign in", &html! { noscript { (without_script) } (content) })
+}
+
+/// The invitation of a host brings the names for a new game.
+fn next(params: &Params) -> String {
+    match params.get("players") {
+        "" => guard::own_path(params.get("next")).to_owned(),
+        players => http::url("/do/new-game", &[("players", players)]),
     }
-    page
 }
 
 pub async fn submit(console: &Console, request: &Parts, params: &Params) -> Response {
+    if params.has("link") {
+        return invitation::accept(console, request, params).await;
+    }
     let token = params.get("token").trim_start_matches("Bearer ");
     if !guard::is_token(token) {
-        return form(params, Some("expected a token: one line of up to 4,000 characters that begins with eyJ"));
+        return draw(request, params, Some("expected a token: one line of up to 4,000 characters that begins with eyJ"));
     }
     if let Err(problem) = visit::identify(console, Some(token)).await {
-        return form(params, Some(&problem.message));
+        return draw(request, params, Some(&problem.message));
     }
     let next = http::redirect(guard::own_path(params.get("next")));
-    ([(SET_COOKIE, guard::cookie(request, Some(token)))], next).into_response()
+    ([(SET_COOKIE, guard::cookie(request, token, None))], next).into_response()
 }
 
 pub fn sign_out(request: &Parts) -> Response {
-    ([(SET_COOKIE, guard::cookie(request, None))], http::redirect("/sign-in")).into_response()
+    ([(SET_COOKIE, guard::cookie(request, "", Some(0)))], http::redirect("/sign-in")).into_response()
 }
 
-fn form(params: &Params, error: Option<&str>) -> Response {
-    let content = html! {
+fn form(params: &Params, error: Option<&str>) -> Markup {
+    html! {
         form.panel.narrow method="post" action="/sign-in" {
             h1 { "Sign in" }
             @if params.has("form") {
                 p.notice.warn { "Your last click did nothing. Sign in, and open the form again." }
             }
-            (parts::hidden("next", guard::own_path(params.get("next"))))
+            p {
+                @if params.has("ended") { "Were you invited? Ask your host for a new invitation." }
+                @else { "Were you invited? Scan your code, open the whole link, or ask your host for a new one." }
+            }
+            (parts::hidden("next", &next(params)))
             div.field {
                 label for="token" { "Token" }
-                input id="token" name="token" type="password" autocomplete="off" required autofocus
+                input id="token" name="token" type="password" autocomplete="off" required
                     aria-invalid=[error.map(|_| "true")] aria-describedby="token-note";
                 div id="token-note" {
                     @if let Some(error) = error { p.error { (words::sentence(error)) } }
@@ -62,6 +97,5 @@ fn form(params: &Params, error: Option<&str>) -> Response {
             }
             p.buttons { button.primary { "Sign in" } }
         }
-    };
-    layout::document(None, "Sign in", &content)
+    }
 }

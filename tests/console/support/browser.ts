@@ -19,6 +19,9 @@ const UNUSED = [
   "AvoidUnnecessaryBeforeUnloadCheckSync,DestroyProfileOnBrowserClose,PaintHolding",
 ].join();
 
+/** Browsers trust plain HTTP at 127.0.0.1. Under the name club.test, they treat it as on a club's Wi-Fi. */
+const HOSTS = "MAP club.test 127.0.0.1, MAP * ~NOTFOUND, EXCLUDE 127.0.0.1";
+
 let browser: Browser | undefined;
 after(() => browser?.close());
 
@@ -29,9 +32,11 @@ export async function newTab({ url, cookie }: Visitor): Promise<Tab> {
     executablePath: process.env.CHROMIUM,
     // Chromium's own protection does not work as root.
     chromiumSandbox: process.getuid?.() !== 0,
-    args: ["--disable-gpu", `--disable-features=${UNUSED}`, "--host-resolver-rules=MAP * ~NOTFOUND, EXCLUDE 127.0.0.1"],
+    args: ["--disable-gpu", `--disable-features=${UNUSED}`, `--host-resolver-rules=${HOSTS}`],
   });
-  const context = await browser.newContext({ baseURL: url, viewport: { width: 1280, height: 900 } });
+  // The tests sign their own certificates.
+  const ignoreHTTPSErrors = url.startsWith("https:");
+  const context = await browser.newContext({ baseURL: url, ignoreHTTPSErrors, viewport: { width: 1280, height: 900 } });
   const faults: string[] = [];
   context.setDefaultTimeout(PATIENCE_MS);
   context.on("console", (line) => line.type() === "error" && faults.push(`${line.text()} ${line.location().url}`));

@@ -1,0 +1,140 @@
+//! `razz-dealer tokens invite`: links that sign people in to the console.
+
+mod page;
+
+use std::io::ErrorKind;
+use std::net::IpAddr;
+use std::path::PathBuf;
+
+use anyhow::{Context, bail, ensure};
+use jiff::Timestamp;
+use url::{Host, Url};
+
+use super::tokens::{self, Claims};
+use crate::cli::args::zone;
+use crate::cli::exit::CLEAN;
+use crate::cli::files::{Draft, PRIVATE};
+use crate::cli::output::warn;
+use crate::engine::{Micros, PlayerId};
+use crate::identity::Role;
+use crate::world::World;
+use page::Invitation;
+
+const HOST_ROLES: &[Role] = &[Role::TableManager, Role::Cashier, Role::Operator];
+/// As many as a private table has guests.
+const MAX_PLAYERS: usize = 100;
+
+#[derive(Debug, clap::Args)]
+pub(in crate::cli) struct InviteArgs {
+    /// The file with the secret key, from `tokens new-key`.
+    #[arg(long, value_name = "PRIVATE.pem")]
+    key: PathBuf,
+    /// The address of the console as the players reach it, such as `https://poker.example`.
+    #[arg(long, value_name = "URL", value_parser = console_url)]
+    url: Url,
+    /// Also invite the person who runs the game, as table-manager, cashier and operator. A host who plays needs a
+    /// second name among the players.
+    #[arg(long, value_name = "NAME")]
+    host: Option<String>,
+    /// The names of the players, with spaces between them. The same name always has the same wallet.
+    #[arg(value_name = "PLAYER", required_unless_present = "host")]
+    players: Vec<String>,
+    /// Allow an address without TLS. Others on the network can then read the links and the cards.
+    #[arg(long)]
+    plain_http: bool,
+    /// The new file. An existing file is not changed.
+    #[arg(long, value_name = "FILE", default_value = "invitations.html")]
+    out: PathBuf,
+    /// How many days the links are valid.
+    #[arg(long, value_name = "N", default_value_t = 7, value_parser = clap::value_parser!(i64).range(1..=365))]
+    days: i64,
+    #[command(flatten)]
+    claims: Claims,
+}
+
+pub(in crate::cli) fn run(args: &InviteArgs) -> anyhow::Result<u8> {
+    args.check()?;
+    let now = Micros(World::system().now());
+    let expires = tokens::after_days(now, args.days);
+    let until = Timestamp::from_microsecond(expires.0)?.to_zoned(zone::of_machine());
+    let until = until.strftime("%Y-%m-%d %H:%M %Z").to_string();
+    let (page, file) = (page::draw(&args.invitations(now, expires)?, &until)?, args.out.display());
+    match Draft::with(&args.out, PRIVATE, page.as_bytes()).and_then(Draft::publish) {
+        Err(error) if error.kind() == ErrorKind::AlreadyExists => {
+            bail!("{file} already exists: delete it, or name another file with --out")
+        }
+        written => written.with_context(|| format!("--out {file}"))?,
+    }
+    say!("Open {file} in your browser. Keep the file to yourself: each link is a password until {until}.");
+    if is_loopback(&args.url) {
+        warn("warning: these links work only on this machine. For phones, give --url its address in the network");
+    }
+    Ok(CLEAN)
+}
+
+impl InviteArgs {
+    fn check(&self) -> anyhow::Result<()> {
+        ensure!(
+            self.url.scheme() == "https" || self.plain_http || is_loopback(&self.url),
+            "--url: with http://, others on the network can read the links and the cards. Use https://, or add \
+             --plain-http if you trust them all"
+        );
+        ensure!(self.players.len() <= MAX_PLAYERS, "expected at most {MAX_PLAYERS} players");
+        for (index, name) in self.players.iter().enumerate() {
+            // "New game" takes a comma for the end of a name.
+            ensure!(
+                PlayerId::new(name).is_some() && !name.contains(','),
+                "the name {name:?} cannot be used: expected 1 to 64 letters from A to Z, digits or signs, without \
+                 accents, spaces or commas"
+            );
+            ensure!(!self.players[..index].contains(name), "{name} is named twice: give each player their own name");
+            ensure!(
+                self.host.as_ref() != Some(name),
+                "{name} is both the host and a player. A host who plays needs two names: try --host {name}-host"
+            );
+        }
+        Ok(())
+    }
+
+    /// That of the host comes first.
+    fn invitations(&self, now: Micros, expires: Micros) -> anyhow::Result<Vec<Invitation<'_>>> {
+        let key = tokens::read_key(&self.key)?;
+        let people = self.host.iter().map(|name| (name, true)).chain(self.players.iter().map(|name| (name, false)));
+        let mut invitations = Vec::new();
+        for (name, is_host) in people {
+            let roles = if is_host { HOST_ROLES.to_vec() } else { vec![Role::Player] };
+            let mut link = self.url.join("/sign-in")?;
+            if is_host && !self.players.is_empty() {
+                link.query_pairs_mut().append_pair("players", &self.players.join(" "));
+            }
+            // Browsers send a fragment to no server.
+            link.set_fragment(Some(&key.issue(&tokens::caller(name, roles, expires)?, &self.claims.rules()?, now)?));
+            invitations.push(Invitation { name, is_host, link });
+        }
+        Ok(invitations)
+    }
+}
+
+fn console_url(text: &str) -> Result<Url, &'static str> {
+    let url = Url::parse(text).ok().filter(|url| ["http", "https"].contains(&url.scheme()));
+    let url = url.ok_or("expected an address such as https://poker.example or http://192.168.1.20:8080")?;
+    if url.as_str() != url.origin().ascii_serialization() + "/" {
+        return Err("expected only a host and a port, as in https://poker.example: the console has no path or user");
+    }
+    if ip(&url).is_some_and(|ip| ip.is_unspecified()) || url.port() == Some(0) {
+        return Err("no phone can open this: expected this machine's address, such as http://192.168.1.20:8080");
+    }
+    Ok(url)
+}
+
+fn ip(url: &Url) -> Option<IpAddr> {
+    match url.host()? {
+        Host::Ipv4(ip) => Some(ip.into()),
+        Host::Ipv6(ip) => Some(ip.into()),
+        Host::Domain(_) => None,
+    }
+}
+
+fn is_loopback(url: &Url) -> bool {
+    url.domain() == Some("localhost") || ip(url).is_some_and(|ip| ip.is_loopback())
+}

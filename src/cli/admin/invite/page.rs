@@ -1,0 +1,81 @@
+//! The file of invitations. It has no script, and loads nothing.
+
+use anyhow::Context;
+use maud::{DOCTYPE, Markup, PreEscaped, html};
+use qrcodegen::{QrCode, QrCodeEcc};
+use url::Url;
+
+/// The white border that a scanner needs, in modules.
+const QUIET_ZONE: i32 = 4;
+
+pub struct Invitation<'a> {
+    pub name: &'a str,
+    pub is_host: bool,
+    pub link: Url,
+}
+
+pub fn draw(invitations: &[Invitation<'_>], until: &str) -> anyhow::Result<String> {
+    let page = html! {
+        (DOCTYPE)
+        html lang="en" {
+            head {
+                meta charset="utf-8";
+                meta name="viewport" content="width=device-width, initial-scale=1";
+                meta http-equiv="content-security-policy" content="default-src 'none'; style-src 'unsafe-inline'";
+                title { "Invitations · Razz dealer" }
+                style { (PreEscaped(include_str!("page.css"))) }
+            }
+            body {
+                header {
+                    h1 { "Invitations" }
+                    nav { @for (index, it) in invitations.iter().enumerate() {
+                        a href={ "#" (index) } { bdi { (it.name) } }
+                    } }
+                    p { "Click a name, and show the code only to that person." }
+                    p { "Each link is a password until " time { (until) } ". Do not send this file to anybody." }
+                }
+                // The first one shows until another is chosen. The style sheet needs it last for that.
+                main { @for (index, it) in invitations.iter().enumerate().rev() {
+                    section id=(index) { (invitation(it)?) }
+                } }
+            }
+        }
+    };
+    Ok(page.into_string())
+}
+
+fn invitation(Invitation { name, is_host, link }: &Invitation<'_>) -> anyhow::Result<Markup> {
+    let code = qr_code(link).with_context(|| format!("the link of {name} fits no QR code: invite fewer at a time"))?;
+    let open = |label: &str| html! { a.open href=(link) target="_blank" rel="noreferrer" { (label) } };
+    Ok(html! {
+        h2 { bdi { (name) } }
+        @if *is_host {
+            p { "This link is for you alone. It starts games and hands out chips. To play, scan your player's code." }
+            (open("Open as the host"))
+            details { summary { "Host on another device" } (code) code { (link) } }
+        } @else {
+            p { "Scan this with the camera of your phone." }
+            (code)
+            details {
+                summary { "Send the link instead" }
+                p { "Click it, copy it, and send it in a private message." }
+                code { (link) }
+                (open("Play in this browser"))
+            }
+        }
+    })
+}
+
+/// `None` if the link is too long.
+fn qr_code(link: &Url) -> Option<Markup> {
+    // A screen has no stains, and less correction gives larger modules.
+    let code = QrCode::encode_text(link.as_str(), QrCodeEcc::Low).ok()?;
+    let (size, side) = (code.size(), code.size() + 2 * QUIET_ZONE);
+    let dark = (0..size).flat_map(|y| (0..size).map(move |x| (x, y))).filter(|&(x, y)| code.get_module(x, y));
+    Some(html! {
+        svg role="img" aria-label="QR code" viewBox={ "0 0 " (side) " " (side) } shape-rendering="crispEdges" {
+            rect width=(side) height=(side) fill="#fff" {}
+            path d={ @for (x, y) in dark { "M" (x + QUIET_ZONE) " " (y + QUIET_ZONE) "h1v1h-1z" } } {}
+        }
+    })
+}
