@@ -11,7 +11,8 @@ use crate::identity::Role;
 use crate::text;
 
 /// What a page says after a form has led to it.
-const DONE: [(&str, &str); 17] = [
+const DONE: [(&str, &str); 18] = [
+    ("new-game", "The game is ready. Go back to the invitations, and show each player their code."),
     ("create-table", "The table is open."),
     ("change-table", "The settings are saved. Stakes, rules and rake apply from the next hand."),
     ("close-table", "The table closes as soon as no hand is open."),

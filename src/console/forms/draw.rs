@@ -45,7 +45,7 @@ pub fn fields(visit: &Visit, form: &Form, about: &About, values: &Params, proble
             (cancel(about))
         }
     };
-    page(visit, form, about, values, form.title, &content)
+    page(visit, form, about, values, about.heading.unwrap_or(form.title), &content)
 }
 
 pub fn question(visit: &Visit, form: &Form, about: &About, values: &Params) -> Response {

@@ -3,6 +3,7 @@
 
 mod draw;
 mod form;
+mod game;
 mod hands;
 mod seats;
 mod settings;
@@ -17,7 +18,8 @@ use super::http::{self, Answer};
 use super::visit::Visit;
 use crate::client::ProblemKind;
 
-const FORMS: [&Form; 17] = [
+const FORMS: [&Form; 18] = [
+    &game::START,
     &settings::CREATE,
     &settings::CHANGE,
     &seats::CLOSE,
@@ -40,14 +42,26 @@ const FORMS: [&Form; 17] = [
 fn find(visit: &Visit, name: &str) -> Answer<&'static Form> {
     let form = FORMS.into_iter().find(|form| form.name == name).ok_or_else(http::not_found)?;
     let form = seats::variant(visit, &visit.params, form);
+    if name == game::START.name {
+        visit.require("Deposit")?;
+    }
     visit.require(form.method).map(|()| form)
+}
+
+async fn about(visit: &Visit, form: &Form) -> Answer<subject::About> {
+    let mut about = subject::read(visit, form).await?;
+    if form.name == game::START.name {
+        game::describe(&visit.params, &mut about);
+    }
+    Ok(about)
 }
 
 pub(super) async fn show(visit: &Visit, name: &str) -> Answer {
     let (form, mut values) = (find(visit, name)?, visit.params.clone());
-    let about = subject::read(visit, form).await?;
+    let about = about(visit, form).await?;
     values.set("request_id", visit.id.clone());
     match form.method {
+        _ if name == game::START.name => game::fill(visit, &mut values),
         "CreateTable" | "UpdateTable" => settings::fill(&mut values, about.settings.as_ref()),
         "OpenDeck" => values.set("opened_by", visit.caller.caller_name.clone()),
         "TakeSeat" => seats::fill(visit, &mut values, about.settings.as_ref()),
@@ -67,7 +81,7 @@ pub(super) async fn submit(visit: &Visit, name: &str) -> Answer {
             answer => return answer,
         }
     }
-    let about = subject::read(visit, form).await?;
+    let about = about(visit, form).await?;
     Ok(match problem.as_ref().or(about.problem.as_ref()) {
         None if stage != "edit" => draw::question(visit, form, &about, values),
         problem => draw::fields(visit, form, &about, values, problem),

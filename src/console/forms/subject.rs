@@ -14,6 +14,8 @@ use crate::pb;
 
 #[derive(Default)]
 pub struct About {
+    /// Above the fields, if not the title of the form.
+    pub heading: Option<&'static str>,
     pub facts: Vec<(&'static str, Markup)>,
     /// Only for the question: beside the fields, it would be wrong as soon as somebody types another player.
     pub balance: Option<Markup>,

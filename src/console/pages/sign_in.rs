@@ -61,7 +61,11 @@ pub async fn submit(console: &Console, request: &Parts, params: &Params) -> Resp
     }
     let token = params.get("token").trim_start_matches("Bearer ");
     if !guard::is_token(token) {
-        return draw(request, params, Some("expected a token: one line of up to 4,000 characters that begins with eyJ"));
+        return draw(
+            request,
+            params,
+            Some("expected a token: one line of up to 4,000 characters that begins with eyJ"),
+        );
     }
     if let Err(problem) = visit::identify(console, Some(token)).await {
         return draw(request, params, Some(&problem.message));

@@ -10,6 +10,8 @@ const ANALYSTS = [...MANAGERS, "auditor", "operator"];
 export const READERS = [...ANALYSTS, "ann"];
 
 export const FORMS: Record<string, string[]> = {
+  // It needs two roles.
+  "new-game": [],
   "create-table": MANAGERS,
   "change-table": MANAGERS,
   "close-table": MANAGERS,

@@ -56,8 +56,8 @@ pub(in crate::cli) fn run(args: &InviteArgs) -> anyhow::Result<u8> {
     args.check()?;
     let now = Micros(World::system().now());
     let expires = tokens::after_days(now, args.days);
-    let until = Timestamp::from_microsecond(expires.0)?.to_zoned(zone::of_machine());
-    let until = until.strftime("%Y-%m-%d %H:%M %Z").to_string();
+    let until = zone::of_machine().to_datetime(Timestamp::from_microsecond(expires.0)?);
+    let until = until.strftime("%Y-%m-%d %H:%M").to_string();
     let (page, file) = (page::draw(&args.invitations(now, expires)?, &until)?, args.out.display());
     match Draft::with(&args.out, PRIVATE, page.as_bytes()).and_then(Draft::publish) {
         Err(error) if error.kind() == ErrorKind::AlreadyExists => {

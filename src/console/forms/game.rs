@@ -1,0 +1,151 @@
+//! "New game": a private table at which friends seat themselves, and their chips.
+
+use prost_types::Duration;
+
+use super::form::{Field, Form, Kind, Subject, done, number, refusal};
+use super::subject::About;
+use crate::client::{Problem, ProblemKind};
+use crate::console::html::{parts, refusals, words};
+use crate::console::http::{Answer, Params};
+use crate::console::visit::Visit;
+use crate::engine::PlayerId;
+use crate::ledger::HOUSE;
+use crate::pb;
+
+const NAME: &str = "settings.display_name";
+const STAKES: &str = "settings.stakes.small_bet";
+/// With less, the usual ante would be no whole chip.
+const MIN_SMALL_BET: i64 = 5;
+/// These two keep a deposit far below what a wallet can hold.
+const MAX_CHIPS: i64 = 1_000_000_000;
+const MAX_REBUYS: i64 = 100;
+/// As many as a private table has guests.
+const MAX_PLAYERS: usize = 100;
+const TIME_TO_ACT: Duration = Duration { seconds: 60, nanos: 0 };
+const DEAL_AFTER: Duration = Duration { seconds: 5, nanos: 0 };
+
+pub const START: Form = Form {
+    name: "new-game",
+    title: "Start the game",
+    effect: "Opens a private table with eight seats, and gives each player the chips to sit down and to rebuy. \
+             Chips from earlier games stay in their wallets, and allow more rebuys.",
+    method: "CreateTable",
+    subject: Subject::Room,
+    fields: &[
+        Field::required("players", "Players", Kind::Players, "Exactly as in the invitations, with spaces between."),
+        Field::required(STAKES, "Stakes", Kind::Text, "The small and the big bet."),
+        Field::required("chips", "Chips", Kind::Number, "What each player sits down with."),
+        Field::optional("rebuys", "Rebuys", Kind::Number, "How often each can take as many again without asking you."),
+        Field::optional(NAME, "Name", Kind::Text, "Of the table."),
+    ],
+    asks_first: true,
+    run: |visit| Box::pin(start(visit)),
+};
+
+struct Game {
+    players: Vec<String>,
+    small_bet: i64,
+    chips: i64,
+    /// For each player. It does not depend on a balance, so a repeat sends the same requests.
+    deposit: i64,
+}
+
+pub fn fill(visit: &Visit, values: &mut Params) {
+    let name = visit.today().strftime("Game of %B %-d").to_string();
+    for (field, usual) in [(STAKES, "20/40"), ("chips", "1,000"), ("rebuys", "2"), (NAME, &name)] {
+        if !values.has(field) {
+            values.set(field, usual);
+        }
+    }
+}
+
+/// Refuses a wrong game before the question, and adds the deposit to the question.
+pub fn describe(values: &Params, about: &mut About) {
+    about.heading = Some("New game");
+    match read(values) {
+        Ok(game) if values.has("request_id") && !values.has("stage") => {
+            about.facts.push(("Deposit for each player", parts::amount(game.deposit)));
+        }
+        game => about.problem = game.err(),
+    }
+}
+
+fn read(values: &Params) -> Answer<Game> {
+    START.check(values)?;
+    let [small_bet, chips, rebuys] = [STAKES, "chips", "rebuys"].map(|name| number(values, name).unwrap_or_default());
+    let players = players(values.get("players")).map_err(|why| refusal(&[("players", &why)]))?;
+    let big_bet = small_bet.saturating_mul(2);
+    let (field, why) = if small_bet < MIN_SMALL_BET {
+        (STAKES, format!("expected a small bet of at least {MIN_SMALL_BET} and its double, such as 20/40"))
+    } else if chips < big_bet {
+        ("chips", format!("expected at least one big bet: {}", words::number(big_bet)))
+    } else if chips > MAX_CHIPS {
+        ("chips", format!("expected at most {}", words::number(MAX_CHIPS)))
+    } else if rebuys > MAX_REBUYS {
+        ("rebuys", format!("expected at most {MAX_REBUYS}"))
+    } else {
+        return Ok(Game { players, small_bet, chips, deposit: chips * (1 + rebuys) });
+    };
+    Err(refusal(&[(field, &why)]))
+}
+
+fn players(typed: &str) -> Result<Vec<String>, String> {
+    let names: Vec<String> = typed.replace(',', " ").split_whitespace().map(str::to_owned).collect();
+    if !(1..=MAX_PLAYERS).contains(&names.len()) {
+        return Err(format!("expected 1 to {MAX_PLAYERS} names, as in: ann bob"));
+    }
+    for (index, name) in names.iter().enumerate() {
+        let why = match PlayerId::new(name) {
+            None => "cannot be used: write up to 64 letters, digits or signs, without accents",
+            Some(_) if name == HOUSE => "is reserved: choose another one",
+            Some(_) if names[..index].contains(name) => "is there twice: give each player their own",
+            Some(_) => continue,
+        };
+        return Err(format!("the name {name} {why}"));
+    }
+    Ok(names)
+}
+
+/// The table comes first: if the dealer refuses it, no chip has moved. A request id counts only for its table or
+/// wallet, so all calls take that of the form.
+async fn start(visit: &Visit) -> Answer {
+    let (game, id) = (read(&visit.params)?, visit.param("request_id"));
+    let settings = pb::TableSettings {
+        display_name: visit.param(NAME),
+        stakes: Some(pb::Stakes { small_bet: game.small_bet, ..Default::default() }),
+        rules: Some(pb::HouseRules { preset: pb::RulesPreset::FullTilt.into(), ..Default::default() }),
+        rake: Some(pb::Rake { none: true, ..Default::default() }),
+        max_buy_in: game.chips,
+        time_to_act: Some(TIME_TO_ACT),
+        deal_after: Some(DEAL_AFTER),
+        self_service: true,
+        guests: Some(pb::Guests { player_ids: game.players.clone() }),
+        ..Default::default()
+    };
+    let request = pb::CreateTableRequest { table_id: id.clone(), settings: Some(settings), request_id: id.clone() };
+    call!(visit, tables.create_table(request))?;
+    for (index, player) in game.players.iter().enumerate() {
+        let request = pb::DepositRequest {
+            player_id: player.clone(),
+            amount: game.deposit,
+            request_id: id.clone(),
+            reference: "New game".to_owned(),
+            ..Default::default()
+        };
+        call!(visit, wallets.deposit(request)).map_err(|why| unfinished(why, &game.players[index..]))?;
+    }
+    Ok(done(visit, &format!("/tables/{id}"), &[]))
+}
+
+/// Any other refusal means that nothing was done.
+fn unfinished(why: Problem, players: &[String]) -> Problem {
+    if !matches!(why.kind, ProblemKind::Refused | ProblemKind::NotAllowed) || why.reason == "REQUEST_ID_REUSED" {
+        return why;
+    }
+    let (players, cause) = (players.join(", "), refusals::explain(&why));
+    let message = format!(
+        "the table is open, but these players got no chips yet: {players}. {cause} To finish, correct that and send \
+         this form again, unchanged"
+    );
+    Problem::new(why.kind, message)
+}
