@@ -75,7 +75,6 @@ test("over plain HTTP, a link signs in or says what to do, also from another sit
   await phone.context().setOffline(true);
   await phone.goto(ann);
   await shows(phone, "main", "Check your Wi-Fi");
-  await expectFault(phone, /ERR_INTERNET_DISCONNECTED/);
   await phone.context().setOffline(false);
   await click(phone, "Try again");
   await shows(phone, ".who", "ann");
@@ -102,6 +101,7 @@ test("over plain HTTP, a link signs in or says what to do, also from another sit
   await click(phone, "Switch");
   await shows(phone, ".who", "bob");
   await assertNoToken(phone);
+  await expectFault(phone, /ERR_INTERNET_DISCONNECTED/);
   await expectFault(phone, new RegExp(`a request to ${chat}`));
 });
 

@@ -24,6 +24,7 @@ function show(panel) {
  */
 async function send(values) {
   const attempt = ++attempts;
+  if (values.token) main.textContent = "Signing in…";
   let answer = null;
   try {
     const response = await fetch("/sign-in", { method: "POST", body: new URLSearchParams({ ...values, link: "1" }) });

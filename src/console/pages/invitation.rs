@@ -57,7 +57,7 @@ fn question(present: &str, invited: &str) -> Markup {
         h1 { "Switch to " (invited) "?" }
         p { "This browser is signed in as " b { (present) } ". The link is for " b { (invited) } "." }
         p.muted { "To be both, open the link on another device, or in a private window." }
-        p.buttons { button.primary name="switch" { "Switch" } a href="/" { "Stay " (present) } }
+        p.buttons { button.primary name="switch" { "Switch" } a href="/" { "Cancel" } }
     }
 }
 

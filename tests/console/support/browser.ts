@@ -21,6 +21,8 @@ const UNUSED = [
 
 /** Browsers trust plain HTTP at 127.0.0.1. Under the name club.test, they treat it as on a club's Wi-Fi. */
 const HOSTS = "MAP club.test 127.0.0.1, MAP * ~NOTFOUND, EXCLUDE 127.0.0.1";
+/** Chromium logs this for each page there. The console cannot know whether a proxy adds TLS. */
+const NEEDS_TLS = "The Cross-Origin-Opener-Policy header has been ignored";
 
 let browser: Browser | undefined;
 after(() => browser?.close());
@@ -39,7 +41,10 @@ export async function newTab({ url, cookie }: Visitor): Promise<Tab> {
   const context = await browser.newContext({ baseURL: url, ignoreHTTPSErrors, viewport: { width: 1280, height: 900 } });
   const faults: string[] = [];
   context.setDefaultTimeout(PATIENCE_MS);
-  context.on("console", (line) => line.type() === "error" && faults.push(`${line.text()} ${line.location().url}`));
+  context.on("console", (line) => {
+    const isExpected = url.startsWith("http://club.test") && line.text().startsWith(NEEDS_TLS);
+    if (line.type() === "error" && !isExpected) faults.push(`${line.text()} ${line.location().url}`);
+  });
   context.on("weberror", (error) => faults.push(String(error.error().stack)));
   context.on("dialog", (dialog) => faults.push(`a dialog: ${dialog.message()}`) && dialog.dismiss());
   context.on("request", (request) => {
