@@ -3,6 +3,7 @@
 use super::form::Kind::{Checkbox, Choice, Currency, Number, Players, Seconds, Text};
 use super::form::{Field, Form, Subject, done, done_at_table, number, refusal, seconds, small_number};
 use super::typed;
+use crate::client::{Problem, ProblemKind};
 use crate::console::http::{self, Answer, Params};
 use crate::console::visit::Visit;
 use crate::pb;
@@ -77,11 +78,16 @@ pub const CHANGE: Form = Form {
 
 async fn create(visit: &Visit) -> Answer {
     // With the request id as the table's id, a repeat cannot make a second table.
-    let (id, settings) = (visit.param("request_id"), Some(read(&visit.params)?));
-    call!(
-        visit,
-        tables.create_table(pb::CreateTableRequest { table_id: id.clone(), settings, request_id: id.clone() })
-    )?;
+    let (id, settings) = (visit.param("request_id"), read(&visit.params)?);
+    let is_new = |settings: &pb::TableSettings| settings.self_service || settings.guests.is_some();
+    let needs_new = is_new(&settings);
+    let request = pb::CreateTableRequest { table_id: id.clone(), settings: Some(settings), request_id: id.clone() };
+    let made = call!(visit, tables.create_table(request))?.table.unwrap_or_default();
+    // An older dealer ignores these settings. After the first record, staff may have changed them.
+    if needs_new && made.seq <= 1 && !made.settings.as_ref().is_some_and(is_new) {
+        let why = "the table is open, but it is public and has no self-service: those need a newer dealer";
+        return Err(Problem::new(ProblemKind::Refused, why));
+    }
     Ok(done(visit, &format!("/tables/{id}"), &[]))
 }
 
