@@ -36,7 +36,7 @@ test("the console sets up a table with a cut, and shows its hands", async () => 
   };
   await watch(tab, tableId);
   const [ann, cat] = [await pledgeCut("ann"), await pledgeCut("cat")];
-  await shows(tab, "#title", "10s to cut");
+  await shows(tab, "#title", "10 s to cut");
   await shows(tab, "#seats", /ann\s+pledged a cut.*bob\s+Add chips.*cat\s+pledged a cut/s);
   const { handId } = await room.deal(tableId);
   await room.api.cut({ handId, ...ann });

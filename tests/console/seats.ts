@@ -1,12 +1,17 @@
 // Sitting down, arriving and rebuying, and what a table says about itself.
 
 import assert from "node:assert/strict";
-import { click, newTab, shows, watch } from "./support/browser.js";
-import { all, words } from "./support/http.js";
+import { click, follow, newTab, shows, submit, watch } from "./support/browser.js";
+import { all, type Values, words } from "./support/http.js";
 import { test } from "./support/process.js";
 import { present, Room, WILD } from "./support/room.js";
 
 const SELF = { selfService: true, maxBuyIn: 1000n };
+
+/** The hidden fields of a form. */
+function fields(html: string): Values {
+  return Object.fromEntries([...html.matchAll(/type="hidden" name="(\w+)" value="(.*?)"/g)].map((it) => it.slice(1)));
+}
 
 test("the amount on the button works, also without a script, and only once", async () => {
   const room = await Room.open({ builtIn: true });
@@ -32,8 +37,7 @@ test("the amount on the button works, also without a script, and only once", asy
     const path = `/tables/${tableId}`;
     const [bar] = all(await ann.page(path), /id="actions">(.*?)<\/form>/g);
     assert.match(words(bar), text);
-    const fields = [...bar.matchAll(/name="(\w+)" value="(.*?)"/g)].map(([, name, value]) => [name, value]);
-    const tap = () => ann.post(`${path}/play`, { move: "sit-down", amount: "400", ...Object.fromEntries(fields) });
+    const tap = () => ann.post(`${path}/play`, { move: "sit-down", amount: "400", ...fields(bar) });
     for (const { headers } of await Promise.all([tap(), tap()])) assert.equal(headers.location, chips && path);
     assert.equal((await room.api.getTable({ tableId })).table?.players[0]?.chips, chips, String(text));
   }
@@ -50,22 +54,53 @@ test("a guest takes a free seat, and a player without chips rebuys after a depos
   await shows(ann, "#title", "private");
   await shows(ann, "#seats", /Guests:\s+ann\s+bob\s+cat/);
   await shows(ann, ".seat", /cat\s+bob/);
+  await shows(ann, "#actions", /Sit down with 10\s+Other amount or name/);
   await click(ann, "Take seat 5");
   await shows(ann, '[data-seat="5"] .own', /ann\s+10/);
 
   // Both are all-in. Only a split pot needs a further hand.
   while ((await players()).every((player) => player.chips > 0n)) await room.play(tableId, () => WILD);
   const { playerId } = present((await players()).find((player) => player.chips === 0n));
+  await shows(ann, "#events", "cat (bob)");
+  await follow(ann, "Replay and verify");
+  await shows(ann, "#frame", /cat\s+bob/);
   await room.api.sitOut({ tableId, playerId });
   const tab = await newTab(await room.visitor(playerId));
   await watch(tab, tableId);
+  await shows(tab, "#actions", "Your wallet is empty. Ask the host");
   await click(tab, "Rebuy 1,000");
-  await shows(tab, "#refusal", /wallet/);
+  await shows(tab, "#refusal", /Ask the host/);
   await room.api.deposit({ playerId, amount: 2500n });
   await tab.getByText("Rebuy 1,000").dblclick();
   await shows(tab, "#actions", /^You are in the next hand.$/);
   await shows(tab, "#refusal", /^$/);
   assert.equal(await room.balance(playerId), 1500);
+});
+
+test("a player sits down from the first page or the form, and loses no ante if staff seat them", async () => {
+  const room = await Room.open({ builtIn: true });
+  const [tableId, cat] = [await room.table(undefined, SELF), await newTab(await room.visitor("cat"))];
+  await room.api.deposit({ playerId: "cat", amount: 2000n });
+  await cat.goto("/");
+  await follow(cat, "Sit down with 1,000");
+  await shows(cat, ".own", /cat\s+1,000/);
+  await room.api.leaveSeat({ tableId, playerId: "cat" });
+  await follow(cat, "Other amount or name");
+  await submit(cat, { "Buy-in": "600", Name: "Big C" }, "Continue");
+  await follow(cat, "Take the seat");
+  await shows(cat, ".own", /Big C\s+cat\s+600/);
+  await room.api.leaveSeat({ tableId, playerId: "cat" });
+
+  const host = await room.visitor("host");
+  const form = fields(await host.page(`/do/seat?table_id=${tableId}`));
+  await host.confirm("/do/seat", { ...form, player_id: "cat", buy_in: "700" });
+  assert.equal((await room.play(tableId)).players.length, 2);
+  await watch(cat, tableId);
+  await shows(cat, ".own", /700\s+Sitting out/);
+  await shows(cat, "#actions", "Sit in to get cards");
+  await click(cat, "Sit in");
+  await shows(cat, "#actions", "You are in the next hand");
+  assert.equal((await room.deal(tableId)).players.length, 3);
 });
 
 test("a rebuy fills up a short stack once, with what the wallet has by then", async () => {

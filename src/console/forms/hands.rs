@@ -58,7 +58,7 @@ async fn open_deck(visit: &Visit) -> Answer {
     let content = html! {
         div.heading { h1 { (title) } a.button href={ "/hands/" (hand.hand_id) } { "Back to the hand" } }
         p.notice.warn { "This page has cards that the players may not see. Your opening is recorded." }
-        (felt::hand(&hand, ""))
+        (felt::hand(&hand, "", true))
         (deck)
     };
     Ok(layout::page(visit, &title, &content))

@@ -35,9 +35,13 @@ pub fn table(table: &pb::Table, own: &str, button: &dyn Fn(i32) -> Option<Markup
 }
 
 /// A hand, with only its own players.
-pub fn hand(hand: &pb::Hand, own: &str) -> Markup {
-    let seats =
-        hand.players.iter().take(8).map(|dealt| Seat { number: dealt.seat, dealt: Some(dealt), ..Seat::default() });
+pub fn hand(hand: &pb::Hand, own: &str, shows_id: bool) -> Markup {
+    let seats = hand.players.iter().take(8).map(|dealt| Seat {
+        number: dealt.seat,
+        dealt: Some(dealt),
+        shows_id,
+        ..Seat::default()
+    });
     draw(&seats.collect::<Vec<_>>(), Some(hand), own)
 }
 
@@ -130,7 +134,7 @@ fn seat(seat: &Seat<'_>, hand: Option<&pb::Hand>, own: &str) -> Markup {
             div.plate {
                 div {
                     span.name title={ "Seat " (seat.number) ": " (id) } { (words::name(name, id)) }
-                    @if seat.shows_id && !name.trim().is_empty() && name != id { span.id { (words::text(id)) } }
+                    @if seat.shows_id && words::is_alias(name, id) { span.id { (words::text(id)) } }
                     span.stack { (number(chips)) }
                 }
                 div {
@@ -156,9 +160,12 @@ pub fn timer(left_ms: i64) -> Markup {
     html! { span role="timer" data-ms=(left_ms.max(0)) { (minutes(left_ms.max(0) / 1000)) } }
 }
 
-/// As in `9:05`.
+/// As in `9:05` and `1:09:05`.
 pub fn minutes(seconds: i64) -> String {
-    format!("{}:{:02}", seconds / 60, seconds % 60)
+    match (seconds / 3600, seconds / 60 % 60, seconds % 60) {
+        (0, minutes, seconds) => format!("{minutes}:{seconds:02}"),
+        (hours, minutes, seconds) => format!("{hours}:{minutes:02}:{seconds:02}"),
+    }
 }
 
 pub fn cards(cards: &[String]) -> Markup {

@@ -89,6 +89,17 @@ pub fn pot_name(index: usize, pots: usize) -> String {
     }
 }
 
+pub fn is_alias(display_name: &str, id: &str) -> bool {
+    !display_name.trim().is_empty() && display_name != id
+}
+
+/// For self-service tables, where players choose their own names.
+pub fn add_ids(events: &mut [pb::GameEvent]) {
+    for event in events.iter_mut().filter(|event| is_alias(&event.display_name, &event.player_id)) {
+        event.display_name = format!("{} ({})", event.display_name, event.player_id);
+    }
+}
+
 /// As in `Big C raises to 40`.
 pub fn event(event: &pb::GameEvent) -> Markup {
     match event.text.strip_prefix(&format!("Seat {} ", event.seat)) {

@@ -72,7 +72,6 @@ impl Offer {
 #[derive(Default)]
 pub struct Funds {
     balance: Option<i64>,
-    /// What they took from the table within its `return_window`.
     left_with: i64,
     /// The table's `seq` and the time of the last refresh.
     read_at: Option<(i32, i64)>,
@@ -84,25 +83,10 @@ impl Funds {
         let now = visit.console.world.now();
         let is_fresh = self.read_at.is_some_and(|(seq, at)| seq == table.seq && (0..FRESH_US).contains(&(now - at)));
         if let Some(settings) = table.settings.as_ref().filter(|_| !is_fresh && need(visit, table).is_some()) {
-            *self = Funds { read_at: Some((table.seq, now)), ..Funds::read(visit, &table.table_id, settings).await };
+            self.balance = balance(visit, &settings.currency).await;
+            self.left_with = left_with(visit, &table.table_id, settings).await;
+            self.read_at = Some((table.seq, now));
         }
-    }
-
-    async fn read(visit: &Visit, table_id: &str, settings: &pb::TableSettings) -> Funds {
-        let mut funds = Funds { balance: balance(visit, settings).await, ..Funds::default() };
-        if let Some(window) = settings.return_window {
-            let seconds = visit.console.world.now() / 1_000_000 - window.seconds - 1;
-            let request = pb::ListTransfersRequest {
-                player_id: visit.player().to_owned(),
-                table_id: table_id.to_owned(),
-                start_time: Some(prost_types::Timestamp { seconds, nanos: 0 }),
-                page_size: 1,
-                ..Default::default()
-            };
-            let newest = call!(visit, wallets.list_transfers(request)).unwrap_or_default().transfers;
-            funds.left_with = newest.first().map_or(0, |transfer| transfer.amount.max(0));
-        }
-        funds
     }
 
     pub fn offer(&self, visit: &Visit, table: &pb::Table) -> Option<Offer> {
@@ -123,20 +107,36 @@ impl Funds {
     }
 }
 
-pub async fn balance(visit: &Visit, settings: &pb::TableSettings) -> Option<i64> {
-    let request = pb::GetWalletRequest { player_id: visit.player().to_owned(), currency: settings.currency.clone() };
+pub async fn balance(visit: &Visit, currency: &str) -> Option<i64> {
+    let request = pb::GetWalletRequest { player_id: visit.player().to_owned(), currency: currency.to_owned() };
     Some(call!(visit, wallets.get_wallet(request)).ok()?.wallet?.balance)
 }
 
+/// What the visitor took from the table within its `return_window`.
+async fn left_with(visit: &Visit, table_id: &str, settings: &pb::TableSettings) -> i64 {
+    let Some(window) = settings.return_window else { return 0 };
+    let seconds = visit.console.world.now() / 1_000_000 - window.seconds - i64::from(window.nanos > 0);
+    let request = pb::ListTransfersRequest {
+        player_id: visit.player().to_owned(),
+        table_id: table_id.to_owned(),
+        start_time: Some(prost_types::Timestamp { seconds, nanos: 0 }),
+        page_size: 1,
+        ..Default::default()
+    };
+    let newest = call!(visit, wallets.list_transfers(request)).unwrap_or_default().transfers;
+    newest.first().map_or(0, |transfer| transfer.amount.max(0))
+}
+
 /// "Sit down with 1,000" for a table in a list, if the visitor can. It needs no script, and leads to the table.
-pub async fn sit_down(visit: &Visit, table: &pb::TableSummary) -> Option<Markup> {
+pub async fn sit_down(visit: &Visit, table: &pb::TableSummary, balance: Option<i64>) -> Option<Markup> {
     let settings = table.settings.as_ref().filter(|settings| serves_self(visit, settings))?;
     let has_room = i32::try_from(table.player_ids.len()).is_ok_and(|taken| taken < settings.seat_count);
     let is_seated = table.player_ids.iter().any(|id| id == visit.player());
     if !has_room || is_seated || table.closing || table.status() != pb::TableStatus::Open {
         return None;
     }
-    let offer = Funds::read(visit, &table.table_id, settings).await.meet(Need::Seat, settings);
+    let left_with = left_with(visit, &table.table_id, settings).await;
+    let offer = Funds { balance, left_with, read_at: None }.meet(Need::Seat, settings);
     Some(html! {
         form.buttons method="post" action=(play::path(&table.table_id)) {
             (hidden("request_id", &play::request_id(visit, &table.table_id))) (offer.button())

@@ -16,17 +16,22 @@ const FRAMES_PER_FETCH: usize = 10;
 /// With uncapped raises, a hand can have thousands of steps.
 const LISTED_STEPS: usize = 250;
 
-async fn history(visit: &Visit, id: &str) -> Answer<(pb::Hand, Vec<pb::GameEvent>)> {
+async fn history(visit: &Visit, id: &str) -> Answer<(pb::Hand, Vec<pb::GameEvent>, pb::TableSettings)> {
     let request = pb::GetHandHistoryRequest { hand_id: id.to_owned(), as_player: visit.as_player() };
     let history = call!(visit, histories.get_hand_history(request))?;
-    Ok((history.hand.unwrap_or_default(), history.events))
+    let (hand, mut events) = (history.hand.unwrap_or_default(), history.events);
+    let table = pb::GetTableRequest { table_id: hand.table_id.clone(), as_player: String::new() };
+    let settings =
+        call!(visit, tables.get_table(table)).ok().and_then(|answer| answer.table?.settings).unwrap_or_default();
+    if settings.self_service {
+        words::add_ids(&mut events);
+    }
+    Ok((hand, events, settings))
 }
 
 pub async fn page(visit: &Visit, id: &str) -> Answer {
-    let (hand, events) = history(visit, id).await?;
-    let table = pb::GetTableRequest { table_id: hand.table_id.clone(), as_player: String::new() };
-    let settings = call!(visit, tables.get_table(table)).ok().and_then(|answer| answer.table?.settings);
-    let (table, is_over) = (words::table_name(&hand.table_id, settings.as_ref()), hand.end_time.is_some());
+    let (hand, events, settings) = history(visit, id).await?;
+    let (table, is_over) = (words::table_name(&hand.table_id, Some(&settings)), hand.end_time.is_some());
     let verdict = evidence::check(visit, &hand).await;
     let content = html! {
         div.heading {
@@ -51,7 +56,7 @@ pub async fn page(visit: &Visit, id: &str) -> Answer {
                 ": " (words::text(&hand.void_reason))
             }
         }
-        (replayer(visit, &hand, &steps(&events)))
+        (replayer(visit, &hand, &steps(&events), settings.self_service))
         (panel("Evidence", Ok(verdict.details(visit, &hand))))
         @if matches!(hand.status(), HandStatus::Settled | HandStatus::PlayedOut) {
             (panel("Result", Ok(result(visit, &hand))))
@@ -63,10 +68,12 @@ pub async fn page(visit: &Visit, id: &str) -> Answer {
 
 /// The drawings around the step in the query, as JSON.
 pub async fn frames(visit: &Visit, id: &str) -> Answer {
-    let (hand, events) = history(visit, id).await?;
+    let (hand, events, settings) = history(visit, id).await?;
     let steps = steps(&events);
     let first = current(visit, &steps) / FRAMES_PER_FETCH * FRAMES_PER_FETCH;
-    let frames = (first..steps.len()).take(FRAMES_PER_FETCH).map(|index| (index, frame(visit, &hand, &steps, index).0));
+    let frames = (first..steps.len())
+        .take(FRAMES_PER_FETCH)
+        .map(|index| (index, frame(visit, &hand, &steps, index, settings.self_service).0));
     Ok(http::file("application/json", serde_json::json!(frames.collect::<Vec<_>>()).to_string()))
 }
 
@@ -76,9 +83,9 @@ fn current(visit: &Visit, steps: &[Step<'_>]) -> usize {
     visit.params.get("step").parse::<usize>().unwrap_or(1 + usize::from(is_cut)).min(steps.len().saturating_sub(1))
 }
 
-fn frame(visit: &Visit, hand: &pb::Hand, steps: &[Step<'_>], index: usize) -> Markup {
+fn frame(visit: &Visit, hand: &pb::Hand, steps: &[Step<'_>], index: usize, shows_id: bool) -> Markup {
     html! {
-        (felt::hand(&hand_after(hand, steps, index), visit.player()))
+        (felt::hand(&hand_after(hand, steps, index), visit.player(), shows_id))
         p.caption id="caption" { @if let Some(step) = steps.get(index) { (caption(step)) } }
     }
 }
@@ -90,7 +97,7 @@ fn caption(step: &Step<'_>) -> Markup {
     }
 }
 
-fn replayer(visit: &Visit, hand: &pb::Hand, steps: &[Step<'_>]) -> Markup {
+fn replayer(visit: &Visit, hand: &pb::Hand, steps: &[Step<'_>], shows_id: bool) -> Markup {
     let current = current(visit, steps);
     let is_street = |step: &Step<'_>| step.event.r#type() == Type::StreetDealt;
     let streets: Vec<_> = (0..steps.len()).filter(|index| is_street(&steps[*index])).map(|at| at.to_string()).collect();
@@ -98,7 +105,7 @@ fn replayer(visit: &Visit, hand: &pb::Hand, steps: &[Step<'_>]) -> Markup {
     html! {
         div.stage {
             div {
-                div id="frame" { (frame(visit, hand, steps, current)) }
+                div id="frame" { (frame(visit, hand, steps, current, shows_id)) }
                 div.bar.controls {
                     button data-key="ShiftArrowLeft" aria-label="Previous street" { "«" }
                     button data-key="ArrowLeft" aria-label="Previous step" { "‹" }

@@ -2,7 +2,7 @@
 
 use maud::{Markup, html};
 
-use super::{lobby, room};
+use super::{buy_in, lobby, room};
 use crate::console::html::parts::{amount, panel};
 use crate::console::html::words;
 use crate::console::http::Answer;
@@ -30,7 +30,9 @@ pub async fn page(visit: &Visit) -> Answer {
             h1 { "Hello, " (words::text(visit.player())) }
             (balances(&wallets))
             @for (title, tables) in groups {
-                @if !tables.is_empty() { (panel(title, Ok(html! { @for table in tables { (offer(visit, table)) } }))) }
+                @if !tables.is_empty() {
+                    (panel(title, Ok(html! { @for table in tables { (offer(visit, table, &wallets).await) } })))
+                }
             }
             @if groups.iter().all(|(_, tables)| tables.is_empty()) {
                 section.panel {
@@ -93,8 +95,10 @@ fn balances(wallets: &[pb::Wallet]) -> Markup {
     }
 }
 
-fn offer(visit: &Visit, table: &pb::TableSummary) -> Markup {
+async fn offer(visit: &Visit, table: &pb::TableSummary, wallets: &[pb::Wallet]) -> Markup {
     let (settings, path) = (table.settings.clone().unwrap_or_default(), format!("/tables/{}", table.table_id));
+    let balance = wallets.iter().find(|wallet| wallet.currency == settings.currency).map_or(0, |wallet| wallet.balance);
+    let sit_down = buy_in::sit_down(visit, table, Some(balance)).await;
     html! {
         div.offer {
             div {
@@ -106,7 +110,7 @@ fn offer(visit: &Visit, table: &pb::TableSummary) -> Markup {
                 }
             }
             @if is_seated(visit, table) { a.button.primary href=(path) { "Back to your table" } }
-            @else if can_join(table) { a.button.primary href=(path) { "Join" } }
+            @else if let Some(button) = sit_down { (button) }
             @else { a.button href=(path) { "Watch" } }
         }
     }

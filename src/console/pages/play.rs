@@ -4,8 +4,9 @@ use maud::{Markup, html};
 
 use super::buy_in;
 use super::table::own_seat;
+use crate::client::{Problem, ProblemKind};
 use crate::console::html::parts::hidden;
-use crate::console::html::words;
+use crate::console::html::{refusals, words};
 use crate::console::http::{self, Answer};
 use crate::console::visit::Visit;
 use crate::pb;
@@ -59,8 +60,7 @@ pub async fn submit(visit: &Visit, id: &str) -> Answer {
     }
     Ok(http::html(match done {
         Ok(()) => html! {},
-        Err(problem) if problem.reason == "HAND_CHANGED" => html! { "The hand has moved on." },
-        Err(problem) => words::sentence(&problem.message),
+        Err(problem) => words::text(&refusals::explain(&problem)),
     }))
 }
 
@@ -73,9 +73,14 @@ async fn buy(visit: &Visit, id: &str) -> Answer<()> {
     let mut done = bring(visit, id, is_rebuy, amount).await;
     if done.as_ref().is_err_and(|problem| problem.reason == "BALANCE_TOO_LOW")
         && let Some(settings) = &table.settings
-        && let Some(balance) = buy_in::balance(visit, settings).await.filter(|balance| (1..amount).contains(balance))
+        && let Some(balance) = buy_in::balance(visit, &settings.currency).await
     {
-        done = bring(visit, id, is_rebuy, balance).await;
+        let too_few = Problem::new(ProblemKind::Refused, "Your wallet has too few chips. Ask the host for more.");
+        if balance == 0 {
+            return Err(too_few);
+        }
+        done = bring(visit, id, is_rebuy, balance.min(amount)).await;
+        done = done.map_err(|problem| if problem.reason == "BUY_IN_OUT_OF_RANGE" { too_few } else { problem });
     }
     done?;
     if is_rebuy && own.is_some_and(|own| own.sitting_out && !own.leaving) {

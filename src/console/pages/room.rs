@@ -56,10 +56,10 @@ pub async fn tables(visit: &Visit) -> Answer<Markup> {
 
 async fn welcome(visit: &Visit, tables: &[pb::TableSummary]) -> Markup {
     let own = tables.iter().find(|table| table.player_ids.iter().any(|id| id == visit.player()));
-    let mut free = None;
+    let (mut free, balance) = (None, buy_in::balance(visit, "").await);
     for table in tables.iter().filter(|table| !table.player_ids.is_empty()) {
-        if own.is_none() && free.is_none() {
-            free = buy_in::sit_down(visit, table).await;
+        if own.is_none() && free.is_none() && table.settings.as_ref().is_some_and(|it| it.currency.is_empty()) {
+            free = buy_in::sit_down(visit, table, balance).await;
         }
     }
     html! {

@@ -106,6 +106,7 @@ pub fn open_hand(table: &pb::Table) -> Option<&pb::Hand> {
 
 fn title(visit: &Visit, table: &pb::Table, settings: &pb::TableSettings) -> Markup {
     let (id, level) = (table.table_id.as_str(), table.level.as_ref());
+    let seconds = |time: prost_types::Duration| time.to_string().replace('s', " s");
     let form = |method, form, label| links::form(visit, method, form, label, &[("table_id", id)]);
     html! {
         div.heading {
@@ -118,8 +119,8 @@ fn title(visit: &Visit, table: &pb::Table, settings: &pb::TableSettings) -> Mark
                         " · ante " (number(stakes.ante())) " · bring-in " (number(stakes.bring_in))
                     }
                     @if !settings.currency.is_empty() { " · " (settings.currency) }
-                    @if let Some(time) = settings.cut_time { " · " (time) " to cut" }
-                    @if let Some(delay) = settings.spectator_delay { " · spectators see it " (delay) " late" }
+                    @if let Some(time) = settings.cut_time { " · " (seconds(time)) " to cut" }
+                    @if let Some(delay) = settings.spectator_delay { " · spectators see it " (seconds(delay)) " late" }
                 }
             }
             div.buttons {
