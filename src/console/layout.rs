@@ -69,6 +69,7 @@ pub(super) fn document(visit: Option<&Visit>, title: &str, content: &Markup) -> 
                         }
                         span { "Times in " (visit.console.time_zone.iana_name().unwrap_or("the console's zone")) }
                         span { "razz-dealer " (visit.caller.version) }
+                        (super::pages::live::alerts::markup(visit))
                     } @else {
                         a href="/verify" { "Check a hand yourself" }
                     }

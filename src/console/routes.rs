@@ -39,6 +39,7 @@ async fn admit(console: Arc<Console>, request: &Parts, body: Body) -> Answer {
         _ => return Err(http::not_found()),
     };
     match (is_post, path, assets::at(path)) {
+        (false, "/verify", Some(plain)) => Ok(live::alerts::players_page(console, request).await.unwrap_or(plain)),
         (false, _, Some(file)) => Ok(file),
         (false, "/sign-in", _) => Ok(sign_in::page(request, &params)),
         (true, "/sign-in", _) => Ok(sign_in::submit(&console, request, &params).await),
@@ -56,6 +57,7 @@ fn route(visit: &Arc<Visit>, is_post: bool) -> BoxFuture<'_, Answer> {
     let segments: Vec<&str> = visit.path.split('/').filter(|segment| !segment.is_empty()).collect();
     match (is_post, &segments[..]) {
         (GET, []) => room::page(visit).boxed(),
+        (GET, ["events"]) => std::future::ready(live::shared::events(visit)).boxed(),
         (GET, ["search"]) => search::page(visit).boxed(),
         (GET, &["tables", id]) => table::page(visit, id).boxed(),
         (GET, &["tables", id, "events"]) => live::events(visit, id).boxed(),

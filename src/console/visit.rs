@@ -28,6 +28,7 @@ pub(super) struct Visit {
     pub path: String,
     /// The query of a GET, or the form of a POST.
     pub params: Params,
+    token: Option<String>,
     lease: Lease,
 }
 
@@ -36,7 +37,20 @@ impl Visit {
         let caller = identify(&console, token).await?;
         let random = console.world.random().map_err(|why| Problem::new(ProblemKind::Failed, why.to_string()))?;
         let id = uuid::Builder::from_random_bytes(random).into_uuid().to_string();
-        Ok(Visit { lease: console.pool.lease(token)?, console, caller, id, path: path.to_owned(), params })
+        let (lease, token) = (console.pool.lease(token)?, token.map(str::to_owned));
+        Ok(Visit { console, caller, id, path: path.to_owned(), params, token, lease })
+    }
+
+    /// The same visitor at another page, with room for one more stream.
+    pub fn fork(&self, id: String, path: String) -> Answer<Visit> {
+        let (console, caller, token) = (Arc::clone(&self.console), self.caller.clone(), self.token.clone());
+        let lease = console.pool.lease(token.as_deref())?;
+        Ok(Visit { console, caller, id, path, params: Params::default(), token, lease })
+    }
+
+    /// By the console's clock, because that of a browser may be wrong. Negative for the past.
+    pub fn millis_until(&self, time: prost_types::Timestamp) -> i64 {
+        time.seconds.saturating_mul(1000) - self.console.world.now() / 1000 + i64::from(time.nanos / 1_000_000)
     }
 
     /// It has room for one call or stream at a time.

@@ -29,15 +29,16 @@ export async function request(url, options) {
 /**
  * Sends a form without leaving the page.
  * @param {SubmitEvent} event
+ * @param {AbortSignal} [signal]
  * @returns {Promise<Response>}
  */
-export function post(event) {
+export function post(event, signal) {
   const form = /** @type {HTMLFormElement} */ (event.target);
   const body = new URLSearchParams({ script: "1" });
   new FormData(form, event.submitter).forEach((value, name) => {
     if (typeof value === "string") body.append(name, value);
   });
-  return request(form.action, { method: "POST", body });
+  return request(form.action, { method: "POST", body, signal });
 }
 
 /**
@@ -56,4 +57,29 @@ export async function readLines(response, take) {
     rest = lines.pop() ?? "";
     lines.filter(Boolean).forEach(take);
   }
+}
+
+/**
+ * Reads a stored value, or writes it. A browser may refuse both, and the pages work without.
+ * @param {"localStorage" | "sessionStorage"} storage
+ * @param {string} key
+ * @param {string} [value]
+ * @returns {string}
+ */
+export function stored(storage, key, value) {
+  try {
+    if (value !== undefined) window[storage].setItem(key, value);
+    return window[storage].getItem(key) ?? "";
+  } catch {
+    return "";
+  }
+}
+
+/**
+ * Measures milliseconds from now. The steady clock can stop while a phone sleeps, and the other one can be set back.
+ * @returns {() => number}
+ */
+export function stopwatch() {
+  const [steady, wall] = [performance.now(), Date.now()];
+  return () => Math.max(performance.now() - steady, Date.now() - wall);
 }

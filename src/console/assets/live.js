@@ -1,20 +1,29 @@
-// The live table. It reads server-sent events with `fetch`, because `EventSource` gives up after an error status,
-// and does not notice a silent connection.
+// The live table: it draws the updates, runs the clocks, and sends the clicks.
 
-import { byId, here, post, readLines, request } from "./dom.js";
+import { byId, here, post, stopwatch, stored } from "./dom.js";
+import { SILENCE_MS } from "./stream.js";
+import { ask, listen, page } from "./tabs.js";
+/** @import { Change, News } from "./stream.js" */
 
-/** The dealer sends something every 15 seconds. */
-const SILENCE_MS = 45_000;
 const MAX_EVENTS = 300;
+/** When the page says that a click has no answer, and lets the player click again. */
+const CLICK_MS = 3000;
+const NO_ANSWER = "There was no answer, so your click may not have arrived. Try again: nothing is done twice.";
 
-const title = document.title;
-let resume = "";
-let drawnAt = performance.now();
-let stream = new AbortController();
+const table = here.slice(here.lastIndexOf("/") + 1).toLowerCase();
+/** Under this key lies a resume token from before the events of the latest hand. */
+const rewindKey = `razz-rewind-${table}`;
+const isReload = performance.getEntriesByType("navigation").some((entry) => "type" in entry && entry.type === "reload");
+const watch = { table, resume: isReload ? stored("sessionStorage", rewindKey) : "", attempt: 0 };
+const offlineText = byId("offline").innerHTML;
+/** @type {Map<string, string>} */
+const drawn = new Map();
+/** How long ago each clock was drawn. @type {WeakMap<Element, () => number>} */
+const clocks = new WeakMap();
+let silence = stopwatch();
+let click = new AbortController();
 let isSending = false;
-
-/** Over HTTP/1.1 a browser has six connections for all its tabs. So a hidden tab of a spectator gives its own up. */
-const isWanted = () => !document.hidden || document.querySelector(".seat.own") !== null;
+let hasEnded = false;
 
 /**
  * Replaces a region, and keeps the keyboard's place.
@@ -22,10 +31,12 @@ const isWanted = () => !document.hidden || document.querySelector(".seat.own") !
  * @param {string} html
  */
 function replace(id, html) {
+  // A new stream sends all regions again.
+  if (drawn.get(id) === html) return;
   const region = byId(id);
   const focused = region.contains(document.activeElement) ? document.activeElement?.outerHTML : undefined;
   region.innerHTML = html;
-  if (id === "felt") drawnAt = performance.now();
+  drawn.set(id, html);
   if (id === "actions") byId("refusal").textContent = "";
   if (!focused) return;
   // No new action gets the focus: a late key must not bet.
@@ -33,72 +44,97 @@ function replace(id, html) {
   (id !== "actions" && same instanceof HTMLElement ? same : byId("bar")).focus({ preventScroll: true });
 }
 
-/** @param {{ regions: Record<string, string>, events: string, resume: string }} update */
-function draw(update) {
-  resume = update.resume;
-  for (const [id, html] of Object.entries(update.regions)) replace(id, html);
+/** @param {Change} change */
+function draw(change) {
+  watch.resume = change.resume;
+  if (typeof change.rewind === "string") stored("sessionStorage", rewindKey, change.rewind);
+  for (const [id, html] of Object.entries(change.regions)) replace(id, html);
   const log = byId("events");
   const isAtEnd = log.scrollHeight - log.scrollTop - log.clientHeight < 40;
-  log.insertAdjacentHTML("beforeend", update.events);
+  if (change.isFirst) log.replaceChildren();
+  log.insertAdjacentHTML("beforeend", change.events);
   while (log.childElementCount > MAX_EVENTS) log.firstElementChild?.remove();
   if (isAtEnd) log.scrollTop = log.scrollHeight;
-  document.title = document.querySelector(".seat.own.turn") ? `Your turn · ${title}` : title;
+  countDown();
 }
 
 /** @param {boolean} isLive */
-function showConnection(isLive) {
+function showConnection(isLive, why = offlineText) {
+  if (hasEnded) return;
   const [status, text] = [byId("connection"), isLive ? "Live" : "Reconnecting"];
   if (status.textContent !== text) status.textContent = text;
   status.className = isLive ? "tag good" : "tag warn";
   byId("felt").classList.toggle("stale", !isLive);
   byId("offline").hidden = isLive;
+  replace("offline", why);
 }
 
-async function follow() {
-  for (let pause = 100; ; pause = Math.min(pause * 2, 3000)) {
-    while (!isWanted()) {
-      await new Promise((wake) => document.addEventListener("visibilitychange", wake, { once: true }));
-    }
-    stream = new AbortController();
-    let silence = setTimeout(() => stream.abort(), SILENCE_MS);
-    try {
-      const response = await request(`${here}/events?resume=${encodeURIComponent(resume)}`, { signal: stream.signal });
-      await readLines(response, (line) => {
-        clearTimeout(silence);
-        silence = setTimeout(() => stream.abort(), SILENCE_MS);
-        draw(JSON.parse(line.slice("data: ".length)));
-        showConnection(true);
-        if (resume) pause = 100;
-      });
-    } catch {
-      // Whatever has ended the stream, the next one resumes it.
-    }
-    clearTimeout(silence);
-    // The dealer ends each stream after some minutes. Only a failed retry is worth a warning.
-    if (pause > 100) showConnection(false);
-    await new Promise((wake) => setTimeout(wake, pause * (1 + Math.random())));
+/** Asks for a new stream, from the last update that was drawn. */
+function askAgain() {
+  watch.attempt++;
+  ask(hasEnded ? undefined : watch);
+}
+
+function reconnect() {
+  silence = stopwatch();
+  showConnection(false);
+  askAgain();
+}
+
+/** @param {News} news */
+function take(news) {
+  if (hasEnded) return;
+  if (news.kind === "signed-out") return location.reload();
+  if (news.kind === "offline") return showConnection(false);
+  if (news.kind === "status" && news.pages.includes(page)) silence = stopwatch();
+  if (news.kind !== "update" || news.page !== page || news.after.attempt !== watch.attempt) return;
+  if (news.after.resume !== watch.resume) return askAgain();
+  const { update } = news;
+  if ("trouble" in update) return showConnection(false, `${update.trouble} Trying again.`);
+  if ("end" in update) {
+    hasEnded = true;
+    byId("main").innerHTML = update.end;
+    return ask(undefined);
   }
+  draw(update);
+  showConnection(true);
 }
 
 function countDown() {
-  const clock = document.querySelector("[data-ms]");
-  if (!clock) return;
-  const millis = Number(clock.getAttribute("data-ms")) - (performance.now() - drawnAt);
-  const left = Math.max(0, Math.floor(millis / 1000));
-  clock.textContent = `${Math.floor(left / 60)}:${String(left % 60).padStart(2, "0")}`;
+  for (const clock of document.querySelectorAll("[data-ms]")) {
+    const since = clocks.get(clock) ?? stopwatch();
+    clocks.set(clock, since);
+    const left = Math.max(0, Math.floor((Number(clock.getAttribute("data-ms")) - since()) / 1000));
+    const parts = [Math.floor(left / 3600), Math.floor(left / 60) % 60, left % 60].slice(left < 3600 ? 1 : 0);
+    const text = parts.map((part, index) => String(part).padStart(index ? 2 : 1, "0")).join(":");
+    if (clock.textContent !== text) clock.textContent = text;
+  }
 }
 
 /** @param {SubmitEvent} event */
 async function play(event) {
+  if (!(event.target instanceof HTMLFormElement && event.target.action.endsWith("/play"))) return;
   event.preventDefault();
   if (isSending) return;
   isSending = true;
+  // Clicks without an answer must not use up the browser's connections.
+  click.abort();
+  click = new AbortController();
+  const [{ signal }, refusal] = [click, byId("refusal")];
+  const warn = () => {
+    isSending = false;
+    refusal.textContent = NO_ANSWER;
+    reconnect();
+  };
+  const late = setTimeout(warn, CLICK_MS);
+  refusal.textContent = "";
   try {
-    byId("refusal").innerHTML = await (await post(event)).text();
+    refusal.innerHTML = await (await post(event, signal)).text();
+    isSending = false;
   } catch {
-    byId("refusal").textContent = "There was no answer. Try again: nothing is done twice.";
+    if (!signal.aborted) warn();
   }
-  isSending = false;
+  clearTimeout(late);
 }
 
 byId("main").addEventListener("submit", (event) => void play(event));
@@ -106,10 +142,10 @@ byId("main").addEventListener("submit", (event) => void play(event));
 byId("bar").addEventListener("click", (event) => {
   if (event.detail > 1) event.preventDefault();
 });
-document.addEventListener("visibilitychange", () => {
-  if (!isWanted()) stream.abort();
-});
-// On a small screen, a player's own cards and buttons would be out of sight.
-if (document.querySelector(".seat.own")) byId("bar").scrollIntoView({ block: "nearest" });
-setInterval(countDown, 250);
-void follow();
+setInterval(() => {
+  countDown();
+  if (silence() > SILENCE_MS) reconnect();
+}, 250);
+countDown();
+ask(watch);
+listen(take);

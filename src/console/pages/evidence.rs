@@ -106,6 +106,10 @@ impl Verdict {
                 b { (title) ". " } (words::sentence(why))
                 @if let Some(limit) = limit { " " (limit) }
             }
+            @if visit.plays_in(hand) {
+                p id="kept-root" data-hand=(hand.hand_id) data-root=(hex::encode(&hand.deck_root)) {}
+                script type="module" src="/assets/root.js" {}
+            }
             @if !matches!(self, Verdict::Missing(_)) {
                 p.buttons {
                     a.button.primary href=(file("evidence.json")) { "Download the evidence" }

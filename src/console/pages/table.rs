@@ -35,6 +35,7 @@ pub async fn page(visit: &Visit, id: &str) -> Answer {
             section.panel.story {
                 div.heading { h2 { "Events" } span.tag id="connection" role="status" { "Connecting" } }
                 div.lines id="events" role="log" aria-label="Events" tabindex="0" {}
+                p.muted id="deck-root" {}
             }
         }
         (seats)

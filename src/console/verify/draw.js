@@ -93,11 +93,12 @@ function drawFacts({ file, hand, play }) {
 }
 
 /** @param {Checked} checked */
-export function drawHand(checked) {
+export function drawHand(checked, isRootLate = false) {
   const seats = element("ul.dealt", ...checked.play.players.map((player) => drawSeat(checked, player)));
   const order = "In the order dealt. Cards that lie lower were dealt face down.";
   const legend = element("p.muted", checked.play.dealt.length ? order : "The hand was voided before its first card.");
-  const [yes, no] = [whatIsProved(checked), whatIsNotProved(checked)].map((all) => all.map((it) => element("li", it)));
+  const claims = [whatIsProved(checked), whatIsNotProved(checked, isRootLate)];
+  const [yes, no] = claims.map((all) => all.map((it) => element("li", it)));
   const proved = drawPanel("What is proved", element("ul.claims.yes", ...yes));
   const notProved = drawPanel("What is not proved", element("ul.claims", ...no));
   return [drawPanel("The cards", seats, legend), element("div.columns", proved, notProved), drawFacts(checked)];

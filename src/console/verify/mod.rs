@@ -45,6 +45,7 @@ const MODULES: &[(&str, &str)] = &[
     ("grade.js", include_str!("grade.js")),
     ("chosen.js", include_str!("chosen.js")),
     ("draw.js", include_str!("draw.js")),
+    ("roots.js", include_str!("roots.js")),
     ("page.js", include_str!("page.js")),
 ];
 
@@ -76,6 +77,11 @@ fn page(head: &str, about_copy: &str) -> String {
     let head = format!("{head}\n<link rel=\"icon\" href=\"data:image/svg+xml;base64,{}\">", STANDARD.encode(ICON));
     let page = include_str!("page.html").replace("<!-- icon -->", ICON).replace("<!-- copy -->", about_copy);
     page.replace("<!-- head -->", &head)
+}
+
+/// The served page with more in its footer.
+pub(super) fn with_footer(more: &str) -> String {
+    SERVED.replace("</footer>", &format!("{more}</footer>"))
 }
 
 /// The content type and the body of the file at this path.

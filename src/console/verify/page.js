@@ -3,14 +3,17 @@ import { fromBase64, fromHex } from "./bytes.js";
 import { bytesOf, withFiles } from "./chosen.js";
 import { drawCut, drawHand, drawReceiptsFile, drawVerdict } from "./draw.js";
 import { expect } from "./faults.js";
+import { readEvidence } from "./file.js";
 import { verdictOfCut } from "./grade.js";
 import { MAX_FILE_BYTES } from "./json.js";
 import { importKey, readKey, splitKeys } from "./log.js";
+import { seenRoot } from "./roots.js";
 import { verify } from "./verify.js";
 import { verdictOf, verdictOfBadReceipts, verdictOfSeveral } from "./words.js";
 /** @import { Bytes } from "./bytes.js" */
 /** @import { Chosen, ReceiptsFile } from "./chosen.js" */
 /** @import { Key } from "./log.js" */
+/** @import { SeenRoot } from "./roots.js" */
 /** @import { Outcome } from "./verify.js" */
 
 /** @typedef {{ answer: (Node | string)[], hand?: Node[] }} Result */
@@ -52,23 +55,32 @@ function markField(field, read) {
   part(`${field.id}-error`).textContent = read.status === "rejected" ? read.reason.message : "";
 }
 
-/** @param {Chosen} files @param {Key[]} keys @param {Bytes | null} root @returns {Promise<Result>} */
-async function resultOf({ evidence, kept }, keys, root) {
+/** A root that the player has entered goes first. @param {Bytes} bytes @param {Bytes | null} entered */
+function rootFor(bytes, entered) {
+  const seen = entered ? undefined : seenRoot(readEvidence(bytes).handId);
+  return { seen, root: seen ? fromHex(seen.root, 32) : entered };
+}
+
+/** @param {Chosen} files @param {Key[]} keys @param {Bytes | null} entered @returns {Promise<Result>} */
+async function resultOf({ evidence, kept }, keys, entered) {
   if (evidence.length > 1) return { answer: [drawVerdict(verdictOfSeveral(evidence.length), [])] };
   for (const { name, fault } of kept) if (fault) return { answer: [drawVerdict(verdictOfBadReceipts(fault), [name])] };
   const receipts = kept.flatMap((file) => file.receipts);
-  /** @type {Outcome} */
-  const outcome = await bytesOf(evidence[0], MAX_FILE_BYTES).then(
-    (bytes) => verify(bytes, keys, root, receipts),
-    (error) => ({ signers: [], error }),
-  );
-  const { signers, checked } = outcome;
+  /** @type {Outcome & { seen?: SeenRoot }} */
+  const outcome = await bytesOf(evidence[0], MAX_FILE_BYTES)
+    .then(async (bytes) => {
+      const { seen, root } = rootFor(bytes, entered);
+      return { seen, ...(await verify(bytes, keys, root, receipts)) };
+    })
+    .catch((error) => ({ signers: [], error }));
+  const { signers, checked, seen } = outcome;
   const notes = signers.map((label) => `log signed with the key ${label}, from ${isKeyFromLink ? "the link" : "you"}`);
+  if (seen) notes.push(`this browser kept the deck root ${seen.root}`);
   const answer = [drawVerdict(verdictOf(outcome), [evidence[0].name, ...notes])];
   // Cards that nobody has signed would look like a result.
   if (!checked || !signers.length) return { answer };
   if (checked.hand.opening.cutTimeMs || kept.length) answer.push(drawCut(verdictOfCut(checked)));
-  return { answer, hand: drawHand(checked) };
+  return { answer, hand: drawHand(checked, seen?.isLate) };
 }
 
 /** @param {Result} result */

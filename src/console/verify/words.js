@@ -161,7 +161,7 @@ export function whatIsProved({ hand, play, cut, keptRoot, areOpenCardsProved }) 
 }
 
 /** @param {Checked} checked */
-export function whatIsNotProved({ file, hand, play, cut, keptRoot, areOpenCardsProved }) {
+export function whatIsNotProved({ file, hand, play, cut, keptRoot, areOpenCardsProved }, isRootLate = false) {
   const script = hand.isScripted ? " This deck was scripted: the house did choose it." : "";
   const hasCards = play.dealt.length > 0;
   const mayChange = hasCards && !keptRoot && !cut.keptOpening;
@@ -174,6 +174,7 @@ export function whatIsNotProved({ file, hand, play, cut, keptRoot, areOpenCardsP
     hand.voided && hand.opening.cutTimeMs > 0 && "That the house did not void the hand because of its cards.",
     cut.grade !== "none" && "That the house kept the cards secret. After the cut, it knows them all.",
     mayChange && "That the deck stayed the same during play. For that, enter the deck root from the start of the hand.",
+    isRootLate && !cut.keptOpening && "That the deck stayed the same until this browser saw its root, in mid-hand.",
     lacksKey && "That the open cards come from the deck. The hand was voided without its key.",
     file.sealedCards && "The sealed cards. razz-dealer verify --card-key opens and checks them.",
     play.known.size < 52 && "What the hidden cards are, also in mucked hands, and that the deck has each card once.",

@@ -1,10 +1,16 @@
-//! The updates of a live table, as server-sent events.
+//! The updates of live tables, as server-sent events.
 
+pub mod alerts;
+mod feed;
+pub mod shared;
+
+use std::collections::HashMap;
 use std::sync::Arc;
 
 use futures_util::stream::unfold;
 use maud::{Markup, html};
-use serde_json::{Map, json};
+use serde_json::{Map, Value, json};
+use tonic::Streaming;
 
 use super::table::regions;
 use crate::client::{Problem, ProblemKind};
@@ -13,21 +19,19 @@ use crate::console::http::{self, Answer};
 use crate::console::visit::Visit;
 use crate::pb::{self, GameEventType as Type};
 
-/// The response ends with the dealer's stream. The script then asks again, with the last resume token.
+/// One table alone. The response ends with the dealer's stream. Its reader then asks again, with the last resume token.
 pub async fn events(visit: &Arc<Visit>, id: &str) -> Answer {
-    let watch =
-        |resume_token| pb::WatchTableRequest { table_id: id.to_owned(), as_player: visit.as_player(), resume_token };
-    let stream = match call!(visit, watch.watch_table(watch(visit.param("resume")))) {
-        Err(problem) if problem.kind == ProblemKind::Refused => call!(visit, watch.watch_table(watch(String::new())))?,
+    let stream = match watch(visit, id, visit.params.get("resume")).await {
+        Err(problem) if problem.kind == ProblemKind::Refused => watch(visit, id, "").await?,
         stream => stream?,
     };
     let updates = unfold(Some((Arc::clone(visit), stream, Sent::default())), |state| async {
         let (visit, mut stream, mut sent) = state?;
         match stream.message().await.map_err(Problem::from) {
-            Ok(message) => Some((update(&visit, message?, &mut sent), Some((visit, stream, sent)))),
+            Ok(message) => Some((encode(&update(&visit, message?, &mut sent)), Some((visit, stream, sent)))),
             // The token is of no use any more.
             Err(problem) if matches!(problem.kind, ProblemKind::Refused | ProblemKind::NotFound) => {
-                Some((format!("data: {}\n\n", json!({ "regions": {}, "events": "", "resume": "" })), None))
+                Some((encode(&no_change("")), None))
             }
             Err(_) => None,
         }
@@ -35,20 +39,33 @@ pub async fn events(visit: &Arc<Visit>, id: &str) -> Answer {
     Ok(http::stream("text/event-stream", updates))
 }
 
-/// The regions as they were last sent. Only changed ones are sent again.
-type Sent = [String; 5];
+async fn watch(visit: &Visit, id: &str, resume: &str) -> Answer<Streaming<pb::WatchTableResponse>> {
+    let (table_id, resume_token) = (id.to_owned(), resume.to_owned());
+    call!(visit, watch.watch_table(pb::WatchTableRequest { table_id, as_player: visit.as_player(), resume_token }))
+}
 
-fn update(visit: &Visit, message: pb::WatchTableResponse, sent: &mut Sent) -> String {
+/// JSON has no line breaks, so no text can end the event.
+fn encode(message: &Value) -> String {
+    format!("data: {message}\n\n")
+}
+
+fn no_change(resume: &str) -> Value {
+    json!({ "regions": {}, "events": "", "resume": resume })
+}
+
+/// The regions as they were last sent. Only changed ones are sent again.
+type Sent = HashMap<&'static str, String>;
+
+fn update(visit: &Visit, message: pb::WatchTableResponse, sent: &mut Sent) -> Value {
     let (table, mut changed) = (message.table.unwrap_or_default(), Map::new());
-    for ((id, content), sent) in regions(visit, &table).into_iter().zip(sent) {
-        if !content.0.is_empty() && content.0 != *sent {
-            *sent = content.into_string();
-            changed.insert(id.to_owned(), sent.as_str().into());
+    for (id, content) in regions(visit, &table) {
+        if !content.0.is_empty() && sent.get(id) != Some(&content.0) {
+            changed.insert(id.to_owned(), content.0.as_str().into());
+            sent.insert(id, content.0);
         }
     }
     let events = html! { @for event in &message.events { (line(visit, &table, event)) } };
-    // JSON has no line breaks, so no text can end the event.
-    format!("data: {}\n\n", json!({ "regions": changed, "events": events.0, "resume": message.resume_token }))
+    json!({ "regions": changed, "events": events.0, "resume": message.resume_token })
 }
 
 fn line(visit: &Visit, table: &pb::Table, event: &pb::GameEvent) -> Markup {

@@ -1,0 +1,18 @@
+// Shows the deck root that this browser has kept of a hand.
+
+import { seenRoot } from "../verify/roots.js";
+import { byId } from "./dom.js";
+
+const note = byId("kept-root");
+const seen = seenRoot(note.dataset.hand ?? "");
+if (seen) {
+  const root = Object.assign(document.createElement("code"), { textContent: seen.root });
+  const isSame = seen.root === note.dataset.root;
+  const use = isSecureContext ? "Your own check here uses it." : "Enter it when you check the hand yourself.";
+  note.className = isSame ? "muted" : "notice bad";
+  note.append(`This browser kept the deck root ${seen.isLate ? "in mid-hand" : "before the first action"}: `, root);
+  note.append(`. ${isSame ? "" : "The house now shows another root. "}${use}`);
+} else {
+  note.className = "muted";
+  note.textContent = "This browser has no deck root from while the hand was played.";
+}

@@ -1,0 +1,71 @@
+//! What every page can announce: the player's turns, and the end of the token. `alerts.js` shows it.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use hyper::http::request::Parts;
+use maud::{Markup, PreEscaped, html};
+use serde_json::{Value, json};
+use tokio::time::timeout;
+
+use crate::console::html::words;
+use crate::console::http::{self, Params, Response};
+use crate::console::visit::Visit;
+use crate::console::{Console, guard, verify};
+use crate::pb;
+
+/// The players' page works without a dealer, so it waits no longer for one.
+const IDENTIFY_TIMEOUT: Duration = Duration::from_secs(3);
+
+/// For the footer of a page.
+pub fn markup(visit: &Visit) -> Markup {
+    let plays = !visit.player().is_empty();
+    html! {
+        link rel="stylesheet" href="/assets/alerts.css";
+        @if plays { label { input id="sound" type="checkbox"; " Play a sound on my turn" } }
+        div id="alerts" aria-live="polite" data-sign-in=(sign_in(visit)) data-left=[millis_left(visit)]
+            data-plays[plays] {
+            p id="turns" {}
+            p.warn id="unwatched" {}
+            p.warn id="expiry" hidden { span id="expiry-text" {} button id="expiry-seen" type="button" { "OK" } }
+        }
+        script type="module" src="/assets/alerts.js" {}
+    }
+}
+
+/// `/verify` with the alerts, if the visitor is a player.
+pub async fn players_page(console: Arc<Console>, request: &Parts) -> Option<Response> {
+    let token = guard::token(request);
+    let begin = Visit::begin(console, token.as_deref(), "/verify", Params::default());
+    let visit = timeout(IDENTIFY_TIMEOUT, Box::pin(begin)).await.ok()?.ok()?;
+    (!visit.player().is_empty()).then(|| http::html(PreEscaped(verify::with_footer(&markup(&visit).0))))
+}
+
+/// Only tabs with the same value share a stream. It is no secret.
+pub(super) fn sign_in(visit: &Visit) -> String {
+    let caller = &visit.caller;
+    let end = caller.expire_time.unwrap_or_default().seconds;
+    hex::encode(format!("{} {:?} {end}", caller.caller_name, caller.caller_roles))
+}
+
+pub(super) fn millis_left(visit: &Visit) -> Option<i64> {
+    visit.caller.expire_time.map(|time| visit.millis_until(time))
+}
+
+/// The deck root and the turn, while the visitor plays a hand at this table.
+pub(super) fn seat(visit: &Visit, table: &pb::Table) -> Value {
+    let is_open = |hand: &&pb::Hand| hand.end_time.is_none() && hand.status() != pb::HandStatus::PlayedOut;
+    // Without a seat, the visitor may see a hand as open that is over.
+    let is_seated = table.players.iter().any(|player| player.player_id == visit.player());
+    let Some(hand) = table.hand.as_ref().filter(is_open).filter(|hand| is_seated && visit.plays_in(hand)) else {
+        return json!({});
+    };
+    let mut actions = hand.turn.iter().flat_map(|turn| &turn.legal_actions);
+    let is_late = hand.has_cards() && !actions.any(|legal| legal.action() == pb::ActionType::BringIn);
+    let turn = hand.turn.as_ref().filter(|turn| turn.player_id == visit.player()).map(|_| {
+        let name = words::table_name(&table.table_id, table.settings.as_ref());
+        let link = html! { a href={ "/tables/" (table.table_id) } { "Your turn at " (words::text(&name)) } };
+        json!({ "id": format!("{}-{}", hand.hand_id, hand.seq), "link": link.0 })
+    });
+    json!({ "turn": turn, "deck": { "handId": hand.hand_id, "root": hex::encode(&hand.deck_root), "isLate": is_late } })
+}

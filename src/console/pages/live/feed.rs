@@ -1,0 +1,190 @@
+//! Follows one table for the shared stream. It resumes by itself, so that one table's trouble stops no other.
+
+use std::time::Duration;
+
+use futures_util::StreamExt;
+use futures_util::stream::{BoxStream, unfold};
+use maud::html;
+use serde_json::{Value, json};
+use tokio::time::{sleep, timeout};
+use tonic::Streaming;
+
+use super::{Sent, alerts, no_change, update, watch};
+use crate::client::{Problem, ProblemKind};
+use crate::console::html::words;
+use crate::console::http::Answer;
+use crate::console::visit::Visit;
+use crate::pb::{self, GameEventType as Type};
+
+/// The dealer sends something every 15 seconds.
+const SILENCE: Duration = Duration::from_secs(45);
+const PAUSE: Duration = Duration::from_secs(1);
+/// A page shows no more.
+const MAX_EVENTS: usize = 300;
+/// How often a new page begins again because the hand has moved on while its history was read.
+const HISTORY_RETRIES: u8 = 3;
+
+/// What a table has to say.
+pub enum News {
+    /// `seat` is for all pages, and `update` for that of the table.
+    Table { seat: Option<Value>, update: Option<Value> },
+    /// The token is no longer accepted.
+    SignedOut,
+}
+
+struct Feed {
+    visit: Visit,
+    table: String,
+    /// Without a page, only the player's turns matter.
+    has_page: bool,
+    resume: String,
+    stream: Option<Streaming<pb::WatchTableResponse>>,
+    sent: Sent,
+    next_level: Option<prost_types::Timestamp>,
+    failures: u32,
+    history_retries: u8,
+}
+
+/// `resume` is that of the table's page, if it has one.
+pub fn follow(visit: Visit, table: &str, resume: Option<&str>) -> BoxStream<'static, News> {
+    let feed = Feed {
+        visit,
+        table: table.to_owned(),
+        has_page: resume.is_some(),
+        resume: resume.unwrap_or_default().to_owned(),
+        stream: None,
+        sent: Sent::default(),
+        next_level: None,
+        failures: 0,
+        history_retries: HISTORY_RETRIES,
+    };
+    let news = unfold(Some(feed), |feed| async {
+        let mut feed = feed?;
+        let problem = match feed.next().await {
+            Ok(news) => return Some((news, Some(feed))),
+            Err(problem) => problem,
+        };
+        let (update, goes_on) = match problem.kind {
+            ProblemKind::NotAuthenticated => return Some((News::SignedOut, None)),
+            ProblemKind::Failed => (json!({ "trouble": words::sentence(&problem.message).0 }), true),
+            _ => (json!({ "end": end(&problem) }), false),
+        };
+        let (seat, update) = (Some(json!({ "isUnknown": goes_on })), feed.has_page.then_some(update));
+        Some((News::Table { seat, update }, goes_on.then_some(feed)))
+    });
+    news.boxed()
+}
+
+impl Feed {
+    async fn next(&mut self) -> Answer<News> {
+        loop {
+            if self.failures > 1 && self.stream.is_none() {
+                sleep(PAUSE * (self.failures - 1).min(3)).await;
+            }
+            let problem = match Box::pin(self.read()).await {
+                Ok(Some(news)) => return Ok(news),
+                Ok(None) => continue,
+                Err(problem) => problem,
+            };
+            self.failures = self.failures.saturating_add(1);
+            match problem.kind {
+                ProblemKind::Refused | ProblemKind::NotFound if !self.resume.is_empty() => self.resume.clear(),
+                // The dealer ends each stream after some minutes. Only a failed retry is worth a warning.
+                ProblemKind::Failed if self.failures == 1 => {}
+                _ => return Err(problem),
+            }
+        }
+    }
+
+    /// The dealer's stream is kept only if it has brought news.
+    async fn read(&mut self) -> Answer<Option<News>> {
+        let is_resumed = self.stream.is_none() && !self.resume.is_empty();
+        let mut stream = match self.stream.take() {
+            Some(stream) => stream,
+            None => watch(&self.visit, &self.table, &self.resume).await?,
+        };
+        let until_level = self.next_level.map(|time| self.visit.millis_until(time));
+        let news = match timeout(if is_resumed { PAUSE } else { patience(until_level) }, stream.message()).await {
+            Ok(message) => {
+                let message = message?.ok_or_else(|| Problem::new(ProblemKind::Failed, "the stream has ended"))?;
+                self.failures = 0;
+                self.take(message).await
+            }
+            // A spectator's next change is still hidden.
+            Err(_) if is_resumed => Some(News::Table { seat: None, update: Some(no_change(&self.resume)) }),
+            // A new level is no event, but a new stream begins with it.
+            Err(_) => None,
+        };
+        self.stream = news.is_some().then_some(stream);
+        Ok(news)
+    }
+
+    async fn take(&mut self, mut message: pb::WatchTableResponse) -> Option<News> {
+        let table = message.table.clone().unwrap_or_default();
+        let seat = Some(alerts::seat(&self.visit, &table));
+        if !self.has_page {
+            return Some(News::Table { seat, update: None });
+        }
+        let is_first = self.resume.is_empty();
+        if is_first && message.events.is_empty() {
+            match history(&self.visit, &table).await {
+                None if self.history_retries > 0 => {
+                    self.history_retries -= 1;
+                    return None;
+                }
+                events => message.events = events.unwrap_or_default(),
+            }
+        }
+        // From where a reload gets the same events of this hand.
+        let starts_hand = message.events.iter().any(|event| event.r#type() == Type::HandStarted);
+        let rewind =
+            if starts_hand { Some(self.resume.clone()) } else { is_first.then(|| message.resume_token.clone()) };
+        self.resume.clone_from(&message.resume_token);
+        self.next_level = table.level.as_ref().and_then(|level| level.next_level_time);
+        let mut update = update(&self.visit, message, &mut self.sent);
+        update["isFirst"] = is_first.into();
+        update["rewind"] = rewind.into();
+        if let Some(hand) = &table.hand {
+            let root = html! { "Deck root of hand " (hand.hand_number) ": " code { (hex::encode(&hand.deck_root)) } };
+            update["regions"]["deck-root"] = root.0.into();
+        }
+        Some(News::Table { seat, update: Some(update) })
+    }
+}
+
+/// How long to wait for a message. The dealer's clock may be a few seconds behind ours.
+fn patience(until_level_ms: Option<i64>) -> Duration {
+    match until_level_ms {
+        Some(millis @ 1..) => SILENCE.min(Duration::from_millis(millis.unsigned_abs() + 50)),
+        Some(-5_000..=0) => PAUSE,
+        _ => SILENCE,
+    }
+}
+
+/// The events that led to the table's hand, if the visitor may read them. `None` if the hand has moved on.
+async fn history(visit: &Visit, table: &pb::Table) -> Option<Vec<pb::GameEvent>> {
+    // For staff, `spectator_delay` applies only to streams.
+    let is_delayed = table.settings.as_ref().is_some_and(|settings| settings.spectator_delay.is_some())
+        && !table.players.iter().any(|player| player.player_id == visit.player());
+    let may_read = |hand: &&pb::Hand| !is_delayed && hand.players.iter().any(|it| visit.may_see(&it.player_id));
+    let Some(hand) = table.hand.as_ref().filter(may_read) else { return Some(Vec::new()) };
+    let request = pb::GetHandHistoryRequest { hand_id: hand.hand_id.clone(), as_player: visit.as_player() };
+    let Ok(mut history) = call!(visit, histories.get_hand_history(request)) else { return Some(Vec::new()) };
+    history.events.retain(|event| event.r#type() != Type::DeckOpened);
+    let is_same = history.hand.is_some_and(|now| now.seq == hand.seq && now.record_hash == hand.record_hash);
+    is_same.then(|| history.events.split_off(history.events.len().saturating_sub(MAX_EVENTS)))
+}
+
+/// What takes the place of a table that the visitor cannot follow any more.
+fn end(problem: &Problem) -> String {
+    let page = html! {
+        section.panel.narrow role="alert" {
+            h1 { "You can no longer see this table" }
+            @if problem.kind == ProblemKind::NotFound {
+                p { "It was not found. If it is private, ask its host to add you as a guest." }
+            } @else { p { (words::sentence(&problem.message)) } }
+            p { a href="/" { "Back to the room" } }
+        }
+    };
+    page.0
+}
