@@ -132,6 +132,13 @@ test("names and reasons with HTML, quotes and right-to-left marks stay text", as
   await tab.goto(`/do/change-table?table_id=${tableId}`);
   assert.equal(await tab.getByLabel("Name").inputValue(), reversed);
 
+  const { body: shared } = await owner.get(`/events?watch=${tableId}.${tableId}.`);
+  assert(shared.includes("&lt;x-y") && !shared.includes("<x-y"));
+  const tooMany = Array.from({ length: 33 }, () => `${crypto.randomUUID()}.${tableId}.`).join("&watch=");
+  for (const wrong of ["", tableId, `${encodeURIComponent(playerId)}.${tableId}.`, tooMany]) {
+    assert.equal((await owner.get(`/events?watch=${wrong}`)).status, 400, wrong);
+  }
+
   // The same text in each parameter that a page can repeat.
   const names = "q id a b from currency player table hands next done player_id reason before".split(" ");
   for (const path of ["/sign-in", ...Object.keys(pages(hand))].filter((path) => !path.includes("."))) {

@@ -54,6 +54,7 @@ test("nobody gets a hidden card or a foreign wallet, and the hunt finds planted 
   for (const name of [...STAFF, "ann", "bob", "eve"]) {
     const [visitor, other] = [await room.visitor(name), name === "bob" ? "ann" : "bob"];
     const updates = name === "cashier" ? undefined : await visitor.watch(tableId, { as_player: other });
+    if (updates) await visitor.share(tableId, updates);
     viewers.push({ name, visitor, other, updates, seen: [] as Values[] });
   }
 
@@ -91,6 +92,7 @@ test("nobody gets a hidden card or a foreign wallet, and the hunt finds planted 
   for (const end of [tableId, "/events", "stream", "step=999", "/steps", ...FILES.filter((it) => it !== "hand.csv")]) {
     assert(found.some((place) => place.endsWith(end)), `the hunt is blind for ${end}`);
   }
+  assert(found.some((place) => place.startsWith("/events?watch")), "the hunt is blind for the shared stream");
   await room.api.updateTable({ tableId, settings: { displayName: card }, updateMask: { paths: ["display_name"] } });
   assert(hunt(await gather(await room.visitor("eve"), hand, ""), [card]).includes("/"));
 });
@@ -100,6 +102,7 @@ test("a delayed spectator sees nothing early", async () => {
   const tableId = await room.table(undefined, { spectatorDelay: { seconds: 3600n } });
   const [ann, eve, owner] = await Promise.all(["ann", "eve", "owner"].map((name) => room.visitor(name)));
   const [live, ...delayed] = await Promise.all([ann, eve, owner].map((it) => it.watch(tableId, { as_player: "ann" })));
+  await Promise.all([eve, owner].map((it, index) => it.share(tableId, delayed[index])));
   const isEarly = (text: string) => cardsIn(text).length > 0 || /Hand 1|To act|wins|stack\\?">(?!500<)/.test(text);
   const check = async (hand: Hand, stage: string) => {
     await streams(live, stage);
@@ -107,6 +110,7 @@ test("a delayed spectator sees nothing early", async () => {
     delayed.push(await eve.watch(tableId, { resume: live[live.length - 1].resume }));
     const seen = await gather(eve, hand, "ann");
     seen.staff = await owner.page(`/tables/${tableId}?as_player=ann`);
+    seen.shared = (await owner.get(`/events?watch=${tableId}.${tableId}.`)).body;
     seen.streams = JSON.stringify(delayed);
     assert.deepEqual(Object.keys(seen).filter((place) => isEarly(seen[place])), []);
   };

@@ -135,7 +135,7 @@ test("the clock runs, and the live view goes on without a gap after the dealer w
   const { events } = await room.api.getHandHistory({ handId: hand.handId });
   const lines = (await tab.locator("#events p").allTextContents()).map((line) => line.replace(". Replay hand 1", ""));
   assert.deepEqual(lines, events.map((event) => event.text.replace(/^Seat \d /, `${event.playerId} `)));
-  await expectFault(tab, /(503|ERR_INTERNET_DISCONNECTED).*\/events\?resume=./);
+  await expectFault(tab, /(503|ERR_INTERNET_DISCONNECTED).*\/events\?watch=./);
 });
 
 test("300 live views get an update while a page loads", async () => {

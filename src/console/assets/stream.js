@@ -62,7 +62,7 @@ export async function readStream(signIn, watches, stop, tell) {
     try {
       const query = new URLSearchParams([...served].map(([page, it]) => ["watch", `${page}.${it.table}.${it.resume}`]));
       const response = await fetch(`/events?${query}`, { signal: stream.signal, cache: "no-store" });
-      if (response.redirected || response.status === 403) tell({ kind: "signed-out" });
+      if (response.redirected) tell({ kind: "signed-out" });
       await readLines(response, (line) => {
         if (stop.aborted) return;
         take(JSON.parse(line.slice("data: ".length)));

@@ -39,9 +39,9 @@ export class Visitor {
     });
   }
 
-  /** Of an event stream, it reads the first event. */
+  /** Of an event stream, it reads the first event. Of the shared one, it reads up to the first of a page. */
   async get(path: string, headers: Values = {}): Promise<Answer> {
-    return read(await this.send(path, headers));
+    return read(await this.send(path, headers), path.includes("watch=") ? /"update":.*\n\n/ : undefined);
   }
 
   async post(path: string, form: Values, headers: Values = {}): Promise<Answer> {
@@ -72,6 +72,15 @@ export class Visitor {
     return updates;
   }
 
+  /** Adds all that the shared stream sends for a page of this table to a list. */
+  async share(tableId: string, updates: unknown[]): Promise<void> {
+    const response = await this.send(`/events?watch=${randomUUID()}.${tableId}.&as_player=bob`, {});
+    defer(() => response.destroy());
+    const lines = createInterface(response).on("error", () => lines.close());
+    lines.on("line", (line) => line && updates.push(JSON.parse(line.slice("data: ".length))));
+    await eventually(() => assert.match(JSON.stringify(updates), /"update":/));
+  }
+
   /** All drawings of the replayer. */
   async frames(handId: string, query: Values = {}): Promise<string[]> {
     const frames: string[] = [];
@@ -84,12 +93,12 @@ export class Visitor {
   }
 }
 
-async function read(response: IncomingMessage): Promise<Answer> {
+async function read(response: IncomingMessage, end = /\n\n/): Promise<Answer> {
   const answer = { status: response.statusCode ?? 0, headers: response.headers, body: "" };
   if (response.headers["content-type"] !== "text/event-stream") return { ...answer, body: await text(response) };
   for await (const part of response.setEncoding("utf8")) {
     answer.body += part;
-    if (answer.body.includes("\n\n")) break;
+    if (end.test(answer.body)) break;
   }
   return answer;
 }

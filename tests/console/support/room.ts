@@ -105,6 +105,13 @@ export class Room {
     return present((await this.api.act({ handId: hand.handId, playerId, action, expectedSeq: hand.seq })).hand);
   }
 
+  /** Deals, and plays until it is this player's first turn. */
+  async turnOf(player: string, tableId: string): Promise<Hand> {
+    let hand = await this.deal(tableId);
+    while (hand.turn?.playerId !== player) hand = await this.act(hand);
+    return hand;
+  }
+
   async finish(hand: Hand, style: Style = () => CALM): Promise<Hand> {
     return hand.turn ? this.finish(await this.act(hand, style(hand)), style) : hand;
   }

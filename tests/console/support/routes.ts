@@ -64,6 +64,8 @@ export function pages({ tableId, handId }: Hand): Record<string, string[]> {
     "/staff-records": ANALYSTS,
     [`/tables/${tableId}`]: READERS,
     [`/tables/${tableId}/events`]: READERS,
+    [`/events?watch=${handId}.${tableId}.`]: READERS,
+    "/events": READERS,
     [`/hands/${handId}?step=999`]: READERS,
     ...Object.fromEntries(["steps", ...FILES].map((file) => [`/hands/${handId}/${file}`, READERS])),
     ...Object.fromEntries(Object.entries(FORMS).map(([form, who]) => [`/do/${form}?${about}`, who])),
