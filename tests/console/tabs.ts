@@ -28,7 +28,8 @@ test("a player acts at twelve tables, also when the tab with the stream hangs or
   await shows(first, "#turns", "and 10 more");
   for (const { tab, hand } of games) {
     await shows(tab, "#connection", "Live");
-    await tab.click("[value=ACTION_TYPE_COMPLETE]");
+    // A click of the mouse would wait for twelve windows to be painted.
+    await tab.evaluate(() => document.querySelector<HTMLElement>("[value=ACTION_TYPE_COMPLETE]")?.click());
     await shows(tab, "#events", "ann completes");
     assert.equal((await room.hand(hand.handId)).turn?.playerId, "bob");
   }

@@ -20,7 +20,7 @@ pub async fn page(visit: &Visit, id: &str) -> Answer {
     let mut funds = Funds::default();
     funds.refresh(visit, &table).await;
     let [title, felt, actions, last, seats] =
-        regions_with(visit, &table, &funds).map(|(id, content)| html! { div id=(id) { (content) } });
+        regions(visit, &table, &funds).map(|(id, content)| html! { div id=(id) { (content) } });
     let content = html! {
         (title)
         div.stage {
@@ -56,11 +56,7 @@ async fn first_view(visit: &Visit, id: &str) -> Answer<Option<pb::Table>> {
 }
 
 /// The parts of the page that follow the table, by their ids. An empty one keeps what it has.
-pub fn regions(visit: &Visit, table: &pb::Table) -> [(&'static str, Markup); 5] {
-    regions_with(visit, table, &Funds::default())
-}
-
-fn regions_with(visit: &Visit, table: &pb::Table, funds: &Funds) -> [(&'static str, Markup); 5] {
+pub fn regions(visit: &Visit, table: &pb::Table, funds: &Funds) -> [(&'static str, Markup); 5] {
     let (settings, offer) = (&table.settings.clone().unwrap_or_default(), funds.offer(visit, table));
     let free_seat = |seat: i32| {
         let amount = offer.as_ref().filter(|offer| offer.need == Need::Seat)?.amount;

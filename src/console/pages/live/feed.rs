@@ -141,10 +141,10 @@ impl Feed {
             if starts_hand { Some(self.resume.clone()) } else { is_first.then(|| message.resume_token.clone()) };
         self.resume.clone_from(&message.resume_token);
         self.next_level = table.level.as_ref().and_then(|level| level.next_level_time);
-        let mut update = update(&self.visit, message, &mut self.sent);
+        let mut update = update(&self.visit, message, &mut self.sent).await;
         update["isFirst"] = is_first.into();
         update["rewind"] = rewind.into();
-        if let Some(hand) = &table.hand {
+        if let Some(hand) = table.hand.as_ref().filter(|hand| !hand.deck_root.is_empty()) {
             let root = html! { "Deck root of hand " (hand.hand_number) ": " code { (hex::encode(&hand.deck_root)) } };
             update["regions"]["deck-root"] = root.0.into();
         }

@@ -12,6 +12,7 @@ use maud::{Markup, html};
 use serde_json::{Map, Value, json};
 use tonic::Streaming;
 
+use super::buy_in::Funds;
 use super::table::regions;
 use crate::client::{Problem, ProblemKind};
 use crate::console::html::words;
@@ -28,7 +29,7 @@ pub async fn events(visit: &Arc<Visit>, id: &str) -> Answer {
     let updates = unfold(Some((Arc::clone(visit), stream, Sent::default())), |state| async {
         let (visit, mut stream, mut sent) = state?;
         match stream.message().await.map_err(Problem::from) {
-            Ok(message) => Some((encode(&update(&visit, message?, &mut sent)), Some((visit, stream, sent)))),
+            Ok(message) => Some((encode(&update(&visit, message?, &mut sent).await), Some((visit, stream, sent)))),
             // The token is of no use any more.
             Err(problem) if matches!(problem.kind, ProblemKind::Refused | ProblemKind::NotFound) => {
                 Some((encode(&no_change("")), None))
@@ -54,14 +55,19 @@ fn no_change(resume: &str) -> Value {
 }
 
 /// The regions as they were last sent. Only changed ones are sent again.
-type Sent = HashMap<&'static str, String>;
+#[derive(Default)]
+struct Sent {
+    regions: HashMap<&'static str, String>,
+    funds: Funds,
+}
 
-fn update(visit: &Visit, message: pb::WatchTableResponse, sent: &mut Sent) -> Value {
+async fn update(visit: &Visit, message: pb::WatchTableResponse, sent: &mut Sent) -> Value {
     let (table, mut changed) = (message.table.unwrap_or_default(), Map::new());
-    for (id, content) in regions(visit, &table) {
-        if !content.0.is_empty() && sent.get(id) != Some(&content.0) {
+    sent.funds.refresh(visit, &table).await;
+    for (id, content) in regions(visit, &table, &sent.funds) {
+        if !content.0.is_empty() && sent.regions.get(id) != Some(&content.0) {
             changed.insert(id.to_owned(), content.0.as_str().into());
-            sent.insert(id, content.0);
+            sent.regions.insert(id, content.0);
         }
     }
     let events = html! { @for event in &message.events { (line(visit, &table, event)) } };
