@@ -3,7 +3,7 @@
 use hyper::StatusCode;
 use maud::{DOCTYPE, Markup, html};
 
-use super::html::{links, parts, words};
+use super::html::{alerts, links, parts, words};
 use super::http::{self, Response};
 use super::visit::Visit;
 use crate::client::{Problem, ProblemKind};
@@ -69,7 +69,7 @@ pub(super) fn document(visit: Option<&Visit>, title: &str, content: &Markup) -> 
                         }
                         span { "Times in " (visit.console.time_zone.iana_name().unwrap_or("the console's zone")) }
                         span { "razz-dealer " (visit.caller.version) }
-                        (super::pages::live::alerts::markup(visit))
+                        (alerts::markup(visit))
                     } @else {
                         a href="/verify" { "Check a hand yourself" }
                     }

@@ -39,7 +39,7 @@ async fn admit(console: Arc<Console>, request: &Parts, body: Body) -> Answer {
         _ => return Err(http::not_found()),
     };
     match (is_post, path, assets::at(path)) {
-        (false, "/verify", Some(plain)) => Ok(live::alerts::players_page(console, request).await.unwrap_or(plain)),
+        (false, "/verify", Some(plain)) => Ok(live::players_page::page(console, request).await.unwrap_or(plain)),
         (false, _, Some(file)) => Ok(file),
         (false, "/sign-in", _) => Ok(sign_in::page(request, &params)),
         (true, "/sign-in", _) => Ok(sign_in::submit(&console, request, &params).await),

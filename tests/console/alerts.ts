@@ -58,7 +58,8 @@ test("every page says whose turn it is, and rings if the player wants that", asy
 test("the end of a token is announced, whatever the date on the phone", async () => {
   const room = await Room.open({ builtIn: true });
   const [header, claims] = room.token("ann").split(".");
-  const short = { ...JSON.parse(Buffer.from(claims, "base64url").toString()), exp: Math.floor(Date.now() / 1000) + 1740 };
+  const exp = Math.floor(Date.now() / 1000) + 29 * 60;
+  const short = { ...JSON.parse(Buffer.from(claims, "base64url").toString()), exp };
   const signed = `${header}.${Buffer.from(JSON.stringify(short)).toString("base64url")}`;
   const signature = sign(null, Buffer.from(signed), readFileSync(join(room.folder, "tokens.pem")));
   const tab = await newTab(await new Visitor(room.url).signIn(`${signed}.${signature.toString("base64url")}`));

@@ -140,7 +140,8 @@ async function play(event) {
 byId("main").addEventListener("submit", (event) => void play(event));
 // The second half of a double click could hit a button of the next turn.
 byId("main").addEventListener("click", (event) => {
-  if (event.detail > 1 && event.target instanceof Element && event.target.closest("#bar, #felt")) event.preventDefault();
+  const isAtTable = event.target instanceof Element && event.target.closest("#bar, #felt");
+  if (event.detail > 1 && isAtTable) event.preventDefault();
 });
 setInterval(() => {
   countDown();

@@ -109,7 +109,8 @@ function forget(other) {
 function restart() {
   if (isRestarting || !leads()) return;
   isRestarting = true;
-  const tables = Math.max(watches.size, lastStatus?.kind === "status" ? Object.keys(lastStatus.status.seats).length : 0);
+  const seats = lastStatus?.kind === "status" ? lastStatus.status.seats : {};
+  const tables = Math.max(watches.size, Object.keys(seats).length);
   const open = () => {
     isRestarting = false;
     stream.abort();

@@ -1,5 +1,6 @@
 //! Pieces of pages. None of them makes a call. `maud` escapes every value, and nothing here turns that off.
 
+pub(super) mod alerts;
 pub(super) mod charts;
 pub(super) mod felt;
 pub(super) mod level;

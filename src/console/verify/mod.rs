@@ -8,7 +8,7 @@ use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
 use sha2::{Digest, Sha256};
 
-const HTML: &str = "text/html; charset=utf-8";
+pub(super) const HTML: &str = "text/html; charset=utf-8";
 const ICON: &str = include_str!("../assets/icon.svg");
 const STYLE: &str =
     concat!(include_str!("../assets/page.css"), include_str!("../assets/table.css"), include_str!("page.css"));

@@ -2,16 +2,15 @@
 
 use std::time::Duration;
 
-use futures_util::StreamExt;
 use futures_util::stream::{BoxStream, unfold};
+use futures_util::{StreamExt, TryStreamExt};
 use maud::html;
 use serde_json::{Value, json};
 use tokio::time::{sleep, timeout};
-use tonic::Streaming;
 
-use super::{Sent, alerts, no_change, update, watch};
+use super::{Messages, Sent, no_change, update, watch};
 use crate::client::{Problem, ProblemKind};
-use crate::console::html::words;
+use crate::console::html::{alerts, words};
 use crate::console::http::Answer;
 use crate::console::visit::Visit;
 use crate::pb::{self, GameEventType as Type};
@@ -38,7 +37,7 @@ struct Feed {
     /// Without a page, only the player's turns matter.
     has_page: bool,
     resume: String,
-    stream: Option<Streaming<pb::WatchTableResponse>>,
+    stream: Option<Messages>,
     sent: Sent,
     next_level: Option<prost_types::Timestamp>,
     failures: u32,
@@ -104,7 +103,7 @@ impl Feed {
             None => watch(&self.visit, &self.table, &self.resume).await?,
         };
         let until_level = self.next_level.map(|time| self.visit.millis_until(time));
-        let news = match timeout(if is_resumed { PAUSE } else { patience(until_level) }, stream.message()).await {
+        let news = match timeout(if is_resumed { PAUSE } else { patience(until_level) }, stream.try_next()).await {
             Ok(message) => {
                 let message = message?.ok_or_else(|| Problem::new(ProblemKind::Failed, "the stream has ended"))?;
                 self.failures = 0;

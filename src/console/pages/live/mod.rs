@@ -1,16 +1,16 @@
 //! The updates of live tables, as server-sent events.
 
-pub mod alerts;
 mod feed;
+pub mod players_page;
 pub mod shared;
 
 use std::collections::HashMap;
 use std::sync::Arc;
 
-use futures_util::stream::unfold;
+use futures_util::stream::{BoxStream, unfold};
+use futures_util::{StreamExt, TryStreamExt};
 use maud::{Markup, html};
 use serde_json::{Map, Value, json};
-use tonic::Streaming;
 
 use super::buy_in::Funds;
 use super::table::regions;
@@ -28,7 +28,7 @@ pub async fn events(visit: &Arc<Visit>, id: &str) -> Answer {
     };
     let updates = unfold(Some((Arc::clone(visit), stream, Sent::default())), |state| async {
         let (visit, mut stream, mut sent) = state?;
-        match stream.message().await.map_err(Problem::from) {
+        match stream.try_next().await {
             Ok(message) => Some((encode(&update(&visit, message?, &mut sent).await), Some((visit, stream, sent)))),
             // The token is of no use any more.
             Err(problem) if matches!(problem.kind, ProblemKind::Refused | ProblemKind::NotFound) => {
@@ -40,9 +40,12 @@ pub async fn events(visit: &Arc<Visit>, id: &str) -> Answer {
     Ok(http::stream("text/event-stream", updates))
 }
 
-async fn watch(visit: &Visit, id: &str, resume: &str) -> Answer<Streaming<pb::WatchTableResponse>> {
+type Messages = BoxStream<'static, Answer<pb::WatchTableResponse>>;
+
+async fn watch(visit: &Visit, id: &str, resume: &str) -> Answer<Messages> {
     let (table_id, resume_token) = (id.to_owned(), resume.to_owned());
-    call!(visit, watch.watch_table(pb::WatchTableRequest { table_id, as_player: visit.as_player(), resume_token }))
+    let request = pb::WatchTableRequest { table_id, as_player: visit.as_player(), resume_token };
+    Ok(call!(visit, watch.watch_table(request))?.map_err(Problem::from).boxed())
 }
 
 /// JSON has no line breaks, so no text can end the event.

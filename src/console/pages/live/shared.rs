@@ -12,9 +12,10 @@ use serde_json::{Value, json};
 use tokio::time::sleep;
 use tokio_stream::StreamMap;
 
+use super::encode;
 use super::feed::{self, News};
-use super::{alerts, encode};
 use crate::client::{Problem, ProblemKind};
+use crate::console::html::alerts;
 use crate::console::http::{self, Answer};
 use crate::console::visit::Visit;
 use crate::pb;

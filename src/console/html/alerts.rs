@@ -1,21 +1,11 @@
 //! What every page can announce: the player's turns, and the end of the token. `alerts.js` shows it.
 
-use std::sync::Arc;
-use std::time::Duration;
-
-use hyper::http::request::Parts;
-use maud::{Markup, PreEscaped, html};
+use maud::{Markup, html};
 use serde_json::{Value, json};
-use tokio::time::timeout;
 
-use crate::console::html::words;
-use crate::console::http::{self, Params, Response};
+use super::words;
 use crate::console::visit::Visit;
-use crate::console::{Console, guard, verify};
 use crate::pb;
-
-/// The players' page works without a dealer, so it waits no longer for one.
-const IDENTIFY_TIMEOUT: Duration = Duration::from_secs(3);
 
 /// For the footer of a page.
 pub fn markup(visit: &Visit) -> Markup {
@@ -33,27 +23,19 @@ pub fn markup(visit: &Visit) -> Markup {
     }
 }
 
-/// `/verify` with the alerts, if the visitor is a player.
-pub async fn players_page(console: Arc<Console>, request: &Parts) -> Option<Response> {
-    let token = guard::token(request);
-    let begin = Visit::begin(console, token.as_deref(), "/verify", Params::default());
-    let visit = timeout(IDENTIFY_TIMEOUT, Box::pin(begin)).await.ok()?.ok()?;
-    (!visit.player().is_empty()).then(|| http::html(PreEscaped(verify::with_footer(&markup(&visit).0))))
-}
-
 /// Only tabs with the same value share a stream. It is no secret.
-pub(super) fn sign_in(visit: &Visit) -> String {
+pub fn sign_in(visit: &Visit) -> String {
     let caller = &visit.caller;
     let end = caller.expire_time.unwrap_or_default().seconds;
     hex::encode(format!("{} {:?} {end}", caller.caller_name, caller.caller_roles))
 }
 
-pub(super) fn millis_left(visit: &Visit) -> Option<i64> {
+pub fn millis_left(visit: &Visit) -> Option<i64> {
     visit.caller.expire_time.map(|time| visit.millis_until(time))
 }
 
 /// The deck root and the turn, while the visitor plays a hand at this table.
-pub(super) fn seat(visit: &Visit, table: &pb::Table) -> Value {
+pub fn seat(visit: &Visit, table: &pb::Table) -> Value {
     let is_open = |hand: &&pb::Hand| hand.end_time.is_none() && hand.status() != pb::HandStatus::PlayedOut;
     // Without a seat, the visitor may see a hand as open that is over.
     let is_seated = table.players.iter().any(|player| player.player_id == visit.player());
