@@ -103,6 +103,7 @@ test("the first deck root that was seen in an open hand is checked on the player
     await room.finish(hand, () => TIMID);
     await tab.goto(`/hands/${hand.handId}`);
     await shows(tab, "#kept-root", atHand);
+    await shows(tab, "#verdict", when === "changed" ? "has changed" : "verifies");
     const evidence = await download(tab, "Download the evidence");
     await follow(tab, "check it yourself");
     await verify(tab, evidence, verdict);

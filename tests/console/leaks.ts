@@ -42,7 +42,10 @@ async function gather(visitor: Visitor, hand: Hand, as_player: string): Promise<
 }
 
 function streams(updates: Update[], text: string): Promise<void> {
-  return eventually(() => assert(JSON.stringify(updates).includes(text), `the stream lacks ${text}`));
+  // The list can have a table's own stream and the shared one.
+  const kinds = (some: Update[]) => new Set(some.map((update) => "regions" in update));
+  const found = () => kinds(updates.filter((update) => JSON.stringify(update).includes(text)));
+  return eventually(() => assert.deepEqual(found(), kinds(updates), `a stream lacks ${text}`));
 }
 
 test("nobody gets a hidden card or a foreign wallet, and the hunt finds planted ones", async () => {

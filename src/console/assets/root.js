@@ -8,10 +8,16 @@ const seen = seenRoot(note.dataset.hand ?? "");
 if (seen) {
   const root = Object.assign(document.createElement("code"), { textContent: seen.root });
   const isSame = seen.root === note.dataset.root;
-  const use = isSecureContext ? "Your own check here uses it." : "Enter it when you check the hand yourself.";
+  const use = isSecureContext ? "Your own check here uses this one." : "Enter it when you check the hand yourself.";
   note.className = isSame ? "muted" : "notice bad";
   note.append(`This browser kept the deck root ${seen.isLate ? "in mid-hand" : "before the first action"}: `, root);
-  note.append(`. ${isSame ? "" : "The house now shows another root. "}${use}`);
+  note.append(`. ${use}`);
+  if (!isSame) {
+    note.prepend("The house now shows another root. ");
+    // The console's verdict knows nothing of the kept root.
+    document.querySelector("#evidence .notice.good")?.remove();
+    Object.assign(byId("verdict"), { className: "button bad", textContent: "The deck root has changed" });
+  }
 } else {
   note.className = "muted";
   note.textContent = "This browser has no deck root from while the hand was played.";
