@@ -10,6 +10,8 @@ import { FORMS, pages } from "./support/routes.js";
 
 const MOVES = ["deal", "settle", "sit-in", "sit-out", "sit-down", "rebuy", "ACTION_TYPE_BRING_IN"];
 const UUID = /[\da-f]{8}(-[\da-f]{4}){3}-[\da-f]{12}/g;
+/** What is left of the token, and each status of the shared stream that says nothing of a table. */
+const TIMED = /data-left="\d+"|^data: .*"seats":\{("[\w-]+":(null|\{"isUnknown":false\}))?\}.*\n\n/gm;
 
 function requests(hand: Hand): [path: string, form?: Values][] {
   const { tableId: table_id, handId: hand_id } = hand;
@@ -31,12 +33,12 @@ async function walk(visitor: Visitor, hand: Hand): Promise<string[]> {
   const answers: string[] = [];
   for (const [path, form] of requests(hand)) {
     const { status, headers, body } = await (form ? visitor.confirm(path, form) : visitor.get(path));
-    const answer = `${path} ${status} ${headers.location} ${headers["content-type"]} ${body}`;
+    const answer = `${path} ${status} ${headers.location} ${headers["content-type"]}\n${body}`;
     const unasked = [hand.tableId, hand.handId].filter((id) => !form && !path.includes(id));
     for (const secret of ["Cellar", ...unasked]) assert(!answer.includes(secret), `${path} has ${secret}`);
     // The log and the reports can still be catching up.
     const settled = answer.replace(/<details>.*<\/details>|<p class="notice warn">These figures.*?<\/p>/gs, "");
-    answers.push(settled.replace(UUID, "ID").replaceAll(hand.tableId.slice(28), "ID"));
+    answers.push(settled.replace(TIMED, "").replace(UUID, "ID").replaceAll(hand.tableId.slice(28), "ID"));
   }
   return answers;
 }
