@@ -64,7 +64,7 @@ struct Sent {
     funds: Funds,
 }
 
-async fn update(visit: &Visit, message: pb::WatchTableResponse, sent: &mut Sent) -> Value {
+async fn update(visit: &Visit, mut message: pb::WatchTableResponse, sent: &mut Sent) -> Value {
     let (table, mut changed) = (message.table.unwrap_or_default(), Map::new());
     sent.funds.refresh(visit, &table).await;
     for (id, content) in regions(visit, &table, &sent.funds) {
@@ -72,6 +72,9 @@ async fn update(visit: &Visit, message: pb::WatchTableResponse, sent: &mut Sent)
             changed.insert(id.to_owned(), content.0.as_str().into());
             sent.regions.insert(id, content.0);
         }
+    }
+    if table.settings.as_ref().is_some_and(|settings| settings.self_service) {
+        words::add_ids(&mut message.events);
     }
     let events = html! { @for event in &message.events { (line(visit, &table, event)) } };
     json!({ "regions": changed, "events": events.0, "resume": message.resume_token })
