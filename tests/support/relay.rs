@@ -62,8 +62,8 @@ impl Relay {
 
     /// Cuts every connection, and refuses new ones.
     pub fn cut(&self) {
-        let made = *self.made.borrow();
-        self.state.send_modify(|state| (state.refuses, state.cut_before) = (true, made));
+        // Counted under the lock, so that no connection slips in between.
+        self.state.send_modify(|state| (state.refuses, state.cut_before) = (true, *self.made.borrow()));
     }
 
     /// Lets nothing through, but keeps the connections open.

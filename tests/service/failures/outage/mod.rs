@@ -30,6 +30,8 @@ use tonic::{Code, Status};
 
 /// Short limits, so that the tests do not take long: `timeout` is for a statement, `wait` is for a connection.
 const LIMITS: [&str; 4] = ["--database-timeout-ms", "1000", "--database-wait-ms", "700"];
+/// For tests in which no call runs into a limit. On a busy machine, a healthy database can miss the short ones.
+const LONG_LIMITS: [&str; 4] = ["--database-timeout-ms", "30000", "--database-wait-ms", "30000"];
 /// The longest that a call may take: both limits, the 2 extra seconds that the store gives a silent connection, and
 /// some time for a busy machine.
 const AT_MOST_MS: i64 = 2_000 + 1_000 + 700 + 1_500;
@@ -229,7 +231,7 @@ async fn a_connection_that_broke_while_it_was_idle_leaves_no_doubt() {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn an_answer_lost_on_the_way_leaves_a_doubt_that_a_repeat_removes() {
-    let mut scene = Scene::start(&[]).await;
+    let mut scene = Scene::with_options(&LONG_LIMITS).await;
     for kind in 0..3 {
         let before = scene.records().await;
         // A batch is one statement without a COMMIT. The relay recognizes it by the request id in its record.

@@ -4,11 +4,13 @@ use support::command;
 use support::wait::eventually;
 use tokio::task::block_in_place;
 
-use super::Scene;
+use super::{LONG_LIMITS, Scene};
 
-#[tokio::test(flavor = "multi_thread")]
+// The command waits only two seconds for its answer.
+support::alone!(a_dealer_without_its_database_is_alive_but_not_ready);
+
 async fn a_dealer_without_its_database_is_alive_but_not_ready() {
-    let scene = Scene::start(&[]).await;
+    let scene = Scene::with_options(&LONG_LIMITS).await;
     let addr = scene.serve.addr().to_string();
     let ready = || block_in_place(|| command::run(&["health", "--connect", &addr]).code);
     let live = || block_in_place(|| command::run(&["health", "--live", "--connect", &addr]).code);
