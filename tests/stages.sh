@@ -91,6 +91,11 @@ needs() {
     done
 }
 
+# Why tests of Rust and Node have failed. A CI service may keep only the end of the output.
+print_causes() {
+    grep -E -A 4 "^thread .* panicked at |^test at " | cut -c 1-400 | sed -n '1,30s/^/    /p'
+}
+
 print_summary() {
     local name result seconds lines
     printf '\n==> summary\n'
@@ -99,6 +104,7 @@ print_summary() {
         lines='^(NOT RUN|OPTIONAL): '
         [ "$result" != FAILED ] || lines=$lines'|^(FAILED|PROBLEM|[^ :]+:[0-9]+): |^test .* FAILED$'
         grep -E "$lines" "$RAZZ_STAGE_RESULTS/$name.log" | sed 's/^/    /' || true
+        [ "$result" != FAILED ] || print_causes <"$RAZZ_STAGE_RESULTS/$name.log" || true
     done <"$RAZZ_STAGE_RESULTS/list"
     for name in ${chosen-}; do
         grep -q "^$name " "$RAZZ_STAGE_RESULTS/list" || printf '%-10s not finished\n' "$name"

@@ -1,5 +1,5 @@
-//! Promise 5 against the owner of the database, 1,000 times. The owner changes, erases, adds and reorders hands, table
-//! records and transfers, and computes all chains and balances again.
+//! Promise 5 against the owner of the database. The owner changes, erases, adds and reorders hands, table records and
+//! transfers, and computes all chains and balances again.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -203,17 +203,14 @@ async fn tamper_with(mut owner: Owner, rounds: std::ops::Range<u64>) {
     }
 }
 
+/// In 60 rounds, each kind meets each cover. `tests/run --long` plays 940.
 #[tokio::test]
-async fn rounds_1_to_470_on_sqlite() {
-    tamper_with(Owner::of_file().await, 0..470).await;
+async fn rounds_on_sqlite() {
+    let rounds = std::env::var("RAZZ_TAMPER_ROUNDS").map_or(240, |text| text.parse().expect("a number"));
+    tamper_with(Owner::of_file().await, 0..rounds).await;
 }
 
 #[tokio::test]
-async fn rounds_471_to_940_on_sqlite() {
-    tamper_with(Owner::of_file().await, 470..940).await;
-}
-
-#[tokio::test]
-async fn rounds_941_to_1000_on_postgres() {
+async fn rounds_on_postgres() {
     tamper_with(Owner::of_server().await, 940..1_000).await;
 }
