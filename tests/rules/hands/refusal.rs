@@ -18,6 +18,7 @@ macro_rules! rejections {
                 Rejection::Removed => "Removed",
                 Rejection::StaysInTournament => "StaysInTournament",
                 Rejection::ClockStopped => "ClockStopped",
+                Rejection::NoSelfService => "NoSelfService",
                 // The engine hashes nothing. The simulation meets this one.
                 Rejection::CutMismatch { .. } => "CutMismatch",
             }

@@ -39,6 +39,16 @@ fn with_clocks() -> [Record; 3] {
     )
 }
 
+fn with_guests() -> [Record; 4] {
+    let (player_id, chips) = (player("alice"), chips(9));
+    [
+        table(|record| record.state.settings.self_service = true),
+        table(|record| record.state.settings.guests = Some([].into())),
+        table(|record| record.state.settings.guests = Some([player("bob"), player("ann")].into())),
+        event(TableEvent::SeatTaken { seat: seat(1), player: player_id, chips, name: None, sitting_out: true }),
+    ]
+}
+
 fn opening(edit: fn(&mut Opening)) -> Record {
     let mut record = golden::opening();
     let Event::HandOpened(opening) = &mut record.events[0] else { panic!("no opening") };
@@ -83,7 +93,7 @@ pub fn of_format_4() -> Vec<Record> {
         table(|record| {
             record.state.seats[seat(1)].as_mut().expect("a player").name = Some(name());
             let (player, name) = (player("alice"), Some(name()));
-            record.event = TableEvent::SeatTaken { seat: seat(1), player, chips: chips(9), name };
+            record.event = TableEvent::SeatTaken { seat: seat(1), player, chips: chips(9), name, sitting_out: false };
         }),
         occupant(|occupant| occupant.name = Some(name())),
         occupant(|occupant| (occupant.leaving, occupant.plays_on) = (true, true)),
@@ -110,7 +120,8 @@ fn format(bytes: &[u8]) -> u8 {
 
 #[test]
 fn each_addition_is_written_in_its_format_and_refused_in_an_older_one() {
-    let newest = super::cut::of_format_5().into_iter().chain(with_clocks()).map(|record| (5, record));
+    let newest =
+        super::cut::of_format_5().into_iter().chain(with_clocks()).chain(with_guests()).map(|record| (5, record));
     for (number, record) in of_format_4().into_iter().map(|record| (4, record)).chain(newest) {
         let mut bytes = record.encode();
         assert_eq!((format(&bytes), record.read(&bytes).as_ref()), (number, Ok(&record)));

@@ -154,7 +154,7 @@ fn a_field_of_a_table_out_of_its_range_is_named() {
         (table(|message| message.event = None), "event.kind must be set"),
         (table(|message| message.state = None), "state must be set"),
         (table(|message| message.state.as_mut().expect("a state").settings = None), "state.settings must be set"),
-        (table_event(SeatTaken(pb::SeatTaken { seat: 3, chips: 1 })), occupied),
+        (table_event(SeatTaken(pb::SeatTaken { seat: 3, chips: 1, sitting_out: false })), occupied),
         (table_event(ChipsAdded(pb::ChipsAdded { seat: 3, chips: 1 })), occupied),
         (table_event(ChipsAdded(pb::ChipsAdded { seat: 1, chips: -1 })), "chips_added.chips must be from 0 to 10^15"),
         (table_event(left("")), "seat_left.player_id must be 1 to 64"),

@@ -141,6 +141,11 @@ impl Guarded {
         platform.dealer.deal(deal).await.expect("a hand").into_inner().hand.expect("a hand")
     }
 
+    /// Stops the service, and closes its store.
+    pub async fn close(self) {
+        self.scene.stop().await;
+    }
+
     /// Stops the service. Its files stay until the folder is dropped.
     pub async fn stop(self) -> TempDir {
         self.scene.stop_server().await;

@@ -5,6 +5,7 @@ mod claims;
 mod commands;
 mod database_login;
 pub mod guarded;
+mod guests;
 mod key_urls;
 mod manager;
 mod outgoing;

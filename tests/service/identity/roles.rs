@@ -21,13 +21,11 @@ const NOTHING: &str = "0198c0de-0000-7000-8000-0000000000ff";
 
 /// The fields that name a player. A platform may set them for everybody.
 const PLAYERS: [&str; 2] = ["player_id", "as_player"];
-/// Anybody may see who sits where.
-const LOBBY: &str = "TableService/ListTables";
 /// A player gets only hands that they were dealt into.
 const OWN_HANDS: [&str; 2] = ["HistoryService/GetHandHistory", "LogService/GetEvidence"];
 
 /// All methods of the contract, with their requests.
-fn methods() -> BTreeMap<String, MessageDescriptor> {
+pub fn methods() -> BTreeMap<String, MessageDescriptor> {
     let pool = DescriptorPool::decode(pb::FILE_DESCRIPTOR_SET).expect("descriptors");
     let services = pool.services().filter(|service| service.package_name() == PACKAGE).collect::<Vec<_>>();
     let methods = services.iter().flat_map(|service| {
@@ -110,7 +108,7 @@ fn is_allowed(name: &str, role: Role, names_player: bool, is_own: bool, is_platf
     let may_call = ROLES.iter().any(|(method, roles)| *method == name && roles.contains(&role));
     let may_name = match role {
         Role::Platform => true,
-        Role::Player => is_own || !names_player || name == LOBBY,
+        Role::Player => is_own || !names_player,
         Role::Auditor | Role::Operator | Role::Cashier | Role::TableManager => !is_platform_only,
     };
     // Only an operator may take chips out of the wallet of the house, and nobody here asks for that.

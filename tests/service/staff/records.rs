@@ -3,6 +3,7 @@
 use razz_dealer::pb::{self, StaffRecordKind as Kind};
 use support::database::run;
 use support::house::Ground;
+use support::requests::update;
 use support::requests::{take_seat, withdraw};
 use support::scene::Scene;
 
@@ -63,12 +64,18 @@ async fn nothing_is_recorded_before_the_upgrade_is_finished() {
     run(&ground.url(), "CREATE OR REPLACE FUNCTION razz_oldest_dealer() RETURNS bigint LANGUAGE sql RETURN 11").await;
     let mut s = Scene::over(ground.store().await).await;
     s.seat_three(pb::RulesPreset::Club, true).await;
-    let calls = [
-        change!(staff.suspend_player(suspend(1))),
-        change!(staff.reinstate_player(reinstate(1))),
-        change!(staff.revoke_tokens(revoke("ann"))),
-        change!(staff.restore_tokens(restore("ann"))),
-    ];
+    let calls =
+        [
+            change!(staff.suspend_player(suspend(1))),
+            change!(staff.reinstate_player(reinstate(1))),
+            change!(staff.revoke_tokens(revoke("ann"))),
+            change!(staff.restore_tokens(restore("ann"))),
+            change!(tables.update_table(update(pb::TableSettings::default(), &["guests.player_ids"]))),
+            change!(tables.update_table(update(
+                pb::TableSettings { self_service: true, ..Default::default() },
+                &["self_service"]
+            ))),
+        ];
     check_all(&mut s, calls.map(|call| (call, refusal!("UPGRADE_NOT_FINISHED", "--finish"))).into()).await;
     assert_eq!(records(&mut s.client, "").await, []);
     assert_eq!(support::command::run(&["migrate", "--finish", "--database", &ground.url()]).code, Some(0));

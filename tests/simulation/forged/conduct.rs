@@ -113,6 +113,8 @@ const CASES: &[(Rig, &str, &str)] = &[
     (Actor("CutPledged", "player:p1"), "", ""),
     (Actor("CutPledged", "player:p2"), "only the player p1 or a platform can", ""),
     (Actor("CutPledged", "dealer"), "the dealer asked for CutPledged", ""),
+    (Actor("SeatTaken", "player:p1"), "asked for SeatTaken, but only a platform can", ""),
+    (Actor("ChipsAdded", "player:p4"), "asked for ChipsAdded, but only a platform can", ""),
     (Actor("SeatLeft", "dealer"), "the dealer asked for SeatLeft", ""),
     (Actor("SeatLeft", "player:p4"), "the record of its transfer names another request", ""),
     (Actor("LeavesAfterHand", "dealer"), "the dealer asked for LeavesAfterHand", ""),

@@ -6,7 +6,7 @@ use razz_dealer::dealer::{Dealer, Decks, RequestContext, TableRequest};
 use razz_dealer::engine::Action::{self, Bet, Call, Complete, Raise};
 use razz_dealer::engine::TableCommand::{
     AddChips, ChangeSettings, CloseAfterHand, CollectRake, LeaveAfterPlay, LeaveSeat, OpenDeck, SetCardKey,
-    SetConnected, SetSittingOut, TakeSeatAs,
+    SetConnected, SetSittingOut, TakeSeatSittingOut,
 };
 use razz_dealer::engine::{
     Currency, Level, Micros, PlayerName, Rake, Stakes, Street, TableSettings, Tournament, Viewer,
@@ -87,7 +87,8 @@ async fn change_seats(room: &mut Room) {
     room.dealer(0).deposit(player(4), chips(1_000), &context).await.expect("a deposit");
     for command in [
         CollectRake,
-        TakeSeatAs { seat: None, player: player(4), chips: chips(1_200), name: PlayerName::new("Di").expect("a name") },
+        TakeSeatSittingOut { seat: None, player: player(4), chips: chips(1_200), name: PlayerName::new("Di") },
+        SetSittingOut { player: player(4), sitting_out: false },
         AddChips { player: player(4), chips: chips(300) },
         SetCardKey { player: player(1), card_key: Some(CardSecret::new([5; 32]).card_key()) },
         SetConnected { player: player(2), connected: false },
@@ -147,7 +148,8 @@ async fn lose_all_chips(room: &mut Room) {
     let tournament = Tournament::new(Micros(room.store.data().clock), levels).ok().map(Arc::new);
     let mut both = TableSettings { deal_after_ms: Some(3_000), ..settings() };
     (both.hand.stakes, both.currency) = (stakes, Currency::new("cup").expect("a currency"));
-    let cash = TableSettings { sit_out_limit_ms: 600_000, ..both.clone() };
+    let guests = Some([player(1)].into());
+    let cash = TableSettings { sit_out_limit_ms: 600_000, self_service: true, guests, ..both.clone() };
     for (id, settings) in [(2, cash), (3, TableSettings { tournament, ..both })] {
         room.open_table(TableId([id; 16]), settings.clone(), 2).await;
         room.change(ChangeSettings(settings)).await;

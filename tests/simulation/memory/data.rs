@@ -32,6 +32,7 @@ pub struct TableRow {
     pub leaving: bool,
     pub currency: Currency,
     pub frees_seats: bool,
+    pub guests: Option<Vec<PlayerId>>,
 }
 
 /// A hand.
@@ -270,6 +271,7 @@ impl Data {
         (table.small_bet, table.seat_count, table.is_closed) = (change.small_bet, change.seat_count, change.closed);
         (table.deal_after_ms, table.leaving) = (change.deal_after_ms, change.leaving);
         (table.currency, table.frees_seats) = (change.currency.clone(), change.frees_seats);
+        table.guests = change.guests.as_deref().map(<[_]>::to_vec);
         change.transfer.iter().for_each(|moved| self.transfer(moved));
         Ok(())
     }

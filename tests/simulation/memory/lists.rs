@@ -40,6 +40,11 @@ fn matches(filter: &LobbyFilter, table: &TableRow) -> bool {
             || filter.min_small_bet.map(Chips::units).is_none_or(|least| table.small_bet >= least)
                 && filter.max_small_bet.map(Chips::units).is_none_or(|most| table.small_bet <= most))
         && filter.player.as_ref().is_none_or(|player| players.contains(&player))
+        && filter
+            .viewer
+            .as_ref()
+            .zip(table.guests.as_ref())
+            .is_none_or(|(it, guests)| guests.contains(it) || players.contains(&it))
 }
 
 pub fn transfers(data: &Data, query: &TransferQuery, after: Option<Seq>, limit: u32) -> Vec<StoredTransfer> {

@@ -1,0 +1,135 @@
+//! Every call of the contract, made by a stranger to a private table.
+
+use prost::Message;
+use prost_reflect::{DynamicMessage, Kind, MessageDescriptor, Value};
+use razz_dealer::identity::Role;
+use razz_dealer::pb;
+use support::codec::Raw;
+use support::house::Ground;
+use support::on_both;
+use support::requests::{HAND, OTHER, TABLE, create, deal, fresh, player, settings, take_seat};
+use tonic::transport::Channel;
+use tonic::{Request, Status};
+
+use super::{Guarded, Host, NAME, client_of, private};
+use crate::identity::guarded::{key, token};
+use crate::identity::roles::methods;
+
+on_both!(a_stranger_gets_the_answers_of_an_unknown_id, lists_and_their_tokens_leave_it_out);
+
+/// A valid request, as far as players may send it.
+fn request(kind: &MessageDescriptor, [table, hand]: [&str; 2], player: &str) -> DynamicMessage {
+    let mut message = DynamicMessage::new(kind.clone());
+    for field in kind.fields() {
+        let value = match (field.name(), field.kind()) {
+            ("player_id" | "as_player", _) => Value::String(player.to_owned()),
+            ("table_id", _) => Value::String(table.to_owned()),
+            ("hand_id", _) => Value::String(hand.to_owned()),
+            ("request_id", _) => Value::String(fresh()),
+            // Too much, so that the walk changes nothing.
+            ("buy_in" | "amount", _) => Value::I64(9_999),
+            ("expected_seq", _) => Value::I32(99),
+            ("action" | "format", _) => Value::EnumNumber(1),
+            ("cut" | "pledge", _) => Value::Bytes(vec![7; 32].into()),
+            ("filter", Kind::Message(filter)) => Value::Message(request(&filter, [table, hand], "")),
+            _ => continue,
+        };
+        message.set_field(&field, value);
+    }
+    message
+}
+
+/// The first message, or the error with all its details.
+async fn answer(channel: &Channel, name: &str, message: &DynamicMessage, token: &str) -> String {
+    let mut raw = tonic::client::Grpc::new(channel.clone());
+    raw.ready().await.expect("ready");
+    let mut request = Request::new(message.encode_to_vec());
+    request.metadata_mut().insert("authorization", format!("Bearer {token}").parse().expect("a header"));
+    let path = format!("/razz.dealer.v1.{name}").parse().expect("a path");
+    let first = async { raw.server_streaming(request, path, Raw).await?.into_inner().message().await };
+    let error = |it: Status| format!("{:?} {} {}", it.code(), it.message(), it.details().escape_ascii());
+    first.await.map_or_else(error, |bytes| bytes.unwrap_or_default().escape_ascii().to_string())
+}
+
+/// The calls that tell this player of the table. A platform makes those that have `as_player`.
+async fn telling_calls(scene: &Guarded, role: Role, number: i32, hand: &str) -> String {
+    let (channel, player, mut telling) = (scene.channel().await, player(number), Vec::new());
+    let token = token(&key(1), &[role], &player, 3600);
+    for (name, kind) in methods() {
+        if role == Role::Platform && kind.get_field_by_name("as_player").is_none() {
+            continue;
+        }
+        let [real, unknown] = [[TABLE, hand], [OTHER, HAND]].map(|ids| request(&kind, ids, &player));
+        let (real, unknown) =
+            (answer(&channel, &name, &real, &token).await, answer(&channel, &name, &unknown, &token).await);
+        assert!(!real.starts_with("InvalidArgument"), "{name}: {real}");
+        let has_id = ["table_id", "hand_id", "filter"].iter().any(|field| kind.get_field_by_name(field).is_some());
+        let differs = has_id && real.replace(TABLE, OTHER).replace(hand, HAND) != unknown;
+        if differs || [TABLE, hand, NAME].iter().any(|secret| unknown.contains(secret)) {
+            telling.extend(name.rsplit('/').next().map(str::to_owned));
+        }
+    }
+    telling.join(" ")
+}
+
+async fn a_stranger_gets_the_answers_of_an_unknown_id(ground: &Ground) {
+    let scene = Guarded::over(ground.store().await).await;
+    let mut host = Host::opens(&scene, private(&[3])).await;
+    let past = host.deals(1).await;
+    host.voids(&past).await;
+    let open = host.deals(2).await;
+    for hand in [&past, &open] {
+        for role in [Role::Player, Role::Platform] {
+            assert_eq!(telling_calls(&scene, role, 4, &hand.hand_id).await, "", "{role:?}, hand {}", hand.hand_number);
+        }
+    }
+    // The same requests reach the table for a guest.
+    let own = "Act GetHand Cut GetCardProofs PledgeCut SetCardKey AddChips GetTable LeaveSeat SitIn SitOut \
+               TakeSeat WatchHand WatchTable";
+    assert_eq!(telling_calls(&scene, Role::Player, 3, &open.hand_id).await, own);
+    let shown = "Act GetHand GetCardProofs ExportHands GetHandHistory GetEvidence GetTable WatchHand WatchTable";
+    assert_eq!(telling_calls(&scene, Role::Platform, 3, &past.hand_id).await, shown);
+    drop(host);
+    scene.stop().await;
+}
+
+async fn lists_and_their_tokens_leave_it_out(ground: &Ground) {
+    let scene = Guarded::over(ground.store().await).await;
+    // The id of the stranger is a part of a guest's.
+    let mut host = Host::opens(&scene, private(&[44, 3])).await;
+    let hidden = host.deals(1).await;
+    host.voids(&hidden).await;
+    for (number, sitting, expected) in [(1, 0, 1), (3, 0, 1), (3, 1, 1), (4, 0, 0), (4, 1, 0)] {
+        let player_id = if sitting > 0 { player(sitting) } else { String::new() };
+        let list = pb::ListTablesRequest { page_size: 1, player_id, include_closed: true, ..Default::default() };
+        let own = client_of(&scene, number).await.tables.list_tables(list.clone()).await.expect("a page").into_inner();
+        let shown = host.0.tables.list_tables(pb::ListTablesRequest { as_player: player(number), ..list }).await;
+        assert_eq!((own.tables.len(), own.next_page_token.is_empty()), (expected, expected == 0), "player {number}");
+        assert_eq!(shown.expect("a page").into_inner(), own);
+    }
+
+    // An export goes on behind the hidden hand.
+    host.0.tables.create_table(create(OTHER, settings(pb::RulesPreset::FullTilt))).await.expect("a table");
+    for number in [1, 2] {
+        let sit = pb::TakeSeatRequest { table_id: OTHER.to_owned(), ..take_seat(number, 100) };
+        host.0.tables.take_seat(sit).await.expect("a seat");
+    }
+    let public = host.0.dealer.deal(pb::DealRequest { table_id: OTHER.to_owned(), ..deal(1) }).await.expect("a deal");
+    let public = public.into_inner().hand.expect("a hand");
+    host.voids(&public).await;
+    let format = pb::ExportFormat::JsonLines.into();
+    let export = pb::ExportHandsRequest { format, as_player: player(4), ..Default::default() };
+    let (mut stream, mut text) = (host.0.histories.export_hands(export).await.expect("begun").into_inner(), Vec::new());
+    while let Some(part) = stream.message().await.expect("a part") {
+        text.extend(part.encode_to_vec());
+    }
+    let text = String::from_utf8_lossy(&text);
+    assert!(text.contains(&public.hand_id) && !text.contains(&hidden.hand_id), "{text}");
+
+    // Only the store can hide a table whose record is damaged.
+    ground.damage("UPDATE table_records SET bytes = hash").await;
+    let page = client_of(&scene, 4).await.tables.list_tables(pb::ListTablesRequest::default()).await;
+    assert_eq!(page.expect("a page").into_inner().damaged_table_ids, [OTHER]);
+    drop((host, stream));
+    scene.stop().await;
+}
