@@ -25,15 +25,15 @@ function faultsOfLayout(): string[] {
   const blocks = "nav, h1, .level, .plate, .cards, .free, .middle > *, .moves > :not(input)";
   const needed = "nav a, .level, #felt :is(.card, .name, .id, .stack, .wager, .acts, .pot), .moves > :not(input)";
   check("html", "scrolls", (_, it) => scrollY === 0 && it.scrollWidth <= innerWidth);
-  check(needed, "is outside", (it) => it.top >= 0 && it.left >= 0 && it.right <= innerWidth && it.bottom <= innerHeight);
+  check(needed, "is outside", (it) => it.x >= 0 && it.y >= 0 && it.right <= innerWidth && it.bottom <= innerHeight);
   check(needed, "is covered", ({ x, y, width, height }, it) =>
     [0.2, 0.5, 0.8].every((part) => it.contains(document.elementFromPoint(x + width * part, y + height * part))),
   );
-  check(blocks, "overlaps", (box, it) =>
-    [...document.querySelectorAll(blocks)].every((other) => other === it || !overlap(box, other.getBoundingClientRect())),
-  );
+  const boxes = [...document.querySelectorAll(blocks)].map((it) => it.getBoundingClientRect());
+  check(blocks, "overlaps", (box) => boxes.filter((other) => overlap(box, other)).length <= 1);
   check(".plate > div, .moves > :not(input)", "overflows", (_, it) => it.scrollWidth <= it.clientWidth + 1);
-  check("#felt .card", "is small", (box, it) => box.width >= 26 && Number.parseFloat(getComputedStyle(it).fontSize) >= 15);
+  check("#felt .card", "is small", (box) => box.width >= 26);
+  check("#felt .card", "has small print", (_, it) => Number.parseFloat(getComputedStyle(it).fontSize) >= 15);
   check(".moves > :not(input), button.free", "is small", (box) => box.width >= 44 && box.height >= 44);
   return faults;
 }
