@@ -93,7 +93,7 @@ test("evidence does not verify with a wrong verifier key, or with none", async (
   ];
   for (const [options, inRoom, atHand, inBrowser] of cases) {
     const visitor = await room.visitor("ann", await room.startConsole(...options));
-    assert.match(await visitor.page("/"), inRoom);
+    assert.match(await visitor.page("/player"), inRoom);
     const tab = await newTab(visitor);
     await tab.goto(path);
     await shows(tab, "#evidence", atHand);
