@@ -4,7 +4,7 @@ import assert from "node:assert/strict";
 import { join } from "node:path";
 import { pathToFileURL } from "node:url";
 import type { Page } from "playwright-core";
-import { click, follow, shows } from "./support/browser.js";
+import { click, shows } from "./support/browser.js";
 import { all } from "./support/http.js";
 import { inspect, SCREENSHOTS } from "./support/inspect.js";
 import { assertNoToken, commandsIn, newPhone, scan, section } from "./support/invitations.js";
@@ -24,6 +24,20 @@ function label(step: string): string {
   return all(step, /\*\*(.*?)\*\*/g)[0];
 }
 
+/** Runs in the page. It costs far less than a click of Playwright, which matters with ten tabs. */
+function press(name: string): boolean {
+  const controls = [...document.querySelectorAll<HTMLElement>("a, button")];
+  const control = controls.find((it) => it.textContent.trim() === name && it.checkVisibility());
+  if (control) setTimeout(() => control.click());
+  return Boolean(control);
+}
+
+async function follow(page: Page, name: string): Promise<void> {
+  const hasPressed = async () => assert(await page.evaluate(press, name), `${page.url()} lacks ${name}`);
+  await page.waitForLoadState();
+  await Promise.all([page.waitForEvent("load"), eventually(hasPressed)]);
+}
+
 /** Bold words are a field if a value follows, and otherwise a link or a button. */
 async function obey(page: Page, step: string): Promise<void> {
   for (const [, name, value] of step.matchAll(/\*\*(.*?)\*\*(?: to `(.*?)`)?/g)) {
@@ -31,14 +45,27 @@ async function obey(page: Page, step: string): Promise<void> {
   }
 }
 
-/** Runs in the page. On its turn, it clicks the first of these buttons that it has, once. */
-function move(wishes: string[]): void {
+/** Runs in the page. Unless its bar has the goal, it clicks the first of these buttons. */
+function move([goal, ...wishes]: string[]): "reached" | "moved" | "waits" {
+  if (document.getElementById("actions")?.textContent.includes(goal)) return "reached";
   const button = wishes.map((wish) => document.querySelector<HTMLButtonElement>(`#actions ${wish}`)).find(Boolean);
-  if (!button?.form) return;
-  const values = new FormData(button.form);
+  const values = new FormData(button?.form ?? undefined);
   const turn = `${values.get("hand_id")} ${values.get("seq")}`;
-  if (document.body.dataset.played !== turn) button.click();
+  // The page ignores a click while the last one is under way. A second click in one turn does nothing.
+  button?.click();
+  if (!button || document.body.dataset.played === turn) return "waits";
   document.body.dataset.played = turn;
+  return "moved";
+}
+
+/** Runs in the table's page. The only step that is not in the manual: a busy machine must not time a player out. */
+async function lengthenClock(): Promise<void> {
+  const kept = "settings.rules=RULES_PRESET_FULL_TILT&settings.stakes.small_bet=50";
+  const body = new URLSearchParams(`${kept}&settings.time_to_act=3600&stage=confirmed&request_id=clock`);
+  body.set("before", kept);
+  body.set("table_id", location.pathname.split("/")[2]);
+  const response = await fetch("/do/change-table", { method: "POST", body });
+  if (!response.redirected) throw new Error(await response.text());
 }
 
 class Night {
@@ -64,7 +91,6 @@ class Night {
 
   /** A new phone scans what the laptop shows. */
   async scan(name: string): Promise<Page> {
-    await this.file.bringToFront();
     assert.equal(await this.file.locator("svg:visible").count(), 1);
     const phone = await newPhone(this.url);
     await phone.goto(present(await scan(this.file)));
@@ -74,15 +100,14 @@ class Night {
     return phone;
   }
 
-  playUntil<T>(wishes: string[], check: () => Promise<T>): Promise<T> {
-    return eventually(async () => {
-      try {
-        return await check();
-      } catch (error) {
-        for (const phone of this.phones.values()) await phone.evaluate(move, wishes);
-        throw error;
-      }
+  /** Everybody plays until a phone shows this text. Gives its player. */
+  async playUntil(goal: string, wishes: string[]): Promise<string> {
+    const states = await eventually(async () => {
+      const states = await Promise.all([...this.phones.values()].map((it) => it.evaluate(move, [goal, ...wishes])));
+      assert(states.some((state) => state !== "waits"), `nobody has a turn, or sees "${goal}"`);
+      return states;
     });
+    return [...this.phones.keys()][states.indexOf("reached")] ?? this.playUntil(goal, wishes);
   }
 }
 
@@ -111,23 +136,23 @@ async function begin(night: Night): Promise<void> {
   await shows(night.host, ".facts", /Deposit for each player\s+3,000/);
   await obey(night.host, start[3]);
   night.tableUrl = night.host.url();
+  await night.host.evaluate(lengthenClock);
   for (const name of names) {
     await click(file, name);
     const phone = night.phones.get(name) ?? (await night.scan(name));
     await obey(phone, sit[1]);
     await shows(phone, "#connection", "Live");
     assert(!(await phone.evaluate(() => isSecureContext)));
+    // The first hand has begun. Its moves are cheaper while few phones draw them.
+    if (name === names[1]) await night.playUntil("(all-in)", [".raise", ".stay"]);
   }
 }
 
 /** Gives the name of the player. */
 async function loseAndRebuy(night: Night): Promise<string> {
   const rebuy = label(section(PAGE, "Rebuy"));
-  const [name, phone] = await night.playUntil([".raise", ".stay"], async () => {
-    const phones = [...night.phones];
-    const bars = await Promise.all(phones.map(([, it]) => it.evaluate(() => document.body.textContent)));
-    return present(phones.find((_, index) => bars[index].includes(rebuy)));
-  });
+  const name = await night.playUntil(rebuy, [".raise", ".stay"]);
+  const phone = present(night.phones.get(name));
   await click(phone, rebuy);
   await phone.getByText(rebuy).waitFor({ state: "detached" });
   return name;
@@ -149,6 +174,7 @@ async function losePhone(night: Night): Promise<void> {
   await shows(lost, "main", "Ask your host for a new invitation");
   await lost.goto(`/sign-in#${token}`);
   await shows(lost, "main", /was revoked\s+Ask your host/);
+  await lost.close();
   await night.type(invite);
   await night.open(open);
   const phone = await night.scan("dan");
@@ -161,9 +187,7 @@ async function end(night: Night, rebuyer: string): Promise<void> {
   await host.goto(night.tableUrl);
   await shows(host, "main", /Hand (?!1\b)\d/);
   await obey(host, close);
-  await night.playUntil([".quit", ".stay"], async () => {
-    assert.match(present(await host.textContent("#actions")), /The table is closed/);
-  });
+  await night.playUntil("The table is closed", [".quit", ".stay"]);
   await host.locator("#title").getByText(label(results), { exact: true }).click();
   await host.waitForURL(/results/);
   const column = (name: string) => host.locator(`td[data-name="${name}"]`).allTextContents();
