@@ -70,10 +70,12 @@ fn changes(message: &DynamicMessage) -> Vec<Change> {
         }
         let items = value.as_list().unwrap_or_default();
         for (index, item) in items.iter().enumerate() {
-            for inner in changes(item.as_message().expect("add changes for a list of such values")) {
-                let mut items = items.to_vec();
-                items[index] = Value::Message(inner.message);
-                add(inner.field, inner.path, Some(Value::List(items)));
+            let with = |item| Some(Value::List([&items[..index], &[item], &items[index + 1..]].concat()));
+            for (number, other) in neighbours(item).into_iter().enumerate() {
+                add(name(&field), format!("item{number}"), with(other));
+            }
+            for inner in item.as_message().into_iter().flat_map(changes) {
+                add(inner.field, inner.path, with(Value::Message(inner.message)));
             }
         }
     }
