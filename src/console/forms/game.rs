@@ -3,12 +3,13 @@
 use prost_types::Duration;
 
 use super::form::{Field, Form, Kind, Subject, done, number, refusal};
+use super::settings::open_table;
 use super::subject::About;
 use crate::client::{Problem, ProblemKind};
 use crate::console::html::{parts, refusals, words};
 use crate::console::http::{Answer, Params};
 use crate::console::visit::Visit;
-use crate::engine::PlayerId;
+use crate::engine::{PlayerId, TableSettings};
 use crate::ledger::HOUSE;
 use crate::pb;
 
@@ -19,8 +20,7 @@ const MIN_SMALL_BET: i64 = 5;
 /// These two keep a deposit far below what a wallet can hold.
 const MAX_CHIPS: i64 = 1_000_000_000;
 const MAX_REBUYS: i64 = 100;
-/// As many as a private table has guests.
-const MAX_PLAYERS: usize = 100;
+const MAX_PLAYERS: usize = TableSettings::MAX_GUESTS;
 const TIME_TO_ACT: Duration = Duration { seconds: 60, nanos: 0 };
 const DEAL_AFTER: Duration = Duration { seconds: 5, nanos: 0 };
 
@@ -109,7 +109,7 @@ fn players(typed: &str) -> Result<Vec<String>, String> {
 /// The table comes first: if the dealer refuses it, no chip has moved. A request id counts only for its table or
 /// wallet, so all calls take that of the form.
 async fn start(visit: &Visit) -> Answer {
-    let (game, id) = (read(&visit.params)?, visit.param("request_id"));
+    let game = read(&visit.params)?;
     let settings = pb::TableSettings {
         display_name: visit.param(NAME),
         stakes: Some(pb::Stakes { small_bet: game.small_bet, ..Default::default() }),
@@ -122,8 +122,7 @@ async fn start(visit: &Visit) -> Answer {
         guests: Some(pb::Guests { player_ids: game.players.clone() }),
         ..Default::default()
     };
-    let request = pb::CreateTableRequest { table_id: id.clone(), settings: Some(settings), request_id: id.clone() };
-    call!(visit, tables.create_table(request))?;
+    let id = open_table(visit, settings).await?;
     for (index, player) in game.players.iter().enumerate() {
         let request = pb::DepositRequest {
             player_id: player.clone(),

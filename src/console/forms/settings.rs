@@ -77,8 +77,13 @@ pub const CHANGE: Form = Form {
 };
 
 async fn create(visit: &Visit) -> Answer {
-    // With the request id as the table's id, a repeat cannot make a second table.
-    let (id, settings) = (visit.param("request_id"), read(&visit.params)?);
+    let id = open_table(visit, read(&visit.params)?).await?;
+    Ok(done(visit, &format!("/tables/{id}"), &[]))
+}
+
+/// Returns the id of the table. It is the request id of the form, so a repeat cannot make a second one.
+pub async fn open_table(visit: &Visit, settings: pb::TableSettings) -> Answer<String> {
+    let id = visit.param("request_id");
     let is_new = |settings: &pb::TableSettings| settings.self_service || settings.guests.is_some();
     let needs_new = is_new(&settings);
     let request = pb::CreateTableRequest { table_id: id.clone(), settings: Some(settings), request_id: id.clone() };
@@ -88,7 +93,7 @@ async fn create(visit: &Visit) -> Answer {
         let why = "the table is open, but it is public and has no self-service: those need a newer dealer";
         return Err(Problem::new(ProblemKind::Refused, why));
     }
-    Ok(done(visit, &format!("/tables/{id}"), &[]))
+    Ok(id)
 }
 
 /// Names only what differs from the values that the form began with. So a colleague's change stays, and so do house

@@ -3,7 +3,7 @@
 use maud::{Markup, html};
 
 use super::downloads::{self, EXPORTS};
-use crate::console::html::{links, words};
+use crate::console::html::{links, refusals, words};
 use crate::console::visit::Visit;
 use crate::engine::DeckOrigin;
 use crate::evidence::{AnyFile, CheckedHand, Trusted, Verifier};
@@ -31,7 +31,7 @@ pub async fn check(visit: &Visit, hand: &pb::Hand) -> Verdict {
         Err(problem) if matches!(&problem.reason[..], "RECORD_DAMAGED" | "LOG_FORKED") => {
             Verdict::False(problem.message)
         }
-        Err(problem) => Verdict::Missing(problem.message),
+        Err(problem) => Verdict::Missing(refusals::explain(&problem)),
     }
 }
 

@@ -8,7 +8,7 @@ use hyper::http::request::Parts;
 use maud::{Markup, html};
 
 use crate::client::{Problem, ProblemKind};
-use crate::console::html::words;
+use crate::console::html::{refusals, words};
 use crate::console::http::{self, Answer, Params, Response};
 use crate::console::{Console, guard, visit};
 use crate::identity::{Revoked, Unverified};
@@ -67,7 +67,7 @@ fn refusal(problem: &Problem) -> Markup {
     html! {
         @if problem.kind == ProblemKind::Failed {
             h1 { "The dealer has a problem" }
-            p { (words::sentence(&problem.message)) }
+            p { (words::text(&refusals::explain(problem))) }
             p.buttons { button.primary name="again" { "Try again" } }
         } @else if says(Unverified::Expired) {
             h1 { "This link has expired" }

@@ -74,7 +74,7 @@ impl Dealer {
                 });
                 match read {
                     Ok(record) if has_stakes(filter, &record.state, now) && is_visible(&record.state) => {
-                        lobby.tables.push((key, record.state))
+                        lobby.tables.push((key, record.state));
                     }
                     Ok(_) => {
                         skipped += 1;

@@ -15,14 +15,13 @@ use crate::cli::args::zone;
 use crate::cli::exit::CLEAN;
 use crate::cli::files::{Draft, PRIVATE};
 use crate::cli::output::warn;
-use crate::engine::{Micros, PlayerId};
+use crate::engine::{Micros, PlayerId, TableSettings};
 use crate::identity::Role;
 use crate::world::World;
 use page::Invitation;
 
 const HOST_ROLES: &[Role] = &[Role::TableManager, Role::Cashier, Role::Operator];
-/// As many as a private table has guests.
-const MAX_PLAYERS: usize = 100;
+const MAX_PLAYERS: usize = TableSettings::MAX_GUESTS;
 
 #[derive(Debug, clap::Args)]
 pub(in crate::cli) struct InviteArgs {

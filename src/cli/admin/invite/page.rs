@@ -70,11 +70,11 @@ fn invitation(Invitation { name, is_host, link }: &Invitation<'_>) -> anyhow::Re
 fn qr_code(link: &Url) -> Option<Markup> {
     // A screen has no stains, and less correction gives larger modules.
     let code = QrCode::encode_text(link.as_str(), QrCodeEcc::Low).ok()?;
-    let (size, side) = (code.size(), code.size() + 2 * QUIET_ZONE);
+    let (size, width) = (code.size(), code.size() + 2 * QUIET_ZONE);
     let dark = (0..size).flat_map(|y| (0..size).map(move |x| (x, y))).filter(|&(x, y)| code.get_module(x, y));
     Some(html! {
-        svg role="img" aria-label="QR code" viewBox={ "0 0 " (side) " " (side) } shape-rendering="crispEdges" {
-            rect width=(side) height=(side) fill="#fff" {}
+        svg role="img" aria-label="QR code" viewBox={ "0 0 " (width) " " (width) } shape-rendering="crispEdges" {
+            rect width=(width) height=(width) fill="#fff" {}
             path d={ @for (x, y) in dark { "M" (x + QUIET_ZONE) " " (y + QUIET_ZONE) "h1v1h-1z" } } {}
         }
     })

@@ -10,7 +10,7 @@ use tokio::time::{sleep, timeout};
 
 use super::{Messages, Sent, no_change, update, watch};
 use crate::client::{Problem, ProblemKind};
-use crate::console::html::{alerts, words};
+use crate::console::html::{alerts, refusals, words};
 use crate::console::http::Answer;
 use crate::console::visit::Visit;
 use crate::pb::{self, GameEventType as Type};
@@ -65,7 +65,7 @@ pub fn follow(visit: Visit, table: &str, resume: Option<&str>) -> BoxStream<'sta
         };
         let (update, goes_on) = match problem.kind {
             ProblemKind::NotAuthenticated => return Some((News::SignedOut, None)),
-            ProblemKind::Failed => (json!({ "trouble": words::sentence(&problem.message).0 }), true),
+            ProblemKind::Failed => (json!({ "trouble": words::text(&refusals::explain(&problem)).0 }), true),
             _ => (json!({ "end": end(&problem) }), false),
         };
         let (seat, update) = (Some(json!({ "isUnknown": goes_on })), feed.has_page.then_some(update));
@@ -181,7 +181,7 @@ fn end(problem: &Problem) -> String {
             h1 { "You can no longer see this table" }
             @if problem.kind == ProblemKind::NotFound {
                 p { "It was not found. If it is private, ask its host to add you as a guest." }
-            } @else { p { (words::sentence(&problem.message)) } }
+            } @else { p { (words::text(&refusals::explain(problem))) } }
             p { a href="/" { "Back to the room" } }
         }
     };
