@@ -146,4 +146,11 @@ test("a new game is checked before any deposit, and a reload finishes it", async
   const { selfService, guests, maxBuyIn, timeToAct, dealAfter } = present(tables[0].settings);
   assert.deepEqual([tables.length, guests?.playerIds, maxBuyIn], [1, ["ann", "bob", "cat"], 1000n]);
   assert(selfService && timeToAct && dealAfter);
+
+  // A second game and a misspelt revocation are allowed, but get a warning.
+  for (const name of ["ann", "Ann"]) {
+    assert.equal((await host.page(`${path}?players=${name}`)).includes("is still open"), name === "ann");
+    const question = await host.confirm("/do/revoke-tokens", { name, reason: "lost", stage: "" });
+    assert.equal(question.body.includes("No player named"), name === "Ann");
+  }
 });

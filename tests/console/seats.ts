@@ -3,7 +3,7 @@
 import assert from "node:assert/strict";
 import { click, follow, newTab, shows, submit, watch } from "./support/browser.js";
 import { all, type Values, words } from "./support/http.js";
-import { test } from "./support/process.js";
+import { eventually, test } from "./support/process.js";
 import { present, Room, WILD } from "./support/room.js";
 
 const SELF = { selfService: true, maxBuyIn: 1000n };
@@ -140,4 +140,17 @@ test("a tournament table shows its level, its clock and the next stakes, and has
     for (const text of [paused, /“Pause again” stops/]) assert.match(words(after), text);
     assert.doesNotMatch(after, /role="timer"/);
   }
+});
+
+test("the last showdown stays on a closed table, and a player who leaves is not lost", async () => {
+  const room = await Room.open({ builtIn: true });
+  const tableId = await room.table({ ann: 50, bob: 50, cat: 50 }, { ...SELF, guests: { playerIds: ["ann"] } });
+  const [ann, cat, path] = [await room.visitor("ann"), await room.visitor("cat"), `/tables/${tableId}`];
+  assert.match(words(await cat.page(`/do/remove?table_id=${tableId}`)), /Leave the table.*Your stack\s*50/s);
+  assert.equal((await cat.confirm("/do/remove", { table_id: tableId })).headers.location, "/?done=remove");
+  let hand = await room.deal(tableId);
+  await room.api.closeTable({ tableId, afterHand: true });
+  assert.match(await ann.page(path), /last hand/);
+  while (hand.turn) hand = await room.act(hand, WILD);
+  await eventually(async () => assert.match(words(await ann.page(path)), /Wins \d+.*Your results.*Nobody sits here/s));
 });

@@ -87,6 +87,9 @@ fn new_key(path: &Path, jwks: &Path) -> anyhow::Result<u8> {
     let keys = set.get_mut("keys").and_then(Value::as_array_mut).context("the key set has no keys")?;
     keys.push(key.public());
     let written = Draft::with(path, PRIVATE, key.pem().as_bytes()).and_then(Draft::publish);
+    if written.as_ref().is_err_and(|error| error.kind() == ErrorKind::AlreadyExists) {
+        anyhow::bail!("key file {} already exists: go on with that key, or name another file", path.display());
+    }
     written.with_context(|| format!("key file {}", path.display()))?;
     write_whole(jwks, &format!("{set:#}\n")).with_context(|| format!("key set {}", jwks.display()))?;
     say!("{}: key {}", path.display(), key.id());

@@ -81,6 +81,7 @@ fn page(visit: &Visit, form: &Form, about: &About, values: &Params, heading: &st
         form.panel.narrow.long[is_long] id="form" method="post" action=(path) data-url=(empty) autocomplete="off" {
             h1 { (heading) }
             p.muted { (form.effect) }
+            @if let Some(warning) = &about.warning { p.notice.warn { (warning) } }
             @for name in about.keys.iter().chain(&["request_id", "before"]) { (parts::hidden(name, values.get(name))) }
             @if values.has("sitting_out") { (parts::hidden("sitting_out", "on")) }
             (content)

@@ -29,6 +29,8 @@ pub struct Form {
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub enum Subject {
     Room,
+    /// Whoever has tokens with this `name`.
+    Name,
     /// That of `player_id`.
     Player,
     /// That of `player_id` and `currency`.

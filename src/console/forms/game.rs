@@ -1,12 +1,13 @@
 //! "New game": a private table at which friends seat themselves, and their chips.
 
+use maud::{Markup, html};
 use prost_types::Duration;
 
 use super::form::{Field, Form, Kind, Subject, done, number, refusal};
 use super::settings::open_table;
 use super::subject::About;
 use crate::client::{Problem, ProblemKind};
-use crate::console::html::{parts, refusals, words};
+use crate::console::html::{links, parts, refusals, words};
 use crate::console::http::{Answer, Params};
 use crate::console::visit::Visit;
 use crate::engine::{PlayerId, TableSettings};
@@ -68,6 +69,21 @@ pub fn describe(values: &Params, about: &mut About) {
         }
         game => about.problem = game.err(),
     }
+}
+
+/// The host's link always leads to this form, also in the middle of the game.
+pub async fn already_open(visit: &Visit) -> Option<Markup> {
+    let players = players(visit.params.get("players")).ok()?;
+    let newest = call!(visit, tables.list_tables(pb::ListTablesRequest::default())).ok()?.tables;
+    let table = newest.iter().find(|table| {
+        let guests = table.settings.as_ref().and_then(|settings| settings.guests.as_ref());
+        let is_theirs = guests.is_some_and(|guests| guests.player_ids.iter().any(|guest| players.contains(guest)));
+        is_theirs && !table.closing && table.table_id != visit.params.get("request_id")
+    })?;
+    let link = links::table(visit, &table.table_id, &words::table_name(&table.table_id, table.settings.as_ref()));
+    Some(html! {
+        (link) " is still open for some of these players. A new game gives them a second table, and more chips."
+    })
 }
 
 fn read(values: &Params) -> Answer<Game> {

@@ -52,6 +52,7 @@ async fn about(visit: &Visit, form: &Form) -> Answer<subject::About> {
     let mut about = subject::read(visit, form).await?;
     if form.name == game::START.name {
         game::describe(&visit.params, &mut about);
+        about.warning = game::already_open(visit).await;
     }
     Ok(about)
 }

@@ -1,6 +1,6 @@
 //! Forms that move chips between wallets and seats.
 
-use super::form::{Field, Form, Kind, Subject, done_at_table, number, refusal, small_number};
+use super::form::{Field, Form, Kind, Subject, done, done_at_table, number, refusal, small_number};
 use super::subject;
 use crate::console::Access;
 use crate::console::http::{Answer, Params};
@@ -75,6 +75,12 @@ const REMOVE_AFTER_PLAY: Form = Form {
     ..REMOVE
 };
 
+const LEAVE: Form = Form {
+    title: "Leave the table",
+    effect: "Your chips go to your wallet. If you are in a hand, the dealer checks or folds for you until it is over.",
+    ..REMOVE
+};
+
 pub const CLOSE: Form = Form {
     name: "close-table",
     title: "Close the table",
@@ -94,6 +100,7 @@ pub fn variant(visit: &Visit, values: &Params, form: &'static Form) -> &'static 
         "seat" if values.has("sitting_out") => &SEAT_SITTING_OUT,
         "seat" => &SEAT,
         "add-chips" if visit.is(Role::Player) => &OWN_CHIPS,
+        "remove" if visit.is(Role::Player) => &LEAVE,
         "remove" if !visit.may("Act") => &REMOVE_AFTER_PLAY,
         _ => form,
     }
@@ -132,7 +139,11 @@ async fn add_chips(visit: &Visit) -> Answer {
 async fn remove(visit: &Visit, play_on: bool) -> Answer {
     let [table_id, player_id, request_id] = ids(visit);
     let request = pb::LeaveSeatRequest { table_id, player_id, request_id, after_hand: !play_on, play_on };
-    call!(visit, tables.leave_seat(request)).map(|_| done_at_table(visit))
+    let guests = call!(visit, tables.leave_seat(request))?.table.and_then(|table| table.settings?.guests);
+    // Without the seat, a player who is no guest cannot see the table.
+    let is_stranger =
+        visit.is(Role::Player) && guests.is_some_and(|it| !it.player_ids.contains(&visit.caller.player_id));
+    Ok(if is_stranger { done(visit, "/", &[]) } else { done_at_table(visit) })
 }
 
 async fn close(visit: &Visit) -> Answer {

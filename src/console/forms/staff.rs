@@ -48,10 +48,10 @@ pub const REINSTATE: Form = Form {
 pub const REVOKE: Form = Form {
     name: "revoke-tokens",
     title: "Revoke the tokens",
-    effect: "All present tokens and certificates of this name stop working, also if it is your own. New tokens work, \
-             so disable the account at your identity provider too. Check the spelling: the dealer cannot.",
+    effect: "All present tokens and certificates of this name stop working, also if it is your own. New tokens work. \
+             If you use an identity provider, disable the account there too.",
     method: "RevokeTokens",
-    subject: Subject::Room,
+    subject: Subject::Name,
     fields: &[NAME, REASON],
     asks_first: true,
     run: |visit| Box::pin(revoke(visit)),

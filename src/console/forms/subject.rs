@@ -26,6 +26,8 @@ pub struct About {
     pub settings: Option<pb::TableSettings>,
     /// What is wrong with the fields that name the subject.
     pub problem: Option<Problem>,
+    /// What looks like a mistake, but is allowed.
+    pub warning: Option<Markup>,
     pub known: Known,
 }
 
@@ -46,6 +48,7 @@ pub fn player(visit: &Visit) -> String {
 async fn look_up(visit: &Visit, subject: Subject) -> Answer<About> {
     match subject {
         Subject::Room => Ok(About::default()),
+        Subject::Name => Ok(About { warning: unknown_name(visit).await, ..About::default() }),
         Subject::Player => {
             let id = visit.params.get("player_id");
             let (facts, back) = (vec![("Player", words::text(id))], Some(url("/player", &[("id", id)])));
@@ -69,6 +72,15 @@ async fn look_up(visit: &Visit, subject: Subject) -> Answer<About> {
     }
 }
 
+/// The dealer has no list of names. But each player has a wallet.
+async fn unknown_name(visit: &Visit) -> Option<Markup> {
+    let name = Some(visit.param("name")).filter(|name| !name.is_empty())?;
+    let request = pb::ListWalletsRequest { player_id: name.clone(), all_currencies: true, ..Default::default() };
+    let is_player = call!(visit, wallets.list_wallets(request)).is_ok_and(|page| !page.wallets.is_empty());
+    let advice = "Unless you mean staff or a program, check the spelling: upper and lower case differ.";
+    (!is_player).then(|| html! { "No player named " b { (words::text(&name)) } " was found. " (advice) })
+}
+
 async fn buy_in(visit: &Visit) -> Answer<About> {
     let mut about = with_wallet(visit, table(visit, visit.params.get("table_id")).await?).await;
     let settings = about.settings.clone().unwrap_or_default();
@@ -85,11 +97,13 @@ async fn buy_in(visit: &Visit) -> Answer<About> {
 
 async fn table(visit: &Visit, id: &str) -> Answer<About> {
     let request = pb::GetTableRequest { table_id: id.to_owned(), as_player: String::new() };
-    let settings = call!(visit, tables.get_table(request))?.table.and_then(|table| table.settings);
+    let pb::Table { settings, players, .. } = call!(visit, tables.get_table(request))?.table.unwrap_or_default();
     let mut facts = vec![("Table", words::text(&words::table_name(id, settings.as_ref())))];
     facts.extend(
         settings.iter().filter(|it| !it.currency.is_empty()).map(|it| ("Currency", parts::plain(&it.currency))),
     );
+    let own = players.iter().find(|player| player.player_id == visit.caller.player_id);
+    facts.extend(own.map(|own| ("Your stack", parts::amount(own.chips))));
     Ok(About { facts, keys: &["table_id"], back: Some(format!("/tables/{id}")), settings, ..About::default() })
 }
 

@@ -17,12 +17,16 @@ pub fn table(table: &pb::Table, own: &str, button: &dyn Fn(i32) -> Option<Markup
     let dealt_in = hand.map_or(&[][..], |hand| &hand.players);
     let count = table.settings.as_ref().map_or(0, |settings| settings.seat_count);
     let shows_id = table.settings.as_ref().is_some_and(|settings| settings.self_service);
-    let is_over = hand.is_some_and(|hand| hand.end_time.is_some());
+    // A closing table and a tournament free seats with the settlement. The showdown must not vanish with them.
+    let shows_leavers = table.closing
+        || table.status() == pb::TableStatus::Closed
+        || table.level.is_some()
+        || hand.is_some_and(|hand| hand.end_time.is_none());
     let seat = |number| {
         let seated = table.players.iter().find(|player| player.seat == number);
         let dealt = dealt_in.iter().find(|player| player.seat == number);
         // Somebody else can have the seat by now.
-        let dealt = dealt.filter(|dealt| seated.map_or(!is_over, |seated| seated.player_id == dealt.player_id));
+        let dealt = dealt.filter(|dealt| seated.map_or(shows_leavers, |seated| seated.player_id == dealt.player_id));
         (number <= count || seated.is_some() || dealt.is_some()).then(|| Seat {
             number,
             seated,

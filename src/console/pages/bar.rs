@@ -8,6 +8,7 @@ use super::table::{has_free_seat, is_open, open_hand, own_seat, pause};
 use crate::console::html::links;
 use crate::console::html::parts::hidden;
 use crate::console::html::words::number;
+use crate::console::http::url;
 use crate::console::visit::Visit;
 use crate::pb::{self, ActionType};
 
@@ -33,6 +34,10 @@ pub fn actions(visit: &Visit, table: &pb::Table, settings: &pb::TableSettings, o
                     @let values = [("table_id", &*table.table_id), ("player_id", visit.player()), ("buy_in", &amount)];
                     (links::form(visit, "TakeSeat", "seat", "Other amount or name", &values))
                 }
+            }
+            @if !is_open(table) && hand.is_none() && !visit.player().is_empty() {
+                @let account = url("/player", &[("id", visit.player()), ("currency", &settings.currency)]);
+                a.button.primary href=(account) { "Your results" }
             }
             @if is_due && visit.may("Deal") && settings.deal_after.is_none() {
                 (hidden("hand_number", &table.next_hand_number.to_string()))

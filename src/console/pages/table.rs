@@ -110,6 +110,7 @@ fn title(visit: &Visit, table: &pb::Table, settings: &pb::TableSettings) -> Mark
             div.about {
                 h1 { (words::text(&words::table_name(id, Some(settings)))) }
                 p.muted {
+                    @if table.closing && open_hand(table).is_some() { span.tag.warn { "last hand" } " " }
                     @if settings.guests.is_some() { span.tag { "private" } " " }
                     "Razz " (words::game(settings, level))
                     @if let Some(stakes) = level.map_or(settings.stakes, |level| level.stakes) {

@@ -59,7 +59,7 @@ pub(in crate::cli) async fn run(args: WatchArgs) -> anyhow::Result<u8> {
     let mut client = args.access.connect(&args.connect).await?;
     let table = match args.table {
         Some(table) => table,
-        None => newest_table(&mut client).await?,
+        None => newest_table(&mut client, &args.as_player).await?,
     };
     let updates = follow(&client, &table, &args.as_player);
     match Screen::open()? {
@@ -69,9 +69,11 @@ pub(in crate::cli) async fn run(args: WatchArgs) -> anyhow::Result<u8> {
 }
 
 /// The newest open table of the default currency, or else of any.
-async fn newest_table(client: &mut Client) -> anyhow::Result<String> {
+async fn newest_table(client: &mut Client, as_player: &str) -> anyhow::Result<String> {
     for all_currencies in [false, true] {
-        let newest = pb::ListTablesRequest { page_size: 1, all_currencies, ..pb::ListTablesRequest::default() };
+        let as_player = as_player.to_owned();
+        let newest =
+            pb::ListTablesRequest { page_size: 1, all_currencies, as_player, ..pb::ListTablesRequest::default() };
         if let Some(table) = client.tables.list_tables(newest).await?.into_inner().tables.pop() {
             return Ok(table.table_id);
         }
