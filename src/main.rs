@@ -4,7 +4,7 @@ use std::process::ExitCode;
 
 use razz_dealer::cli;
 
-/// Each call allocates many small objects. With this allocator the service uses 8% less CPU than with glibc's.
+/// Each call allocates many small objects. This allocator needs less CPU for them than glibc's.
 #[global_allocator]
 static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
 

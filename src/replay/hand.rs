@@ -53,6 +53,10 @@ impl Requests {
 
     /// The record that this request has led to.
     pub fn find(&self, actor: &str, request_id: &str) -> Option<Seq> {
+        // Nearly all requests are new, and one search is faster than splitting the lines.
+        if !self.lines.contains(request_id) {
+            return None;
+        }
         let same = |line: &str| line.split_once('\t') == Some((actor, request_id));
         (1..).zip(self.lines.lines()).find(|(_, line)| same(line)).map(|(seq, _)| Seq(seq))
     }

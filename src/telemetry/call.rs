@@ -100,6 +100,8 @@ pub(super) fn traced<T>(work: impl FnOnce(&Context) -> T) -> Option<T> {
 /// Makes work a part of the current call, even if it then runs in its own task.
 pub fn in_current_call<T>(work: impl Future<Output = T>) -> impl Future<Output = T> {
     let (current, context) = (CURRENT.try_with(Arc::clone).ok(), Context::current());
+    // Each future around it would hold and move a copy.
+    let work = Box::pin(work);
     panics::inherit(async move {
         match current {
             Some(call) => CURRENT.scope(call, work.with_context(context)).await,

@@ -18,7 +18,7 @@ pub(super) async fn commit(
     before: &Arc<CachedTable>,
     (commit, after): Prepared,
 ) -> Result<Arc<CachedTable>, StoreError> {
-    let (after, is_action) = (Arc::new(after), matches!(commit, Commit::Act(_)));
+    let is_action = matches!(commit, Commit::Act(_));
     let in_flight = InFlight {
         state: Arc::clone(&dealer.state),
         hub: Arc::clone(&dealer.hub),

@@ -8,6 +8,7 @@ use super::repeat::{self, Scope};
 use super::request::TableRequest;
 use crate::dealer::Dealer;
 use crate::dealer::error::DealerError;
+use crate::dealer::view::commands::{Refuse, check_command};
 use crate::dealer::view::{HandAnswer, delay, guests, show};
 use crate::engine::{Outcome, Rejection, Viewer};
 use crate::ledger::TableId;
@@ -26,8 +27,8 @@ impl Dealer {
         request: &TableRequest,
         viewer: &Viewer,
     ) -> Result<HandAnswer, DealerError> {
-        delay::check_command(&self.state, table, context.hand, viewer).await?;
-        guests::check_command(&self.state, table, context.hand, viewer).await?;
+        let check = |refuse: Refuse| check_command(&self.state, table, context.hand, viewer, refuse);
+        check(Refuse::StrangersAndDelayed).await?;
         let done = match self.execute_and_settle(table, context, request).await {
             Err(DealerError::Rejected {
                 why: Rejection::HandOver { hand } | Rejection::AlreadyDealt { hand }, ..
@@ -35,7 +36,7 @@ impl Dealer {
                 return Box::pin(self.answer_ended(table, hand, context, request, viewer)).await;
             }
             Err(refusal) if guests::tells_of_table(&refusal) => {
-                return guests::check_command(&self.state, table, context.hand, viewer).await.and(Err(refusal));
+                return check(Refuse::Strangers).await.and(Err(refusal));
             }
             done => done?,
         };

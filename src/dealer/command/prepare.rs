@@ -1,5 +1,7 @@
 //! From the effect of a command to its commit, and to the table after it.
 
+use std::sync::Arc;
+
 use super::context::RequestContext;
 use super::proof::proof;
 use crate::dealer::error::DealerError;
@@ -10,8 +12,8 @@ use crate::ledger::{HandId, Transfer, results, transfer_in};
 use crate::record::{HandRecord, HandStart, Origin, Sealed, Stream, TableRecord, WalletRecord};
 use crate::store::{Act, Commit, Deal, End, LatestHand, NewTransfer, StoredWallet, TableChange, wake_after_ms};
 
-/// A commit, and the table after it.
-pub(super) type Prepared = (Commit, CachedTable);
+/// A commit, and the table after it. A table is large, so it is built on the heap and never moved.
+pub(super) type Prepared = (Commit, Arc<CachedTable>);
 
 /// The next hand.
 pub(super) async fn prepare_deal(
@@ -21,7 +23,8 @@ pub(super) async fn prepare_deal(
     events: Vec<Event>,
     deck: NextDeck,
 ) -> Result<Prepared, DealerError> {
-    let mut next = cached.clone();
+    let mut after = Arc::new(cached.clone());
+    let next = Arc::make_mut(&mut after);
     let id = deck.hand;
     next.latest = Some(CachedHand::new(id, deck.deck));
     next.stored = Some(LatestHand { id, is_open: true });
@@ -30,13 +33,13 @@ pub(super) async fn prepare_deal(
     // record of its own, as in every hand.
     let is_settlement = |event: &Event| matches!(event, Event::HandSettled { .. });
     let (settlement, events): (Vec<Event>, Vec<Event>) = events.into_iter().partition(is_settlement);
-    let record = add_record(state, &mut next, events, Some(start), &origin, None).await?;
+    let record = add_record(state, next, events, Some(start), &origin, None).await?;
     let end = if settlement.is_empty() {
         None
     } else {
         let origin = RequestContext::of_settlement().origin(origin.request_hash, origin.at);
-        let record = add_record(state, &mut next, settlement, None, &origin, Some(&deck.secret)).await?;
-        Some(end_hand(&mut next, id, record))
+        let record = add_record(state, next, settlement, None, &origin, Some(&deck.secret)).await?;
+        Some(end_hand(next, id, record))
     };
     let deal = Deal {
         table: cached.id,
@@ -48,7 +51,7 @@ pub(super) async fn prepare_deal(
         wake_after_ms: wake_after_ms(next.table.hand().opening()),
         end,
     };
-    Ok((Commit::Deal(Box::new(deal)), next))
+    Ok((Commit::Deal(Box::new(deal)), after))
 }
 
 /// More events of the latest hand.
@@ -58,16 +61,17 @@ pub(super) async fn prepare_hand(
     origin: Origin,
     events: Vec<Event>,
 ) -> Result<Prepared, DealerError> {
-    let mut next = cached.clone();
-    let record = add_record(state, &mut next, events, None, &origin, None).await?;
+    let mut after = Arc::new(cached.clone());
+    let next = Arc::make_mut(&mut after);
+    let record = add_record(state, next, events, None, &origin, None).await?;
     let archived = || DealerError::HandArchived { table: cached.id, hand: cached.table.hand().number() };
     let hand = next.latest.as_ref().ok_or_else(archived)?.log.id;
     let commit = if next.table.hand().is_open() {
         Commit::Act(Act { hand, record })
     } else {
-        Commit::End(Box::new(end_hand(&mut next, hand, record)))
+        Commit::End(Box::new(end_hand(next, hand, record)))
     };
-    Ok((commit, next))
+    Ok((commit, after))
 }
 
 /// Applies events to the latest hand, and chains their record to it.
@@ -102,7 +106,8 @@ pub(super) async fn prepare_table(
     event: TableEvent,
     transfer: Option<(Transfer, &StoredWallet)>,
 ) -> Result<Prepared, DealerError> {
-    let mut next = cached.clone();
+    let mut after = Arc::new(cached.clone());
+    let next = Arc::make_mut(&mut after);
     next.table.apply(&event, origin.at).map_err(DealerError::Broken)?;
     next.changed_at = origin.at;
     let record = TableRecord { origin, event, state: next.table.state().clone() };
@@ -115,8 +120,8 @@ pub(super) async fn prepare_table(
     if !record.event.is_quiet() {
         next.public_tip = next.tip;
     }
-    let change = table_change(&next, cached, sealed, context, transfer);
-    Ok((Commit::Table(Box::new(change)), next))
+    let change = table_change(next, cached, sealed, context, transfer);
+    Ok((Commit::Table(Box::new(change)), after))
 }
 
 /// The change that leads from one state of a table to the next. For a new table, both are the same.

@@ -13,6 +13,7 @@ use crate::dealer::Dealer;
 use crate::dealer::error::DealerError;
 use crate::dealer::limits::lock;
 use crate::dealer::state::CachedTable;
+use crate::dealer::view::commands::{Refuse, check_command};
 use crate::dealer::view::{TableAnswer, TableChanged, delay, guests, show};
 use crate::engine::{Stops, Table, TableCommand, TableEvent, TableSettings, Viewer};
 use crate::ledger::TableId;
@@ -115,10 +116,10 @@ impl Dealer {
         context: &RequestContext,
     ) -> Result<TableChanged, DealerError> {
         let caller = context.player().unwrap_or(Viewer::Public);
-        guests::check_command(&self.state, table, None, &caller).await?;
+        check_command(&self.state, table, None, &caller, Refuse::Strangers).await?;
         let done = execute_with(rights, self, table, context, request).await;
         if done.as_ref().map_or_else(guests::tells_of_table, |done| !done.is_new) {
-            guests::check_command(&self.state, table, None, &caller).await?;
+            check_command(&self.state, table, None, &caller, Refuse::Strangers).await?;
         }
         let mut done = done?;
         if request.changes_settings() {

@@ -10,7 +10,7 @@ use super::guests;
 use crate::dealer::error::DealerError;
 use crate::dealer::state::{CachedTable, HandAt, Hidden, LoadedHand, MAX_DELAY_MS, State, TablePlace, time_left};
 use crate::engine::{Chips, PerSeat, Viewer};
-use crate::ledger::{HandId, TableId};
+use crate::ledger::HandId;
 use crate::record::{HandRecord, Sealed, Seq, Tip};
 use crate::replay::PlayedHand;
 
@@ -18,7 +18,7 @@ use crate::replay::PlayedHand;
 pub(super) struct VisiblePast {
     /// What the players had in front.
     pub chips: PerSeat<Chips>,
-    /// The last hand, as far as it is released. `None` if there is none, or if it is archived.
+    /// The last hand, as far as it is released. `None` if there is none, or if it is missing.
     pub last: Option<LoadedHand>,
     /// How many hands were dealt until then.
     pub hands: u64,
@@ -109,25 +109,10 @@ pub(crate) async fn check_hand(state: &State, hand: HandAt<'_>, viewer: &Viewer)
     visible_part(state, hand, viewer).await?.map_or(Ok(()), |_| Err(DealerError::HandUnknown(hand.log.id)))
 }
 
-/// Refuses a command to a hand if its answer is for a player who would have to wait for it.
-pub(crate) async fn check_command(
-    state: &State,
-    table: TableId,
-    hand: Option<HandId>,
-    viewer: &Viewer,
-) -> Result<(), DealerError> {
-    // Players who act see their own hand, so this usually reads nothing.
-    let is_known_to_play = || state.cache.slot(table).latest().is_some_and(|known| !waits_in_calls(&known, viewer));
-    if *viewer == Viewer::Public || is_known_to_play() {
-        return Ok(());
-    }
-    // Boxed because it is rare. Otherwise each command would need memory for it.
-    let must_wait = Box::pin(async {
-        let table = state.snapshot(table).await?;
-        let has_delay = delay_ms(&table, table.latest().filter(|latest| latest.is_open()).as_ref()) > 0;
-        Ok::<_, DealerError>(waits_in_calls(&table, viewer) && (has_delay || state.hidden(&table).await?.is_some()))
-    });
-    if must_wait.await? { Err(DealerError::HandUnknown(hand.unwrap_or_default())) } else { Ok(()) }
+/// Whether this viewer would have to wait for the answer to a command to a hand.
+pub(super) async fn hides_answer(state: &State, table: &CachedTable, viewer: &Viewer) -> Result<bool, DealerError> {
+    let has_delay = delay_ms(table, table.latest().filter(|latest| latest.is_open()).as_ref()) > 0;
+    Ok(waits_in_calls(table, viewer) && (has_delay || state.hidden(table).await?.is_some()))
 }
 
 /// The cursor before the first record that is hidden from spectators. `None` if there is none.
@@ -142,13 +127,13 @@ pub(crate) async fn first_hidden(state: &State, table: &CachedTable) -> Result<O
 /// What spectators know of a table. `None` if nothing is hidden from them. It reads two hands at most.
 pub(super) async fn visible_past(state: &State, table: &CachedTable) -> Result<Option<VisiblePast>, DealerError> {
     let Some(Hidden { hand: number, mut chips }) = state.hidden(table).await? else { return Ok(None) };
-    let archived = || DealerError::HandArchived { table: table.id, hand: number };
+    let missing = || DealerError::HandArchived { table: table.id, hand: number };
     let (id, last) = match table.latest().filter(|latest| latest.number() == number) {
         Some(latest) => (latest.log.id, latest.log.tip.seq),
-        None => (state.store.hand_id(table.id, number).await?.ok_or_else(archived)?, Seq(u64::MAX)),
+        None => (state.store.hand_id(table.id, number).await?.ok_or_else(missing)?, Seq(u64::MAX)),
     };
     let records = state.store.hand(id).await?.records;
-    let first = HandRecord::decode(&records.first().ok_or_else(archived)?.bytes)?;
+    let first = HandRecord::decode(&records.first().ok_or_else(missing)?.bytes)?;
     let began_with = first.start.map_or(table.tip, |start| start.table_tip);
     let records = released(state, id, records, last)?;
     if records.is_empty() {

@@ -1,6 +1,7 @@
 //! What one viewer may see of a hand or a table, and when. Answers and updates get their cards only from here.
 
 mod answer;
+pub(super) mod commands;
 pub(super) mod delay;
 mod evidence;
 pub(super) mod guests;

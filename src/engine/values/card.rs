@@ -1,6 +1,6 @@
 //! Cards, sets of cards and decks. The ace is always low (R28), so it is the first rank.
 
-use std::fmt;
+use std::fmt::{self, Write as _};
 use std::str::FromStr;
 
 use zeroize::Zeroize;
@@ -113,7 +113,8 @@ impl Zeroize for Card {
 
 impl fmt::Display for Card {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "{}{}", self.rank().letter(), self.suit().letter())
+        f.write_char(self.rank().letter())?;
+        f.write_char(self.suit().letter())
     }
 }
 

@@ -139,8 +139,8 @@ impl View {
             }
         };
         let dealt_in = hand.opening().dealt_in.iter();
-        let seats: Vec<SeatView> =
-            dealt_in.filter_map(|dealt| Some(seat_view(dealt, hand.player(dealt.seat)?))).collect();
+        let mut seats = Vec::with_capacity(dealt_in.len());
+        seats.extend(dealt_in.filter_map(|dealt| Some(seat_view(dealt, hand.player(dealt.seat)?))));
         let is_secret =
             |seat: &SeatView| !seat.down.is_empty() && hand.sight(&Viewer::Public, seat.seat) == Sight::Nothing;
         View {

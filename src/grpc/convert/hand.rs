@@ -99,7 +99,7 @@ fn player(answer: &HandAnswer, seat: &SeatView) -> pb::HandPlayer {
     let sealed = answer.sealed.as_ref().filter(|(at, _)| *at == seat.seat);
     pb::HandPlayer {
         seat: number(seat.seat),
-        player_id: seat.player.to_string(),
+        player_id: seat.player.as_str().to_owned(),
         display_name: display_name(seat.name.as_ref()),
         status: player_status(seat).into(),
         stack: chips(seat.stack),
@@ -124,10 +124,9 @@ const fn player_status(seat: &SeatView) -> pb::HandPlayerStatus {
 
 /// Two cards down, up to four up, one down.
 fn cards(seat: &SeatView) -> Vec<String> {
-    let mut down: Vec<String> = seat.down.iter().map(Card::to_string).collect();
-    down.resize(seat.down_count, HIDDEN.to_owned());
-    let last = down.split_off(down.len().min(FIRST_DOWN));
-    down.into_iter().chain(seat.board.iter().map(Card::to_string)).chain(last).collect()
+    let down = |index: usize| seat.down.get(index).map_or_else(|| HIDDEN.to_owned(), Card::to_string);
+    let (first, last) = (0..seat.down_count.min(FIRST_DOWN), FIRST_DOWN..seat.down_count);
+    first.map(down).chain(seat.board.iter().map(Card::to_string)).chain(last.map(down)).collect()
 }
 
 fn pots(view: &View) -> Vec<pb::Pot> {

@@ -125,6 +125,8 @@ where
             let answer = |body| ResponseBody { body: Body::new(body), budget, permit, end, _counted: counted };
             Ok(answered.map(|body| Body::new(answer(body))))
         };
+        // Each future around it would hold and move a copy.
+        let answer = Box::pin(answer);
         Box::pin(async move {
             // A call that has waited too long does not begin.
             let answered = deadline::within(time, answer).await;

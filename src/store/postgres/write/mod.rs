@@ -57,7 +57,8 @@ impl Writers {
     pub async fn commit(&self, pool: &Pool, epoch: Epoch, commit: Commit) -> Outcome {
         let outcome = match self.queue(&commit)?.filter(|_| pool.servers.settings.batches) {
             Some(queue) => submit(&queue, epoch, commit).await,
-            None => transaction::run(pool, epoch, &commit).await,
+            // Boxed, or each action would need memory for it.
+            None => Box::pin(transaction::run(pool, epoch, &commit)).await,
         };
         if outcome.as_ref().is_err_and(StoreError::is_outage) {
             self.has_failed.store(true, Ordering::Relaxed);

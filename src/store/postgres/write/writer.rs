@@ -116,7 +116,7 @@ async fn attempt(kind: Kind, connection: &mut Connection, all: &[(Epoch, &Commit
     let settings = &servers.settings;
     let session = connection.get().await?;
     let (server, conn) = (session.server, &mut session.conn);
-    let done = with_warning(async {
+    let done = with_warning(Box::pin(async {
         if !settings.pooler {
             return statement(kind, conn, all, true).await;
         }
@@ -124,7 +124,7 @@ async fn attempt(kind: Kind, connection: &mut Connection, all: &[(Epoch, &Commit
         let done = statement(kind, &mut transaction, all, false).await?;
         transaction.commit().await?;
         Ok(done)
-    });
+    }));
     let done = servers.with_timeout(server, settings.statement_timeout, done).await;
     let done = servers.confirm_if_warned(session, done).await?;
     let missed: Vec<(Epoch, &Commit)> = all.iter().filter(|(_, one)| !one.is_among(&done)).copied().collect();
