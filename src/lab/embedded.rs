@@ -42,6 +42,13 @@ pub(crate) async fn temporary_store() -> anyhow::Result<SqliteStore> {
     Ok(store)
 }
 
+/// Whether a service updates the reports in the background, as `serve` does.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Reports {
+    OnDemand,
+    Updated,
+}
+
 /// A running service.
 pub struct Embedded {
     addr: SocketAddr,
@@ -65,7 +72,7 @@ impl Embedded {
     /// # Errors
     /// If the database cannot be created, there is no randomness or no free port.
     pub async fn start_with_limits(world: World, decks: Decks, limits: Limits) -> anyhow::Result<Embedded> {
-        Embedded::serve(Arc::new(temporary_store().await?), world, decks, limits).await
+        Embedded::serve(Arc::new(temporary_store().await?), world, decks, limits, Reports::OnDemand).await
     }
 
     /// Starts a service that uses an existing store. The key that seals its decks is new, and is lost when the service
@@ -74,10 +81,22 @@ impl Embedded {
     /// # Errors
     /// If there is no randomness or no free port.
     pub async fn start_with_store(store: Arc<dyn Store>, world: World, decks: Decks) -> anyhow::Result<Embedded> {
-        Embedded::serve(store, world, decks, Limits::default()).await
+        Embedded::serve(store, world, decks, Limits::default(), Reports::OnDemand).await
     }
 
-    async fn serve(store: Arc<dyn Store>, world: World, decks: Decks, limits: Limits) -> anyhow::Result<Embedded> {
+    /// Like [`Embedded::start_with_store`], but it keeps the reports up to date. It must not take over tables, as
+    /// `serve` does: it would deal their hands with a key that is then lost.
+    pub(crate) async fn start_with_reports(store: Arc<dyn Store>, world: World) -> anyhow::Result<Embedded> {
+        Embedded::serve(store, world, Decks::OsEntropy, Limits::default(), Reports::Updated).await
+    }
+
+    async fn serve(
+        store: Arc<dyn Store>,
+        world: World,
+        decks: Decks,
+        limits: Limits,
+        reports: Reports,
+    ) -> anyhow::Result<Embedded> {
         let key = SealingKey::new(world.random()?);
         let dealer = Arc::new(Dealer::with_limits(Arc::clone(&store), world, key, decks, limits));
         let listener = TcpListener::bind((std::net::Ipv4Addr::LOCALHOST, 0)).await?;
@@ -88,7 +107,10 @@ impl Embedded {
                 // An error means that the sender was dropped. The service stops then too.
                 let _ = stopped.await;
             };
-            grpc::serve(listener, dealer, stopped).await
+            tokio::select! {
+                served = grpc::serve(listener, Arc::clone(&dealer), stopped) => served,
+                () = dealer.update_reports(), if reports == Reports::Updated => Ok(()),
+            }
         });
         Ok(Embedded { addr, store, stop, server })
     }

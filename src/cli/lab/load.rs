@@ -14,8 +14,7 @@ use crate::cli::args::database;
 use crate::cli::exit::{CLEAN, FINDING};
 use crate::client::Address;
 use crate::config::{DatabaseUrl, PostgresConfig};
-use crate::dealer::Decks;
-use crate::lab::embedded::Embedded;
+use crate::lab::embedded::{Embedded, temporary_store};
 use crate::lab::load::{Length, Plan, Players, ServiceThreads, WatchPlan, Watchers};
 use crate::store::Store;
 use crate::store::postgres::{PostgresSettings, PostgresStore};
@@ -228,10 +227,11 @@ fn addresses(args: &LoadArgs) -> anyhow::Result<Vec<Address>> {
 
 /// Starts the service in this process.
 async fn start(args: &LoadArgs, clock: World) -> anyhow::Result<Embedded> {
-    match &args.database {
-        Some(url) => Embedded::start_with_store(open(url, args).await?, clock, Decks::OsEntropy).await,
-        None => Embedded::start(clock, Decks::OsEntropy).await,
-    }
+    let store: Arc<dyn Store> = match &args.database {
+        Some(url) => open(url, args).await?,
+        None => Arc::new(temporary_store().await?),
+    };
+    Embedded::start_with_reports(store, clock).await
 }
 
 async fn open_scratch(url: &str, config: &PostgresConfig) -> anyhow::Result<Arc<dyn Store>> {

@@ -48,6 +48,11 @@ impl Dealer {
         ];
         JoinSet::from_iter(jobs).join_all().await;
     }
+
+    /// Only the job of the reports. It never ends.
+    pub(crate) async fn update_reports(&self) {
+        Box::pin(self.reports.clone().run()).await;
+    }
 }
 
 /// Runs a job that must never end.

@@ -4,9 +4,10 @@ use std::fs::{self, File};
 use std::path::Path;
 use std::thread;
 
+use sqlx::{Connection, SqliteConnection};
 use support::command::{Running, Serve, command, run};
 use support::journal::{self, Records};
-use support::wait::PATIENCE;
+use support::wait::{PATIENCE, eventually};
 
 /// Runs `load`, which must end with exit code 0, and reads its report.
 fn report(args: &[&str]) -> serde_json::Value {
@@ -51,6 +52,20 @@ async fn it_counts_what_it_plays_and_its_journal_is_the_record() {
     // A second run on the same database uses other tables and players, and appends to the journal.
     let second = report(&args);
     assert_eq!(check(&database, &written).await, made(&first) + made(&second));
+}
+
+#[tokio::test]
+async fn its_service_updates_the_reports() {
+    let folder = tempfile::tempdir().expect("a folder");
+    let (url, written) = (format!("sqlite:{}", folder.path().join("load.db").display()), folder.path().join("journal"));
+    let load = ["load", "--tables", "1", "--rate", "50", "--seconds", "600", "--database", &url];
+    let _load = Running::start(&[&load[..], &["--journal", &written.display().to_string()]].concat());
+    eventually("the service to start", async || written.exists()).await;
+    let mut file = SqliteConnection::connect(&url).await.expect("the file");
+    eventually("a counted hand", async || {
+        sqlx::query("SELECT 1 FROM report_hands").fetch_optional(&mut file).await.expect("any tool can read")
+    })
+    .await;
 }
 
 #[tokio::test]
