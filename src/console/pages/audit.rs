@@ -42,7 +42,7 @@ async fn openings(visit: &Visit) -> Answer<Markup> {
         pb::ListDeckOpeningsRequest { page_size: 25, page_token: visit.param("opened-decks"), ..Default::default() };
     let (page, names) = (call!(visit, audits.list_deck_openings(request))?, TableNames::read(visit).await);
     let row = |opening: &pb::DeckOpening| {
-        // An archived hand has no id.
+        // A missing hand has no id.
         let (id, number) = (&opening.hand_id, opening.hand_number);
         [
             html! { @if id.is_empty() { "Hand " (number) } @else { (links::hand(id, number)) } },

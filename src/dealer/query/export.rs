@@ -24,9 +24,6 @@ const SEARCH: (u32, u32) = (250, 32_000);
 /// How many tables are cached.
 const TABLES: usize = 10_000;
 
-/// The records of a hand stay in the database for at least so long, in microseconds: 30 days.
-const KEPT: i64 = 30 * 24 * 60 * 60 * 1_000_000;
-
 /// An export in progress.
 #[derive(Clone, Debug)]
 pub struct Export {
@@ -225,14 +222,10 @@ impl Dealer {
         Ok(TableAtDeal { tip, name: state.settings.display_name, seat_count: state.settings.seat_count, sitting_out })
     }
 
-    fn may_be_archived(&self, hand: HandId) -> bool {
-        hand.began_at().0 < self.state.now().0 - KEPT
-    }
-
     /// After a failover, the database may have lost the last exported hand, and another one can have its number.
     async fn check_export_cursor(&self, cursor: HandEnd) -> Result<(), DealerError> {
         let began = cursor.hand.began_at();
-        if cursor == HandEnd::default() || self.may_be_archived(cursor.hand) {
+        if cursor == HandEnd::default() {
             return Ok(());
         }
         let query = HandQuery { from: Some(began), until: Some(Micros(began.0 + 1000)), ..HandQuery::everything() };

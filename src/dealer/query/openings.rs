@@ -41,7 +41,7 @@ pub(crate) struct DeckOpening {
     /// Its record in the stream of the table.
     pub seq: Seq,
     pub number: u64,
-    /// `None` if the hand is archived.
+    /// `None` if the hand is missing.
     pub hand: Option<HandId>,
     pub auditor: Arc<str>,
     pub reason: Arc<str>,

@@ -12,7 +12,7 @@ pub struct TablePlace {
     pub table: Tip,
     /// How many hands were dealt.
     pub hands: u64,
-    /// The latest hand. `None` before the first one, and if the latest one is archived.
+    /// The latest hand. `None` before the first one, and if the latest one is missing.
     pub hand: Option<HandId>,
     /// The last record of the latest hand.
     pub hand_tip: Tip,

@@ -134,7 +134,7 @@ impl State {
                 (hand, Some(cached))
             }
             Some(LatestHand { id, is_open: true }) => return Err(damaged(&format!("open hand {id} has no records"))),
-            // The hand is archived.
+            // The hand is missing.
             _ => (Hand::default(), None),
         };
         let tip = stored.record.tip();

@@ -27,7 +27,7 @@ pub(crate) struct CachedTable {
     pub public_tip: Tip,
     /// The start of the database server that it was read from.
     pub epoch: Epoch,
-    /// The latest hand. `None` before the first one, and if the latest one is archived.
+    /// The latest hand. `None` before the first one, and if the latest one is missing.
     pub latest: Option<CachedHand>,
     /// The latest hand as the store has it.
     pub stored: Option<LatestHand>,

@@ -94,9 +94,9 @@ impl Table {
 
     /// Whether a record can give this cause for a player who leaves. The time is not checked: a clock can be set back.
     pub(super) fn is_cause(&self, seat: Seat, cause: LeaveCause) -> bool {
-        let is_archived = self.hand.number() != self.hands;
+        let is_missing = self.hand.number() != self.hands;
         match (self.elimination(seat), cause) {
-            (Some(_), LeaveCause::Eliminated { hand, .. }) if is_archived => hand == self.hands,
+            (Some(_), LeaveCause::Eliminated { hand, .. }) if is_missing => hand == self.hands,
             (Some(elimination), _) => elimination == cause,
             (None, LeaveCause::Asked) => true,
             (None, LeaveCause::Idle) => self.state.seats[seat].as_ref().and_then(Occupant::idle_since).is_some(),

@@ -21,7 +21,7 @@ impl TurnTime {
 }
 
 impl Table {
-    /// What the players have used of the clock, for the next hand. Nothing, if the latest hand is archived.
+    /// What the players have used of the clock, for the next hand. Nothing, if the latest hand is missing.
     pub(super) fn next_time_used(&self) -> Vec<(Seat, TimeUsed)> {
         let used =
             self.occupants().filter(|(_, occupant)| occupant.first_hand <= self.hands).map(|(seat, occupant)| {

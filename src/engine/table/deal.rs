@@ -157,7 +157,7 @@ impl Table {
         // All else must be what this table would open now.
         let mut next = self.next_opening(opening.bond, opening.rules_revision, opening.level).ok_or(impossible)?;
         if self.hand.number() != self.hands {
-            // Only the latest hand knows these, and that is archived.
+            // Only the latest hand knows these, and that is missing.
             next.time_used.clone_from(&opening.time_used);
             for (due, dealt) in next.dealt_in.iter_mut().zip(&opening.dealt_in) {
                 due.cut_pledge = due.cut_pledge.take().or_else(|| dealt.cut_pledge.clone());

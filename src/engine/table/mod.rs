@@ -59,7 +59,7 @@ impl Table {
     }
 
     /// A table as it was stored, after this number of hands. `hand` is the latest one. Before the first hand, and if
-    /// the latest one is archived, it is [`Hand::default`].
+    /// the latest one is missing, it is [`Hand::default`].
     pub const fn restore(state: TableState, chips: TableChips, hands: u64, hand: Hand) -> Table {
         Table { state, chips, hands, hand }
     }

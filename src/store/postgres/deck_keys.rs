@@ -8,9 +8,12 @@ use sqlx::types::Uuid;
 use super::PostgresStore;
 use super::link::pool::Rows;
 use super::link::waits;
+use super::read::hand_lists::check_months;
 use super::values::{from_i32, uuid};
 use crate::ledger::{HandId, TableId};
 use crate::store::{DeckKeys, SealedDeck, StoreError, StoredDeck};
+
+const ALL_HANDS: (HandId, HandId) = (HandId([0; 16]), HandId([u8::MAX; 16]));
 
 /// A deck: the hand, its table and number, the key, the sealed deck, and whether the hand is open.
 type DeckRow = (Uuid, Uuid, i32, Vec<u8>, Vec<u8>, bool);
@@ -44,7 +47,12 @@ fn reseal(hand: HandId, old: &SealedDeck, new: &SealedDeck) -> Rows<(i64,)> {
 #[async_trait]
 impl DeckKeys for PostgresStore {
     async fn decks(&self, after: Option<HandId>, limit: u32) -> Result<Vec<StoredDeck>, StoreError> {
-        self.pool.read(|| decks(after, limit)).await?.into_iter().map(stored).collect()
+        let page = self.pool.read(|| decks(after, limit)).await?;
+        // An empty page says that the caller has seen all decks.
+        if page.is_empty() {
+            check_months(&self.pool, ALL_HANDS).await?;
+        }
+        page.into_iter().map(stored).collect()
     }
 
     async fn reseal_deck(&self, hand: HandId, old: &SealedDeck, new: &SealedDeck) -> Result<(), StoreError> {
@@ -69,6 +77,8 @@ impl DeckKeys for PostgresStore {
     /// Hands are dealt all the time while this searches: nothing is locked. First look for a deck that is sealed with
     /// the key. If there is none, forbid the key, wait for the deals that have not seen this yet, and look again.
     async fn retire_key(&self, key_id: &[u8]) -> Result<(), StoreError> {
+        // The decks of a missing month may need the key.
+        check_months(&self.pool, ALL_HANDS).await?;
         if self.is_needed(key_id).await? {
             // An earlier attempt may have been interrupted after it had forbidden the key.
             return self.allow(key_id).await;

@@ -259,6 +259,7 @@ impl HandLists for PostgresStore {
     }
 
     async fn ends(&self, query: &HandQuery, after: u64, until: u64, limit: u32) -> Result<Vec<HandEnd>, StoreError> {
+        hand_lists::check_months(&self.office.lists, query.ids(None)).await?;
         hand_search::ended(&self.office.lists, query, [after, until], limit).await
     }
 

@@ -49,7 +49,24 @@ pub(crate) async fn search(
             found.extend(hand_search::newest(pool, query, ids, missing).await?);
         }
     }
+    // A full page says nothing about older hands.
+    let oldest = found.last().copied().filter(|_| found.len() >= limit as usize);
+    check_months(pool, (oldest.unwrap_or(first), end)).await?;
     Ok(found)
+}
+
+/// Fails if a partition for these ids is missing. A search would leave out its hands in silence.
+pub(crate) async fn check_months(pool: &Arc<Pool>, (first, end): (HandId, HandId)) -> Result<(), StoreError> {
+    let sql = include_str!("sql/partial_months.sql");
+    let partial: Vec<(String, bool)> = pool.read(|| query_as(sql).bind(uuid(first.0)).bind(uuid(end.0))).await?;
+    let mut missing = partial.iter().find(|(_, has_tables)| *has_tables).map(|(month, _)| (month.clone(),));
+    // A month has no tables at all if they were dropped, or if no dealer ran then.
+    if missing.is_none() && !partial.is_empty() {
+        let months: Vec<String> = partial.into_iter().map(|(month, _)| month).collect();
+        missing = pool.read(|| query_as(include_str!("sql/dropped_month.sql")).bind(months.clone())).await?.pop();
+    }
+    let Some((month,)) = missing else { return Ok(()) };
+    Err(StoreError::Corrupt(format!("a partition of {month} is missing: attach or restore it")))
 }
 
 /// Not the value of the sequence: in a copy by logical replication, that has begun again.
