@@ -3,6 +3,7 @@
 //! A hand and its table have separate streams, and clocks can jump. So nothing says exactly when in a hand a player was
 //! away. They count as away if the table had them so at any point from the deal until the next deal.
 
+use super::marks::ConductMark;
 use super::order::Order;
 use super::rows::{PAGE, Rows};
 use super::walk::{Audit, CLOCK_GAP};
@@ -11,8 +12,8 @@ use crate::engine::{Event, Hand, Micros, Seat, SeatSet, Table, TableEvent, Table
 use crate::ledger::TableId;
 use crate::record::{HandRecord, Origin, Seq, TableRecord, WalletRecord};
 use crate::replay::{
-    CAME_BACK, CLOCK_SET_BACK, Mistimed, check_change, check_command, check_deal, check_hand_actor, check_opening,
-    check_table_actor, time_out_in,
+    CAME_BACK, CLOCK_SET_BACK, Mistimed, Timeline, check_change, check_command, check_deal, check_hand_actor,
+    check_opening, check_table_actor, time_out_in,
 };
 use crate::store::{StoreError, StoredRecord, StoredTransfer};
 
@@ -56,6 +57,35 @@ enum Claim {
 }
 
 impl SinceDeal {
+    /// What a later audit needs of a hand that has ended. A new field belongs here, unless only that hand uses it.
+    pub fn mark(&self) -> ConductMark {
+        let micros = |time: Option<Micros>| time.map(|time| time.0);
+        ConductMark {
+            moved_at: micros(self.moved_at),
+            pause_ms: self.pause_ms,
+            missed_turns: self.missed_turns.iter().map(|seat| 1_u16 << seat.number()).sum(),
+            hands_time: micros(self.order.hands.0),
+            table_time: micros(self.order.table.0),
+        }
+    }
+
+    pub fn at_mark(hand: u64, mark: ConductMark) -> SinceDeal {
+        let [hands, table] = [mark.hands_time, mark.table_time].map(|time| Timeline(time.map(Micros)));
+        SinceDeal {
+            hand,
+            moved_at: mark.moved_at.map(Micros),
+            pause_ms: mark.pause_ms,
+            missed_turns: Seat::all().filter(|seat| mark.missed_turns & (1 << seat.number()) != 0).collect(),
+            order: Order { hands, table },
+            // The earlier audit has judged the moves and time-outs of that hand.
+            began_at: Micros::default(),
+            is_damaged: false,
+            away: SeatSet::default(),
+            connected: SeatSet::default(),
+            doubts: Vec::new(),
+        }
+    }
+
     /// Notes a state of the table.
     pub fn see(&mut self, table: &TableState) {
         self.pause_ms = self.pause_ms.into_iter().chain(table.settings.deal_after_ms).min();
@@ -160,7 +190,7 @@ impl Audit<'_> {
         seq: Seq,
     ) -> Result<(), StoreError> {
         let (store, at, number) = (self.store, Place::table(table), |stored: &StoredRecord| stored.record.seq.0);
-        let mut newer = Rows::new(PAGE, number, |after, limit| store.table_records(table, Seq(after).max(seq), limit));
+        let mut newer = Rows::new(seq.0, PAGE, number, |after, limit| store.table_records(table, Seq(after), limit));
         while !since.doubts.is_empty()
             && let Some(stored) = self.next(&at, &mut newer, |_| true).await?
         {

@@ -15,18 +15,20 @@ pub(super) struct Unopened {
     pub stored: AuditedHand,
     /// The commitment in its first record. `None` if the hand cannot be replayed.
     pub bond: Option<DeckBond>,
+    /// The next audit will start after it.
+    pub is_marked: bool,
 }
 
 impl<'a> Audit<'a> {
-    /// The keys, and where to read the decks, if the audit opens them.
-    pub(super) fn opener(&self) -> Option<(&'a SealingKeys, &'a dyn LogAudit)> {
-        self.scope.keys.as_ref().zip(self.reads)
+    /// Where to read the decks, if the check of each table reads its own: to open them, or because only some are new.
+    pub(super) fn deck_reader(&self) -> Option<&'a dyn LogAudit> {
+        self.reads.filter(|_| self.scope.keys.is_some() || self.start().is_some())
     }
 
-    /// Checks the envelopes of all decks, unless the check of each table opens its own.
+    /// Checks the envelopes of all decks, unless the check of each table reads its own.
     pub(super) async fn envelopes(&mut self) -> Result<(), StoreError> {
         let mut after = None;
-        while self.opener().is_none() {
+        while self.deck_reader().is_none() {
             let page = self.store.decks(after, 4 * PAGE).await;
             let page = self.readable(&Place::default(), page)?.unwrap_or_default();
             let Some(last) = page.last() else { break };
@@ -40,16 +42,20 @@ impl<'a> Audit<'a> {
         Ok(())
     }
 
-    /// Opens the decks of these hands, and compares them with their commitments and their records.
-    pub(super) async fn open_decks(&mut self, table: TableId, hands: Vec<Unopened>) -> Result<(), StoreError> {
-        let Some((keys, reads)) = self.opener().filter(|_| !hands.is_empty()) else { return Ok(()) };
+    /// Opens the decks of these hands, and compares them with their commitments and their records. Returns how many
+    /// marked ones it has opened.
+    pub(super) async fn open_decks(&mut self, table: TableId, hands: Vec<Unopened>) -> Result<u64, StoreError> {
+        let Some(reads) = self.deck_reader().filter(|_| !hands.is_empty()) else { return Ok(0) };
         let decks = reads.decks_of(&hands.iter().map(|hand| hand.stored.id).collect::<Vec<_>>()).await;
-        let Some(decks) = self.readable(&Place::table(table), decks)? else { return Ok(()) };
-        for Unopened { stored, bond } in hands {
+        let Some(decks) = self.readable(&Place::table(table), decks)? else { return Ok(0) };
+        let (keys, mut marked) = (self.scope.keys.as_ref(), 0);
+        for Unopened { stored, bond, is_marked } in hands {
             let at = Place::hand(table, stored.number, stored.id);
             let deck = decks.iter().find(|(id, _)| *id == stored.id).ok_or_else(|| "it is missing".to_owned());
             let opened = deck.and_then(|(_, deck)| open(keys, &stored, bond, deck));
-            self.report.coverage.opened_decks += u64::from(!matches!(opened, Ok(None)));
+            let is_opened = keys.is_some() && !matches!(opened, Ok(None));
+            self.report.coverage.opened_decks += u64::from(is_opened);
+            marked += u64::from(is_opened && is_marked);
             match opened {
                 Err(what) => self.find(Finding::Deck { at, what }),
                 // A finding about an open hand could tell a player something about hidden cards.
@@ -58,7 +64,7 @@ impl<'a> Audit<'a> {
             }
             self.share_thread().await;
         }
-        Ok(())
+        Ok(marked)
     }
 
     /// Lets the engine decide each record again. With all cards, it also sees a mucked hand that would have won.
@@ -89,12 +95,13 @@ fn check_envelope(deck: &SealedDeck) -> Result<(), String> {
 
 /// Opens a deck, and compares it with the first record. `None` if its key is not among these.
 fn open(
-    keys: &SealingKeys,
+    keys: Option<&SealingKeys>,
     hand: &AuditedHand,
     bond: Option<DeckBond>,
     sealed: &SealedDeck,
 ) -> Result<Option<SaltedDeck>, String> {
     check_envelope(sealed)?;
+    let Some(keys) = keys else { return Ok(None) };
     let secret = match keys.open(hand.id.0, hand.number, &sealed.sealed) {
         Ok(secret) => secret,
         Err(SealError::WrongKey { .. }) => return Ok(None),

@@ -6,7 +6,7 @@
 use std::collections::BTreeMap;
 
 use super::rows::PAGE;
-use super::table_columns::capped;
+use super::table::capped;
 use super::walk::{Audit, CLOCK_GAP};
 use super::{Finding, Place};
 use crate::ledger::{HandId, TableId};
@@ -51,13 +51,23 @@ impl Audit<'_> {
         }
     }
 
-    /// Checks all hands of a table, also those with a number that the replay does not reach.
-    pub(super) async fn hand_columns(&mut self, table: TableId, wake_times: &WakeTimes) -> Result<(), StoreError> {
+    /// Checks all hands of a table, also those with a number that the replay does not reach. After a mark, it
+    /// starts with the `marked` hand, whose end must be the lowest.
+    pub(super) async fn hand_columns(
+        &mut self,
+        table: TableId,
+        marked: u64,
+        wake_times: &WakeTimes,
+    ) -> Result<(), StoreError> {
         let Some(reads) = self.reads else { return Ok(()) };
-        let (mut after, mut end_before) = ((i64::MIN, HandId::default()), 0);
+        let marked = i64::try_from(marked).unwrap_or(i64::MAX);
+        let mut after = if marked > 0 { (marked - 1, HandId([u8::MAX; 16])) } else { (i64::MIN, HandId::default()) };
+        let mut end_before = 0;
         loop {
             let page = reads.hand_columns(table, after, PAGE).await;
             let page = self.readable(&Place::table(table), page)?.unwrap_or_default();
+            let new_ends = page.iter().filter(|hand| hand.number > marked).filter_map(|hand| hand.min_ended);
+            self.reached(|reached| reached.first_end = new_ends.chain(reached.first_end).min());
             for columns in &page {
                 let (id, number) = (HandId(columns.hand.into_bytes()), u64::try_from(columns.number).unwrap_or(0));
                 let at = Place::hand(table, number, id);
@@ -78,7 +88,7 @@ impl Audit<'_> {
     /// Finds hands that share the number of their ends. An export that stops after one of them misses the other.
     pub(super) async fn shared_ends(&mut self) -> Result<(), StoreError> {
         let Some(reads) = self.reads else { return Ok(()) };
-        let mut next = Some(1);
+        let mut next = self.start().map_or(Some(1), |_| self.reached(|reached| reached.first_end).flatten());
         while let Some(first) = next {
             let page = reads.ends_from(first, RESULTS).await;
             let page = self.readable(&Place::default(), page)?.unwrap_or_default();

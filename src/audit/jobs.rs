@@ -5,10 +5,10 @@
 
 use parking_lot::Mutex;
 
-use super::log::{Series, Trail};
+use super::log::Series;
 use super::rows::PAGE;
 use super::walk::Audit;
-use super::{Finding, Place};
+use super::{Finding, Marks, Place};
 use crate::engine::PlayerId;
 use crate::ledger::TableId;
 use crate::record::{Hash, TableRecord};
@@ -39,7 +39,7 @@ impl Audit<'_> {
             Some(None) => {
                 self.find(Finding::Record { at, what: "there is no such table".to_owned() });
                 for series in [Series::Table(id), Series::Hands(id)] {
-                    self.end_trail(Trail::new(series), None).await?;
+                    self.end_trail(self.trail(series, 0), None).await?;
                 }
             }
             row => {
@@ -62,11 +62,15 @@ impl Audit<'_> {
 
     /// Checks the whole database.
     pub(super) async fn everything(&mut self) -> Result<(), StoreError> {
-        self.untold.streams = count(self.store).await;
+        self.untold.streams = count(self.store).await.saturating_sub(self.start().map_or(0, Marks::hands));
         self.tell();
         self.all_tables().await?;
         self.all_wallets().await?;
-        self.run_all(vec![Job::Envelopes, Job::Strays, Job::Ends, Job::Total, Job::Tree, Job::Queue]).await?;
+        self.lost_rows();
+        // These two read all hands.
+        let mut jobs = if self.start().is_none() { vec![Job::Envelopes, Job::Strays] } else { Vec::new() };
+        jobs.extend([Job::Ends, Job::Total, Job::Tree, Job::Queue]);
+        self.run_all(jobs).await?;
         self.unclaimed_leaves().await
     }
 

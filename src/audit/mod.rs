@@ -12,25 +12,30 @@ mod hand;
 mod hand_columns;
 mod jobs;
 mod log;
+mod marks;
 mod order;
 mod report;
 mod resume;
 mod rows;
+mod since;
 mod table;
-mod table_columns;
 mod walk;
 mod wallet;
 
 use parking_lot::Mutex;
 
 pub use finding::{Finding, Place};
+pub(crate) use marks::{TableMark, VERSION_OF_CHECKS, WalletMark};
 #[doc(hidden)]
 pub use report::{Coverage, LogFinding, Report, Scope, Witness};
+#[doc(hidden)]
+pub use {marks::Marks, since::Extent};
 
 use crate::ledger::TableId;
 use crate::record::Hash;
 use crate::store::{Store, StoreError};
 use log::Log;
+use since::Since;
 use walk::Audit;
 
 /// What has been checked so far.
@@ -113,6 +118,30 @@ pub async fn check(
     scope: &Scope,
     tell: &mut (dyn FnMut(Progress) + Send),
 ) -> (Report, Result<Hash, StoreError>) {
+    Box::pin(run(store, scope, None, tell)).await
+}
+
+/// As [`check`] of all tables, after an audit that has left these marks. It returns the next marks, unless the hashes
+/// of the log have a finding. Marks move past other findings, so the caller must keep those until a full audit.
+#[doc(hidden)]
+pub async fn check_since(
+    store: &dyn Store,
+    scope: &Scope,
+    earlier: &Marks,
+    extent: Extent,
+    tell: &mut (dyn FnMut(Progress) + Send),
+) -> (Report, Result<Option<Marks>, StoreError>) {
+    let since = Since { earlier, extent, reached: Mutex::default() };
+    let (report, ended) = Box::pin(run(store, scope, Some(&since), tell)).await;
+    (report, ended.map(|_| since.reached.into_inner().into_marks()))
+}
+
+async fn run(
+    store: &dyn Store,
+    scope: &Scope,
+    since: Option<&Since<'_>>,
+    tell: &mut (dyn FnMut(Progress) + Send),
+) -> (Report, Result<Hash, StoreError>) {
     let listener = Mutex::new((Progress::default(), tell));
     let add_progress = |more: Progress| {
         let (progress, tell) = &mut *listener.lock();
@@ -123,6 +152,7 @@ pub async fn check(
         }
     };
     let mut audit = Audit::new(store, scope, &add_progress);
+    audit.since = since;
     let state = match audit.log_state().await {
         Ok(state) => state,
         Err(error) => return (audit.finish(), Err(error)),

@@ -11,8 +11,8 @@ use crate::replay::{CLOCK_SET_BACK, Mistimed, Timeline};
 
 #[derive(Clone, Copy, Default)]
 pub(super) struct Order {
-    hands: Timeline,
-    table: Timeline,
+    pub hands: Timeline,
+    pub table: Timeline,
 }
 
 impl Order {

@@ -47,13 +47,15 @@ struct Pager<'a, T> {
 }
 
 impl<'a, T> Rows<'a, T> {
+    /// The rows after the number `last`, in pages of `limit`.
     pub fn new(
+        last: u64,
         limit: u32,
         number: fn(&T) -> u64,
         read: impl Fn(u64, u32) -> Reading<'a, T> + Send + Sync + 'a,
     ) -> Rows<'a, T> {
-        let pager = Pager { read: Box::new(read), number, limit, last: 0, is_over: false, unreadable: 0 };
-        Rows { source: Source::OnDemand(pager), page: VecDeque::new(), last: 0 }
+        let pager = Pager { read: Box::new(read), number, limit, last, is_over: false, unreadable: 0 };
+        Rows { source: Source::OnDemand(pager), page: VecDeque::new(), last }
     }
 
     /// Stays one page ahead. The returned future reads the pages, so it must be polled while the rows are in use.

@@ -4,6 +4,7 @@ use std::fmt::Display;
 
 use super::log::{Fingerprint, Log};
 use super::rows::{PAGE, Rows};
+use super::since::Since;
 use super::{Finding, LogFinding, Place, Progress, Report, Scope, Witness};
 use crate::record::{Micros, Origin, Sealed, Stream, Tip};
 use crate::replay::Wrong;
@@ -26,6 +27,8 @@ pub(super) struct Audit<'a> {
     pub reads: Option<&'a dyn LogAudit>,
     /// Also `None` if the head of the log cannot be read.
     pub log: Option<Log<'a>>,
+    /// `None` if it leaves no marks.
+    pub since: Option<&'a Since<'a>>,
     /// Adds to the progress of the whole audit.
     add_progress: &'a (dyn Fn(Progress) + Sync),
     /// What was checked since that was called.
@@ -51,6 +54,7 @@ impl<'a> Audit<'a> {
             scope,
             reads,
             log: None,
+            since: None,
             add_progress,
             untold,
             report,
@@ -63,7 +67,7 @@ impl<'a> Audit<'a> {
 
     /// A new part of this audit, which has checked nothing yet.
     pub fn part(&self) -> Audit<'a> {
-        Audit { log: self.log, ..Audit::new(self.store, self.scope, self.add_progress) }
+        Audit { log: self.log, since: self.since, ..Audit::new(self.store, self.scope, self.add_progress) }
     }
 
     /// Takes over the results of a part.

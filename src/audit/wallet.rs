@@ -1,13 +1,15 @@
 //! The check of a wallet: its transfers, and the row that says where it stands.
 
-use super::log::{Series, Trail};
+use super::conduct::check_same_request;
+use super::log::Series;
+use super::marks::WalletMark;
 use super::rows::{PAGE, Rows};
 use super::walk::Audit;
 use super::{Finding, Place};
 use crate::engine::{Chips, PlayerId};
 use crate::evidence::{Leaf, Subject};
-use crate::ledger::Transfer;
-use crate::record::{Sealed, Seq, Stream};
+use crate::ledger::{Transfer, transfer_in};
+use crate::record::{Micros, Sealed, Seq, Stream, TableRecord};
 use crate::replay::{PlayedWallet, Timeline, check_payment_actor};
 use crate::store::{StoreError, StoredTransfer, StoredWallet, TransferQuery, TransfersOf};
 
@@ -15,26 +17,55 @@ impl Audit<'_> {
     /// Checks the wallet with this key up to the moment at which its row was read. If the row cannot be read,
     /// everything is replayed, and compared with nothing.
     pub(super) async fn wallet(&mut self, player: PlayerId, row: Option<&StoredWallet>) -> Result<(), StoreError> {
-        let (store, at) = (self.store, Place::wallet(player.clone()));
-        let all = TransferQuery::all(TransfersOf::wallet(player.clone()));
-        let seq = |stored: &StoredTransfer| stored.stored.record.seq.0;
-        let mut transfers = Rows::new(PAGE, seq, |after, limit| store.transfers(&all, Some(Seq(after)), limit));
-        let last = row.map_or(u64::MAX, |row| row.tip.seq.0);
-        let (mut wallet, mut timeline) = (PlayedWallet::empty(player.clone()), Timeline::default());
-        let mut trail = Trail::new(Series::Wallet(player.clone()));
-        while let Some(next) = self.next(&at, &mut transfers, |next| seq(next) <= last).await? {
-            self.take_transfer(&at, &mut wallet, &mut timeline, &next);
-            let Sealed { seq, hash, .. } = next.stored.record;
-            self.follow(&mut trail, &Leaf { subject: Subject::Wallet { player: player.clone(), seq }, hash }).await?;
+        let at = Place::wallet(player.clone());
+        let mut mark = self.start().and_then(|start| start.wallets.get(&player).copied()).unwrap_or_default();
+        let (tip, balance) = (mark.logged.link.tip(), Chips::new(mark.balance).unwrap_or_default());
+        let wallet = PlayedWallet { player: player.clone(), balance, tip };
+        match row {
+            Some(row) if row.tip == tip && tip.seq > Seq(0) => self.compare_wallet(&at, row, &wallet),
+            _ => self.replay_wallet(at, wallet, &mut mark, row).await?,
         }
-        self.end_trail(trail, None).await?;
         self.untold.wallets += 1;
-        let Some(row) = row else { return Ok(()) };
+        self.reached(|reached| reached.wallets.insert(player, mark));
+        Ok(())
+    }
+
+    fn compare_wallet(&mut self, at: &Place, row: &StoredWallet, wallet: &PlayedWallet) {
         if row.tip.seq == Seq(0) {
             self.find(Finding::Record { at: at.clone(), what: "it has no records".to_owned() });
         }
-        self.compare_tip(&at, row.tip, wallet.tip);
-        self.compare_balance(&at, "the balance", row.balance, wallet.balance.units());
+        self.compare_tip(at, row.tip, wallet.tip);
+        self.compare_balance(at, "the balance", row.balance, wallet.balance.units());
+    }
+
+    /// Replays the transfers after the mark, and moves it.
+    async fn replay_wallet(
+        &mut self,
+        at: Place,
+        mut wallet: PlayedWallet,
+        mark: &mut WalletMark,
+        row: Option<&StoredWallet>,
+    ) -> Result<(), StoreError> {
+        let (store, player, done) = (self.store, wallet.player.clone(), wallet.tip.seq.0);
+        let all = TransferQuery::all(TransfersOf::wallet(player.clone()));
+        let seq = |stored: &StoredTransfer| stored.stored.record.seq.0;
+        let mut transfers = Rows::new(done, PAGE, seq, |after, limit| store.transfers(&all, Some(Seq(after)), limit));
+        let last = row.map_or(u64::MAX, |row| row.tip.seq.0);
+        let mut timeline = Timeline(mark.time.map(Micros));
+        let mut trail = self.trail(Series::Wallet(player.clone()), done);
+        while let Some(next) = self.next(&at, &mut transfers, |next| seq(next) <= last).await? {
+            self.take_transfer(&at, &mut wallet, &mut timeline, &next);
+            let Sealed { seq, hash, .. } = next.stored.record;
+            self.compare_with_table(at.record(seq), &next).await?;
+            self.follow(&mut trail, &Leaf { subject: Subject::Wallet { player: player.clone(), seq }, hash }).await?;
+            if trail.is_logged(seq.0) {
+                let time = timeline.0.map(|time| time.0);
+                *mark = WalletMark { logged: trail.logged, balance: wallet.balance.units(), time };
+            }
+        }
+        self.end_trail(trail, None).await?;
+        let Some(row) = row else { return Ok(()) };
+        self.compare_wallet(&at, row, &wallet);
         // What comes after the row must have been stored since the row was read.
         let highest = self.highest(&at, &mut transfers).await?;
         if highest > last {
@@ -43,6 +74,31 @@ impl Audit<'_> {
                 let what = format!("there is a record {highest}, but the last one should be {}", now.tip.seq.0);
                 self.find(Finding::Record { at, what });
             }
+        }
+        Ok(())
+    }
+
+    /// Checks a transfer that the replay of its table has not reached. Otherwise a made-up buy-in and a made-up
+    /// cash-out could move chips between wallets, and all sums would hold.
+    async fn compare_with_table(&mut self, at: Place, moved: &StoredTransfer) -> Result<(), StoreError> {
+        let Some((table, seq)) = moved.transfer.kind.table() else { return Ok(()) };
+        let marked = self.start().and_then(|start| start.tables.get(&table)).map_or(0, |mark| mark.record.number);
+        // A full audit finds those of a missing table among the strays.
+        if seq.0 > marked && (self.start().is_none() || self.was_replayed(&Series::Table(table))) {
+            return Ok(());
+        }
+        let (before, all) = (Seq(seq.0.saturating_sub(1)), TransferQuery::all(TransfersOf::Table(table)));
+        let record = self.store.table_records(table, before, 1).await;
+        let record = self.readable(&at, record)?.unwrap_or_default().pop().filter(|it| it.record.seq == seq);
+        let is_expected = record.and_then(|it| TableRecord::decode(&it.record.bytes).ok()).is_some_and(|record| {
+            transfer_in(&record.state.settings.currency, table, seq, &record.event).as_ref() == Some(&moved.transfer)
+                && check_same_request(&record, Some(moved)).is_ok()
+        });
+        let claims = self.store.transfers(&all, Some(before), 2).await;
+        let claims = self.readable(&at, claims)?.unwrap_or_default();
+        if !is_expected || claims.iter().filter(|it| it.transfer.kind.table() == Some((table, seq))).count() != 1 {
+            let what = format!("it is not the transfer of record {} of table {table}", seq.0);
+            self.find(Finding::Record { at, what });
         }
         Ok(())
     }

@@ -34,7 +34,8 @@ impl Draft {
         Ok(draft)
     }
 
-    fn beside(path: &Path, mode: u32) -> io::Result<(Draft, File)> {
+    /// Begins a file that may replace another.
+    pub fn beside(path: &Path, mode: u32) -> io::Result<(Draft, File)> {
         if path.file_name().is_none() || path.as_os_str().as_encoded_bytes().ends_with(b"/") {
             return Err(io::Error::new(ErrorKind::InvalidInput, "expected the name of a file"));
         }

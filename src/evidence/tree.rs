@@ -139,6 +139,11 @@ impl Frontier {
         self.size
     }
 
+    /// The hashes that [`Frontier::new`] takes.
+    pub(crate) fn subtrees(&self) -> &[TreeHash] {
+        &self.subtrees
+    }
+
     /// Its size and root.
     pub fn head(&self) -> Head {
         Head { size: self.size, root: TreeHash::of_subtrees(&self.subtrees) }

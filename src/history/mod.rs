@@ -17,3 +17,4 @@ pub(crate) use labels::Named;
 pub use story::{CardDealt, GameEvent, Missing, PotPart, What, of_hand, of_records};
 pub use table::of_table;
 pub(crate) use table::of_table_after;
+pub(crate) use times::rfc3339;

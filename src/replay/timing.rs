@@ -59,7 +59,7 @@ impl fmt::Display for Span {
 
 /// The latest time of records that were made one after the other. So many small steps back add up.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Default)]
-pub(crate) struct Timeline(Option<Micros>);
+pub(crate) struct Timeline(pub Option<Micros>);
 
 impl Timeline {
     /// Adds the time of the next record. After a step back, it goes on from there.

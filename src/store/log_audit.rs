@@ -23,6 +23,7 @@ pub struct KnownLeaf {
 /// without a comment are the fields of [`super::TableChange`].
 #[derive(Clone, PartialEq, Eq, Debug)]
 #[expect(clippy::struct_excessive_bools, reason = "they are columns")]
+#[doc(hidden)]
 pub struct TableColumns {
     /// The number of the record that they are copied from.
     pub seq: i64,
@@ -51,6 +52,7 @@ pub struct TableColumns {
 
 /// The columns by which an export and a dealer's timer find a hand.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
+#[doc(hidden)]
 pub struct HandColumns {
     pub hand: Uuid,
     pub number: i64,

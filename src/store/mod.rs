@@ -46,7 +46,8 @@ pub use hand_lists::{HandEnd, HandLists, HandQuery, RecordsOf};
 pub use lists::{ListedTable, LobbyFilter, TransferQuery, TransfersOf};
 #[doc(hidden)]
 pub use log::{Advance, LinkedRecord, LogStore, StoredLeaf, StoredLog};
-pub(crate) use log_audit::{HandColumns, TableColumns};
+#[doc(hidden)]
+pub use log_audit::{HandColumns, TableColumns};
 #[doc(hidden)]
 pub use log_audit::{KnownLeaf, LogAudit};
 #[doc(hidden)]

@@ -22,6 +22,7 @@ use tokio::sync::watch;
 
 pub use error::LogError;
 pub use proofs::Latest;
+pub(crate) use tiles::Tiles;
 pub use turn::Progress;
 
 use crate::evidence::{Checkpoint, Head, Signer, Verifier};

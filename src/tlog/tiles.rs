@@ -15,7 +15,7 @@ const TILE_WIDTH: u64 = 1 << TILE_HEIGHT;
 const PAGE: u64 = 10_000;
 
 /// The first `size` leaves of the stored tree, which must be hashed. Each tile is read once.
-pub(super) struct Tiles<'a> {
+pub(crate) struct Tiles<'a> {
     store: &'a dyn LogStore,
     size: u64,
     read: BTreeMap<(u32, u64), Vec<TreeHash>>,

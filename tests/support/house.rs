@@ -92,6 +92,24 @@ impl Ground {
         }
     }
 
+    /// The rows of Postgres, or the pages of SQLite, that were read so far by stores that are closed.
+    pub async fn reads(&self) -> i64 {
+        if let Ground::File(_) = self {
+            let io = std::fs::read_to_string("/proc/self/io").expect("the counts of this process");
+            return io.split_whitespace().nth(1).and_then(|bytes| bytes.parse::<i64>().ok()).expect("rchar") / 4_096;
+        }
+        let mut conn = <sqlx::PgConnection as sqlx::Connection>::connect(&self.url()).await.expect("the server");
+        // A session reports its counts when it ends.
+        let sql = "SELECT (SELECT sum(idx_tup_read) FROM pg_stat_user_indexes)::bigint \
+                       + (SELECT sum(seq_tup_read) FROM pg_stat_user_tables)::bigint \
+                   WHERE NOT EXISTS (SELECT FROM pg_stat_activity WHERE datname = current_database() \
+                       AND usename IS NOT NULL AND pid <> pg_backend_pid())";
+        crate::wait::eventually("the counts", async || {
+            sqlx::query_scalar(sql).fetch_optional(&mut conn).await.expect("counts")
+        })
+        .await
+    }
+
     /// The URL with which the service connects.
     pub fn dealer_url(&self) -> String {
         match self {

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use super::tree::LEAVES;
-use super::{Series, Trail, place_of};
+use super::{Series, place_of};
 use crate::audit::Place;
 use crate::audit::walk::Audit;
 use crate::evidence::Leaf;
@@ -53,16 +53,18 @@ impl Audit<'_> {
     pub(in crate::audit) async fn unclaimed_leaves(&mut self) -> Result<(), StoreError> {
         let Some(log) = self.log.filter(|_| self.report.coverage.is_hashed) else { return Ok(()) };
         // A single table is followed even if it has no row.
-        let mut next = if self.scope.only.is_some() { log.state.leaves } else { 0 };
+        let mut next = if self.scope.only.is_some() { log.state.leaves } else { self.first_leaf() };
         while self.compared != self.hashed && next < log.state.leaves {
             let page = log.reads.first_leaves(next..log.state.leaves, LEAVES).await?;
             next = page.last().map_or(log.state.leaves, |last| last.index + 1);
             for leaf in page.iter().filter_map(|stored| Leaf::decode(&stored.bytes).ok()) {
-                if let (series, 1) = Series::of(&leaf.subject)
-                    && self.length(&series).await?.is_none()
-                {
+                let (series, number) = Series::of(&leaf.subject);
+                let done = self.start().map_or(0, |start| start.logged(&series).link.number);
+                if (1..=done).contains(&number) {
+                    self.add_log_finding(place_of(&leaf.subject), "it is logged again since the last check".to_owned());
+                } else if number.checked_sub(1) == Some(done) && !self.was_followed(&series).await? {
                     let mut part = self.part();
-                    part.end_trail(Trail::new(series), None).await?;
+                    part.end_trail(self.trail(series, done), None).await?;
                     self.merge(part);
                 }
             }
@@ -72,6 +74,11 @@ impl Audit<'_> {
             self.add_log_finding(Place::default(), what.to_owned());
         }
         Ok(())
+    }
+
+    /// Whether the check of a table or wallet has compared the leaves of this series.
+    async fn was_followed(&self, series: &Series) -> Result<bool, StoreError> {
+        Ok(if self.start().is_some() { self.was_replayed(series) } else { self.length(series).await?.is_some() })
     }
 
     /// Whether the audit is about this series.

@@ -3,6 +3,8 @@
 use std::collections::VecDeque;
 
 use super::{Log, Series, place_of};
+use crate::audit::Place;
+use crate::audit::marks::{Link, Logged};
 use crate::audit::rows::PAGE;
 use crate::audit::walk::Audit;
 use crate::evidence::{Leaf, Subject};
@@ -18,6 +20,10 @@ pub(in crate::audit) struct Trail {
     with_queue: bool,
     /// The index of the leaf of the record before.
     previous: Option<u64>,
+    pub logged: Logged,
+    /// A step that the replay has yet to pass, and whose leaf an earlier audit has checked. Its hash stands in for the
+    /// leaves up to there: those are not hashed again, so they would prove nothing.
+    due: Option<Link>,
 }
 
 struct Entry {
@@ -27,8 +33,9 @@ struct Entry {
 }
 
 impl Trail {
-    pub const fn new(series: Series) -> Trail {
-        Trail { series, page: VecDeque::new(), next_page: Some(0), with_queue: false, previous: None }
+    /// Whether the step with this number, which was followed, has its leaf below the boundary.
+    pub const fn is_logged(&self, number: u64) -> bool {
+        number <= self.logged.link.number
     }
 
     /// The next leaf, if its number is at most `last`.
@@ -61,9 +68,25 @@ impl Trail {
 }
 
 impl Audit<'_> {
+    /// The trail for a replay that starts after the number `done`.
+    pub(in crate::audit) fn trail(&self, series: Series, done: u64) -> Trail {
+        let logged = self.start().map_or_else(Logged::default, |start| start.logged(&series));
+        if self.start().is_some() {
+            self.reached(|reached| reached.replayed.insert(series.clone()));
+        }
+        let next_page = logged.leaf.map_or(Some(0), |_| logged.link.number.checked_add(1));
+        let due = Some(logged.link).filter(|link| link.number > done);
+        Trail { series, page: VecDeque::new(), next_page, with_queue: false, previous: logged.leaf, logged, due }
+    }
+
     /// Compares the next record of a series with its leaf. The record must have been stored before the trail began.
     pub(in crate::audit) async fn follow(&mut self, trail: &mut Trail, record: &Leaf) -> Result<(), StoreError> {
         let (_, number) = Series::of(&record.subject);
+        let link = Link { number, hash: record.hash.0 };
+        if trail.due.is_some_and(|due| number <= due.number) {
+            trail.due.take_if(|due| *due == link);
+            return Ok(());
+        }
         let mut leaves = self.leaves_up_to(trail, number).await?;
         if leaves.is_empty() && !trail.with_queue {
             (trail.with_queue, trail.next_page) = (true, Some(number));
@@ -99,11 +122,19 @@ impl Audit<'_> {
             _ => {}
         }
         trail.previous = first.stored.index;
+        if first.stored.index.is_some_and(|index| index < self.boundary()) {
+            trail.logged = Logged { link, leaf: first.stored.index };
+        }
         Ok(())
     }
 
     /// Ends a series. No record is left, so no leaf may be. `open` is the number of the hand that is open, if any.
     pub(in crate::audit) async fn end_trail(&mut self, mut trail: Trail, open: Option<u64>) -> Result<(), StoreError> {
+        if let Some(Link { number, .. }) = trail.due {
+            let step = if matches!(trail.series, Series::Hands(_)) { "hand" } else { "record" };
+            let at = trail.series.table().map(Place::table).unwrap_or_default();
+            self.add_log_finding(at, format!("{step} {number} is missing, or has changed since an earlier check"));
+        }
         while let Some(entry) = self.next_leaf(&mut trail, u64::MAX).await? {
             if !self.was_logged_before(&entry) {
                 continue;

@@ -1,4 +1,4 @@
-//! Hashes all leaves, and compares the result with the stored hashes, the stored head, and the checkpoints.
+//! Hashes the leaves, and compares the result with the stored hashes, the stored head, and the checkpoints.
 
 use std::ops::Range;
 
@@ -9,6 +9,7 @@ use crate::audit::{LogFinding, Place, Witness};
 use crate::evidence::tree::TILE_HEIGHT;
 use crate::evidence::{Checkpoint, Frontier, Head, Leaf, Subtree};
 use crate::store::{StoreError, StoredLeaf};
+use crate::tlog::{LogError, Tiles};
 
 /// How many leaves are read at a time.
 pub(super) const LEAVES: u32 = 4 * PAGE;
@@ -30,6 +31,7 @@ struct Claim {
 enum Source {
     StoredHead,
     StoredCheckpoint,
+    EarlierAudit,
     Outside,
 }
 
@@ -38,14 +40,27 @@ impl Audit<'_> {
     pub(in crate::audit) async fn tree(&mut self) -> Result<(), StoreError> {
         let Some(log) = self.log else { return Ok(()) };
         self.surplus_hashes(log).await?;
+        let mut tree = self.start().map_or_else(Frontier::default, |start| start.log.clone());
+        let (first, size) = (tree.size(), log.state.head.size.min(log.state.leaves));
+        if size < first {
+            let what =
+                format!("it had {first} hashed leaves at the last check, but has only {size}, as after a restore");
+            self.report.log.push(LogFinding { witness: Witness::Checkpoint, at: Place::default(), what });
+            return Ok(());
+        }
         let mut claims = self.claims(log);
-        let mut undecided = claims.iter_mut().peekable();
+        let older = prove_older(log, &mut claims, tree.head()).await?;
+        let mut undecided = claims[older..].iter_mut().peekable();
+        let (boundary, mut at_boundary) = (self.boundary(), None);
         let mut decide = |tree: &Frontier| {
+            if tree.size() == boundary {
+                at_boundary = Some(tree.clone());
+            }
             while let Some(claim) = undecided.next_if(|claim| claim.head.size == tree.size()) {
                 claim.holds = claim.head == tree.head();
             }
         };
-        let (mut tree, mut next) = (Frontier::default(), 0);
+        let mut next = first;
         decide(&tree);
         while next < log.state.leaves {
             let page = log.reads.first_leaves(next..log.state.leaves, LEAVES).await?;
@@ -66,7 +81,12 @@ impl Audit<'_> {
         self.report.coverage.is_hashed = true;
         self.stored_claims(&claims, tree.size());
         claims.retain(|claim| claim.source == Source::Outside);
-        self.outside_claims(log, &claims, tree.size()).await
+        self.outside_claims(log, &claims, tree.size()).await?;
+        // This job has a report of its own.
+        if self.report.log.is_empty() && self.report.records.findings.is_empty() {
+            self.reached(|reached| reached.log = at_boundary);
+        }
+        Ok(())
     }
 
     /// All claims, the smallest tree first.
@@ -80,6 +100,7 @@ impl Audit<'_> {
             None => {}
         }
         heads.extend(self.scope.checkpoints.iter().map(|head| (*head, Source::Outside)));
+        heads.extend(self.since.map(|since| (since.earlier.log.head(), Source::EarlierAudit)));
         heads.sort_by_key(|(head, _)| head.size);
         heads.into_iter().map(|(head, source)| Claim { head, source, holds: false }).collect()
     }
@@ -134,13 +155,17 @@ impl Audit<'_> {
 
     fn stored_claims(&mut self, claims: &[Claim], size: u64) {
         for claim in claims.iter().filter(|claim| !claim.holds) {
-            let source = match claim.source {
-                Source::StoredHead => "the stored head",
-                Source::StoredCheckpoint => "the stored checkpoint",
+            let (source, witness) = match claim.source {
+                Source::StoredHead => ("the stored head", Witness::Database),
+                Source::StoredCheckpoint => ("the stored checkpoint", Witness::Database),
+                Source::EarlierAudit => ("the last check's tree", Witness::Checkpoint),
                 Source::Outside => continue,
             };
-            let what = contradiction(source, claim.head, size);
-            self.report.log.push(LogFinding { witness: Witness::Database, at: Place::default(), what });
+            let what = match (contradiction(source, claim.head, size), self.first_leaf()) {
+                (what, 0) => what,
+                (what, old) => format!("{what}. The first {old} were taken from the last check, and may have changed"),
+            };
+            self.report.log.push(LogFinding { witness, at: Place::default(), what });
         }
     }
 
@@ -173,6 +198,24 @@ impl Audit<'_> {
         }
         Ok(())
     }
+}
+
+/// Decides the claims about trees that are smaller than `start`, and returns their number. Of such checkpoints from
+/// outside, it keeps only the largest: each proof costs reads, and a watcher's newest checkpoint covers its older ones.
+async fn prove_older(log: Log<'_>, claims: &mut Vec<Claim>, start: Head) -> Result<usize, StoreError> {
+    let is_old = |claim: &Claim| claim.source == Source::Outside && claim.head.size < start.size;
+    let largest = claims.iter().rfind(|claim| is_old(claim)).map(|claim| claim.head.size);
+    claims.retain(|claim| !is_old(claim) || Some(claim.head.size) == largest);
+    let mut tiles = Tiles::new(log.store, start.size);
+    let older = claims.partition_point(|claim| claim.head.size < start.size);
+    for claim in &mut claims[..older] {
+        claim.holds = match tiles.consistency_proof(claim.head.size).await {
+            Ok(proof) => start.extends(claim.head, &proof),
+            Err(LogError::Store(error)) if !matches!(error, StoreError::Corrupt(_)) => return Err(error),
+            Err(_) => false,
+        };
+    }
+    Ok(older)
 }
 
 fn contradiction(source: &str, head: Head, size: u64) -> String {

@@ -84,7 +84,7 @@ impl AuditInputs {
 }
 
 /// The lines whose conditions hold.
-fn lines<const N: usize>(lines: [(bool, String); N]) -> Vec<String> {
+pub fn lines<const N: usize>(lines: [(bool, String); N]) -> Vec<String> {
     lines.into_iter().filter_map(|(applies, line)| applies.then_some(line)).collect()
 }
 

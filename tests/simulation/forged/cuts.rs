@@ -104,10 +104,10 @@ const CASES: &[(TableId, u64, Rig, &str, &str)] = &[
 
 /// A house whose history has this change. It may add or remove records.
 async fn forge(table: TableId, number: u64, rig: Rig) -> (Forgery, Stream) {
-    let store = Box::pin(super::history::only_cuts()).await;
-    let id = store.data().numbers[&(table, number)];
+    let mut house = Forgery::of(Box::pin(super::history::only_cuts()).await).await;
+    let id = house.store.data().numbers[&(table, number)];
     {
-        let mut data = store.data();
+        let mut data = house.store.data();
         let rows = &mut data.hands.get_mut(&id).expect("a hand").records;
         let mut records = rows.iter().map(|it| HandRecord::decode(&it.record.bytes).expect("a record")).collect();
         rig(&mut records);
@@ -118,7 +118,7 @@ async fn forge(table: TableId, number: u64, rig: Rig) -> (Forgery, Stream) {
             (row.record.seq.0, row.record.bytes) = (seq, record.encode());
         }
     }
-    let house = Forgery::of(store);
+    house.read_originals();
     house.rewrite(|_| None);
     (house, Stream::Hand(id))
 }

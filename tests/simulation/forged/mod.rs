@@ -4,12 +4,13 @@ mod conduct;
 mod cuts;
 mod fields;
 mod history;
+mod nights;
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use prost::Message;
-use razz_dealer::audit::{Report, Scope, check};
+use razz_dealer::audit::Marks;
 use razz_dealer::fairness::Root;
 use razz_dealer::pb::record as pb;
 use razz_dealer::record::{Hash, Micros, Sealed, Stream, Tip, WalletRecord};
@@ -28,18 +29,27 @@ struct Forgery {
     store: Arc<MemoryStore>,
     /// Each comes after those whose hashes it depends on.
     originals: Vec<Original>,
+    /// What an audit of the true history leaves, for each size of the log.
+    marks: Vec<Marks>,
 }
 
 impl Forgery {
     async fn new() -> Forgery {
-        Forgery::of(Box::pin(history::play()).await)
+        Forgery::of(Box::pin(history::play()).await).await
     }
 
-    fn of(store: Arc<MemoryStore>) -> Forgery {
-        let mut originals = Vec::new();
-        let data = store.data();
+    async fn of(store: Arc<MemoryStore>) -> Forgery {
+        let mut house = Forgery { store, originals: Vec::new(), marks: Vec::new() };
+        house.read_originals();
+        house.mark_each_leaf().await;
+        house
+    }
+
+    fn read_originals(&mut self) {
+        self.originals.clear();
+        let data = self.store.data();
         let mut add =
-            |stream, stored: &StoredRecord| originals.push(Original { stream, record: stored.record.clone() });
+            |stream, stored: &StoredRecord| self.originals.push(Original { stream, record: stored.record.clone() });
         for (id, table) in &data.tables {
             table.records.iter().for_each(|stored| add(Stream::Table(*id), stored));
         }
@@ -49,8 +59,6 @@ impl Forgery {
         for (key, wallet) in &data.wallets {
             wallet.records.iter().for_each(|moved| add(Stream::Wallet(key.clone()), &moved.stored));
         }
-        drop(data);
-        Forgery { store, originals }
     }
 
     /// Stores the true history, but with other bytes for those records that `change` returns any for. All hashes and
@@ -85,12 +93,6 @@ impl Forgery {
             let request = stored.request.as_ref().map(|_| RequestKey { actor: origin.actor, id: origin.request_id });
             *stored = StoredRecord { record: sealed, stored_at: Micros(origin.at_us), request };
         }
-    }
-
-    async fn reconcile(&self) -> Report {
-        let (report, ended) = check(&*self.store, &Scope::default(), &mut |_| {}).await;
-        ended.expect("a whole audit");
-        report
     }
 
     /// The first word and the warnings of the verifiers. `None` if the stream is no hand.

@@ -13,6 +13,7 @@ use razz_dealer::store::{
 };
 use tokio::sync::Notify;
 
+use super::AuditedLog;
 use super::log::LogRows;
 
 /// A table.
@@ -72,6 +73,7 @@ pub struct Data {
     /// The keys that decks were sealed with before, and whether they are retired.
     pub old_keys: BTreeMap<Vec<u8>, bool>,
     pub log: LogRows,
+    pub audited_log: AuditedLog,
     /// Deposits less withdrawals.
     pub deposited: BTreeMap<Currency, i64>,
     /// How many records there are.

@@ -1,6 +1,7 @@
 //! A store in memory. It keeps the same rules as the databases, and stops the simulation when a dealer breaks one that
 //! they would refuse as damage. Nothing of it outlives the process.
 
+mod audited_log;
 mod data;
 mod lists;
 mod log;
@@ -14,10 +15,11 @@ use razz_dealer::engine::PlayerId;
 use razz_dealer::ledger::{HandId, TableId};
 use razz_dealer::record::{Micros, Sealed, Seq, Tip};
 use razz_dealer::store::{
-    Commit, Epoch, InPlay, ListedTable, LobbyFilter, OpenHand, Position, RequestKey, Row, SealedDeck, Store,
+    Commit, Epoch, InPlay, ListedTable, LobbyFilter, LogStore, OpenHand, Position, RequestKey, Row, SealedDeck, Store,
     StoreError, StoredHand, StoredTable, StoredTransfer, StoredWallet, TransferQuery,
 };
 
+pub use audited_log::AuditedLog;
 pub use data::Data;
 use data::{HandRow, TableRow};
 
@@ -70,6 +72,10 @@ fn page<T>(rows: impl Iterator<Item = T>, limit: u32) -> Vec<T> {
 impl Store for MemoryStore {
     fn is_shared(&self) -> bool {
         true
+    }
+
+    fn log(&self) -> Option<&dyn LogStore> {
+        self.data().audited_log.is_written().then_some(self)
     }
 
     fn now(&self) -> Option<Micros> {

@@ -40,6 +40,8 @@ pub enum What {
     },
     /// Below zero, it is a withdrawal.
     Deposit(PlayerId, i64),
+    /// Only the record of the wallet.
+    Transfer(Transfer),
 }
 
 /// All that a database holds.
@@ -86,6 +88,7 @@ impl Books {
                 What::Create(table) => books.create(table_id(*table), &origin),
                 What::Change(table, command) => books.change(table_id(*table), command, &origin),
                 What::Hand { table, seed, calls } => books.play(table_id(*table), *seed, *calls, &origin),
+                What::Transfer(transfer) => books.pay(transfer.clone(), &origin),
                 What::Deposit(player, amount) => {
                     let kind = if *amount > 0 { TransferKind::Deposit } else { TransferKind::Withdrawal };
                     books.pay(Transfer::of_wallet(player, chips(amount.abs()), kind), &origin)

@@ -3,6 +3,8 @@
 mod checkpoints;
 mod outcome;
 mod progress;
+mod state;
+mod state_file;
 
 use std::collections::BTreeMap;
 use std::path::PathBuf;
@@ -15,16 +17,20 @@ use clap::{ArgMatches, FromArgMatches};
 use self::checkpoints::Checkpoints;
 use self::outcome::Outcome;
 use self::progress::Meter;
-use crate::audit::{self, Progress, Scope};
+use self::state::{House, Run, State};
+use self::state_file::StateFile;
+use crate::audit::{self, Extent, Progress, Report, Scope};
 use crate::cli::args::access::AccessArgs;
 use crate::cli::args::{VerifierKeys, database, parse_table, sealing};
 use crate::cli::output::{in_words, warn};
 use crate::client::{self, Address};
 use crate::config::{DatabaseUrl, KeysConfig, PostgresConfig};
 use crate::fairness::SealingKeys;
+use crate::history::rfc3339;
 use crate::ledger::TableId;
 use crate::pb;
-use crate::store::StoreError;
+use crate::record::Micros;
+use crate::store::{Store, StoreError};
 use crate::world::World;
 
 /// Options of `reconcile` for a database.
@@ -60,15 +66,18 @@ Checks that:
 - every buy-in and cash-out is recorded both at the table and in the wallet,
 - no chip was created or lost, or has changed its currency,
 - every ended hand, table record and transfer is in the log exactly once, and the log has nothing else.
-Each finding is printed on a line. The summary says what was not checked. Nothing is changed.
+Each finding is printed on a line. The summary says what was not checked. The database is not changed.
 The chips in the last line are those of the default currency. Each other currency has a line of its own.
 
-The owner of the database can rewrite the records and the log together. Only --checkpoint finds that.
+The owner of the database can rewrite the records and the log together. --checkpoint finds that, and --state does
+if the records are older than the last check.
+
+To check each night, run once with --state FILE --full, and then with --state FILE. Repeat --full each month.
 
 An SQLite file can be checked while a service is using it.
 
-Exit codes: 0 no findings, 1 findings, 2 wrong usage, a checkpoint that does not verify, or a database or service that
-is not set up for this, 3 the database or the service is unavailable."
+Exit codes: 0 no findings, 1 findings, 2 wrong usage, a checkpoint or state file that cannot be used, or a database or
+service that is not set up for this, 3 the database or the service is unavailable."
 )]
 pub(in crate::cli) struct Options {
     // First, because the other fields take their values out of the matches.
@@ -92,6 +101,14 @@ pub(in crate::cli) struct Options {
     /// Check the decks with the keys of the service, or with the key file beside an SQLite database.
     #[arg(long)]
     check_decks: bool,
+    /// Check only what is new since the run that wrote this file, and that the log only grew. Then update the file.
+    /// Keep it where the house cannot write.
+    #[arg(long, value_name = "FILE", conflicts_with_all = ["connect", "table"])]
+    state: Option<PathBuf>,
+    /// With --state, check everything. Only this creates the file, finds a change to an old row, and clears the
+    /// findings of earlier runs.
+    #[arg(long, requires = "state", conflicts_with_all = ["connect", "table"])]
+    full: bool,
 }
 
 const KEY_FILE_HELP: &str = "Open each deck with the keys in this file, and compare it with its commitment. No card is \
@@ -139,7 +156,7 @@ impl clap::Args for Typed {
 /// # Errors
 /// If the database cannot be opened, or fails.
 pub async fn run(args: ReconcileArgs) -> anyhow::Result<u8> {
-    check_database(&args, &Checkpoints::default(), None).await
+    check_database(&args, &Checkpoints::default(), None, None).await
 }
 
 /// As [`run`], with all options.
@@ -149,11 +166,16 @@ pub(in crate::cli) async fn run_with(options: Options) -> anyhow::Result<u8> {
         (Some(_), _) if options.typed.database => anyhow::bail!("expected either --database or --connect, not both"),
         _ => {}
     }
+    let extent = if options.full { Extent::Full } else { Extent::New };
+    let saved = match &options.state {
+        Some(path) => Some(StateFile::open(path, extent).await.map(|(file, state)| Saved { file, state, extent })?),
+        None => None,
+    };
     // Before the audit begins, so that the log has all leaves that they cover.
     let outside = Checkpoints::read(&options.checkpoint, &options.verifier_keys)?;
     match &options.connect {
         Some(address) => ask_service(address, &options, &outside).await,
-        None => check_database(&options.args, &outside, options.deck_keys()?).await,
+        None => check_database(&options.args, &outside, options.deck_keys()?, saved).await,
     }
 }
 
@@ -179,7 +201,19 @@ impl Options {
     }
 }
 
-async fn check_database(args: &ReconcileArgs, outside: &Checkpoints, keys: Option<SealingKeys>) -> anyhow::Result<u8> {
+/// What `--state` and `--full` give.
+struct Saved {
+    file: StateFile,
+    state: State,
+    extent: Extent,
+}
+
+async fn check_database(
+    args: &ReconcileArgs,
+    outside: &Checkpoints,
+    keys: Option<SealingKeys>,
+    saved: Option<Saved>,
+) -> anyhow::Result<u8> {
     let url = DatabaseUrl::parse(&args.database)?;
     let checkpoints = outside.heads();
     let scope = Scope { only: args.table, checkpoints, keys, salt: World::system().random()?, shares_store: false };
@@ -192,17 +226,40 @@ async fn check_database(args: &ReconcileArgs, outside: &Checkpoints, keys: Optio
         }
         opened => opened?,
     };
-    let meter = Meter::new();
-    let mut tell = |progress: Progress| meter.set(progress.records, progress.records_total());
-    let (report, ended) = meter.show_during(Box::pin(audit::check(&*store, &scope, &mut tell))).await;
+    let mut outcome = Outcome::default();
+    let ended = Box::pin(check_store(&*store, &url, &scope, saved, &mut outcome)).await;
     store.close().await;
-    let outcome = Outcome::of(&report);
     // If the database failed on the way, the findings so far are still printed.
     outcome::print_findings(&outcome.findings, args.json);
-    ended
-        .map_err(|source| audit::Unfinished { so_far: report.into(), source })
-        .with_context(|| format!("database {url}"))?;
+    ended?;
     Ok(outcome.print_summary(args, outside, scope.keys.is_some()))
+}
+
+/// Runs the audit, and saves the state if there is one. `outcome` gets what was found, also before an error.
+async fn check_store(
+    store: &dyn Store,
+    url: &DatabaseUrl,
+    scope: &Scope,
+    saved: Option<Saved>,
+    outcome: &mut Outcome,
+) -> anyhow::Result<()> {
+    let (meter, database) = (Meter::new(), || format!("database {url}"));
+    let mut tell = |progress: Progress| meter.set(progress.records, progress.records_total());
+    let unfinished = |report: Report, source| audit::Unfinished { so_far: report.into(), source };
+    let Some(Saved { file, mut state, extent }) = saved else {
+        let (report, ended) = meter.show_during(audit::check(store, scope, &mut tell)).await;
+        *outcome = Outcome::of(&report);
+        return ended.map(drop).map_err(|source| unfinished(report, source)).with_context(database);
+    };
+    let began_at = rfc3339(Micros(World::system().now() / 1_000_000 * 1_000_000));
+    let house = House::of(store).await.with_context(database)?;
+    state.check_house(&house).with_context(|| file.name.clone())?;
+    let check = audit::check_since(store, scope, &state.marks, extent, &mut tell);
+    let (report, ended) = meter.show_during(check).await;
+    *outcome = Outcome::of(&report);
+    let marks = ended.map_err(|source| unfinished(report, source)).with_context(database)?;
+    state.update(Run { extent, scope, began_at, house, marks }, outcome);
+    file.save(&state)
 }
 
 async fn ask_service(address: &Address, options: &Options, outside: &Checkpoints) -> anyhow::Result<u8> {
@@ -229,7 +286,8 @@ async fn ask_service(address: &Address, options: &Options, outside: &Checkpoints
     let ended = meter.show_during(answers).await.map_err(|status| client::explain_loss(status, address));
     outcome::print_findings(&findings, options.args.json);
     let (summary, records, warnings) = ended?.context("the service ended the check without a summary")?;
-    let outcome = Outcome { findings, warnings, summary, records, chips: summary.total_chips.into(), currencies };
+    let chips = summary.total_chips.into();
+    let outcome = Outcome { findings, warnings, summary, records, chips, currencies, earlier: None };
     let code = outcome.print_summary(&options.args, outside, check_decks);
     // An older service ignores what it does not know. Exit code 0 would claim checks that nobody made.
     let compared = summary.coverage.map(|coverage| coverage.checkpoint_count);

@@ -6,13 +6,15 @@ use serde_json::json;
 
 use super::ReconcileArgs;
 use super::checkpoints::Checkpoints;
-use crate::audit::Report;
+use super::state::MAX_FINDINGS;
+use crate::audit::{Extent, Report};
 use crate::cli::exit::{CLEAN, FINDING};
-use crate::grpc::audit_words::{AuditInputs, checked, count};
+use crate::grpc::audit_words::{AuditInputs, checked, count, lines};
 use crate::text::{for_json, for_terminal};
 use crate::{grpc, pb};
 
 /// The result of a check.
+#[derive(Default)]
 pub(super) struct Outcome {
     pub findings: Vec<pb::Finding>,
     pub warnings: Vec<String>,
@@ -22,6 +24,61 @@ pub(super) struct Outcome {
     pub chips: i128,
     /// The chips of each currency but the default one.
     pub currencies: BTreeMap<String, i128>,
+    /// With `--state`.
+    pub earlier: Option<Earlier>,
+}
+
+/// What the earlier runs with the same state file have checked and found.
+pub(super) struct Earlier {
+    /// That of this run.
+    pub extent: Extent,
+    /// There was no earlier run.
+    pub is_first: bool,
+    /// The hashes of the log have no finding, so it begins with the `leaves` of the earlier runs.
+    pub has_only_grown: bool,
+    pub last_full_check: String,
+    pub leaves: u64,
+    pub hands: u64,
+    pub unopened_decks: u64,
+    /// How many of their findings are repeated.
+    pub findings: usize,
+    pub has_dropped_findings: bool,
+}
+
+impl Earlier {
+    fn checked(&self, coverage: pb::ReconcileCoverage) -> Vec<String> {
+        let grew = format!("that the log only grew, from {} to {}", self.leaves, count(coverage.leaf_count, "leaf"));
+        let log_hashed = coverage.log_hashed && self.extent == Extent::Full;
+        let others = checked(&pb::ReconcileCoverage { log_hashed, ..coverage });
+        [lines([(self.has_only_grown && !self.is_first, grew)]), others].concat()
+    }
+
+    fn not_checked(&self) -> Vec<String> {
+        let counts = [(self.hands, "hand"), (self.leaves, "leaf"), (self.unopened_decks, "deck")];
+        let [hands, leaves, decks] = counts.map(|(number, name)| count(number.try_into().unwrap_or(i64::MAX), name));
+        let (is_night, at) = (self.extent == Extent::New, &self.last_full_check);
+        lines([
+            (self.is_first, "that the log only grew: there was no state file, so this is the first check".to_owned()),
+            (is_night, format!("{hands} and {leaves} from before, and stray rows: last full check at {at}")),
+            (
+                is_night && self.unopened_decks > 0,
+                format!("{decks} from before, which were last checked without a key"),
+            ),
+            (is_night && self.has_dropped_findings, format!("earlier findings after the first {MAX_FINDINGS}")),
+        ])
+    }
+
+    fn to_json(&self) -> serde_json::Value {
+        let skipped = |count: u64| if self.extent == Extent::New { count } else { 0 };
+        json!({
+            "full": self.extent == Extent::Full,
+            "first": self.is_first,
+            "last_full_check": self.last_full_check,
+            "hands_not_checked": skipped(self.hands),
+            "leaves_not_checked": skipped(self.leaves),
+            "earlier_findings": self.findings,
+        })
+    }
 }
 
 pub(super) fn print_findings(findings: &[pb::Finding], as_json: bool) {
@@ -61,6 +118,7 @@ impl Outcome {
             records: report.records.progress.records,
             chips: report.records.chips,
             currencies: report.currencies.clone(),
+            earlier: None,
         }
     }
 
@@ -69,7 +127,8 @@ impl Outcome {
         let pb::ReconcileSummary { table_count, hand_count, wallet_count, finding_count, .. } = self.summary;
         let is_one_table = args.table.is_some();
         let inputs = AuditInputs { is_one_table, checkpoints: checkpoints.kept.len(), has_keys, is_command: true };
-        let not_checked = [inputs.not_checked(&self.summary), checkpoints.skipped.clone()].concat();
+        let old = self.earlier.as_ref().map(Earlier::not_checked).unwrap_or_default();
+        let not_checked = [old, inputs.not_checked(&self.summary), checkpoints.skipped.clone()].concat();
         let coverage = self.summary.coverage.unwrap_or_default();
         if args.json {
             let mut summary = json!({
@@ -95,6 +154,9 @@ impl Outcome {
             for (currency, chips) in &self.currencies {
                 summary["currencies"][currency] = json!(i64::try_from(*chips).unwrap_or(i64::MAX));
             }
+            if let Some(earlier) = &self.earlier {
+                summary["state"] = earlier.to_json();
+            }
             say!("{}", for_json(&summary.to_string()));
         } else {
             for what in &self.warnings {
@@ -103,7 +165,7 @@ impl Outcome {
             if coverage.warning_count > 0 {
                 say!("warnings: {}, of which {} are listed", coverage.warning_count, self.warnings.len());
             }
-            for what in checked(&coverage) {
+            for what in self.earlier.as_ref().map_or_else(|| checked(&coverage), |it| it.checked(coverage)) {
                 say!("checked: {what}");
             }
             for what in not_checked {

@@ -149,12 +149,18 @@ pub(crate) const STRAYS: [(&str, &str, &str); 3] = [
 ];
 
 /// The same for tables and wallets, whose foreign keys the owner can turn off. Each statement names at most `$1`.
-pub(crate) const STRAY_RECORDS: [(&str, &str, &str); 3] = [
+pub(crate) const STRAY_RECORDS: [(&str, &str, &str); 4] = [
     (
         "records of table",
         "table",
         "SELECT DISTINCT table_id::text FROM table_records \
          WHERE NOT EXISTS (SELECT FROM tables WHERE id = table_id) LIMIT $1",
+    ),
+    (
+        "transfers of table",
+        "table",
+        "SELECT DISTINCT table_id::text FROM wallet_records \
+         WHERE table_id IS NOT NULL AND NOT EXISTS (SELECT FROM tables WHERE id = table_id) LIMIT $1",
     ),
     (
         "transfers of",

@@ -140,6 +140,7 @@ const AT_THE_TABLE: &[Case] = &[
 
 const ELSEWHERE: &[Case] = &[
     ("hand_players", "UPDATE hand_players SET ended = 2 WHERE ended = 4", "record: database: `ended` is 2 for both"),
+    ("tables", "UPDATE tables SET closed = true WHERE hand IS NULL", "record: table 0002*: `closed` in its row"),
     ("tables", "UPDATE tables SET hand_open = true WHERE hand IS NULL", "record: table 0002*: `hand_open` or"),
     (
         "table_records",

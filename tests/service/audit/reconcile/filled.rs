@@ -2,19 +2,18 @@
 
 use std::sync::Arc;
 
-use razz_dealer::audit::{Reconciled, reconcile};
+use razz_dealer::audit::{Extent, Marks, Reconciled, reconcile};
 use razz_dealer::ledger::TableId;
 use razz_dealer::store::Store;
 use razz_dealer::store::sqlite::SqliteStore;
-use razz_dealer::tlog::Log;
 use sqlx::{AssertSqlSafe, Connection, PgConnection, SqliteConnection};
 use support::books::Dialect;
 use support::database::{Database, url};
 use support::house::Ground;
 use support::model::Model;
 
-use super::owner::signer;
-use super::played::{Names, play};
+use super::nights::{clean, hash_log, since};
+use super::played::{Names, play_at, seated};
 
 /// Rows for the tables that only a running service or a rotation of keys fills. `:B` is 32 bytes.
 const ROWS: &str = "INSERT INTO webhooks (name, size, root) VALUES ('hook', 0, :B); \
@@ -62,6 +61,10 @@ pub struct Filled {
     names: Names,
     store: Arc<dyn Store>,
     owner: Session,
+    /// What an audit before any change has left.
+    marks: Marks,
+    /// The same before the first hand.
+    early_marks: Marks,
 }
 
 enum Session {
@@ -72,7 +75,7 @@ enum Session {
 impl Filled {
     pub async fn new(ground: &Ground) -> Filled {
         let store = ground.store().await;
-        let names = fill(&store).await;
+        let (names, early_marks) = fill(&store).await;
         let (dialect, store, owner, setup) = match ground {
             Ground::File(folder) => {
                 store.close().await;
@@ -94,7 +97,8 @@ impl Filled {
                 (Dialect::Postgres, store, Session::Server(Box::new(server)), setup)
             }
         };
-        let mut filled = Filled { dialect, names, store, owner };
+        let marks = clean(&*store, &Marks::default(), Extent::Full).await;
+        let mut filled = Filled { dialect, names, store, owner, marks, early_marks };
         filled.run(&format!("{setup}; {ROWS}").replace(":B", &dialect.bytes(&[9; 32]))).await;
         assert_eq!(filled.findings(None).await, [""; 0]);
         filled
@@ -114,9 +118,27 @@ impl Filled {
     pub async fn findings_after(&mut self, table: &str, change: &str, only: Option<TableId>) -> Vec<String> {
         self.run(&format!("CREATE TEMP TABLE kept AS SELECT * FROM {table}")).await;
         assert!(self.run(change).await > 0, "{table} needs a row for: {change}");
-        let findings = self.findings(only).await;
+        let findings = if only.is_some() { self.findings(only).await } else { self.old_and_new(table, change).await };
         self.run(&format!("DELETE FROM {table}; INSERT INTO {table} SELECT * FROM kept; DROP TABLE kept")).await;
         findings
+    }
+
+    /// What a full audit finds after the marks. A night must find it too if the change is new, unless it is a stray.
+    /// The rows of tables and wallets are always new.
+    async fn old_and_new(&self, table: &str, change: &str) -> Vec<String> {
+        let found = async |marks: &Marks, extent| {
+            self.names.in_words(&Reconciled::from(since(&*self.store, marks, extent).await.0).findings)
+        };
+        let (full, start) = (found(&self.marks, Extent::Full).await, Marks::default());
+        let before = match table {
+            // The tests change the first rows of these.
+            "table_records" | "tlog_leaves" => &start,
+            "hands" | "hand_records" | "hand_players" | "wallet_records" | "tlog_hashes" => &self.early_marks,
+            _ => &self.marks,
+        };
+        let night = found(before, Extent::New).await;
+        assert_eq!(night.is_empty(), full.iter().all(|text| text.starts_with("stray")), "{change}: {night:?} {full:?}");
+        full
     }
 
     pub async fn findings(&self, only: Option<TableId>) -> Vec<String> {
@@ -146,16 +168,17 @@ impl Filled {
 }
 
 /// Plays at two tables, until the log has a stored hash. The last leaf stays in the queue.
-async fn fill(shared: &Arc<dyn Store>) -> Names {
+async fn fill(shared: &Arc<dyn Store>) -> (Names, Marks) {
     let store = &**shared;
-    let names = play(store).await;
+    let first = seated(store).await;
+    hash_log(shared).await;
+    let marks = clean(store, &Marks::default(), Extent::Full).await;
+    let names = play_at(store, first).await;
     let mut model = Model::dealt(store, 3).await;
     for number in 0..240 {
         model.commit(store, model.deposit(1, &number.to_string(), 2)).await.expect("deposited");
     }
-    let log = Log::new(Arc::clone(shared), vec![signer(1)]);
-    log.start().await.expect("started");
-    log.checkpoint(0).await.expect("a checkpoint");
+    hash_log(shared).await;
     model.commit(store, model.void("void")).await.expect("voided");
-    names
+    (names, marks)
 }

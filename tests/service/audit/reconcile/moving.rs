@@ -4,7 +4,7 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
-use razz_dealer::audit::reconcile;
+use razz_dealer::audit::{Extent, Marks, reconcile};
 use razz_dealer::engine::TableCommand;
 use razz_dealer::store::Store;
 use razz_dealer::tlog::Log;
@@ -13,11 +13,12 @@ use support::model::{Model, chips};
 use support::on_both;
 use tokio::task::JoinHandle;
 
+use super::nights::clean;
 use super::owner::signer;
 
 on_both!(what_moves_is_not_damaged);
 
-const HANDS: u64 = 30;
+const HANDS: u64 = 50;
 
 /// Plays hands. During every hand, chips are deposited and added.
 async fn play(store: Arc<dyn Store>, number: u16) {
@@ -47,12 +48,13 @@ async fn what_moves_is_not_damaged(ground: &Ground) {
             tokio::time::sleep(Duration::from_millis(10)).await;
         }
     });
-    let (mut hands, mut moved) = (0, 0);
+    let (mut hands, mut moved, mut marks) = (0, 0, Marks::default());
     while !tables.iter().all(JoinHandle::is_finished) {
         let reconciled = reconcile(&*store, None, &mut |_| {}).await.expect("reconciled");
         assert_eq!(reconciled.findings, [], "after {hands} hands");
         moved += u32::from(reconciled.progress.hands > hands);
         hands = reconciled.progress.hands;
+        marks = clean(&*store, &marks, Extent::New).await;
     }
     audited.store(true, Ordering::Relaxed);
     turns.await.expect("turns");
@@ -60,5 +62,6 @@ async fn what_moves_is_not_damaged(ground: &Ground) {
         table.await.expect("played");
     }
     assert!(moved > 5, "only {moved} audits saw something new");
+    assert_eq!(clean(&*store, &marks, Extent::New).await, clean(&*store, &marks, Extent::Full).await);
     store.close().await;
 }

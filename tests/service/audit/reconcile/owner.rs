@@ -3,7 +3,7 @@
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
-use razz_dealer::audit::{Report, Scope, check};
+use razz_dealer::audit::{Extent, Marks, Report, Scope, check};
 use razz_dealer::engine::TableCommand;
 use razz_dealer::evidence::Signer;
 use razz_dealer::record::Micros;
@@ -150,6 +150,13 @@ impl Owner {
         self.close(&*store).await;
         ended.expect("a whole audit");
         report
+    }
+
+    pub async fn audit_since(&self, earlier: &Marks, extent: Extent) -> (Report, Option<Marks>) {
+        let store = self.open().await;
+        let result = super::nights::since(&*store, earlier, extent).await;
+        self.close(&*store).await;
+        result
     }
 
     async fn open(&self) -> Arc<dyn Store> {

@@ -77,7 +77,14 @@ impl Played {
 
 /// Moves chips in every way.
 pub async fn play(store: &dyn Store) -> Names {
-    let mut model = Model::seated(store, 1, &[500, 600, 700]).await;
+    play_at(store, seated(store).await).await
+}
+
+pub async fn seated(store: &dyn Store) -> Model {
+    Model::seated(store, 1, &[500, 600, 700]).await
+}
+
+pub async fn play_at(store: &dyn Store, mut model: Model) -> Names {
     for hand in ["first", "second"] {
         model.commit(store, model.deal(hand)).await.expect("dealt");
         model.play(store).await;

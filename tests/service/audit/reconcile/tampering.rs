@@ -3,7 +3,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use razz_dealer::audit::{Report, Scope, Witness};
+use razz_dealer::audit::{Extent, Marks, Report, Scope, Witness};
 use razz_dealer::engine::TableCommand;
 use razz_dealer::evidence::Leaf;
 use razz_dealer::lab::players::Dice;
@@ -49,7 +49,7 @@ const fn object_of(what: &What) -> Object {
     match what {
         What::Hand { .. } => Object::Hand,
         What::Create(_) | What::Change(..) => Object::TableRecord,
-        What::Deposit(..) => Object::Transfer,
+        What::Deposit(..) | What::Transfer(_) => Object::Transfer,
     }
 }
 
@@ -82,7 +82,7 @@ fn change(dice: &mut Dice, step: &mut Step) {
         }
         What::Change(_, command) => *command = open_deck("nobody"),
         // Another time, and another request.
-        What::Create(_) => step.id += 100,
+        What::Create(_) | What::Transfer(_) => step.id += 100,
     }
 }
 
@@ -166,6 +166,13 @@ impl<'a> Round<'a> {
 /// Each round has its own dice, so the round of a failure can be run alone.
 async fn tamper_with(mut owner: Owner, rounds: std::ops::Range<u64>) {
     let honest = owner.books(&history());
+    // For each step, the size of the log before it, and the marks of an audit at that time.
+    let mut nights = BTreeMap::new();
+    for steps in 0..=history().len() {
+        let books = owner.books(&history()[..steps]);
+        owner.write(&books, &books, &books).await;
+        nights.insert(books.leaves.len(), owner.audit_since(&Marks::default(), Extent::Full).await.1.expect("marks"));
+    }
     let verbs = [Verb::Change, Verb::Erase, Verb::Add, Verb::Reorder];
     let kinds = verbs.map(|verb| [Object::Hand, Object::TableRecord, Object::Transfer].map(|object| (verb, object)));
     // Five covers and twelve kinds, so each kind meets each cover.
@@ -199,6 +206,19 @@ async fn tamper_with(mut owner: Owner, rounds: std::ops::Range<u64>) {
                 round.check_checkpoints(&report);
             }
             Cover::Nothing => round.check_names(&report),
+        }
+        if cover == Cover::Everything {
+            // Without any checkpoint, the marks of a later audit give it away.
+            let (_, marks) = nights.range(round.first + 1..).next().expect("marks");
+            let (later, next) = owner.audit_since(marks, [Extent::New, Extent::Full][below(&mut dice, 2)]).await;
+            assert!(!later.log.is_empty() && next.is_none(), "{later:#?}");
+        } else {
+            let (_, marks) = nights.range(..=round.first).next_back().expect("marks");
+            let (night, _) = owner.audit_since(marks, Extent::New).await;
+            match cover {
+                Cover::Nothing => round.check_names(&night),
+                _ => assert!(matches!(&night.log[..], [one] if one.what.starts_with("the stored head")), "{night:#?}"),
+            }
         }
     }
 }

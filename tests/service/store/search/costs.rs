@@ -4,11 +4,9 @@ use razz_dealer::engine::{Currencies, Currency, Micros};
 use razz_dealer::ledger::HandId;
 use razz_dealer::store::{HandQuery, LobbyFilter, Store, WalletFilter};
 use razz_dealer::world::World;
-use sqlx::{Connection, PgConnection};
 use support::database::run;
 use support::house::Ground;
 use support::model::player;
-use support::wait::eventually;
 
 use super::{Made, fill, matches, only, table};
 
@@ -84,27 +82,13 @@ async fn read(store: &dyn Store, page: &Page, hands: &[Made]) {
     }
 }
 
-/// How much was read so far, by stores that are closed.
-async fn cost(ground: &Ground) -> i64 {
-    if let Ground::File(_) = ground {
-        let io = std::fs::read_to_string("/proc/self/io").expect("the counts of this process");
-        return io.split_whitespace().nth(1).and_then(|bytes| bytes.parse::<i64>().ok()).expect("rchar") / 4_096;
-    }
-    let mut conn = PgConnection::connect(&ground.url()).await.expect("the server");
-    // A session reports its counts when it ends.
-    let sql = "SELECT (SELECT sum(idx_tup_read) FROM pg_stat_user_indexes)::bigint \
-                   + (SELECT sum(seq_tup_read) FROM pg_stat_user_tables)::bigint \
-               WHERE NOT EXISTS (SELECT FROM pg_stat_activity WHERE datname = current_database() AND usename <> user)";
-    eventually("the counts", async || sqlx::query_scalar(sql).fetch_optional(&mut conn).await.expect("counts")).await
-}
-
 async fn check(ground: &Ground, hands: &[Made], most: i64) {
-    let (mut before, mut costs) = (cost(ground).await, Vec::new());
+    let (mut before, mut costs) = (ground.reads().await, Vec::new());
     for page in pages(hands) {
         let store = ground.store().await;
         read(&*store, &page, hands).await;
         store.close().await;
-        let after = cost(ground).await;
+        let after = ground.reads().await;
         costs.push((after - std::mem::replace(&mut before, after), page));
     }
     println!("{} hands: {:?}", hands.len(), costs.iter().map(|(cost, _)| cost).collect::<Vec<_>>());

@@ -1,14 +1,21 @@
 //! The check of a table: its records with the hands in between, its transfers, and the row that says where it stands.
 
+mod columns;
+mod mark;
+mod row;
+
+pub(super) use columns::capped;
+
 use super::conduct::{SinceDeal, check_same_request};
 use super::deck::Unopened;
 use super::hand_columns::WakeTimes;
 use super::log::{Series, Trail};
+use super::marks::TableMark;
 use super::resume::{after_hand, after_record};
 use super::rows::{PAGE, Rows};
 use super::walk::{Audit, in_words};
 use super::{Finding, Place};
-use crate::engine::{Currency, PlayerId, Seat};
+use crate::engine::Currency;
 use crate::evidence::{Leaf, Subject};
 use crate::ledger::{HandId, PlayerResult, TableId, Transfer, transfer_in};
 use crate::record::{HandRecord, Hash, Seq, Stream, Tip};
@@ -52,6 +59,10 @@ struct Replay<'a> {
     unopened: Vec<Unopened>,
     since_deal: SinceDeal,
     wake_times: WakeTimes,
+    /// Where the next audit will start.
+    mark: TableMark,
+    /// Each step so far has its leaf below the boundary.
+    is_at_mark: bool,
 }
 
 impl Replay<'_> {
@@ -71,6 +82,8 @@ impl Replay<'_> {
             unopened,
             since_deal,
             wake_times,
+            mark: TableMark::default(),
+            is_at_mark: true,
         }
     }
 }
@@ -79,34 +92,42 @@ impl Audit<'_> {
     /// Checks a table and its hands up to the moment at which its row was read. If the row cannot be read, everything
     /// is replayed, and compared with nothing. Returns the last hash.
     pub(super) async fn table(&mut self, id: TableId, row: Option<&StoredTable>) -> Result<Hash, StoreError> {
+        let mut replay = Replay::new(id, row);
+        if let Some(mark) = self.start().and_then(|start| start.tables.get(&id)).filter(|it| it.record.number > 0) {
+            if let Some(row) = row
+                && replay.skip_if_idle(mark, row)
+            {
+                self.compare_with_row(&replay, row).await?;
+                return Ok(self.end_table(replay));
+            }
+            self.continue_from(&mut replay, mark).await?;
+        }
+        let (seq, number) = (replay.mark.record.number, replay.mark.hand.number);
         let (store, all) = (self.store, TransferQuery::all(TransfersOf::Table(id)));
         // In a store that is not shared, commits wait for each read of hands. So it is short, and never ahead.
-        let hands_per_page = if store.is_shared() { HANDS } else { HANDS / 2 };
+        let page = if store.is_shared() { HANDS } else { HANDS / 2 };
         let mut source = Source {
-            records: Rows::new(PAGE, record_seq, |after, limit| store.table_records(id, Seq(after), limit)),
-            hands: Rows::new(hands_per_page, |hand| hand.number, |after, limit| store.hands_of(id, after, limit)),
-            transfers: Rows::new(PAGE, table_seq, |after, limit| store.transfers(&all, Some(Seq(after)), limit)),
+            records: Rows::new(seq, PAGE, record_seq, |after, limit| store.table_records(id, Seq(after), limit)),
+            hands: Rows::new(number, page, |hand| hand.number, |after, limit| store.hands_of(id, after, limit)),
+            transfers: Rows::new(seq, PAGE, table_seq, |after, limit| store.transfers(&all, Some(Seq(after)), limit)),
         };
         if !store.is_shared() {
-            return self.replay_table(id, row, &mut source).await;
+            return self.replay_table(replay, &mut source).await;
         }
         let reader = source.hands.read_ahead();
         tokio::select! {
             biased;
             never = reader => match never {},
-            hash = self.replay_table(id, row, &mut source) => hash,
+            hash = self.replay_table(replay, &mut source) => hash,
         }
     }
 
-    async fn replay_table(
-        &mut self,
-        id: TableId,
-        row: Option<&StoredTable>,
-        source: &mut Source<'_>,
-    ) -> Result<Hash, StoreError> {
-        let (at, mut replay) = (Place::table(id), Replay::new(id, row));
+    async fn replay_table(&mut self, mut replay: Replay<'_>, source: &mut Source<'_>) -> Result<Hash, StoreError> {
+        let Replay { id, row, mark: start, .. } = replay;
+        let at = Place::table(id);
         let (last_seq, last_number) = row.map_or((u64::MAX, u64::MAX), |row| (row.record.seq.0, row.hands));
-        let (mut record_leaves, mut hand_leaves) = (Trail::new(Series::Table(id)), Trail::new(Series::Hands(id)));
+        let mut record_leaves = self.trail(Series::Table(id), start.record.number);
+        let mut hand_leaves = self.trail(Series::Hands(id), start.hand.number);
         while let Some(record) = self.next(&at, &mut source.records, |next| record_seq(next) <= last_seq).await? {
             let is_earlier = |hand: &AuditedHand| hand.number <= last_number && begins_before(hand, &record);
             while let Some(hand) = self.next(&at, &mut source.hands, is_earlier).await? {
@@ -120,6 +141,7 @@ impl Audit<'_> {
             self.take_record(&mut replay, &record, &moved);
             let subject = Subject::Table { table: id, seq: record.record.seq };
             self.follow(&mut record_leaves, &Leaf { subject, hash: record.record.hash }).await?;
+            replay.move_mark(record_leaves.is_logged(record_seq(&record)));
         }
         while let Some(hand) = self.next(&at, &mut source.hands, |hand| hand.number <= last_number).await? {
             self.check_hand(&mut replay, &mut hand_leaves, hand).await?;
@@ -128,20 +150,24 @@ impl Audit<'_> {
             self.see_newer_records(&mut replay.since_deal, id, played.tip.seq).await?;
         }
         self.judge_time_outs(&mut replay.since_deal);
-        self.open_decks(id, std::mem::take(&mut replay.unopened)).await?;
+        replay.mark.opened_decks += self.open_decks(id, std::mem::take(&mut replay.unopened)).await?;
+        (replay.mark.logged_record, replay.mark.logged_hand) = (record_leaves.logged, hand_leaves.logged);
         self.end_trail(record_leaves, None).await?;
         self.end_trail(hand_leaves, replay.open).await?;
         if let Some(row) = row {
             self.compare_with_now(&mut replay, row, source).await?;
-            self.compare_with_row(&replay, row);
-            if let (Some(played), Some(currency)) = (&replay.table, &replay.currency) {
-                self.compare_columns(id, currency, played.tip.seq, played.table.state()).await?;
-            }
+            self.compare_with_row(&replay, row).await?;
         }
-        self.hand_columns(id, &replay.wake_times).await?;
+        self.hand_columns(id, start.hand.number, &replay.wake_times).await?;
+        Ok(self.end_table(replay))
+    }
+
+    /// Leaves the mark, and returns the last hash.
+    fn end_table(&mut self, replay: Replay<'_>) -> Hash {
         self.untold.tables += 1;
+        self.reached(|reached| reached.tables.insert(replay.id, replay.mark));
         let table = replay.table.map_or(Hash::default(), |table| table.tip.hash);
-        Ok(replay.latest.map_or(table, |latest| latest.1))
+        replay.latest.map_or(table, |latest| latest.1)
     }
 
     /// Checks the next hand against its table, its leaf and its deck.
@@ -169,11 +195,12 @@ impl Audit<'_> {
             let subject = Subject::Hand { table, number, hand: id };
             self.follow(leaves, &Leaf { subject, hash: last.record.hash }).await?;
         }
-        if self.opener().is_some() {
-            replay.unopened.push(Unopened { stored, bond });
+        replay.move_mark(leaves.is_logged(number));
+        if self.deck_reader().is_some() {
+            replay.unopened.push(Unopened { stored, bond, is_marked: replay.is_at_mark });
         }
         if replay.unopened.len() >= HANDS as usize {
-            self.open_decks(table, std::mem::take(&mut replay.unopened)).await?;
+            replay.mark.opened_decks += self.open_decks(table, std::mem::take(&mut replay.unopened)).await?;
         }
         self.share_thread().await;
         Ok(())
@@ -253,64 +280,6 @@ impl Audit<'_> {
                 self.find(Finding::Replay { at: at.record(wrong.seq), what: wrong.what });
             }
         }
-    }
-
-    /// Whatever comes after the row must have been stored since the row was read.
-    async fn compare_with_now(
-        &mut self,
-        replay: &mut Replay<'_>,
-        row: &StoredTable,
-        source: &mut Source<'_>,
-    ) -> Result<(), StoreError> {
-        let at = Place::table(replay.id);
-        let record = self.highest(&at, &mut source.records).await?;
-        let transfer = self.highest(&at, &mut source.transfers).await?;
-        let hand = self.highest(&at, &mut source.hands).await?;
-        if record.max(transfer) <= row.record.seq.0 && hand <= row.hands && !replay.has_ended {
-            return Ok(());
-        }
-        let now = self.store.table(replay.id).await;
-        let Some(Some(now)) = self.readable(&at, now)? else { return Ok(()) };
-        let seq = now.record.seq.0;
-        for (of, highest, last) in [("record", record, seq), ("transfer", transfer, seq), ("hand", hand, now.hands)] {
-            if highest > last {
-                let what = format!("there is a {of} {highest}, but the last one should be {last}");
-                self.find(Finding::Record { at: at.clone(), what });
-            }
-        }
-        if replay.has_ended && now.latest == row.latest {
-            replay.since.clear();
-            self.find(Finding::Record { at, what: "the latest hand is open, but it has an end".to_owned() });
-        }
-        Ok(())
-    }
-
-    /// Compares the row of the table with the replay.
-    fn compare_with_row(&mut self, replay: &Replay<'_>, row: &StoredTable) {
-        let at = Place::table(replay.id);
-        let Some(PlayedTable { table, tip, .. }) = &replay.table else {
-            self.find(Finding::Record { at, what: "it has no record that can be read".to_owned() });
-            return;
-        };
-        self.compare_tip(&at, row.record.tip(), *tip);
-        self.compare(&at, "the number of hands", &row.hands, &replay.hands);
-        let hand = |hand: Option<HandId>| hand.map_or("nothing".to_owned(), |hand| hand.to_string());
-        let latest = row.latest.map(|latest| latest.id);
-        self.compare(&at, "the latest hand", &hand(latest), &hand(replay.latest.map(|latest| latest.0)));
-        self.compare(&at, "the hash of the last hand that is over", &row.last_hand, &replay.last_hand);
-        let (state, chips) = (table.state(), table.chips());
-        let since = |seat| replay.since.iter().filter(move |result| result.seat == seat).map(PlayerResult::gain);
-        for seat in Seat::all() {
-            let player = state.seats[seat].as_ref().map(|occupant| &occupant.player);
-            let at = Place { player: player.cloned(), ..at.clone() };
-            let name = |player: Option<&PlayerId>| player.map_or("nobody".to_owned(), ToString::to_string);
-            self.compare(&at, &format!("the player of seat {seat}"), &name(row.players[seat].as_ref()), &name(player));
-            let expected = chips.seats[seat].units() - since(seat).sum::<i64>();
-            self.compare_balance(&at, &format!("the balance of seat {seat}"), row.chips.seats[seat].units(), expected);
-        }
-        let rake = chips.rake.units() - replay.since.iter().map(|result| result.rake.units()).sum::<i64>();
-        self.compare_balance(&at, "the rake", row.chips.rake.units(), rake);
-        self.compare_balance(&at, "the bank", row.bank, chips.total().units());
     }
 }
 

@@ -1,7 +1,7 @@
 //! The check of the columns by which the lobby lists a table, and dealers find their work at it.
 
-use super::walk::{Audit, in_words};
-use super::{Finding, Place};
+use crate::audit::walk::{Audit, in_words};
+use crate::audit::{Finding, Place};
 use crate::engine::{Currency, TableState};
 use crate::ledger::TableId;
 use crate::record::{Micros, Seq};
@@ -60,6 +60,6 @@ impl Audit<'_> {
 }
 
 /// A number of milliseconds as far as Postgres can hold it.
-pub(super) fn capped(millis: impl Into<i64>) -> i64 {
+pub(in crate::audit) fn capped(millis: impl Into<i64>) -> i64 {
     millis.into().min(i32::MAX.into())
 }

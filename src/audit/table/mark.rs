@@ -1,0 +1,92 @@
+//! Saves the replay of a table in a mark, and continues from one.
+
+use super::Replay;
+use crate::audit::conduct::SinceDeal;
+use crate::audit::marks::{Link, TableMark};
+use crate::audit::walk::Audit;
+use crate::audit::{Finding, Place};
+use crate::engine::{Chips, Hand, Table, TableChips, TableState};
+use crate::ledger::{HandId, TableId};
+use crate::record::{Hash, Sealed, Seq, Tip};
+use crate::replay::{PlayedHand, PlayedTable};
+use crate::store::{LatestHand, StoreError, StoredTable};
+
+impl Replay<'_> {
+    /// Call it after each step. `is_logged` says whether that has its leaf below the boundary.
+    pub(super) fn move_mark(&mut self, is_logged: bool) {
+        self.is_at_mark &= is_logged;
+        let Some(PlayedTable { table, tip, .. }) = self.table.as_ref().filter(|_| self.is_at_mark) else { return };
+        let ((hand, hash), mark) = (self.latest.unwrap_or_default(), &mut self.mark);
+        (mark.record, mark.hand, mark.hand_id) = (Link::of(*tip), Link { number: self.hands, hash: hash.0 }, hand.0);
+        (mark.rake, mark.conduct) = (table.chips().rake.units(), self.since_deal.mark());
+        for (stack, (_, chips)) in mark.stacks.iter_mut().zip(table.chips().seats.iter()) {
+            *stack = chips.units();
+        }
+    }
+
+    /// Skips to a mark. `state` and `hand` are those of its record and its hand.
+    fn skip_to(&mut self, mark: &TableMark, state: TableState, hand: Hand) {
+        let mut chips = TableChips { rake: Chips::new(mark.rake).unwrap_or_default(), ..TableChips::default() };
+        for ((_, chips), stack) in chips.seats.iter_mut().zip(mark.stacks) {
+            *chips = Chips::new(stack).unwrap_or_default();
+        }
+        (self.mark, self.hands, self.last_hand) = (*mark, mark.hand.number, Hash(mark.hand.hash));
+        self.latest = (self.hands > 0).then_some((HandId(mark.hand_id), self.last_hand));
+        self.currency = Some(state.settings.currency.clone());
+        self.since_deal = SinceDeal::at_mark(self.hands, mark.conduct);
+        let table = Table::restore(state, chips, self.hands, hand);
+        self.table = Some(PlayedTable { id: self.id, table, tip: mark.record.tip() });
+    }
+
+    /// Skips to a mark if the row counts nothing after it. Then only the row is left to check, and that needs no hand.
+    pub(super) fn skip_if_idle(&mut self, mark: &TableMark, row: &StoredTable) -> bool {
+        let is_idle = (mark.logged_record.link, mark.logged_hand.link) == (mark.record, mark.hand)
+            && row.hands == mark.hand.number
+            && row.latest.is_none_or(|hand| !hand.is_open);
+        let Some(state) = marked_state(self.id, mark, &row.record, row.previous).filter(|_| is_idle) else {
+            return false;
+        };
+        self.skip_to(mark, state, Hand::default());
+        true
+    }
+}
+
+impl Audit<'_> {
+    /// Reads the record and the hand of a mark, and skips to it. If they are not the ones that were checked, the replay
+    /// stays at the start of the table, and so names the damage.
+    pub(super) async fn continue_from(&mut self, replay: &mut Replay<'_>, mark: &TableMark) -> Result<(), StoreError> {
+        let (id, at) = (replay.id, Place::table(replay.id));
+        let (seq, number) = (mark.record.number, mark.hand.number);
+        let records = self.store.table_records(id, Seq(seq.saturating_sub(2)), if seq > 1 { 2 } else { 1 }).await;
+        let mut records = self.readable(&at, records)?.unwrap_or_default();
+        let (last, previous) = (records.pop(), records.pop().map(|stored| stored.record.tip()));
+        let state = last.and_then(|last| marked_state(id, mark, &last.record, previous.unwrap_or_default()));
+        // Without the real hand, the table would believe the time banks and missed turns that the next one claims.
+        let hand = if number == 0 { Some(Hand::default()) } else { self.marked_hand(id, mark).await? };
+        let at = match (state, hand) {
+            (Some(state), Some(hand)) => {
+                replay.skip_to(mark, state, hand);
+                let as_open = Some(LatestHand { id: HandId(mark.hand_id), is_open: true });
+                replay.has_ended = replay.row.is_some_and(|row| row.latest == as_open);
+                return Ok(());
+            }
+            (None, _) => at.record(Seq(seq)),
+            (_, None) => Place::hand(id, number, HandId(mark.hand_id)),
+        };
+        self.find(Finding::Record { at, what: "the last check ended here, but it is missing or changed".to_owned() });
+        Ok(())
+    }
+
+    async fn marked_hand(&mut self, table: TableId, mark: &TableMark) -> Result<Option<Hand>, StoreError> {
+        let hands = self.store.hands_of(table, mark.hand.number - 1, 1).await;
+        let hands = self.readable(&Place::table(table), hands)?.unwrap_or_default();
+        let records: Vec<Sealed> = hands.into_iter().flat_map(|hand| hand.records).map(|row| row.record).collect();
+        let played = PlayedHand::replay(HandId(mark.hand_id), &records).ok();
+        Ok(played.filter(|played| played.log.tip.hash.0 == mark.hand.hash).map(|played| played.hand))
+    }
+}
+
+/// The table in a record, if its bytes give the hash in the mark.
+fn marked_state(id: TableId, mark: &TableMark, record: &Sealed, previous: Tip) -> Option<TableState> {
+    PlayedTable::read(id, record, previous).ok().filter(|_| record.tip() == mark.record.tip()).map(|it| it.state)
+}

@@ -1,0 +1,71 @@
+//! Compares the row of a table with its replay.
+
+use super::{Replay, Source};
+use crate::audit::walk::Audit;
+use crate::audit::{Finding, Place};
+use crate::engine::{PlayerId, Seat};
+use crate::ledger::{HandId, PlayerResult};
+use crate::replay::PlayedTable;
+use crate::store::{StoreError, StoredTable};
+
+impl Audit<'_> {
+    /// Whatever comes after the row must have been stored since the row was read.
+    pub(super) async fn compare_with_now(
+        &mut self,
+        replay: &mut Replay<'_>,
+        row: &StoredTable,
+        source: &mut Source<'_>,
+    ) -> Result<(), StoreError> {
+        let at = Place::table(replay.id);
+        let record = self.highest(&at, &mut source.records).await?;
+        let transfer = self.highest(&at, &mut source.transfers).await?;
+        let hand = self.highest(&at, &mut source.hands).await?;
+        if record.max(transfer) <= row.record.seq.0 && hand <= row.hands && !replay.has_ended {
+            return Ok(());
+        }
+        let now = self.store.table(replay.id).await;
+        let Some(Some(now)) = self.readable(&at, now)? else { return Ok(()) };
+        let seq = now.record.seq.0;
+        for (of, highest, last) in [("record", record, seq), ("transfer", transfer, seq), ("hand", hand, now.hands)] {
+            if highest > last {
+                let what = format!("there is a {of} {highest}, but the last one should be {last}");
+                self.find(Finding::Record { at: at.clone(), what });
+            }
+        }
+        if replay.has_ended && now.latest == row.latest {
+            replay.since.clear();
+            self.find(Finding::Record { at, what: "the latest hand is open, but it has an end".to_owned() });
+        }
+        Ok(())
+    }
+
+    /// Compares the row of the table with the replay.
+    pub(super) async fn compare_with_row(&mut self, replay: &Replay<'_>, row: &StoredTable) -> Result<(), StoreError> {
+        let at = Place::table(replay.id);
+        let Some(PlayedTable { table, tip, .. }) = &replay.table else {
+            self.find(Finding::Record { at, what: "it has no record that can be read".to_owned() });
+            return Ok(());
+        };
+        self.compare_tip(&at, row.record.tip(), *tip);
+        self.compare(&at, "the number of hands", &row.hands, &replay.hands);
+        let hand = |hand: Option<HandId>| hand.map_or("nothing".to_owned(), |hand| hand.to_string());
+        let latest = row.latest.map(|latest| latest.id);
+        self.compare(&at, "the latest hand", &hand(latest), &hand(replay.latest.map(|latest| latest.0)));
+        self.compare(&at, "the hash of the last hand that is over", &row.last_hand, &replay.last_hand);
+        let (state, chips) = (table.state(), table.chips());
+        let since = |seat| replay.since.iter().filter(move |result| result.seat == seat).map(PlayerResult::gain);
+        for seat in Seat::all() {
+            let player = state.seats[seat].as_ref().map(|occupant| &occupant.player);
+            let at = Place { player: player.cloned(), ..at.clone() };
+            let name = |player: Option<&PlayerId>| player.map_or("nobody".to_owned(), ToString::to_string);
+            self.compare(&at, &format!("the player of seat {seat}"), &name(row.players[seat].as_ref()), &name(player));
+            let expected = chips.seats[seat].units() - since(seat).sum::<i64>();
+            self.compare_balance(&at, &format!("the balance of seat {seat}"), row.chips.seats[seat].units(), expected);
+        }
+        let rake = chips.rake.units() - replay.since.iter().map(|result| result.rake.units()).sum::<i64>();
+        self.compare_balance(&at, "the rake", row.chips.rake.units(), rake);
+        self.compare_balance(&at, "the bank", row.bank, chips.total().units());
+        let Some(currency) = &replay.currency else { return Ok(()) };
+        self.compare_columns(replay.id, currency, tip.seq, state).await
+    }
+}

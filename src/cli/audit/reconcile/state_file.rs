@@ -1,0 +1,151 @@
+//! The file of `--state`: JSON lines, of which the first is a header and the last a checksum.
+
+use std::fs::{File, TryLockError};
+use std::io::ErrorKind;
+use std::path::{Path, PathBuf};
+use std::time::Duration;
+
+use anyhow::{Context, anyhow, ensure};
+use serde::{Deserialize, Serialize};
+use sha2::{Digest, Sha256};
+use uuid::Uuid;
+
+use super::state::{House, KeptFinding, State};
+use crate::audit::{Extent, TableMark, VERSION_OF_CHECKS, WalletMark};
+use crate::cli::files::{self, Draft};
+use crate::cli::output::warn;
+use crate::engine::PlayerId;
+use crate::evidence::{Frontier, TreeHash};
+use crate::ledger::TableId;
+use crate::text::for_terminal;
+
+const MISSING: &str = "it does not exist. If this is the first check, add --full";
+const LOCK_RETRY: Duration = Duration::from_millis(200);
+
+/// Only the marks may change with the version of the checks: `--full` reads the other lines of any version.
+#[derive(Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+enum Line {
+    RazzAuditState { checks: u32, house: House, last_full_check: String, leaves: u64, subtrees: Vec<String> },
+    Finding(KeptFinding),
+    Table(String, Box<TableMark>),
+    Wallet(String, WalletMark),
+    Sha256(String),
+}
+
+/// A state file that no other run uses.
+pub(super) struct StateFile {
+    path: PathBuf,
+    /// For errors.
+    pub name: String,
+    _lock: File,
+}
+
+impl StateFile {
+    /// Waits for other runs, and reads the file. Only a full check can do without one.
+    pub async fn open(path: &Path, extent: Extent) -> anyhow::Result<(StateFile, State)> {
+        let name = format!("state file {}", for_terminal(&path.to_string_lossy()));
+        let opened = async {
+            // `replace` would write through a link in place, and a killed run would leave half a file.
+            let path = path.canonicalize().unwrap_or_else(|_| path.to_owned());
+            match path.symlink_metadata() {
+                Ok(found) => ensure!(found.is_file(), "expected a regular file"),
+                // With a lock file, the first check may be running.
+                Err(error) if error.kind() == ErrorKind::NotFound => {
+                    ensure!(extent == Extent::Full || path.with_added_extension("lock").exists(), MISSING);
+                }
+                Err(error) => return Err(error.into()),
+            }
+            Draft::beside(&path, files::SHARED).context("expected a folder in which it can be written")?;
+            let lock = lock(&path.with_added_extension("lock"), &name).await.context("its lock file")?;
+            let state = match std::fs::read(&path) {
+                Err(error) if error.kind() == ErrorKind::NotFound => None,
+                bytes => Some(decode(&String::from_utf8_lossy(&bytes?), extent)?),
+            };
+            ensure!(state.is_some() || extent == Extent::Full, MISSING);
+            anyhow::Ok((StateFile { path, name: name.clone(), _lock: lock }, state.unwrap_or_default()))
+        };
+        opened.await.with_context(|| name.clone())
+    }
+
+    pub fn save(&self, state: &State) -> anyhow::Result<()> {
+        let saved = files::replace(&self.path, encode(state)?.as_bytes()).and_then(|()| files::sync_name(&self.path));
+        saved.with_context(|| format!("{} cannot be saved", self.name))
+    }
+}
+
+/// Without the lock, a night that ends after a full check would overwrite the findings of that.
+async fn lock(path: &Path, name: &str) -> std::io::Result<File> {
+    let (file, mut has_warned) = (File::options().append(true).create(true).open(path)?, false);
+    loop {
+        match file.try_lock() {
+            Ok(()) => return Ok(file),
+            Err(TryLockError::Error(error)) => return Err(error),
+            Err(TryLockError::WouldBlock) if has_warned => tokio::time::sleep(LOCK_RETRY).await,
+            Err(TryLockError::WouldBlock) => {
+                warn(&format!("{name}: waiting for another check that uses it"));
+                has_warned = true;
+            }
+        }
+    }
+}
+
+fn encode(State { house, last_full_check, marks, findings }: &State) -> serde_json::Result<String> {
+    let header = Line::RazzAuditState {
+        checks: VERSION_OF_CHECKS,
+        house: house.clone(),
+        last_full_check: last_full_check.clone(),
+        leaves: marks.log.size(),
+        subtrees: marks.log.subtrees().iter().map(ToString::to_string).collect(),
+    };
+    let findings = findings.iter().cloned().map(Line::Finding);
+    let tables = marks.tables.iter().map(|(id, mark)| Line::Table(id.to_string(), Box::new(*mark)));
+    let wallets = marks.wallets.iter().map(|(key, mark)| Line::Wallet(key.as_str().to_owned(), *mark));
+    let mut text = String::new();
+    for line in [header].into_iter().chain(findings).chain(tables).chain(wallets) {
+        text.extend([&serde_json::to_string(&line)?, "\n"]);
+    }
+    let last = serde_json::to_string(&Line::Sha256(checksum(text.lines())))?;
+    Ok(text + &last + "\n")
+}
+
+fn decode(text: &str, extent: Extent) -> anyhow::Result<State> {
+    let damaged = || {
+        anyhow!("it is cut short, changed, or not a state file. Put back a whole copy, or move it away and run --full")
+    };
+    let parse = |line: &str| serde_json::from_str::<Line>(line).ok();
+    let mut lines = text.trim_start_matches('\u{feff}').trim().lines();
+    let Some(Line::Sha256(sum)) = lines.next_back().and_then(parse) else { return Err(damaged()) };
+    let header = (sum == checksum(lines.clone())).then(|| lines.next().and_then(parse)).flatten();
+    let Some(Line::RazzAuditState { checks, house, last_full_check, leaves, subtrees }) = header else {
+        return Err(damaged());
+    };
+    let is_current = checks == VERSION_OF_CHECKS;
+    ensure!(
+        is_current || extent == Extent::Full,
+        "it was made by version {checks} of the checks, and this program has version {VERSION_OF_CHECKS}: add --full"
+    );
+    let subtrees: Option<Vec<TreeHash>> = subtrees.iter().map(|text| TreeHash::from_base64(text)).collect();
+    let subtrees = subtrees.filter(|all| all.len() == leaves.count_ones() as usize).ok_or_else(damaged)?;
+    let mut state = State { house, last_full_check, ..State::default() };
+    state.marks.log = Frontier::new(leaves, subtrees);
+    for line in lines.map(parse) {
+        match line {
+            Some(Line::Finding(kept)) => state.findings.push(kept),
+            _ if !is_current => {}
+            Some(Line::Table(id, mark)) => {
+                state.marks.tables.insert(TableId(Uuid::parse_str(&id).map_err(|_| damaged())?.into_bytes()), *mark);
+            }
+            Some(Line::Wallet(key, mark)) => {
+                state.marks.wallets.insert(PlayerId::from_wallet_key(&key).ok_or_else(damaged)?, mark);
+            }
+            _ => return Err(damaged()),
+        }
+    }
+    Ok(state)
+}
+
+/// It does not depend on the kind of line ends, which a copy may change.
+fn checksum<'a>(lines: impl Iterator<Item = &'a str>) -> String {
+    hex::encode(lines.fold(Sha256::new(), |sum, line| sum.chain_update(line).chain_update("\n")).finalize())
+}

@@ -1,0 +1,170 @@
+//! An audit that starts after the marks of an earlier one.
+
+use std::sync::Arc;
+
+use razz_dealer::audit::{Extent, Marks, Reconciled, Report, Scope, check_since};
+use razz_dealer::ledger::{Seq, Transfer, TransferKind};
+use razz_dealer::store::Store;
+use razz_dealer::tlog::Log;
+use support::books::{Step, What, table_id};
+use support::house::Ground;
+use support::model::{Make, Model, chips, player, seat};
+use support::on_both;
+
+use super::owner::{Owner, history, signer};
+
+on_both!(a_game_can_be_split_after_any_commit, a_record_that_was_logged_during_a_hand_cannot_be_taken_back);
+
+pub async fn since(store: &dyn Store, earlier: &Marks, extent: Extent) -> (Report, Option<Marks>) {
+    let (report, marks) = check_since(store, &Scope::default(), earlier, extent, &mut |_| {}).await;
+    (report, marks.expect("a whole audit"))
+}
+
+/// The marks of an audit that must have no finding.
+pub async fn clean(store: &dyn Store, earlier: &Marks, extent: Extent) -> Marks {
+    let (report, marks) = since(store, earlier, extent).await;
+    assert_eq!(Reconciled::from(report).findings, []);
+    marks.expect("marks")
+}
+
+/// Moves the head to the last record.
+pub async fn hash_log(store: &Arc<dyn Store>) {
+    let log = Log::new(Arc::clone(store), vec![signer(1)]);
+    log.start().await.expect("started");
+    log.turn().await.expect("a turn");
+    let state = store.log().expect("a log").state().await.expect("its state");
+    assert_eq!((state.head.size, state.has_queued), (state.leaves, false));
+}
+
+fn texts(report: Report) -> String {
+    Reconciled::from(report).findings.iter().map(ToString::to_string).collect::<Vec<_>>().join("\n")
+}
+
+async fn a_game_can_be_split_after_any_commit(ground: &Ground) {
+    let shared = ground.store().await;
+    let store = &*shared;
+    let (mut model, mut splits) = (Model::new(store, 1).await, vec![Marks::default()]);
+    let until_played_out: Make = Model::act;
+    let script: [Option<Make>; 17] = [
+        Some(|it, id| it.deposit(1, id, 900)),
+        Some(Model::create),
+        Some(|it, id| it.deposit(2, id, 900)),
+        Some(|it, id| it.take_seat(1, id, 500)),
+        Some(|it, id| it.take_seat(2, id, 500)),
+        Some(Model::deal),
+        Some(|it, id| it.add_chips(1, id, 10)),
+        None,
+        Some(|it, id| it.add_chips(2, id, 10)),
+        Some(Model::settle),
+        Some(Model::deal),
+        Some(Model::void),
+        Some(Model::deal),
+        Some(|it, id| it.sit_out(1, id)),
+        Some(Model::void),
+        Some(|it, id| it.leave(1, id)),
+        Some(|it, id| it.withdraw(1, id, 5)),
+    ];
+    for step in script {
+        loop {
+            let commit = step.unwrap_or(until_played_out)(&model, &splits.len().to_string());
+            model.commit(store, commit).await.expect("committed");
+            // What is not hashed yet moves no mark.
+            let last = splits.last().expect("marks");
+            assert_eq!(clean(store, last, Extent::New).await, *last);
+            hash_log(&shared).await;
+            let next = clean(store, last, Extent::New).await;
+            assert_eq!(next, clean(store, &Marks::default(), Extent::Full).await);
+            splits.push(next);
+            if step.is_some() || model.table.hand().is_played_out() {
+                break;
+            }
+        }
+    }
+    splits.dedup();
+    assert_eq!(splits.last().map(Marks::hands), Some(3));
+    for split in &splits {
+        assert_eq!(Some(&clean(store, split, Extent::New).await), splits.last());
+    }
+    store.close().await;
+}
+
+/// Its leaf is old, and so not read again. But the mark is before the hand, and so before the record.
+async fn a_record_that_was_logged_during_a_hand_cannot_be_taken_back(ground: &Ground) {
+    let store = ground.store().await;
+    let mut model = Model::dealt(&*store, 1).await;
+    model.commit(&*store, model.sit_out(1, "out")).await.expect("committed");
+    hash_log(&store).await;
+    let marks = clean(&*store, &Marks::default(), Extent::Full).await;
+    store.close().await;
+    let erase = "DELETE FROM table_records WHERE request_id = 'out'; \
+                 UPDATE tables SET (seq, hash) = (SELECT seq, hash FROM table_records ORDER BY seq DESC LIMIT 1)";
+    ground.damage(erase).await;
+    let store = ground.store().await;
+    let found = texts(since(&*store, &marks, Extent::New).await.0);
+    assert!(found.ends_with("is missing, or has changed since an earlier check") && !found.contains('\n'), "{found}");
+    store.close().await;
+}
+
+/// Ann buys in, and a thief cashes out, but no table knows of it. All sums hold, and the log has both transfers.
+#[tokio::test]
+async fn made_up_transfers_at_a_table_are_found() {
+    for mut owner in [Owner::of_file().await, Owner::of_server().await] {
+        let honest = owner.books(&history());
+        owner.write(&honest, &honest, &honest).await;
+        let marks = owner.audit_since(&Marks::default(), Extent::Full).await.1.expect("marks");
+        // Records that move no chips, records before the first and after the last, and a table that does not exist.
+        for places in [[(1, 1), (2, 1)], [(1, 0), (2, 0)], [(1, 90), (1, 91)], [(9, 1), (9, 2)]] {
+            let [from, to] = places.map(|(table, seq)| (table_id(table), Seq(seq)));
+            let mut steps = history();
+            for (id, name, kind) in [
+                (100, "ann", TransferKind::BuyIn { table: from.0, seq: from.1, seat: seat(1) }),
+                (101, "thief", TransferKind::CashOut { table: to.0, seq: to.1, seat: seat(1) }),
+            ] {
+                steps.push(Step { id, what: What::Transfer(Transfer::of_wallet(&player(name), chips(50), kind)) });
+            }
+            let forged = owner.books(&steps);
+            owner.write(&forged, &forged, &forged).await;
+            for extent in [Extent::New, Extent::Full] {
+                let found = texts(owner.audit_since(&marks, extent).await.0);
+                assert!(found.contains("transfer"), "{:?}, {extent:?}, {places:?}: {found}", owner.dialect());
+            }
+        }
+    }
+}
+
+/// New statistics could change a plan in one database, and not in the other.
+const NO_AUTOVACUUM: &str = "
+    DO $$ BEGIN EXECUTE (
+        SELECT string_agg(format('ALTER TABLE %I SET (autovacuum_enabled = off)', relname), ';')
+        FROM pg_class WHERE relkind = 'r' AND relnamespace = 'public'::regnamespace
+    ); END $$";
+
+#[tokio::test(flavor = "multi_thread")]
+async fn ten_times_the_old_hands_cost_a_night_no_more_rows() {
+    async fn play(store: &Arc<dyn Store>, model: &mut Model, hands: u32) {
+        for _ in 0..hands {
+            model.commit(&**store, model.deal("deal")).await.expect("dealt");
+            model.commit(&**store, model.void("void")).await.expect("voided");
+        }
+        hash_log(store).await;
+    }
+    let cost = async |old: u32| {
+        let ground = Ground::server().await;
+        support::database::run(&ground.url(), NO_AUTOVACUUM).await;
+        let store = ground.store().await;
+        let mut model = Model::seated(&*store, 1, &[500, 500]).await;
+        play(&store, &mut model, old).await;
+        let marks = clean(&*store, &Marks::default(), Extent::Full).await;
+        play(&store, &mut model, 5).await;
+        store.close().await;
+        // Dead rows count as read too.
+        support::database::run(&ground.url(), "VACUUM FULL tables, tlog_queue, tlog_head, wallets").await;
+        let (before, store) = (ground.reads().await, ground.store().await);
+        assert_eq!(clean(&*store, &marks, Extent::New).await.hands(), u64::from(old) + 5);
+        store.close().await;
+        ground.reads().await - before
+    };
+    let (few, many) = tokio::join!(cost(24), cost(240));
+    println!("{few} and {many} rows");
+    assert!((1..=few).contains(&many), "{few} and {many} rows");
+}

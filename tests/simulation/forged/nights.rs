@@ -1,0 +1,68 @@
+//! Each forgery is also audited from the marks just before it. So a check that a mark forgets fails here.
+
+use razz_dealer::audit::{Extent, Marks, Report, Scope, Witness, check_since};
+use razz_dealer::evidence::{Leaf, Subject};
+
+use super::Forgery;
+use crate::memory::AuditedLog;
+
+impl Forgery {
+    /// The leaves of the records as they are now, in the order of the true history.
+    fn leaves(&self) -> Vec<Vec<u8>> {
+        let data = self.store.data();
+        let forged = |bytes: &Vec<u8>| {
+            let subject = Leaf::decode(bytes).expect("a leaf").subject;
+            let index = |seq: u64| usize::try_from(seq - 1).expect("an index");
+            let stored = match &subject {
+                Subject::Hand { hand, .. } => data.hands[hand].records.last().expect("a record"),
+                Subject::Table { table, seq } => &data.tables[table].records[index(seq.0)],
+                Subject::Wallet { player, seq } => &data.wallets[player].records[index(seq.0)].stored,
+            };
+            Leaf { subject, hash: stored.record.hash }.encode()
+        };
+        data.log.queue.iter().map(forged).collect()
+    }
+
+    /// An audit of a log whose head covers the first `hashed` leaves.
+    async fn audit(&self, hashed: usize, earlier: &Marks, extent: Extent) -> (Report, Option<Marks>) {
+        let log = AuditedLog::new(self.leaves(), hashed);
+        self.store.data().audited_log = log;
+        let (report, marks) = check_since(&*self.store, &Scope::default(), earlier, extent, &mut |_| {}).await;
+        (report, marks.expect("a whole audit"))
+    }
+
+    /// Audits the true history once for each leaf.
+    pub(super) async fn mark_each_leaf(&mut self) {
+        for hashed in 0..=self.leaves().len() {
+            let (report, marks) = self.audit(hashed, self.marks.last().unwrap_or(&Marks::default()), Extent::New).await;
+            assert_eq!((report.records.findings, report.log, report.warnings), (vec![], vec![], vec![]));
+            self.marks.push(marks.expect("marks"));
+        }
+    }
+
+    /// What a full audit finds. If the forgery is old, that includes the rewritten log. If it is new, a night finds it.
+    pub(super) async fn reconcile(&self) -> Report {
+        let (leaves, honest) = (self.leaves(), self.store.data().log.queue.clone());
+        let (all, same) = (leaves.len(), leaves.iter().zip(&honest).take_while(|(one, other)| one == other).count());
+        let (full, marks) = self.audit(all, &self.marks[all], Extent::Full).await;
+        let is_rewritten = full.log.iter().any(|found| found.witness == Witness::Checkpoint);
+        assert_eq!([is_rewritten, marks.is_none()], [same < all; 2], "{:#?}", full.log);
+        let (night, _) = self.audit(all, &self.marks[same], Extent::New).await;
+        let verdict = |report: &Report| report.records.findings.is_empty().then(|| report.warnings.clone());
+        assert_eq!(verdict(&night), verdict(&full), "after leaf {same}: {night:#?}\n{full:#?}");
+        full
+    }
+}
+
+#[tokio::test]
+async fn two_runs_leave_the_marks_of_one_wherever_the_log_is_split() {
+    let house = Forgery::new().await;
+    let all = house.marks.len() - 1;
+    assert_eq!(house.marks[all].hands(), house.store.data().hands.len() as u64);
+    for (hashed, marks) in house.marks.iter().enumerate() {
+        assert_eq!(house.audit(hashed, &Marks::default(), Extent::Full).await.1.as_ref(), Some(marks));
+        let (report, next) = house.audit(all, marks, Extent::New).await;
+        assert_eq!(next.as_ref(), house.marks.last(), "after leaf {hashed}");
+        assert_eq!(marks.hands() + report.records.progress.hands, house.marks[all].hands());
+    }
+}

@@ -1,0 +1,118 @@
+//! The log as an audit reads it. There are no columns beside the records, and no queue.
+
+use std::collections::BTreeMap;
+use std::ops::Range;
+
+use async_trait::async_trait;
+use razz_dealer::evidence::{Frontier, Head, Subject, Subtree};
+use razz_dealer::ledger::{HandId, TableId};
+use razz_dealer::store::{
+    Advance, HandColumns, KnownLeaf, LinkedRecord, LogAudit, LogStore, SealedDeck, StoreError, StoredLeaf, StoredLog,
+    TableColumns, Total,
+};
+use uuid::Uuid;
+
+use super::{MemoryStore, page};
+
+type Read<T> = Result<T, StoreError>;
+
+/// A test writes it as a whole.
+#[derive(Default)]
+pub struct AuditedLog {
+    leaves: Vec<StoredLeaf>,
+    head: Head,
+    subtrees: Vec<Subtree>,
+}
+
+impl AuditedLog {
+    pub fn new(leaves: Vec<Vec<u8>>, hashed: usize) -> AuditedLog {
+        let mut tree = Frontier::default();
+        let subtrees = leaves[..hashed].iter().flat_map(|leaf| tree.push(leaf)).collect();
+        let leaves = (0..).zip(leaves).map(|(index, bytes)| StoredLeaf { index, bytes }).collect();
+        AuditedLog { leaves, head: tree.head(), subtrees }
+    }
+
+    pub const fn is_written(&self) -> bool {
+        !self.leaves.is_empty()
+    }
+}
+
+#[async_trait]
+impl LogStore for MemoryStore {
+    async fn state(&self) -> Read<StoredLog> {
+        let data = self.data();
+        let (head, leaves) = (data.audited_log.head, data.audited_log.leaves.len() as u64);
+        Ok(StoredLog { epoch: data.epoch, head, checkpoint: None, leaves, has_queued: false })
+    }
+
+    async fn leaves(&self, indexes: Range<u64>) -> Read<Vec<StoredLeaf>> {
+        self.first_leaves(indexes, u32::MAX).await
+    }
+
+    async fn subtrees(&self, level: u32, indexes: Range<u64>) -> Read<Vec<Subtree>> {
+        let all = self.data().audited_log.subtrees.clone();
+        Ok(all.into_iter().filter(|one| one.level == level && indexes.contains(&one.index)).collect())
+    }
+
+    async fn append(&self, _: u32) -> Read<u64> {
+        panic!("an audit only reads")
+    }
+
+    async fn advance(&self, _: &StoredLog, _: &Advance) -> Read<bool> {
+        panic!("an audit only reads")
+    }
+
+    async fn reset(&self) -> Read<()> {
+        panic!("an audit only reads")
+    }
+
+    async fn find(&self, _: &Subject) -> Read<Vec<StoredLeaf>> {
+        panic!("an audit reads whole series")
+    }
+
+    async fn records(&self, _: &[Subject]) -> Read<Vec<Option<LinkedRecord>>> {
+        panic!("an audit reads whole series")
+    }
+
+    fn audit(&self) -> Option<&dyn LogAudit> {
+        Some(self)
+    }
+}
+
+#[async_trait]
+impl LogAudit for MemoryStore {
+    async fn first_leaves(&self, indexes: Range<u64>, limit: u32) -> Read<Vec<StoredLeaf>> {
+        Ok(page(self.data().audited_log.leaves.iter().filter(|leaf| indexes.contains(&leaf.index)).cloned(), limit))
+    }
+
+    async fn leaves_by_key(&self, keys: Range<Vec<u8>>, _: bool, limit: u32) -> Read<Vec<KnownLeaf>> {
+        let data = self.data();
+        let leaves = data.audited_log.leaves.iter().filter(|leaf| keys.contains(&leaf.bytes));
+        Ok(page(leaves.map(|leaf| KnownLeaf { index: Some(leaf.index), bytes: leaf.bytes.clone() }), limit))
+    }
+
+    async fn decks_of(&self, hands: &[HandId]) -> Read<Vec<(HandId, SealedDeck)>> {
+        Ok(hands.iter().map(|id| (*id, self.data().hands[id].deck.clone())).collect())
+    }
+
+    async fn totals(&self) -> Read<BTreeMap<String, Total>> {
+        let data = self.data();
+        Ok(data.deposited.keys().map(|currency| (currency.as_str().to_owned(), data.total(currency))).collect())
+    }
+
+    async fn queued(&self, _: i64, _: u32) -> Read<Vec<(i64, Vec<u8>)>> {
+        Ok(Vec::new())
+    }
+
+    async fn table_columns(&self, _: TableId) -> Read<Option<TableColumns>> {
+        Ok(None)
+    }
+
+    async fn hand_columns(&self, _: TableId, _: (i64, HandId), _: u32) -> Read<Vec<HandColumns>> {
+        Ok(Vec::new())
+    }
+
+    async fn ends_from(&self, _: i64, _: u32) -> Read<Vec<(i64, Uuid)>> {
+        Ok(Vec::new())
+    }
+}
