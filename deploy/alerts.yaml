@@ -199,3 +199,52 @@ groups:
         annotations:
           summary: The disk {{ $labels.persistentvolumeclaim }} has only {{ $value | humanizePercentage }} left.
           runbook_url: http://127.0.0.1:3000/public/alerts.txt#razzdiskfull
+
+  # With the metrics of node_exporter or kube-state-metrics. Without the jobs of docs/operate/audit-jobs.md, none fires.
+  - name: razz-audit
+    rules:
+      # A CronJob has failed if its last run is over, and none has succeeded since that began.
+      - alert: RazzAuditFails
+        expr: |
+          node_systemd_unit_state{name=~"razz-audit-(nightly|monthly).service", state="failed"} == 1
+          or (kube_cronjob_status_last_schedule_time{cronjob=~"razz.*-audit-(nightly|monthly)"}
+            unless kube_cronjob_status_last_successful_time >= kube_cronjob_status_last_schedule_time
+            unless kube_cronjob_status_active > 0)
+        for: 5m
+        labels: {severity: critical}
+        annotations:
+          summary: The audit {{ or $labels.cronjob $labels.name }} has findings, or could not check the records.
+          runbook_url: http://127.0.0.1:3000/public/alerts.txt#razzauditfails
+
+      # For a job that never ran, the time counts from its installation.
+      - alert: RazzAuditOverdue
+        expr: |
+          time() - (node_textfile_mtime_seconds{file=~".*razz-audit-nightly.prom"}
+            or kube_cronjob_status_last_successful_time{cronjob=~"razz.*-audit-nightly"}
+            or kube_cronjob_created{cronjob=~"razz.*-audit-nightly"}) > 30 * 3600
+          or time() - (node_textfile_mtime_seconds{file=~".*razz-audit-monthly.prom"}
+            or kube_cronjob_status_last_successful_time{cronjob=~"razz.*-audit-monthly"}
+            or kube_cronjob_created{cronjob=~"razz.*-audit-monthly"}) > 33 * 86400
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: No clean run of {{ or $labels.cronjob $labels.file }} for {{ $value | humanizeDuration }}.
+          runbook_url: http://127.0.0.1:3000/public/alerts.txt#razzauditoverdue
+
+      # The metrics of a job have ended, or node_exporter has only one of the two collectors.
+      - alert: RazzAuditUnmonitored
+        expr: |
+          (max_over_time(node_textfile_mtime_seconds{file=~".*razz-audit-(nightly|monthly).prom"}[7d])
+            unless on (instance, file) node_textfile_mtime_seconds)
+          or (max by (namespace, cronjob) (
+              max_over_time(kube_cronjob_created{cronjob=~"razz.*-audit-(nightly|monthly)"}[7d]))
+            unless on (namespace, cronjob) kube_cronjob_created)
+          or (node_systemd_unit_state{name=~"razz-audit-(nightly|monthly).service", state="failed"}
+            unless on (instance) node_textfile_mtime_seconds{file=~".*razz-audit-(nightly|monthly).prom"})
+          or (node_textfile_mtime_seconds{file=~".*razz-audit-(nightly|monthly).prom"}
+            unless on (instance) node_systemd_unit_state{state="failed"})
+        for: 1h
+        labels: {severity: warning}
+        annotations:
+          summary: Metrics of the audit {{ or $labels.cronjob $labels.file $labels.name }} are missing.
+          runbook_url: http://127.0.0.1:3000/public/alerts.txt#razzauditunmonitored

@@ -69,6 +69,17 @@ console:
   # The verifier keys from before a rotation or a new log. Older evidence needs them. Never list a stolen key.
   oldVerifierKeys: []
 
+# CronJobs that check the records. Start the first run by hand: see docs/operate/audit-jobs.md#on-kubernetes.
+audit:
+  enabled: false
+  # Your PersistentVolumeClaim for the state file.
+  volumeClaim: ""
+  # A secret with the username and the password of a role that only reads. The default is database.login.
+  login: ""
+  # In UTC. The alerts expect at least one run a day, and one a month.
+  nightly: "0 2 * * *"
+  monthly: "0 4 1 * *"
+
 # Other environment variables, such as RAZZ_CACHE_MIB: "512". `razz-dealer serve --help` lists them.
 settings: {}
 

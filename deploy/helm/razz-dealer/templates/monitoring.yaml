@@ -37,5 +37,6 @@ metadata:
 spec:
   # Other installations have alerts of their own.
   {{- .Files.Get "alerts.yaml" | replace "http://127.0.0.1:3000/public/alerts.txt" $runbooks
+      | replace `cronjob=~` (printf `namespace="%s", cronjob=~` .Release.Namespace)
       | replace `job="razz-dealer"` (printf `job="razz-dealer", namespace="%s"` .Release.Namespace) | nindent 2 }}
 {{- end }}
