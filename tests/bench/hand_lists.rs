@@ -1,6 +1,6 @@
 //! Measures "my last 50 hands" and "this table's last 50 hands" over ten years with ten million hands. Fills a database
 //! of its own, `hand_lists`, the first time. `RAZZ_TEST_POSTGRES_URL=URL_OF_A_SUPERUSER cargo bench --bench
-//! hand_lists`.
+//! hand_lists [-- HANDS_A_MONTH]`.
 
 use std::sync::Arc;
 
@@ -80,6 +80,8 @@ async fn main() {
 
 /// Makes the months that are missing.
 async fn fill(owner: &mut PgConnection) {
+    let hands: i32 = std::env::args().find_map(|arg| arg.parse().ok()).unwrap_or(HANDS_A_MONTH);
+    println!("filling {MONTHS} months with {hands} hands each");
     sqlx::raw_sql(include_str!("hand_lists.sql")).execute(&mut *owner).await.expect("a function");
     for ago in 0..MONTHS {
         let sql = "SELECT NOT EXISTS (SELECT FROM hands WHERE key_id = '\\x00' AND hand >= razz_first_id(first) \
@@ -87,8 +89,7 @@ async fn fill(owner: &mut PgConnection) {
                    FROM (SELECT date_trunc('month', now()) - make_interval(months => $1) AS first) AS month";
         let missing: bool = sqlx::query_scalar(sql).bind(ago).fetch_one(&mut *owner).await.expect("an answer");
         if missing {
-            println!("filling month {ago} of {MONTHS}");
-            let sql = format!("SELECT bench_month({ago}, {HANDS_A_MONTH})");
+            let sql = format!("SELECT bench_month({ago}, {hands})");
             sqlx::raw_sql(AssertSqlSafe(sql)).execute(&mut *owner).await.expect("a month");
         }
     }

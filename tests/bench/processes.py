@@ -6,7 +6,8 @@ import subprocess
 import sys
 import tempfile
 import time
-from contextlib import contextmanager
+from collections.abc import Iterator
+from contextlib import ExitStack, contextmanager
 from pathlib import Path
 
 ROOT = Path(__file__).resolve().parents[2]
@@ -18,6 +19,10 @@ for number in (signal.SIGTERM, signal.SIGHUP):
 
 def output(*command):
     return subprocess.check_output([str(word) for word in command], text=True, cwd=ROOT).strip()
+
+
+def sql(url: str, *commands: str) -> str:
+    return output("psql", "--no-psqlrc", "--set=ON_ERROR_STOP=1", "-At", url, *(f"--command={one}" for one in commands))
 
 
 @contextmanager
@@ -38,24 +43,40 @@ def prepare_log(url):
     A new server creates a file for each 16 MB of the log, and all commits wait for that.
     """
     next_file = ["SELECT txid_current()", "SELECT pg_switch_wal()"]
-    commands = ["ALTER SYSTEM SET min_wal_size = '1GB'", "SELECT pg_reload_conf()", *next_file * 64, "CHECKPOINT"]
-    output("psql", "--no-psqlrc", "--set=ON_ERROR_STOP=1", url, *(f"--command={command}" for command in commands))
+    sql(url, "ALTER SYSTEM SET min_wal_size = '1GB'", "SELECT pg_reload_conf()", *next_file * 64, "CHECKPOINT")
+
+
+@contextmanager
+def postgres() -> Iterator[tuple[str, str]]:
+    """Starts a server, and yields the URL of its superuser and its folder."""
+    with tempfile.TemporaryDirectory() as folder:
+        try:
+            url = output("tests/postgres", "start", folder)
+            prepare_log(url)
+            yield url, folder
+        finally:
+            output("tests/postgres", "crash", folder)
 
 
 @contextmanager
 def database(args):
     """Creates a database and a key file, and yields the options that `serve` needs for them."""
-    with tempfile.TemporaryDirectory() as folder:
+    with tempfile.TemporaryDirectory() as folder, ExitStack() as stack:
         key = Path(folder, "key")
         output(args.dealer, "keys", "new", key)
-        url = f"sqlite:{folder}/razz.db" if args.sqlite else output("tests/postgres", "start", folder)
-        try:
-            if not args.sqlite:
-                prepare_log(url)
-            yield ["--database", url, "--key-file", key]
-        finally:
-            if not args.sqlite:
-                output("tests/postgres", "stop", folder)
+        url = f"sqlite:{folder}/razz.db" if args.sqlite else stack.enter_context(postgres())[0]
+        yield ["--database", url, "--key-file", key]
+
+
+def start_log(dealer: str, options: list[str]) -> list[str]:
+    """Starts the signed log, and returns the options that `serve` needs for it. On SQLite, `serve` does this itself."""
+    url, key = options[1], str(Path(options[3]).with_name("tlog-key"))
+    if url.startswith("sqlite:"):
+        return []
+    output(dealer, "migrate", "--database", url)
+    output(dealer, "tlog", "new-key", key, "--name", "example.com/bench")
+    output(dealer, "tlog", "start", "--database", url, "--tlog-key-file", key)
+    return ["--tlog-key-file", key]
 
 
 @contextmanager
