@@ -345,6 +345,9 @@ async fn bots_and_watchers_go_on_after_a_crash() {
     let service = serve(&address, &database);
     let mut client = service.client().await;
     let table = played(&mut client, before.next_hand_number + 2).await;
+    // The watcher may connect again later than the bots.
+    let later = format!(" Hand {} begins", table.next_hand_number + 1);
+    eventually("a later hand", async || std::fs::read_to_string(&told).is_ok_and(|told| told.contains(&later))).await;
     watch.signal("INT");
     let ended = watch.ended(PATIENCE);
     assert_eq!(ended.code, Some(130), "{}", ended.err);
