@@ -165,7 +165,12 @@ impl SinceDeal {
 pub(super) fn check_same_request(record: &TableRecord, transfer: Option<&StoredTransfer>) -> Result<(), String> {
     let Some(transfer) = transfer else { return Ok(()) };
     // The check of the wallet names a record that cannot be read.
-    let Ok(WalletRecord { origin, .. }) = WalletRecord::decode(&transfer.stored.record.bytes) else { return Ok(()) };
+    let Ok(WalletRecord { origin, transfer, .. }) = WalletRecord::decode(&transfer.stored.record.bytes) else {
+        return Ok(());
+    };
+    if transfer.reference.is_some() {
+        return Err("its transfer has a reference, but only a deposit or a withdrawal can".to_owned());
+    }
     let is_same = origin.at.0.abs_diff(record.origin.at.0) <= CLOCK_GAP
         && Origin { at: record.origin.at, ..origin } == record.origin;
     if is_same { Ok(()) } else { Err("the record of its transfer names another request or time".to_owned()) }

@@ -5,7 +5,7 @@ use std::sync::Arc;
 use razz_dealer::engine::{Event, Micros, Stops, TableEvent, TableSettings};
 use razz_dealer::record::{HandRecord, Origin, Stream, TableRecord, WalletRecord};
 
-use self::Rig::{Actor, Hand, Settings, Table};
+use self::Rig::{Actor, Hand, Settings, Table, Wallet};
 use super::{Forgery, Original};
 use crate::clock::room::chips;
 
@@ -15,6 +15,8 @@ enum Rig {
     Hand(fn(&mut HandRecord, Micros) -> Option<()>),
     /// The first such record of a table.
     Table(fn(&mut TableRecord) -> Option<()>),
+    /// The first such record of a wallet.
+    Wallet(fn(&mut WalletRecord) -> Option<()>),
     /// The first record with this event or transfer gets this actor.
     Actor(&'static str, &'static str),
     /// The settings in all records of all tables.
@@ -121,6 +123,7 @@ const CASES: &[(Rig, &str, &str)] = &[
     (Actor("RakeCollected", "dealer"), "the dealer asked for RakeCollected", ""),
     (Actor("FoundAbsent", "platform"), "a platform asked for FoundAbsent", ""),
     (Actor("Deposit", "player:p1"), "the player p1 asked for this transfer", ""),
+    (Wallet(|it| it.transfer.kind.table().map(|_| it.transfer.reference = Some("x".into()))), "has a reference", ""),
     (
         Table(|it| {
             let TableEvent::CardKeySet { seat, .. } = it.event else { return None };
@@ -164,7 +167,11 @@ impl Rig {
             }
             Stream::Wallet(_) => {
                 let mut it = WalletRecord::decode(&record.bytes).ok()?;
-                blame(&format!("{:?}", it.transfer.kind), &mut it.origin).map(|()| it.encode())
+                match self {
+                    Wallet(rig) => rig(&mut it)?,
+                    _ => blame(&format!("{:?}", it.transfer.kind), &mut it.origin)?,
+                }
+                Some(it.encode())
             }
         }
     }

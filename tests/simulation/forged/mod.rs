@@ -86,6 +86,8 @@ impl Forgery {
                     let wallet = data.wallets.get_mut(key).expect("a wallet");
                     let copied = WalletRecord::decode(&sealed.bytes).or_else(|_| WalletRecord::decode(&record.bytes));
                     (wallet.tip, wallet.records[index].transfer) = (tip, copied.expect("a record").transfer);
+                    // A database has no column for it.
+                    wallet.records[index].transfer.reference = None;
                     &mut wallet.records[index].stored
                 }
             };
