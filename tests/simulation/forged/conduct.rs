@@ -43,6 +43,13 @@ fn pause(record: &mut TableRecord, actor: &str, stops_in_outage: bool) -> Option
     Some(())
 }
 
+/// The manual lists the root for hands without cards, so the test of all fields cannot insist on this.
+fn other_root(record: &mut HandRecord) -> Option<()> {
+    let Event::HandOpened(opening) = &mut record.events[0] else { return None };
+    Arc::make_mut(opening).bond.root[0] ^= 1;
+    Some(())
+}
+
 /// Moves a record back in time.
 fn sooner(origin: &mut Origin, micros: i64, is_it: bool) -> Option<()> {
     is_it.then(|| origin.at.0 -= micros)
@@ -54,6 +61,7 @@ fn times_out(record: &HandRecord, number: u8) -> bool {
 
 /// The rig, a part of the first finding or else warning, and the answer of the verifiers for the hand. Empty for none.
 const CASES: &[(Rig, &str, &str)] = &[
+    (Hand(|it, _| other_root(it)), "the proof of the cards does not hold", "ROOT_MISMATCH"),
     (Hand(|it, at| time_out(it, at, false)), "timed out after 1 ms, but had 25 s", "PROVED early time-out"),
     (Hand(|it, at| time_out(it, at, true)), "was timed out as away. By the records, the player was not", "PROVED"),
     (Hand(|it, _| times_out(it, 1).then(|| it.origin.at.0 -= 10_000)), "", "PROVED"),

@@ -154,15 +154,17 @@ async fn a_changed_field_is_found_unless_the_manual_says_why_not() {
         }
     }
     assert_eq!(untried, BTreeSet::new(), "history.rs must make a record with each of these fields");
+    let mut wrong = Vec::new();
     for (heading, passed) in [("What nothing", pass_reconcile), ("What only", &pass_verify - &listed("What nothing"))] {
         let covers = |entry: &String, field: &String| {
             entry == field
                 || heading == "What only" && entry.strip_suffix('*').is_some_and(|all| field.starts_with(all))
         };
         let listed = listed(heading);
-        let missing: Vec<_> = passed.iter().filter(|field| !listed.iter().any(|entry| covers(entry, field))).collect();
-        assert!(missing.is_empty(), "check {missing:?}, or list them in {MANUAL} under \"{heading}\"");
-        let found: Vec<_> = listed.iter().filter(|entry| !passed.iter().any(|field| covers(entry, field))).collect();
-        assert!(!is_long || found.is_empty(), "every change of {found:?} is found: remove them from {MANUAL}");
+        let missing = passed.iter().filter(|field| !listed.iter().any(|entry| covers(entry, field)));
+        wrong.extend(missing.map(|field| format!("check {field}, or list it under \"{heading}\"")));
+        let found = listed.iter().filter(|entry| is_long && !passed.iter().any(|field| covers(entry, field)));
+        wrong.extend(found.map(|entry| format!("every change of {entry} is found: remove it from \"{heading}\"")));
     }
+    assert!(wrong.is_empty(), "{MANUAL}:\n{}", wrong.join("\n"));
 }
