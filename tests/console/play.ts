@@ -77,6 +77,8 @@ test("two players play a hand, by mouse and by keyboard, download its files, and
 
   const offline = join(room.folder, "check-a-hand.html");
   writeFileSync(offline, await visitor.page("/check-a-hand.html"));
+  // A page of the console can open its stream at any moment, and would log the failure.
+  await ann.goto("about:blank");
   await ann.context().setOffline(true);
   await ann.goto(pathToFileURL(offline).href);
   await ann.getByRole("textbox").first().fill(room.verifierKey);
