@@ -101,7 +101,8 @@ async fn the_time_of_a_token_runs_before_the_request_is_complete() {
     let scene = Guarded::start().await;
     scene.deal().await;
     let mut raw = Raw::connect(scene.address(), 100_000).await;
-    let bearer = format!("Bearer {}", token(&key(1), &[Role::Player], "ann", 6));
+    // Its end is rounded down to a second. So 3 to 4 seconds are left when the request is complete.
+    let bearer = format!("Bearer {}", token(&key(1), &[Role::Player], "ann", 9));
     let mut call = raw.begin(WATCH, &[("authorization", &bearer)]).await.expect("a call");
     tokio::time::sleep(Duration::from_secs(5)).await;
     let ask = pb::WatchTableRequest { table_id: TABLE.to_owned(), ..pb::WatchTableRequest::default() };
@@ -110,6 +111,6 @@ async fn the_time_of_a_token_runs_before_the_request_is_complete() {
         let mut body = call.answer.await.expect("an answer").into_body();
         while body.data().await.is_some() {}
     };
-    tokio::time::timeout(Duration::from_secs(4), ended).await.expect("it ends with the token");
+    tokio::time::timeout(Duration::from_secs(7), ended).await.expect("it ends with the token");
     scene.stop().await;
 }
