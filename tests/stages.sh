@@ -93,7 +93,7 @@ needs() {
 
 # Why tests of Rust and Node have failed. A CI service may keep only the end of the output.
 print_causes() {
-    grep -E -A 4 "^thread .* panicked at |^test at " | cut -c 1-400 | sed -n '1,30s/^/    /p'
+    grep -E -A 9 "^thread .* panicked at |^test at " | cut -c 1-400 | sed -n '1,44s/^/    /p'
 }
 
 print_summary() {
