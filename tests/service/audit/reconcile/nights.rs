@@ -7,6 +7,8 @@ use razz_dealer::ledger::{Seq, Transfer, TransferKind};
 use razz_dealer::store::Store;
 use razz_dealer::tlog::Log;
 use support::books::{Step, What, table_id};
+use support::database::{Cluster, run};
+use support::fleet::Fleet;
 use support::house::Ground;
 use support::model::{Make, Model, chips, player, seat};
 use support::on_both;
@@ -132,13 +134,6 @@ async fn made_up_transfers_at_a_table_are_found() {
     }
 }
 
-/// New statistics could change a plan in one database, and not in the other.
-const NO_AUTOVACUUM: &str = "
-    DO $$ BEGIN EXECUTE (
-        SELECT string_agg(format('ALTER TABLE %I SET (autovacuum_enabled = off)', relname), ';')
-        FROM pg_class WHERE relkind = 'r' AND relnamespace = 'public'::regnamespace
-    ); END $$";
-
 #[tokio::test(flavor = "multi_thread")]
 async fn ten_times_the_old_hands_cost_a_night_no_more_rows() {
     async fn play(store: &Arc<dyn Store>, model: &mut Model, hands: u32) {
@@ -148,23 +143,26 @@ async fn ten_times_the_old_hands_cost_a_night_no_more_rows() {
         }
         hash_log(store).await;
     }
+    // Dead rows count as read, and `VACUUM` keeps them while an older transaction is open in any database. So nothing
+    // else may run on this server. Autovacuum could also change a plan, with new statistics.
+    let cluster = Cluster::start();
+    run(cluster.url(), "ALTER SYSTEM SET autovacuum = off").await;
+    run(cluster.url(), "SELECT pg_reload_conf()").await;
     let cost = async |old: u32| {
-        let ground = Ground::server().await;
-        support::database::run(&ground.url(), NO_AUTOVACUUM).await;
+        let ground = Ground::Server(Fleet::over(cluster.database().await));
         let store = ground.store().await;
         let mut model = Model::seated(&*store, 1, &[500, 500]).await;
         play(&store, &mut model, old).await;
         let marks = clean(&*store, &Marks::default(), Extent::Full).await;
         play(&store, &mut model, 5).await;
         store.close().await;
-        // Dead rows count as read too.
-        support::database::run(&ground.url(), "VACUUM FULL tables, tlog_queue, tlog_head, wallets").await;
+        run(&ground.url(), "VACUUM FULL tables, tlog_queue, tlog_head, wallets").await;
         let (before, store) = (ground.reads().await, ground.store().await);
         assert_eq!(clean(&*store, &marks, Extent::New).await.hands(), u64::from(old) + 5);
         store.close().await;
         ground.reads().await - before
     };
-    let (few, many) = tokio::join!(cost(24), cost(240));
+    let (few, many) = (cost(24).await, cost(240).await);
     println!("{few} and {many} rows");
     assert!((1..=few).contains(&many), "{few} and {many} rows");
 }
