@@ -14,6 +14,7 @@ mod lists;
 mod log;
 mod log_audit;
 mod migrations;
+pub(crate) mod months;
 mod parts;
 #[doc(hidden)]
 pub mod reports;

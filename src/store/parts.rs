@@ -1,5 +1,6 @@
 //! The optional parts of a store.
 
+use super::months::Months;
 use super::reports::ReportStore;
 use super::staff::StaffStore;
 use super::tournaments::ClockStore;
@@ -23,10 +24,12 @@ pub struct Parts<'a> {
     pub(crate) staff: Option<&'a dyn StaffStore>,
     /// The clocks of tournaments.
     pub(crate) clocks: Option<&'a dyn ClockStore>,
+    /// The monthly partitions. Only Postgres has them.
+    pub(crate) months: Option<&'a dyn Months>,
 }
 
 impl<'a> Parts<'a> {
-    /// Both of our stores use this, so neither can lack a part.
+    /// Both of our stores use this, so neither can lack a common part.
     pub(super) fn all(
         store: &'a (impl LogAudit + ReportStore + WebhookStore + WalletLists + StaffStore + ClockStore),
     ) -> Parts<'a> {
@@ -37,6 +40,7 @@ impl<'a> Parts<'a> {
             wallet_lists: Some(store),
             staff: Some(store),
             clocks: Some(store),
+            months: None,
         }
     }
 }

@@ -17,7 +17,7 @@ use crate::fairness::{Multiproof, OpenedDeck, OpenedFrom, Revealed};
 use crate::ledger::{HandId, TableId};
 use crate::pb;
 use crate::replay::HandCards;
-use crate::store::Store;
+use crate::store::{Store, months};
 use crate::text::for_terminal;
 use crate::world::World;
 
@@ -144,10 +144,12 @@ async fn stored(args: &ProofArgs, store: &dyn Store) -> anyhow::Result<(HandId, 
         (None, Some(table), None) => store.table(table).await?.and_then(|table| table.latest).map(|latest| latest.id),
         (None, None, _) => None,
     };
-    let id = id.context("there is no such hand")?;
-    let records = store.hand(id).await?.records;
-    anyhow::ensure!(!records.is_empty(), "there is no hand {id}");
-    Ok((id, HandCards::of(id, &records)?))
+    let Some(id) = id else {
+        months::check(store, months::ALL_HANDS).await.context("the hand was not found")?;
+        anyhow::bail!("there is no such hand");
+    };
+    let hand = months::find_hand(store, id).await?.with_context(|| format!("there is no hand {id}"))?;
+    Ok((id, HandCards::of(id, &hand.records)?))
 }
 
 /// The hand that is asked for, at a service.

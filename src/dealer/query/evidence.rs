@@ -34,10 +34,7 @@ impl Dealer {
     /// [`DealerError::HandUnknown`] if there are none at all.
     pub(crate) async fn hand_records(&self, hand: HandId, skip: u64, limit: u32) -> Result<RecordPage, DealerError> {
         let _permit = self.state.permits.list().await?;
-        let stored = self.state.store.hand(hand).await?.records;
-        if stored.is_empty() {
-            return Err(DealerError::HandUnknown(hand));
-        }
+        let stored = self.state.stored_hand(hand).await?.records;
         let (mut records, mut bytes) = (Vec::new(), 0);
         for (index, record) in (0..).zip(stored).skip_while(|(index, _)| *index < skip) {
             bytes += record.bytes.len();

@@ -165,10 +165,7 @@ impl Dealer {
     pub async fn hand_history(&self, id: HandId, viewer: &Viewer) -> Result<HandHistory, DealerError> {
         let _permit = self.state.permits.hand(id, self.state.store.now()).await?;
         // Always from the records: the events and the hand must be of the same moment.
-        let stored = self.state.store.hand(id).await?;
-        if stored.records.is_empty() {
-            return Err(DealerError::HandUnknown(id));
-        }
+        let stored = self.state.stored_hand(id).await?;
         match self.history_of(id, &stored.records, stored.idle, viewer).await {
             // A spectator gets the part that is released.
             Err(DealerError::HandUnknown(_)) => {

@@ -121,7 +121,7 @@ impl Dealer {
         let (table, number, after) = match (filter.hand, filter.table) {
             (Some(id), _) => {
                 // Only the first record is decoded, so the openings of a damaged hand are found too.
-                let records = store.hand(id).await?.records;
+                let records = self.state.stored_hand(id).await?.records;
                 let first = records.first().ok_or(DealerError::HandUnknown(id))?;
                 let (begun, _) = PlayedHand::begin(id, first).map_err(|why| DealerError::bad_hand(id, &why))?;
                 (begun.start.table, Some(begun.hand.number()), begun.start.table_tip.seq)

@@ -43,7 +43,7 @@ impl Dealer {
         let (id, part) = (hand.log.id, delay::visible_part(&self.state, hand, viewer).await?);
         let released = part.map(|part| self.state.replay_hand(id, &part, Duration::ZERO)).transpose()?;
         let hand = released.as_ref().map_or(hand, LoadedHand::get);
-        let mut records = self.state.store.hand(id).await?.records;
+        let mut records = self.state.stored_hand(id).await?.records;
         // The hand may have moved on since it was checked.
         records.retain(|record| record.seq <= hand.log.tip.seq);
         let public = HandCards::of(id, &records).map_err(|why| DealerError::bad_hand(id, &why))?;

@@ -12,7 +12,7 @@ use crate::engine::{Hand, Table};
 use crate::ledger::{HandId, TableId};
 use crate::record::{Micros, Sealed};
 use crate::replay::{PlayedHand, PlayedTable};
-use crate::store::{LatestHand, StoredHand, StoredTable};
+use crate::store::{LatestHand, StoredHand, StoredTable, months};
 use crate::telemetry;
 
 /// How many times a table is read if its hand ends between two reads. Each time, it must be another hand.
@@ -162,12 +162,14 @@ impl State {
         Ok(loaded)
     }
 
+    /// The records of a hand. There is at least one.
+    pub async fn stored_hand(&self, id: HandId) -> Result<StoredHand, DealerError> {
+        months::find_hand(&*self.store, id).await?.ok_or(DealerError::HandUnknown(id))
+    }
+
     /// Loads a hand by its id.
     pub async fn load_hand(&self, id: HandId) -> Result<LoadedHand, DealerError> {
-        let stored = self.store.hand(id).await?;
-        if stored.records.is_empty() {
-            return Err(DealerError::HandUnknown(id));
-        }
+        let stored = self.stored_hand(id).await?;
         self.replay_hand(id, &stored.records, stored.idle)
     }
 

@@ -32,7 +32,7 @@ impl HandEvidence {
         viewer: &Viewer,
     ) -> Result<HandEvidence, DealerError> {
         let _permit = state.permits.list().await?;
-        let records = state.store.hand(id).await?.records;
+        let records = state.stored_hand(id).await?.records;
         check_viewer(state, id, &records, viewer).await?;
         let loaded = state.replay_hand(id, &records, Duration::ZERO)?;
         let hand = loaded.get();

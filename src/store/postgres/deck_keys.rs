@@ -11,9 +11,8 @@ use super::link::waits;
 use super::read::hand_lists::check_months;
 use super::values::{from_i32, uuid};
 use crate::ledger::{HandId, TableId};
+use crate::store::months::ALL_HANDS;
 use crate::store::{DeckKeys, SealedDeck, StoreError, StoredDeck};
-
-const ALL_HANDS: (HandId, HandId) = (HandId([0; 16]), HandId([u8::MAX; 16]));
 
 /// A deck: the hand, its table and number, the key, the sealed deck, and whether the hand is open.
 type DeckRow = (Uuid, Uuid, i32, Vec<u8>, Vec<u8>, bool);

@@ -18,6 +18,7 @@ use crate::record::{Micros, Sealed, Tip};
 use crate::store::batch::check;
 use crate::store::hand_lists::by_hand;
 use crate::store::hand_search;
+use crate::store::months::Months;
 use crate::store::{
     AuditReads, AuditedHand, Commit, Epoch, HandEnd, HandLists, HandQuery, InPlay, ListedTable, LobbyFilter, LogStore,
     OpenHand, Parts, Position, RecordsOf, RequestKey, Row, SealedDeck, SeenTable, Store, StoreError, StoredHand,
@@ -163,7 +164,7 @@ impl Store for PostgresStore {
     }
 
     fn parts(&self) -> Parts<'_> {
-        Parts::all(self)
+        Parts { months: Some(self), ..Parts::all(self) }
     }
 
     fn wallet_lists(&self) -> Option<&dyn WalletLists> {
@@ -193,6 +194,13 @@ impl Store for PostgresStore {
 impl Writable for PostgresStore {
     async fn check_writable(&self) -> Result<(), StoreError> {
         self.writers.check_writable(&self.pool).await
+    }
+}
+
+#[async_trait]
+impl Months for PostgresStore {
+    async fn check(&self, ids: (HandId, HandId)) -> Result<(), StoreError> {
+        hand_lists::check_months(&self.pool, ids).await
     }
 }
 
