@@ -8,7 +8,7 @@ use crate::fairness::{DeckSecret, HandRef, SaltedDeck, SealError, SealingKeys, s
 use crate::ledger::TableId;
 use crate::record::HandRecord;
 use crate::replay::{Foul, KnownDeck, check_play};
-use crate::store::{AuditedHand, LogAudit, SealedDeck, StoreError};
+use crate::store::{AuditedHand, LogAudit, SealedDeck, StoreError, months};
 
 /// A hand whose deck is still to be opened.
 pub(super) struct Unopened {
@@ -30,6 +30,12 @@ impl<'a> Audit<'a> {
         let mut after = None;
         while self.deck_reader().is_none() {
             let page = self.store.decks(after, 4 * PAGE).await;
+            // The page after the last deck fails if a month is missing. That is a finding already.
+            if let Err(error @ StoreError::Corrupt(_)) = &page
+                && months::check(self.store, months::ALL_HANDS).await.as_ref() == Err(error)
+            {
+                break;
+            }
             let page = self.readable(&Place::default(), page)?.unwrap_or_default();
             let Some(last) = page.last() else { break };
             after = Some(last.hand);

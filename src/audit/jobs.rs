@@ -12,7 +12,7 @@ use super::{Finding, Marks, Place};
 use crate::engine::PlayerId;
 use crate::ledger::TableId;
 use crate::record::{Hash, TableRecord};
-use crate::store::{Row, Store, StoreError, StoredTable, StoredWallet};
+use crate::store::{Row, Store, StoreError, StoredTable, StoredWallet, months};
 
 /// How many strays of each kind are named.
 const STRAYS: u32 = 100;
@@ -64,6 +64,9 @@ impl Audit<'_> {
     pub(super) async fn everything(&mut self) -> Result<(), StoreError> {
         self.untold.streams = count(self.store).await.saturating_sub(self.start().map_or(0, Marks::hands));
         self.tell();
+        // This comes first, because the other findings of a missing month look like fraud.
+        let months = months::check(self.store, months::ALL_HANDS).await;
+        self.readable(&Place::default(), months)?;
         self.all_tables().await?;
         self.all_wallets().await?;
         self.lost_rows();

@@ -27,9 +27,14 @@ pub(crate) async fn find_hand(store: &dyn Store, id: HandId) -> Result<Option<St
     if !stored.records.is_empty() {
         return Ok(Some(stored));
     }
+    check_hand(store, id).await.map(|()| None)
+}
+
+/// Fails if the hand is old, and its month is missing.
+pub(crate) async fn check_hand(store: &dyn Store, id: HandId) -> Result<(), StoreError> {
     // Requests for newer hands hold a permit of the game, so a wrong id must stay cheap.
     if store.now().is_some_and(|now| id.is_old(now)) {
         check(store, (id, HandId::first_at(Micros(id.began_at().0 + 1_000)))).await?;
     }
-    Ok(None)
+    Ok(())
 }

@@ -156,8 +156,14 @@ async fn stored(args: &ProofArgs, store: &dyn Store) -> anyhow::Result<(HandId, 
 async fn known(args: &ProofArgs, client: &mut Client) -> anyhow::Result<Uuid> {
     let Some(table) = args.table else { return args.hand.context("expected --hand or --table") };
     let get = pb::GetTableRequest { table_id: table.to_string(), as_player: String::new() };
-    let hand = client.tables.get_table(get).await?.into_inner().table.and_then(|table| table.hand);
-    Ok(hand.with_context(|| format!("table {table} has no hand yet"))?.hand_id.parse()?)
+    let found = client.tables.get_table(get).await?.into_inner().table.unwrap_or_default();
+    match found.hand {
+        Some(hand) => Ok(hand.hand_id.parse()?),
+        None if found.next_hand_number > 1 => anyhow::bail!(
+            "the last hand of table {table} is not available. If it is missing, `razz-dealer reconcile` says why"
+        ),
+        None => anyhow::bail!("table {table} has no hand yet"),
+    }
 }
 
 /// A deck that was opened in the record.

@@ -35,7 +35,9 @@ pub fn table(table: &pb::Table, own: &str, button: &dyn Fn(i32) -> Option<Markup
             button: button(number),
         })
     };
-    draw(&(1..=8).filter_map(seat).collect::<Vec<_>>(), hand, own)
+    let no_hand = if table.next_hand_number > 1 { "The last hand is not available" } else { "No hand yet" };
+    let middle = hand.map_or_else(|| html! { p { (no_hand) } }, middle);
+    draw(&(1..=8).filter_map(seat).collect::<Vec<_>>(), hand, own, &middle)
 }
 
 /// A hand, with only its own players.
@@ -46,7 +48,7 @@ pub fn hand(hand: &pb::Hand, own: &str, shows_id: bool) -> Markup {
         shows_id,
         ..Seat::default()
     });
-    draw(&seats.collect::<Vec<_>>(), Some(hand), own)
+    draw(&seats.collect::<Vec<_>>(), Some(hand), own, &middle(hand))
 }
 
 #[derive(Default)]
@@ -87,12 +89,12 @@ pub fn has_low(player: &pb::HandPlayer) -> bool {
     !player.best_hand.is_empty() && player.cards.iter().all(|card| card != "??")
 }
 
-fn draw(seats: &[Seat<'_>], hand: Option<&pb::Hand>, own: &str) -> Markup {
+fn draw(seats: &[Seat<'_>], hand: Option<&pb::Hand>, own: &str, middle: &Markup) -> Markup {
     let bottom = seats.iter().position(|seat| seat.player().is_some_and(|(id, ..)| id == own));
     let positions = POSITIONS[seats.len()].chars().cycle().skip(seats.len() - bottom.unwrap_or(0));
     html! {
         div.felt {
-            div.middle { @if let Some(hand) = hand { (middle(hand)) } @else { p { "No hand yet" } } }
+            div.middle { (middle) }
             @for (at, position) in seats.iter().zip(positions) {
                 div class={ "spot at" (position) } data-seat=(at.number) { (seat(at, hand, own)) }
             }

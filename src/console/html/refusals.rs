@@ -100,6 +100,9 @@ pub fn explain(problem: &Problem) -> String {
         let held = balance.map_or_else(|| "too few chips".to_owned(), |chips| words::count(chips, "chip"));
         return format!("That is more than the wallet holds. It has {held}.");
     }
+    if let Some(month) = missing_month(problem) {
+        return format!("The hands of {month} are missing. An operator must attach or restore that month.");
+    }
     let known = MESSAGES.iter().find(|(part, _)| message.contains(part)).map(|(_, words)| *words);
     let known = known.or_else(|| look_up(REASONS, &problem.reason));
     // The buttons show what is legal.
@@ -109,6 +112,11 @@ pub fn explain(problem: &Problem) -> String {
 /// What one of the problem's fields needs, for the place below its label.
 pub fn of_field(problem: &Problem, why: &str) -> String {
     if problem.reason.is_empty() { words::as_sentence(why) } else { sentence(why) }
+}
+
+fn missing_month(problem: &Problem) -> Option<&str> {
+    let (month, _) = problem.message.split_once("a partition of ")?.1.split_once(" is missing")?;
+    ["RECORD_DAMAGED", "DECK_UNREADABLE"].contains(&problem.reason.as_str()).then_some(month)
 }
 
 fn named_field(problem: &Problem, path: &str, why: &str) -> String {

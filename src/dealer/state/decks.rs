@@ -9,7 +9,7 @@ use crate::engine::{Deck, DeckBond, DeckOrigin};
 use crate::fairness::{self, DeckSecret, HandRef, SaltedDeck, SaltsKey, Seed};
 use crate::ledger::{HandId, TableId};
 use crate::record::Micros;
-use crate::store::SealedDeck;
+use crate::store::{SealedDeck, StoreError, months};
 
 /// Gives the deck for a table's hand with this number. `None` if the script has no deck for it.
 pub type ScriptedDecks = Arc<dyn Fn(TableId, u64) -> Option<Deck> + Send + Sync>;
@@ -81,7 +81,12 @@ impl State {
     /// Loads a hand's secret and its deck. Fails if the deck does not match the commitment in the hand's record.
     pub async fn load_deck(&self, hand: HandAt<'_>) -> Result<(DeckSecret, SaltedDeck), DealerError> {
         let (id, number) = (hand.log.id, hand.number());
-        let stored = self.store.deck(id).await?.ok_or_else(|| unreadable(number, "it is not in the database"))?;
+        let Some(stored) = self.store.deck(id).await? else {
+            return Err(match months::check_hand(&*self.store, id).await {
+                Err(StoreError::Corrupt(why)) => unreadable(number, &why),
+                _ => unreadable(number, "it is not in the database"),
+            });
+        };
         let secret = self.keys.open(id.0, number, &stored.sealed);
         let secret = secret.map_err(|why| unreadable(number, &why.to_string()))?;
         let deck = secret.dealt();
