@@ -4,6 +4,7 @@ import console
 import libraries
 import log_probes
 import probes
+import staff_probes
 from sandbox import Sandbox
 
 # The probe for each file of a release, by the name of the file.
@@ -25,6 +26,12 @@ PROBES = {
     "checkpoint": log_probes.checkpoint,
     "reports": log_probes.reports,
     "office": log_probes.office,
+    "receipts": log_probes.office,
+    "audit-state": log_probes.audit_state,
+    "suspensions": staff_probes.access,
+    "revocations": staff_probes.access,
+    "private": staff_probes.access,
+    "pause": staff_probes.pause,
     "console": console.routes,
     "python": libraries.python,
     "typescript": libraries.typescript,

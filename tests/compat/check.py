@@ -31,6 +31,9 @@ def differences(frozen, found, path=""):
                 yield from differences(value, found[name], f"{path}.{name}")
             else:
                 yield f"{path}.{name} is missing"
+        # Otherwise a refusal would pass for an empty response.
+        if "refused" in found.keys() - frozen.keys():
+            yield f"{path} is refused: {found['refused']}"
     elif isinstance(frozen, list) and isinstance(found, list) and len(frozen) == len(found):
         for at, pair in enumerate(zip(frozen, found, strict=True)):
             yield from differences(*pair, f"{path}[{at}]")

@@ -7,17 +7,26 @@ from contextlib import closing
 from service import PATIENCE_S, serve
 
 FORMS = {
-    "": ["create-table", "deposit", "withdraw"],
-    "table_id={table}": ["change-table", "close-table", "seat", "collect-rake"],
+    "": ["create-table", "deposit", "withdraw", "new-game", "revoke-tokens", "restore-tokens"],
+    "player_id=ann": ["suspend", "reinstate"],
+    "table_id={table}": ["change-table", "close-table", "seat", "collect-rake", "pause", "resume"],
     "table_id={table}&player_id=dan": ["add-chips", "remove"],
     "hand_id={hand}": ["void", "open-deck"],
 }
 FILES = ["hand.phhs", "hand.txt", "hand.jsonl", "hand.csv", "evidence.json"]
+LISTS = {
+    "": ["tables", "hands", "wallets", "staff-records", "opened-decks", "rake"],
+    "id=ann": ["transfers", "sessions"],
+    "a=ann&b=bob": ["pair"],
+    "from=2020-01-01": ["results", "suspicious", "quick-losses"],
+}
 PAGES = [
     *("/", "/healthz", "/favicon.ico", "/sign-in", "/verify", "/check-a-hand.html", "/search?q={hand}", "/audit"),
     *("/tables/{table}", "/tables/{table}/events", "/hands", "/hands/{hand}", "/hands/{hand}/steps"),
     *("/players", "/player?id=ann", "/pair?a=ann&b=bob", "/suspicious?from=2020-01-01", "/no-such-page"),
     *(f"/hands/{{hand}}/{file}" for file in FILES),
+    *("/events", "/staff-records", "/results?from=2020-01-01", "/results?table={table}"),
+    *(f"/{name}.csv?{query}" for query, names in LISTS.items() for name in names),
 ]
 POSTS = ["/sign-in", "/sign-out", "/audit/reconcile", "/tables/{table}/play?move=sit-in&script=1"]
 

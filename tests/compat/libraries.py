@@ -10,7 +10,7 @@ from product import NPX
 
 HERE = Path(__file__).resolve().parent
 # The types that are not generated, and have members.
-TYPES = ("ClientOptions", "CallOptions", "NodeOptions", "RazzError")
+TYPES = ("ClientOptions", "CallOptions", "NodeOptions", "RazzError", "CutDecksOptions", "Receipt")
 
 
 def output(sandbox, *command, **variables):
@@ -21,7 +21,7 @@ def output(sandbox, *command, **variables):
 
 def python_modules(product):
     generated = sorted(file.stem for file in product.python_package.glob("dealer/v1/*_pb2*.py"))
-    return ["razz.dealer.v1", *(f"razz.dealer.v1.{name}" for name in ["client", *generated])]
+    return ["razz.dealer.v1", *(f"razz.dealer.v1.{name}" for name in ["client", "client.directing", *generated])]
 
 
 def python(sandbox, modules):
@@ -58,7 +58,7 @@ def typescript_program(sandbox):
     built = sandbox.product.npm_package / "gen"
     own = "".join(file.read_text() for file in sorted(built.glob("*.d.ts")))
     generated = "".join(file.read_text() for file in sorted(built.glob("gen/razz/dealer/v1/*.d.ts")))
-    names = ["Client", "Code", "Methods", "Reason", *TYPES]
+    names = ["Client", "Code", "Methods", "Reason", "CutDecksRequest", "ReceiptStore", *TYPES]
     names += re.findall(r"(?m)^export (?:type|declare enum) (\w+)", generated)
     yield f'import type {{ {", ".join(names)} }} from "razz-dealer";'
     yield 'import type { SecureContextOptions } from "node:tls";'
@@ -83,6 +83,10 @@ def typescript_program(sandbox):
         if method in found["each"]:
             item = re.search(rf"(?s)export type {response} = .*?\w: (\w+)\[\];", generated)[1]
             yield f"{start}: AsyncGenerator<{item}> => c.each.{method}(r, o);"
+    yield '(receipts: string | ReceiptStore): CutDecksRequest => ({ tableId: "", playerId: "", receipts });'
+    yield '(): ReceiptStore => ({ read: () => "", append: (text: string) => {} });'
+    yield '(): ReceiptStore => ({ read: async () => "", append: async (text: string) => {} });'
+    yield "(c: Client, r: CutDecksRequest, o: CutDecksOptions): Promise<void> => c.cutDecks(r, o);"
     yield "(c: Client) => c.close();"
 
 

@@ -1,9 +1,8 @@
-"""Probes of the signed log, and of what follows it: the feed, webhooks and reports."""
+"""Probes of the signed log, and of what follows it: the feed, webhooks, reports and incremental checks."""
 
-import json
 import shutil
 
-from probes import commands, stable
+from probes import commands, json_lines, play_out, stable
 from receiver import receive
 from service import RefusedError, serve, wait_for
 
@@ -71,12 +70,30 @@ def checkpoint(sandbox, questions):
         yield from commands(sandbox, questions)
 
 
+def hands_of(sandbox, probe):
+    return [hand_id for hand_id, _ in json_lines((sandbox.release / sandbox.store / f"{probe}.jsonl").read_text())]
+
+
+def audit_state(sandbox, questions):
+    """Ends hands that were open when the release wrote `audit.state`. Then: what each `reconcile` checks and skips."""
+    sandbox.restore()
+    shutil.copyfile(sandbox.release / sandbox.store / "audit.state", sandbox.folder / "audit.state")
+    with serve(sandbox) as client:
+        for hand_id in hands_of(sandbox, "play"):
+            play_out(client, client.call("GetHand", hand_id=hand_id)["hand"])
+    for command in questions:
+        summary = json_lines(sandbox.succeed(command))[-1]
+        if summary["state"]["full"]:
+            summary["state"]["last_full_check"] = "now"
+        yield {name: summary[name] for name in ("state", "findings", "hands", "tables", "chips")}
+
+
 def reports(sandbox, questions):
     """The reports after the overdue hands have ended: they count old and new hands, each once."""
     sandbox.restore()
     with serve(sandbox) as client:
-        for line in (sandbox.release / sandbox.store / "overdue.jsonl").read_text().splitlines():
-            list(client.stream("WatchHand", hand_id=json.loads(line)[0]))
+        for hand_id in hands_of(sandbox, "overdue"):
+            list(client.stream("WatchHand", hand_id=hand_id))
         counted_size(client)
         for method, request in questions:
             yield stable(sandbox, client.call(method, **request))

@@ -10,3 +10,7 @@ mod release_00c8bfa;
 #[rustfmt::skip]
 #[path = "2f066a2/api.rs"]
 mod release_2f066a2;
+
+#[rustfmt::skip]
+#[path = "5ce6283/api.rs"]
+mod release_5ce6283;

@@ -3,10 +3,13 @@
 A plant gets the product, a copy of the release's folder, and the name of the test. It may return another product.
 """
 
+import gzip
 import json
 import re
 import shlex
 import shutil
+import sqlite3
+from contextlib import closing
 from dataclasses import replace
 
 
@@ -48,6 +51,33 @@ def change(part, file, old, new):
         return replace(product, **{part: copy})
 
     return plant
+
+
+def update(table, assignment):
+    """Changes all rows of a table in the frozen database, as a wrong migration would."""
+
+    def plant(_product, folder, name):
+        (file,) = (folder / name).parent.glob("database.*.gz")
+        content = gzip.decompress(file.read_bytes())
+        if name.startswith("postgres"):
+            triggers = f"ALTER TABLE public.{table} {{}} TRIGGER USER;"
+            statement = f"UPDATE public.{table} SET {assignment};"
+            content += (triggers.format("DISABLE") + statement + triggers.format("ENABLE")).encode()
+        else:
+            content = update_sqlite(file.with_suffix(""), content, table, assignment)
+        file.write_bytes(gzip.compress(content, compresslevel=1))
+
+    return plant
+
+
+def update_sqlite(file, content, table, assignment):
+    file.write_bytes(content)
+    with closing(sqlite3.connect(file)) as database:
+        query = "SELECT name, sql FROM sqlite_master WHERE type = 'trigger' AND tbl_name = ?"
+        triggers = dict(database.execute(query, [table]))
+        drops = [f"DROP TRIGGER {name}" for name in triggers]
+        database.executescript(";".join([*drops, f"UPDATE {table} SET {assignment}", *triggers.values()]))
+    return file.read_bytes()
 
 
 def forget_rust_api(product, folder, _name):
@@ -93,6 +123,15 @@ PLANTS = {
     "checkpoint": (fork_log, "answer.code was 0, and is 1"),
     "reports": (edit("{name}.jsonl", '"currency":"play"', '"currency":""'), "answer.hand_count was"),
     "office": (wrapper('exec "$real" "${@/#play/cup}"'), "answer.object.currency was"),
+    "receipts": (edit("{store}/cut/receipts", r'(?<="opening":")\w+', "0" * 64), "NOT_YOUR_CUT"),
+    "audit-state": (
+        wrapper('[[ $1 = reconcile && $* != *--full ]] && set -- "$@" --full; exec "$real" "$@"'),
+        "answer.state.hands_not_checked was",
+    ),
+    "suspensions": (update("staff_records", "subject = upper(subject)"), "'PLAYER_SUSPENDED'], and is None"),
+    "revocations": (update("staff_records", "subject = upper(subject)"), "'NOT_AUTHENTICATED'], and is None"),
+    "private": (edit("{name}.jsonl", '"sub":"eve"', '"sub":"cat"'), "answer.tables was"),
+    "pause": (update("tournament_clocks", "paused_for = paused_for + 600000"), "answer.keeps_time was True"),
     "console": (edit("console.jsonl", '"/players"', '"/no-players"'), "answer.status was 200, and is 404"),
     "python": (change("python_package", "dealer/v1/client/calls.py", "silence:", "quiet:"), "silence is missing"),
     "typescript": (change("npm_package", "gen/common.js", "timestampDate, ", ""), "exports.timestampDate is missing"),

@@ -59,6 +59,8 @@ def commands(sandbox, questions):
             match keep:
                 case "word":
                     answer[keep] = re.match(r"\w*", ended.stdout)[0]
+                case "verdicts":
+                    answer[keep] = re.findall(r"(?m)^(?:[A-Z_]+(?=:)|Cut: \w+|Cuts: \d+ of \d+)", ended.stdout)
                 case "text":
                     answer[keep] = ended.stdout.splitlines(keepends=True)
                 case "json":

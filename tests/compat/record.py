@@ -9,8 +9,10 @@ from pathlib import Path
 
 import console
 import libraries
+import scene_cut
 import scene_formats
 import scene_log
+import scene_staff
 from answers import answers
 from keys import LOG_PUBLIC, log_key_line
 from log_probes import counted_size, read_feed, signed
@@ -31,18 +33,26 @@ EXIT_CODES = [
     ["code", "replay missing.phh"],
     ["code", "health --connect {closed}"],
     ["code", "export --connect {closed} --format csv --out -"],
+    ["code", "cut 00000000-0000-0000-0000-000000000001 --player ann --connect {closed} --receipts receipts"],
+    ["code", "cut 00000000-0000-0000-0000-000000000001 --player ann --connect {closed} --receipts -"],
+    ["code", "suspend ann --connect {closed} --reason test"],
+    ["code", "tokens new-key tokens.pem --jwks tokens.json"],
+    ["code", "tokens issue --key tokens.pem --role table-manager --name eve"],
+    ["code", "tokens invite --key tokens.pem --url https://compat.example --out ann.html ann"],
 ]
 # The record formats that each database must have.
-FORMATS = {"hand": {1, 2, 4}, "table": {1, 2, 3, 4}, "wallet": {1, 4}}
+FORMATS = {"hand": {1, 2, 4, 5}, "table": {1, 2, 3, 4, 5}, "wallet": {1, 4}}
 # Members of JSON output that are sentences for people. Their words may change.
 PROSE = {"not_checked", "note"}
 # Values for config keys that have no default, and that do not take any text.
 CONFIG_VALUES = {
     "console": "127.0.0.1:0",
     "grpc-web-origin": ["https://example.com"],
+    "https-proxy": "http://proxy.example:3128",
     "key-file": ["deck.key"],
     "max-connections-per-address": 5,
     "metrics-listen": "127.0.0.1:0",
+    "old-verifier-key": [log_key_line(LOG_PUBLIC).strip()],
     "tlog-key-file": ["log.key"],
     "webhook-secret-file": ["webhook.secret"],
     "webhook-url": ["http://127.0.0.1/"],
@@ -88,7 +98,7 @@ def proofs(sandbox, scene, address):
 
 
 def play_scene(sandbox):
-    """Returns the scene, and the questions about its log. The webhook is paused halfway."""
+    """Returns the scene, and the questions about its log and its staff. The webhook is paused halfway."""
     with receive(sandbox) as receiver, serve(sandbox, *receiver.options) as client:
         scene = Scene(client)
         scene.fill()
@@ -104,18 +114,28 @@ def play_scene(sandbox):
         scene.client = client
         scene_formats.tournament(scene)
         scene_formats.wallets(scene)
+        scene_cut.hands(sandbox, scene)
+        questions = {
+            "private": scene_staff.private_table(scene),
+            "suspensions": scene_staff.suspensions(scene),
+            "revocations": scene_staff.revocations(scene),
+            "pause": scene_staff.paused_tournament(scene),
+        }
         signed(client, counted_size(client))
         evidence = scene_log.evidence(sandbox, scene)
         size = int(signed(client, counted_size(client))["size"])
-        questions = {
+        questions |= {
             "evidence": evidence,
+            "receipts": scene_cut.receipts(sandbox),
+            "audit-state": scene_log.audit_state(sandbox),
             "checkpoint": scene_log.checkpoint(sandbox),
             "feed": [[posted, {}], [size, {"resume_token": token}]],
             "webhook": [size],
             "reports": scene_log.reports(),
-            "office": list(scene_log.office()),
+            "office": [*scene_log.office(), *scene_staff.commands()],
         }
         with scene.unrepeated():
+            scene_cut.overdue_table(scene)
             scene.overdue_tables()
     return scene, questions
 

@@ -35,6 +35,14 @@ def checkpoint(sandbox):
     return [["code", watch], ["code", f"reconcile --connect {{service}} --checkpoint kept {VERIFIER_KEY}"]]
 
 
+def audit_state(sandbox):
+    """Writes the state file of a full check."""
+    check = "reconcile --database {database} --key-file deck.key --state audit.state --json"
+    sandbox.succeed(f"{check} --full")
+    shutil.copyfile(sandbox.folder / "audit.state", sandbox.release / sandbox.store / "audit.state")
+    return [check, f"{check} --full"]
+
+
 def reports():
     # The overdue hands end on the day of the test, so the list of days stops before them.
     days = {"group_by": "RAKE_GROUPING_DAY", "time_zone": ZONE, "end_time": datetime.now(UTC).isoformat()}
@@ -45,6 +53,8 @@ def reports():
         ["ListSessions", {"player_id": "ann"}],
         ["GetPairReport", {"player_id": "ann", "other_player_id": "bob"}],
         ["ListSuspiciousPairs", {}],
+        ["ListResults", {}],
+        ["ListQuickLosses", {}],
         ["GetBooks", {}],
     ]
     return [[method, request | {"currency": currency}] for currency in ("", "play", "cup") for method, request in calls]
@@ -53,6 +63,7 @@ def reports():
 def office():
     """In play money, which the overdue hands do not change."""
     timed = ["hands", "report sessions ann", "report pair ann bob", "report suspicious"]
+    timed += ["report results", "report quick-losses"]
     timed += [f"report rake --by {group}" for group in ("day", "table", "player")]
     for command in ["tables", "wallets", "report books", *(f"{one} --time-zone {ZONE}" for one in timed)]:
         for keep, form in (("object", "--json"), ("text", "--csv")):

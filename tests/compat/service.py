@@ -41,13 +41,14 @@ class Client:
     def __init__(self, channel, address, release, log):
         self.channel, self.address, self.log = channel, address, log
         self.methods, self.error_info = descriptors(release / "contract.binpb")
+        self.metadata = []
 
     def stream(self, name, /, **fields):
         method = self.methods[name]
         request = json_format.ParseDict(fields, message_factory.GetMessageClass(method.input_type)())
         response = message_factory.GetMessageClass(method.output_type)
         start = self.channel.unary_stream(f"/{method.containing_service.full_name}/{name}")
-        call = start(request.SerializeToString(), timeout=PATIENCE_S)
+        call = start(request.SerializeToString(), timeout=PATIENCE_S, metadata=self.metadata)
         try:
             for message in call:
                 yield json_format.MessageToDict(

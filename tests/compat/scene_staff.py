@@ -1,0 +1,92 @@
+"""The part of the scene in which staff decide who may play, and when. Each function returns a probe's questions."""
+
+from datetime import UTC, datetime, timedelta
+
+CURRENCY = "club"
+STAFF = {"sub": "lobby", "roles": ["platform", "cashier", "operator"]}
+
+
+def player(name, **claims):
+    return {"sub": name, "roles": ["player"], **claims}
+
+
+def private_table(scene):
+    """The guest cat has no seat, dan has a seat but is no guest, and eve is a stranger."""
+    settings = {"currency": CURRENCY, "self_service": True, "guests": {"player_ids": ["ann", "bob", "cat"]}}
+    with scene.unrepeated():
+        table_id = scene.table("Private", ["ann", "bob"], **settings)
+        for name in ("cat", "dan", "eve"):
+            scene.write("Deposit", player_id=name, currency=CURRENCY, amount=1000)
+        scene.write("TakeSeat", table_id=table_id, player_id="dan", buy_in=1000, sitting_out=True)
+        hand = scene.act(scene.act(scene.deal(table_id), "COMPLETE"), "FOLD")
+    scene.read_table(table_id)
+    return [
+        [player(name), method, request]
+        for name in ("eve", "dan", "cat")
+        for method, request in {
+            "ListTables": {"currency": CURRENCY},
+            "GetTable": {"table_id": table_id},
+            "GetHand": {"hand_id": hand["hand_id"]},
+            "TakeSeat": {"table_id": table_id, "player_id": name, "buy_in": 1000, "request_id": f"seat-{name}"},
+        }.items()
+    ]
+
+
+def suspensions(scene):
+    """Three players lose their seats. Only sam may not withdraw, and uma is reinstated."""
+    names = ["sam", "tom", "uma"]
+    with scene.unrepeated():
+        table_id = scene.table("Suspensions", names, currency=CURRENCY)
+    for name in names:
+        scene.write("SuspendPlayer", player_id=name, reason="A chargeback", block_withdrawals=name == "sam")
+    scene.write("ReinstatePlayer", player_id="uma", reason="A mistake")
+    scene.calls.append(["ListStaffRecords", {}])
+    scene.note_token("ListStaffRecords", "page_token", page_size=2)
+
+    def attempts(name):
+        yield "TakeSeat", {"player_id": name, "table_id": table_id, "buy_in": 1000}
+        yield "Withdraw", {"player_id": name, "currency": CURRENCY, "amount": 1}
+
+    calls = [call for name in names for call in attempts(name)]
+    calls += [("ReinstatePlayer", {"player_id": "sam"}), *attempts("sam")]
+    return [[STAFF, method, request | {"request_id": f"try-{at}"}] for at, (method, request) in enumerate(calls)]
+
+
+def revocations(scene):
+    """Tokens from the second of a revocation, from the next one, and without a time. The name wes is restored."""
+    questions = []
+    for name in ("val", "wes"):
+        record = scene.write("RevokeTokens", name=name, reason="A lost phone")["record"]
+        second = int(datetime.fromisoformat(record["time"]).timestamp())
+        for claims in ({"iat": second}, {"iat": second + 1}, {}):
+            questions.append([player(name, **claims), "GetWallet", {"player_id": name}])
+    scene.write("RestoreTokens", name="wes")
+    return questions
+
+
+def paused_tournament(scene):
+    """Two tables share a clock. It stands still for the second time, with half an hour left of the second level."""
+    plan = {
+        "start_time": (datetime.now(UTC) - timedelta(minutes=90)).isoformat(timespec="seconds"),
+        "levels": [{"stakes": {"small_bet": bet, "ante": bet // 5}, "duration": "3600s"} for bet in (20, 40, 80)],
+        "stops_in_outage": True,
+    }
+    settings = {"currency": "league", "tournament": plan, "stakes": None, "rake": None, "time_to_act": "300s"}
+    with scene.unrepeated():
+        tables = [scene.table("League 1", [], **settings), scene.table("League 2", ["ann", "bob"], **settings)]
+    for method in ("PauseTournament", "ResumeTournament", "PauseTournament"):
+        scene.write(method, table_id=tables[0], reason="Dinner")
+    scene.read_table(tables[1])
+    return [tables]
+
+
+def commands():
+    """The lists come first, because the other commands add to them."""
+    listed = "staff-records --connect {service} --time-zone UTC"
+    changes = ["suspend tom", "suspend nobody", "reinstate tom", "tokens revoke val", "tokens restore val"]
+    changes += ["resume 'League 1'", "pause 'League 1'", "pause Open"]
+    return [
+        ["object", f"{listed} --json"],
+        ["text", f"{listed} --csv"],
+        *(["code", f"{change} --connect {{service}} --reason test"] for change in changes),
+    ]

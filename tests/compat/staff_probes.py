@@ -1,0 +1,57 @@
+"""Probes of what staff have decided: suspensions, revocations, private tables and pauses."""
+
+import json
+import time
+from datetime import datetime
+
+import jwt
+from probes import deal_next, play_out
+from service import PATIENCE_S, RefusedError, serve, wait_for
+
+
+def verdict(client, method, request):
+    try:
+        response = client.call(method, **request)
+    except RefusedError as refusal:
+        return {"refused": list(refusal.args)}
+    listed = {"tables": [table["table_id"] for table in response["tables"]]} if method == "ListTables" else {}
+    return {"refused": None} | listed
+
+
+def access(sandbox, questions):
+    """Whether each call is refused to a token with these claims. Tokens expire, so only their claims are frozen."""
+    sandbox.restore()
+    sandbox.succeed("tokens new-key tokens.pem --jwks tokens.json")
+    key = (sandbox.folder / "tokens.pem").read_text()
+    header = {"kid": json.loads((sandbox.folder / "tokens.json").read_text())["keys"][0]["kid"]}
+    valid = {"aud": "razz-dealer", "exp": int(time.time()) + 24 * 3600}
+    with serve(sandbox, "--token-keys", "tokens.json") as client:
+        for claims, method, request in questions:
+            client.metadata = [("authorization", f"Bearer {jwt.encode(claims | valid, key, 'EdDSA', header)}")]
+            yield verdict(client, method, request)
+
+
+def resume(client, table_id, other_id):
+    def level():
+        return client.call("GetTable", table_id=other_id)["table"]["level"]
+
+    paused = level()
+    refusal = verdict(client, "Deal", {"table_id": other_id, "hand_number": 1, "request_id": "paused"})
+    record = client.call("ResumeTournament", table_id=table_id, request_id="resume")["record"]
+    resumed = level()
+    left = datetime.fromisoformat(resumed.pop("next_level_time")) - datetime.fromisoformat(record["time"])
+    # Both times are the dealer's, from within one call.
+    keeps_time = abs(left.total_seconds() - float(paused["time_left"].removesuffix("s"))) < PATIENCE_S
+    dealt = wait_for("the first hand", lambda: deal_next(client, {"table_id": other_id, "hand_number": 0}))
+    hand = play_out(client, dealt["hand"])
+    played = {name: hand[name] for name in ("status", "stakes")}
+    return {"paused": paused, "deal": refusal, "resumed": resumed, "keeps_time": keeps_time, "hand": played}
+
+
+def pause(sandbox, tournaments):
+    """Resumes each tournament at one table. At another, the level goes on with its time, and a hand is played."""
+    sandbox.restore()
+    with serve(sandbox) as client:
+        for tables in tournaments:
+            yield resume(client, *tables)
+    sandbox.succeed("reconcile --database {database}")
