@@ -9,7 +9,7 @@ import unittest
 
 import razz.dealer.v1 as razz
 from razz.dealer.v1.client.directing import Places, bots, prizes
-from tournament_room import HERE, Room, results
+from tournament_room import EXAMPLES, Room, results
 
 # Who is killed when this many players are left. Two tables still play then, so the end is not near.
 KILLS = {17: "dealer", 16: "director", 11: "dealer"}
@@ -55,8 +55,8 @@ class Ranking(unittest.TestCase):
 class Program(Room):
     def direct(self, kills: dict[int, str]) -> str:
         """Runs the director until it ends or is killed, and returns its output. Removes the kills that are done."""
-        director = self.spawn(sys.executable, "-Bu", HERE / "director.py", self.address, "cup", "--players", "players",
-                              "--level-seconds=1", "--start-in=1", stdout=subprocess.PIPE)
+        director = self.spawn(sys.executable, "-Bu", EXAMPLES / "director.py", self.address, "cup",
+                              "--players", "players", "--level-seconds=1", "--start-in=1", stdout=subprocess.PIPE)
         output = ""
         for line in director.stdout:
             output += line
@@ -100,11 +100,11 @@ class Program(Room):
             evidence = self.dealer.get_evidence(hand_id=hand.hand_id, as_player="bot-1").evidence
             (folder / f"{hand.hand_id}.json").write_text(evidence)
         key = self.dealer.get_checkpoint().verifier_keys[0]
-        for verifier in ([self.program, "verify"], [sys.executable, "-B", HERE / "verify_evidence.py"]):
+        for verifier in ([self.program, "verify"], [sys.executable, "-B", EXAMPLES / "verify_evidence.py"]):
             self.assertRegex(self.run_to_end(*verifier, folder, "--verifier-key", key), "^PROVED")
 
     def test_a_copy_runs_alone_on_its_own_terms_with_a_token_and_tls(self) -> None:
-        shutil.copy(HERE / "director.py", self.folder)
+        shutil.copy(EXAMPLES / "director.py", self.folder)
         certify = """req -x509 -newkey rsa:2048 -nodes -subj /CN=dealer -out ca
             -keyout key -addext subjectAltName=IP:127.0.0.1 -addext basicConstraints=critical,CA:FALSE"""
         authority = "req -x509 -newkey rsa:2048 -nodes -subj /CN=clients -out clients -keyout clients.key"

@@ -13,7 +13,7 @@ from uuid import uuid4
 
 import razz.dealer.v1 as razz
 
-HERE = Path(__file__).resolve().parent
+EXAMPLES = Path(__file__).resolve().parents[3] / "docs/examples"
 POSTGRES = os.environ.get("RAZZ_TEST_POSTGRES_URL", "")
 CASH = 1000
 

@@ -21,7 +21,8 @@ class Grade(NamedTuple):
 
 
 def seed_of(opening: bytes, cuts: dict[int, bytes]) -> bytes:
-    return sha256(b"razz.cut.v1", opening, *(bytes([seat]) + cut for seat, cut in sorted(cuts.items())))
+    seed: bytes = sha256(b"razz.cut.v1", opening, *(bytes([seat]) + cut for seat, cut in sorted(cuts.items())))
+    return seed
 
 
 def check_cut(hand: Hand) -> None:

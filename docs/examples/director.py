@@ -1,0 +1,390 @@
+"""Directs a tournament: `python director.py ADDRESS NAME --players FILE`. See docs/api/director.md.
+
+It can be killed at any moment, and started again with the same command. Each decision follows from the saved plan and
+the entries of the feed. An answer that could differ in the next run is saved in the plan before it is used. So a
+restart reads the same entries and makes the same calls, and the dealer carries out only those that are new.
+"""
+
+import argparse
+import json
+import math
+import random
+import re
+import sys
+import time
+from collections.abc import Iterator
+from dataclasses import asdict, dataclass, field
+from pathlib import Path
+from uuid import NAMESPACE_OID, uuid5
+
+import razz.dealer.v1 as razz
+from google.protobuf.duration_pb2 import Duration
+from google.protobuf.field_mask_pb2 import FieldMask
+from google.protobuf.timestamp_pb2 import Timestamp
+from razz.dealer.v1.client import directing
+from razz.dealer.v1.client.directing import Dealer, Terms
+
+DEFAULTS = Terms(fee=100, chips=1500, levels=[40, 80, 160, None, 320, 640, 1280, 2560], prizes=[50, 30, 20], seats=8)
+
+
+@dataclass
+class Plan:
+    """All that is saved. A new field needs a default, for the plans that exist."""
+
+    # It is also the currency of the chips.
+    name: str
+    # The display name for each player id. After the registration: those who have paid, in the order of the draw.
+    entrants: dict[str, str]
+    level_seconds: int
+    # The position of the feed before the first table was created.
+    resume_token: str
+    terms: Terms
+    # 0 until the registration has ended.
+    start_time: int = 0
+    # Whether the dealers can stop the clock. None until they have been asked.
+    stops_clock: bool | None = False
+    # Who was suspended after the fee, and before the first seat.
+    refunded: list[str] = field(default_factory=list)
+    # The number of each table's last hand when hand-for-hand began, and of its hand in each round.
+    stopped_at: dict[str, int] = field(default_factory=dict)
+    rounds: list[dict[str, int]] = field(default_factory=list)
+
+    def save(self, path: Path) -> None:
+        directing.save(path, asdict(self))
+
+    def settings(self, table_number: int) -> razz.TableSettings:
+        length = Duration(seconds=self.level_seconds)
+        levels = [
+            razz.Level(stakes=razz.Stakes(small_bet=bet, ante=bet // 5) if bet else None, duration=length)
+            for bet in self.terms.levels
+        ]
+        return razz.TableSettings(
+            display_name=f"{self.name}, table {table_number}",
+            currency=self.name,
+            tournament=razz.Tournament(start_time=Timestamp(seconds=self.start_time), levels=levels),
+            rules=razz.HouseRules(preset=razz.RULES_PRESET_FULL_TILT),
+            rake=razz.Rake(none=True),
+            seat_count=self.terms.seats,
+            time_to_act=Duration(seconds=30),
+        )
+
+    def deal_after(self) -> Duration:
+        pause = Duration()
+        pause.FromMilliseconds(min(5 * self.level_seconds, 3000))  # Short in a quick game.
+        return pause
+
+
+@dataclass
+class Player:
+    id: str
+    # The position in the draw. Request ids use it, because a player's id can be too long for them.
+    number: int
+    # What the player brings to the next seat.
+    buy_in: int
+    # The chips after the hands that the feed has shown.
+    stack: int
+    # Set from our TakeSeat until the feed has SEAT_LEFT. So a table never has more players than we count.
+    table_id: str | None = None
+    is_leaving: bool = False
+    is_out: bool = False
+    seats_taken: int = 0
+
+
+def table_id_of(name: str, number: int) -> str:
+    return str(uuid5(NAMESPACE_OID, f"{name}/{number}"))
+
+
+class Director:
+    def __init__(self, dealer: Dealer, plan: Plan, state: Path) -> None:
+        self.dealer, self.plan, self.state = dealer, plan, state
+        chips = plan.terms.chips
+        self.players = {player: Player(player, number, chips, chips) for number, player in enumerate(plan.entrants)}
+        numbers = range(1, math.ceil(len(self.players) / plan.terms.seats) + 1)
+        self.table_numbers = {table_id_of(plan.name, number): number for number in numbers}
+        # Only open tables get players. A breaking table is closed when its last player has left.
+        self.open = list(self.table_numbers)
+        self.breaking: list[str] = []
+        self.hands_ended = dict.fromkeys(self.table_numbers, 0)
+        self.places = directing.Places()
+        self.entries = self.read_feed()
+
+    def run(self) -> None:
+        self.start()
+        self.arrange()
+        while self.open or self.breaking:
+            if self.is_bubble():
+                self.play_hand_for_hand()
+            else:
+                self.follow_entry()
+        self.pay()
+
+    def start(self) -> None:
+        plan = self.plan
+        for table_id, number in self.table_numbers.items():
+            self.dealer.create_table(table_id=table_id, settings=plan.settings(number), request_id="create")
+        if plan.stops_clock is None:
+            plan.stops_clock = directing.stop_in_outages(self.dealer, self.table_numbers)
+            plan.save(self.state)
+        if not plan.stops_clock:
+            print(f"{plan.name} began before an upgrade was finished, so its levels run on in outages", file=sys.stderr)
+        for player in list(self.players.values()):
+            self.admit(player)
+        if self.is_bubble():
+            return
+        # The tables get `deal_after` last. So nobody misses a hand, even if we are late for the start.
+        for table_id in self.table_numbers:
+            self.dealer.update_table(table_id=table_id, settings=razz.TableSettings(deal_after=plan.deal_after()),
+                                     update_mask=FieldMask(paths=["deal_after"]), request_id="start")
+
+    def admit(self, player: Player) -> None:
+        """Gives the player chips and a seat, or the fee back."""
+        name, terms = self.plan.name, self.plan.terms
+        self.dealer.deposit(player_id=player.id, amount=terms.chips, currency=name,
+                            reference=f"{name}: starting chips", request_id=f"{name}-chips")
+        if player.id not in self.plan.refunded:
+            with directing.expecting("PLAYER_SUSPENDED"):
+                self.seat(player)
+                return
+            self.plan.refunded.append(player.id)
+            self.plan.save(self.state)
+        del self.players[player.id]
+        self.dealer.deposit(player_id=player.id, amount=terms.fee, reference=f"{name}: refund",
+                            request_id=f"{name}-refund")
+        # If withdrawals are blocked, the chips stay in the wallet. They have no value.
+        with directing.expecting("PLAYER_SUSPENDED", "BALANCE_TOO_LOW"):
+            self.dealer.withdraw(player_id=player.id, amount=terms.chips, currency=name,
+                                 reference=f"{name}: unused chips", request_id=f"{name}-unused")
+        print(f"{player.id} is suspended, and gets the fee back")
+
+    def read_feed(self) -> Iterator[razz.LogEntry]:
+        for message in self.dealer.feed(self.plan.resume_token):
+            for entry in message.entries:
+                if entry.unreadable.table_id in self.table_numbers:
+                    sys.exit(f"Entry {entry.index} of the feed needs a repair: {entry.unreadable.text}")
+                if (entry.hand.table_id or entry.table_change.table_id) in self.table_numbers:
+                    yield entry
+
+    def follow_entry(self) -> None:
+        """Decide after each entry, not after each message: a restart gets the entries in other batches."""
+        entry = next(self.entries)
+        change = entry.table_change
+        player = self.players.get(change.player_id)
+        if entry.HasField("hand"):
+            self.hands_ended[entry.hand.table_id] = entry.hand.hand_number
+            for result in entry.hand.players:
+                if result.player_id in self.players:
+                    self.players[result.player_id].stack += result.won - result.paid_in
+        elif player and change.type == razz.TABLE_CHANGE_TYPE_CHIPS_ADDED:
+            player.stack += change.chips
+        elif player and change.type == razz.TABLE_CHANGE_TYPE_SEAT_LEFT:
+            player.table_id, player.is_leaving, player.buy_in = None, False, change.chips
+            if change.leave_reason == razz.LEAVE_REASON_ELIMINATED:
+                player.is_out = True
+                self.places.add_elimination(change)
+                print(f"{player.id} is out, {len(self.remaining())} left")
+            self.arrange()
+
+    def remaining(self) -> list[Player]:
+        return [player for player in self.players.values() if not player.is_out]
+
+    def players_at(self, table_id: str) -> list[Player]:
+        return [player for player in self.players.values() if player.table_id == table_id]
+
+    def size(self, table_id: str) -> int:
+        return len(self.players_at(table_id))
+
+    def is_bubble(self) -> bool:
+        """The next player to go out is the last without a prize, and a table could gain by playing slowly."""
+        remaining, terms = len(self.remaining()), self.plan.terms
+        return remaining == len(terms.prizes) + 1 and remaining > terms.seats
+
+    def play_hand_for_hand(self) -> None:
+        print("Hand-for-hand begins")
+        plan = self.plan
+        tables = directing.HandForHand(self.dealer, self.table_numbers, plan.deal_after(), bool(plan.stops_clock))
+        if not plan.rounds:
+            plan.stopped_at, open_hands = tables.begin(self.open + self.breaking)
+            plan.rounds.append(open_hands)
+            plan.save(self.state)
+        self.await_hands(plan.stopped_at)
+        for hands in plan.rounds:
+            self.finish_round(hands)
+        while self.is_bubble():
+            hands = tables.deal({table_id: self.hands_ended[table_id] + 1 for table_id in self.open})
+            if not hands:
+                # Staff have taken a player from a table. The feed tells whom to seat again.
+                self.follow_entry()
+                continue
+            plan.rounds.append(hands)
+            plan.save(self.state)
+            self.finish_round(hands)
+        tables.end(self.open)
+        print("Hand-for-hand ends")
+
+    def finish_round(self, hands: dict[str, int]) -> None:
+        self.await_hands(hands)
+        self.places.end_round(hands)
+
+    def await_hands(self, hands: dict[str, int]) -> None:
+        """Follows the feed until it has these hands, and the eliminations and moves that they lead to."""
+        while any(self.hands_ended[table_id] < number for table_id, number in hands.items()):
+            self.follow_entry()
+        while any(player.is_leaving or player.stack <= 0 for player in self.remaining()):
+            self.follow_entry()
+
+    def arrange(self) -> None:
+        """Breaks the tables that are not needed, seats those who have left a table, and balances the rest."""
+        remaining = self.remaining()
+        needed = math.ceil(len(remaining) / self.plan.terms.seats) if len(remaining) > 1 else 0
+        while len(self.open) > needed:
+            self.break_table(min(self.open, key=self.size))
+        for table_id in [table_id for table_id in self.breaking if not self.size(table_id)]:
+            self.dealer.close_table(table_id=table_id, request_id="close")
+            self.breaking.remove(table_id)
+        if not self.open:
+            return
+        for player in remaining:
+            if player.table_id is None:
+                self.seat(player)
+        # One move at a time: the sizes are not final while somebody is about to leave.
+        largest = max(self.open, key=self.size)
+        is_uneven = self.size(largest) - min(map(self.size, self.open)) > 1
+        if is_uneven and not any(player.is_leaving for player in remaining):
+            self.unseat(min(self.players_at(largest), key=lambda player: player.seats_taken))
+
+    def break_table(self, table_id: str) -> None:
+        print(f"Table {self.table_numbers[table_id]} breaks")
+        self.open.remove(table_id)
+        self.breaking.append(table_id)
+        for player in self.players_at(table_id):
+            if not player.is_leaving:
+                self.unseat(player)
+
+    def seat(self, player: Player) -> None:
+        """The open tables have seats for all remaining players, so the smallest one has a free seat."""
+        player.table_id = min(self.open, key=self.size)
+        player.seats_taken += 1
+        request = razz.TakeSeatRequest(table_id=player.table_id, player_id=player.id, buy_in=player.buy_in,
+                                       request_id=f"seat-{player.number}-{player.seats_taken}")
+        try:
+            self.dealer.take_seat(request, display_name=self.plan.entrants[player.id])
+        except razz.RazzError as error:
+            if error.reason != "FIELD_INVALID":
+                raise
+            # A bad display name must not stop the tournament.
+            print(f"{player.id} plays without a name. {error.reason}: {error.message}", file=sys.stderr)
+            self.dealer.take_seat(request)
+        print(f"{player.id} sits at table {self.table_numbers[player.table_id]} with {player.buy_in}")
+
+    def unseat(self, player: Player) -> None:
+        """The player finishes the hand. The feed then says whether they left with chips, or were eliminated."""
+        player.is_leaving = True
+        # The player can be out already. Then that entry of the feed is still to come.
+        with directing.expecting("NOT_SEATED"):
+            self.dealer.leave_seat(table_id=player.table_id, player_id=player.id, play_on=True,
+                                   request_id=f"leave-{player.number}-{player.seats_taken}")
+
+    def pay(self) -> None:
+        name, terms = self.plan.name, self.plan.terms
+        ranking = self.places.ranking(self.players)
+        for place, player, prize in directing.prizes(ranking, terms.fee * len(self.players), terms.prizes):
+            if prize:
+                self.dealer.deposit(player_id=player, amount=prize, reference=f"{name}: place {place}",
+                                    request_id=f"{name}-prize")
+            print(f"Place {place}: {player} wins {prize}")
+
+
+def new_plan(dealer: Dealer, args: argparse.Namespace) -> Plan:
+    """Checks what it can before a fee is taken."""
+    players = directing.bots.PLAYERS if args.demo else directing.read_players(args.players)
+    terms = Terms.from_options(args)
+    terms.check_totals(len(players))
+    # An older dealer ignores `currency`, and would book the starting chips as cash.
+    if dealer.get_wallet(player_id="house", currency=args.name).wallet.currency != args.name:
+        sys.exit("This dealer has no currencies. Upgrade it first.")
+    # This table does not exist. A caller who could take fees, but not run tables, is refused here.
+    with directing.expecting("TABLE_NOT_FOUND"):
+        dealer.close_table(table_id=table_id_of(args.name, 0), request_id="close")
+    if any(table.table_id == table_id_of(args.name, 1)
+           for table in dealer.each.list_tables(currency=args.name, include_closed=True)):
+        sys.exit(f"The name {args.name} was used before. Choose a new one, or continue with its plan in --state.")
+    plan = Plan(args.name, {}, args.level_seconds, next(dealer.feed()).resume_token, terms, stops_clock=None)
+    for player, display_name in players.items():
+        if directing.is_suspended(dealer, player):
+            print(f"{player} is suspended, and does not play")
+        else:
+            plan.entrants[player] = display_name
+    plan.save(args.state)
+    return plan
+
+
+def saved_plan(args: argparse.Namespace) -> Plan:
+    saved = json.loads(args.state.read_text())
+    plan = Plan(terms=Terms(**saved.pop("terms", asdict(DEFAULTS))), **saved)
+    if plan.name != args.name:
+        sys.exit(f"{args.state} belongs to the tournament {plan.name}. Name another file with --state.")
+    if plan.terms != Terms.from_options(args):
+        sys.exit(f"{plan.name} has begun with other options. Continue it with: {plan.terms}")
+    print(f"Continuing {plan.name} with the players in {args.state}. Other players need a new name.", file=sys.stderr)
+    return plan
+
+
+def register(dealer: Dealer, plan: Plan, args: argparse.Namespace) -> None:
+    """Takes the fees, and draws the order of the players who have paid."""
+    name, fee, paid = plan.name, plan.terms.fee, []
+    excuses = {"BALANCE_TOO_LOW": "cannot pay the fee", "PLAYER_SUSPENDED": "is suspended"}
+    for player, display_name in plan.entrants.items():
+        if args.demo:
+            dealer.deposit(player_id=player, amount=fee, request_id=f"{name}-demo")
+        try:
+            dealer.withdraw(player_id=player, amount=fee, reference=f"{name}: fee", request_id=f"{name}-fee")
+            paid.append((player, display_name))
+        except razz.RazzError as error:
+            if error.reason not in excuses:
+                raise
+            print(f"{player} {excuses[error.reason]}, and does not play")
+    if len(paid) < 2:
+        print("Fewer than two have paid. Each line needs an id, and a space before any name.", file=sys.stderr)
+    random.SystemRandom().shuffle(paid)
+    plan.entrants, plan.start_time = dict(paid), int(time.time()) + args.start_in
+    plan.save(args.state)
+
+
+def parse_arguments() -> argparse.Namespace:
+    parser = argparse.ArgumentParser(description="Direct a tournament. After a crash, run the same command again.")
+    directing.add_access_options(parser)
+    parser.add_argument("name", help="a new name for each tournament; it is also the currency of its chips")
+    who = parser.add_mutually_exclusive_group(required=True)
+    who.add_argument("--players", type=Path, metavar="FILE", help="on each line an id, and optionally a display name")
+    who.add_argument("--demo", action="store_true", help="give 20 bots the cash for the fee, and let them play")
+    parser.add_argument("--state", type=Path, metavar="FILE", help="where the plan is saved (default: NAME.json)")
+    parser.add_argument("--start-in", type=int, default=2, metavar="SECONDS", help="after registration (default: 2)")
+    parser.add_argument("--level-seconds", "--level", type=int, metavar="SECONDS", help="default: 600, 2 with --demo")
+    DEFAULTS.add_options(parser)
+    args = parser.parse_args()
+    args.state = args.state or Path(f"{args.name}.json")
+    if args.level_seconds is None:
+        args.level_seconds = 2 if args.demo else 600
+    if not re.fullmatch("[a-z0-9_-]{1,40}", args.name):
+        parser.error("the name must have 1 to 40 characters from a-z, 0-9, - and _")
+    if not 1 <= args.level_seconds <= 86_400 or not 0 <= args.start_in <= 86_400:
+        parser.error("--level-seconds must be 1 to 86400, and --start-in 0 to 86400")
+    return args
+
+
+def main() -> None:
+    args = parse_arguments()
+    with directing.connect(args) as dealer:
+        plan = saved_plan(args) if args.state.exists() else new_plan(dealer, args)
+        if not plan.start_time:
+            register(dealer, plan, args)
+        if args.demo:
+            directing.bots.start(dealer, plan.name)
+        Director(dealer, plan, args.state).run()
+
+
+if __name__ == "__main__":
+    try:
+        main()
+    except (razz.RazzError, OSError, ValueError) as error:
+        sys.exit(str(error))

@@ -1,0 +1,391 @@
+"""A seamless wallet: you keep the accounts, and chips are at the dealer only while a player sits.
+
+Exit codes: 0 done, 1 not finished (repeat the same command), 2 not accepted, 3 stopped for review, 4 refused.
+"""
+
+import argparse
+import fcntl
+import os
+import re
+import sqlite3
+import sys
+import time
+from contextlib import closing
+from pathlib import Path
+from typing import NamedTuple
+
+import grpc
+import razz.dealer.v1 as razz
+
+MAX_CHIPS = 10**15
+# It marks our deposits and withdrawals, so that a restored file notices those that it has lost.
+REFERENCE = "seamless"
+# Other errors, such as an expired token, do not decide a payment.
+REFUSALS = (grpc.StatusCode.FAILED_PRECONDITION, grpc.StatusCode.INVALID_ARGUMENT, grpc.StatusCode.NOT_FOUND)
+DISAGREEMENTS = ("RESUME_TOKEN_INVALID", "LOG_FORKED", "REQUEST_ID_REUSED")
+KINDS = {
+    razz.TRANSFER_TYPE_DEPOSIT: "deposit",
+    razz.TRANSFER_TYPE_BUY_IN: "seat",
+    razz.TRANSFER_TYPE_WITHDRAWAL: "withdraw",
+}
+# A call is new, then sent, then answered or refused. It is booked when the feed shows it, also after a refusal.
+# A refused call is never sent again. So a call that must succeed one day stays sent, with the reason.
+SCHEMA = """
+PRAGMA synchronous = EXTRA;
+BEGIN;
+CREATE TABLE IF NOT EXISTS feed (currency, token, review);
+CREATE TABLE IF NOT EXISTS accounts (player PRIMARY KEY, balance CHECK (typeof(balance) = 'integer'));
+CREATE TABLE IF NOT EXISTS payments (id PRIMARY KEY, command, player, amount, table_id, seat, name);
+CREATE TABLE IF NOT EXISTS calls (id, player, kind, amount, state, reason, PRIMARY KEY (id, player, kind));
+CREATE INDEX IF NOT EXISTS calls_by_state ON calls (state);
+"""
+
+
+class Stop(Exception):
+    code, words = 1, "not finished"
+
+
+class NotAccepted(Stop):
+    """This command has saved no payment."""
+
+    code, words = 2, "not accepted"
+
+
+class Review(Stop):
+    """The two sides disagree about the past. Going on could pay twice."""
+
+    code, words = 3, "stopped for review"
+
+
+class Refused(Stop):
+    code, words = 4, "refused"
+
+
+class Payment(NamedTuple):
+    id: str
+    command: str
+    player: str
+    amount: int
+    table_id: str
+    seat: int
+    name: str
+
+    def check(self) -> None:
+        if not re.fullmatch("(?!back-|out-|late-)[!-~]{1,59}", self.id):
+            raise NotAccepted("Give an id of 1 to 59 ASCII characters without spaces, not back-*, out-* or late-*.")
+        if not re.fullmatch("[!-~]{1,64}", self.player) or self.player == "house":
+            raise NotAccepted("Give a player of 1 to 64 ASCII characters without spaces, but not 'house'.")
+        if not 0 < (abs(self.amount) if self.command == "fund" else self.amount) <= MAX_CHIPS:
+            raise NotAccepted("Give 1 to 10^15 chips.")
+
+
+class Call(NamedTuple):
+    id: str
+    player: str
+    kind: str
+    amount: int
+    state: str = "new"
+    reason: str = ""
+
+    def __str__(self) -> str:
+        return f"{self.kind} {self.id} {self.player} {self.amount} {self.reason}".rstrip()
+
+
+class Books:
+    """Your side. It never calls the dealer. Whoever changes it opens the transaction."""
+
+    def __init__(self, db: sqlite3.Connection, currency: str) -> None:
+        self.db, self.currency = db, currency
+        with db:
+            db.executescript(SCHEMA)
+            db.execute("INSERT INTO feed SELECT ?, '', '' WHERE NOT EXISTS (SELECT * FROM feed)", (currency,))
+        (saved,) = db.execute("SELECT currency FROM feed").fetchone()
+        if saved != currency:
+            raise NotAccepted(f"This file has the currency '{saved}'. Use one file for each currency.")
+
+    def balance(self, player: str) -> int:
+        row = self.db.execute("SELECT balance FROM accounts WHERE player = ?", (player,)).fetchone()
+        return row[0] if row else 0
+
+    def payment(self, payment_id: str) -> Payment | None:
+        row = self.db.execute("SELECT * FROM payments WHERE id = ?", (payment_id,)).fetchone()
+        return Payment(*row) if row else None
+
+    def calls(self, condition: str, *values: object) -> list[Call]:
+        return [Call(*row) for row in self.db.execute(f"SELECT * FROM calls WHERE {condition} ORDER BY rowid", values)]
+
+    def open_calls(self) -> list[Call]:
+        return self.calls("state IN ('new', 'sent', 'answered')")
+
+    def credit(self, player: str, amount: int) -> None:
+        self.db.execute("INSERT OR IGNORE INTO accounts VALUES (?, 0)", (player,))
+        self.db.execute("UPDATE accounts SET balance = balance + ? WHERE player = ?", (amount, player))
+
+    def queue(self, call: Call) -> None:
+        self.db.execute("INSERT INTO calls VALUES (?, ?, ?, ?, ?, ?)", call)
+
+    def mark(self, call: Call, state: str, reason: str = "") -> None:
+        self.db.execute("UPDATE calls SET state = ?, reason = ? WHERE id = ? AND player = ? AND kind = ?",
+                        (state, reason, call.id, call.player, call.kind))
+
+    def accept(self, payment: Payment) -> None:
+        change = payment.amount if payment.command == "fund" else -payment.amount
+        if change < 0 and (balance := self.balance(payment.player)) < -change:
+            raise NotAccepted(f"{payment.player} has only {balance} chips.")
+        self.db.execute("INSERT INTO payments VALUES (?, ?, ?, ?, ?, ?, ?)", payment)
+        self.credit(payment.player, change)
+        if payment.command != "fund":
+            self.queue(Call(payment.id, payment.player, "deposit", payment.amount))
+
+    def on_refusal(self, call: Call, reason: str) -> None:
+        if not self.payment(call.id):
+            self.mark(call, "sent", reason)
+            return
+        self.mark(call, "refused", reason)
+        if call.kind == "deposit":
+            self.credit(call.player, call.amount)
+        else:
+            self.queue(Call(f"back-{call.id}", call.player, "withdraw", call.amount))
+
+    def on_entry(self, entry: razz.LogEntry) -> None:
+        transfer, lost = entry.transfer, entry.unreadable
+        if entry.HasField("unreadable"):
+            is_foreign = lost.currency != self.currency if lost.player_id else lost.table_id or lost.hand_id
+            if not is_foreign:
+                raise Review(f"Entry {entry.index} of the feed is unreadable, and may be a transfer of ours.")
+        elif entry.HasField("transfer") and transfer.currency == self.currency:
+            if transfer.type == razz.TRANSFER_TYPE_CASH_OUT:
+                self.queue(Call(f"out-{transfer.seq}", transfer.player_id, "withdraw", transfer.amount))
+            elif call := self.cause_of(transfer):
+                self.book(call)
+
+    def cause_of(self, transfer: razz.Transfer) -> Call | None:
+        """Our call that has made this transfer. None if somebody else has made it."""
+        if transfer.type == razz.TRANSFER_TYPE_BUY_IN:
+            payment = self.payment(transfer.request_id)
+            if not payment or (payment.player, payment.table_id) != (transfer.player_id, transfer.table_id):
+                return None
+        elif transfer.reference != REFERENCE:
+            return None
+        seen = Call(transfer.request_id, transfer.player_id, KINDS[transfer.type], abs(transfer.amount))
+        found = self.calls("id = ? AND player = ? AND kind = ? AND amount = ?", *seen[:4])
+        if not found or found[0].state in ("new", "booked"):
+            raise Review(f"The dealer has a transfer that this file has not sent: {seen}")
+        return found[0]
+
+    def book(self, call: Call) -> None:
+        self.mark(call, "booked", call.reason if call.state == "refused" else "")
+        if call.kind == "withdraw":
+            self.credit(call.player, call.amount)
+        elif call.state == "refused":
+            # A late copy has succeeded. The refund may be paid or on its way, so it stands, and the player pays again.
+            self.credit(call.player, -call.amount)
+            if call.kind == "deposit":
+                self.queue(Call(f"back-{call.id}", call.player, "withdraw", call.amount))
+            else:
+                # The seat has taken chips that another call needs.
+                self.queue(Call(f"late-{call.id}", call.player, "deposit", call.amount))
+        elif call.kind == "deposit" and self.payment(call.id):
+            self.queue(Call(call.id, call.player, "seat", call.amount))
+
+    def require_seated(self, payment: Payment) -> None:
+        last = self.calls("id = ?", payment.id)[-1]
+        if last.state == "sent":
+            raise Stop(last.reason)
+        if (last.kind, last.state) != ("seat", "booked"):
+            raise Refused(last.reason)
+
+
+class Cashier:
+    """Makes the calls that the books ask for, and gives them the feed."""
+
+    def __init__(self, books: Books, args: argparse.Namespace) -> None:
+        self.books, self.db = books, books.db
+        self.tried: set[tuple[str, str, str]] = set()
+        self.timeout, self.heard_at = args.timeout, time.monotonic()
+        self.dealer = razz.Client(
+            args.address,
+            token=args.token_file.read_text if args.token_file else None,
+            tls=grpc.ssl_channel_credentials(args.ca.read_bytes()) if args.ca else None,
+            timeout=args.timeout,
+            on_retry=self.limit_retries,
+        )
+
+    def limit_retries(self, error: razz.RazzError) -> None:
+        """The library would resume the feed for ever, while we hold the lock."""
+        if time.monotonic() - self.heard_at > self.timeout:
+            raise error
+
+    def end_of_feed(self) -> str:
+        """The token after all that is committed now."""
+        with self.dealer.watch_log(from_now=True) as stream:
+            return next(stream).resume_token
+
+    def read_feed(self) -> None:
+        (token,) = self.db.execute("SELECT token FROM feed").fetchone()
+        if token == (end := self.end_of_feed()):
+            return
+        with self.dealer.watch_log(resume_token=token) as stream:
+            for message in stream:
+                self.heard_at = time.monotonic()
+                if message.resume_token == token:
+                    # A restore may have taken away the end that we wait for.
+                    end = self.end_of_feed()
+                token = message.resume_token
+                with self.db:
+                    for entry in message.entries:
+                        self.books.on_entry(entry)
+                    self.db.execute("UPDATE feed SET token = ?", (token,))
+                if end in (token, *(entry.resume_token for entry in message.entries)):
+                    return
+
+    def request(self, call: Call) -> None:
+        payment = self.books.payment(call.id) if call.kind == "seat" else None
+        if not payment:
+            move = self.dealer.deposit if call.kind == "deposit" else self.dealer.withdraw
+            move(request_id=call.id, player_id=call.player, amount=call.amount,
+                 currency=self.books.currency, reference=REFERENCE)
+        elif payment.command == "sit":
+            self.dealer.take_seat(request_id=call.id, player_id=call.player, buy_in=call.amount,
+                                  table_id=payment.table_id, seat=payment.seat, display_name=payment.name)
+        else:
+            self.dealer.add_chips(request_id=call.id, player_id=call.player, amount=call.amount,
+                                  table_id=payment.table_id)
+
+    def send(self, call: Call) -> None:
+        self.tried.add(call[:3])
+        with self.db:
+            self.books.mark(call, "sent", call.reason)
+        with self.db:
+            try:
+                self.request(call)
+                self.books.mark(call, "answered")
+            except razz.RazzError as error:
+                if error.reason == "RECORD_DAMAGED":
+                    # One damaged wallet or table must not hold up all players.
+                    self.books.mark(call, "sent", error.reason)
+                elif is_refusal(error):
+                    self.books.on_refusal(call, str(error.reason))
+                else:
+                    raise
+        self.heard_at = time.monotonic()
+
+    def sync(self) -> None:
+        """Tries each open call once in a run. Withdrawals go last, or a queued one could take the chips of a buy-in."""
+        while True:
+            self.read_feed()
+            if lost := self.books.calls("state = 'answered'"):
+                raise Review(f"The dealer has lost a transfer: {lost[0]}")
+            if not (calls := [call for call in self.books.open_calls() if call[:3] not in self.tried]):
+                return
+            for call in [call for call in calls if call.kind != "withdraw"] or calls:
+                self.send(call)
+
+    def check_table(self, table_id: str) -> None:
+        """A table of another currency would take its chips from another wallet."""
+        try:
+            table = self.dealer.get_table(table_id=table_id).table
+        except razz.RazzError as error:
+            if is_refusal(error):
+                raise NotAccepted(error) from error
+            raise
+        if table.settings.currency != self.books.currency:
+            raise NotAccepted(f"Choose a table with the currency '{self.books.currency}'.")
+
+    def pay(self, payment: Payment) -> None:
+        payment.check()
+        if not (saved := self.books.payment(payment.id)):
+            if payment.command != "fund":
+                self.check_table(payment.table_id)
+            with self.db:
+                self.books.accept(payment)
+        elif saved != payment:
+            raise NotAccepted(f"{payment.id} is another payment. Use a new id.")
+        if payment.command != "fund":
+            self.sync()
+            self.books.require_seated(payment)
+
+
+def is_refusal(error: razz.RazzError) -> bool:
+    return error.code in REFUSALS and error.reason not in (None, *DISAGREEMENTS)
+
+
+def run(books: Books, args: argparse.Namespace) -> None:
+    if args.command == "status":
+        for row in books.db.execute("SELECT player, balance FROM accounts ORDER BY player"):
+            print("account:", *row)
+    (review,) = books.db.execute("SELECT review FROM feed").fetchone()
+    if review and args.command != "resume":
+        raise Review(review)
+    if args.command == "status":
+        return
+    cashier = Cashier(books, args)
+    try:
+        with books.db:
+            books.db.execute("UPDATE feed SET review = '' WHERE review != ''")
+        cashier.sync()
+        if "id" in args:
+            cashier.pay(Payment(*(getattr(args, field) for field in Payment._fields)))
+    except (Review, razz.RazzError) as error:
+        if isinstance(error, razz.RazzError) and error.reason not in DISAGREEMENTS:
+            raise
+        with books.db:
+            books.db.execute("UPDATE feed SET review = ?", (str(error),))
+        raise Review(error) from error
+    finally:
+        cashier.dealer.close()
+
+
+def parse(words: list[str]) -> argparse.Namespace:
+    parser = argparse.ArgumentParser(description=__doc__)
+    parser.add_argument("address", help="HOST:PORT, or https://HOST:PORT")
+    parser.add_argument("file", type=Path, help="the SQLite file with the accounts")
+    parser.add_argument("currency", help="a currency that only this file uses")
+    parser.add_argument("--token-file", type=Path, metavar="FILE", default=os.environ.get("RAZZ_TOKEN_FILE") or None,
+                        help="a token with the roles platform and cashier (default: RAZZ_TOKEN_FILE)")
+    parser.add_argument("--ca", type=Path, metavar="FILE", help="your own authority for TLS")
+    parser.add_argument("--timeout", type=float, default=30, metavar="SECONDS", help="how long to retry (default: 30)")
+    parser.set_defaults(table_id="", seat=0, name="")
+    commands = parser.add_subparsers(dest="command", required=True)
+    fund = commands.add_parser("fund", help="credit an account, or debit it with a negative amount")
+    sit = commands.add_parser("sit", help="debit an account, and seat the player")
+    add = commands.add_parser("add", help="debit an account, and add the chips to the player's seat")
+    for command in (fund, sit, add):
+        command.add_argument("id", help="a new one for each payment, and the same one for a repeat")
+        command.add_argument("player")
+        command.add_argument("amount", type=int)
+    for command in (sit, add):
+        command.add_argument("table_id")
+    sit.add_argument("--seat", type=int, choices=range(1, 9), default=0)
+    sit.add_argument("--name", default="", help="the display name")
+    commands.add_parser("sync", help="finish open payments, and credit cash-outs")
+    commands.add_parser("status", help="print the accounts and the queue, without calling the dealer")
+    commands.add_parser("resume", help="end a stop for review, and sync")
+    args = parser.parse_args(words)
+    if not re.fullmatch("[a-z0-9_-]{0,40}", args.currency):
+        parser.error("a currency has up to 40 characters from a-z, 0-9, - and _")
+    if args.command in ("status", "resume") and not args.file.exists():
+        parser.error(f"there is no file {args.file}")
+    return args
+
+
+def main(words: list[str]) -> int:
+    args = parse(words)
+    try:
+        with Path(f"{args.file.resolve()}.lock").open("a") as lock, closing(sqlite3.connect(args.file)) as db:
+            fcntl.flock(lock, fcntl.LOCK_EX)
+            books = Books(db, args.currency)
+            try:
+                run(books, args)
+            finally:
+                for call in books.open_calls():
+                    print("queued:", call)
+    except (Stop, razz.RazzError, OSError, ValueError, sqlite3.Error) as error:
+        stop = error if isinstance(error, Stop) else Stop(error)
+        print(f"{stop.words}: {stop}", file=sys.stderr)
+        return stop.code
+    return 0
+
+
+if __name__ == "__main__":
+    sys.exit(main(sys.argv[1:]))

@@ -1,0 +1,76 @@
+#!/usr/bin/env python3
+"""Verifies evidence files offline, as specified in docs/audit/evidence-format.md. It also takes proof files and
+folders. Needs only the standard library, and the files beside it.
+
+Exit codes: 0 all files hold, 1 one is false (the first word says why), 2 one cannot be read, or is unchecked.
+"""
+
+import argparse
+import os
+import sys
+from collections.abc import Sequence
+from pathlib import Path
+
+from evidence.batch import Batch, Trusted
+from evidence.folders import Found, read
+from evidence.keys import keys_in, text_of
+from evidence.receipts import Receipts
+from evidence.report import Report, complain
+from verify_proof import copied, exactly
+
+
+def verify(paths: list[Path], trusted: Trusted) -> int:
+    found, report = Found(paths, trusted.receipts.has_file), Report()
+    for path, why in found.errors:
+        report.unreadable(path, why)
+    for path in found.skipped:
+        report.skipped(path)
+    batch = Batch(trusted, report)
+    batch.verify(found.files)
+    are_several = found.files != paths or len(paths) > 1
+    if are_several:
+        print(report.summary())
+    if trusted.receipts.paths or (are_several and batch.tally.has_pledge):
+        print(*batch.tally.summary(), sep="\n")
+    return report.exit_code()
+
+
+def run(
+    paths: list[str],
+    keys: list[str] | None,
+    root: str | None,
+    card_key: Path | None,
+    lone_proof: bool = False,
+    receipts: Sequence[Path] = (),
+) -> int:
+    """`lone_proof` is for `verify_proof.py --proof`, where a key does not change the answer for a proof file."""
+    default_key = os.environ.get("RAZZ_VERIFIER_KEY", "").strip()
+    keys = keys or ([default_key] if default_key else [])
+    try:
+        trusted = Trusted(
+            keys=[key for argument in keys for key in keys_in(argument)],
+            root=None if root is None else exactly(32, copied(root).hex()),
+            secret_key=None if card_key is None else exactly(32, text_of(read(card_key, 1024)).strip()),
+            receipts=Receipts(receipts),
+            needs_root=bool(keys) and not lone_proof,
+        )
+    except (ValueError, OSError) as error:
+        complain(str(error))
+        return 2
+    return verify([Path(path) for path in paths], trusted)
+
+
+def main(argv: list[str]) -> int:
+    parser = argparse.ArgumentParser(description="Verify evidence of hands.")
+    parser.add_argument("files", metavar="FILE", nargs="+", help="evidence, proofs, or folders of them")
+    parser.add_argument("--verifier-key", metavar="KEY", action="append", help="the key of the log, or a file with it")
+    parser.add_argument("--root", metavar="ROOT", help="the deck_root from the service, in hexadecimal or base64")
+    parser.add_argument("--card-key", metavar="FILE", type=Path, help="your secret key, to check your sealed cards")
+    about_receipts = "the receipts of your cutting program; repeat it for each device"
+    parser.add_argument("--receipts", metavar="FILE", type=Path, action="append", default=[], help=about_receipts)
+    args = parser.parse_intermixed_args(argv)
+    return run(args.files, args.verifier_key, args.root, args.card_key, receipts=args.receipts)
+
+
+if __name__ == "__main__":
+    sys.exit(main(sys.argv[1:]))

@@ -1,0 +1,56 @@
+"""The programs of docs/examples work as copies, and at the paths in this folder that released manuals name.
+
+test_director.py and test_seamless.py run copies of their programs against a dealer.
+"""
+
+import subprocess
+import sys
+import unittest
+from pathlib import Path
+from tempfile import TemporaryDirectory
+
+ROOT = Path(__file__).resolve().parents[3]
+EXAMPLES, LINKS = ROOT / "docs/examples", ROOT / "tests/clients/python"
+RELEASE = ROOT / "tests/compat/2f066a2"
+# What each program needs beside it, its arguments, and a pattern for its output.
+PROGRAMS = {
+    "director.py": ([], ["--help"], "Direct a tournament"),
+    "seamless.py": ([], ["--help"], "A seamless wallet"),
+    "verify_proof.py": ([], ["--vectors", ROOT / "tests/clients/vectors.json"], ", 0 wrong"),
+    "open_cards.py": (["verify_proof.py"], ["--vectors", ROOT / "tests/clients/sealed-cards.json"], ", 0 wrong"),
+    "verify_evidence.py": (
+        ["evidence", "verify_proof.py", "open_cards.py"],
+        [RELEASE / "sqlite/evidence/player.json", "--verifier-key", RELEASE / "sqlite/kept/verifier-key"],
+        "^PROVED",
+    ),
+}
+
+
+class Examples(unittest.TestCase):
+    def python(self, folder: Path, *arguments: str | Path) -> str:
+        done = subprocess.run([sys.executable, "-BE", *arguments], cwd=folder, capture_output=True, text=True)
+        self.assertEqual(done.returncode, 0, done.stdout + done.stderr)
+        return done.stdout
+
+    def test_a_copy_from_either_folder_runs_outside_the_repository(self) -> None:
+        for source in (EXAMPLES, LINKS):
+            for program, (needs, arguments, expected) in PROGRAMS.items():
+                with self.subTest(source / program), TemporaryDirectory() as folder:
+                    for path in (source / name for name in (program, *needs)):
+                        subprocess.run(["cp", *(["-RL"] if path.is_dir() else []), path, folder], check=True)
+                    self.assertRegex(self.python(Path(folder), program, *arguments), expected)
+
+    def test_the_old_paths_run(self) -> None:
+        for program, (_, arguments, expected) in PROGRAMS.items():
+            with self.subTest(program):
+                self.assertRegex(self.python(ROOT, LINKS / program, *arguments), expected)
+
+    def test_the_old_paths_import_the_same_files(self) -> None:
+        files = [*PROGRAMS, "evidence/batch.py"]
+        modules = [file.removesuffix(".py").replace("/", ".") for file in files]
+        found = self.python(LINKS, "-c", "\n".join(f"import {name}; print({name}.__file__)" for name in modules))
+        self.assertEqual([Path(line).resolve() for line in found.splitlines()], [EXAMPLES / file for file in files])
+
+
+if __name__ == "__main__":
+    unittest.main()
