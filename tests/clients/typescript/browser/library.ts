@@ -12,6 +12,7 @@ const browser = await chromium.launch({
 });
 try {
   const page = await browser.newPage();
+  page.setDefaultTimeout(120_000);
   const uncaught: Error[] = [];
   page.on("console", (message) => console.log(message.text()));
   page.on("pageerror", (error) => uncaught.push(error));

@@ -18,10 +18,11 @@ const browser = await chromium.launch({
 });
 try {
   const page = await browser.newPage();
+  page.setDefaultTimeout(120_000);
   page.on("pageerror", (error) => console.error(error));
   await page.goto(`http://127.0.0.1:${port}/?service=http://${address}`);
   await page.addScriptTag({ content: script.outputFiles[0].text });
-  equal(await page.locator("body:not(:empty)").textContent({ timeout: 120_000 }), "ok");
+  equal(await page.locator("body:not(:empty)").textContent(), "ok");
 } finally {
   await browser.close();
   server.close();

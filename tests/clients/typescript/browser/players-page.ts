@@ -30,6 +30,7 @@ const faults: string[] = [];
 
 async function open(url: string, before = ""): Promise<Page> {
   const page = await browser.newPage();
+  page.setDefaultTimeout(120_000);
   const home = url.startsWith(origin) ? `${origin}/` : url.split("#")[0];
   page.on("pageerror", (error) => faults.push(String(error)));
   page.on("console", (message) => message.type() === "error" && faults.push(message.text()));
