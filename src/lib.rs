@@ -2,7 +2,7 @@
 //!
 //! [`engine`] has the rules, as plain functions over plain data. [`dealer`] carries out requests and commits them to a
 //! [`store`]. [`grpc`] serves the API, and [`client`] calls it. The manual is in `docs/` of the repository: begin with
-//! `docs/internals/architecture.md`.
+//! `docs/architecture.md`.
 
 pub mod audit;
 pub mod cli;

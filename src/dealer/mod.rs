@@ -3,10 +3,10 @@
 //! In one process, the commands of a table run one after the other. Other dealers may change the same table at the same
 //! time: then the database accepts one of them, and the others decide again on the new state.
 //!
-//! The folders are floors. Each uses only those below it, and the files beside this one.
+//! The folders are layers. Each uses only those below it, and the files beside this one.
 //! `tests/tidy/floors.rs` checks that.
 //!
-//! | floor | job |
+//! | layer | job |
 //! | --- | --- |
 //! | `jobs` | what the dealer does without a request |
 //! | `command`, `query` | requests that change something, and requests that only read |

@@ -3,6 +3,13 @@
 //! No index covers every filter: a hand has its currency only through its table, and exports go by the ends of hands.
 //! Which index is the shortest way depends on the data. So a search walks all that apply, in turns, until one of them
 //! completes the page. It costs a few times the shortest way, and each statement reads a limited number of rows.
+//!
+//! More indexes would add writes to every hand. Without them, the costs are as follows, and
+//! `tests/service/store/search/costs.rs` counts the reads:
+//! - A page in a rare currency grows with the page size and with the number of tables in that currency.
+//! - An export reads about as many hands as it writes. When it resumes, it reads the hands that have ended since, or
+//!   those that match its filter, whichever are fewer.
+//! - Two filters that each match many hands, but few together, cost as much as the more selective one.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::{Range, RangeInclusive};

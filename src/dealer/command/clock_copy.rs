@@ -1,4 +1,8 @@
 //! Brings the clock of a tournament up to date, and copies it to one table.
+//!
+//! No hand is dealt with a stale copy: each deal reads the shared clock first, and its commit conflicts with a later
+//! copy. A copy carries the clock's version, which must grow, so an old copy cannot replace a new one. After a crash,
+//! any dealer's background job finishes the copies of each clock whose `copied` column is behind.
 
 use std::sync::Arc;
 

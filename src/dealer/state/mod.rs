@@ -36,7 +36,7 @@ use crate::store::staff::StaffStore;
 use crate::store::{Store, StoreError};
 use crate::world::World;
 
-/// What all floors of a dealer share. Only this folder adds methods to it, so none of them can call a higher floor.
+/// What all layers of a dealer share. Only this folder adds methods to it, so none of them can call a higher layer.
 pub(super) struct State {
     pub store: Arc<dyn Store>,
     pub world: World,

@@ -3,7 +3,7 @@
 //! Dealers connect as a member of `razz_dealer`, which can add records but not change them. The schema belongs to
 //! another role, which migrates it.
 //!
-//! Each floor uses only those before it: `clock`, `error`, `settings`, `values` and `warnings`; then `link`; then
+//! Each layer uses only those before it: `clock`, `error`, `settings`, `values` and `warnings`; then `link`; then
 //! `migrate`, `notify`, `read` and `write`; then [`PostgresStore`], with its traits in `store`, `deck_keys`,
 //! `log`, `reports`, `staff`, `tournaments`, `wallet_lists` and `webhooks`.
 
