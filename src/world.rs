@@ -5,7 +5,7 @@ pub(crate) mod panics;
 use std::fmt;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicI64, AtomicU64, Ordering};
-use std::time::{Duration, Instant, SystemTime};
+use std::time::{Duration, SystemTime};
 
 use chacha20::ChaCha20Rng;
 use chacha20::rand_core::{Rng, SeedableRng};
@@ -127,13 +127,14 @@ impl fmt::Debug for World {
 
 /// Measures how long something takes. Setting the clock of the day does not change it.
 #[derive(Clone, Copy, Debug)]
-pub struct Stopwatch(Instant);
+// The clock of tokio, so that it agrees with the timers in a test that pauses them.
+pub struct Stopwatch(tokio::time::Instant);
 
 impl Stopwatch {
     /// Begins now.
     #[expect(clippy::disallowed_methods, reason = "this is the one place that reads the clock")]
     pub fn start() -> Stopwatch {
-        Stopwatch(Instant::now())
+        Stopwatch(tokio::time::Instant::now())
     }
 
     /// The time since then.

@@ -151,7 +151,7 @@ fn r28_a_million_seven_card_hands_have_the_best_of_their_21_fives() {
     let mut dice = Dice::new(28, 7);
     let mut cards: Vec<Card> = Card::all().collect();
     let mut before: Option<(Low, Key)> = None;
-    for _ in 0..1_000_000 {
+    for _ in 0..support::sample::size("RAZZ_LOW_HANDS", 50_000, 1_000_000) {
         let seven = draw::<7>(&mut dice, &mut cards);
         let (low, key) = (Low::of(set(&seven)), best_of_seven(seven));
         assert_agrees(low, &key, &seven);

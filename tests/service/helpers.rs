@@ -10,6 +10,7 @@ use support::wait::{eventually_blocking, eventually_within};
 const SHORT: Duration = Duration::from_millis(20);
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs Postgres: tests/run"]
 async fn a_faulty_store_keeps_the_signed_log_and_the_check_of_durability() {
     let ground = Ground::server().await;
     let store = Faulty::new(ground.store().await, Fault::Waits, 0);

@@ -1,7 +1,7 @@
 //! The tests of the running service, by subject. They use real sockets, databases and processes, so most of their time
 //! is spent waiting. They are built without optimisation: put code that computes much into `tests/support`.
 //!
-//! Run them with `tests/run --test service`, which builds `razz-dealer` and starts a Postgres server.
+//! `cargo test` runs those on SQLite. The others say in their `#[ignore]` what they need, and `tests/run` runs them.
 
 mod api;
 mod audit;

@@ -17,6 +17,7 @@ mod scheduler;
 mod seats;
 mod tables;
 mod toggles;
+mod watch;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::rc::Rc;
@@ -38,7 +39,7 @@ use tables::TABLES;
 /// How many records a run makes. Then the next one begins, with the next seed.
 const RUN: u64 = 20_000;
 
-/// How many records all runs make. `tests/run --long` makes a million.
+/// How many records all runs of a full sample make. `tests/run --long` makes a million.
 const ACTIONS: u64 = 250_000;
 
 /// The steps between two turns of the log.
@@ -164,7 +165,7 @@ fn fingerprint(fleet: &Fleet) -> Hash {
 
 #[test]
 fn many_dealers_play_as_one_whatever_goes_wrong() {
-    let actions = number("RAZZ_SIMULATION_ACTIONS").unwrap_or(ACTIONS);
+    let actions = support::sample::size("RAZZ_SIMULATION_ACTIONS", 1, ACTIONS);
     let first = number("RAZZ_SIMULATION_SEED").unwrap_or(1);
     let (next, done) = (AtomicU64::new(first), AtomicU64::new(0));
     let met = Mutex::new(BTreeSet::new());

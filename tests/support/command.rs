@@ -1,19 +1,22 @@
 //! The real command, as a separate process on 127.0.0.1. Each test stops the processes that it started.
 
 use std::io::{BufRead, BufReader, Read};
-use std::net::SocketAddr;
+use std::net::{SocketAddr, TcpListener};
 use std::path::Path;
 use std::process::{Child, Command, ExitStatus, Output, Stdio};
-use std::sync::{Arc, Mutex, mpsc};
+use std::sync::atomic::{AtomicU16, Ordering};
+use std::sync::{Arc, LazyLock, Mutex, mpsc};
 use std::thread;
 use std::time::Duration;
 
 use razz_dealer::client::Client;
+use razz_dealer::world::World;
 
+pub use crate::program::program;
 use crate::wait::{PATIENCE, eventually_blocking};
 
-/// How long `serve` may take to end.
-const SHUTDOWN: Duration = Duration::from_secs(20);
+/// How long `serve` may take to end. This is below the webhook timeout of the tests, which it must not wait for.
+const SHUTDOWN: Duration = Duration::from_mins(1);
 /// How long a tool may run. Some check thousands of hands, or install a server.
 const TOOL: Duration = Duration::from_mins(10);
 
@@ -24,12 +27,6 @@ pub struct Ended {
     pub err: String,
 }
 
-/// The path of `razz-dealer`. Cargo does not build it for the tests of another package, so a binary that is merely
-/// found in the target folder could be stale. `tests/run` builds it, and then sets the variable.
-pub fn program() -> String {
-    std::env::var("RAZZ_DEALER").expect("RAZZ_DEALER is not set: run the tests by tests/run, which builds the program")
-}
-
 /// The command with these arguments, and without environment variables that would configure it.
 pub fn command(args: &[&str]) -> Command {
     command_of(&program(), args)
@@ -38,14 +35,11 @@ pub fn command(args: &[&str]) -> Command {
 /// The same for another build.
 pub fn command_of(program: &str, args: &[&str]) -> Command {
     let mut command = Command::new(program);
-    let telemetry = ["RAZZ_METRICS_LISTEN", "OTEL_EXPORTER_OTLP_ENDPOINT"];
-    let names = ["RAZZ_CONFIG", "RAZZ_LISTEN", "RAZZ_DATABASE", "RAZZ_KEY_FILE", "RAZZ_LOG", "RAZZ_LOG_JSON"];
-    for name in names.into_iter().chain(telemetry) {
-        command.env_remove(name);
+    for name in std::env::vars_os().filter_map(|(name, _)| name.into_string().ok()) {
+        if name.starts_with("RAZZ_") || name.starts_with("OTEL_") || name.to_lowercase().ends_with("_proxy") {
+            command.env_remove(name);
+        }
     }
-    command.env_remove("RAZZ_TLOG_KEY_FILE").env_remove("RAZZ_VERIFIER_KEY");
-    command.env_remove("RAZZ_TOKEN_KEYS").env_remove("RAZZ_TOKEN_FILE");
-    command.env_remove("RAZZ_TRUST_CALLERS").env_remove("RAZZ_GRPC_WEB_ORIGINS").env_remove("RAZZ_MAX_CONNECTIONS");
     command.args(args).stdin(Stdio::null()).stdout(Stdio::piped()).stderr(Stdio::piped());
     command
 }
@@ -253,4 +247,16 @@ impl Drop for Serve {
 fn address(log: &str) -> Option<SocketAddr> {
     let mut lines = log.lines().filter_map(|line| serde_json::from_str::<serde_json::Value>(line).ok());
     lines.find_map(|line| Some(line["fields"]["address"].as_str()?.parse().expect("an address")))
+}
+
+/// A free address, for a process that cannot use port 0. No other test of this run gets it, and its port is below those
+/// that the system assigns. So it stays free until the process starts, and during a restart.
+pub fn free_address() -> SocketAddr {
+    const PORTS: u16 = 12_000;
+    // The random start keeps two runs on one machine apart.
+    static NEXT: LazyLock<AtomicU16> =
+        LazyLock::new(|| (u16::from_be_bytes(World::system().random().expect("randomness")) % PORTS).into());
+    let ports = (0..PORTS).map(|_| 20_000 + NEXT.fetch_add(1, Ordering::Relaxed) % PORTS);
+    let mut addresses = ports.map(|port| SocketAddr::from(([127, 0, 0, 1], port)));
+    addresses.find(|address| TcpListener::bind(address).is_ok()).expect("a free port")
 }

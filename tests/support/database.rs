@@ -4,6 +4,7 @@
 use std::path::{Path, PathBuf};
 use std::process::{Child, Command, Stdio};
 use std::sync::Arc;
+use std::time::Duration;
 
 use razz_dealer::store::postgres::{PostgresSettings, PostgresStore, migrate};
 use razz_dealer::world::World;
@@ -16,6 +17,9 @@ use crate::wait::PATIENCE;
 /// The environment variable with the URL of the server's superuser. `tests/run` sets it.
 const SERVER: &str = "RAZZ_TEST_POSTGRES_URL";
 
+/// How long a dealer waits for a connection, unless its test is about that limit.
+pub const CONNECTION_WAIT: Duration = Duration::from_secs(30);
+
 static TEMPLATE: OnceCell<String> = OnceCell::const_new();
 
 /// A database for one test. It is deleted at the end.
@@ -26,7 +30,7 @@ pub struct Database {
 
 fn server() -> String {
     std::env::var(SERVER)
-        .unwrap_or_else(|_| panic!("{SERVER} is not set: run the tests by tests/run, which starts a Postgres server"))
+        .unwrap_or_else(|_| panic!("{SERVER} is not set: this test needs Postgres, which tests/run starts"))
 }
 
 /// The URL of a database on this server, for this role. `None` is the superuser.
@@ -133,7 +137,12 @@ impl Database {
 
     /// Like [`Database::store`], but not shared.
     pub async fn connect(&self) -> PostgresStore {
-        PostgresStore::open(PostgresSettings::new(&self.dealer())).await.expect("a store")
+        PostgresStore::open(self.settings()).await.expect("a store")
+    }
+
+    /// The defaults of `serve`, except for the wait for a connection: a busy machine can need more than two seconds.
+    pub fn settings(&self) -> PostgresSettings {
+        PostgresSettings { acquire_timeout: CONNECTION_WAIT, ..PostgresSettings::new(&self.dealer()) }
     }
 }
 
@@ -190,6 +199,8 @@ impl Cluster {
     }
 
     fn new(verb: &str, more: &[&Path]) -> Cluster {
+        // Without this, a test that lacks its `#[ignore]` would pass `cargo test` wherever Postgres is installed.
+        server();
         let folder = tempfile::Builder::new().prefix("razz-cluster-").tempdir().expect("a folder").keep();
         let keeper = tests_postgres("keep", &[&folder]).stdin(Stdio::piped()).spawn().expect("the keeper starts");
         let mut cluster = Cluster { folder, url: String::new(), keeper };

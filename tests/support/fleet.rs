@@ -16,7 +16,7 @@ use sqlx::{Connection, PgConnection};
 use tempfile::TempDir;
 
 use crate::command::{Serve, command, run};
-use crate::database::Database;
+use crate::database::{CONNECTION_WAIT, Database};
 use crate::scene::{Scene, decks};
 use crate::wait::eventually;
 
@@ -59,7 +59,7 @@ impl Fleet {
 
     /// Starts a service over this database, as a process.
     pub fn serve(&self) -> Serve {
-        self.serve_at(&self.database.dealer(), &[])
+        self.serve_at(&self.database.dealer(), &["--database-wait-ms", &CONNECTION_WAIT.as_millis().to_string()])
     }
 
     /// Like [`Fleet::serve`], but with this URL for the database, and with more options.
@@ -71,7 +71,7 @@ impl Fleet {
 
     /// Starts a dealer inside the test. It deals the decks of this seed.
     pub async fn member(&self, seed: u64) -> Scene {
-        self.member_by(PostgresSettings::new(&self.database.dealer()), seed).await
+        self.member_by(self.database.settings(), seed).await
     }
 
     /// Like [`Fleet::member`], with these settings for the store.

@@ -121,9 +121,9 @@ impl Forged {
         Some(forged)
     }
 
-    /// All honest hands.
+    /// The honest hands of the first 5,000 seeds. The bound makes a search fail instead of hang if nothing matches.
     pub fn randoms() -> impl Iterator<Item = Forged> {
-        (0..).filter_map(Forged::random)
+        (0..5_000).filter_map(Forged::random)
     }
 
     pub fn opening(&mut self) -> &mut Opening {

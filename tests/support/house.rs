@@ -127,21 +127,30 @@ impl Ground {
     }
 }
 
-/// Runs tests on both kinds of store.
+/// Runs each test on SQLite and on Postgres. A test that needs more than its database gives the reasons for `#[ignore]`
+/// after its name: `name: ["for SQLite", "for Postgres"]`.
 #[macro_export]
 macro_rules! on_both {
-    ($($promise:ident),+ $(,)?) => {
+    ($($test:ident $(: [$sqlite:literal, $postgres:literal])?),+ $(,)?) => {
         mod over_sqlite {
             $(#[tokio::test(flavor = "multi_thread")]
-            async fn $promise() {
-                super::$promise(&$crate::house::Ground::file()).await;
+            $(#[ignore = $sqlite])?
+            async fn $test() {
+                super::$test(&$crate::house::Ground::file()).await;
             })+
         }
         mod over_postgres {
-            $(#[tokio::test(flavor = "multi_thread")]
-            async fn $promise() {
-                super::$promise(&$crate::house::Ground::server().await).await;
-            })+
+            $($crate::on_both!(@postgres $test $($postgres)?);)+
+        }
+    };
+    (@postgres $test:ident) => {
+        $crate::on_both!(@postgres $test "needs Postgres: tests/run");
+    };
+    (@postgres $test:ident $reason:literal) => {
+        #[tokio::test(flavor = "multi_thread")]
+        #[ignore = $reason]
+        async fn $test() {
+            super::$test(&$crate::house::Ground::server().await).await;
         }
     };
 }

@@ -174,6 +174,6 @@ pub fn recorded(recorded: &RecordedHand, usual: Preset) -> Played {
 }
 
 /// How many random hands the service plays again, or `PokerKit` reads. `RAZZ_EXPORT_HANDS` sets both.
-pub fn hands(usual: usize) -> usize {
-    std::env::var("RAZZ_EXPORT_HANDS").map_or(usual, |text| text.parse().expect("a number"))
+pub fn hands(full: usize) -> usize {
+    crate::sample::size("RAZZ_EXPORT_HANDS", full / 5, full)
 }

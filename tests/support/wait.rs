@@ -78,7 +78,7 @@ pub fn eventually<C: Check>(what: &str, check: impl AsyncFnMut() -> C) -> impl F
     eventually_within(PATIENCE, what, check)
 }
 
-/// [`eventually`] with a limit of its own.
+/// [`eventually`] with a limit of its own. A test with a short limit needs an idle machine, or a paused clock.
 #[track_caller]
 pub fn eventually_within<C: Check>(
     limit: Duration,
@@ -119,16 +119,3 @@ pub trait InTime: Future + Sized {
 }
 
 impl<F: Future> InTime for F {}
-
-/// Makes a test of an async function that measures time. `tests/run` runs no other service test beside it.
-#[macro_export]
-macro_rules! alone {
-    ($($test:ident),+ $(,)?) => {
-        mod alone {
-            $(#[tokio::test(flavor = "multi_thread")]
-            async fn $test() {
-                super::$test().await;
-            })+
-        }
-    };
-}

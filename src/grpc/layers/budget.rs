@@ -280,7 +280,7 @@ mod tests {
     }
 
     /// A caller can have three lists at a time here. They begin although none of them ends.
-    #[tokio::test]
+    #[tokio::test(start_paused = true)]
     async fn a_caller_has_a_limited_number_of_lists_at_a_time() {
         let all = Allowance { rate: 0, calls: 1_000, streams: 0 };
         let callers = Arc::new(CallerLimits::new(Allowances { player: all, platform: all, lists: 3 }));

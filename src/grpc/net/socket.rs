@@ -239,7 +239,7 @@ impl AsyncWrite for Connection {
 mod tests {
     use super::*;
 
-    #[tokio::test]
+    #[tokio::test(start_paused = true)]
     async fn who_sends_too_much_must_pause() {
         let mut limit = ReadLimit::new();
         limit.add(64 * 1024);

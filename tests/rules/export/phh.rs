@@ -8,9 +8,6 @@ use razz_dealer::ledger::results;
 use support::phh::{SHOWDOWN, changed, read};
 use support::played::{SEED, hands, random, randoms, recorded};
 
-/// How many random hands the engine plays again, at least.
-const HANDS: usize = 10_000;
-
 /// The lines that must be the same when the hand is played again by other players at another time.
 fn lasting(text: &str) -> Vec<&str> {
     let other = ["hand =", "table =", "players =", "year =", "month =", "day =", "time ="];
@@ -23,7 +20,8 @@ fn lasting(text: &str) -> Vec<&str> {
 #[test]
 fn random_hands_are_the_same_when_they_are_played_again() {
     let (mut file, for_pokerkit) = (String::new(), hands(1_000));
-    for (index, played) in randoms(SEED, true, HANDS.max(for_pokerkit)).enumerate() {
+    let replayed = support::sample::size("RAZZ_REPLAYED_HANDS", 500, 10_000);
+    for (index, played) in randoms(SEED, true, replayed.max(for_pokerkit)).enumerate() {
         let text = phh::write(&played.ended).expect("it was settled");
         let again = recorded(&read(&text).expect("a hand"), Preset::Romanian);
         let again = phh::write(&again.ended).expect("it was settled");

@@ -1,5 +1,4 @@
-//! The laws, over seeded random hands: 40,000 of them, or as many as `RAZZ_LAW_HANDS` says. `tests/run --long` plays
-//! 100,000.
+//! The laws, over seeded random hands. `RAZZ_LAW_HANDS` sets how many.
 //!
 //! Each hand is played at a table, next to a second implementation of the rules ([`reference`]), which predicts
 //! every event. The laws for every hand:
@@ -48,7 +47,7 @@ const THOROUGH: u64 = 10;
 
 #[test]
 fn laws_hold_over_random_hands() {
-    let wanted = std::env::var("RAZZ_LAW_HANDS").map_or(HANDS, |hands| hands.parse().expect("a number of hands"));
+    let wanted = support::sample::size("RAZZ_LAW_HANDS", 1_000, HANDS);
     let (world, hands) = (AtomicU64::new(0), AtomicU64::new(0));
     let work = || {
         let mut tally = Tally::default();

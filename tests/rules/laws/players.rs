@@ -37,7 +37,7 @@ fn opening(count: u64, stack: u64, rules: Preset) -> Arc<Opening> {
 /// `RAZZ_DEALT_HANDS` says how many: `tests/run --long` deals a million.
 #[test]
 fn r3_no_card_comes_twice_in_many_hands_of_eight() {
-    let hands = std::env::var("RAZZ_DEALT_HANDS").map_or(100_000, |hands| hands.parse().expect("a number of hands"));
+    let hands = support::sample::size("RAZZ_DEALT_HANDS", 2_000, 100_000);
     let threads = std::thread::available_parallelism().map_or(2, usize::from) as u64;
     let deal = Command::Deal(opening(8, 1, Preset::Wsop));
     let some =

@@ -22,7 +22,7 @@ use crate::run;
 /// Runs the verifier in Python: its exit code, and all that it prints.
 fn python(args: &[&str]) -> (Option<i32>, String) {
     let mut command = Command::new("python3");
-    command.arg("-BS").arg(clients().join("python/verify_proof.py")).args(args);
+    command.arg("-BS").arg(support::root().join("docs/examples/verify_proof.py")).args(args);
     let ended = command.output_in_time().expect("python3 is needed for this test");
     let printed = [ended.stdout, ended.stderr].concat();
     (ended.status.code(), String::from_utf8(printed).expect("text"))
@@ -35,6 +35,7 @@ fn python_agrees(vectors: &Path) {
 }
 
 #[test]
+#[ignore = "needs Python: tests/run"]
 fn the_verifier_in_python_agrees_on_the_vectors() {
     python_agrees(&clients().join("vectors.json"));
     // And it would say so if it did not: one digit of a leaf, and one verdict.
@@ -62,6 +63,7 @@ fn random_hand(rng: &mut ChaCha20Rng, scripted: bool) -> Bound {
 
 /// Fresh decks at every run: what both verifiers say of their proofs and of tampered ones is the same.
 #[test]
+#[ignore = "needs Python: tests/run"]
 fn the_verifier_in_python_agrees_on_fresh_decks() {
     let seed = World::system().random::<32>().expect("entropy");
     let mut rng = ChaCha20Rng::from_seed(seed);
@@ -109,6 +111,7 @@ fn both(args: &[&str]) -> (Option<i32>, String) {
 
 /// Anybody can write a file whose proof fits its own root.
 #[test]
+#[ignore = "needs Python: tests/run"]
 fn a_file_alone_proves_nothing_about_the_real_hand() {
     let folder = tempfile::tempdir().expect("a folder");
     let path = folder.path().join("proof.json").display().to_string();
@@ -125,6 +128,7 @@ fn a_file_alone_proves_nothing_about_the_real_hand() {
 }
 
 #[test]
+#[ignore = "needs Python: tests/run"]
 fn both_commands_end_alike() {
     let folder = tempfile::tempdir().expect("a folder");
     let path = folder.path().join("proof.json").display().to_string();

@@ -51,7 +51,7 @@ fn no_two_hashes_share_a_label() {
 
 #[test]
 fn no_leaf_can_be_made_from_what_is_published() {
-    for seed in 0..8_u8 {
+    for seed in 0..support::sample::size("RAZZ_GUESSED_DECKS", 1, 8) {
         let seed = Seed::new([seed; 32]);
         let deck = order(&seed);
         let commitment = Commitment::new(OF, &deck, &SaltsKey::of(&seed));

@@ -13,7 +13,7 @@ use support::command::OutputInTime;
 
 use super::file::{Bound, hex};
 use super::tamper::below;
-use super::{clients, text, word_of};
+use super::{text, word_of};
 
 const READ: bool = true;
 const UNREADABLE: bool = false;
@@ -115,7 +115,7 @@ for path in sys.argv[1:]:
 fn verdicts(files: &[Vec<u8>]) -> Vec<String> {
     let folder = tempfile::tempdir().expect("a folder");
     let mut command = Command::new("python3");
-    command.current_dir(clients().join("python")).args(["-BS", "-c", EACH]);
+    command.current_dir(support::root().join("docs/examples")).args(["-BS", "-c", EACH]);
     for (number, file) in files.iter().enumerate() {
         let path = folder.path().join(number.to_string());
         fs::write(&path, file).expect("written");
@@ -143,6 +143,7 @@ fn proofs() -> [String; 2] {
 }
 
 #[test]
+#[ignore = "needs Python: tests/run"]
 fn both_verifiers_read_the_same_files() {
     let [card, several] = proofs();
     let mut files: Vec<(Vec<u8>, bool)> = Vec::new();
@@ -215,6 +216,7 @@ const SCRAPS: &[&[u8]] = &[
 
 /// Fresh files at every run, most of them broken: whatever is not in the table above.
 #[test]
+#[ignore = "needs Python: tests/run"]
 fn both_verifiers_say_the_same_of_scribbled_files() {
     let seed = World::system().random::<32>().expect("entropy");
     let mut rng = ChaCha20Rng::from_seed(seed);

@@ -14,12 +14,14 @@ fn club(bond: Bond) -> Plan {
 }
 
 #[test]
+#[ignore = "needs a large sample: tests/run"]
 fn eight_of_ten_blatant_pairs_of_each_kind_are_found() {
     let score = score([room(101, 1000, 1.0)]);
     assert!(score.found.iter().all(|&found| found >= 8) && score.honest <= 1, "{score:?}");
 }
 
 #[test]
+#[ignore = "needs a large sample: tests/run"]
 fn an_honest_room_has_at_most_one_flag() {
     let verdict = examine(facts(&room(102, 1000, 0.0)));
     assert!(verdict.tested_pairs > 500 && verdict.pairs.len() <= 1, "{verdict:?}");

@@ -140,6 +140,7 @@ async fn a_bad_cut_is_refused_and_the_hand_still_waits(ground: &Ground) {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs Postgres: tests/run"]
 async fn cut_time_waits_for_the_end_of_an_upgrade() {
     let ground = Ground::server().await;
     let from_release = "CREATE OR REPLACE FUNCTION razz_oldest_dealer() RETURNS bigint LANGUAGE sql RETURN 11";

@@ -128,6 +128,7 @@ async fn wrong_fields() {
 }
 
 #[tokio::test]
+#[ignore = "needs Postgres: tests/run"]
 async fn quiet_openings_during_an_upgrade() {
     let ground = Ground::server().await;
     run(&ground.url(), "CREATE OR REPLACE FUNCTION razz_oldest_dealer() RETURNS bigint LANGUAGE sql RETURN 2").await;

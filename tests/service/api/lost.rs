@@ -2,7 +2,6 @@
 //! answer. Repeating the call returns an answer, and changes nothing.
 
 use std::sync::Arc;
-use std::time::Duration;
 
 use razz_dealer::pb;
 use razz_dealer::store::Store;
@@ -11,6 +10,7 @@ use support::database::Database;
 use support::faults::{Fault, Faulty};
 use support::requests::fresh;
 use support::scene::Scene;
+use support::wait::InTime;
 
 use super::calls::change;
 use super::repeats::{Calls, all_calls};
@@ -57,6 +57,7 @@ async fn an_answer_lost_over_a_file_is_had_by_a_repeat() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs Postgres: tests/run"]
 async fn an_answer_lost_over_a_server_is_had_by_a_repeat() {
     let database = Database::fresh().await;
     every_answer_is_had_by_a_repeat(database.store().await).await;
@@ -75,8 +76,7 @@ async fn a_caller_that_goes_away_leaves_no_old_picture(store: Arc<dyn Store>) {
         answer = call.send(&s, &id) => panic!("{answer:?}"),
         () = faulty.dies() => {}
     }
-    let look = tokio::time::timeout(Duration::from_secs(10), s.latest());
-    let hand = look.await.expect("the table does not wait for that caller");
+    let hand = s.latest().in_time("a read, which must not wait for that caller").await;
     assert_eq!(hand.seq, dealt.seq + 1, "the committed action is visible");
     let second = s.choose(&hand).expect("an act");
     let second = s.act(second).await;
@@ -93,6 +93,7 @@ async fn a_caller_goes_away_over_a_file() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs Postgres: tests/run"]
 async fn a_caller_goes_away_over_a_server() {
     let database = Database::fresh().await;
     a_caller_that_goes_away_leaves_no_old_picture(database.store().await).await;
@@ -100,6 +101,7 @@ async fn a_caller_goes_away_over_a_server() {
 
 /// A dealer that has not heard of the next hand still answers a repeat with the hand that the request names.
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs Postgres: tests/run"]
 async fn a_repeat_at_a_dealer_that_is_behind_shows_the_hand_that_it_names() {
     let database = Database::fresh().await;
     let mut behind = Scene::over(database.store().await).await;

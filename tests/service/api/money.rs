@@ -97,6 +97,7 @@ async fn the_house_collects_its_rake() {
 
 /// A dealer whose role is no member of `razz_cashier` does everything but bring chips in and take them out.
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs Postgres: tests/run"]
 async fn a_dealer_that_is_no_cashier() {
     let database = Database::fresh().await;
     let mut cashier = Scene::over(database.store().await).await;

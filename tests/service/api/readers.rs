@@ -3,7 +3,6 @@
 
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
-use std::time::Duration;
 
 use razz_dealer::client::{Client, reason};
 use razz_dealer::dealer::{Crowd, DealerError, Decks, HandAnswer, RequestContext, TableRequest};
@@ -16,7 +15,7 @@ use razz_dealer::world::World;
 use support::faults::{Fault, Faulty};
 use support::house::{Ground, House, TABLE, act, chips, context, key, player, seat, settings, viewer};
 use support::on_both;
-use support::wait::eventually;
+use support::wait::{InTime, eventually};
 use tokio::task::JoinSet;
 
 /// A house whose store can have this fault at a commit.
@@ -57,7 +56,7 @@ async fn a_command_under_way_delays_no_reader(ground: &Ground) {
         let tables = house.dealer.lobby(&LobbyFilter::default(), None, 10).await.expect("tables");
         (hand.tip, house.table().await.tip, tables.tables.len())
     };
-    let seen = tokio::time::timeout(Duration::from_secs(5), read).await.expect("no reader waits for the commit");
+    let seen = read.in_time("the readers, while the commit is held back").await;
     assert_eq!(seen, (dealt.tip, seated, 1), "what is not committed is not shown");
     faulty.release();
     let acted = act.await.expect("it ends").expect("a legal action");

@@ -186,6 +186,7 @@ async fn wrong_fields_are_refused() {
 
 /// A released dealer ignores these fields: it would book play money as cash.
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs Postgres: tests/run"]
 async fn what_older_dealers_do_not_know_waits_for_the_end_of_the_upgrade() {
     let ground = Ground::server().await;
     run(&ground.url(), "CREATE OR REPLACE FUNCTION razz_oldest_dealer() RETURNS bigint LANGUAGE sql RETURN 6").await;

@@ -110,17 +110,14 @@ fn verify(program: &str, case: &Value, has_receipt: bool) -> Ended {
 }
 
 fn cases() -> Vec<Value> {
-    let Ok(text) = std::fs::read(support::root().join("../shared/cut/vectors.json")) else {
-        assert!(std::env::var("CI").as_deref() != Ok("true"), "../shared/cut/vectors.json is missing");
-        eprintln!("not run: ../shared/cut/vectors.json is missing");
-        return Vec::new();
-    };
+    let text = std::fs::read(support::root().join("../shared/cut/vectors.json")).expect("the vectors of the cut");
     let cases: Vec<Value> = list(&serde_json::from_slice::<Value>(&text).expect("JSON")["cases"]).cloned().collect();
     assert_eq!(cases.len(), 16);
     cases
 }
 
 #[test]
+#[ignore = "needs ../shared: tests/run"]
 fn each_vector_gets_its_positions_its_cards_and_its_verdict() {
     for case in cases() {
         let (name, expected) = (&case["name"], case["expected"].as_str().expect("a word"));
@@ -147,11 +144,20 @@ fn each_vector_gets_its_positions_its_cards_and_its_verdict() {
 }
 
 #[test]
-#[ignore = "it needs a build of the release: run tests/upgrade/release"]
-fn a_released_verifier_cannot_read_a_cut_hand() {
+#[ignore = "needs ../shared and a build of a release: tests/upgrade/release"]
+fn a_released_verifier_agrees_or_cannot_read_a_cut_hand() {
     let release = std::env::var("RAZZ_RELEASED_DEALER").expect("the release");
+    let knows_cuts =
+        Running::spawn(command_of(&release, &["verify", "--help"])).ended(PATIENCE).out.contains("--receipts");
     for case in cases() {
-        let ended = verify(&release, &case, false);
+        let ended = verify(&release, &case, knows_cuts);
+        if knows_cuts {
+            let code = i32::from(!case["cards"].is_object());
+            let word = case["expected"].as_str().expect("a word");
+            let start = if code == 0 { format!("PROVED: hand.json\nCut: {word}.") } else { word.to_owned() };
+            assert!(ended.code == Some(code) && ended.out.starts_with(&start), "{}: {}", case["name"], ended.out);
+            continue;
+        }
         // The first release reads no evidence at all.
         let says_why = ["Use a newer razz-dealer", "unexpected argument"].iter().any(|why| ended.err.contains(why));
         assert!(ended.code == Some(2) && says_why, "{}: {}{}", case["name"], ended.out, ended.err);

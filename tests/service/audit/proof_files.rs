@@ -12,12 +12,13 @@ const TESTS: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/..");
 /// `razz-dealer verify` and the verifier in Python.
 fn verifiers(path: &str) -> [Command; 2] {
     let mut python = Command::new("python3");
-    python.args(["-BS", &format!("{TESTS}/clients/python/verify_proof.py"), "--proof", path]);
+    python.args(["-BS", &format!("{TESTS}/../docs/examples/verify_proof.py"), "--proof", path]);
     python.stdout(Stdio::piped()).stderr(Stdio::piped());
     [command(&["verify", "--proof", path]), python]
 }
 
 #[test]
+#[ignore = "needs Python: tests/run"]
 fn both_verifiers_take_and_refuse_the_same_files() {
     let proof = fs::read_to_string(format!("{TESTS}/compat/00c8bfa/proofs/card.json")).expect("a proof");
     let marked = format!("\u{feff}{proof}");
@@ -52,6 +53,7 @@ fn both_verifiers_take_and_refuse_the_same_files() {
 }
 
 #[test]
+#[ignore = "needs Python: tests/run"]
 fn both_verifiers_refuse_endless_input() {
     for mut verifier in verifiers("/dev/stdin") {
         let mut child = verifier.stdin(Stdio::piped()).spawn().expect("it starts");

@@ -29,7 +29,7 @@ fn clients() -> PathBuf {
 
 fn python(args: &[&str]) -> (Option<i32>, String) {
     let mut command = Command::new("python3");
-    command.arg("-BS").arg(clients().join("python/open_cards.py")).args(args);
+    command.arg("-BS").arg(support::root().join("docs/examples/open_cards.py")).args(args);
     let ended = command.output_in_time().expect("python3 is needed for this test");
     (ended.status.code(), String::from_utf8(ended.stdout).expect("UTF-8"))
 }
@@ -54,6 +54,7 @@ fn some_cards() -> Vec<Revealed> {
 
 /// The texts were sealed by a Python program that shares no code with this crate.
 #[test]
+#[ignore = "needs Python: tests/run"]
 fn the_vectors_come_out_as_they_say_in_both() {
     let path = clients().join("sealed-cards.json");
     let vectors: Value = serde_json::from_str(&fs::read_to_string(&path).expect("the vectors")).expect("JSON");
@@ -199,6 +200,7 @@ fn of_hand(id: &str) -> HandRef {
 }
 
 #[tokio::test]
+#[ignore = "needs Python: tests/run"]
 async fn a_keyed_players_cards_leave_only_sealed() {
     let secret = CardSecret::new([0x42; 32]);
     let mut s = keyed(&secret).await;

@@ -81,6 +81,7 @@ async fn it_plays_through_several_addresses() {
 }
 
 #[test]
+#[ignore = "needs an idle machine: tests/run"]
 fn watchers_get_the_updates_of_another_load() {
     let folder = tempfile::tempdir().expect("a folder");
     let serve = Serve::start(&folder.path().join("load.db"));
@@ -127,6 +128,7 @@ fn it_repeats_the_measurement_for_each_line_at_the_same_tables() {
 }
 
 #[test]
+#[ignore = "needs an idle machine: tests/run"]
 fn each_echo_gives_a_ratio() {
     let folder = tempfile::tempdir().expect("a folder");
     let scratch = format!("sqlite:{}", folder.path().join("scratch.db").display());

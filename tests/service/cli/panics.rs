@@ -46,7 +46,7 @@ fn only_a_panic_in_the_background_ends_the_process() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-#[ignore = "the second process of the test above"]
+#[ignore = "helper of only_a_panic_in_the_background_ends_the_process"]
 async fn serve_and_panic() {
     let place = std::env::var(PLACE).expect("a place");
     let serve = cli::run(Cli::parse_from(["razz-dealer", "serve", "--listen", "127.0.0.1:0"]));

@@ -15,6 +15,7 @@ use crate::network::certificates::Authority;
 const TLS: &str = "--tls-certificate server.pem --tls-key server.key";
 
 #[test]
+#[ignore = "needs openssl: tests/run"]
 fn a_wrong_start_is_refused_with_advice() {
     let folder = folder();
     Authority::new(folder.path(), "ca").sign("server", 2);
@@ -49,6 +50,7 @@ async fn serve_gives_its_console_the_key_of_its_log() {
 }
 
 #[tokio::test]
+#[ignore = "needs openssl: tests/run"]
 async fn the_console_takes_no_rights_and_no_address_from_its_environment() {
     let (folder, auditor) = (folder(), token(Role::Auditor, "ada"));
     Authority::new(folder.path(), "ca").sign("server", 2);
@@ -87,6 +89,7 @@ async fn status_over_tls(authority: &Authority, address: SocketAddr, token: &str
 }
 
 #[tokio::test]
+#[ignore = "needs openssl: tests/run"]
 async fn both_consoles_check_tokens_over_tls() {
     let folder = folder();
     let authority = Authority::new(folder.path(), "ca");

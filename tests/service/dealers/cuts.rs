@@ -24,6 +24,7 @@ async fn seat_cutters(client: &mut Client, millis: i32, players: i32) {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs Postgres: tests/run"]
 async fn cuts_that_reach_two_dealers_at_once_all_count_once() {
     let fleet = Fleet::fresh().await;
     let mut members = fleet.members(2, 44).await;

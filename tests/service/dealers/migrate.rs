@@ -4,6 +4,7 @@ use support::command;
 use support::database::{Cluster, run, url};
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs Postgres: tests/run"]
 async fn the_owner_needs_no_more_rights_than_the_schema_does() {
     let cluster = Cluster::start();
     for sql in ["CREATE ROLE plain LOGIN", "CREATE DATABASE razz"] {

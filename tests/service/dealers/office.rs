@@ -88,12 +88,14 @@ async fn play_beside_waiting_reads(fleet: &Fleet, url: &str, options: &[&str], c
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs Postgres: tests/run"]
 async fn the_game_goes_on_beside_waiting_reads() {
     let fleet = Fleet::fresh().await;
     play_beside_waiting_reads(&fleet, &fleet.database.dealer(), &[], &CASES).await;
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs Postgres and pgbouncer: tests/run"]
 async fn reads_end_with_their_callers_behind_a_pooler() {
     let (fleet, pooler) = (Fleet::fresh().await, Pooler::start());
     let url = pooler.through(&fleet.database.dealer());
@@ -102,6 +104,7 @@ async fn reads_end_with_their_callers_behind_a_pooler() {
 
 /// These reads load a table whose last hand is old, and hold a permit of the game.
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs Postgres: tests/run"]
 async fn an_old_hand_does_not_wait_for_its_locked_month() {
     let fleet = Fleet::fresh().await;
     let store = fleet.database.store().await;

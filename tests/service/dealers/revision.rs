@@ -69,6 +69,7 @@ async fn written(house: &House, hand: u64) -> (u32, u32) {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs Postgres: tests/run"]
 async fn the_new_rules_begin_with_the_first_hand_after_the_upgrade_is_finished() {
     let ground = Ground::server().await;
     let as_after_an_upgrade = "CREATE OR REPLACE FUNCTION razz_oldest_dealer() RETURNS bigint LANGUAGE sql RETURN 1";
@@ -96,6 +97,7 @@ async fn the_new_rules_begin_with_the_first_hand_after_the_upgrade_is_finished()
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs Postgres: tests/run"]
 async fn an_action_never_asks_whether_the_upgrade_is_finished() {
     let ground = Ground::server().await;
     let first = House::seated(&ground, settings(), 2).await;

@@ -8,6 +8,7 @@ use support::house::{Ground, House, key, settings};
 const RESTART: &str = "ALTER SEQUENCE hand_ends RESTART; ALTER TABLE tlog_queue ALTER id RESTART";
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs Postgres: tests/run"]
 async fn no_number_is_used_twice() {
     let ground = Ground::server().await;
     // No job runs, so all leaves stay in the queue.

@@ -5,7 +5,6 @@ use std::path::Path;
 
 use razz_dealer::client::reason;
 use razz_dealer::pb;
-use rustix::process::{Pid, Resource, Rlimit, prlimit};
 use support::command::{Serve, command, run};
 use support::database::{self, Database};
 use support::fleet::Fleet;
@@ -43,8 +42,11 @@ async fn fails_until_mended(serve: Serve, cause: &str, mend: impl AsyncFnOnce())
     assert_eq!(serve.terminate(), Some(0));
 }
 
+#[cfg(target_os = "linux")]
 #[tokio::test(flavor = "multi_thread")]
 async fn sqlite_without_room_is_not_ready() {
+    use rustix::process::{Pid, Resource, Rlimit, prlimit};
+
     let folder = tempfile::tempdir().expect("a folder");
     let path = folder.path().join("x.db");
     let serve = Serve::start(&path);
@@ -76,6 +78,7 @@ async fn postgres_fails(breaks: &str, cause: &str, mends: &str) {
 
 /// Only root can give a server a small disk. So triggers raise the error that the server reports for a full one.
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs Postgres: tests/run"]
 async fn postgres_without_room_is_not_ready() {
     let full = "CREATE FUNCTION is_full() RETURNS trigger LANGUAGE plpgsql AS $$ BEGIN \
                     RAISE disk_full USING MESSAGE = 'could not extend file: No space left on device'; END $$; \
@@ -85,6 +88,7 @@ async fn postgres_without_room_is_not_ready() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs Postgres: tests/run"]
 async fn postgres_that_is_read_only_is_not_ready() {
     let read_only = "ALTER ROLE dealer IN DATABASE {} SET default_transaction_read_only = on";
     postgres_fails(read_only, "read-only", "ALTER ROLE dealer IN DATABASE {} RESET ALL").await;
@@ -145,6 +149,7 @@ fn a_new_house_can_be_started_on_purpose() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs Postgres: tests/run"]
 async fn missing_keys_of_ended_hands_are_reported() {
     let fleet = Fleet::fresh().await;
     let [old, new] = ["old.key", "new.key"].map(|name| fleet.path(name).display().to_string());

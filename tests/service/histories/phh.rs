@@ -46,7 +46,7 @@ async fn sample_hands_survive_an_export() {
 /// `RAZZ_RECORDED_HANDS` names folders with `.phh` files, with colons between them. Their exports are written to
 /// `target/tmp/recorded.phhs`, for `PokerKit`.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-#[ignore = "it needs recorded hands: set RAZZ_RECORDED_HANDS"]
+#[ignore = "needs recorded hands: tests/run"]
 async fn recorded_hands_survive_an_export() {
     let mut texts = Vec::new();
     let folders = std::env::var_os("RAZZ_RECORDED_HANDS").expect("RAZZ_RECORDED_HANDS is set");

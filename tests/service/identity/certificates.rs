@@ -19,6 +19,7 @@ fn certificate(names: &str) -> Vec<u8> {
 }
 
 #[test]
+#[ignore = "needs openssl: tests/run"]
 fn one_uri_of_a_certificate_says_who_calls() {
     let of = |names: &str| Caller::of_certificate(&certificate(names));
     let caller =

@@ -46,6 +46,7 @@ async fn caller_is_refused(serve: &Serve, token: &str) {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs openssl: tests/run"]
 async fn auth0() {
     const NAMESPACED: &str = "https://poker.example/roles";
     let (issuer, api) = ("https://poker.eu.auth0.example/", "https://dealer.poker.example");
@@ -76,6 +77,7 @@ async fn auth0() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs openssl: tests/run"]
 async fn keycloak() {
     let folder = tempfile::tempdir().expect("a folder");
     let file = folder.path().join("razz.toml");
@@ -98,6 +100,7 @@ async fn keycloak() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs openssl: tests/run"]
 async fn cognito() {
     let variables = [("RAZZ_TOKEN_ROLES_CLAIM", "cognito:groups,scope"), ("RAZZ_TOKEN_CLIENT_ID", "app,lobby,")];
     let usual = json!({

@@ -8,6 +8,7 @@ use support::command::{Running, Serve, command, run};
 use support::wait::PATIENCE;
 
 #[test]
+#[ignore = "needs an idle machine: tests/run"]
 fn an_operator_issues_tokens_and_serves_everybody_who_has_one() {
     let folder = tempfile::tempdir().expect("a folder");
     let path = |name: &str| folder.path().join(name).display().to_string();

@@ -9,6 +9,7 @@ use support::wait::PATIENCE;
 const PASSWORD: &str = "p@ss/w:rd?#%41 ,&=$(x)+";
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs Postgres: tests/run"]
 async fn the_password_of_the_database_can_have_any_character() {
     let cluster = Cluster::start();
     let database = cluster.database().await;

@@ -14,6 +14,7 @@ fn of_key(number: u8) -> String {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs openssl: tests/run"]
 async fn a_new_key_is_fetched_and_invented_ones_cause_few_downloads() {
     let provider = Provider::start().await;
     provider.publish(&[key(1).public()]);
@@ -41,6 +42,7 @@ async fn a_new_key_is_fetched_and_invented_ones_cause_few_downloads() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs openssl: tests/run"]
 async fn a_set_may_end_with_its_connection() {
     let provider = Provider::start().await;
     provider.answer_with(&[format!("HTTP/1.0 200 OK\r\n\r\n{}", json!({ "keys": [key(1).public()] }))]);
@@ -48,6 +50,7 @@ async fn a_set_may_end_with_its_connection() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs openssl: tests/run"]
 async fn the_last_good_set_stays() {
     let provider = Provider::start().await;
     for (answers, words) in [
@@ -68,6 +71,7 @@ async fn the_last_good_set_stays() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs openssl: tests/run"]
 async fn weak_and_unknown_keys_are_skipped_with_a_warning() {
     let (provider, rsa) = (Provider::start().await, RsaKey::new());
     let mut padded = rsa.public("padded");
@@ -96,6 +100,7 @@ async fn weak_and_unknown_keys_are_skipped_with_a_warning() {
 
 /// The exit code is 3 if a restart may help.
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs openssl: tests/run"]
 async fn a_dealer_does_not_start_without_keys() {
     let (provider, stranger) = (Provider::start().await, Provider::start().await);
     let (url, plain) = (&provider.url, provider.url.replace("https", "http"));

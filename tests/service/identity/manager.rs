@@ -95,6 +95,7 @@ async fn no_setting_uncovers_cards_or_hurries_a_player_on_sqlite() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs Postgres: tests/run"]
 async fn no_setting_uncovers_cards_or_hurries_a_player_at_two_dealers() {
     let database = Database::fresh().await;
     let (one, other) = (Guarded::over(database.store().await).await, Guarded::over(database.store().await).await);

@@ -33,6 +33,7 @@ fn download(provider: &Provider, variables: &str, words: &str) {
 
 /// The results are those of curl 7.88 with OpenSSL.
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs openssl: tests/run"]
 async fn a_certificate_is_trusted_as_by_curl() {
     let signed = |by: &str| format!("-CA {by}.crt -CAkey {by}.key -addext basicConstraints=CA:FALSE");
     let (named, own, ca) =
@@ -73,6 +74,7 @@ async fn a_certificate_is_trusted_as_by_curl() {
 
 /// No test has the key of a public authority. But one that only has its name shows whether the real one is known.
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs openssl: tests/run"]
 async fn a_private_authority_is_added_to_the_public_ones() {
     let folder = tempfile::tempdir().expect("a folder");
     let files = std::fs::read_dir("/etc/ssl/certs").expect("the authorities of the system").flatten();
@@ -126,6 +128,7 @@ async fn proxy() -> (String, Arc<Mutex<Vec<String>>>) {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs openssl: tests/run"]
 async fn only_the_option_sets_a_proxy() {
     let (provider, (address, targets)) = (Provider::start().await, proxy().await);
     let tunnels = || std::mem::take(&mut *targets.lock().expect("nobody panics here")).len();

@@ -36,7 +36,7 @@ async fn expect(updates: &mut Updates, expected: &[&str]) {
             texts.extend(update.events.into_iter().map(|event| event.text));
         }
     };
-    timeout(Duration::from_secs(40), read).await.expect("the events");
+    read.in_time("the events").await;
     assert_eq!(texts, expected);
 }
 

@@ -9,6 +9,7 @@ use razz_dealer::identity::Role;
 use razz_dealer::pb;
 use support::http2::{Raw, framed};
 use support::wait::InTime;
+use tonic::{Code, Status};
 
 use super::guarded::{Guarded, TABLE, key, token};
 
@@ -16,6 +17,7 @@ const WATCH: &str = "razz.dealer.v1.WatchService/WatchTable";
 
 /// The stream ends with the token. With a new one, it goes on where it has ended.
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs an idle machine: tests/run"]
 async fn a_stream_ends_when_its_token_expires() {
     let scene = Guarded::start().await;
     scene.deal().await;
@@ -54,6 +56,7 @@ async fn a_stream_ends_when_its_token_expires() {
 
 /// Who reads slowly gets no more than others. Nothing that happens after the end of the token is sent.
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs an idle machine: tests/run"]
 async fn a_stream_that_nobody_reads_ends_with_its_token_too() {
     let scene = Guarded::start().await;
     scene.deal().await;
@@ -95,8 +98,9 @@ async fn a_stream_that_nobody_reads_ends_with_its_token_too() {
     scene.stop().await;
 }
 
-/// Who takes long to ask gets no more than others.
+/// Sending the request slowly does not extend the life of a token.
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs an idle machine: tests/run"]
 async fn the_time_of_a_token_runs_before_the_request_is_complete() {
     let scene = Guarded::start().await;
     scene.deal().await;
@@ -108,9 +112,15 @@ async fn the_time_of_a_token_runs_before_the_request_is_complete() {
     let ask = pb::WatchTableRequest { table_id: TABLE.to_owned(), ..pb::WatchTableRequest::default() };
     call.request.send_data(framed(&ask), true).expect("sent");
     let ended = async {
-        let mut body = call.answer.await.expect("an answer").into_body();
-        while body.data().await.is_some() {}
+        let (mut body, mut received) = (call.answer.await.expect("an answer").into_body(), 0);
+        while let Some(data) = body.data().await {
+            received += data.expect("no reset").len();
+        }
+        assert!(received > 0, "the token was still valid when the request was complete");
+        body.trailers().await.expect("an end").expect("trailers")
     };
-    tokio::time::timeout(Duration::from_secs(7), ended).await.expect("it ends with the token");
+    let trailers = tokio::time::timeout(Duration::from_secs(7), ended).await.expect("it ends with the token");
+    let status = Status::from_header_map(&trailers).expect("a status");
+    assert_eq!((status.code(), reason(&status).as_str()), (Code::Unauthenticated, "NOT_AUTHENTICATED"), "{status}");
     scene.stop().await;
 }

@@ -13,7 +13,7 @@ use ring::rand::SystemRandom;
 use ring::signature::{ECDSA_P256_SHA256_FIXED_SIGNING, EcdsaKeyPair, Ed25519KeyPair, KeyPair};
 use ring::{digest, hmac};
 use serde_json::{Value, json};
-use support::wait::eventually_within;
+use support::wait::eventually;
 use tonic::Status;
 
 use super::guarded::{Guarded, key, now, rules, token};
@@ -31,7 +31,7 @@ pub fn signed(header: &Value, claims: &Value, sign: impl FnOnce(&[u8]) -> Vec<u8
 
 /// Claims that the service accepts.
 fn claims() -> Value {
-    let exp = now() / 1_000_000 + 60;
+    let exp = now() / 1_000_000 + 3600;
     json!({ "sub": "lobby", "iss": "tests", "aud": "razz-dealer", "exp": exp, "roles": ["platform", "other"] })
 }
 
@@ -105,11 +105,11 @@ async fn wrong_tokens_are_refused() {
 #[tokio::test]
 async fn callers_learn_who_they_are() {
     let scene = Guarded::start().await;
-    let told = info(&mut scene.client_with(&with("sub", "lobby")).await).await.expect("an answer");
+    let expiry = now() / 1_000_000 + 1234;
+    let told = info(&mut scene.client_with(&with("exp", expiry)).await).await.expect("an answer");
     assert_eq!((&told.caller_name[..], &told.player_id[..]), ("lobby", ""));
     assert_eq!(told.caller_roles, [i32::from(pb::CallerRole::Platform)]);
-    let left = told.expire_time.expect("an end").seconds - now() / 1_000_000;
-    assert!((50..=60).contains(&left), "{left} seconds are left");
+    assert_eq!(told.expire_time.expect("an end").seconds, expiry);
     let told = info(&mut scene.client(&[Role::Player], "ann").await).await.expect("an answer");
     assert_eq!((&told.caller_name[..], &told.player_id[..]), ("ann", "ann"));
     scene.stop().await;
@@ -119,7 +119,8 @@ async fn callers_learn_who_they_are() {
 #[tokio::test(flavor = "multi_thread")]
 async fn a_changed_key_set_is_read_again() {
     let scene = Guarded::start().await;
-    let (mut old, token) = (scene.client(&[Role::Platform], "old").await, token(&key(2), &[Role::Platform], "new", 60));
+    let (mut old, token) =
+        (scene.client(&[Role::Platform], "old").await, token(&key(2), &[Role::Platform], "new", 3600));
     let mut new = scene.client_with(&token).await;
     info(&mut old).await.expect("the old key is known");
     info(&mut new).await.expect_err("the new key is not known");
@@ -127,7 +128,7 @@ async fn a_changed_key_set_is_read_again() {
     tokio::time::sleep(Duration::from_secs(3)).await;
     info(&mut old).await.expect("the old key stays");
     fs::write(scene.keys(), json!({ "keys": [key(2).public()] }).to_string()).expect("written");
-    eventually_within(Duration::from_secs(10), "the new key", async || info(&mut new).await.is_ok()).await;
+    eventually("the new key", async || info(&mut new).await.is_ok()).await;
     info(&mut old).await.expect_err("the old key was taken away, and its tokens are forgotten");
     scene.stop().await;
 }

@@ -182,6 +182,7 @@ async fn changed_records_give_no_evidence() {
 
 /// The dealer that serves has no key for the log. Another one signs, but only after the commands have asked.
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs Postgres: tests/run"]
 async fn the_command_waits_until_the_hand_is_signed() {
     let ground = Ground::server().await;
     let house = signing(&ground, key(1)).await;
@@ -218,7 +219,7 @@ async fn the_manual_leads_from_a_complaint_to_a_verified_file() {
         let connect = if is_offline { String::new() } else { format!(" --connect {}", serve.addr()) };
         let line = line.replace("razz-dealer ", "\"$RAZZ_DEALER\" ") + &connect;
         let mut shell = command_of("sh", &["-c", &line]);
-        shell.current_dir(stopped.path(""));
+        shell.current_dir(stopped.path("")).env("RAZZ_DEALER", support::command::program());
         let ended = Running::spawn(shell).ended(PATIENCE);
         assert_eq!(ended.code, Some(0), "{line}: {}{}", ended.out, ended.err);
         outputs.push(ended.out);

@@ -142,6 +142,7 @@ async fn a_quiet_opening_is_another_request_than_a_public_one() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs Postgres: tests/run"]
 async fn quiet_openings_wait_for_the_end_of_an_upgrade() {
     let ground = Ground::server().await;
     let as_after_an_upgrade = "CREATE OR REPLACE FUNCTION razz_oldest_dealer() RETURNS bigint LANGUAGE sql RETURN 2";

@@ -33,6 +33,7 @@ fn is_forked<T>(result: &Result<T, LogError>) -> bool {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs Postgres: tests/run"]
 async fn a_running_dealer_does_not_forget_a_fork() {
     let ground = Ground::server().await;
     let house = House::over(&ground, key(1)).await;

@@ -115,11 +115,12 @@ fn code_of(word: &str) -> i32 {
 }
 
 pub fn python(script: &str) -> Command {
-    let path = support::root().join("tests/clients/python").join(script);
+    let path = support::root().join("docs/examples").join(script);
     command_of("python3", &["-BS", &path.display().to_string()])
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs Python: tests/run"]
 async fn both_verifiers_give_the_answers_of_the_specification() {
     let cases = Box::pin(Cases::write()).await;
     cases.check(|| python("verify_evidence.py"));
@@ -140,7 +141,8 @@ async fn both_verifiers_give_the_answers_of_the_specification() {
 }
 
 #[test]
-pub fn python_says_that_a_lone_card_proves_no_seat() {
+#[ignore = "needs Python: tests/run"]
+fn python_says_that_a_lone_card_proves_no_seat() {
     let proof = support::root().join("tests/compat/00c8bfa/proofs/card.json");
     for script in [&["verify_proof.py", "--proof"][..], &["verify_evidence.py"]] {
         let ended = python(script[0]).args(&script[1..]).arg(&proof).output_in_time().expect("it runs");

@@ -126,6 +126,7 @@ async fn a_key_is_replaced_without_a_gap(ground: &Ground) {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs Postgres: tests/run"]
 async fn a_late_commit_is_not_skipped_and_a_rollback_leaves_no_leaf() {
     let ground = Ground::server().await;
     let house = House::seated(&ground, settings(), 2).await;
@@ -163,6 +164,7 @@ async fn reaction(log: &Log) -> Reaction {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs Postgres: tests/run"]
 async fn no_dealer_signs_a_log_that_it_knows_to_be_rewritten() {
     use Reaction::{OnlyHashes, Signs, Stops};
     let ground = Ground::server().await;

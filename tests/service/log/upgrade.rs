@@ -30,6 +30,7 @@ async fn version(conn: &mut PgConnection) -> i64 {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs Postgres: tests/run"]
 async fn old_and_new_records_get_one_leaf_each_although_a_table_is_locked() {
     let ground = Ground::server().await;
     // It takes no turns.

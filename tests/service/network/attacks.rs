@@ -138,7 +138,7 @@ impl Drop for Attackers {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-#[ignore = "the attackers of the test below, which starts them in a process of their own"]
+#[ignore = "helper of attackers_take_nothing_from_others"]
 async fn attack() {
     let target: SocketAddr = std::env::var(TARGET).expect("a target").parse().expect("an address");
     let only = std::env::var("RAZZ_ATTACK").ok();
@@ -183,8 +183,8 @@ async fn times(clients: &[Client], length: Duration) -> [u128; 2] {
     [times[times.len() / 2], times[times.len() * 99 / 100]]
 }
 
-support::alone!(attackers_take_nothing_from_others);
-
+#[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs an idle machine: tests/run"]
 async fn attackers_take_nothing_from_others() {
     let seconds = std::env::var("RAZZ_ATTACK_SECONDS").map_or(3, |text| text.parse().expect("a number"));
     let length = Duration::from_secs(seconds);

@@ -76,6 +76,7 @@ impl Small {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[cfg_attr(not(target_os = "linux"), ignore = "needs Linux")]
 async fn platforms_and_probes_get_in_whoever_fills_the_dealer() {
     let crowds = [
         ("one player", true),
@@ -118,6 +119,7 @@ async fn platforms_and_probes_get_in_whoever_fills_the_dealer() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[cfg_attr(not(target_os = "linux"), ignore = "needs Linux")]
 async fn a_player_loses_the_oldest_connection_and_a_gateway_keeps_its_own() {
     let (dealer, ann) = (Small::start(true), (Role::Player, "ann"));
     let mut gateway = dealer.connect(2).await;

@@ -122,21 +122,25 @@ async fn a_client_that_says_nothing_more_is_let_go(served: Served) {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs an idle machine: tests/run"]
 async fn memory() {
     a_connection_holds_little_memory_and_not_for_long(plain().await).await;
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs openssl and an idle machine: tests/run"]
 async fn memory_over_tls() {
     a_connection_holds_little_memory_and_not_for_long(with_tls().await).await;
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs an idle machine: tests/run"]
 async fn connections() {
     a_client_that_says_nothing_more_is_let_go(plain().await).await;
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs openssl and an idle machine: tests/run"]
 async fn connections_over_tls() {
     a_client_that_says_nothing_more_is_let_go(with_tls().await).await;
 }

@@ -36,6 +36,7 @@ fn told_to_wait(status: &Status) -> Duration {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs an idle machine: tests/run"]
 async fn who_calls_too_often_must_wait() {
     let folder = tempfile::tempdir().expect("a folder");
     let serve = serve(&folder, &["--platform-rate", "1"]);
@@ -94,6 +95,7 @@ async fn from(address: &str, to: SocketAddr) -> TcpStream {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs an idle machine: tests/run"]
 async fn one_address_cannot_take_all_connections() {
     let folder = tempfile::tempdir().expect("a folder");
     let serve = serve(&folder, &["--max-connections", "10"]);

@@ -28,6 +28,7 @@ async fn answers(client: anyhow::Result<Client>) -> bool {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs openssl: tests/run"]
 async fn a_renewed_certificate_needs_no_restart() {
     let folder = tempfile::tempdir().expect("a folder");
     let (old, new) = (Authority::new(folder.path(), "old"), Authority::new(folder.path(), "new"));
@@ -55,6 +56,7 @@ async fn a_renewed_certificate_needs_no_restart() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs openssl and an idle machine: tests/run"]
 async fn only_clients_of_the_authority_may_call() {
     let folder = tempfile::tempdir().expect("a folder");
     let (own, other) = (Authority::new(folder.path(), "own"), Authority::new(folder.path(), "other"));
@@ -85,6 +87,7 @@ async fn only_clients_of_the_authority_may_call() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs openssl and an idle machine: tests/run"]
 async fn who_is_slow_or_speaks_no_tls_delays_nobody() {
     let folder = tempfile::tempdir().expect("a folder");
     let authority = Authority::new(folder.path(), "authority");

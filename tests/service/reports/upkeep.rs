@@ -44,6 +44,7 @@ async fn dealers_are_killed_during_updates(ground: &Ground) {
 
 /// A lock holds the update in the middle of its transaction. Nobody has asked for a report.
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs Postgres: tests/run"]
 async fn a_dealer_dies_in_its_transaction_and_two_others_compete() {
     let fleet = Fleet::fresh().await;
     let url = database::url(&Database::server(), None, fleet.database.name());
@@ -75,6 +76,7 @@ async fn a_dealer_dies_in_its_transaction_and_two_others_compete() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs Postgres: tests/run"]
 async fn reports_of_another_log_or_version_are_not_continued() {
     let fleet = Fleet::fresh().await;
     let mut scene = fleet.member(6).await;

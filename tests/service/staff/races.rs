@@ -32,6 +32,7 @@ async fn seats(client: &mut Client, number: i32) -> usize {
 
 /// One of the two sleeps in its transaction, and the other begins meanwhile.
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs Postgres: tests/run"]
 async fn a_buy_in_and_a_suspension_wait_for_each_other() {
     let fleet = Fleet::fresh().await;
     let (mut members, owner) = (fleet.members(2, 45).await, fleet.database.owner());
@@ -63,6 +64,7 @@ async fn a_buy_in_and_a_suspension_wait_for_each_other() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs Postgres: tests/run"]
 async fn nobody_keeps_a_seat_whoever_wins_the_race() {
     let fleet = Fleet::fresh().await;
     let mut members = fleet.members(2, 45).await;

@@ -59,6 +59,7 @@ async fn each_request_is_recorded_once_and_a_wrong_one_changes_nothing(ground: &
 
 /// An older dealer would seat the player, and accept the token.
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs Postgres: tests/run"]
 async fn nothing_is_recorded_before_the_upgrade_is_finished() {
     let ground = Ground::server().await;
     run(&ground.url(), "CREATE OR REPLACE FUNCTION razz_oldest_dealer() RETURNS bigint LANGUAGE sql RETURN 11").await;

@@ -17,8 +17,6 @@ use crate::identity::guarded::{Guarded, key, now, token};
 use crate::identity::tokens::with_all;
 
 support::on_both!(a_revocation_covers_older_and_undated_tokens_also_after_a_restart);
-support::alone!(open_calls_end_at_every_dealer_within_3_seconds);
-
 async fn is_accepted(scene: &Guarded, token: &str) -> bool {
     let outcome = outcome(scene.client_with(token).await.server.get_server_info(pb::GetServerInfoRequest {}).await);
     assert!(["", "NOT_AUTHENTICATED"].contains(&&*outcome), "{outcome}");
@@ -87,6 +85,8 @@ async fn check_goes_on(mut platform: Client, mut stream: Streaming<pb::WatchTabl
     .await;
 }
 
+#[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs Postgres and an idle machine: tests/run"]
 async fn open_calls_end_at_every_dealer_within_3_seconds() {
     let ground = Ground::server().await;
     let (here, there) = (Guarded::over(ground.store().await).await, Guarded::over(ground.store().await).await);
@@ -118,6 +118,7 @@ async fn open_calls_end_at_every_dealer_within_3_seconds() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs Postgres: tests/run"]
 async fn a_poll_reads_all_pages_and_notices_a_number_that_is_used_again() {
     let ground = Ground::server().await;
     let scene = Guarded::over(ground.store().await).await;

@@ -72,6 +72,7 @@ fn check<T: std::fmt::Debug>(attempt: &str, outcome: &sqlx::Result<T>, words: &s
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs Postgres: tests/run"]
 async fn as_razz_dealer() {
     let database = Database::fresh().await;
     fill(&*database.store().await).await;

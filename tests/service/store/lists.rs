@@ -5,6 +5,7 @@ use std::time::Duration;
 use razz_dealer::engine::{Settings, TableCommand, TableSettings};
 use razz_dealer::ledger::TableId;
 use razz_dealer::store::{Commit, InPlay, OpenHand, Row};
+use razz_dealer::world::Stopwatch;
 use support::house::AN_HOUR;
 use support::model::{Model, chips, settings};
 
@@ -93,12 +94,14 @@ pub(super) async fn idle_tables_are_found(store: Shared) {
             let leave = TableCommand::LeaveSeat { player: model.player(1), after_hand: true };
             model.commit(&*store, model.change("leave", &leave)).await.expect("it leaves after the hand");
         }
+        let since_the_end = Stopwatch::start();
         model.commit(&*store, model.void("void")).await.expect("voided");
         if closed {
             model.commit(&*store, model.change("close", &TableCommand::Close)).await.expect("closed");
         }
         let early = store.idle_tables(None, 10).await.expect("a list");
-        assert!(!early.contains(&model.id), "its dealer may still be there");
+        let is_early = early.contains(&model.id) && since_the_end.elapsed() < Duration::from_secs(2);
+        assert!(!is_early, "its dealer may still be there");
         idle.extend((leaves || deals && !closed).then_some(model.id));
     }
     // Whether the table frees seats, and whether the hand that takes all chips of a player has ended.

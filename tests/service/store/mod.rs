@@ -29,11 +29,17 @@ type Shared = Arc<dyn Store>;
 
 /// Makes a test of each promise for each store. `fresh` returns a new store, and something to keep until the test ends.
 macro_rules! over {
-    ($($store:ident),+: $promises:tt) => { $( over! { @one $store $promises } )+ };
-    (@one $store:ident { $($file:ident::$promise:ident),+ $(,)? }) => {
+    ($($store:ident),+: $promises:tt) => { $( over! { @needs $store $promises } )+ };
+    (@needs sqlite $promises:tt) => { over! { @one sqlite #[cfg(test)] $promises } };
+    (@needs pooled $promises:tt) => {
+        over! { @one pooled #[ignore = "needs Postgres and pgbouncer: tests/run"] $promises }
+    };
+    (@needs $store:ident $promises:tt) => { over! { @one $store #[ignore = "needs Postgres: tests/run"] $promises } };
+    (@one $store:ident #[$needs:meta] { $($file:ident::$promise:ident),+ $(,)? }) => {
         mod $store {
             $(
                 #[tokio::test(flavor = "multi_thread")]
+                #[$needs]
                 async fn $promise() {
                     let (store, _kept) = super::super::$store::fresh().await;
                     super::super::$file::$promise(store).await;

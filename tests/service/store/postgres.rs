@@ -7,7 +7,7 @@ use razz_dealer::store::Store;
 use razz_dealer::store::postgres::{PostgresSettings, PostgresStore};
 use sqlx::{Connection as _, PgConnection};
 use support::database::Database;
-use support::wait::eventually_within;
+use support::wait::eventually;
 
 use super::Shared;
 
@@ -20,6 +20,7 @@ pub(super) async fn fresh() -> (Shared, Database) {
 /// Transactions are not committed in the order in which they number the ends of hands. An export must not go past one
 /// that is still in progress.
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs Postgres: tests/run"]
 async fn no_end_of_a_hand_appears_late() {
     let (store, database) = fresh().await;
     let mut slow = PgConnection::connect(&database.owner()).await.expect("a connection");
@@ -39,6 +40,7 @@ async fn no_end_of_a_hand_appears_late() {
 
 /// Clients may cancel calls as often as they like. If each cost a connection, the server would mostly start sessions.
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs Postgres: tests/run"]
 async fn a_cancelled_read_keeps_its_connection() {
     let database = Database::fresh().await;
     // With a pooler, the store has no connection that waits for news.
@@ -59,13 +61,14 @@ async fn a_cancelled_read_keeps_its_connection() {
 }
 
 #[tokio::test]
+#[ignore = "needs Postgres: tests/run"]
 async fn a_closed_store_has_no_connections() {
     let database = Database::fresh().await;
     let store = database.connect().await;
     store.close().await;
     let mut open = PgConnection::connect(&Database::server()).await.expect("a connection");
     // The server ends a session a moment after its connection was closed.
-    eventually_within(Duration::from_secs(15), "the end of all sessions", async || {
+    eventually("the end of all sessions", async || {
         let count = sqlx::query_scalar("SELECT count(*) FROM pg_stat_activity WHERE datname = $1");
         let count: i64 = count.bind(database.name()).fetch_one(&mut open).await.expect("a number");
         count == 0

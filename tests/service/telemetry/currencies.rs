@@ -1,22 +1,20 @@
 //! Metrics of chips cover only the default currency. Those of hands cover all.
 
 use std::net::SocketAddr;
-use std::time::Duration;
 
 use razz_dealer::client::Client;
 use razz_dealer::lab::players::Bots;
 use razz_dealer::pb;
-use support::command::{Serve, command};
+use support::command::{Serve, command, free_address};
 use support::house::Ground;
 use support::requests::{OTHER, TABLE, act, create, deal, deposit, settings, take_seat};
 use support::scene::view;
-use support::wait::eventually_within;
+use support::wait::eventually;
 
-use super::free;
 use super::prometheus::{ask, value};
 
 fn serve(ground: &Ground) -> (Serve, SocketAddr) {
-    let (url, metrics) = (ground.dealer_url(), free());
+    let (url, metrics) = (ground.dealer_url(), free_address());
     let listen = ["--metrics-listen", &metrics.to_string()];
     let serve = match ground {
         Ground::File(_) => {
@@ -64,7 +62,7 @@ async fn only_default_chips_count(ground: &Ground) {
 
     // A new process reads the gauges at once.
     let (second, address) = serve(ground);
-    let gauges = eventually_within(Duration::from_secs(20), "the gauges", async || {
+    let gauges = eventually("the gauges", async || {
         let (_, metrics) = ask(address, "GET /metrics").await;
         value(&metrics, "razz_hands_open", &[]).zip(value(&metrics, "razz_chips_in_play", &[]))
     });

@@ -2,13 +2,13 @@
 
 use std::net::SocketAddr;
 
+use support::command::free_address;
 use support::database::run;
 use support::fleet::Fleet;
 use support::relay::{Relay, server_of};
 use support::requests::deposit;
 use support::wait::eventually;
 
-use super::free;
 use super::prometheus::{ask, value};
 
 /// Waits until the gauges with these names have at least these values, and returns all metrics.
@@ -22,8 +22,9 @@ async fn reach(address: SocketAddr, least: &[(&str, i64)]) -> String {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs Postgres: tests/run"]
 async fn the_gauges_show_growth_an_outage_and_a_fork() {
-    let (fleet, address) = (Fleet::fresh().await, free());
+    let (fleet, address) = (Fleet::fresh().await, free_address());
     let ((key, _), url) = (fleet.start_log(), fleet.database.dealer());
     let relay = Relay::start(server_of(&url)).await;
     let options = ["--tlog-key-file", &key, "--metrics-listen", &address.to_string()];
@@ -44,9 +45,10 @@ async fn the_gauges_show_growth_an_outage_and_a_fork() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs Postgres: tests/run"]
 async fn the_lag_of_the_reports_grows_while_they_are_stuck() {
     const LAG: &str = "razz_report_lag_seconds";
-    let (fleet, address) = (Fleet::fresh().await, free());
+    let (fleet, address) = (Fleet::fresh().await, free_address());
     let serve = fleet.serve_at(&fleet.database.dealer(), &["--metrics-listen", &address.to_string()]);
     // With the second one, the reports have all that is hashed, but nothing more is hashed.
     for right in ["INSERT ON report_rake", "EXECUTE ON FUNCTION razz_tlog_append"] {

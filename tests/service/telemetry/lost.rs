@@ -2,19 +2,20 @@
 
 use std::time::Duration;
 
-use razz_dealer::world::World;
-use support::command::Serve;
+use razz_dealer::world::{Stopwatch, World};
+use support::command::{Serve, free_address};
 use tokio::net::TcpListener;
 
-use super::{dealt, free, play_out, serve};
+use super::{dealt, play_out, serve};
 
-/// The time limit for a call and for the end of the process. It leaves room for a busy machine.
+/// The time limit for a call.
 const CALL: Duration = Duration::from_secs(2);
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs an idle machine: tests/run"]
 async fn without_a_collector_calls_are_answered_and_the_process_ends() {
     let silent = TcpListener::bind("127.0.0.1:0").await.expect("a port");
-    for collector in [free(), silent.local_addr().expect("an address")] {
+    for collector in [free_address(), silent.local_addr().expect("an address")] {
         let folder = tempfile::tempdir().expect("a folder");
         let mut command = serve(&folder.path().join("x.db"), collector);
         // Spans that do not fit in the queue are dropped.
@@ -28,7 +29,8 @@ async fn without_a_collector_calls_are_answered_and_the_process_ends() {
         table.hand(&mut client, "").await.expect("a hand");
         assert!(clock.now() - begun < i64::try_from(CALL.as_micros()).expect("small"));
         drop(client);
-        // `terminate` waits for twenty seconds.
-        assert_eq!(serve.terminate(), Some(0), "it ends well, and soon");
+        let shutdown = Stopwatch::start();
+        assert_eq!(serve.terminate(), Some(0));
+        assert!(shutdown.elapsed() < Duration::from_secs(20), "the shutdown has waited for the collector");
     }
 }

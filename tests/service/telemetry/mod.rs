@@ -9,7 +9,7 @@ mod tls;
 mod trace;
 mod variables;
 
-use std::net::{SocketAddr, TcpListener};
+use std::net::SocketAddr;
 use std::path::Path;
 use std::process::Command;
 
@@ -24,11 +24,6 @@ fn serve(database: &Path, collector: SocketAddr) -> Command {
     let mut serve = command(&["serve", "--listen", "127.0.0.1:0", "--database", &url, "--log-json"]);
     serve.env("OTEL_EXPORTER_OTLP_ENDPOINT", format!("http://{collector}"));
     serve
-}
-
-/// An address that was free a moment ago.
-fn free() -> SocketAddr {
-    TcpListener::bind("127.0.0.1:0").and_then(|free| free.local_addr()).expect("a free port")
 }
 
 /// A table of six that are dealt in.

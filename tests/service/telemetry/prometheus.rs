@@ -6,7 +6,7 @@ use std::time::Duration;
 use prost::Message;
 use razz_dealer::client::Client;
 use razz_dealer::pb;
-use support::command::{Serve, command};
+use support::command::{Serve, command, free_address};
 use support::http2::Raw;
 use support::wait::{InTime, eventually, eventually_within};
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
@@ -17,7 +17,7 @@ use tonic_health::pb::HealthCheckRequest;
 use tonic_health::pb::health_client::HealthClient;
 use tonic_prost::ProstCodec;
 
-use super::{dealt, free, play_out};
+use super::{dealt, play_out};
 
 const NAMES: [&str; 14] = [
     "rpc_server_call_duration_seconds_bucket",
@@ -59,7 +59,7 @@ pub fn value(metrics: &str, name: &str, labels: &[(&str, &str)]) -> Option<i64> 
 
 /// `serve` with an endpoint for Prometheus.
 fn serve(database: &std::path::Path) -> (Serve, SocketAddr) {
-    let (url, metrics) = (format!("sqlite:{}", database.display()), free());
+    let (url, metrics) = (format!("sqlite:{}", database.display()), free_address());
     let mut serve = command(&["serve", "--listen", "127.0.0.1:0", "--database", &url, "--log-json"]);
     serve.env("RAZZ_METRICS_LISTEN", metrics.to_string());
     (Serve::spawn(serve), metrics)
@@ -92,7 +92,19 @@ async fn all_names_are_served() {
     for (request, expected) in [("GET /", "404 Not Found"), ("POST /metrics", "405 Method Not Allowed")] {
         assert!(ask(address, request).await.0.ends_with(expected), "{request}");
     }
-    // A new process counts open hands from its start.
+    assert_eq!(serve.terminate(), Some(0));
+}
+
+#[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs an idle machine: tests/run"]
+async fn a_new_process_counts_open_hands_from_its_start() {
+    let folder = tempfile::tempdir().expect("a folder");
+    let (serve, _) = serve(&folder.path().join("x.db"));
+    let mut client = serve.client().await;
+    let mut table = dealt(&mut client, 500).await;
+    play_out(&mut client, &mut table).await;
+    let hand = table.hand(&mut client, "").await.expect("a hand");
+    let stacks: i64 = hand.players.iter().map(|player| player.stack).sum();
     table.deal(2).send(&mut client).await.expect("dealt");
     assert_eq!(serve.terminate(), Some(0));
     let (serve, address) = self::serve(&folder.path().join("x.db"));

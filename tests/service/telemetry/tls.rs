@@ -23,6 +23,7 @@ fn certificate(folder: &Path, name: &str) -> Identity {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs openssl: tests/run"]
 async fn only_a_collector_with_a_good_certificate_is_told() {
     let folder = tempfile::tempdir().expect("a folder");
     let identity = certificate(folder.path(), "good");

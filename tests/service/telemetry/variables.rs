@@ -5,15 +5,13 @@ use std::process::Command;
 use std::sync::{Arc, Mutex};
 
 use support::collector::Received;
-use support::command::{Running, Serve, command};
+use support::command::{Running, Serve, command, free_address};
 use support::wait::PATIENCE;
 use tempfile::TempDir;
 use tonic::Request;
 use tonic::service::InterceptorLayer;
 use tonic::transport::Server;
 use tonic::transport::server::TcpIncoming;
-
-use super::free;
 
 /// `serve` with variables such as `SDK_DISABLED=true`. `OTEL_` goes before each, and `*` is `EXPORTER_OTLP`.
 fn serve_with(variables: &str) -> (TempDir, Command) {
@@ -69,7 +67,7 @@ async fn each_signal_goes_where_the_variables_say() {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn prometheus_does_not_depend_on_these_variables() {
-    let (address, (_folder, mut serve)) = (free(), serve_with("SDK_DISABLED=true METRICS_EXPORTER=none"));
+    let (address, (_folder, mut serve)) = (free_address(), serve_with("SDK_DISABLED=true METRICS_EXPORTER=none"));
     serve.args(["--metrics-listen", &address.to_string()]);
     let _serve = Serve::spawn(serve);
     assert!(super::prometheus::ask(address, "GET /metrics").await.1.contains("razz_rake_total"));
@@ -85,7 +83,7 @@ fn what_cannot_be_sent_is_refused_by_name() {
         ("*_ENDPOINT=https://@ *_CLIENT_KEY=key.pem", "CLIENT_CERTIFICATE too"),
     ] {
         let (before, after) = variables.rsplit_once('@').expect("an address");
-        let (_folder, serve) = serve_with(&format!("{before}{}{after}", free()));
+        let (_folder, serve) = serve_with(&format!("{before}{}{after}", free_address()));
         let ended = Running::spawn(serve).ended(PATIENCE);
         assert_eq!((ended.code, ended.err.matches(words).count()), (Some(2), 1), "{}", ended.err);
         assert!(!ended.err.contains("SECRET"), "{}", ended.err);

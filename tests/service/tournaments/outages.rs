@@ -190,7 +190,7 @@ async fn real_outage(ground: Ground, fault: Fault) {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-#[ignore = "it waits for real outages: run tests/run --long"]
+#[ignore = "needs Postgres and an idle machine: tests/run --long"]
 async fn real_outages_of_three_levels() {
     let on_server = async |fault| Box::pin(real_outage(Ground::server().await, fault)).await;
     let on_file = Box::pin(real_outage(Ground::file(), Fault::Kill));

@@ -179,6 +179,7 @@ async fn an_outage_takes_back_no_level_that_was_played() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs Postgres: tests/run"]
 async fn no_clock_stops_before_the_upgrade_is_finished() {
     let ground = Ground::server().await;
     run(&ground.url(), "CREATE OR REPLACE FUNCTION razz_oldest_dealer() RETURNS bigint LANGUAGE sql RETURN 17").await;

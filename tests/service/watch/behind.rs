@@ -2,7 +2,6 @@
 
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
-use std::time::Duration;
 
 use razz_dealer::dealer::{DealerError, Decks, TablePlace};
 use razz_dealer::engine::{Settings, TableCommand, Viewer};
@@ -10,7 +9,6 @@ use razz_dealer::ledger::TableId;
 use support::faults::{Fault, Faulty};
 use support::house::{AN_HOUR, Ground, House, TABLE, act, chips, context, key, player, seat, settings, viewer};
 use support::wait::InTime;
-use tokio::time::timeout;
 
 const MINUTE: i64 = 60_000_000;
 
@@ -23,6 +21,7 @@ async fn delayed(ground: &Ground) -> (House, Arc<Faulty>) {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs Postgres: tests/run"]
 async fn a_new_player_does_not_wait_behind_a_full_queue() {
     let ground = Ground::server().await;
     let (house, _) = delayed(&ground).await;
@@ -38,11 +37,12 @@ async fn a_new_player_does_not_wait_behind_a_full_queue() {
     house.dealer.deposit(player(3), chips(500), &context()).await.expect("a deposit");
     let take = TableCommand::TakeSeat { seat: Some(seat(3)), player: player(3), chips: chips(500) };
     house.change(take).await.expect("a seat");
-    timeout(Duration::from_secs(30), seated).await.expect("players have no delay").expect("joined");
+    seated.in_time("the seat, which has no delay").await.expect("joined");
     house.close().await;
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs Postgres: tests/run"]
 async fn a_change_of_seats_does_not_show_who_has_won() {
     let ground = Ground::server().await;
     let (mut house, _) = delayed(&ground).await;
@@ -56,6 +56,7 @@ async fn a_change_of_seats_does_not_show_who_has_won() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs Postgres: tests/run"]
 async fn a_spectator_who_resumes_within_a_hand_still_sees_it() {
     let ground = Ground::server().await;
     let (mut house, store) = delayed(&ground).await;
@@ -77,6 +78,7 @@ async fn a_spectator_who_resumes_within_a_hand_still_sees_it() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs Postgres: tests/run"]
 async fn hidden_hands_are_not_read_again_for_each_update() {
     const HANDS: i64 = 30;
     let ground = Ground::server().await;
@@ -102,6 +104,7 @@ async fn hidden_hands_are_not_read_again_for_each_update() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs Postgres: tests/run"]
 async fn a_forged_resume_token_does_not_show_the_hand_of_another_table() {
     let ground = Ground::server().await;
     let (house, _) = delayed(&ground).await;
@@ -120,6 +123,7 @@ async fn a_forged_resume_token_does_not_show_the_hand_of_another_table() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs Postgres: tests/run"]
 async fn a_spectator_who_sits_down_sees_the_hand_of_each_event() {
     let ground = Ground::server().await;
     let (house, _) = delayed(&ground).await;

@@ -1,13 +1,12 @@
 //! Commands go before watchers, but they cannot hold back an update for long.
 
 use std::sync::Arc;
-use std::time::Duration;
 
 use razz_dealer::dealer::Decks;
 use razz_dealer::engine::Viewer;
 use support::faults::{Fault, Faulty};
 use support::house::{Ground, House, chips, context, key, player, settings};
-use tokio::time::timeout;
+use support::wait::InTime;
 
 use super::hear;
 
@@ -26,7 +25,7 @@ async fn a_command_that_hangs_does_not_stop_watchers() {
     let deposit = tokio::spawn(async move { dealer.deposit(player(9), chips(1), &context()).await });
     store.dies().await;
     let dealt = house.deal().await;
-    let update = timeout(Duration::from_secs(30), watch.next()).await.expect("no wait").expect("an update");
+    let update = watch.next().in_time("the deal, while the deposit is held back").await.expect("an update");
     assert_eq!(update.place.hand_tip, dealt.tip);
 
     store.release();

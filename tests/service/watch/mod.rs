@@ -1,5 +1,5 @@
 //! Streams of tables and hands: every event once and in order, whoever plays and whichever dealer is asked, and no card
-//! too early (promises 3 and 5).
+//! too early (promises 3 and 5). `tests/simulation/watch.rs` checks how soon updates come, on a paused clock.
 
 mod behind;
 mod busy;
@@ -48,11 +48,12 @@ async fn hear(house: &House, watch: &mut TableWatch) -> Vec<Arc<TableUpdate>> {
                 .is_none_or(|hand| (Some(hand.id), hand.tip) == (update.place.hand, update.place.hand_tip))
     };
     let mut heard = Vec::new();
-    while !heard.last().is_some_and(is_last) {
-        // A dealer tells what it does itself sooner than its slow poll would.
-        let update = tokio::time::timeout(Duration::from_secs(4), watch.next()).await;
-        heard.push(update.expect("the next step at once").expect("an update"));
-    }
+    let catch_up = async {
+        while !heard.last().is_some_and(is_last) {
+            heard.push(watch.next().await.expect("an update"));
+        }
+    };
+    catch_up.in_time("the present state of the table").await;
     while let Ok(update) = tokio::time::timeout(SILENCE, watch.next()).await {
         heard.push(update.expect("an update"));
     }

@@ -15,6 +15,7 @@ use tokio::time::timeout;
 use super::seated;
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs Postgres: tests/run"]
 async fn a_new_dealer_announces_at_once_and_a_lost_listener_is_noticed() {
     let ground = Ground::server().await;
     let watching = ground.store().await;
@@ -43,6 +44,7 @@ async fn a_new_dealer_announces_at_once_and_a_lost_listener_is_noticed() {
 
 /// Promise 5. The poll continues while announcements work.
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs Postgres: tests/run"]
 async fn a_step_without_an_announcement_still_reaches_the_watchers() {
     let ground = Ground::server().await;
     let Ground::Server(Fleet { database, .. }) = &ground else { panic!("a server") };

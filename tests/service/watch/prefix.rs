@@ -60,6 +60,7 @@ fn drawn(table: &TableAnswer) -> (Option<Tip>, Vec<i64>, u64) {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs Postgres: tests/run"]
 async fn every_call_shows_the_table_as_it_was() {
     let mut room = Room::new().await;
     let (guest, dealer) = (viewer(9), Arc::clone(&room.house.dealer));
@@ -91,6 +92,7 @@ async fn every_call_shows_the_table_as_it_was() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs Postgres: tests/run"]
 async fn an_action_after_a_long_pause_takes_nothing_back() {
     let mut room = Room::new().await;
     let hand = room.house.deal().await;
@@ -103,6 +105,7 @@ async fn an_action_after_a_long_pause_takes_nothing_back() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs Postgres: tests/run"]
 async fn a_shorter_delay_begins_when_the_hands_before_are_released() {
     let mut room = Room::new().await;
     let before = drawn(&room.house.table().await);
@@ -118,6 +121,7 @@ async fn a_shorter_delay_begins_when_the_hands_before_are_released() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs Postgres: tests/run"]
 async fn a_read_does_not_go_through_the_hidden_hands() {
     let room = Room::new().await;
     for hand in 1..=20 {
@@ -131,6 +135,7 @@ async fn a_read_does_not_go_through_the_hidden_hands() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs Postgres: tests/run"]
 async fn watch_hand_begins_with_what_is_released_and_leaves_nothing_out() {
     let mut room = Room::new().await;
     let dealt = room.house.deal().await;
@@ -145,6 +150,7 @@ async fn watch_hand_begins_with_what_is_released_and_leaves_nothing_out() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs Postgres: tests/run"]
 async fn a_new_stream_shows_a_past_hand_step_by_step() {
     let mut room = Room::new().await;
     let mut hands = vec![room.house.deal().await];
@@ -165,6 +171,7 @@ async fn a_new_stream_shows_a_past_hand_step_by_step() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs Postgres: tests/run"]
 async fn a_restart_does_not_hide_a_hand_that_was_played_with_the_clock_ahead() {
     let mut room = Room::new().await;
     for ahead in [3600, -3600] {
@@ -176,11 +183,12 @@ async fn a_restart_does_not_hide_a_hand_that_was_played_with_the_clock_ahead() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs Postgres: tests/run"]
 async fn watch_hand_sends_heartbeats_while_all_of_the_hand_is_hidden() {
     let room = Room::new().await;
     let dealt = room.house.deal().await;
     let mut watch = room.house.dealer.watch_hand(dealt.id, &Viewer::Public, None).await.expect("a stream");
-    let beat = timeout(Duration::from_secs(45), watch.next()).await.expect("a heartbeat").expect("ok").expect("a hand");
+    let beat = watch.next().in_time("a heartbeat").await.expect("ok").expect("a hand");
     assert_eq!((beat.hand.id, beat.hand.tip, beat.hand.view.seats.len()), (dealt.id, Tip::default(), 0));
     room.wait(DELAY);
     let resumed = room.house.dealer.watch_hand(dealt.id, &Viewer::Public, Some(beat.hand.tip)).await;
@@ -190,6 +198,7 @@ async fn watch_hand_sends_heartbeats_while_all_of_the_hand_is_hidden() {
 
 /// The machine's clock was an hour ahead for a while, and the dealer is started again with the right time.
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs an idle machine: tests/run"]
 async fn times_in_the_future_freeze_nothing() {
     let (ground, guest) = (Ground::file(), viewer(9));
     let mut ahead = House::over(&ground, key(1)).await;

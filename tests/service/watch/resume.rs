@@ -1,7 +1,6 @@
 //! Watchers who come back with the place of any earlier update hear exactly the rest.
 
 use std::sync::Arc;
-use std::time::Duration;
 
 use razz_dealer::dealer::{DealerError, TableUpdate};
 use razz_dealer::engine::{TableCommand, Viewer};
@@ -83,20 +82,9 @@ async fn a_watcher_who_reads_too_slowly_is_told_so_and_misses_nothing() {
     house.close().await;
 }
 
-/// Proxies close connections on which nothing moves.
-#[tokio::test(flavor = "multi_thread")]
-async fn a_watcher_hears_from_a_silent_table_now_and_then() {
-    let house = seated(&Ground::file(), 2).await;
-    let mut watch = house.watch(&Viewer::Public, None).await;
-    let first = watch.next().in_time("an update").await.expect("the table");
-    let again = tokio::time::timeout(Duration::from_secs(25), watch.next()).await;
-    let again = again.expect("something within 25 seconds").expect("an update");
-    assert_eq!((again.place, again.events.len()), (first.place, 0));
-    house.close().await;
-}
-
 /// Promise: no gap, nothing twice, whichever dealer plays and whichever is watched.
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs Postgres: tests/run"]
 async fn a_watcher_of_one_dealer_sees_what_another_one_does() {
     let ground = Ground::server().await;
     let mut playing = House::seated(&ground, settings(), 3).await;

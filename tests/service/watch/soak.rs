@@ -4,7 +4,7 @@
 //! The long form: `RAZZ_SOAK_TABLES=50 RAZZ_SOAK_WATCHERS=200 RAZZ_SOAK_SECONDS=120 tests/run --test service soak`.
 
 use std::collections::BTreeMap;
-use std::net::{SocketAddr, TcpListener};
+use std::net::SocketAddr;
 use std::time::Duration;
 
 use razz_dealer::client::Client;
@@ -14,7 +14,7 @@ use razz_dealer::ledger::{Seq, TableId};
 use razz_dealer::pb::{self, GameEvent, GameEventType};
 use razz_dealer::record::TableRecord;
 use razz_dealer::store::Store;
-use support::command::{Serve, command};
+use support::command::{Serve, command, free_address};
 use support::fleet::Fleet;
 use support::wait::InTime;
 use tokio::sync::watch;
@@ -22,7 +22,7 @@ use tokio::task::JoinSet;
 
 const VIEWERS: [&str; 3] = ["", "bot-ada", "bot-bela"];
 
-/// How long a table must be silent after the end until everything is told.
+/// After the end of play, a watcher listens this long for an event that must not come.
 const SILENCE: Duration = Duration::from_secs(3);
 
 fn setting(name: &str, usual: usize) -> usize {
@@ -32,10 +32,6 @@ fn setting(name: &str, usual: usize) -> usize {
 fn serve(fleet: &Fleet, addr: SocketAddr) -> Serve {
     let (addr, url, key) = (addr.to_string(), fleet.database.dealer(), fleet.key_file());
     Serve::spawn(command(&["serve", "--listen", &addr, "--database", &url, "--key-file", &key, "--log-json"]))
-}
-
-fn free_port() -> SocketAddr {
-    TcpListener::bind("127.0.0.1:0").and_then(|listener| listener.local_addr()).expect("a port")
 }
 
 async fn make_table(client: &mut Client, number: usize) -> String {
@@ -120,14 +116,15 @@ impl CardCheck {
     }
 }
 
-/// What a watcher has heard of a table, through as many streams as it took.
+/// What a watcher has heard of a table, through as many streams as it took. After the end of play, `total` says how
+/// many events to wait for.
 async fn listen(
     addrs: [SocketAddr; 2],
     table_id: String,
     as_player: &'static str,
     mut resume_token: String,
     seed: u64,
-    over: watch::Receiver<bool>,
+    total: watch::Receiver<usize>,
 ) -> Vec<GameEvent> {
     // A connection carries a limited number of streams, so each watcher has its own.
     let clients = addrs.map(Client::lazy);
@@ -151,7 +148,7 @@ async fn listen(
                 }
                 // The dealer was killed.
                 Ok(_) => break,
-                Err(_) if *over.borrow() => return heard,
+                Err(_) if heard.len() >= *total.borrow() => return heard,
                 Err(_) => {}
             }
         }
@@ -198,36 +195,40 @@ fn compare(who: &str, heard: &[GameEvent], told: &[GameEvent]) {
     assert_eq!(heard.len(), told.len(), "{who}");
 }
 
-/// Checks that a watcher has heard one event for each record of the table itself, in their order.
-async fn compare_changes(store: &dyn Store, table_id: &str, heard: &[GameEvent]) {
+/// The time of each record of the table itself.
+async fn times_of_changes(store: &dyn Store, table_id: &str) -> Vec<i64> {
     let table = TableId(uuid::Uuid::parse_str(table_id).expect("an id").into_bytes());
     // The first record has created the table.
     let records = store.table_records(table, Seq(1), 1_000_000).await.expect("records");
-    let stored = records.iter().map(|it| TableRecord::decode(&it.record.bytes).expect("a record").origin.at.0);
-    let times = heard.iter().map(|event| event.time.expect("a time"));
-    let times = times.map(|time| time.seconds * 1_000_000 + i64::from(time.nanos / 1_000));
-    assert_eq!(times.collect::<Vec<_>>(), stored.collect::<Vec<_>>(), "{table_id}");
+    records.iter().map(|it| TableRecord::decode(&it.record.bytes).expect("a record").origin.at.0).collect()
+}
+
+fn micros(event: &GameEvent) -> i64 {
+    let time = event.time.expect("a time");
+    time.seconds * 1_000_000 + i64::from(time.nanos / 1_000)
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs Postgres: tests/run"]
 async fn every_watcher_hears_everything_once_whoever_dies() {
     let (tables, watchers) = (setting("RAZZ_SOAK_TABLES", 4), setting("RAZZ_SOAK_WATCHERS", 16));
     let seconds = setting("RAZZ_SOAK_SECONDS", 8);
     let fleet = Fleet::fresh().await;
-    let addrs = [free_port(), free_port()];
+    let addrs = [free_address(), free_address()];
     let (mut dying, _lasting) = (serve(&fleet, addrs[0]), serve(&fleet, addrs[1]));
     let mut client = Client::lazy(addrs[1]);
     let mut ids = Vec::new();
     for number in 1..=tables {
         ids.push(make_table(&mut client, number).await);
     }
-    let (end, over) = watch::channel(false);
+
     let mut listening = Vec::new();
     for index in 0..watchers {
         let (table, viewer) = (ids[index % tables].clone(), VIEWERS[index / tables % VIEWERS.len()]);
         let token = resume_token(&mut client, &table).await;
-        let heard = tokio::spawn(listen(addrs, table.clone(), viewer, token, index as u64, over.clone()));
-        listening.push((table, viewer, heard));
+        let total = watch::Sender::new(usize::MAX);
+        let heard = tokio::spawn(listen(addrs, table.clone(), viewer, token, index as u64, total.subscribe()));
+        listening.push((table, viewer, total, heard));
     }
     let (stop, stopped) = watch::channel(false);
     let (mut playing, mut flapping) = (Vec::new(), JoinSet::new());
@@ -250,18 +251,23 @@ async fn every_watcher_hears_everything_once_whoever_dies() {
     }
     flapping.join_all().await;
     let store = fleet.database.store().await;
-    end.send(true).expect("watchers listen");
+
     let (mut stories, mut count, mut flaps) = (BTreeMap::new(), 0, 0);
-    for (table, viewer, heard) in listening {
+    for (table, viewer, total, _) in &listening {
+        let key = (table.clone(), *viewer);
+        if !stories.contains_key(&key) {
+            let story = (told(&mut client, table, viewer).await, times_of_changes(&*store, table).await);
+            stories.insert(key.clone(), story);
+        }
+        total.send_replace(stories[&key].0.len() + stories[&key].1.len());
+    }
+    for (table, viewer, _, heard) in listening {
+        let (story, times) = &stories[&(table.clone(), viewer)];
         let heard = heard.in_time("the last event").await.expect("joined");
         let (heard, changes): (Vec<_>, _) = heard.into_iter().partition(is_in_hand);
-        compare_changes(&*store, &table, &changes).await;
+        assert_eq!(&changes.iter().map(micros).collect::<Vec<_>>(), times, "one event for each change of {table}");
         flaps += changes.iter().filter(|event| event.r#type() == GameEventType::ConnectionChanged).count();
-        let key = (table.clone(), viewer);
-        if !stories.contains_key(&key) {
-            stories.insert(key.clone(), told(&mut client, &table, viewer).await);
-        }
-        compare(&format!("{viewer:?} at {table}"), &heard, &stories[&key]);
+        compare(&format!("{viewer:?} at {table}"), &heard, story);
         count += heard.len();
     }
     assert!(count > 50 * watchers, "only {count} events");

@@ -22,7 +22,8 @@ support::on_both! {
     a_spectator_begins_with_the_last_hand_that_is_not_kept_back,
     a_spectator_whose_stream_breaks_all_the_time_still_sees_the_table,
     a_spectator_misses_nothing_of_a_busy_table,
-    a_spectator_who_comes_back_is_not_later_than_others,
+    a_spectator_who_comes_back_is_not_later_than_others:
+        ["needs an idle machine: tests/run", "needs Postgres and an idle machine: tests/run"],
 }
 
 /// A table whose delay passes only by [`pass_the_delay`].
@@ -129,11 +130,10 @@ async fn who_takes_a_seat_waits_no_longer(ground: &Ground) {
     house.dealer.deposit(player(2), chips(500), &context()).await.expect("a deposit");
     house.change(take).await.expect("a seat");
     let dealt = house.deal().await;
-    // Sooner than a heartbeat would wake the stream.
-    let told = tokio::time::timeout(Duration::from_secs(10), async {
+    let told = async {
         while watch.next().await.expect("an update").table.hand.as_ref().is_none_or(|hand| hand.id != dealt.id) {}
-    });
-    told.await.expect("the player must act now");
+    };
+    told.in_time("the deal, which has no delay for a player").await;
     house.close().await;
 }
 
@@ -198,7 +198,7 @@ async fn a_spectator_misses_nothing_of_a_busy_table(ground: &Ground) {
         let toggle = TableCommand::SetSittingOut { player: player(1), sitting_out: number % 2 == 0 };
         house.change(toggle).await.expect("sits out or in");
     }
-    let heard = tokio::time::timeout(Duration::from_mins(1), listener).await.expect("in time").expect("joined");
+    let heard = listener.in_time("all changes").await.expect("joined");
     assert_eq!(heard, CHANGES, "nothing comes twice");
     house.close().await;
 }

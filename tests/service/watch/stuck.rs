@@ -8,6 +8,7 @@ use support::wait::eventually_within;
 
 /// The wallet of a player who leaves is full, so the seat cannot be freed.
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs an idle machine: tests/run"]
 async fn a_seat_that_cannot_be_freed_does_not_stop_its_table() {
     let alone = TableSettings { deal_after_ms: Some(100), ..settings().into() };
     let house = House::seated(&Ground::file(), alone, 3).await;

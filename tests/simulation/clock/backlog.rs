@@ -16,11 +16,14 @@ fn tables() -> impl Iterator<Item = TableId> {
 /// All clocks have run out at once, and the dealer is halfway through them. The room's table is the last in the queue.
 async fn halfway() -> Room {
     let mut room = Room::new(settings(), 1, 0).await;
+    room.store.data().skips_totals = true;
     for (number, table) in (1..).zip(tables()) {
         let reconnect_ms = if number == TABLES { 4_500 } else { 0 };
         room.open_table(table, with_clock(1_000, reconnect_ms), 2).await;
         room.deal().await;
     }
+    room.store.data().skips_totals = false;
+    room.store.data().check_totals(&"the set-up");
     room.wait(15_500).await;
     room.pause(500);
     room.store.data().position_millis = tables().map(|table| (table, 1)).collect();

@@ -53,6 +53,8 @@ pub struct WalletRow {
     pub tip: Tip,
     pub balance: i64,
     pub records: Vec<StoredTransfer>,
+    /// The record of each deposit and withdrawal.
+    pub requests: BTreeMap<RequestKey, Sealed>,
 }
 
 /// All that is stored.
@@ -76,6 +78,8 @@ pub struct Data {
     pub audited_log: AuditedLog,
     /// Deposits less withdrawals.
     pub deposited: BTreeMap<Currency, i64>,
+    /// Commits do not call [`Data::check_totals`]. A test with thousands of tables calls it once after its set-up.
+    pub skips_totals: bool,
     /// How many records there are.
     pub records: u64,
     /// How many records were read by dealers.
@@ -117,14 +121,19 @@ impl Data {
             }
         }
         self.records += commit.records().len() as u64;
-        if !matches!(commit, Commit::Act(_)) {
-            let tables = self.tables.values().map(|table| &table.currency);
-            for currency in self.deposited.keys().chain(tables).collect::<BTreeSet<_>>() {
-                let Total { deposited, in_wallets, at_tables } = self.total(currency);
-                assert_eq!(in_wallets + at_tables, deposited, "chips of {currency:?} were made or lost: {commit:?}");
-            }
+        if !self.skips_totals && !matches!(commit, Commit::Act(_)) {
+            self.check_totals(commit);
         }
         Ok(())
+    }
+
+    /// Promise 2: the chips of each currency add up. This reads all tables and wallets.
+    pub fn check_totals(&self, after: &impl std::fmt::Debug) {
+        let tables = self.tables.values().map(|table| &table.currency);
+        for currency in self.deposited.keys().chain(tables).collect::<BTreeSet<_>>() {
+            let Total { deposited, in_wallets, at_tables } = self.total(currency);
+            assert_eq!(in_wallets + at_tables, deposited, "chips of {currency:?} were made or lost: {after:?}");
+        }
     }
 
     /// Remembers the request of a hand's record, and checks that it was not carried out before.
@@ -282,10 +291,7 @@ impl Data {
         let wallet = self.wallets.get(&moved.transfer.wallet());
         let (tip, balance) = wallet.map_or((Tip::default(), 0), |wallet| (wallet.tip, wallet.balance));
         let is_outside = moved.transfer.kind.table().is_none();
-        let same = |at: &StoredTransfer| {
-            at.transfer.kind.table().is_none() && at.stored.request.as_ref() == Some(&moved.request)
-        };
-        if is_outside && wallet.is_some_and(|wallet| wallet.records.iter().any(same)) {
+        if is_outside && wallet.is_some_and(|wallet| wallet.requests.contains_key(&moved.request)) {
             return Err(StoreError::DuplicateRequest);
         }
         if tip.hash != moved.previous || moved.record.seq != tip.seq.next() {
@@ -311,6 +317,7 @@ impl Data {
         wallet.tip = moved.record.tip();
         wallet.records.push(StoredTransfer { stored, transfer: moved.transfer.clone() });
         let Some((id, _)) = moved.transfer.kind.table() else {
+            wallet.requests.insert(moved.request.clone(), moved.record.clone());
             *self.deposited.entry(moved.transfer.currency.clone()).or_default() += gain;
             return;
         };

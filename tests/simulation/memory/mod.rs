@@ -131,11 +131,7 @@ impl Store for MemoryStore {
     }
 
     async fn wallet_request(&self, player: &PlayerId, key: &RequestKey) -> Result<Option<Sealed>, StoreError> {
-        let data = self.data();
-        let outside = |stored: &&StoredTransfer| stored.transfer.kind.table().is_none();
-        let records = data.wallets.get(player).into_iter().flat_map(|wallet| &wallet.records).filter(outside);
-        let mut same = records.filter(|stored| stored.stored.request.as_ref() == Some(key));
-        Ok(same.next().map(|stored| stored.stored.record.clone()))
+        Ok(self.data().wallets.get(player).and_then(|wallet| wallet.requests.get(key)).cloned())
     }
 
     async fn transfers(

@@ -45,6 +45,7 @@ const UNCHECKED: &[(&str, &str, &str)] = &[
 ];
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs Postgres: tests/run"]
 async fn every_column_is_checked_or_listed() {
     let (file, server) = (Ground::file(), Ground::server().await);
     let (in_file, in_server) = tokio::join!(change_each_column(&file), change_each_column(&server));

@@ -56,6 +56,7 @@ async fn decks_are_opened_on_sqlite() {
 }
 
 #[tokio::test]
+#[ignore = "needs Postgres: tests/run"]
 async fn decks_are_opened_on_postgres() {
     decks_are_opened(Owner::of_server().await).await;
 }

@@ -140,6 +140,7 @@ async fn damage_to_the_log_is_named_on_sqlite() {
 }
 
 #[tokio::test]
+#[ignore = "needs Postgres: tests/run"]
 async fn damage_to_the_log_is_named_on_postgres() {
     let mut owner = Owner::of_server().await;
     check(&mut owner, &long_history(), LONG).await;

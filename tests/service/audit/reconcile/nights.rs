@@ -109,6 +109,7 @@ async fn a_record_that_was_logged_during_a_hand_cannot_be_taken_back(ground: &Gr
 
 /// Ann buys in, and a thief cashes out, but no table knows of it. All sums hold, and the log has both transfers.
 #[tokio::test]
+#[ignore = "needs Postgres: tests/run"]
 async fn made_up_transfers_at_a_table_are_found() {
     for mut owner in [Owner::of_file().await, Owner::of_server().await] {
         let honest = owner.books(&history());
@@ -135,6 +136,7 @@ async fn made_up_transfers_at_a_table_are_found() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs Postgres: tests/run"]
 async fn ten_times_the_old_hands_cost_a_night_no_more_rows() {
     async fn play(store: &Arc<dyn Store>, model: &mut Model, hands: u32) {
         for _ in 0..hands {

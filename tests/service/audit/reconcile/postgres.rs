@@ -49,6 +49,7 @@ const CASES: &[(&str, &[&str])] = &[
 ];
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs Postgres: tests/run"]
 async fn damage_in_postgres_is_named_too() {
     let database = Database::fresh().await;
     let names = {

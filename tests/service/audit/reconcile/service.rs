@@ -29,6 +29,7 @@ fn with_variable(name: &str, value: &str, args: &[&str]) -> Ended {
 }
 
 #[tokio::test]
+#[ignore = "needs Postgres: tests/run"]
 async fn a_service_gives_the_same_output() {
     let (mut owner, folder) = (Owner::of_server().await, tempfile::tempdir().expect("a folder"));
     let (url, keys, honest) = (owner.url(), key_file(folder.path()), owner.books(&history()));

@@ -187,6 +187,7 @@ async fn a_file_that_cannot_be_used_is_refused_and_left_alone() {
 }
 
 #[tokio::test]
+#[ignore = "needs Postgres: tests/run"]
 async fn a_run_that_dies_while_it_saves_leaves_the_old_file_whole() {
     let mut house = Audited::new().await;
     // The limit would stop the files of SQLite too.

@@ -226,11 +226,12 @@ async fn tamper_with(mut owner: Owner, rounds: std::ops::Range<u64>) {
 /// In 60 rounds, each kind meets each cover. `tests/run --long` plays 940.
 #[tokio::test]
 async fn rounds_on_sqlite() {
-    let rounds = std::env::var("RAZZ_TAMPER_ROUNDS").map_or(240, |text| text.parse().expect("a number"));
+    let rounds = support::sample::size("RAZZ_TAMPER_ROUNDS", 20, 240);
     tamper_with(Owner::of_file().await, 0..rounds).await;
 }
 
 #[tokio::test]
+#[ignore = "needs Postgres: tests/run"]
 async fn rounds_on_postgres() {
     tamper_with(Owner::of_server().await, 940..1_000).await;
 }

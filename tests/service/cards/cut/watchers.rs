@@ -48,6 +48,7 @@ impl Watcher {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs Postgres: tests/run"]
 async fn watchers_see_each_cut_live_resumed_and_at_a_second_dealer() {
     let ground = Ground::server().await;
     let (mut s, other) = (seated(ground.store().await, settings()).await, serve(ground.store().await).await);

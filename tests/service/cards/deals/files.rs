@@ -12,7 +12,7 @@ use support::requests::{OTHER, TABLE, act, create, deal, deposit, open_deck, pla
 
 /// What both verifiers say of every file in a folder: the first word.
 fn verdicts(folder: &Path, root: Option<&str>) -> Vec<(String, String)> {
-    let verifier = support::root().join("tests/clients/python/verify_proof.py");
+    let verifier = support::root().join("docs/examples/verify_proof.py");
     let mut names: Vec<_> = fs::read_dir(folder).expect("lists").map(|entry| entry.expect("a file").path()).collect();
     names.sort();
     let mut found = Vec::new();
@@ -33,6 +33,7 @@ fn verdicts(folder: &Path, root: Option<&str>) -> Vec<(String, String)> {
 /// A real process, whose decks come from the operating system alone: a whole hand, its proofs as files, and
 /// the same hand from the record alone.
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs Python: tests/run"]
 async fn a_served_hand_is_proved_in_both_languages() {
     let folder = tempfile::tempdir().expect("a folder");
     let path = folder.path().join("x.db");

@@ -33,8 +33,8 @@ const OWN: &str = "trace,sqlx=trace";
 /// The number of hands and the log filter of a short and a long comparison. `RAZZ_LEAK_HANDS` sets the number of hands
 /// of the long one: `tests/run --long` plays 150.
 fn pairs(usual: [u64; 2]) -> [(u64, &'static str); 2] {
-    let many = std::env::var("RAZZ_LEAK_HANDS").map_or(usual[1], |text| text.parse().expect("a number"));
-    [(usual[0], ALL), (many, OWN)]
+    let many = support::sample::size("RAZZ_LEAK_HANDS", 8, usual[1]);
+    [(usual[0].min(many), ALL), (many, OWN)]
 }
 
 /// Both runs of a comparison. Each has a service of its own, with its real log at its most detailed level.
@@ -104,6 +104,7 @@ async fn each_planted_leak_is_found() {
 }
 
 #[tokio::test]
+#[ignore = "needs Postgres: tests/run"]
 async fn nothing_hidden_shows_over_postgres() {
     let cluster = Cluster::start();
     for (what, seed) in pairs([10, 40]).into_iter().zip(8..) {

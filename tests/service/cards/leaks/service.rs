@@ -150,7 +150,7 @@ async fn dealer(plan: Plan) -> Arc<Dealer> {
 }
 
 #[test]
-#[ignore = "a part of the twin tests, which run it in a process of its own"]
+#[ignore = "helper of nothing_hidden_shows_over_sqlite"]
 fn one_run() {
     let folder = PathBuf::from(std::env::var(CHILD).expect("the twin tests start this one"));
     let plan = Plan::read(&folder);

@@ -60,6 +60,7 @@ fn serve<Q: Proto, A: Proto>(answers: impl Fn(Q) -> Result<A, Status> + Send + S
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[cfg_attr(not(target_os = "linux"), ignore = "needs Linux")]
 async fn an_endless_list_ends_at_the_limit_or_with_its_reader() {
     let is_busy = AtomicBool::new(true);
     // Every other page is empty, and the third one fails once.

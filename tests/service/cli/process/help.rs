@@ -44,6 +44,7 @@ fn only_the_long_help_of_a_reader_has_the_tuning_options() {
 }
 
 #[test]
+#[ignore = "needs bash: tests/run"]
 fn shells_complete_commands_and_options() {
     let script = ends_with(&["completions", "bash"], 0).out;
     says(&script, &["rng-report", "--listen", "--key-file"]);

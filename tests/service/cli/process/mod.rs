@@ -92,6 +92,7 @@ fn a_file_that_cannot_be_read_or_made_ends_with_2() {
 }
 
 #[test]
+#[cfg_attr(not(target_os = "linux"), ignore = "needs Linux")]
 fn what_is_not_to_be_had_ends_with_3() {
     let folder = tempfile::tempdir().expect("a folder");
     let held = folder.path().join("held.db");

@@ -13,6 +13,7 @@ use support::wait::PATIENCE;
 use super::{ends_with, says, url};
 
 #[test]
+#[cfg_attr(not(target_os = "linux"), ignore = "needs Linux")]
 fn without_access_control_only_this_machine_calls() {
     let folder = tempfile::tempdir().expect("a folder");
     let database = url(&folder.path().join("x.db"));
@@ -33,6 +34,7 @@ fn without_access_control_only_this_machine_calls() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs an idle machine: tests/run"]
 async fn health_is_told_by_the_exit_code() {
     let folder = tempfile::tempdir().expect("a folder");
     let serve = Serve::start(&folder.path().join("x.db"));
@@ -73,11 +75,13 @@ async fn health_is_told_by_the_exit_code() {
 
 /// A core dump of the service would hold its keys, and so would its memory for another process of the same user.
 #[test]
+#[cfg_attr(not(target_os = "linux"), ignore = "needs Linux")]
 fn no_core_is_dumped() {
     let folder = tempfile::tempdir().expect("a folder");
     std::fs::set_permissions(folder.path(), PermissionsExt::from_mode(0o755)).expect("its mode");
     let (program, place) = (folder.path().join("razz-dealer"), folder.path().join("place"));
-    std::fs::copy(support::command::program(), &program).expect("copied");
+    // If this process wrote the copy, a child of another test could inherit the open file, and it would not start.
+    assert!(Command::new("cp").arg(support::command::program()).arg(&program).status().expect("cp").success());
     std::fs::create_dir(&place).expect("a folder");
     let mut serve = Command::new(&program);
     let like_others =

@@ -9,6 +9,7 @@ use support::house::{Ground, House, act, key, player};
 use support::wait::eventually;
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs Postgres: tests/run"]
 async fn r42_a_player_who_sits_out_at_another_dealer_delays_nobody() {
     // With a pooler, there are no notifications.
     for pooler in [false, true] {

@@ -40,6 +40,7 @@ fn leave(table: &Sixes, seat: u8, id: &str) -> pb::LeaveSeatRequest {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs Postgres: tests/run"]
 async fn a_legal_act_is_accepted_by_a_dealer_that_is_behind() {
     let fleet = Fleet::fresh().await;
     let members = fleet.members(2, 6).await;
@@ -67,6 +68,7 @@ async fn a_legal_act_is_accepted_by_a_dealer_that_is_behind() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs Postgres: tests/run"]
 async fn no_refusal_comes_from_old_memory() {
     let fleet = Fleet::fresh().await;
     let members = fleet.members(2, 6).await;

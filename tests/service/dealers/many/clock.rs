@@ -49,6 +49,7 @@ async fn disconnected(client: &mut Client, table: &Sixes) -> Vec<String> {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs Postgres: tests/run"]
 async fn r38_both_dealers_show_the_same_clock() {
     let fleet = Fleet::fresh().await;
     let dealers = [fleet.serve(), fleet.serve()];
@@ -94,6 +95,7 @@ async fn settled(client: &mut Client, hand_id: &str) -> Vec<GameEvent> {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs Postgres: tests/run"]
 async fn r38_r40_each_turn_times_out_once_after_its_dealer_is_killed() {
     let fleet = Fleet::fresh().await;
     // The first dealer can store nothing after the deal, so it does not matter how late the kill comes.

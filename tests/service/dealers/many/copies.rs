@@ -36,6 +36,7 @@ async fn copied(clients: &[Client], store: &dyn Store, request: &Request) -> Don
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs Postgres: tests/run"]
 async fn fifty_copies_over_two_processes_have_one_effect_and_one_answer() {
     let fleet = Fleet::fresh().await;
     let (one, other) = (fleet.serve(), fleet.serve());
@@ -82,6 +83,7 @@ async fn fifty_copies_over_two_processes_have_one_effect_and_one_answer() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs Postgres: tests/run"]
 async fn two_deals_at_once_through_two_dealers_open_one_hand() {
     let fleet = Fleet::fresh().await;
     let members = fleet.members(2, 5).await;

@@ -58,6 +58,7 @@ async fn call_while_the_table_is_locked(time_to_act_ms: u32, at_another_dealer: 
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs Postgres and an idle machine: tests/run"]
 async fn r40_a_call_that_ends_the_hand_does_not_wait_for_a_locked_table() {
     for (turn_ms, at_another_dealer) in [(SHORT_TURN_MS, false), (SHORT_TURN_MS, true), (AN_HOUR, true)] {
         call_while_the_table_is_locked(turn_ms, at_another_dealer).await;
@@ -66,6 +67,7 @@ async fn r40_a_call_that_ends_the_hand_does_not_wait_for_a_locked_table() {
 
 /// The timer is at one dealer. At the other one, the action is behind a command that waits until after the deadline.
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs Postgres and an idle machine: tests/run"]
 async fn r40_an_action_passes_a_command_that_waits() {
     let ground = Ground::server().await;
     let (house, store) = waiting_house(&ground, with_clock(SHORT_TURN_MS, 0), Limits::default()).await;
@@ -89,6 +91,7 @@ async fn r40_an_action_passes_a_command_that_waits() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs Postgres and an idle machine: tests/run"]
 async fn r40_a_slow_commit_does_not_use_up_the_next_turn() {
     let ground = Ground::server().await;
     let (house, store) = waiting_house(&ground, with_clock(SHORT_TURN_MS, 0), Limits::default()).await;
@@ -122,6 +125,7 @@ fn set_clock(store: &Faulty, ahead_ms: i64) {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs Postgres: tests/run"]
 async fn r40_the_time_bank_does_not_pay_for_a_wait_behind_another_command() {
     let ground = Ground::server().await;
     let (house, store) = waiting_house(&ground, with_clock(600_000, AN_HOUR), Limits::default()).await;
@@ -143,6 +147,7 @@ async fn r40_the_time_bank_does_not_pay_for_a_wait_behind_another_command() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs Postgres and an idle machine: tests/run"]
 async fn r40_an_action_that_is_refused_for_overload_restarts_the_clock() {
     let ground = Ground::server().await;
     let limits = Limits { commands: 1, ..Limits::default() };

@@ -37,6 +37,7 @@ async fn lock(ground: &Ground, sql: &'static str) -> PgConnection {
 
 /// Actions and time-outs queue behind each wait for the lock, so one wait must be enough.
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs Postgres: tests/run"]
 async fn the_dealer_waits_only_once_for_a_locked_table() {
     let ground = Ground::server().await;
     let (mut house, store) = seated(&ground, settings(), 3).await;
@@ -50,6 +51,7 @@ async fn the_dealer_waits_only_once_for_a_locked_table() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs Postgres: tests/run"]
 async fn a_locked_wallet_does_not_stop_the_next_deal() {
     let ground = Ground::server().await;
     let (mut house, _) = seated(&ground, TableSettings { deal_after_ms: Some(0), ..settings().into() }, 4).await;
@@ -62,6 +64,7 @@ async fn a_locked_wallet_does_not_stop_the_next_deal() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs Postgres: tests/run"]
 async fn a_locked_table_does_not_hide_lost_connections_at_other_tables() {
     let ground = Ground::server().await;
     let clock = Clock { time_to_act_ms: AN_HOUR, time_bank_ms: 0, reconnect_ms: AN_HOUR };

@@ -15,7 +15,7 @@ use sqlx::{AssertSqlSafe, Connection, PgConnection};
 use support::fleet::{Fleet, clients, deadlocks, shut_down};
 use support::house::{AN_HOUR, act};
 use support::sixes::{Request, Sixes, read, seated, sent, void};
-use support::wait::InTime;
+use support::wait::{InTime, PATIENCE};
 use tokio::task::JoinSet;
 
 const DEALERS: usize = 4;
@@ -120,6 +120,7 @@ fn refused(error: DealerError) -> Result<(), DealerError> {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs Postgres: tests/run"]
 async fn overlapping_tables_and_wallets_never_deadlock() {
     let fleet = Fleet::fresh().await;
     let members = fleet.members(DEALERS, 12).await;
@@ -209,6 +210,7 @@ async fn patient(mut client: Client, request: Request) {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs Postgres: tests/run"]
 async fn a_locked_table_delays_nothing_but_its_own_deals_ends_and_changes() {
     let fleet = Fleet::fresh().await;
     let members = fleet.members(1, 8).await;
@@ -226,7 +228,7 @@ async fn a_locked_table_delays_nothing_but_its_own_deals_ends_and_changes() {
         acts.push(table.act(&hand, action, ""));
     }
     // An action adds a row of its own, and touches no table.
-    assert!(!first_waits(&fleet, &client, &tables, acts, 30).await, "an action");
+    assert!(!first_waits(&fleet, &client, &tables, acts, PATIENCE.as_secs()).await, "an action");
     let changes = tables.iter_mut().map(|table| table.add_chips(1, 1)).collect();
     assert!(first_waits(&fleet, &client, &tables, changes, 1).await, "a change");
     let mut ends = Vec::new();
@@ -251,6 +253,7 @@ fn fold(hand: &View) -> Option<Action> {
 
 /// If the row of a table stays locked, the caller gets an error, however busy the other tables are.
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs Postgres: tests/run"]
 async fn a_table_that_stays_locked_is_reported_as_busy() {
     let fleet = Fleet::fresh().await;
     let members = fleet.members(1, 8).await;
@@ -277,9 +280,9 @@ async fn a_table_that_stays_locked_is_reported_as_busy() {
     });
     let neighbours: Vec<_> = neighbours.collect();
     let deal = stuck.deal(1);
-    let answer = tokio::time::timeout(Duration::from_secs(30), deal.send(&mut client)).await;
+    let answer = deal.send(&mut client).in_time("the refusal of the deal").await;
     ended.store(true, Ordering::SeqCst);
-    let status = answer.expect("an answer in time").expect_err("nothing can be done");
+    let status = answer.expect_err("nothing can be done");
     assert_eq!(reason(&status), "DATABASE_UNAVAILABLE", "{status:?}");
     for neighbour in neighbours {
         assert!(neighbour.await.expect("joined") > 1, "the neighbours go on");
@@ -292,6 +295,7 @@ async fn a_table_that_stays_locked_is_reported_as_busy() {
 
 /// Somebody keeps the row of a table locked. That is no reason to give all players of the dealer their time again.
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs Postgres: tests/run"]
 async fn a_locked_table_is_no_outage() {
     let fleet = Fleet::fresh().await;
     let members = fleet.members(1, 8).await;

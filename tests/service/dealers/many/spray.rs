@@ -125,6 +125,7 @@ async fn collect(callers: &mut Callers, table: &Sixes, evening: &mut Evening) {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs Postgres: tests/run"]
 async fn calls_sprayed_over_three_dealers_come_to_the_same_as_through_one() {
     for seed in [21, 22] {
         let (alone, together) = (Fleet::fresh().await, Fleet::fresh().await);

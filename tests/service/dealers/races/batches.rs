@@ -15,6 +15,7 @@ const TABLES: u8 = 40;
 /// All dealers act in all hands at the same time, each in another order. So their batches hold the same keys. No two
 /// batches may wait for each other, and of the dealers that act on the same state of a hand, one wins.
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs Postgres: tests/run"]
 async fn batches_with_the_same_hands_never_deadlock_and_lose_nothing() {
     let fleet = Fleet::fresh().await;
     let members = fleet.members(DEALERS, 53).await;

@@ -30,6 +30,7 @@ async fn settled_by(house: &House) -> u32 {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs Postgres: tests/run"]
 async fn a_wrong_clock_settles_no_hand_early_and_delays_none() {
     let database = Database::fresh().await;
     let store = database.store().await as Arc<dyn Store>;

@@ -22,6 +22,7 @@ const HANDS: u64 = 8;
 /// One dealer voids the hand while two others play it to its end. The hand ends once, and no action is lost or follows
 /// the end.
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs Postgres: tests/run"]
 async fn an_end_and_actions_race_without_a_loss() {
     let fleet = Fleet::fresh().await;
     let members = fleet.members(3, 51).await;
@@ -75,6 +76,7 @@ async fn void_after(dealer: &Dealer, number: u8, hand: u64, pause: Duration) -> 
 /// Three dealers bring chips to every table as fast as they can, while a fourth one settles the hands. Each settlement
 /// is decided once: the end of a hand depends on the hand, and not on the table.
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs Postgres: tests/run"]
 async fn a_flood_of_rebuys_never_makes_a_settlement_try_again() {
     let fleet = Fleet::fresh().await;
     let members = fleet.members(3, 52).await;

@@ -70,6 +70,7 @@ fn house_over(store: Arc<dyn Store>) -> House {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs Postgres: tests/run"]
 async fn what_a_failover_has_lost_never_leads_to_a_commit() {
     let cluster = Cluster::start();
     let database: Database = cluster.database().await;

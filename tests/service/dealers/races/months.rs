@@ -35,6 +35,7 @@ async fn this_month(database: &Database) -> (Vec<String>, i64) {
 /// Only the hands of that month are refused, with a clear error. Hands of other months go on, also those in the same
 /// batch. The regular maintenance makes the missing partitions, and then the refused requests succeed.
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs Postgres: tests/run"]
 async fn a_month_without_a_partition_stops_only_its_own_hands() {
     let database = Database::fresh().await;
     let (names, back) = this_month(&database).await;

@@ -14,6 +14,7 @@ use support::wait::{InTime, PATIENCE, eventually};
 /// The search for decks that need the key can take an hour. Here it waits for last month's decks, which another session
 /// has locked. Meanwhile hands are dealt and ended as ever.
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs Postgres: tests/run"]
 async fn retiring_a_key_delays_no_deal() {
     let ground = Ground::server().await;
     let owner = ground.owner_store().await;
@@ -55,6 +56,7 @@ async fn retiring_a_key_delays_no_deal() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs Postgres: tests/run"]
 async fn retiring_a_key_waits_only_for_writers_of_decks_and_names_them() {
     let (ground, old) = (Ground::server().await, key(2).id().to_string());
     run(&ground.url(), &format!("INSERT INTO deck_keys VALUES (decode('{old}', 'hex'), false)")).await;

@@ -111,6 +111,7 @@ async fn everything(conn: &mut PgConnection) -> Vec<String> {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs Postgres: tests/run"]
 async fn without_the_cashiers_role_no_chip_is_made_and_no_record_is_changed() {
     let fleet = Fleet::fresh().await;
     let members = fleet.members(1, 55).await;

@@ -43,6 +43,7 @@ async fn undo(dealer: &Dealer, way: Way) {
 /// One gets the chips. The other hears that there are none left, and not that the database or other callers are to
 /// blame.
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs Postgres: tests/run"]
 async fn a_race_for_the_last_chips_of_a_wallet_is_lost_with_balance_too_low() {
     let fleet = Fleet::fresh().await;
     let members = fleet.members(2, 54).await;
@@ -71,6 +72,7 @@ async fn a_race_for_the_last_chips_of_a_wallet_is_lost_with_balance_too_low() {
 
 /// Tables and wallets once shared one space of ids. The id of a wallet was this hash.
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs Postgres: tests/run"]
 async fn no_table_can_take_the_place_of_a_wallet() {
     let database = Database::fresh().await;
     let house = House::with(database.store().await, key(1), Decks::OsEntropy);

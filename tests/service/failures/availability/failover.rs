@@ -12,7 +12,7 @@ use sqlx::{Connection, PgConnection};
 use support::command::{Ended, Running, Serve};
 use support::database::run;
 use support::journal::{self, Records};
-use support::wait::eventually_within;
+use support::wait::eventually;
 use support::witness::{KEY, Logged, Witness, start_log};
 
 use super::{Pair, host, records};
@@ -21,7 +21,7 @@ const TABLES: &str = "8";
 
 /// How many bytes of the journal there are, after at least so many.
 async fn journal_beyond(path: &Path, least: u64) -> u64 {
-    eventually_within(Duration::from_secs(30), "more acknowledged commands", async || {
+    eventually("more acknowledged commands", async || {
         let length = std::fs::metadata(path).map_or(0, |file| file.len());
         (length > least).then_some(length)
     })
@@ -29,6 +29,7 @@ async fn journal_beyond(path: &Path, least: u64) -> u64 {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs Postgres: tests/run"]
 async fn a_failover_loses_nothing_and_the_former_primary_does_nothing() {
     let mut pair = Pair::start().await;
     let key = pair.fleet.path("tlog-key").display().to_string();
@@ -87,6 +88,7 @@ async fn a_failover_loses_nothing_and_the_former_primary_does_nothing() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs Postgres and an idle machine: tests/run"]
 async fn no_signature_covers_a_commit_that_the_standby_lacks() {
     let pair = Pair::start().await;
     let settings = PostgresSettings::new(&pair.fleet.database.dealer());

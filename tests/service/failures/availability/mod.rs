@@ -15,6 +15,7 @@ use sqlx::{Connection, PgConnection};
 use support::database::{Cluster, url};
 use support::fleet::Fleet;
 use support::sixes::{Done, Request};
+use support::wait::PATIENCE;
 use tonic::Code;
 
 /// A primary and its standby. The fleet comes first, because its database must be dropped before the servers.
@@ -69,7 +70,10 @@ async fn patient(client: &mut Client, request: &Request) -> (Done, i64) {
         match answer {
             Ok(done) => return (done, waited),
             Err(status) => {
-                assert!(status.code() == Code::Unavailable && waited < 30_000, "after {waited} ms: {status:?}");
+                assert!(
+                    status.code() == Code::Unavailable && u128::from(waited.unsigned_abs()) < PATIENCE.as_millis(),
+                    "after {waited} ms: {status:?}"
+                );
             }
         }
     }

@@ -79,6 +79,7 @@ async fn rights(database: &str) -> Vec<String> {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs Postgres: tests/run"]
 async fn migrate_restores_the_rights_and_roles_that_a_dump_has_lost() {
     let old = Cluster::start();
     let fleet = Fleet::over(old.database().await);
@@ -115,6 +116,7 @@ async fn migrate_restores_the_rights_and_roles_that_a_dump_has_lost() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs Postgres: tests/run"]
 async fn a_dealer_that_only_reconnects_loses_no_hand_by_logical_replication() {
     let old = Cluster::start();
     run(old.url(), "ALTER SYSTEM SET wal_level = logical").await;
@@ -143,6 +145,7 @@ async fn a_dealer_that_only_reconnects_loses_no_hand_by_logical_replication() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs Postgres: tests/run"]
 async fn a_dealer_that_has_seen_a_failover_goes_on_after_pg_upgrade() {
     let mut pair = Pair::start().await;
     let serve = pair.fleet.serve_at(&pair.both(), &[]);

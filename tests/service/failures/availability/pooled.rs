@@ -7,6 +7,7 @@ use support::sixes::{AT_ONCE, Sixes, next, seated, sent};
 use super::{Pair, host, patient};
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs Postgres and pgbouncer: tests/run"]
 async fn a_dealer_keeps_its_primary_behind_poolers_and_follows_a_failover() {
     let mut pair = Pair::start().await;
     let poolers = [&pair.first, &pair.second].map(|cluster| Pooler::before(cluster.url()));

@@ -28,6 +28,7 @@ async fn play(client: &mut Client, table: &mut Sixes, bots: &mut Bots, mut last:
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs Postgres: tests/run"]
 async fn a_database_goes_back_to_a_moment_and_play_goes_on_from_there() {
     let cluster = Cluster::start();
     let mut fleet = Fleet::over(cluster.database().await);

@@ -41,6 +41,7 @@ async fn sessions(admin: &mut PgConnection, name: &str) -> (i64, i64) {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs Postgres, pgbouncer and an idle machine: tests/run"]
 async fn a_dealer_keeps_to_its_sessions_while_no_standby_confirms() {
     let pair = Pair::start().await;
     // The superuser must be able to clean up without a standby.

@@ -26,6 +26,7 @@ async fn cancel_waits(server: String) {
 
 /// Without its standby, Postgres keeps a commit waiting. If somebody cancels that, it answers that all is well.
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs Postgres: tests/run"]
 async fn a_commit_that_no_standby_has_is_not_acknowledged() {
     let pair = Pair::start().await;
     let member = pair.fleet.member(3).await;
@@ -53,6 +54,7 @@ async fn a_commit_that_no_standby_has_is_not_acknowledged() {
 
 /// The standby is promoted while the primary still runs. One dealer reaches both, another one only the old server.
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs Postgres and an idle machine: tests/run"]
 async fn a_dealer_that_reaches_only_the_former_primary_stops() {
     let mut pair = Pair::start().await;
     let limits = ["--database-timeout-ms", "2000"];

@@ -32,6 +32,7 @@ const BREAKING: &str = "\
 const NEW_FIELD: [u8; 3] = [0x98, 0x06, 0x01];
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs Postgres: tests/run"]
 async fn old_dealers_serve_on_while_the_schema_gets_a_column() {
     let fleet = Fleet::fresh().await;
     let (first, second) = (fleet.serve(), fleet.serve());
@@ -81,6 +82,7 @@ async fn add_newer_record(fleet: &Fleet, table: &Sixes) {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs Postgres: tests/run"]
 async fn an_old_dealer_leaves_a_table_with_a_newer_record_to_others() {
     let fleet = Fleet::fresh().await;
     let member = fleet.member(5).await;

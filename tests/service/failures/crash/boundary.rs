@@ -169,6 +169,7 @@ fn a_kill_at_any_commit_of_a_file_changes_nothing() {
 }
 
 #[test]
+#[ignore = "needs Postgres: tests/run"]
 fn a_kill_at_any_commit_of_a_server_changes_nothing() {
     let database = Runtime::new().expect("a runtime").block_on(Database::fresh());
     every_commit(&Place::Server(database.dealer()));

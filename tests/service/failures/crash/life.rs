@@ -2,7 +2,6 @@
 
 use std::path::PathBuf;
 use std::sync::Arc;
-use std::time::Duration;
 
 use razz_dealer::client::Client;
 use razz_dealer::dealer::{Dealer, Decks};
@@ -13,7 +12,7 @@ use razz_dealer::store::sqlite::SqliteStore;
 use razz_dealer::store::{Store, StoreError};
 use razz_dealer::world::World;
 use support::faults::{Fault, Faulty};
-use support::wait::eventually;
+use support::wait::{PATIENCE, eventually};
 use tokio::net::TcpListener;
 use tokio::runtime::Runtime;
 
@@ -48,7 +47,7 @@ impl Life {
 
     pub fn end(self) {
         drop((self.client, self.store));
-        self.runtime.shutdown_timeout(Duration::from_secs(5));
+        self.runtime.shutdown_timeout(PATIENCE);
     }
 }
 

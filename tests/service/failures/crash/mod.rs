@@ -8,6 +8,7 @@ mod load;
 mod processes;
 mod release;
 mod restart;
+mod side_pots;
 mod upgrade;
 
 use std::path::Path;

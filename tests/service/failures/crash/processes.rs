@@ -1,7 +1,7 @@
 //! The command `load` with a journal, while real dealer processes are killed with SIGKILL, and while the database
 //! server crashes. `RAZZ_CRASH_KILLS` and `RAZZ_CRASH_DATABASE_KILLS` set how often.
 
-use std::net::{SocketAddr, TcpListener};
+use std::net::SocketAddr;
 use std::path::PathBuf;
 use std::sync::Arc;
 use std::time::Duration;
@@ -11,9 +11,10 @@ use razz_dealer::lab::players::Dice;
 use razz_dealer::store::Store;
 use razz_dealer::store::sqlite::SqliteStore;
 use razz_dealer::world::World;
-use support::command::{Ended, Running, Serve, command, run};
+use support::command::{Ended, Running, Serve, command, free_address, run};
 use support::database::{Cluster, Database};
 use support::journal::{self, Records};
+use support::wait::eventually;
 use support::witness::{Logged, Witness, start_log};
 use tempfile::TempDir;
 
@@ -53,7 +54,13 @@ pub struct House {
 
 impl House {
     pub async fn over(base: Base, folder: TempDir, dealers: usize) -> House {
-        let house = House { base, addrs: free(dealers), dealers: Vec::new(), dice: Dice::new(31, 0), folder };
+        let house = House {
+            base,
+            addrs: (0..dealers).map(|_| free_address()).collect(),
+            dealers: Vec::new(),
+            dice: Dice::new(31, 0),
+            folder,
+        };
         let key = run(&["keys", "new", &house.path("key")]);
         assert_eq!(key.code, Some(0), "{}", key.err);
         start_log(house.store().await, house.path("tlog-key").as_ref()).await;
@@ -135,8 +142,11 @@ impl House {
         let addrs = self.addrs.iter().map(ToString::to_string).collect::<Vec<_>>().join(",");
         let (tables, hands, journal) = (TABLES.to_string(), HANDS.to_string(), self.path("journal"));
         let args = ["--connect", &addrs, "--tables", &tables, "--hands", &hands, "--journal", &journal, "--json"];
+        let written = || std::fs::metadata(&journal).map_or(0, |file| file.len());
+        let before = written();
         let mut load = Running::start(&[&["load"], &args[..]].concat());
         let mut struck = 0;
+        eventually("the first command of the load", async || written() > before).await;
         self.pause(50, 200).await;
         while struck < most && load.is_running() {
             self.strike(victim).await;
@@ -201,28 +211,16 @@ impl House {
     }
 }
 
-/// Free addresses, with ports below those that the system gives to outgoing connections. So no connection can take the
-/// port of a dealer that is down.
-pub fn free(count: usize) -> Vec<SocketAddr> {
-    let mut addrs: Vec<SocketAddr> = Vec::new();
-    while addrs.len() < count {
-        let random = u16::from_be_bytes(World::system().random().expect("randomness"));
-        let addr = SocketAddr::from(([127, 0, 0, 1], 20_000 + random % 12_000));
-        if !addrs.contains(&addr) && TcpListener::bind(addr).is_ok() {
-            addrs.push(addr);
-        }
-    }
-    addrs
-}
-
 #[tokio::test(flavor = "multi_thread")]
 async fn load_over_a_file_whose_dealer_is_killed() {
     let folder = tempfile::tempdir().expect("a folder");
     let base = Base::File(folder.path().join("crash.db"));
-    House::over(base, folder, 1).await.withstands(Victim::Dealer, told("RAZZ_CRASH_KILLS", 20)).await;
+    let kills = support::sample::size("RAZZ_CRASH_KILLS", 5, 20);
+    House::over(base, folder, 1).await.withstands(Victim::Dealer, kills).await;
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs Postgres: tests/run"]
 async fn load_over_two_dealers_and_a_server_that_are_killed() {
     let cluster = Cluster::start();
     let base = Base::Server(cluster.database().await, cluster);

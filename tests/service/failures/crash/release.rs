@@ -5,15 +5,13 @@ use std::process::Command;
 use std::time::Duration;
 
 use sqlx::{Connection, PgConnection};
-use support::command::{Ended, Running, Serve, command, command_of};
+use support::command::{Ended, Running, Serve, command, command_of, free_address};
 use support::database::run;
 use support::fleet::Fleet;
 use support::journal::{self, Records};
 use support::wait::eventually;
 use support::witness::{Logged, Witness, start_log};
 use tokio::task::block_in_place;
-
-use super::processes::free;
 
 type Version = fn(&[&str]) -> Command;
 
@@ -42,6 +40,12 @@ async fn hands(fleet: &Fleet) -> (i64, i64) {
     counts
 }
 
+/// The schema that a dealer must know to serve this database.
+async fn oldest_dealer(fleet: &Fleet) -> i64 {
+    let mut conn = PgConnection::connect(&fleet.database.owner()).await.expect("the server");
+    sqlx::query_scalar("SELECT razz_oldest_dealer()::bigint").fetch_one(&mut conn).await.expect("a number")
+}
+
 /// Waits until some more hands are dealt.
 async fn play_on(fleet: &Fleet, load: &mut Running) {
     let (old, new) = hands(fleet).await;
@@ -55,12 +59,13 @@ async fn play_on(fleet: &Fleet, load: &mut Running) {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-#[ignore = "it needs a build of the release: run tests/upgrade/release"]
+#[ignore = "needs Postgres and a build of a release: tests/upgrade/release"]
 async fn no_call_fails_in_an_upgrade_from_the_release() {
-    let (fleet, addrs) = (Fleet::fresh().await, free(2));
+    let (fleet, addrs) = (Fleet::fresh().await, [free_address(), free_address()]);
     let empty = "DROP SCHEMA public CASCADE; CREATE SCHEMA public; GRANT USAGE ON SCHEMA public TO PUBLIC";
     run(&fleet.database.owner(), empty).await;
     succeed(&fleet, release, &["migrate"]);
+    let of_release = oldest_dealer(&fleet).await;
     let serve = |version: Version, number: usize| {
         let (addr, url, key) = (addrs[number].to_string(), fleet.database.dealer(), fleet.key_file());
         let mut serve = version(&["serve", "--listen", &addr, "--database", &url, "--key-file", &key, "--log-json"]);
@@ -112,6 +117,10 @@ async fn no_call_fails_in_an_upgrade_from_the_release() {
     Records::on_server(&fleet.database.owner()).await.are_all_in(&journal::read(written.as_ref()));
     witness.confirms(&Logged::on_server(&fleet.database.owner()).await);
     succeed(&fleet, command, &["reconcile"]);
-    let refused = as_owner(&fleet, release, &["serve", "--listen", "127.0.0.1:0", "--key-file", &fleet.key_file()]);
-    assert!(refused.code == Some(2) && refused.err.contains("this version knows"), "{}", refused.err);
+    if oldest_dealer(&fleet).await == of_release {
+        assert_eq!(serve(release, 0).terminate(), Some(0), "without a new schema, the release can still serve");
+    } else {
+        let refused = as_owner(&fleet, release, &["serve", "--listen", "127.0.0.1:0", "--key-file", &fleet.key_file()]);
+        assert!(refused.code == Some(2) && refused.err.contains("this version knows"), "{}", refused.err);
+    }
 }

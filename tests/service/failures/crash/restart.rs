@@ -12,6 +12,7 @@ use support::command::run;
 use support::database::Cluster;
 use support::house::AN_HOUR;
 use support::sixes::{Done, Request, Sixes, next};
+use support::wait::PATIENCE;
 use tokio::task::JoinSet;
 use tonic::Code;
 
@@ -46,7 +47,7 @@ impl Caller {
                 Err(status) => panic!("{request:?}: {status:?}"),
             }
             self.repeats += 1;
-            assert!(pause < Duration::from_secs(10), "{request:?} is not answered");
+            assert!(pause < PATIENCE / 2, "{request:?} is not answered");
             tokio::time::sleep(pause).await;
             pause *= 2;
         }
@@ -72,6 +73,7 @@ impl Caller {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs Postgres: tests/run"]
 async fn nobody_notices_a_rolling_restart() {
     let cluster = Cluster::start();
     let base = Base::Server(cluster.database().await, cluster);

@@ -8,7 +8,7 @@ use std::time::Duration;
 
 use razz_dealer::client::reason;
 use razz_dealer::pb;
-use support::command::{Running, Serve, command, command_of};
+use support::command::{Running, Serve, command, command_of, free_address};
 use support::fleet::Fleet;
 use support::house::AN_HOUR;
 use support::sixes::{Request, Sixes, seated, sent};
@@ -16,7 +16,6 @@ use support::wait::PATIENCE;
 use tokio::task::{JoinSet, block_in_place};
 use tokio::time::sleep;
 
-use super::processes::free;
 use super::restart::{Caller, TABLES};
 
 /// How long the tables play between two steps of the upgrade.
@@ -47,9 +46,9 @@ fn rename(table: &Sixes) -> Request {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-#[ignore = "it needs a second build: run tests/upgrade/run"]
+#[ignore = "needs Postgres and a build of the next version: tests/upgrade/run"]
 async fn two_versions_serve_together() {
-    let (fleet, addrs) = (Fleet::fresh().await, free(2));
+    let (fleet, addrs) = (Fleet::fresh().await, [free_address(), free_address()]);
     let serve = |version: fn(&[&str]) -> Command, number: usize| {
         let (addr, url, key) = (addrs[number].to_string(), fleet.database.dealer(), fleet.key_file());
         Serve::spawn(version(&["serve", "--listen", &addr, "--database", &url, "--key-file", &key, "--log-json"]))

@@ -47,6 +47,7 @@ fn encode(text: &str) -> String {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs Postgres and openssl: tests/run"]
 async fn a_password_that_postgres_takes_logs_in() {
     let server = Server::start().await;
     let methods = "host all admin all trust\nhost all plain all password\nhost all all all md5\n";
@@ -78,6 +79,7 @@ async fn a_password_that_postgres_takes_logs_in() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs Postgres and openssl: tests/run"]
 async fn a_login_is_bound_with_the_hash_of_the_signature() {
     const PSS: &str = "rsa -sigopt rsa_padding_mode:pss -sigopt rsa_pss_saltlen:digest";
     let server = Server::start().await;
@@ -104,6 +106,7 @@ async fn a_login_is_bound_with_the_hash_of_the_signature() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs Postgres and openssl: tests/run"]
 async fn each_connection_reads_the_credentials_again() {
     let server = Server::start().await;
     server.write_private(".pgpass", b"*:*:*:secret:a+b#c\n");
@@ -134,6 +137,7 @@ async fn each_connection_reads_the_credentials_again() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs Postgres: tests/run"]
 async fn each_variable_is_honoured_or_named() {
     let primary = Cluster::start();
     let database = primary.database().await;

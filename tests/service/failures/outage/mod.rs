@@ -180,6 +180,7 @@ impl Scene {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs Postgres and an idle machine: tests/run"]
 async fn if_the_database_is_unreachable_nothing_is_done() {
     let mut scene = Scene::start(&[]).await;
     let before = scene.records().await;
@@ -211,6 +212,7 @@ async fn if_the_database_is_unreachable_nothing_is_done() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs Postgres and an idle machine: tests/run"]
 async fn a_connection_that_broke_while_it_was_idle_leaves_no_doubt() {
     let mut scene = Scene::start(&[]).await;
     let before = scene.records().await;
@@ -230,6 +232,7 @@ async fn a_connection_that_broke_while_it_was_idle_leaves_no_doubt() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs Postgres and an idle machine: tests/run"]
 async fn an_answer_lost_on_the_way_leaves_a_doubt_that_a_repeat_removes() {
     let mut scene = Scene::with_options(&LONG_LIMITS).await;
     for kind in 0..3 {
@@ -258,6 +261,7 @@ async fn an_answer_lost_on_the_way_leaves_a_doubt_that_a_repeat_removes() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs Postgres and an idle machine: tests/run"]
 async fn no_call_hangs_on_a_silent_database() {
     let mut scene = Scene::start(&[]).await;
     // Both writers of actions open their connections. Without one, it is sure that nothing was done.
@@ -289,8 +293,8 @@ async fn no_call_hangs_on_a_silent_database() {
     Box::pin(scene.end()).await;
 }
 
-support::alone!(more_commands_than_there_may_be_are_refused_at_once, calls_to_a_silent_database_end_in_time);
-
+#[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs Postgres and an idle machine: tests/run"]
 async fn calls_to_a_silent_database_end_in_time() {
     let mut scene = Scene::with_options(&["--database-timeout-ms", "400", "--database-wait-ms", "500"]).await;
     scene.relay.stall();
@@ -303,6 +307,8 @@ async fn calls_to_a_silent_database_end_in_time() {
     assert!(times.iter().all(|millis| *millis <= 8_800), "twelve calls took {times:?} ms");
 }
 
+#[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs Postgres and an idle machine: tests/run"]
 async fn more_commands_than_there_may_be_are_refused_at_once() {
     let mut scene = Scene::start(&["--max-commands", "1"]).await;
     scene.relay.stall();
@@ -326,6 +332,7 @@ async fn more_commands_than_there_may_be_are_refused_at_once() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs Postgres and an idle machine: tests/run"]
 async fn a_statement_that_takes_too_long_does_nothing() {
     let mut scene = Scene::start(&[]).await;
     let leave = pb::LeaveSeatRequest {

@@ -13,6 +13,7 @@ use support::sixes::{AT_ONCE, Request, Sixes, next, seated, sent};
 use support::wait::PATIENCE;
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs Postgres and pgbouncer: tests/run"]
 async fn two_dealers_play_through_a_pooler() {
     let (fleet, pooler) = (Fleet::fresh().await, Pooler::start());
     let settings = pooler.settings(&fleet.database);
@@ -48,6 +49,7 @@ async fn two_dealers_play_through_a_pooler() {
 
 /// `serve` works behind a pooler with the option `--database-pooler`.
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs Postgres and pgbouncer: tests/run"]
 async fn a_service_works_through_a_pooler() {
     let (fleet, pooler) = (Fleet::fresh().await, Pooler::start());
     let through = pooler.settings(&fleet.database).urls.remove(0);
@@ -69,6 +71,7 @@ async fn a_service_works_through_a_pooler() {
 
 /// Migrations leave no lock and no prepared statement in the sessions of the pooler, and they wait for each other.
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs Postgres and pgbouncer: tests/run"]
 async fn the_schema_is_migrated_through_a_pooler_again_and_again() {
     let (fleet, pooler) = (Fleet::fresh().await, Pooler::start());
     run(&fleet.database.owner(), "DROP SCHEMA public CASCADE; CREATE SCHEMA public").await;
@@ -88,6 +91,7 @@ async fn the_schema_is_migrated_through_a_pooler_again_and_again() {
 
 /// The regular maintenance works through a pooler too: it makes the partitions for the coming months.
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs Postgres and pgbouncer: tests/run"]
 async fn the_months_to_come_are_made_through_a_pooler() {
     let (database, pooler) = (Database::fresh().await, Pooler::start());
     let months = "SELECT relname FROM pg_class WHERE relispartition AND relkind = 'r' ORDER BY relname";

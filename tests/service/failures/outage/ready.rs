@@ -6,9 +6,9 @@ use tokio::task::block_in_place;
 
 use super::{LONG_LIMITS, Scene};
 
-// The command waits only two seconds for its answer.
-support::alone!(a_dealer_without_its_database_is_alive_but_not_ready);
-
+/// The command waits only two seconds for its answer.
+#[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs Postgres and an idle machine: tests/run"]
 async fn a_dealer_without_its_database_is_alive_but_not_ready() {
     let scene = Scene::with_options(&LONG_LIMITS).await;
     let addr = scene.serve.addr().to_string();

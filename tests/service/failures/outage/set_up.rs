@@ -9,6 +9,7 @@ use support::house::player;
 use support::pooler::Pooler;
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs Postgres and pgbouncer: tests/run"]
 async fn what_an_operator_must_fix_is_no_outage() {
     let (database, pooler) = (Database::fresh().await, Pooler::start());
     let server = Database::server();
@@ -47,6 +48,7 @@ async fn what_an_operator_must_fix_is_no_outage() {
 
 /// A server that refuses has given a reason. That is neither a lost connection nor a silent server.
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs Postgres: tests/run"]
 async fn a_refusal_of_the_server_keeps_its_reason() {
     let database = Database::fresh().await;
     let (admin, name) = (url(&Database::server(), None, database.name()), database.name());

@@ -24,6 +24,7 @@ async fn is_announced(from: &PostgresStore, to: &PostgresStore) {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs Postgres and an idle machine: tests/run"]
 async fn silent_connections_are_replaced() {
     let database = Database::fresh().await;
     let relay = Relay::start(server_of(&database.dealer())).await;

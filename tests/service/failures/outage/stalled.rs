@@ -51,12 +51,14 @@ async fn a_stalled_session_delays_nobody_for_long(fleet: &Fleet, settings: Postg
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs Postgres and an idle machine: tests/run"]
 async fn a_stalled_session_of_the_server_ends_soon() {
     let fleet = Fleet::fresh().await;
     Box::pin(a_stalled_session_delays_nobody_for_long(&fleet, PostgresSettings::new(&fleet.database.dealer()))).await;
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs Postgres, pgbouncer and an idle machine: tests/run"]
 async fn a_stalled_session_behind_a_pooler_ends_soon() {
     let (fleet, pooler) = (Fleet::fresh().await, Pooler::start());
     Box::pin(a_stalled_session_delays_nobody_for_long(&fleet, pooler.settings(&fleet.database))).await;

@@ -80,6 +80,7 @@ impl Server {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs Postgres and openssl: tests/run"]
 async fn only_the_given_roots_are_trusted() {
     let server = Server::start().await;
     server.install("right", &[("ca.crt", "root.crt")]);
@@ -122,13 +123,14 @@ async fn only_the_given_roots_are_trusted() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-#[ignore = "it needs the address ::1"]
+#[ignore = "needs Postgres, openssl and IPv6: tests/run"]
 async fn a_server_is_verified_over_ipv6() {
     let server = Server::start().await;
     server.check(&[("dealer@[::1]", ""), ("dealer@[::1]?sslmode=verify-full&sslrootcert=ca.crt", "")]);
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs Postgres and openssl: tests/run"]
 async fn a_certificate_is_taken_or_the_error_says_how_to_make_one() {
     const FULL: &str = "dealer@localhost?sslmode=verify-full&sslrootcert=ca.crt";
     let server = Server::start().await;
@@ -157,6 +159,7 @@ async fn a_certificate_is_taken_or_the_error_says_how_to_make_one() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs Postgres and openssl: tests/run"]
 async fn the_login_is_the_one_that_the_url_demands() {
     let server = Server::start().await;
     server.install("holder", &[("holder.crt", "postgresql.crt"), ("holder.key", "postgresql.key")]);

@@ -59,6 +59,7 @@ fn no_form_of_a_url_shows_its_secret() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs Postgres: tests/run"]
 async fn each_parameter_is_taken_or_named() {
     let cluster = Cluster::start();
     let fleet = Fleet::over(cluster.database().await);

@@ -6,6 +6,7 @@ use support::house::{AN_HOUR, Ground, House, settings};
 use super::{recover, says};
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs Postgres: tests/run"]
 async fn the_clock_of_the_database_counts() {
     let ground = Ground::server().await;
     let Ground::Server(fleet) = &ground else { unreachable!("it is a server") };

@@ -153,4 +153,9 @@ async fn a_voided_hand_gives_every_chip_back(ground: &Ground) {
     ground.reconcile().await;
 }
 
-support::on_both! { open_hands_wait, the_command_settles_what_is_due, a_voided_hand_gives_every_chip_back }
+support::on_both! {
+    open_hands_wait: ["needs an idle machine: tests/run", "needs Postgres and an idle machine: tests/run"],
+    the_command_settles_what_is_due:
+        ["needs an idle machine: tests/run", "needs Postgres and an idle machine: tests/run"],
+    a_voided_hand_gives_every_chip_back,
+}

@@ -10,7 +10,7 @@ use support::fleet::{Fleet, clients, shut_down};
 use support::house::AN_HOUR;
 use support::scene::Scene;
 use support::sixes::{Request, millis, sent};
-use support::wait::eventually_within;
+use support::wait::eventually;
 
 use super::table::{Table, position, settlements};
 
@@ -31,6 +31,7 @@ async fn settle_overdue(member: &Scene) -> u32 {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs Postgres: tests/run"]
 async fn three_dealers_and_a_caller_settle_a_hand_once() {
     let fleet = Fleet::fresh().await;
     let members = fleet.members(3, 31).await;
@@ -75,6 +76,7 @@ async fn three_dealers_and_a_caller_settle_a_hand_once() {
 
 /// Running services settle overdue hands by themselves, and each hand only once.
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs Postgres: tests/run"]
 async fn running_services_settle_overdue_hands() {
     let fleet = Fleet::fresh().await;
     let serves = [fleet.serve(), fleet.serve(), fleet.serve()];
@@ -86,7 +88,7 @@ async fn running_services_settle_overdue_hands() {
     }
     let store = fleet.database.store().await;
     let is_settled = async || !settlements(&*store, soon.id()).await.is_empty();
-    eventually_within(Duration::from_secs(15), "the settlement of an overdue hand", is_settled).await;
+    eventually("the settlement of an overdue hand", is_settled).await;
     tokio::time::sleep(Duration::from_millis(2_500)).await;
     assert_eq!(settlements(&*store, soon.id()).await.len(), 1);
     assert!(settlements(&*store, later.id()).await.is_empty());
@@ -114,6 +116,7 @@ async fn deadline(member: &Scene, table: &Table) -> Option<i64> {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs Postgres: tests/run"]
 async fn a_hand_is_settled_after_the_time_that_it_began_with() {
     let fleet = Fleet::fresh().await;
     let members = fleet.members(2, 32).await;
@@ -145,6 +148,7 @@ async fn a_hand_is_settled_after_the_time_that_it_began_with() {
 /// Each actor has their own request ids. So a caller who uses the id of the dealer's own request stands in nobody's
 /// way.
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs Postgres: tests/run"]
 async fn a_callers_request_id_is_never_taken_for_the_dealers_own() {
     let fleet = Fleet::fresh().await;
     let members = fleet.members(1, 33).await;

@@ -67,6 +67,7 @@ async fn an_interrupted_export_leaves_no_file() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs Postgres: tests/run"]
 async fn a_lost_database_is_unavailable() {
     let ground = Ground::server().await;
     play(&ground, 1).await;
@@ -103,6 +104,7 @@ async fn a_full_disk_leaves_the_folder_as_it_was() {
 }
 
 #[test]
+#[cfg_attr(not(target_os = "linux"), ignore = "needs Linux")]
 fn a_report_that_is_killed_keeps_the_older_picture() {
     let folder = tempfile::tempdir().expect("a folder");
     let path = folder.path().join("old.svg");

@@ -10,6 +10,7 @@ use tonic::{Status, Streaming};
 use super::{Guarded, Host, client_of, outcome, private};
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs Postgres: tests/run"]
 async fn a_removed_guest_keeps_only_their_own_hands() {
     let ground = Ground::server().await;
     let (here, there) = (Guarded::over(ground.store().await).await, Guarded::over(ground.store().await).await);

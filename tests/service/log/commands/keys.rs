@@ -108,6 +108,7 @@ fn the_key_file_can_be_in_the_configuration() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs Postgres: tests/run"]
 async fn a_log_is_started_and_its_key_rotated_beside_running_dealers() {
     let (fleet, files) = (Fleet::fresh().await, Files::new());
     let url = fleet.database.dealer();

@@ -76,6 +76,7 @@ async fn sqlite_publishes_the_current_keys_and_the_older_ones() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs Postgres: tests/run"]
 async fn with_postgres_an_option_names_the_old_keys() {
     let (fleet, files) = (Fleet::fresh().await, Files::new());
     let keys = ["new", "old", "older"].map(|name| files.new_key(name, name));

@@ -177,6 +177,7 @@ async fn data_from_before_the_log_is_in_the_feed(ground: &Ground) {
 
 /// Each token is used at once at the other dealer, which has seldom seen that head yet.
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs Postgres: tests/run"]
 async fn a_reader_can_change_dealers_at_any_entry() {
     let fleet = Fleet::fresh().await;
     let mut dealers = fleet.members(2, 11).await;

@@ -87,6 +87,7 @@ async fn a_reader_goes_back_after_a_restore(ground: &Ground) {
 
 /// Nobody can change a SQLite file under its dealer.
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs Postgres: tests/run"]
 async fn a_fork_ends_an_open_stream() {
     let ground = Ground::server().await;
     let (scene, entries) = with_deposits(&ground, &[1, 2, 3]).await;

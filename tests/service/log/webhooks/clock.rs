@@ -8,7 +8,9 @@ use super::delivery::shows;
 use super::receiver::{OK, Receiver};
 use crate::log::feed::tamper;
 
-support::on_both!(no_stored_time_or_end_stops_a_webhook);
+support::on_both! {
+    no_stored_time_or_end_stops_a_webhook: ["needs openssl: tests/run", "needs Postgres and openssl: tests/run"],
+}
 
 const LAG: &str = "razz_webhook_lag_seconds";
 
@@ -48,6 +50,7 @@ async fn no_stored_time_or_end_stops_a_webhook(ground: &Ground) {
 
 /// Nobody can change a SQLite file under its dealer.
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs Postgres and openssl: tests/run"]
 async fn a_running_dealer_keeps_the_pause_and_the_lag() {
     let (ground, mut receiver) = (Ground::server().await, Receiver::start().await);
     let serve = receiver.dealer(&ground, "/", &[]);

@@ -14,7 +14,11 @@ use super::receiver::{OK, Receiver};
 use crate::log::feed::{all, append, blob, play, tamper};
 use crate::reports::compare::counted;
 
-support::on_both!(each_column_is_damaged, a_logged_time_is_out_of_range, lists_and_evidence_survive_a_damaged_time);
+support::on_both! {
+    each_column_is_damaged: ["needs openssl: tests/run", "needs Postgres and openssl: tests/run"],
+    a_logged_time_is_out_of_range: ["needs openssl: tests/run", "needs Postgres and openssl: tests/run"],
+    lists_and_evidence_survive_a_damaged_time,
+}
 
 fn bad_times(ground: &Ground) -> [&'static str; 5] {
     match ground {

@@ -35,6 +35,7 @@ pub async fn shows(serve: &Serve, metric: &str, holds: fn(u64) -> bool) {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs Postgres and openssl: tests/run"]
 async fn a_new_webhook_gets_the_history_as_a_platform_sees_it() {
     let (ground, mut receiver) = (Ground::server().await, Receiver::start().await);
     let mut scene = Scene::over(ground.store().await).await;
@@ -69,6 +70,7 @@ async fn a_new_webhook_gets_the_history_as_a_platform_sees_it() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs openssl and Python: tests/run"]
 async fn a_secret_is_changed_without_a_gap() {
     let (ground, mut receiver) = (Ground::file(), Receiver::start().await);
     let serve = receiver.dealer(&ground, "/", &[]);
@@ -85,6 +87,7 @@ async fn a_secret_is_changed_without_a_gap() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs openssl: tests/run"]
 async fn only_a_2xx_counts_and_credentials_go_only_to_the_receiver() {
     let (ground, mut receiver) = (Ground::file(), Receiver::start().await);
     let serve = receiver.dealer(&ground, "/hidden?token=hidden", &[]);
@@ -107,6 +110,7 @@ async fn only_a_2xx_counts_and_credentials_go_only_to_the_receiver() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs Postgres and openssl: tests/run"]
 async fn a_hanging_receiver_stops_no_command_and_shows_on_every_dealer() {
     let (ground, mut receiver) = (Ground::server().await, Receiver::start().await);
     let holder = receiver.dealer(&ground, "/old", &[]);
@@ -129,6 +133,7 @@ async fn a_hanging_receiver_stops_no_command_and_shows_on_every_dealer() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs openssl: tests/run"]
 async fn a_restore_goes_on_with_new_ids_and_a_lost_cursor_stops_only_its_webhook() {
     let (ground, mut receiver) = (Ground::file(), Receiver::start().await);
     let (file, backup) = (ground.url(), ground.url() + ".backup");

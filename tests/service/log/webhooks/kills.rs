@@ -11,7 +11,10 @@ use support::wait::InTime;
 use super::receiver::{OK, Receiver};
 use super::{add_entries, secret};
 
-support::on_both!(every_entry_arrives_in_order);
+support::on_both! {
+    every_entry_arrives_in_order:
+        ["needs openssl and Python: tests/run", "needs Postgres, openssl and Python: tests/run"],
+}
 
 #[derive(Clone, Copy)]
 enum Fate {

@@ -9,6 +9,7 @@ use support::database::Database;
 const HOUR: Duration = Duration::from_hours(1);
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs Postgres: tests/run"]
 async fn a_stale_holder_is_fenced_off() {
     let database = Database::fresh().await;
     let store = database.connect().await;

@@ -9,7 +9,10 @@ use super::delivery::shows;
 use super::receiver::{OK, Receiver};
 use crate::log::feed::{append, tamper, unknown_leaves};
 
-support::on_both!(a_backlog_arrives_in_smaller_posts, a_single_entry_is_never_skipped);
+support::on_both! {
+    a_backlog_arrives_in_smaller_posts: ["needs openssl: tests/run", "needs Postgres and openssl: tests/run"],
+    a_single_entry_is_never_skipped: ["needs openssl: tests/run", "needs Postgres and openssl: tests/run"],
+}
 
 const TOO_LARGE: &str = "413 Content Too Large\r\ncontent-length: 0";
 

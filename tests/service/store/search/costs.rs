@@ -97,6 +97,7 @@ async fn check(ground: &Ground, hands: &[Made], most: i64) {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs Postgres: tests/run"]
 async fn a_page_reads_few_rows_with_and_without_statistics() {
     for size in sizes() {
         let (ground, hands) = (Ground::server().await, hands(size));
@@ -107,9 +108,9 @@ async fn a_page_reads_few_rows_with_and_without_statistics() {
     }
 }
 
-// It counts the reads of the whole process.
-support::alone!(a_page_reads_little_of_the_file);
-
+/// It counts the reads of the whole process.
+#[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs an idle machine: tests/run"]
 async fn a_page_reads_little_of_the_file() {
     for size in sizes() {
         let (ground, hands) = (Ground::file(), hands(size));

@@ -97,6 +97,7 @@ async fn a_copy_that_does_not_reconcile_is_kept_and_reported() {
 }
 
 #[tokio::test]
+#[ignore = "needs Postgres: tests/run"]
 async fn a_backup_that_fails_leaves_nothing() {
     let (folder, path) = place();
     filled(&path).await;

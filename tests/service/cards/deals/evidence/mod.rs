@@ -25,7 +25,7 @@ fn hands() -> usize {
 fn no_honest_hand_fails() {
     let (mut events, mut presets) = (BTreeSet::new(), BTreeSet::new());
     let mut has_no_pot = false;
-    for (index, mut forged) in Forged::randoms().take(hands()).enumerate() {
+    for (index, mut forged) in (0..).filter_map(Forged::random).take(hands()).enumerate() {
         let opening = forged.opening().clone();
         let seat = opening.dealt_in[index % opening.dealt_in.len()].seat;
         for viewer in [Viewer::Public, view_of(seat), Viewer::Auditor] {

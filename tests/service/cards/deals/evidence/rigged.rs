@@ -194,7 +194,9 @@ pub(super) fn muck_the_winner(forged: &mut Forged) -> Option<Seat> {
 #[test]
 fn a_mucked_winner_is_found_by_whoever_has_its_cards() {
     let hands = Forged::randoms().filter_map(|mut forged| Some((muck_the_winner(&mut forged)?, forged)));
-    for (seat, forged) in hands.take(8) {
+    let hands: Vec<_> = hands.take(8).collect();
+    assert_eq!(hands.len(), 8, "too few hands have a mucked hand that could win");
+    for (seat, forged) in hands {
         let verdicts = [Viewer::Public, view_of(seat), Viewer::Auditor].map(|viewer| verdict(forged.json(&viewer)));
         assert_eq!(verdicts, ["PROVED", "AGAINST_RULES", "AGAINST_RULES"]);
     }

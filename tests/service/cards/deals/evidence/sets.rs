@@ -124,6 +124,7 @@ fn check(files: &[&str], words: &[&str]) -> [String; 2] {
 }
 
 #[test]
+#[ignore = "needs Python: tests/run"]
 fn two_signed_histories_are_found_in_either_order() {
     for (change, topic) in CHANGES {
         let [first, mut second] = two_hands();
@@ -142,6 +143,7 @@ fn two_signed_histories_are_found_in_either_order() {
 }
 
 #[test]
+#[ignore = "needs Python: tests/run"]
 fn a_proof_file_is_joined_with_the_evidence_of_its_hand() {
     let [Logged { mut hand, .. }, _] = two_hands();
     let (honest, up) = (hand.json(&Viewer::Public), hand.records[0].revealed()[0].0);
@@ -161,6 +163,7 @@ fn a_proof_file_is_joined_with_the_evidence_of_its_hand() {
 }
 
 #[test]
+#[ignore = "needs Python: tests/run"]
 fn warnings_stand_under_the_verdict_and_are_counted() {
     let is_voided_win = |it: &Forged| {
         let is_voided = it.records.last().is_some_and(|last| last.events[0].name() == "HandVoided");

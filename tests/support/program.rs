@@ -1,0 +1,34 @@
+//! Finds the `razz-dealer` binary for the service tests.
+
+use std::env;
+use std::process::Command;
+use std::sync::LazyLock;
+
+/// The path of `razz-dealer`: the value of `RAZZ_DEALER`, or else a build of the present source.
+pub fn program() -> String {
+    static PATH: LazyLock<Result<String, String>> = LazyLock::new(|| env::var("RAZZ_DEALER").or_else(|_| build()));
+    PATH.clone().unwrap_or_else(|errors| panic!("cannot build razz-dealer:\n{errors}"))
+}
+
+/// `cargo test --test service` does not build the binary of another package, so the one in the target folder could be
+/// stale. This asks cargo for it. After a plain `cargo test`, there is nothing to compile.
+fn build() -> Result<String, String> {
+    // This test is TARGET/PROFILE/deps/NAME.
+    let test = env::current_exe().expect("the path of this test");
+    let folder = test.ancestors().nth(2).expect("the folder of the profile");
+    let profile = folder.file_name().filter(|name| *name != "debug").unwrap_or("test".as_ref());
+    let mut cargo = Command::new(env!("CARGO"));
+    // There are no examples. But with --examples, the dependencies get the features that they have in the tests.
+    cargo.args(["build", "--locked", "--bins", "--examples", "--message-format=json-render-diagnostics"]);
+    cargo.arg("--profile").arg(profile).arg("--target-dir").arg(folder.parent().expect("the target folder"));
+    // Cargo sets these for a test. Some build scripts watch them, and would run again.
+    for name in env::vars_os().filter_map(|(name, _)| name.into_string().ok()) {
+        if name.starts_with("CARGO_PKG_") || name.starts_with("CARGO_MANIFEST_") || name == "OUT_DIR" {
+            cargo.env_remove(name);
+        }
+    }
+    let output = cargo.current_dir(crate::root()).output().map_err(|error| error.to_string())?;
+    let messages = serde_json::Deserializer::from_slice(&output.stdout).into_iter::<serde_json::Value>();
+    let path = messages.map_while(Result::ok).find_map(|message| message["executable"].as_str().map(str::to_owned));
+    path.filter(|_| output.status.success()).ok_or_else(|| String::from_utf8_lossy(&output.stderr).into_owned())
+}
