@@ -259,7 +259,7 @@ fn root() -> &'static Path {
 
 /// Files that git ignores too: build output and files left by a run.
 fn is_by_product(name: &str) -> bool {
-    [".git", "target", "node_modules", "gen", "__pycache__", ".venv"].contains(&name)
+    [".git", "target", "node_modules", "gen", "__pycache__", ".venv", "venv"].contains(&name)
         || name.starts_with("razz-dealer.db")
         || name.starts_with("mutants.out")
         || name.ends_with(".rs.bk")

@@ -208,21 +208,7 @@ fn no_leaf_is_met_twice() {
 /// No two hashes or keys of the house begin alike: each tag and label is used once, and none is the start of another.
 #[test]
 fn every_tag_has_one_use() {
-    let mut tags = Vec::new();
-    let mut folders = vec![support::root().join("src")];
-    while let Some(folder) = folders.pop() {
-        for entry in fs::read_dir(folder).expect("a folder") {
-            let path = entry.expect("an entry").path();
-            if path.is_dir() {
-                folders.push(path);
-                continue;
-            }
-            let source = fs::read_to_string(&path).expect("a source");
-            let texts =
-                source.split("b\"razz.").skip(1).map(|rest| rest.split('"').next().expect("its end").to_owned());
-            tags.extend(texts);
-        }
-    }
+    let mut tags = labels_in(&support::root().join("src"));
     tags.sort();
     assert!(tags.len() >= 10, "{tags:?}");
     for pair in tags.windows(2) {
@@ -230,8 +216,8 @@ fn every_tag_has_one_use() {
     }
     let spec = specification();
     for tag in ["card", "padding", "node", "order", "salts"] {
-        let tag = format!("{tag}.v1");
-        assert!(tags.contains(&tag) && spec.contains(&format!("\"razz.{tag}\"")), "{tag}");
+        let tag = format!("razz.{tag}.v1");
+        assert!(tags.contains(&tag) && spec.contains(&format!("\"{tag}\"")), "{tag}");
     }
 }
 
@@ -253,4 +239,20 @@ fn nothing_hidden_is_printed() {
     changed["order"].as_array_mut().expect("a list").swap(0, 51);
     let Ok(Verdict::Refused(error)) = judge(&changed.to_string(), None) else { panic!("it must be refused") };
     assert_eq!(error.to_string(), "the seed gives another order: the first difference is at position 0");
+}
+
+/// Every label of a hash or a key in the Rust files under this folder.
+fn labels_in(folder: &std::path::Path) -> Vec<String> {
+    let mut labels = Vec::new();
+    for entry in fs::read_dir(folder).expect("a folder") {
+        let path = entry.expect("an entry").path();
+        if path.is_dir() {
+            labels.extend(labels_in(&path));
+        } else if path.is_file() && path.extension().is_some_and(|end| end == "rs") {
+            let source = String::from_utf8_lossy(&fs::read(&path).expect("a source")).into_owned();
+            let texts = source.split("b\"razz.").skip(1).map(|rest| rest.split('"').next().expect("its end"));
+            labels.extend(texts.map(|text| format!("razz.{text}")));
+        }
+    }
+    labels
 }

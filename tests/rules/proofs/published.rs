@@ -18,24 +18,7 @@ fn leaf(position: u8, salt: &[u8], card: Card) -> [u8; 32] {
 
 /// Every label and tag in the source of the shuffle.
 fn labels() -> Vec<String> {
-    let mut found = Vec::new();
-    let mut folders = vec![support::root().join("src/fairness")];
-    while let Some(folder) = folders.pop() {
-        for entry in std::fs::read_dir(folder).expect("lists") {
-            let path = entry.expect("a file").path();
-            if path.is_dir() {
-                folders.push(path);
-                continue;
-            }
-            let text = std::fs::read_to_string(&path).expect("text");
-            found.extend(
-                text.split("b\"razz.")
-                    .skip(1)
-                    .map(|rest| format!("razz.{}", &rest[..rest.find('"').expect("it ends")])),
-            );
-        }
-    }
-    found
+    super::labels_in(&support::root().join("src/fairness"))
 }
 
 #[test]

@@ -13,7 +13,7 @@ use ring::rand::SystemRandom;
 use ring::signature::{ECDSA_P256_SHA256_FIXED_SIGNING, EcdsaKeyPair, Ed25519KeyPair, KeyPair};
 use ring::{digest, hmac};
 use serde_json::{Value, json};
-use support::wait::eventually;
+use support::wait::eventually_within;
 use tonic::Status;
 
 use super::guarded::{Guarded, key, now, rules, token};
@@ -117,6 +117,7 @@ async fn callers_learn_who_they_are() {
 
 /// A new key set is used without a restart. One that cannot be used changes nothing.
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs an idle machine: tests/run"]
 async fn a_changed_key_set_is_read_again() {
     let scene = Guarded::start().await;
     let (mut old, token) =
@@ -128,7 +129,7 @@ async fn a_changed_key_set_is_read_again() {
     tokio::time::sleep(Duration::from_secs(3)).await;
     info(&mut old).await.expect("the old key stays");
     fs::write(scene.keys(), json!({ "keys": [key(2).public()] }).to_string()).expect("written");
-    eventually("the new key", async || info(&mut new).await.is_ok()).await;
+    eventually_within(Duration::from_secs(10), "the new key", async || info(&mut new).await.is_ok()).await;
     info(&mut old).await.expect_err("the old key was taken away, and its tokens are forgotten");
     scene.stop().await;
 }

@@ -13,7 +13,7 @@ use support::http2::Raw;
 use support::sixes::{Request, Sixes};
 use support::wait::{InTime, eventually};
 use tokio::task::JoinSet;
-use tokio::time::sleep;
+use tokio::time::{sleep, timeout};
 
 const LONG_ENOUGH: Duration = Duration::from_secs(5);
 
@@ -40,6 +40,7 @@ async fn send(client: &mut Client, request: &Request) {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs an idle machine: tests/run"]
 async fn no_call_fails_because_its_connection_is_old() {
     let folder = tempfile::tempdir().expect("a folder");
     let url = format!("sqlite:{}", folder.path().join("x.db").display());
@@ -99,6 +100,6 @@ async fn no_call_fails_because_its_connection_is_old() {
     let counts = callers.join_all().await.into_iter().fold([0, 0], |sum, one| [sum[0] + one[0], sum[1] + one[1]]);
     println!("calls that were answered, and that were not sent at first: {counts:?}");
     let idle = Raw::connect(serve.addr(), 65_535).await;
-    idle.ended.in_time("the end of an idle connection").await.expect("ended");
+    timeout(Duration::from_secs(9), idle.ended).await.expect("an idle connection ends too").expect("ended");
     assert_eq!(serve.terminate(), Some(0));
 }

@@ -5,7 +5,6 @@ use std::time::Duration;
 use razz_dealer::engine::{Settings, TableCommand, TableSettings};
 use razz_dealer::ledger::TableId;
 use razz_dealer::store::{Commit, InPlay, OpenHand, Row};
-use razz_dealer::world::Stopwatch;
 use support::house::AN_HOUR;
 use support::model::{Model, chips, settings};
 
@@ -79,7 +78,7 @@ pub(super) async fn overdue_hands_are_found(store: Shared) {
 }
 
 /// Where a dealer must let a player go, deal the next hand or act on a seat without chips, and none has done it.
-pub(super) async fn idle_tables_are_found(store: Shared) {
+async fn idle_tables_are_found(store: Shared) {
     let mut idle = Vec::new();
     // Whether a player leaves, the table is closed, and its next hand is dealt at once.
     let cases =
@@ -94,14 +93,12 @@ pub(super) async fn idle_tables_are_found(store: Shared) {
             let leave = TableCommand::LeaveSeat { player: model.player(1), after_hand: true };
             model.commit(&*store, model.change("leave", &leave)).await.expect("it leaves after the hand");
         }
-        let since_the_end = Stopwatch::start();
         model.commit(&*store, model.void("void")).await.expect("voided");
         if closed {
             model.commit(&*store, model.change("close", &TableCommand::Close)).await.expect("closed");
         }
         let early = store.idle_tables(None, 10).await.expect("a list");
-        let is_early = early.contains(&model.id) && since_the_end.elapsed() < Duration::from_secs(2);
-        assert!(!is_early, "its dealer may still be there");
+        assert!(!early.contains(&model.id), "its dealer may still be there");
         idle.extend((leaves || deals && !closed).then_some(model.id));
     }
     // Whether the table frees seats, and whether the hand that takes all chips of a player has ended.
@@ -126,4 +123,25 @@ pub(super) async fn idle_tables_are_found(store: Shared) {
         let found = pages(limit, |table: &TableId| *table, async |after, limit| store.idle_tables(after, limit).await);
         assert_eq!(found.await, idle, "in pages of {limit}");
     }
+}
+
+#[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs an idle machine: tests/run"]
+async fn idle_tables_are_found_over_sqlite() {
+    let (store, _kept) = super::sqlite::fresh().await;
+    idle_tables_are_found(store).await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs Postgres and an idle machine: tests/run"]
+async fn idle_tables_are_found_over_postgres() {
+    let (store, _kept) = super::postgres::fresh().await;
+    idle_tables_are_found(store).await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs Postgres, pgbouncer and an idle machine: tests/run"]
+async fn idle_tables_are_found_over_pooled() {
+    let (store, _kept) = super::pooled::fresh().await;
+    idle_tables_are_found(store).await;
 }

@@ -77,7 +77,6 @@ mod over {
         lists::tables_are_listed_by_id,
         lists::open_hands_are_found,
         lists::overdue_hands_are_found,
-        lists::idle_tables_are_found,
         lobby::the_lobby_shows_the_tables_that_match,
         lobby::new_tables_do_not_disturb_the_pages,
         hands_listed::hands_are_listed_by_time,

@@ -256,18 +256,18 @@ async fn every_watcher_hears_everything_once_whoever_dies() {
     for (table, viewer, total, _) in &listening {
         let key = (table.clone(), *viewer);
         if !stories.contains_key(&key) {
-            let story = (told(&mut client, table, viewer).await, times_of_changes(&*store, table).await);
-            stories.insert(key.clone(), story);
+            let recorded = (told(&mut client, table, viewer).await, times_of_changes(&*store, table).await);
+            stories.insert(key.clone(), recorded);
         }
         total.send_replace(stories[&key].0.len() + stories[&key].1.len());
     }
     for (table, viewer, _, heard) in listening {
-        let (story, times) = &stories[&(table.clone(), viewer)];
+        let (recorded, times) = &stories[&(table.clone(), viewer)];
         let heard = heard.in_time("the last event").await.expect("joined");
         let (heard, changes): (Vec<_>, _) = heard.into_iter().partition(is_in_hand);
         assert_eq!(&changes.iter().map(micros).collect::<Vec<_>>(), times, "one event for each change of {table}");
         flaps += changes.iter().filter(|event| event.r#type() == GameEventType::ConnectionChanged).count();
-        compare(&format!("{viewer:?} at {table}"), &heard, story);
+        compare(&format!("{viewer:?} at {table}"), &heard, recorded);
         count += heard.len();
     }
     assert!(count > 50 * watchers, "only {count} events");

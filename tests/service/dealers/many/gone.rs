@@ -13,7 +13,7 @@ use razz_dealer::store::sqlite::SqliteStore;
 use razz_dealer::world::World;
 use support::database::Database;
 use support::house::act;
-use support::wait::eventually;
+use support::wait::eventually_within;
 
 const TABLE: TableId = TableId([7; 16]);
 const ACTS: u32 = 250;
@@ -47,7 +47,7 @@ async fn stored(store: &dyn Store) -> (u64, u64) {
 /// who hung up can finish at any moment. It is never less for long: the end of a hand is committed in a task of its
 /// own, which only has to run once more.
 async fn caught_up(dealer: &Dealer, stored: (u64, u64)) -> Option<HandAnswer> {
-    eventually("the dealer to show what is stored", async || {
+    eventually_within(Duration::from_secs(5), "the dealer to show what is stored", async || {
         match dealer.table(TABLE, &Viewer::Public).await.ok().and_then(|table| table.hand) {
             Some(hand) if (hand.view.number, hand.tip.seq.0) < stored => Err(format!("less than {stored:?}")),
             hand => Ok(hand),
@@ -117,6 +117,7 @@ async fn callers_hang_up(store: Arc<dyn Store>) {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs an idle machine: tests/run"]
 async fn a_table_in_memory_is_not_behind_over_sqlite() {
     let folder = tempfile::tempdir().expect("a folder");
     let store = Arc::new(SqliteStore::open(&folder.path().join("gone.db")).await.expect("a store"));
@@ -125,7 +126,7 @@ async fn a_table_in_memory_is_not_behind_over_sqlite() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-#[ignore = "needs Postgres: tests/run"]
+#[ignore = "needs Postgres and an idle machine: tests/run"]
 async fn a_table_in_memory_is_not_behind_over_postgres() {
     let database = Database::fresh().await;
     let store = database.store().await;

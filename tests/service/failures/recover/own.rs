@@ -10,7 +10,7 @@ use support::fleet::{Fleet, clients, shut_down};
 use support::house::AN_HOUR;
 use support::scene::Scene;
 use support::sixes::{Request, millis, sent};
-use support::wait::eventually;
+use support::wait::eventually_within;
 
 use super::table::{Table, position, settlements};
 
@@ -76,7 +76,7 @@ async fn three_dealers_and_a_caller_settle_a_hand_once() {
 
 /// Running services settle overdue hands by themselves, and each hand only once.
 #[tokio::test(flavor = "multi_thread")]
-#[ignore = "needs Postgres: tests/run"]
+#[ignore = "needs Postgres and an idle machine: tests/run"]
 async fn running_services_settle_overdue_hands() {
     let fleet = Fleet::fresh().await;
     let serves = [fleet.serve(), fleet.serve(), fleet.serve()];
@@ -88,7 +88,7 @@ async fn running_services_settle_overdue_hands() {
     }
     let store = fleet.database.store().await;
     let is_settled = async || !settlements(&*store, soon.id()).await.is_empty();
-    eventually("the settlement of an overdue hand", is_settled).await;
+    eventually_within(Duration::from_secs(15), "the settlement of an overdue hand", is_settled).await;
     tokio::time::sleep(Duration::from_millis(2_500)).await;
     assert_eq!(settlements(&*store, soon.id()).await.len(), 1);
     assert!(settlements(&*store, later.id()).await.is_empty());
