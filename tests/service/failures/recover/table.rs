@@ -22,7 +22,8 @@ pub struct Table {
 impl Table {
     pub fn new(number: u8, settle_after_ms: u32) -> Table {
         let bots = Bots::new(u64::from(number));
-        Table { sixes: Sixes::new(number, 200, settle_after_ms), bots, last: None, settled: String::new() }
+        // The decks are random. With short stacks, one player could win all chips, and no next hand could be dealt.
+        Table { sixes: Sixes::new(number, 20_000, settle_after_ms), bots, last: None, settled: String::new() }
     }
 
     pub fn id(&self) -> TableId {
