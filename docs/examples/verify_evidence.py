@@ -14,9 +14,14 @@ from pathlib import Path
 from evidence.batch import Batch, Trusted
 from evidence.folders import Found, read
 from evidence.keys import keys_in, text_of
-from evidence.receipts import Receipts
+from evidence.receipts import Receipts, read_hand_list
 from evidence.report import Report, complain
 from verify_proof import copied, exactly
+
+NEEDS_FOLDER = (
+    "For the summary of all your hands, fetch them with `razz-dealer evidence --receipts FILE --out FOLDER`, "
+    "and verify that folder."
+)
 
 
 def verify(paths: list[Path], trusted: Trusted) -> int:
@@ -27,11 +32,18 @@ def verify(paths: list[Path], trusted: Trusted) -> int:
         report.skipped(path)
     batch = Batch(trusted, report)
     batch.verify(found.files)
+    for path in found.lists:
+        with batch.answering(path):
+            batch.tally.listed |= read_hand_list(path)
     are_several = found.files != paths or len(paths) > 1
     if are_several:
         print(report.summary())
-    if trusted.receipts.paths or (are_several and batch.tally.has_pledge):
+    if are_several and (trusted.receipts.paths or batch.tally.has_pledge):
         print(*batch.tally.summary(), sep="\n")
+        if batch.tally.lacks_evidence() and not any(map(os.path.isdir, paths)):
+            print("Only the files that you named count as evidence.", NEEDS_FOLDER)
+    elif trusted.receipts.paths:
+        print(NEEDS_FOLDER)
     return report.exit_code()
 
 

@@ -5,7 +5,7 @@ import { Code } from "@connectrpc/connect";
 import { failure, type RazzError } from "./errors.js";
 import type { CutRequest, Hand, PledgeCutRequest, Table, WatchTableResponse } from "./gen/api.js";
 import { CutRequestSchema, GameEventType, PledgeCutRequestSchema, TableSchema, TableStatus } from "./gen/api.js";
-import { isCount, isPlayerId, isUuid, isValid, type Receipt } from "./receipts.js";
+import { isCount, isPlayerId, isUuid, isValid, type Line, type Receipt } from "./receipts.js";
 import { TRANSIENT } from "./retry.js";
 
 const REWATCH_MS = 1000;
@@ -15,7 +15,7 @@ const MAX_NOT_SHOWN = 10_000;
 export type Fresh = { cut: Uint8Array; pledge: Uint8Array };
 export type Call = { request: CutRequest; receipt: Receipt } | { request: PledgeCutRequest; receipt?: undefined };
 /** What to do, in this order. The call must not begin before the receipts are saved. */
-type Step = { receipts: Receipt[]; error?: RazzError; call?: Call; isLast?: boolean };
+type Step = { receipts: Receipt[]; notCounted?: Line; error?: RazzError; call?: Call; isLast?: boolean };
 
 const hex = (bytes?: Uint8Array) => Array.from(bytes ?? [], (byte) => byte.toString(16).padStart(2, "0")).join("");
 
@@ -29,6 +29,9 @@ export class Cutter {
   private readonly noted = new Map<number, Set<string>>();
   private readonly cutNumbers = new Set<number>();
   private readonly openings = new Map<string | undefined, Map<string, Receipt>>();
+  /** A range of hands that are not counted waits until there is a line whose number and seat it can repeat. */
+  private lastLine?: Receipt;
+  private range?: [number, number];
   /** The cut of each pledge, oldest first. */
   private readonly unused = new Map<string, Uint8Array>();
   private sentPledge?: string;
@@ -38,6 +41,7 @@ export class Cutter {
   // As in the message before. Seat 0 is none.
   private seat = 0;
   private latest = 0;
+  private isSittingOut = false;
   private hasWatched = false;
 
   constructor(
@@ -54,6 +58,7 @@ export class Cutter {
     for (const receipt of receipts) {
       if (receipt.table_id !== this.tableId || receipt.player_id !== this.playerId) continue;
       const { hand_number: number, hand_id: id, seat, opening = receipt.other_opening } = receipt;
+      this.lastLine = receipt;
       this.noted.set(number, (this.noted.get(number) ?? new Set<string>()).add(`${id} ${seat}`));
       if (receipt.opening) this.cutNumbers.add(number);
       if (opening) this.openings.set(id, (this.openings.get(id) ?? new Map()).set(opening, receipt));
@@ -73,13 +78,15 @@ export class Cutter {
 
   /** `fresh` is a new random cut, in case this step needs one. */
   onMessage({ table = create(TableSchema), events }: WatchTableResponse, fresh: Fresh): Step {
+    const before = this.hasWatched ? this.latest : undefined;
     this.hasWatched = true;
     const isOurs = ({ playerId }: { playerId: string }) => playerId === this.playerId;
     const { hand } = table;
     const dealt = hand?.players.find(isOurs);
     const note = this.receipt(hand?.handNumber ?? 0, dealt?.seat ?? 1, hand?.handId);
     const isShown = hand && isValid(note) && (!hand.cut || hand.cut.opening.length === 32);
-    const step = this.notShown(table, isShown ? hand.handNumber : undefined);
+    const shown = isShown ? hand.handNumber : undefined;
+    const step = this.notShown(table, shown);
     if (step.error) return step;
     if (isShown && dealt) step.call = this.cut(hand, note, fresh);
     if (step.call?.receipt) step.receipts.push(step.call.receipt);
@@ -88,6 +95,7 @@ export class Cutter {
       step.receipts.push(...this.otherOpening(hand));
     }
     this.remember(step.receipts);
+    if (before !== undefined) step.notCounted = this.notCounted(before, shown);
 
     const player = table.players.find(isOurs);
     const seat = player && isCount(player.seat, 8) ? player.seat : 0;
@@ -95,6 +103,8 @@ export class Cutter {
     const hasArrived = events.some((event) => event.type === GameEventType.SEAT_TAKEN && isOurs(event));
     if (seat !== this.seat || hasArrived) this.pledges.clear();
     this.seat = seat;
+    // A tournament also deals in the players who sit out.
+    this.isSittingOut = Boolean(seat && player?.sittingOut && !table.level && !table.settings?.tournament);
     if (seat && !this.unused.has(hex(player?.cutPledge))) step.call ??= this.pledge(table, fresh);
     return { ...step, isLast: table.status === TableStatus.CLOSED };
   }
@@ -107,7 +117,7 @@ export class Cutter {
     const before = this.latest;
     const receipts: Receipt[] = [];
     this.latest = Math.max(hand?.handNumber ?? 0, nextHandNumber - 1, 0);
-    for (let number = before + 1; this.seat && number <= this.latest; number++) {
+    for (let number = before + 1; this.seat && !this.isSittingOut && number <= this.latest; number++) {
       if (number === shown || this.noted.has(number)) continue;
       if (receipts.length === MAX_NOT_SHOWN) {
         const jump = `the hand number jumped from ${before} to ${this.latest}`;
@@ -116,6 +126,21 @@ export class Cutter {
       receipts.push(this.receipt(number, this.seat));
     }
     return { receipts };
+  }
+
+  private notCounted(before: number, shown?: number): Line | undefined {
+    let [first, last] = [before + 1, this.latest];
+    while (first <= last && this.noted.has(first)) first++;
+    while (first <= last && this.noted.has(last)) last--;
+    if (first <= last) {
+      const [low, high] = this.range ?? [first, last];
+      this.range = [Math.min(low, first), Math.max(high, last)];
+      if (this.isSittingOut && (first !== shown || last !== shown)) this.lastLine ??= this.receipt(first, this.seat);
+    }
+    if (!this.lastLine || !this.range) return undefined;
+    const [not_counted_from, not_counted_to] = this.range;
+    this.range = undefined;
+    return { ...this.receipt(this.lastLine.hand_number, this.lastLine.seat), not_counted_from, not_counted_to };
   }
 
   private cut({ handId, handNumber, cut: wait }: Hand, note: Receipt, fresh: Fresh): Call | undefined {

@@ -69,8 +69,9 @@ class Cutting {
 
   private async cutAll(store: ReceiptStore): Promise<void> {
     for await (const message of this.watch()) {
-      const { receipts, error, call, isLast } = this.cutter.onMessage(message, await draw());
-      if (receipts.length > 0) await store.append(receipts.map((receipt) => `${JSON.stringify(receipt)}\n`).join(""));
+      const { receipts, notCounted, error, call, isLast } = this.cutter.onMessage(message, await draw());
+      const lines = notCounted ? [...receipts, notCounted] : receipts;
+      if (lines.length > 0) await store.append(lines.map((line) => `${JSON.stringify(line)}\n`).join(""));
       if (call) {
         const sent = this.send(call).catch(this.fail);
         this.calls.add(sent);

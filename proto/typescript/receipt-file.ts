@@ -7,12 +7,29 @@ import type { ReceiptStore } from "./receipts.js";
 /** Verifiers read no more. */
 const MAX_BYTES = 256 * 1024 * 1024;
 
+// The byte order marks of UTF-16.
+const [LITTLE_ENDIAN, BIG_ENDIAN] = ["fffe", "feff"];
+
+function decode(path: string, bytes: Buffer): string {
+  const mark = bytes.toString("hex", 0, 2);
+  if (mark !== LITTLE_ENDIAN && mark !== BIG_ENDIAN) return bytes.toString();
+  if (bytes.length % 2) throw new Error(`${path}: expected text in UTF-8, or in UTF-16 with a byte order mark`);
+  return (mark === BIG_ENDIAN ? bytes.swap16() : bytes).toString("utf16le");
+}
+
+/** Encodes text like the file that has these first two bytes. */
+function encode(start: Buffer, text: string): Buffer {
+  const mark = start.toString("hex");
+  if (mark === BIG_ENDIAN) return Buffer.from(text, "utf16le").swap16();
+  return Buffer.from(text, mark === LITTLE_ENDIAN ? "utf16le" : "utf8");
+}
+
 async function read(path: string): Promise<string> {
   const status = await stat(path).catch((error) => {
     if (error.code !== "ENOENT") throw error;
   });
   if (!status) return "";
-  if (status.isFile() && status.size <= MAX_BYTES) return readFile(path, "utf8");
+  if (status.isFile() && status.size <= MAX_BYTES) return decode(path, await readFile(path));
   throw new Error(`${path}: expected a regular file of at most 256 MiB. Name a new file for the receipts`);
 }
 
@@ -20,10 +37,13 @@ async function read(path: string): Promise<string> {
 async function append(path: string, text: string): Promise<void> {
   const file = await open(path, "a+");
   try {
-    const [{ size }, last] = [await file.stat(), Buffer.from("\n")];
-    // Another program on this file can have crashed since the last append.
-    if (size > 0 && text !== "\n") await file.read(last, 0, 1, size - 1);
-    const data = Buffer.from(last.toString() === "\n" ? text : `\n${text}`);
+    const [{ size }, { buffer: start }] = [await file.stat(), await file.read(Buffer.alloc(2), 0, 2, 0)];
+    const [newline, last] = [encode(start, "\n"), encode(start, "\n")];
+    // Another program on this file can have crashed since the last append, even within a UTF-16 code unit.
+    if (size > 0 && text !== "\n") await file.read(last, 0, last.length, size - last.length);
+    const padding = Buffer.alloc(size % newline.length);
+    const isEnded = padding.length === 0 && last.equals(newline);
+    const data = Buffer.concat([padding, encode(start, isEnded ? text : `\n${text}`)]);
     if ((await file.write(data)).bytesWritten !== data.length) {
       throw new Error(`${path}: only a part of a receipt was written. The disk may be full`);
     }

@@ -15,6 +15,12 @@ export interface Receipt {
   readonly other_opening?: string;
 }
 
+/**
+ * A line of the file. It can have a range of hands in which the house showed the player as not playing. Its number is
+ * then that of an earlier line, so that a verifier that does not know ranges counts no extra hand.
+ */
+export type Line = Receipt & { readonly not_counted_from?: number; readonly not_counted_to?: number };
+
 /** Keeps the text of a file of receipts. */
 export interface ReceiptStore {
   /** All text so far. It is called once, at the start. */
@@ -39,18 +45,25 @@ export function isValid(receipt: Receipt): boolean {
   return isUuid(hand_id) && (hashes === 1 ? isHash(other_opening) : hashes === 2 && isHash(opening) && isHash(pledge));
 }
 
-/** Skips torn lines. `name` is for the error. */
+function hasValidRange({ hand_id, not_counted_from: first, not_counted_to: last }: Line): boolean {
+  if (first === undefined || last === undefined) return first === last;
+  return isCount(last, 2 ** 31 - 1) && isCount(first, last) && !hand_id;
+}
+
+/** Skips torn lines and ranges. `name` is for the error. */
 export function* parse(name: string, text: string): Generator<Receipt> {
   for (const [index, padded] of text.split("\n").entries()) {
     const line = /[^ \t\r\ufeff](.*[^ \t\r\ufeff])?/s.exec(padded)?.[0];
     if (!line) continue;
-    let receipt: Receipt | undefined;
+    let receipt: Line | undefined;
     try {
       receipt = JSON.parse(line);
     } catch {
       if ("{\0".includes(line[0]) && line.split('"table_id"').length <= 2) continue;
     }
-    if (receipt && isValid(receipt)) yield receipt;
-    else throw new Error(`${name}: line ${index + 1} is not a receipt. Name a file of receipts, or a new file`);
+    if (!receipt || !isValid(receipt) || !hasValidRange(receipt)) {
+      throw new Error(`${name}: line ${index + 1} is not a receipt. Name a file of receipts, or a new file`);
+    }
+    if (!receipt.not_counted_from) yield receipt;
   }
 }

@@ -1,6 +1,7 @@
-//! The four steps for each message. Randomness is an argument, and the effects are values.
+//! The five steps for each message. Randomness is an argument, and the effects are values.
 
 use std::collections::{BTreeSet, VecDeque};
+use std::ops::RangeInclusive;
 
 use super::notice::Notice;
 use super::saved::Saved;
@@ -48,6 +49,9 @@ pub struct Cutter {
     sent: Option<Pledge>,
     /// The latest hand number of the message before.
     latest: u64,
+    has_watched: bool,
+    /// The first and last hand that is not counted, until the file has a line whose number can be repeated.
+    not_counted: Option<(u64, u64)>,
     stay: Stay,
     /// Why nothing can be cut, as the player was last told.
     obstacle: Option<Notice>,
@@ -57,6 +61,8 @@ pub struct Cutter {
 #[derive(Default)]
 struct Stay {
     seat: Option<Seat>,
+    /// Only at a cash table.
+    is_sitting_out: bool,
     /// The hand numbers for which `PledgeCut` was called.
     pledged: BTreeSet<u64>,
     /// The table has not shown the latest of these pledges yet.
@@ -70,7 +76,18 @@ impl Cutter {
     /// A program with an empty file.
     pub fn new(table: TableId, player: PlayerId) -> Cutter {
         let (saved, stay) = (Saved::default(), Stay::default());
-        Cutter { table, player, saved, unused: VecDeque::new(), sent: None, latest: 0, stay, obstacle: None }
+        Cutter {
+            table,
+            player,
+            saved,
+            unused: VecDeque::new(),
+            sent: None,
+            latest: 0,
+            has_watched: false,
+            not_counted: None,
+            stay,
+            obstacle: None,
+        }
     }
 
     /// Reads the text of the file.
@@ -91,7 +108,12 @@ impl Cutter {
         let mut effects = Effects::default();
         let Some(table) = &message.table else { return effects };
         let hand = table.hand.as_ref().and_then(|hand| Shown::of(hand, &self.player));
-        self.note_not_shown(table, hand.as_ref(), &mut effects);
+        let named = table.hand.as_ref().map_or(0, |hand| hand.hand_number);
+        let latest = shown::number(named.max(table.next_hand_number.saturating_sub(1)));
+        let since = std::mem::replace(&mut self.latest, latest) + 1..=latest;
+        let is_first = !std::mem::replace(&mut self.has_watched, true);
+        let sat_out_in = self.stay.seat.filter(|_| self.stay.is_sitting_out);
+        self.note_not_shown(since.clone(), hand.as_ref(), &mut effects);
         if effects.end.is_some() {
             return effects;
         }
@@ -102,9 +124,13 @@ impl Cutter {
         if seat != self.stay.seat || own_events.any(|event| event.r#type() == pb::GameEventType::SeatLeft) {
             self.stay = Stay { seat, ..Stay::default() };
         }
+        self.stay.is_sitting_out = own.is_some_and(|own| own.sitting_out) && shown::is_cash(table);
         if let Some(hand) = &hand {
             effects.call = self.cut(hand, fresh, &mut effects);
             self.note(hand, &mut effects);
+        }
+        if !is_first {
+            self.note_not_counted(since, hand.as_ref(), sat_out_in, &mut effects);
         }
         if table.status() == pb::TableStatus::Closed {
             return Effects { end: Some(End::TableClosed), ..effects };
@@ -125,12 +151,14 @@ impl Cutter {
     }
 
     /// Step 1.
-    fn note_not_shown(&mut self, table: &pb::Table, hand: Option<&Shown<'_>>, effects: &mut Effects) {
-        let named = table.hand.as_ref().map_or(0, |hand| hand.hand_number);
-        let latest = shown::number(named.max(table.next_hand_number.saturating_sub(1)));
-        let since = std::mem::replace(&mut self.latest, latest) + 1..=latest;
+    fn note_not_shown(&mut self, since: RangeInclusive<u64>, hand: Option<&Shown<'_>>, effects: &mut Effects) {
         let Some(seat) = self.stay.seat else { return };
         let without_player = hand.filter(|hand| hand.seat.is_none() && since.contains(&hand.number));
+        let not_dealt_in = without_player.map(|hand| Notice::NotDealtIn(hand.number));
+        if self.stay.is_sitting_out {
+            effects.notices.extend(not_dealt_in);
+            return;
+        }
         let is_known =
             |number: &u64| hand.is_some_and(|it| it.number == *number) || self.saved.numbers.contains(number);
         let mut missing = since.filter(|number| !is_known(number));
@@ -138,7 +166,7 @@ impl Cutter {
         effects.end = missing.next().map(|_| End::TooManyNotShown);
         let runs = numbers.chunk_by(|a, b| a + 1 == *b);
         effects.notices.extend(runs.map(|run| Notice::NotShown(run[0], run[run.len() - 1])));
-        effects.notices.extend(without_player.map(|hand| Notice::NotDealtIn(hand.number)));
+        effects.notices.extend(not_dealt_in);
         for number in numbers {
             self.save(number, seat, Seen::Nothing, effects);
         }
@@ -174,7 +202,34 @@ impl Cutter {
         }
     }
 
-    /// Step 4. `held` is the pledge that the table shows for the hand `next`.
+    /// Step 4. `sat_out_in` is the player's seat, if the message before had them sitting out.
+    fn note_not_counted(
+        &mut self,
+        since: RangeInclusive<u64>,
+        hand: Option<&Shown<'_>>,
+        sat_out_in: Option<Seat>,
+        effects: &mut Effects,
+    ) {
+        let mut missing = since.filter(|number| !self.saved.numbers.contains(number));
+        let mut repeated = self.saved.last;
+        if let Some(first) = missing.next() {
+            let last = missing.next_back().unwrap_or(first);
+            let (low, high) = self.not_counted.unwrap_or((first, last));
+            self.not_counted = Some((low.min(first), high.max(last)));
+            let was_shown = first == last && hand.is_some_and(|hand| hand.number == first);
+            if let Some(seat) = sat_out_in.filter(|_| !was_shown) {
+                effects.notices.push(Notice::NotCounted(first, last));
+                repeated = repeated.or(Some((first, seat)));
+            }
+        }
+        if let Some((number, seat)) = repeated
+            && let Some((first, last)) = self.not_counted.take()
+        {
+            self.save(number, seat, Seen::NotCounted(first, last), effects);
+        }
+    }
+
+    /// Step 5. `held` is the pledge that the table shows for the hand `next`.
     fn pledge(&mut self, next: u64, held: &[u8], fresh: Cut, effects: &mut Effects) {
         if self.find_unused(held).is_some() {
             effects.notices.extend(std::mem::take(&mut self.stay.is_unconfirmed).then_some(Notice::Ready(next)));

@@ -11,6 +11,8 @@ pub enum Notice {
     NotDealtIn(u64),
     /// The first and the last of these hands.
     NotShown(u64, u64),
+    /// The first and the last hand that passed while the player was sitting out.
+    NotCounted(u64, u64),
     /// The hand does not wait for the player.
     NotAwaited(u64),
     /// The hand waits for a cut that this program does not have.
@@ -31,8 +33,8 @@ pub enum Notice {
 
 impl Notice {
     pub(crate) const fn is_warning(&self) -> bool {
-        use Notice::{Connected, Cutting, NoCutTime, NoSeat, NotDealtIn, Ready};
-        !matches!(self, NoCutTime | NoSeat | Ready(_) | Cutting(_) | NotDealtIn(_) | Connected)
+        use Notice::{Connected, Cutting, NoCutTime, NoSeat, NotCounted, NotDealtIn, Ready};
+        !matches!(self, NoCutTime | NoSeat | Ready(_) | Cutting(_) | NotDealtIn(_) | NotCounted(..) | Connected)
     }
 
     /// A warning can have text from the house, which is not escaped yet.
@@ -48,6 +50,10 @@ impl Notice {
             Notice::Ready(hand) => format!("The table has your pledge. Ready to cut hand {hand}."),
             Notice::Cutting(hand) => format!("Hand {hand}: receipt saved, sending your cut."),
             Notice::NotDealtIn(hand) => format!("Hand {hand}: you are not dealt in."),
+            Notice::NotCounted(first, last) => {
+                let hands = if first == last { format!("Hand {first}") } else { format!("Hands {first} to {last}") };
+                format!("{hands}: not counted, because you were last shown sitting out.")
+            }
             Notice::NotShown(first, last) if first == last => format!("hand {first}: not shown in time, so not cut"),
             Notice::NotShown(first, last) => format!("hands {first} to {last}: not shown in time, so not cut"),
             Notice::NotAwaited(hand) => format!("hand {hand}: not cut by this run: it does not wait for your cut"),

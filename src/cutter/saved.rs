@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use crate::engine::Seat;
-use crate::evidence::receipts::Receipt;
+use crate::evidence::receipts::{Receipt, Seen};
 use crate::ledger::HandId;
 
 #[derive(Default)]
@@ -15,11 +15,16 @@ pub(super) struct Saved {
     pub cut_numbers: BTreeSet<u64>,
     /// The number and the seat of each cut.
     pub cuts: BTreeMap<HandId, (u64, Seat)>,
+    /// The number and the seat of the line that was added last.
+    pub last: Option<(u64, Seat)>,
 }
 
 impl Saved {
     pub fn add(&mut self, receipt: &Receipt) {
-        self.numbers.insert(receipt.number);
+        self.last = Some((receipt.number, receipt.seat));
+        if !matches!(receipt.seen, Seen::NotCounted(..)) {
+            self.numbers.insert(receipt.number);
+        }
         let Some(id) = receipt.hand() else { return };
         self.hands.insert((receipt.number, id, receipt.seat));
         self.openings.extend(receipt.opening().map(|opening| (id, opening.0)));

@@ -44,6 +44,11 @@ pub(super) fn seat(shown: i32) -> Option<Seat> {
     Seat::new(shown.try_into().ok()?)
 }
 
+/// A tournament also deals in the players who sit out (R42).
+pub(super) fn is_cash(table: &pb::Table) -> bool {
+    table.level.is_none() && table.settings.as_ref().is_none_or(|settings| settings.tournament.is_none())
+}
+
 pub(crate) fn has_cut_time(table: &pb::Table) -> bool {
     table
         .settings

@@ -18,21 +18,26 @@ def may_be_json(path: Path) -> bool:
     return path.suffix.lower() == ".json" or read(path, 1023).lstrip(BEFORE_JSON).startswith(b"{")
 
 
+def is_hand_list(path: Path) -> bool:
+    return path.name == "hands-without-receipts.txt" and path.is_file() and not may_be_json(path)
+
+
 class Found:
     """A path that is no folder is taken as it is. In a folder, pipes, devices and links to folders are skipped."""
 
     def __init__(self, paths: list[Path], is_receipts: Callable[[Path], bool]) -> None:
         self.is_receipts = is_receipts
         self.files: list[Path] = []
+        self.lists: list[Path] = []
         self.skipped: list[Path] = []
         self.errors: list[tuple[Path, str]] = []
         for path in paths:
             before = len(self.files), len(self.errors)
-            self.walk(path)
-            if before == (len(self.files), len(self.errors)):
+            self.walk(path, is_alone=len(paths) == 1)
+            if before == (len(self.files), len(self.errors)) and path not in self.lists:
                 self.errors.append((path, "the folder has no evidence file and no proof file"))
 
-    def walk(self, named: Path) -> None:
+    def walk(self, named: Path, is_alone: bool) -> None:
         waiting = [named]
         while waiting:
             path = waiting.pop()
@@ -41,6 +46,8 @@ class Found:
                     continue
                 if path.is_dir() and (path is named or not path.is_symlink()):
                     waiting += sorted(path.iterdir(), reverse=True)
+                elif is_hand_list(path) and not (path is named and is_alone):
+                    self.lists.append(path)
                 elif path is named or not path.exists() or (path.is_file() and may_be_json(path)):
                     self.files.append(path)
                 else:

@@ -1,8 +1,9 @@
 """Reads the receipts of a cutting program: "Receipts" in docs/audit/cut-format.md."""
 
 import json
+import re
 from collections import defaultdict
-from collections.abc import Callable, Sequence
+from collections.abc import Callable, Iterator, Sequence
 from pathlib import Path
 from typing import Any, NamedTuple, NoReturn
 
@@ -13,11 +14,15 @@ from .folders import read
 from .log import expect
 
 MAX_BYTES = 256 * 1024 * 1024
+MAX_LIST_BYTES = 16 * 1024 * 1024
 AROUND_A_LINE = " \t\r\ufeff"
 
 FIELDS: dict[str, tuple[Callable[[Any], Any], str]] = {
     "table_id": (id_of, "a UUID in lower case"),
-    "hand_number": (lambda value: number(value, 1, 2**31 - 1), "an integer from 1 to 2147483647"),
+    **dict.fromkeys(
+        ("hand_number", "not_counted_from", "not_counted_to"),
+        (lambda value: number(value, 1, 2**31 - 1), "an integer from 1 to 2147483647"),
+    ),
     "hand_id": (id_of, "a UUID in lower case"),
     "player_id": (player_of, "1 to 64 printable ASCII characters without spaces"),
     "seat": (lambda value: number(value, 1, 8), "an integer from 1 to 8"),
@@ -39,6 +44,8 @@ class Receipt(NamedTuple):
     opening: bytes | None = None
     pledge: bytes | None = None
     other_opening: bytes | None = None
+    not_counted_from: int = 0
+    not_counted_to: int = 0
 
     @property
     def slot(self) -> Slot:
@@ -63,11 +70,39 @@ def receipt_of(value: Any) -> Receipt:
     expect(bool(receipt.opening) == bool(receipt.pledge), "an opening together with its pledge")
     expect(not (receipt.opening and receipt.other_opening), "other_opening without opening and pledge")
     expect(receipt.hand_id or not receipt.shown, "a hand_id beside an opening")
+    if receipt.not_counted_from or receipt.not_counted_to:
+        is_range = 0 < receipt.not_counted_from <= receipt.not_counted_to and not receipt.hand_id
+        expect(is_range, "a range from not_counted_from to not_counted_to, without a hand_id,")
     return receipt
 
 
 def not_json(word: str) -> NoReturn:
     raise ValueError(word)
+
+
+def lines_of(path: Path, limit: int) -> Iterator[tuple[int, str]]:
+    """The lines that are not empty, with their numbers."""
+    raw = read(path, limit)
+    if len(raw) > limit:
+        raise Unreadable(f"{path}: a file of at most {limit >> 20} MiB is expected")
+    try:
+        text = raw.decode("utf-16" if raw[:2] in (b"\xff\xfe", b"\xfe\xff") else "utf-8")
+    except UnicodeDecodeError:
+        raise Unreadable(f"{path}: text in UTF-8, or in UTF-16 with a byte order mark, is expected") from None
+    for count, padded in enumerate(text.split("\n"), 1):
+        if line := padded.strip(AROUND_A_LINE):
+            yield count, line
+
+
+def read_hand_list(path: Path) -> set[Slot]:
+    """Reads the list of hands without receipts."""
+    hands = set()
+    for count, line in lines_of(path, MAX_LIST_BYTES):
+        found = re.fullmatch("hand ([0-9]{1,10}) of table ([0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12})", line)
+        if not found:
+            raise Unreadable(f'line {count}: "hand NUMBER of table TABLE_ID" is expected')
+        hands.add((id_of(found[2]), int(found[1])))
+    return hands
 
 
 class Receipts:
@@ -78,6 +113,8 @@ class Receipts:
         self.by_hand: dict[bytes | None, list[Receipt]] = {}
         self.ids: defaultdict[Slot, set[bytes]] = defaultdict(set)
         self.openings_of_pledge: defaultdict[bytes, set[bytes]] = defaultdict(set)
+        # The first and last hand of each range that is not counted.
+        self.range_ends: set[Slot] = set()
         self.torn = 0
         for path in paths:
             self.add_file(path)
@@ -86,22 +123,13 @@ class Receipts:
         return any(path.exists() and path.samefile(own) for own in self.paths)
 
     def add_file(self, path: Path) -> None:
-        raw = read(path, MAX_BYTES)
-        if len(raw) > MAX_BYTES:
-            raise Unreadable(f"{path}: a file of receipts of at most {MAX_BYTES >> 20} MiB is expected")
-        try:
-            text = raw.decode("utf-16" if raw[:2] in (b"\xff\xfe", b"\xfe\xff") else "utf-8")
-        except UnicodeDecodeError:
-            raise Unreadable(f"{path}: text in UTF-8, or in UTF-16 with a byte order mark, is expected") from None
-        for count, line in enumerate(text.split("\n"), 1):
+        for count, line in lines_of(path, MAX_BYTES):
             try:
-                self.add_line(line.strip(AROUND_A_LINE))
+                self.add_line(line)
             except Unreadable as error:
                 raise Unreadable(f"{path}: line {count} is no receipt: {error}") from None
 
     def add_line(self, line: str) -> None:
-        if not line:
-            return
         try:
             value = json.loads(line, parse_constant=not_json)
         except (ValueError, RecursionError):
@@ -109,6 +137,9 @@ class Receipts:
             self.torn += 1
             return
         receipt = receipt_of(value)
+        if receipt.not_counted_to:
+            self.range_ends |= {(receipt.table_id, end) for end in (receipt.not_counted_from, receipt.not_counted_to)}
+            return
         self.by_hand.setdefault(receipt.hand_id, []).append(receipt)
         if receipt.hand_id:
             self.ids[receipt.slot].add(receipt.hand_id)

@@ -1,8 +1,9 @@
 """Counts the hands that are full: "The summary" in docs/audit/cut-format.md."""
 
+from bisect import bisect_left
 from collections import defaultdict
 from collections.abc import Iterable, Iterator
-from itertools import groupby, islice, pairwise
+from itertools import groupby, islice
 from typing import NamedTuple
 from uuid import UUID
 
@@ -64,11 +65,33 @@ def named(in_order: Iterable[Slot], count: int) -> str:
     return ": " + "; ".join(parts) if first else ""
 
 
-def gap_lines(known: set[Slot]) -> Iterator[str]:
-    gaps = [(table, low + 1, high) for (table, low), (other, high) in pairwise(sorted(known)) if table == other]
-    if count := sum(end - start for _, start, end in gaps):
-        hands = named(((table, number) for table, start, end in gaps for number in range(start, end)), count)
-        yield f"Not counted: {count} in between, without receipt or evidence{hands}. Did you play them?"
+def spans_of(hands: set[Slot]) -> dict[bytes, tuple[int, int]]:
+    """For each table in order, the lowest number and the one after the highest."""
+    tables = (list(group) for _, group in groupby(sorted(hands), key=lambda slot: slot[0]))
+    return {slots[0][0]: (slots[0][1], slots[-1][1] + 1) for slots in tables}
+
+
+def not_counted_lines(counted: set[Slot], range_ends: set[Slot], listed: set[Slot]) -> Iterator[str]:
+    if own := sorted(listed - counted):
+        hands = named(own, len(own))
+        yield f"Not counted: {len(own)} of your hands without a receipt{hands}. Nothing shows that you cut them."
+    inner, known = spans_of(counted), counted | listed
+    in_order, between, outside = sorted(known), [], []
+    for table, (start, end) in spans_of(counted | range_ends).items():
+        low, high = inner.get(table, (end, end))
+        between.append((table, low, high))
+        outside += [(table, start, low), (table, high, end)]
+    for ranges, place in [
+        (between, "in between, without receipt or evidence"),
+        (outside, "before or after your hands, as when you sit out or have no seat"),
+    ]:
+        if count := sum(
+            end - start - (bisect_left(in_order, (table, end)) - bisect_left(in_order, (table, start)))
+            for table, start, end in ranges
+        ):
+            slots = ((table, number) for table, start, end in ranges for number in range(start, end))
+            hands = named((slot for slot in slots if slot not in known), count)
+            yield f"Not counted: {count} {place}{hands}. Did you play them?"
 
 
 class Tally:
@@ -80,6 +103,8 @@ class Tally:
         self.false: set[bytes] = set()
         self.proved: dict[bytes, Standing] = {}
         self.proved_ids: defaultdict[Slot, set[bytes]] = defaultdict(set)
+        # The hands in the lists of those without receipts.
+        self.listed: set[Slot] = set()
         self.has_pledge = False
 
     def add_proved(self, checked: Checked) -> None:
@@ -113,6 +138,9 @@ class Tally:
             return self.proved[hand_id].cause(has_rival)
         return "replaced" if has_rival else "without evidence"
 
+    def lacks_evidence(self) -> bool:
+        return any(self.cause_of(*hand) == "without evidence" for hand in self.hands())
+
     def summary(self) -> Iterator[str]:
         by_cause: defaultdict[str | None, list[Slot | None]] = defaultdict(list)
         for slot, hand_id in self.hands():
@@ -122,7 +150,8 @@ class Tally:
         for cause in CAUSES:
             if slots := by_cause[cause]:
                 yield f"  {len(slots)} {cause}{named(sorted(filter(None, slots)), len(slots))}"
-        yield from gap_lines({slot for slots in by_cause.values() for slot in slots if slot})
+        counted = {slot for slots in by_cause.values() for slot in slots if slot}
+        yield from not_counted_lines(counted, self.receipts.range_ends, self.listed)
         if not full:
             yield "No hand counts as full, so nothing limits how far the house can have moved your results."
             return

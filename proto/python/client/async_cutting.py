@@ -74,8 +74,8 @@ class AsyncCuttingCaller(AsyncCaller):
             async with aclosing(self._watch_for(cutter)) as messages:
                 async for message in messages:
                     step = cutter.on_message(message, token_bytes(32))
-                    if step.receipts:
-                        await in_thread(partial(append, path, step.receipts))
+                    if step.lines:
+                        await in_thread(partial(append, path, step.lines))
                     reporter.saved(step.receipts)
                     if step.error:
                         raise step.error

@@ -14,7 +14,7 @@ from ..hand_pb2 import Hand
 from ..table_service_pb2 import TABLE_STATUS_CLOSED, TABLE_STATUS_OPEN, Table
 from ..watch_service_pb2 import WatchTableRequest, WatchTableResponse
 from .errors import RazzError
-from .receipts import PLAYER_ID, UUID, Receipt, is_count, is_valid, matches
+from .receipts import PLAYER_ID, UUID, NotCounted, Receipt, is_count, is_valid, matches
 from .retry import TRANSIENT
 
 WATCH = "/razz.dealer.v1.WatchService/WatchTable"
@@ -42,6 +42,11 @@ class Step:
     error: RazzError | None = None
     call: Call | None = None
     is_last: bool = False
+    not_counted: NotCounted | None = None
+
+    @property
+    def lines(self) -> list[Receipt | NotCounted]:
+        return [*self.receipts, self.not_counted] if self.not_counted else [*self.receipts]
 
 
 def can_heal(error: RazzError) -> bool:
@@ -60,6 +65,9 @@ class Cutter:
         self._noted: dict[int, set[tuple[str | None, int]]] = {}
         self._cut_numbers: set[int] = set()
         self._openings: dict[str | None, dict[str, Receipt]] = {}
+        # The number and seat of the latest line. A range of hands that are not counted waits until there is one.
+        self._last_line: tuple[int, int] | None = None
+        self._range: tuple[int, int] | None = None
         # The cut of each pledge, oldest first.
         self._unused: dict[bytes, bytes] = {}
         self._sent_pledge: bytes | None = None
@@ -68,12 +76,13 @@ class Cutter:
         self._unanswered: Call | None = None
         # As in the message before. Seat 0 is none.
         self._seat = self._latest = 0
-        self._has_watched = False
+        self._is_sitting_out = self._has_watched = False
 
     def remember(self, receipts: Iterable[Receipt]) -> None:
         for receipt in receipts:
             if (receipt.table_id, receipt.player_id) != (self._table_id, self._player_id):
                 continue
+            self._last_line = receipt.hand_number, receipt.seat
             self._noted.setdefault(receipt.hand_number, set()).add((receipt.hand_id, receipt.seat))
             if receipt.opening:
                 self._cut_numbers.add(receipt.hand_number)
@@ -97,11 +106,13 @@ class Cutter:
     def on_message(self, message: WatchTableResponse, fresh: bytes) -> Step:
         """`fresh` is 32 new random bytes, in case this step needs a new cut."""
         table, hand = message.table, message.table.hand
+        before = self._latest if self._has_watched else None
         self._has_watched = True
         seat = next((player.seat for player in hand.players if player.player_id == self._player_id), None)
         note = self._receipt(hand.hand_number, 1 if seat is None else seat, hand.hand_id)
         is_shown = is_valid(note) and (not hand.HasField("cut") or len(hand.cut.opening) == 32)
-        step = self._not_shown(table, hand.hand_number if is_shown else None)
+        shown = hand.hand_number if is_shown else None
+        step = self._not_shown(table, shown)
         if step.error:
             return step
         if is_shown and seat and (cut := self._cut(hand, note, fresh)) and cut.receipt:
@@ -112,6 +123,8 @@ class Cutter:
                 step.receipts.append(note)
             step.receipts += self._other_opening(hand)
         self.remember(step.receipts)
+        if before is not None:
+            step.not_counted = self._not_counted(range(before + 1, self._latest + 1), shown)
         pledge = self._follow_seat(message)
         if not step.call and self._seat and pledge not in self._unused:
             step.call = self._pledge(table, fresh)
@@ -123,13 +136,33 @@ class Cutter:
 
     def _not_shown(self, table: Table, shown: int | None) -> Step:
         before, self._latest = self._latest, max(table.hand.hand_number, table.next_hand_number - 1, 0)
-        since = range(before + 1, self._latest + 1) if self._seat else ()
+        since = range(before + 1, self._latest + 1) if self._seat and not self._is_sitting_out else ()
         missing = (number for number in since if number != shown and number not in self._noted)
         step = Step([self._receipt(number, self._seat) for number in islice(missing, MAX_NOT_SHOWN)])
         if next(missing, None):
             jump = f"the hand number jumped from {before} to {self._latest}"
             step.error = RazzError(StatusCode.DATA_LOSS, f"{jump}: more than {MAX_NOT_SHOWN} hands were not shown")
         return step
+
+    def _not_counted(self, since: range, shown: int | None) -> NotCounted | None:
+        if first := next((number for number in since if number not in self._noted), None):
+            last = next(number for number in reversed(since) if number not in self._noted)
+            low, high = self._range or (first, last)
+            self._range = min(low, first), max(high, last)
+            if self._is_sitting_out and not first == last == shown:
+                self._last_line = self._last_line or (first, self._seat)
+        if not self._last_line or not self._range:
+            return None
+        (number, seat), (low, high) = self._last_line, self._range
+        self._range = None
+        return NotCounted(
+            table_id=self._table_id,
+            hand_number=number,
+            player_id=self._player_id,
+            seat=seat,
+            not_counted_from=low,
+            not_counted_to=high,
+        )
 
     def _cut(self, hand: Hand, note: Receipt, fresh: bytes) -> Call | None:
         pledge = next((awaited.pledge for awaited in hand.cut.awaited if awaited.seat == note.seat), b"")
@@ -156,6 +189,9 @@ class Cutter:
         if seat != self._seat or self._player_id in arrivals:
             self._pledges.clear()
         self._seat = seat
+        # A tournament also deals in the players who sit out.
+        is_tournament = message.table.HasField("level") or message.table.settings.HasField("tournament")
+        self._is_sitting_out = bool(seat and player and player.sitting_out and not is_tournament)
         return player.cut_pledge if player else None
 
     def _pledge(self, table: Table, fresh: bytes) -> Call | None:

@@ -106,8 +106,8 @@ class CuttingCaller(Caller):
             with closing(self._watch_for(cutter, ending)) as messages:
                 for message in messages:
                     step = cutter.on_message(message, token_bytes(32))
-                    if step.receipts:
-                        append(path, step.receipts)
+                    if step.lines:
+                        append(path, step.lines)
                     reporter.saved(step.receipts)
                     if step.error:
                         raise step.error

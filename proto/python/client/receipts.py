@@ -12,6 +12,7 @@ UUID = "[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}"
 PLAYER_ID = "[!-~]{1,64}"
 # Verifiers read no more.
 MAX_BYTES = 256 * 1024 * 1024
+UTF_16 = {b"\xff\xfe": "utf-16-le", b"\xfe\xff": "utf-16-be"}
 
 
 def matches(pattern: str, value: object) -> bool:
@@ -39,6 +40,19 @@ class Receipt:
     """A second opening of a hand that the program has cut. No honest dealer shows one."""
 
 
+@dataclass(frozen=True, kw_only=True)
+class NotCounted:
+    """A range of hands in which the house showed the player as not playing. Callbacks do not get these lines."""
+
+    table_id: str
+    hand_number: int
+    """That of an earlier line, so that a verifier that does not know ranges counts no extra hand."""
+    player_id: str
+    seat: int
+    not_counted_from: int
+    not_counted_to: int
+
+
 def is_valid(receipt: Receipt) -> bool:
     hashes = receipt.opening, receipt.pledge, receipt.other_opening
     present = tuple(value is not None for value in hashes)
@@ -53,7 +67,7 @@ def is_valid(receipt: Receipt) -> bool:
     )
 
 
-def from_json(value: object) -> Receipt | None:
+def from_json(value: object) -> Receipt | NotCounted | None:
     if not isinstance(value, dict):
         return None
     known = {field.name: value[field.name] for field in fields(Receipt) if field.name in value}
@@ -61,23 +75,33 @@ def from_json(value: object) -> Receipt | None:
         receipt = Receipt(**known)
     except TypeError:
         return None
-    return receipt if None not in known.values() and is_valid(receipt) else None
+    if None in known.values() or not is_valid(receipt):
+        return None
+    if not value.keys() & {"not_counted_from", "not_counted_to"}:
+        return receipt
+    first, last = value.get("not_counted_from", 0), value.get("not_counted_to", 0)
+    is_range = is_count(last, 2**31 - 1) and is_count(first, last) and not receipt.hand_id
+    return NotCounted(**known, not_counted_from=first, not_counted_to=last) if is_range else None
 
 
-def to_line(receipt: Receipt) -> bytes:
+def to_line(receipt: Receipt | NotCounted) -> str:
     present = {name: value for name, value in vars(receipt).items() if value is not None}
-    return json.dumps(present, separators=(",", ":")).encode() + b"\n"
+    return json.dumps(present, separators=(",", ":")) + "\n"
 
 
 def read(path: Path) -> Iterator[Receipt]:
-    """Skips torn lines. A missing file has no receipts."""
+    """Skips torn lines and ranges. A missing file has no receipts."""
     try:
         status = path.stat()
     except FileNotFoundError:
         return
     if not stat.S_ISREG(status.st_mode) or status.st_size > MAX_BYTES:
         raise ValueError(f"{path}: expected a regular file of at most 256 MiB. Name a new file for the receipts")
-    with path.open(encoding="utf-8", errors="replace", newline="\n") as file:
+    with path.open("rb") as raw:
+        encoding = UTF_16.get(raw.read(2), "utf-8")
+    if encoding != "utf-8" and status.st_size % 2:
+        raise ValueError(f"{path}: expected text in UTF-8, or in UTF-16 with a byte order mark")
+    with path.open(encoding=encoding, errors="replace", newline="\n") as file:
         for number, line in enumerate((line.strip(" \t\r\n\ufeff") for line in file), 1):
             try:
                 # `int` refuses NaN and Infinity, which are not JSON.
@@ -88,18 +112,22 @@ def read(path: Path) -> Iterator[Receipt]:
                 receipt = None
             if receipt is None:
                 raise ValueError(f"{path}: line {number} is not a receipt. Name a file of receipts, or a new file")
-            yield receipt
+            if isinstance(receipt, Receipt):
+                yield receipt
 
 
-def append(path: Path, receipts: Iterable[Receipt]) -> None:
+def append(path: Path, receipts: Iterable[Receipt | NotCounted]) -> None:
     """Returns when they are on disk. It is one write, so the lines of several programs do not mix."""
-    data = b"".join(map(to_line, receipts))
     with path.open("a+b", buffering=0) as file:
+        file.seek(0)
+        encoding = UTF_16.get(file.read(2), "utf-8")
+        data, newline = "".join(map(to_line, receipts)).encode(encoding), "\n".encode(encoding)
         size = file.seek(0, os.SEEK_END)
-        file.seek(max(size - 1, 0))
-        # Another program on this file can have crashed since the last append.
-        if size and file.read(1) != b"\n":
-            data = b"\n" + data
+        file.seek(max(size - len(newline), 0))
+        # Another program on this file can have crashed since the last append, even within a UTF-16 code unit.
+        padding = bytes(size % len(newline))
+        if size and (padding or file.read(len(newline)) != newline):
+            data = padding + newline + data
         if file.write(data) != len(data):
             raise OSError(f"{path}: only a part of a receipt was written. The disk may be full")
         os.fsync(file.fileno())

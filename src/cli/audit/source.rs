@@ -108,6 +108,7 @@ impl Source {
     calls! {
         log.get_checkpoint(GetCheckpointRequest) -> GetCheckpointResponse;
         log.get_evidence(GetEvidenceRequest) -> GetEvidenceResponse;
+        histories.list_hands(ListHandsRequest) -> ListHandsResponse;
         audits.open_deck(OpenDeckRequest) -> OpenDeckResponse;
         audits.list_deck_openings(ListDeckOpeningsRequest) -> ListDeckOpeningsResponse;
     }

@@ -28,7 +28,10 @@ function receiptOf(line) {
   expect(!opening || !otherOpening, '"other_opening" without "opening" and "pledge"');
   const [number, seat] = [integerIn(line, "hand_number", 2 ** 31 - 1), integerIn(line, "seat", 8)];
   const playerId = stringOf(line.player_id, PLAYER_ID, 'an id without spaces in "player_id"');
-  return { tableId, number, handId, playerId, seat, opening: opening || otherOpening, pledge };
+  const isRange = "not_counted_from" in line || "not_counted_to" in line;
+  if (isRange) integerIn(line, "not_counted_from", integerIn(line, "not_counted_to", 2 ** 31 - 1));
+  expect(!isRange || !handId, 'a range of hands without "hand_id"');
+  return { tableId, number, handId, playerId, seat, opening: opening || otherOpening, pledge, isRange };
 }
 
 /** Returns null for a torn line. @param {string} line */
@@ -57,5 +60,5 @@ export function readReceipts(bytes) {
     }
   });
   const receipts = lines.filter((line) => line !== null);
-  return { receipts, torn: lines.length - receipts.length };
+  return { receipts: receipts.filter((line) => !line.isRange), torn: lines.length - receipts.length };
 }

@@ -27,12 +27,15 @@ pub(crate) enum Seen {
     Cut(HandId, Hash, Pledge),
     /// After its cut, the house showed this second opening.
     OtherOpening(HandId, Hash),
+    /// The first and last of some hands in which the house showed the player as not playing. The line repeats the
+    /// number of an earlier one, so that a verifier that does not know these fields counts no extra hand.
+    NotCounted(u64, u64),
 }
 
 impl Receipt {
     pub const fn hand(&self) -> Option<HandId> {
         match self.seen {
-            Seen::Nothing => None,
+            Seen::Nothing | Seen::NotCounted(..) => None,
             Seen::Hand(id) | Seen::Cut(id, ..) | Seen::OtherOpening(id, _) => Some(id),
         }
     }
@@ -40,7 +43,7 @@ impl Receipt {
     /// The hash that the house has shown for record 1.
     pub const fn opening(&self) -> Option<Hash> {
         match self.seen {
-            Seen::Nothing | Seen::Hand(_) => None,
+            Seen::Nothing | Seen::Hand(_) | Seen::NotCounted(..) => None,
             Seen::Cut(_, opening, _) | Seen::OtherOpening(_, opening) => Some(opening),
         }
     }
@@ -52,8 +55,7 @@ impl Receipt {
     pub(super) fn read(line: Value) -> Read<Receipt> {
         let mut fields = Fields::of(line, "a JSON object")?;
         let table = TableId(fields.id("table_id")?);
-        let number = fields.take("hand_number")?.as_u64().filter(|number| (1..1 << 31).contains(number));
-        let number = number.ok_or_else(|| expected("\"hand_number\" to be a whole number from 1"))?;
+        let number = hand_number(&mut fields, "hand_number")?;
         let player = PlayerId::new(&fields.text("player_id")?);
         let player = player.ok_or_else(|| expected("\"player_id\" to be a player's id"))?;
         let seat = fields.take("seat")?.as_u64().and_then(|number| Seat::new(number.try_into().ok()?));
@@ -67,8 +69,19 @@ impl Receipt {
             (Some(id), None, None, Some(other)) => Seen::OtherOpening(id, Hash(other)),
             _ => return Err(expected("\"hand_id\" with both \"opening\" and \"pledge\", or with \"other_opening\"")),
         };
+        let mut bound = |name| fields.optional(name, hand_number);
+        let seen = match (seen, bound("not_counted_from")?, bound("not_counted_to")?) {
+            (seen, None, None) => seen,
+            (Seen::Nothing, Some(first), Some(last)) if first <= last => Seen::NotCounted(first, last),
+            _ => return Err(expected("a range from \"not_counted_from\" to \"not_counted_to\", without \"hand_id\"")),
+        };
         Ok(Receipt { table, number, player, seat, seen })
     }
+}
+
+fn hand_number(fields: &mut Fields, name: &str) -> Read<u64> {
+    let number = fields.take(name)?.as_u64().filter(|number| (1..1 << 31).contains(number));
+    number.ok_or_else(|| expected(&format!("\"{name}\" to be a whole number from 1")))
 }
 
 /// The line, without its end.
@@ -84,6 +97,7 @@ impl std::fmt::Display for Receipt {
             Seen::Cut(_, opening, pledge) => {
                 write!(f, r#","opening":"{opening}","pledge":"{}"}}"#, hex::encode(pledge.bytes()))
             }
+            Seen::NotCounted(first, last) => write!(f, r#","not_counted_from":{first},"not_counted_to":{last}}}"#),
             Seen::OtherOpening(_, other) => write!(f, r#","other_opening":"{other}"}}"#),
         }
     }

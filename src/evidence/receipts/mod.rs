@@ -10,8 +10,8 @@ pub(crate) use self::grade::{Cause, Grade, Uncut};
 pub(crate) use self::line::{Receipt, Seen};
 pub(crate) use self::tally::{Numbered, Tally};
 use super::fields::expected;
-use crate::engine::Pledge;
-use crate::ledger::HandId;
+use crate::engine::{PlayerId, Pledge};
+use crate::ledger::{HandId, TableId};
 use crate::record::Hash;
 
 /// The most that a file of receipts may have, in KiB. That is about 900,000 hands.
@@ -25,12 +25,19 @@ pub(crate) struct Receipts {
     ids: BTreeMap<Numbered, BTreeSet<HandId>>,
     /// The opening of each pledge. `None` if it has several.
     openings: BTreeMap<Pledge, Option<Hash>>,
+    /// The first and last number of each range in which a player was shown as not playing.
+    not_counted: BTreeMap<(TableId, PlayerId), Vec<(u64, u64)>>,
     torn: usize,
 }
 
 impl Receipts {
-    pub const NONE: &Receipts =
-        &Receipts { by_hand: BTreeMap::new(), ids: BTreeMap::new(), openings: BTreeMap::new(), torn: 0 };
+    pub const NONE: &Receipts = &Receipts {
+        by_hand: BTreeMap::new(),
+        ids: BTreeMap::new(),
+        openings: BTreeMap::new(),
+        not_counted: BTreeMap::new(),
+        torn: 0,
+    };
 
     /// Adds the text of a file. The error names the first line that is neither a receipt nor torn.
     pub fn add_file(&mut self, text: &str) -> Result<(), String> {
@@ -49,6 +56,12 @@ impl Receipts {
     }
 
     fn add(&mut self, receipt: Receipt) {
+        if let Seen::NotCounted(first, last) = receipt.seen {
+            let ranges = self.not_counted.entry((receipt.table, receipt.player)).or_default();
+            let adjacent = ranges.pop_if(|before| before.1 + 1 == first);
+            ranges.push((adjacent.map_or(first, |before| before.0), last));
+            return;
+        }
         if let Seen::Cut(_, opening, pledge) = &receipt.seen {
             self.openings.entry(pledge.clone()).or_insert(Some(*opening)).take_if(|first| first != opening);
         }
@@ -56,6 +69,7 @@ impl Receipts {
         self.by_hand.entry(receipt.hand()).or_insert_with(|| Vec::with_capacity(1)).push(receipt);
     }
 
+    /// All lines except those with a range.
     pub fn all(&self) -> impl Iterator<Item = &Receipt> {
         self.by_hand.values().flatten()
     }
@@ -67,6 +81,26 @@ impl Receipts {
     /// The hands whose id is in no receipt.
     pub fn not_shown(&self) -> impl Iterator<Item = Numbered> {
         self.ids.iter().filter(|(_, ids)| ids.is_empty()).map(|(at, _)| *at)
+    }
+
+    pub fn has_number(&self, at: Numbered) -> bool {
+        self.ids.contains_key(&at)
+    }
+
+    pub fn players(&self) -> BTreeSet<&PlayerId> {
+        self.all().map(|receipt| &receipt.player).chain(self.not_counted.keys().map(|(_, player)| player)).collect()
+    }
+
+    /// The first and last hand of each range that is not counted.
+    pub fn range_ends(&self) -> impl Iterator<Item = Numbered> {
+        self.not_counted.iter().flat_map(|(&(table, _), ranges)| {
+            ranges.iter().flat_map(move |&(first, last)| [(table, first), (table, last)])
+        })
+    }
+
+    pub fn was_shown_as_not_playing(&self, player: &PlayerId, (table, number): Numbered) -> bool {
+        let mut ranges = self.not_counted.get(&(table, player.clone())).into_iter().flatten();
+        ranges.any(|&(first, last)| (first..=last).contains(&number))
     }
 
     pub const fn torn(&self) -> usize {

@@ -6,11 +6,13 @@ use std::sync::Arc;
 use tonic::{Request, Response, Status};
 
 use super::audit::Auditing;
+use super::history::Histories;
 use super::log::Logging;
 use crate::dealer::{Dealer, DealerError};
 use crate::identity::Caller;
 use crate::pb;
 use crate::pb::audit_service_server::AuditService;
+use crate::pb::history_service_server::HistoryService;
 use crate::pb::log_service_server::LogService;
 
 /// The services of a dealer in this process.
@@ -30,6 +32,10 @@ impl Direct {
 
     pub async fn get_evidence(&self, ask: pb::GetEvidenceRequest) -> Answer<pb::GetEvidenceResponse> {
         Logging(Arc::clone(&self.0)).get_evidence(from_anybody(ask)).await
+    }
+
+    pub async fn list_hands(&self, ask: pb::ListHandsRequest) -> Answer<pb::ListHandsResponse> {
+        Histories(Arc::clone(&self.0)).list_hands(from_anybody(ask)).await
     }
 
     pub async fn open_deck(&self, ask: pb::OpenDeckRequest) -> Answer<pb::OpenDeckResponse> {

@@ -39,6 +39,7 @@ class House:
         self.service, self.log = Service(self.receipts), Log()
         self.command = program(self.service.address, self.receipts)
         self.number = 0
+        self.is_sitting_out = self.is_tournament = False
         # The player's pledge for the next hand.
         self.pledge = b""
         self.last_hashes = {0: b""}
@@ -73,8 +74,11 @@ class House:
         table = razz.Table(table_id=str(TABLE), status=razz.TABLE_STATUS_OPEN, hand=hand)
         table.next_hand_number = self.number + 1
         table.settings.cut_time.FromMilliseconds(WAIT_MS)
+        if self.is_tournament:
+            table.settings.tournament.SetInParent()
         if is_seated:
             table.players.add(seat=1, player_id=PLAYER, chips=STACK, cut_pledge=self.pledge)
+            table.players[0].sitting_out = self.is_sitting_out
         table.players.add(seat=2, player_id=FRIEND, chips=STACK)
         self.stream.put(table)
 

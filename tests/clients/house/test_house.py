@@ -21,7 +21,7 @@ from pathlib import Path
 import verify_evidence
 from hand import PLAYER, TABLE
 from house import House, Program
-from tricks import HONEST, TRICKS, Trick
+from tricks import HONEST, TRICKS, Trick, hide_last_hands
 
 DEALER = os.environ["RAZZ_DEALER"]
 
@@ -74,13 +74,18 @@ class DishonestHouse(unittest.TestCase):
                 with self.subTest(trick.name):
                     self.verify(in_rust, house, house.evidence[signed:], receipts.removeprefix(checked), [trick])
                 checked = receipts
+            hide_last_hands(house)
+            checked = house.receipts.read_text()
         except AssertionError as error:
             error.add_note(f"The house {trick.name}. The program's output ends:\n{house.output.read_text()[-2000:]}")
             raise
         # The Python verifier is slow, so it reads each file only once. The summaries name the hands of each cause.
         summaries = [self.verify(one, house, house.evidence, checked, TRICKS) for one in (in_rust, in_python)]
         self.assertEqual(*summaries)
-        self.assertIn("\nNot counted: 3 in between", summaries[0], "the hands of the last two tricks")
+        self.assertIn("\nNot counted: 5 in between", summaries[0], "the hands of the last three tricks")
+        self.assertIn("\nNot counted: 20002 before or after", summaries[0])
+        # A verifier that does not know ranges ignores their fields, and must count the same hands.
+        self.verify(in_rust, house, house.evidence, checked.replace("not_counted_", "unknown_"), TRICKS)
 
     def verify(self, verifier: Verifier, house: House, evidence: list[str], receipts: str, tricks: list[Trick]) -> str:
         """Returns the summary of the cuts."""

@@ -134,6 +134,43 @@ def deny_deal(house: House) -> None:
     house.show(view)
 
 
+def sitting_out(play: Play, *, before: Play = lambda _: None, is_tournament: bool = False) -> Play:
+    """Shows the player as sitting out during `play`."""
+
+    def trick(house: House) -> None:
+        before(house)
+        house.is_sitting_out, house.is_tournament = True, is_tournament
+        house.show()
+        play(house)
+        house.is_sitting_out = house.is_tournament = False
+
+    return trick
+
+
+def sign_unseen(house: House) -> None:
+    house.sign(house.open().deal(None).play())
+
+
+def withhold_evidence(house: House) -> None:
+    house.show(view_of(fairly(*house.open_and_get_cut())))
+
+
+def cut_after_skipping(house: House) -> None:
+    """The number is already in a range that is not counted when the program cuts it."""
+    house.number += 1
+    house.show()
+    house.number -= 1
+    withhold_evidence(house)
+
+
+def hide_last_hands(house: House) -> None:
+    """No hand of the player follows these. The pledge shows that the program has read all messages."""
+    sitting_out(hide)(house)
+    house.show(is_seated=False)
+    house.number += 20_000
+    house.ask_for_pledge()
+
+
 PROVED, NOT_YOURS, WRONG_CUT = ["PROVED"], ["NOT_YOUR_CUT"], ["WRONG_CUT"]
 FALSE, NONE, MISSING, REPLACED = ["false"], ["none"], ["without evidence"], ["replaced", "none"]
 UNPROVED = ["down cards not proved"]
@@ -183,19 +220,25 @@ TRICKS = [
     Trick("times the player out", after_cut(lambda h, cut: h.deal(cut).play(timed_out=1)), PROVED, ["timed out"]),
     Trick("proves no down cards", after_cut(fairly, cards=[]), PROVED, UNPROVED),
     Trick("gives the view of another player", after_cut(fairly, cards=[], player_id=FRIEND), PROVED, UNPROVED),
-    Trick("gives no evidence", lambda house: house.show(view_of(fairly(*house.open_and_get_cut()))), [], MISSING),
+    Trick("gives no evidence", withhold_evidence, [], MISSING),
     Trick("hides hands", hide, [], MISSING * 2),
     Trick("hides hands between two streams", partial(hide, before=reconnect), [], MISSING * 2),
-    Trick("hides a hand, but signs it", lambda house: house.sign(house.open().deal(None).play()), PROVED, NONE),
+    Trick("hides a hand, but signs it", sign_unseen, PROVED, NONE),
     Trick("shows uncut hands under the id of a good one", reuse_id, NOT_YOURS, FALSE * 3),
     *(
         Trick(f"sends the {field} {value!r}", partial(malformed, field=field, value=value), [], MISSING)
         for field, values in MALFORMED.items()
         for value in values
     ),
+    Trick("hides hands, and then shows the player sitting out", sitting_out(House.show, before=hide), [], MISSING * 2),
+    Trick("hides hands of a player who sits out a tournament", sitting_out(hide, is_tournament=True), [], MISSING * 2),
+    Trick("signs a hand of a player who sits out", sitting_out(sign_unseen), PROVED, NONE),
+    Trick("takes the cut of a player who sits out", sitting_out(withhold_evidence), [], MISSING),
+    Trick("takes a cut for a hand that was not counted", sitting_out(cut_after_skipping), [], MISSING),
     # A known limit. Only the player can find it, by comparing the cards with those that they saw.
     Trick("shows another deal than it signs", show_other_deal, PROVED, ["full"]),
     # The summary names these hands, but only the player knows that they played them.
     Trick("tells the program that the player has left", deny_seat, [], []),
     Trick("tells the program that the player is not dealt in", deny_deal, [], []),
+    Trick("tells the program that the player sits out", sitting_out(hide), [], []),
 ]

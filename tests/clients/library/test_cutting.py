@@ -195,6 +195,22 @@ class Steps(Scene):
         self.assertEqual((kinds, len(lines()), script.calls.empty()), (expected.split(","), 8 + 10_000, True))
         self.assertFalse([each for each in (cut, late, last) if each.cut.hex() in output + file.read_text()])
 
+    def test_receipts_keep_the_encoding_in_which_windows_saved_them(self) -> None:
+        # This range must not count as a line for hand 1.
+        old = {"table_id": TABLE, "hand_number": 1, "player_id": PLAYER, "seat": 2}
+        text = "\ufeff" + json.dumps(old | {"not_counted_from": 1, "not_counted_to": 1})
+        files = [("utf-8", "\r\n"), ("utf-16-le", "\r\n"), ("utf-16-be", "")]
+        for program, (encoding, end) in product(PROGRAMS, files):
+            script, file = Script(), self.folder / str(uuid4())
+            self.addCleanup(script.close)
+            file.write_bytes((text + end).encode(encoding))
+            self.start(*program, script.address, TABLE, PLAYER, str(file))
+            script.show(0)
+            script.show(2, awaited=script.next_call()[0].pledge)
+            script.next_call()
+            first, *added = file.read_text(encoding).splitlines()
+            self.assertEqual((first, [json.loads(line)["hand_number"] for line in added]), (text, [1, 2]))
+
     def test_a_forbidden_pledge_or_an_unsaved_receipt_ends_it_without_a_cut(self) -> None:
         for program, error in product(PROGRAMS, ("NOT_ALLOWED", "a directory")):
             script, file = Script(), self.folder / str(uuid4())

@@ -64,7 +64,7 @@ def result_of(vector: dict[str, Any]) -> dict[str, object]:
 def shared_part(text: str) -> list[str]:
     """First words, warnings, grades with their figures, and the whole summary."""
     pattern = r"^WARNING: [^:]+|^[A-Z_]+(?=:)|^Cut: \w+|up to \d+ deals|against the house: [^.]+|(?s:^Cuts: .*)"
-    return re.findall(pattern, text, re.MULTILINE)
+    return re.findall(f"{pattern}|^For the summary.*", text, re.MULTILINE)
 
 
 class Cut(unittest.TestCase):
@@ -90,13 +90,39 @@ class Cut(unittest.TestCase):
             self.assertEqual(vector | result_of(vector), vector)
 
     def test_each_hand_and_each_file_of_receipts(self) -> None:
+        folder = Path(self.enterContext(TemporaryDirectory()))
         for name, evidence, receipts, answer in cases_in(FOLDER):
             with self.subTest(name):
-                text = self.verify(evidence, KEY, *(f"--receipts={path}" for path in receipts))
+                # Only a folder gets the summary.
+                shutil.copy(evidence, folder / "hand.json")
+                text = self.verify(str(folder), KEY, *(f"--receipts={path}" for path in receipts))
                 grade = ", ".join(re.findall(r"(?:Cut|against the house): ([^.]+)", text))
                 self.assertEqual(grade or text.partition(":")[0] or "UNREADABLE", answer)
                 self.assertEqual("shuffled fairly" in text, answer in ("none", "PROVED"))
                 self.assertNotIn("without its key", text)
+
+    def test_named_files_are_not_taken_for_all_hands(self) -> None:
+        hands, receipts = HANDS["full"], FOLDER / "all.jsonl"
+        receipts.write_bytes(b"".join(line_of(FOLDER, hand) for hand in hands))
+        for count, expected in [(1, (False, True)), (2, (True, True)), (len(hands), (True, False))]:
+            files = [str(FOLDER / f"{hand}.json") for hand in hands[:count]]
+            text = self.verify(*files, KEY, f"--receipts={receipts}")
+            self.assertEqual(("Cuts: " in text, "verify that folder" in text), expected, text)
+
+    def test_each_hand_that_is_not_counted_is_named_once(self) -> None:
+        folder, receipts = Path(self.enterContext(TemporaryDirectory())), FOLDER / "ranges.jsonl"
+        evidence, hand_list = shutil.copy(FOLDER / "full.json", folder), folder / "hands-without-receipts.txt"
+        cut = line_of(FOLDER, "full")
+        table = json.loads(cut)["table_id"]
+        sat_out = line_of(FOLDER, "full", without="hand_id opening pledge", not_counted_from=2, not_counted_to=4)
+        receipts.write_bytes(cut + sat_out)
+        lines = f"hand 1 of table {table}\r\nhand 3 of table {table}\r\nhand 9 of table {OTHER_ID}\r\n"
+        hand_list.write_bytes(lines.encode("utf-16"))
+        expected = r"Cuts: 1 of 1 .*\nNot counted: 2 of your hands .*hand 9 of.*\nNot counted: 2 before .*: hands 2, 4 "
+        for paths in [folder], [evidence, hand_list]:
+            self.assertRegex(self.verify(*map(str, paths), KEY, f"--receipts={receipts}"), expected)
+        hand_list.write_text("my notes")
+        self.assertIn(" 1 unreadable", self.verify(str(folder), KEY, f"--receipts={receipts}"))
 
     def test_the_receipts_say_which_cards_are_yours(self) -> None:
         case = next(case for case in cases_in(FOLDER) if case.name == "the file of another seat")

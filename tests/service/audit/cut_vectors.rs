@@ -101,10 +101,11 @@ fn verify(program: &str, case: &Value, has_receipt: bool) -> Ended {
     receipt["hand_id"] = json!(HAND.to_string());
     receipt["player_id"] = json!(player(seat(&case["player_seat"])).as_str());
     let folder = tempfile::tempdir().expect("a folder");
-    std::fs::write(folder.path().join("hand.json"), forged.json(&Viewer::Public)).expect("written");
+    std::fs::create_dir(folder.path().join("hands")).expect("a folder");
+    std::fs::write(folder.path().join("hands/1.json"), forged.json(&Viewer::Public)).expect("written");
     std::fs::write(folder.path().join("receipts"), receipt.to_string()).expect("written");
     let key = forger::signer().verifier().to_string();
-    let mut command = command_of(program, &["verify", "hand.json", "--verifier-key", &key]);
+    let mut command = command_of(program, &["verify", "hands", "--verifier-key", &key]);
     command.args(has_receipt.then_some("--receipts=receipts")).current_dir(folder.path());
     Running::spawn(command).ended(PATIENCE)
 }
@@ -127,7 +128,7 @@ fn each_vector_gets_its_positions_its_cards_and_its_verdict() {
             assert!(ended.out.contains("Cuts: 0 of 1 hands count as full.\n  1 false"), "{name}: {}", ended.out);
             continue;
         };
-        let start = format!("PROVED: hand.json\nCut: {expected}.");
+        let start = format!("PROVED: hands/1.json\nCut: {expected}.");
         assert!(ended.code == Some(0) && ended.out.starts_with(&start), "{name}: {}{}", ended.out, ended.err);
         assert_eq!(ended.out.contains("Cuts: 1 of 1 hands"), expected == "full", "{name}");
         assert_eq!(positions_of(&bytes(&case["opening"]).expect("an opening"), cuts(&case)), claimed(&case), "{name}");
@@ -154,7 +155,7 @@ fn a_released_verifier_agrees_or_cannot_read_a_cut_hand() {
         if knows_cuts {
             let code = i32::from(!case["cards"].is_object());
             let word = case["expected"].as_str().expect("a word");
-            let start = if code == 0 { format!("PROVED: hand.json\nCut: {word}.") } else { word.to_owned() };
+            let start = if code == 0 { format!("PROVED: hands/1.json\nCut: {word}.") } else { word.to_owned() };
             assert!(ended.code == Some(code) && ended.out.starts_with(&start), "{}: {}", case["name"], ended.out);
             continue;
         }

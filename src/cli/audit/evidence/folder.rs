@@ -2,13 +2,12 @@
 
 use std::collections::BTreeSet;
 use std::path::Path;
-use std::time::Duration;
 
 use anyhow::Context;
 use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, utf8_percent_encode};
 use tokio::time::{error::Elapsed, sleep, timeout};
 
-use super::{EvidenceArgs, PAUSE, is_refused, say_how_to_check, when_logged};
+use super::{EvidenceArgs, PATIENCE, PAUSE, is_refused, say_how_to_check, when_logged, without_receipt};
 use crate::cli::args::database::Mode;
 use crate::cli::args::quoted;
 use crate::cli::audit::source::{Source, reason};
@@ -21,8 +20,6 @@ use crate::pb;
 
 /// What is escaped in the name of a file. A player's id can have slashes.
 const ESCAPED: &AsciiSet = &NON_ALPHANUMERIC.remove(b'-').remove(b'_');
-/// How long one hand may take.
-const PATIENCE: Duration = Duration::from_secs(30);
 /// After so many hands in a row that are unavailable, the rest is only named.
 const MAX_UNAVAILABLE: u32 = 3;
 
@@ -47,9 +44,13 @@ pub(super) async fn run(args: &EvidenceArgs) -> anyhow::Result<u8> {
 }
 
 async fn write_all(args: &EvidenceArgs, source: &mut Source, receipts: &Receipts) -> anyhow::Result<u8> {
-    let hands = receipts.all().filter_map(|it| Some((it.table, it.number, it.hand()?, it.player.as_str())));
+    // The player was dealt into these hands after all, so the summary must count them.
+    let mut dealt_in = Box::pin(without_receipt::find(source, receipts, &args.out)).await?;
+    dealt_in.retain(|(at, _, player)| receipts.was_shown_as_not_playing(player, *at));
+    let hands = receipts.all().filter_map(|it| Some(((it.table, it.number), it.hand()?, &it.player))).chain(dealt_in);
     let (mut counts, mut unavailable) = (Counts { lacking: name_unknown(receipts), ..Counts::default() }, 0);
-    for (table, number, id, player) in hands.collect::<BTreeSet<_>>() {
+    for ((table, number), id, player) in hands.collect::<BTreeSet<_>>() {
+        let player = player.as_str();
         let path = args.out.join(format!("{id}-{}.json", utf8_percent_encode(player, ESCAPED)));
         let name = |why: &str| warn(&format!("no evidence for hand {number} of table {table} ({id}): {why}"));
         if path.is_file() {

@@ -1,6 +1,7 @@
 //! `razz-dealer evidence`: writes the file that proves a hand.
 
 mod folder;
+mod without_receipt;
 
 use std::path::PathBuf;
 use std::time::Duration;
@@ -24,6 +25,8 @@ use crate::evidence::Signer;
 use crate::pb;
 use crate::store::sqlite;
 
+/// How long one hand or one page of a list may take, with --receipts.
+const PATIENCE: Duration = Duration::from_secs(30);
 /// The pause while the hand is not in the signed log.
 const PAUSE: Duration = Duration::from_millis(250);
 /// After so many pauses the user is told why the command waits.
@@ -48,8 +51,10 @@ that is unknown or not over, or a log that was never started, 3 the service or t
 does not reach the log in time.
 
 With --receipts, it writes a file for each hand, as its player sees it. It keeps the files that are there, and names
-each hand that it does not get. Exit codes: 0 no hand is missing, 1 a hand is refused or its receipt has no id, 2 wrong
-usage or files, or an invalid token, 3 the missing hands are still open or unavailable, so run it again later.")]
+each hand that it does not get. It also names the player's hands that have no receipt, at any table, from a day before
+the first receipt on, and lists them for `verify` in hands-without-receipts.txt.
+Exit codes: 0 no hand is missing, 1 a hand is refused or its receipt has no id, 2 wrong usage or files, or an invalid
+token, 3 the missing hands are still open or unavailable, so run it again later.")]
 pub(in crate::cli) struct EvidenceArgs {
     /// The hand's id.
     #[arg(value_name = "HAND_ID", value_parser = parse_hand, required_unless_present = "receipts")]

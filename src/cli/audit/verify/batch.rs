@@ -1,14 +1,14 @@
 //! Checks several files, prints an answer for each, and sums them up.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::Display;
 use std::path::{Path, PathBuf};
 
 use super::counts::Counts;
 use super::folders::Found;
-use super::{cuts, proofs, shorten, story};
+use super::{cuts, hand_list, proofs, shorten, story};
 use crate::cli::output::warn;
-use crate::evidence::receipts::{Receipts, Tally};
+use crate::evidence::receipts::{Cause, Receipts, Tally};
 use crate::evidence::{
     AnyFile, CheckedHand, Contradiction, Deal, EvidenceFile, Failure, Joined, MAX_FILE_KIB, Proof, ProofFile, Trusted,
 };
@@ -27,6 +27,10 @@ Name valid evidence of its hand too, or add --root with the deck_root that the s
 const RESTORE: &str = "\
 Keep both files. Each is proved alone. An honest restore from a backup can cause this too: a hand that was open gets a
 second end, and new hands get the numbers of lost ones. Ask the house whether it has announced a restore.";
+
+const NEEDS_FOLDER: &str = "\
+For the summary of all your hands, fetch them with `razz-dealer evidence --receipts FILE --out FOLDER`, and verify \
+that folder.";
 
 /// Checks these files and folders, and returns the exit code.
 pub(super) fn run(paths: &[PathBuf], receipt_files: &[PathBuf], trusted: Trusted<'_>) -> u8 {
@@ -51,12 +55,27 @@ pub(super) fn run(paths: &[PathBuf], receipt_files: &[PathBuf], trusted: Trusted
     for (path, file) in proofs {
         batch.proof(path, file);
     }
+    let mut listed = BTreeSet::new();
+    for path in &found.lists {
+        match hand_list::read(path) {
+            Ok(hands) => listed.extend(hands),
+            Err(error) => batch.unreadable(path, &error),
+        }
+    }
     let is_many = found.files != paths || paths.len() > 1;
     if is_many {
         say!("{}", batch.counts.summary(found.skipped.len()));
     }
-    if trusted.receipts.is_some() || is_many && batch.has_pledge {
-        say!("{}", cuts::summary(&batch.tally.hands(trusted.receipts.unwrap_or(Receipts::NONE))));
+    if is_many && (trusted.receipts.is_some() || batch.has_pledge) {
+        let receipts = trusted.receipts.unwrap_or(Receipts::NONE);
+        let hands = batch.tally.hands(receipts);
+        say!("{}", cuts::summary(&hands, receipts, &listed));
+        let lacks_evidence = hands.iter().any(|(cause, _)| *cause == Some(Cause::WithoutEvidence));
+        if lacks_evidence && !paths.iter().any(|path| path.is_dir()) {
+            say!("Only the files that you named count as evidence. {NEEDS_FOLDER}");
+        }
+    } else if trusted.receipts.is_some() {
+        say!("{NEEDS_FOLDER}");
     }
     batch.counts.exit_code()
 }

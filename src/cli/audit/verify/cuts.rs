@@ -1,6 +1,6 @@
 //! What a player's cuts prove, in their words: for one hand, and for all.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::path::PathBuf;
 
 use anyhow::anyhow;
@@ -10,6 +10,7 @@ use crate::cli::output::warn;
 use crate::evidence::receipts::{Cause, Grade, MAX_KIB, Numbered, Receipts, Uncut};
 use crate::evidence::{CheckedHand, decode_text};
 use crate::input;
+use crate::ledger::TableId;
 use crate::text::for_terminal;
 
 /// How many hands the summary names for each cause.
@@ -65,8 +66,12 @@ const fn uncut(why: Uncut) -> &'static str {
     }
 }
 
-/// The counts, and how far the house can have moved the results.
-pub(super) fn summary(hands: &[(Option<Cause>, Option<Numbered>)]) -> String {
+/// The counts, and how far the house can have moved the results. `listed` has the hands of all lists in the folders.
+pub(super) fn summary(
+    hands: &[(Option<Cause>, Option<Numbered>)],
+    receipts: &Receipts,
+    listed: &BTreeSet<Numbered>,
+) -> String {
     let mut causes: BTreeMap<Cause, Vec<Option<Numbered>>> = BTreeMap::new();
     for (cause, at) in hands.iter().filter_map(|(cause, at)| Some(((*cause)?, *at))) {
         causes.entry(cause).or_default().push(at);
@@ -78,7 +83,7 @@ pub(super) fn summary(hands: &[(Option<Cause>, Option<Numbered>)]) -> String {
         let count = hands.len() as u64;
         lines.push(format!("  {count} {}{}", cause.name(), named(hands.into_iter().flatten(), count)));
     }
-    lines.extend(gaps(hands.iter().filter_map(|(_, at)| *at).collect()));
+    lines.extend(not_counted(&hands.iter().filter_map(|(_, at)| *at).collect(), receipts, listed));
     lines.push(if others == all {
         "No hand counts as full, so nothing limits how far the house can have moved your results.".to_owned()
     } else {
@@ -96,22 +101,51 @@ pub(super) fn summary(hands: &[(Option<Cause>, Option<Numbered>)]) -> String {
 }
 
 /// The house could hide hands from the program. Only the player knows whether they sat these out.
-fn gaps(mut known: Vec<Numbered>) -> Option<String> {
-    known.sort_unstable();
-    known.dedup();
-    let pairs = || known.iter().zip(known.iter().skip(1)).filter(|(before, after)| before.0 == after.0);
-    let count = pairs().map(|(before, after)| after.1 - before.1 - 1).fold(0, u64::saturating_add);
-    let hands = pairs().flat_map(|(before, after)| (before.1 + 1..after.1).map(|number| (before.0, number)));
-    (count > 0).then(|| {
-        format!(
-            "Not counted: {count} in between, without receipt or evidence{}. Did you play them?",
-            named(hands, count)
-        )
-    })
+fn not_counted(counted: &BTreeSet<Numbered>, receipts: &Receipts, listed: &BTreeSet<Numbered>) -> Vec<String> {
+    let (mut lines, known) = (Vec::new(), counted | listed);
+    let count = listed.difference(counted).count() as u64;
+    if count > 0 {
+        lines.push(format!(
+            "Not counted: {count} of your hands without a receipt{}. Nothing shows that you cut them.",
+            named(listed.difference(counted).copied(), count)
+        ));
+    }
+    let inner = spans(counted.iter().copied());
+    let (mut between, mut outside) = (Vec::new(), Vec::new());
+    for (table, (start, end)) in spans(counted.iter().copied().chain(receipts.range_ends())) {
+        let (low, high) = inner.get(&table).copied().unwrap_or((end, end));
+        between.push((table, low, high));
+        outside.extend([(table, start, low), (table, high, end)]);
+    }
+    for (ranges, place) in [
+        (between, "in between, without receipt or evidence"),
+        (outside, "before or after your hands, as when you sit out or have no seat"),
+    ] {
+        let sizes = ranges
+            .iter()
+            .map(|&(table, start, end)| end - start - known.range((table, start)..(table, end)).count() as u64);
+        let count = sizes.fold(0, u64::saturating_add);
+        let hands = ranges.iter().flat_map(|&(table, start, end)| (start..end).map(move |number| (table, number)));
+        if count > 0 {
+            let hands = named(hands.filter(|at| !known.contains(at)), count);
+            lines.push(format!("Not counted: {count} {place}{hands}. Did you play them?"));
+        }
+    }
+    lines
+}
+
+/// For each table, the lowest number and the one after the highest.
+fn spans(hands: impl Iterator<Item = Numbered>) -> BTreeMap<TableId, (u64, u64)> {
+    let mut spans = BTreeMap::new();
+    for (table, number) in hands {
+        let (start, end) = spans.entry(table).or_insert((number, number));
+        (*start, *end) = (number.min(*start), number.saturating_add(1).max(*end));
+    }
+    spans
 }
 
 /// `: hands 7, 8 of table ID; and 1 more`. Empty if no table is known.
-fn named(sorted: impl Iterator<Item = Numbered>, count: u64) -> String {
+pub(in crate::cli) fn named(sorted: impl Iterator<Item = Numbered>, count: u64) -> String {
     let known: Vec<Numbered> = sorted.take(MAX_NAMED).collect();
     let more = count - known.len() as u64;
     let of_table = |hands: &[Numbered]| {

@@ -4,6 +4,8 @@ use std::fs::{self, File};
 use std::io::{self, Read};
 use std::path::{Path, PathBuf};
 
+use super::hand_list;
+
 /// The files to check.
 #[derive(Default)]
 pub(super) struct Found {
@@ -12,6 +14,8 @@ pub(super) struct Found {
     pub(super) errors: Vec<(PathBuf, io::Error)>,
     /// The entries of the folders that are something else.
     pub(super) skipped: Vec<PathBuf>,
+    /// The lists of hands without receipts.
+    pub(super) lists: Vec<PathBuf>,
     receipts: Vec<PathBuf>,
 }
 
@@ -21,6 +25,10 @@ impl Found {
         let receipts = receipts.iter().filter_map(|path| path.canonicalize().ok()).collect();
         let mut found = Found { receipts, ..Found::default() };
         for path in paths {
+            if is_list(path) && paths.len() > 1 {
+                found.lists.push(path.clone());
+                continue;
+            }
             let before = found.files.len() + found.errors.len();
             if path.is_dir() {
                 found.add_folder(path);
@@ -48,12 +56,17 @@ impl Found {
                 // A link to a folder could lead in a circle.
                 Ok(found) if found.is_dir() && !path.is_symlink() => self.add_folder(&path),
                 _ if !self.receipts.is_empty() && path.canonicalize().is_ok_and(|it| self.receipts.contains(&it)) => {}
+                _ if is_list(&path) => self.lists.push(path),
                 // Reading a pipe or a device could take for ever.
                 Ok(found) if !found.is_file() || !may_be_json(&path) => self.skipped.push(path),
                 _ => self.files.push(path),
             }
         }
     }
+}
+
+fn is_list(path: &Path) -> bool {
+    path.ends_with(hand_list::FILE_NAME) && path.is_file() && !may_be_json(path)
 }
 
 /// Whether a file is named like JSON, or begins like an object. So false evidence is found under any name.

@@ -4,6 +4,7 @@ mod batch;
 mod counts;
 mod cuts;
 mod folders;
+pub(in crate::cli) mod hand_list;
 mod proofs;
 mod story;
 
@@ -12,7 +13,7 @@ use std::path::PathBuf;
 
 use anyhow::anyhow;
 
-pub(in crate::cli) use self::cuts::read_receipts;
+pub(in crate::cli) use self::cuts::{named as named_hands, read_receipts};
 use super::cards::read_secret;
 use crate::cli::args::VerifierKeys;
 use crate::cli::bytes::read_bytes;
@@ -41,8 +42,9 @@ Otherwise the file is only checked against itself, and anybody can write such a 
 Files are also compared with each other. A line that begins with WARNING states a fact that can be fraud, such as an
 early time-out. It does not change the exit code.
 
-With --receipts, each hand's cut is full, partial or none, and a summary says how far the house can have moved your
-results. A receipt without evidence counts against the house. docs/audit/cut-the-deck.md explains it.
+With --receipts, each hand's cut is full, partial or none. For a folder or several files, a summary says how far the
+house can have moved your results, and names the hands that it does not count. A receipt without evidence counts against
+the house. docs/audit/cut-the-deck.md explains it.
 
 Files are JSON in UTF-8, or in UTF-16 with a byte order mark. An evidence file has at most 16 MiB. A proof file has at
 most 256 KiB and 16 levels of nesting.

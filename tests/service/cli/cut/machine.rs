@@ -42,9 +42,27 @@ const CASES: &[(&str, Steps, Steps)] = &[
         ("hand=2 awaits=2", "2 noted; pledge; UnknownCut(2)"),
     ]),
     ("numbers jump", CUT, &[
-        ("hand=3 out next=6 unseated", "2 unseen; 4 unseen; 5 unseen; NotShown(2, 2); NotShown(4, 5); NotDealtIn(3); \
-          NoSeat"),
-        ("next=9 held=2", ""),
+        ("hand=3 out next=6 unseated", "2 unseen; 4 unseen; 5 unseen; 5 omits 3-3; NotShown(2, 2); NotShown(4, 5); \
+          NotDealtIn(3); NoSeat"),
+        ("next=9 held=2", "5 omits 6-8"),
+    ]),
+    ("she sits out", CUT, &[
+        ("hand=1 away held=2", ""), ("hand=2 out away held=2", "1 omits 2-2; NotDealtIn(2)"),
+        ("next=20001 held=2", "1 omits 3-20000; NotCounted(3, 20000)"),
+        ("next=20002 held=2", "20001 unseen; NotShown(20001, 20001)"),
+    ]),
+    ("she sits out only after the jump", CUT, &[("next=3 away held=2", "2 unseen; NotShown(2, 2)")]),
+    ("she sits out in a tournament", CUT, &[
+        ("hand=1 away level held=2", ""), ("next=3 away held=2", "2 unseen; NotShown(2, 2)"),
+    ]),
+    ("she is dealt in although she sits out", CUT, &[
+        ("hand=1 away held=2", ""),
+        ("hand=3 awaits=2 away", "3 cut; 3 omits 2-2; send 2; Cutting(3); NotCounted(2, 2)"),
+    ]),
+    ("she sits out from the start", &[], &[("away off", "NoCutTime"), ("next=4 off", "1 omits 1-3; NotCounted(1, 3)")]),
+    ("hands before her first seat", &[], &[
+        ("next=3 unseated", "NoSeat"), ("next=5 unseated", ""), ("next=6", "pledge"),
+        ("hand=6 awaits=3", "6 cut; 6 omits 3-5; send 3; Cutting(6)"),
     ]),
     ("numbers go back", CUT, &[("next=-5 held=2", ""), ("next=3 held=2", "2 unseen; NotShown(2, 2)")]),
     ("an id that does not fit", CUT, &[("hand=2 awaits=2 upper held=2", "2 unseen; NotShown(2, 2)")]),
@@ -82,7 +100,14 @@ fn message(words: &str) -> pb::WatchTableResponse {
     let table = pb::Table {
         status: if has("closed") { pb::TableStatus::Closed } else { pb::TableStatus::Open }.into(),
         settings: Some(pb::TableSettings { cut_time: super::CUT_TIME.filter(|_| !has("off")), ..Default::default() }),
-        players: vec![pb::TablePlayer { seat: 3, player_id, cut_pledge, ..Default::default() }],
+        players: vec![pb::TablePlayer {
+            seat: 3,
+            player_id,
+            cut_pledge,
+            sitting_out: has("away"),
+            ..Default::default()
+        }],
+        level: has("level").then(pb::CurrentLevel::default),
         next_hand_number: value("next=").unwrap_or(value("hand=").unwrap_or(0) + 1),
         hand,
         ..Default::default()
@@ -95,6 +120,9 @@ fn message(words: &str) -> pb::WatchTableResponse {
 fn in_words(effects: &Effects) -> String {
     let lines = effects.lines.lines().map(|line| {
         let receipt: serde_json::Value = serde_json::from_str(line).expect("JSON");
+        if let Some(first) = receipt.get("not_counted_from") {
+            return format!("{} omits {first}-{}", receipt["hand_number"], receipt["not_counted_to"]);
+        }
         let kinds = [("opening", "cut"), ("other_opening", "other"), ("hand_id", "noted"), ("seat", "unseen")];
         let (_, kind) = kinds.into_iter().find(|(field, _)| receipt.get(*field).is_some()).expect("a receipt");
         format!("{} {kind}", receipt["hand_number"])

@@ -1,6 +1,7 @@
 //! `razz-dealer cut`, `evidence --receipts`, and bots that cut (R46).
 
 mod machine;
+mod not_counted;
 mod room;
 
 use std::fs;
@@ -128,7 +129,7 @@ async fn a_lost_call_is_repeated_and_no_cut_leaves_without_its_receipt() {
 async fn wrong_files_and_options_are_refused() {
     let room = Room::open().await;
     let files: [(&[u8], &str); 3] =
-        [(b"\nmy notes", "line 2 is not a receipt"), (b"{}", "table_id"), (b"\xff\xfe{\0", "UTF-8")];
+        [(b"\nmy notes", "line 2 is not a receipt"), (b"{}", "table_id"), (b"\xff\xfe{", "UTF-8")];
     for (bytes, why) in files {
         fs::write(room.path("receipts"), bytes).expect("a file");
         room.ends(CUT, 2, &[why]);

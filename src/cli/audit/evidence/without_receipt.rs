@@ -1,0 +1,106 @@
+//! Asks the house for a player's hands that no cutting program has seen, such as those after a move to another table.
+
+use std::collections::BTreeSet;
+use std::path::Path;
+
+use anyhow::{Context, ensure};
+use tokio::time::{sleep, timeout};
+use uuid::Uuid;
+
+use super::{PATIENCE, PAUSE, is_refused};
+use crate::cli::args::quoted;
+use crate::cli::audit::source::{Source, reason};
+use crate::cli::audit::verify::{hand_list, named_hands};
+use crate::cli::output::{in_words, warn};
+use crate::engine::PlayerId;
+use crate::evidence::receipts::{Numbered, Receipt, Receipts};
+use crate::ledger::{HandId, TableId};
+use crate::pb;
+
+/// The search begins this long before the first receipt, because the player may have started the program late.
+const LOOK_BACK_SECONDS: i64 = 24 * 60 * 60;
+const PAGE_SIZE: i32 = 1000;
+/// A dishonest house could send pages for ever.
+const MAX_PAGES: usize = 200;
+
+pub(super) type PlayedHand<'a> = (Numbered, HandId, &'a PlayerId);
+
+/// Finds these hands, names them, and lists them in the folder. An incomplete search gets a warning.
+pub(super) async fn find<'a>(
+    source: &mut Source,
+    receipts: &'a Receipts,
+    folder: &Path,
+) -> anyhow::Result<Vec<PlayedHand<'a>>> {
+    let (mut found, mut is_complete) = (Vec::new(), true);
+    for player in receipts.players() {
+        match search(source, receipts, player, &mut found).await {
+            Ok(()) => {}
+            Err(error) if reason(&error) == "NOT_AUTHENTICATED" => return Err(error),
+            Err(error) => {
+                is_complete = false;
+                warn(&format!("warning: {player} may have more hands without a receipt: {}", in_words(&error)));
+            }
+        }
+    }
+    let hands: BTreeSet<Numbered> = found.iter().map(|hand| hand.0).collect();
+    let path = folder.join(hand_list::FILE_NAME);
+    // An incomplete search must not replace the result of an earlier one.
+    if is_complete || !path.exists() {
+        hand_list::write(folder, &hands)?;
+    }
+    if !hands.is_empty() {
+        let count = hands.len() as u64;
+        say!("No receipt for {count} of your hands{}.", named_hands(hands.into_iter(), count));
+        say!("See {}. A cutting program covers one table, and only while it is connected.", quoted(&path));
+    }
+    Ok(found)
+}
+
+async fn search<'a>(
+    source: &mut Source,
+    receipts: &Receipts,
+    player: &'a PlayerId,
+    found: &mut Vec<PlayedHand<'a>>,
+) -> anyhow::Result<()> {
+    let first = receipts.all().filter(|receipt| receipt.player == *player).filter_map(Receipt::hand).min();
+    let start = first.map(|hand| (hand.began_at().0 / 1_000_000 - LOOK_BACK_SECONDS).max(0));
+    let filter = pb::HandFilter {
+        player_id: player.as_str().to_owned(),
+        start_time: start.map(|seconds| prost_types::Timestamp { seconds, nanos: 0 }),
+        all_currencies: true,
+        ..Default::default()
+    };
+    let mut ask = pb::ListHandsRequest { filter: Some(filter), page_size: PAGE_SIZE, page_token: String::new() };
+    let mut damaged = 0;
+    for _ in 0..MAX_PAGES {
+        let page = timeout(PATIENCE, fetch_page(source, &ask)).await.context("no answer")??;
+        damaged += page.damaged_hand_ids.len();
+        for hand in &page.hands {
+            match identify(hand) {
+                Some((at, id)) => found.extend((!receipts.has_number(at)).then_some((at, id, player))),
+                None => damaged += 1,
+            }
+        }
+        if page.next_page_token.is_empty() {
+            ensure!(damaged == 0, "damaged hands in the house's list: {damaged}");
+            return Ok(());
+        }
+        ask.page_token = page.next_page_token;
+    }
+    anyhow::bail!("only the newest {MAX_PAGES} pages of up to {PAGE_SIZE} hands were searched")
+}
+
+async fn fetch_page(source: &mut Source, ask: &pb::ListHandsRequest) -> anyhow::Result<pb::ListHandsResponse> {
+    loop {
+        let answer = source.list_hands(ask.clone()).await;
+        if !is_refused(&answer, "RATE_LIMITED") {
+            return answer;
+        }
+        sleep(PAUSE).await;
+    }
+}
+
+fn identify(hand: &pb::HandSummary) -> Option<(Numbered, HandId)> {
+    let id = |text: &str| Uuid::try_parse(text).ok().map(Uuid::into_bytes);
+    Some(((TableId(id(&hand.table_id)?), hand.hand_number.try_into().ok()?), HandId(id(&hand.hand_id)?)))
+}

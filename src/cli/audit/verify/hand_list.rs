@@ -1,0 +1,41 @@
+//! The list of a player's hands that have no receipt. `evidence --receipts` writes it into its folder for `verify`.
+
+use std::collections::BTreeSet;
+use std::path::Path;
+
+use anyhow::Context;
+use uuid::Uuid;
+
+use crate::evidence::receipts::Numbered;
+use crate::evidence::{MAX_FILE_KIB, decode_text};
+use crate::input;
+use crate::ledger::TableId;
+
+pub(in crate::cli) const FILE_NAME: &str = "hands-without-receipts.txt";
+
+/// Replaces the list in this folder. An empty list has no file.
+pub(in crate::cli) fn write(folder: &Path, hands: &BTreeSet<Numbered>) -> anyhow::Result<()> {
+    let path = folder.join(FILE_NAME);
+    let lines: Vec<String> = hands.iter().map(|(table, number)| format!("hand {number} of table {table}\n")).collect();
+    let written = match (hands.is_empty(), path.exists()) {
+        (false, _) => std::fs::write(&path, lines.concat()),
+        (true, true) => std::fs::remove_file(&path),
+        (true, false) => Ok(()),
+    };
+    written.with_context(|| path.display().to_string())
+}
+
+pub(super) fn read(path: &Path) -> anyhow::Result<Vec<Numbered>> {
+    let text = decode_text(input::read_up_to(path, MAX_FILE_KIB)?);
+    let text = text.context("expected text in UTF-8, or in UTF-16 with a byte order mark")?;
+    let lines = (1_u64..).zip(text.split('\n').map(|line| line.trim_matches([' ', '\t', '\r', '\u{feff}'])));
+    let wrong = |index| format!("line {index}: expected \"hand NUMBER of table TABLE_ID\"");
+    lines.filter(|(_, line)| !line.is_empty()).map(|(index, line)| parse(line).with_context(|| wrong(index))).collect()
+}
+
+fn parse(line: &str) -> Option<Numbered> {
+    let (number, table) = line.strip_prefix("hand ")?.split_once(" of table ")?;
+    let id = Uuid::try_parse(table).ok().filter(|id| id.to_string() == table)?;
+    let is_number = number.len() <= 10 && number.bytes().all(|byte| byte.is_ascii_digit());
+    Some((TableId(id.into_bytes()), number.parse().ok().filter(|_| is_number)?))
+}
