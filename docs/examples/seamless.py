@@ -10,9 +10,12 @@ import re
 import sqlite3
 import sys
 import time
+from collections import Counter
+from collections.abc import Iterator
 from contextlib import closing
 from pathlib import Path
 from typing import NamedTuple
+from uuid import uuid4
 
 import grpc
 import razz.dealer.v1 as razz
@@ -22,14 +25,17 @@ MAX_CHIPS = 10**15
 REFERENCE = "seamless"
 # Other errors, such as an expired token, do not decide a payment.
 REFUSALS = (grpc.StatusCode.FAILED_PRECONDITION, grpc.StatusCode.INVALID_ARGUMENT, grpc.StatusCode.NOT_FOUND)
-DISAGREEMENTS = ("RESUME_TOKEN_INVALID", "LOG_FORKED", "REQUEST_ID_REUSED")
+DISAGREEMENTS = ("RESUME_TOKEN_INVALID", "LOG_FORKED")
 KINDS = {
     razz.TRANSFER_TYPE_DEPOSIT: "deposit",
     razz.TRANSFER_TYPE_BUY_IN: "seat",
     razz.TRANSFER_TYPE_WITHDRAWAL: "withdraw",
 }
-# A call is new, then sent, then answered or refused. It is booked when the feed shows it, also after a refusal.
-# A refused call is never sent again. So a call that must succeed one day stays sent, with the reason.
+# The limit for one player in one sync, so that a wallet that keeps changing cannot hold up other commands.
+WITHDRAWAL_ROUNDS = 3
+# A call is new, then sent, then answered, refused or replaced. It is booked when the feed shows it.
+# A refused or replaced call is never sent again, but a delayed duplicate can still succeed.
+# `wallets` follows the dealer's wallets. `external` is what other cashiers have left there, or taken if it is negative.
 SCHEMA = """
 PRAGMA synchronous = EXTRA;
 BEGIN;
@@ -38,6 +44,7 @@ CREATE TABLE IF NOT EXISTS accounts (player PRIMARY KEY, balance CHECK (typeof(b
 CREATE TABLE IF NOT EXISTS payments (id PRIMARY KEY, command, player, amount, table_id, seat, name);
 CREATE TABLE IF NOT EXISTS calls (id, player, kind, amount, state, reason, PRIMARY KEY (id, player, kind));
 CREATE INDEX IF NOT EXISTS calls_by_state ON calls (state);
+CREATE TABLE IF NOT EXISTS wallets (player PRIMARY KEY, seq, balance, external);
 """
 
 
@@ -86,6 +93,12 @@ class Call(NamedTuple):
     amount: int
     state: str = "new"
     reason: str = ""
+    # The idempotency key, if another caller has used `id`.
+    new_key: str = ""
+
+    @property
+    def key(self) -> str:
+        return self.new_key or self.id
 
     def __str__(self) -> str:
         return f"{self.kind} {self.id} {self.player} {self.amount} {self.reason}".rstrip()
@@ -98,6 +111,9 @@ class Books:
         self.db, self.currency = db, currency
         with db:
             db.executescript(SCHEMA)
+            if not db.execute("SELECT 1 FROM pragma_table_info('calls') WHERE name = 'new_key'").fetchone():
+                db.execute("ALTER TABLE calls ADD new_key DEFAULT ''")
+                db.execute("CREATE INDEX calls_by_new_key ON calls (new_key)")
             db.execute("INSERT INTO feed SELECT ?, '', '' WHERE NOT EXISTS (SELECT * FROM feed)", (currency,))
         (saved,) = db.execute("SELECT currency FROM feed").fetchone()
         if saved != currency:
@@ -122,11 +138,15 @@ class Books:
         self.db.execute("UPDATE accounts SET balance = balance + ? WHERE player = ?", (amount, player))
 
     def queue(self, call: Call) -> None:
-        self.db.execute("INSERT INTO calls VALUES (?, ?, ?, ?, ?, ?)", call)
+        self.db.execute("INSERT INTO calls VALUES (?, ?, ?, ?, ?, ?, ?)", call)
 
     def mark(self, call: Call, state: str, reason: str = "") -> None:
-        self.db.execute("UPDATE calls SET state = ?, reason = ? WHERE id = ? AND player = ? AND kind = ?",
-                        (state, reason, call.id, call.player, call.kind))
+        self.db.execute("UPDATE calls SET state = ?, reason = ?, new_key = ? WHERE id = ? AND player = ? AND kind = ?",
+                        (state, reason, call.new_key, *call[:3]))
+
+    def change_key(self, call: Call) -> None:
+        """Another request has used the key, so no duplicate of this call can ever move chips with it."""
+        self.mark(call._replace(new_key=uuid4().hex), "new")
 
     def accept(self, payment: Payment) -> None:
         change = payment.amount if payment.command == "fund" else -payment.amount
@@ -154,39 +174,77 @@ class Books:
             if not is_foreign:
                 raise Review(f"Entry {entry.index} of the feed is unreadable, and may be a transfer of ours.")
         elif entry.HasField("transfer") and transfer.currency == self.currency:
+            self.track_wallet(transfer)
+            call = self.call_for(transfer)
             if transfer.type == razz.TRANSFER_TYPE_CASH_OUT:
                 self.queue(Call(f"out-{transfer.seq}", transfer.player_id, "withdraw", transfer.amount))
-            elif call := self.cause_of(transfer):
+            elif call and call.kind == "seat":
+                # Players have their own keys, so a matching buy-in may be theirs. It never changes an account.
+                self.mark(call, "booked")
+            elif transfer.reference == REFERENCE:
+                if not call or call.state in ("new", "booked"):
+                    raise Review(f"The dealer has a transfer that this file has not sent: {as_call(transfer)}")
                 self.book(call)
 
-    def cause_of(self, transfer: razz.Transfer) -> Call | None:
-        """Our call that has made this transfer. None if somebody else has made it."""
-        if transfer.type == razz.TRANSFER_TYPE_BUY_IN:
-            payment = self.payment(transfer.request_id)
-            if not payment or (payment.player, payment.table_id) != (transfer.player_id, transfer.table_id):
-                return None
-        elif transfer.reference != REFERENCE:
-            return None
-        seen = Call(transfer.request_id, transfer.player_id, KINDS[transfer.type], abs(transfer.amount))
-        found = self.calls("id = ? AND player = ? AND kind = ? AND amount = ?", *seen[:4])
-        if not found or found[0].state in ("new", "booked"):
-            raise Review(f"The dealer has a transfer that this file has not sent: {seen}")
-        return found[0]
+    def call_for(self, transfer: razz.Transfer) -> Call | None:
+        """Our call that asks for exactly this transfer."""
+        seen = as_call(transfer)
+        for call in self.calls("id = ? AND player = ? OR new_key = ?", seen.id, seen.player, seen.id):
+            payment = self.payment(call.id) if call.kind == "seat" else None
+            if (call.key, *call[1:4]) == seen[:4] and transfer.table_id == (payment.table_id if payment else ""):
+                return call
+        return None
+
+    def track_wallet(self, transfer: razz.Transfer) -> None:
+        player = transfer.player_id
+        row = self.db.execute("SELECT seq, external FROM wallets WHERE player = ?", (player,)).fetchone()
+        seq, external = row or (0, 0)
+        if transfer.seq <= seq or player == "house":
+            return
+        if not transfer.table_id and transfer.reference != REFERENCE:
+            external += transfer.amount
+        elif transfer.type == razz.TRANSFER_TYPE_BUY_IN and external > 0 and not self.call_for(transfer):
+            # Another caller's buy-in spends the deposits of other cashiers first.
+            external = max(external + transfer.amount, 0)
+        self.db.execute("REPLACE INTO wallets VALUES (?, ?, ?, ?)",
+                        (player, transfer.seq, transfer.balance, min(external, transfer.balance)))
 
     def book(self, call: Call) -> None:
         self.mark(call, "booked", call.reason if call.state == "refused" else "")
         if call.kind == "withdraw":
             self.credit(call.player, call.amount)
         elif call.state == "refused":
-            # A late copy has succeeded. The refund may be paid or on its way, so it stands, and the player pays again.
+            # A delayed duplicate of a deposit has succeeded after the refund.
             self.credit(call.player, -call.amount)
-            if call.kind == "deposit":
-                self.queue(Call(f"back-{call.id}", call.player, "withdraw", call.amount))
-            else:
-                # The seat has taken chips that another call needs.
-                self.queue(Call(f"late-{call.id}", call.player, "deposit", call.amount))
-        elif call.kind == "deposit" and self.payment(call.id):
+            self.queue(Call(f"back-{call.id}", call.player, "withdraw", call.amount))
+        elif self.payment(call.id):
             self.queue(Call(call.id, call.player, "seat", call.amount))
+
+    def adjust_withdrawals(self) -> None:
+        """Makes each player's open withdrawals add up to our chips in the wallet that no open buy-in needs."""
+        ours = dict(self.db.execute("SELECT player, balance - max(external, 0) FROM wallets WHERE balance > 0"))
+        open_calls: dict[str, list[Call]] = {player: [] for player in ours}
+        for call in self.open_calls():
+            open_calls.setdefault(call.player, []).append(call)
+        for player, calls in open_calls.items():
+            due = max(ours.get(player, 0) - sum(call.amount for call in calls if call.kind == "seat"), 0)
+            withdrawals = [call for call in calls if call.kind == "withdraw"]
+            if due == sum(call.amount for call in withdrawals):
+                continue
+            for call in withdrawals:
+                if call.state == "new":
+                    self.db.execute("DELETE FROM calls WHERE id = ? AND player = ? AND kind = ?", call[:3])
+                else:
+                    self.mark(call, "replaced", call.reason)
+            if due:
+                self.queue(Call(f"out-{uuid4().hex}", player, "withdraw", due))
+
+    def print_open_items(self) -> None:
+        for call in self.open_calls():
+            print("queued:", call)
+        for player, chips in self.db.execute("SELECT player, external FROM wallets WHERE external != 0 ORDER BY 1"):
+            change = f"left {chips} chips in" if chips > 0 else f"withdrawn {-chips} chips from"
+            print(f"warning: another cashier has {change} the wallet of {player}", file=sys.stderr)
 
     def require_seated(self, payment: Payment) -> None:
         last = self.calls("id = ?", payment.id)[-1]
@@ -205,8 +263,8 @@ class Cashier:
         self.timeout, self.heard_at = args.timeout, time.monotonic()
         self.dealer = razz.Client(
             args.address,
-            token=args.token_file.read_text if args.token_file else None,
-            tls=grpc.ssl_channel_credentials(args.ca.read_bytes()) if args.ca else None,
+            token=(lambda: read_text(args.token_file)) if args.token_file else None,
+            tls=grpc.ssl_channel_credentials(read_text(args.ca).encode()) if args.ca else None,
             timeout=args.timeout,
             on_retry=self.limit_retries,
         )
@@ -220,6 +278,34 @@ class Cashier:
         """The token after all that is committed now."""
         with self.dealer.watch_log(from_now=True) as stream:
             return next(stream).resume_token
+
+    def load_wallets(self) -> None:
+        """Fills `wallets` in a file from an earlier version, which read the feed without that table."""
+        (token,) = self.db.execute("SELECT token FROM feed").fetchone()
+        if not token or self.db.execute("SELECT 1 FROM wallets LIMIT 1").fetchone():
+            return
+        # A wrong or restored dealer refuses the token, before we save its balances.
+        with self.dealer.watch_log(resume_token=token) as stream:
+            next(stream)
+        with self.db:
+            for wallet in self.dealer.each.list_wallets(currency=self.books.currency):
+                for transfer in self.transfers(wallet.player_id):
+                    self.books.track_wallet(transfer)
+                # The balance is known even if the history is damaged.
+                self.books.track_wallet(razz.Transfer(player_id=wallet.player_id, seq=wallet.seq,
+                                                      balance=wallet.balance))
+
+    def transfers(self, player: str) -> Iterator[razz.Transfer]:
+        """The history of a wallet, up to the first damaged record."""
+        try:
+            for transfer in self.dealer.each.list_transfers(player_id=player, currency=self.books.currency,
+                                                            oldest_first=True):
+                self.heard_at = time.monotonic()
+                yield transfer
+        except razz.RazzError as error:
+            if error.reason != "RECORD_DAMAGED":
+                raise
+            print(f"warning: the wallet of {player} has a damaged record", file=sys.stderr)
 
     def read_feed(self) -> None:
         (token,) = self.db.execute("SELECT token FROM feed").fetchone()
@@ -243,17 +329,17 @@ class Cashier:
         payment = self.books.payment(call.id) if call.kind == "seat" else None
         if not payment:
             move = self.dealer.deposit if call.kind == "deposit" else self.dealer.withdraw
-            move(request_id=call.id, player_id=call.player, amount=call.amount,
+            move(request_id=call.key, player_id=call.player, amount=call.amount,
                  currency=self.books.currency, reference=REFERENCE)
         elif payment.command == "sit":
-            self.dealer.take_seat(request_id=call.id, player_id=call.player, buy_in=call.amount,
+            self.dealer.take_seat(request_id=call.key, player_id=call.player, buy_in=call.amount,
                                   table_id=payment.table_id, seat=payment.seat, display_name=payment.name)
         else:
-            self.dealer.add_chips(request_id=call.id, player_id=call.player, amount=call.amount,
+            self.dealer.add_chips(request_id=call.key, player_id=call.player, amount=call.amount,
                                   table_id=payment.table_id)
 
     def send(self, call: Call) -> None:
-        self.tried.add(call[:3])
+        self.tried.add((call.key, call.player, call.kind))
         with self.db:
             self.books.mark(call, "sent", call.reason)
         with self.db:
@@ -264,21 +350,37 @@ class Cashier:
                 if error.reason == "RECORD_DAMAGED":
                     # One damaged wallet or table must not hold up all players.
                     self.books.mark(call, "sent", error.reason)
+                elif error.reason == "REQUEST_ID_REUSED":
+                    self.books.change_key(call)
                 elif is_refusal(error):
                     self.books.on_refusal(call, str(error.reason))
                 else:
                     raise
         self.heard_at = time.monotonic()
 
+    def check_answered_calls(self) -> None:
+        """The feed lacks an answered call if the dealer has lost it, or took it for a retry of an earlier buy-in."""
+        for call in self.books.calls("state = 'answered'"):
+            if call.kind != "seat" or call not in map(self.books.call_for, self.transfers(call.player)):
+                raise Review(f"The dealer has lost a transfer: {call}")
+            self.books.change_key(call)
+
     def sync(self) -> None:
-        """Tries each open call once in a run. Withdrawals go last, or a queued one could take the chips of a buy-in."""
+        """Tries each open call once in a run. Withdrawals go last, because a refused buy-in changes what is due."""
+        self.load_wallets()
+        rounds: Counter[str] = Counter()
         while True:
             self.read_feed()
-            if lost := self.books.calls("state = 'answered'"):
-                raise Review(f"The dealer has lost a transfer: {lost[0]}")
-            if not (calls := [call for call in self.books.open_calls() if call[:3] not in self.tried]):
+            with self.db:
+                self.check_answered_calls()
+                self.books.adjust_withdrawals()
+            untried = [call for call in self.books.open_calls() if (call.key, call.player, call.kind) not in self.tried]
+            if not (calls := [call for call in untried if call.kind != "withdraw"]):
+                calls = [call for call in untried if rounds[call.player] < WITHDRAWAL_ROUNDS]
+                rounds.update({call.player for call in calls})
+            if not calls:
                 return
-            for call in [call for call in calls if call.kind != "withdraw"] or calls:
+            for call in calls:
                 self.send(call)
 
     def check_table(self, table_id: str) -> None:
@@ -304,6 +406,17 @@ class Cashier:
         if payment.command != "fund":
             self.sync()
             self.books.require_seated(payment)
+
+
+def as_call(transfer: razz.Transfer) -> Call:
+    kind = KINDS.get(transfer.type, "")
+    return Call(transfer.request_id, transfer.player_id, kind, abs(transfer.amount))
+
+
+def read_text(path: Path) -> str:
+    """Reads UTF-8, or UTF-16 with a byte order mark. Tokens and certificates are ASCII, so no other byte matters."""
+    raw = path.read_bytes()
+    return raw.decode("utf-16" if raw[:2] in (b"\xff\xfe", b"\xfe\xff") else "utf-8-sig", "replace")
 
 
 def is_refusal(error: razz.RazzError) -> bool:
@@ -343,7 +456,7 @@ def parse(words: list[str]) -> argparse.Namespace:
     parser.add_argument("currency", help="a currency that only this file uses")
     parser.add_argument("--token-file", type=Path, metavar="FILE", default=os.environ.get("RAZZ_TOKEN_FILE") or None,
                         help="a token with the roles platform and cashier (default: RAZZ_TOKEN_FILE)")
-    parser.add_argument("--ca", type=Path, metavar="FILE", help="your own authority for TLS")
+    parser.add_argument("--ca", type=Path, metavar="FILE", help="the CA certificates for TLS")
     parser.add_argument("--timeout", type=float, default=30, metavar="SECONDS", help="how long to retry (default: 30)")
     parser.set_defaults(table_id="", seat=0, name="")
     commands = parser.add_subparsers(dest="command", required=True)
@@ -378,8 +491,7 @@ def main(words: list[str]) -> int:
             try:
                 run(books, args)
             finally:
-                for call in books.open_calls():
-                    print("queued:", call)
+                books.print_open_items()
     except (Stop, razz.RazzError, OSError, ValueError, sqlite3.Error) as error:
         stop = error if isinstance(error, Stop) else Stop(error)
         print(f"{stop.words}: {stop}", file=sys.stderr)

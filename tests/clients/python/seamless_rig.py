@@ -29,12 +29,17 @@ PROGRAM = os.environ["RAZZ_DEALER"]
 
 
 class Dealer:
-    def __init__(self, stack: ExitStack, postgres: str) -> None:
+    def __init__(self, stack: ExitStack, postgres: str, uses_tokens: bool = False) -> None:
         """`postgres` is the URL of a superuser, or empty for SQLite."""
         self.stack, self.postgres = stack, postgres
         self.folder = Path(stack.enter_context(TemporaryDirectory()))
         self.running = stack.enter_context(ExitStack())
         self.run(PROGRAM, "keys", "new", "deck.key")
+        self.token = None
+        if uses_tokens:
+            self.run(PROGRAM, "tokens", "new-key", "tokens.pem", "--jwks=tokens.json")
+            self.token = self.issue("staff", "platform", "cashier")
+        self.metadata = [("authorization", f"Bearer {self.token}")] if self.token else []
         self.database = self.new_database()
         self.restart(*(["--migrate"] if postgres else []))
 
@@ -42,6 +47,10 @@ class Dealer:
         done = subprocess.run(command, cwd=self.folder, capture_output=True, text=True)
         assert done.returncode == 0, done.stdout + done.stderr
         return done.stdout.strip()
+
+    def issue(self, name: str, *roles: str) -> str:
+        options = [f"--role={role}" for role in roles]
+        return self.run(PROGRAM, "tokens", "issue", "--key=tokens.pem", f"--name={name}", *options)
 
     def new_database(self, source: str = "") -> str:
         name = f"seamless_{uuid4().hex}"
@@ -63,6 +72,8 @@ class Dealer:
         self.running.close()
         url = urlsplit(self.postgres)._replace(path=self.database).geturl()
         command = [PROGRAM, "serve", "--listen=127.0.0.1:0", f"--database={url}", "--key-file=deck.key", *options]
+        if self.token:
+            command.append("--token-keys=tokens.json")
         log = self.folder / "log"
         with log.open("w") as file:
             self.process = subprocess.Popen(command, cwd=self.folder, stdout=file, stderr=file, env={})
@@ -73,7 +84,7 @@ class Dealer:
             assert self.process.poll() is None and time.monotonic() < deadline, log.read_text()
             time.sleep(0.01)
         self.address = found[1]
-        self.client = self.running.enter_context(razz.Client(self.address))
+        self.client = self.running.enter_context(razz.Client(self.address, token=self.token))
         self.channel = self.running.enter_context(grpc.insecure_channel(self.address))
 
     def back_up(self) -> str:
@@ -122,11 +133,11 @@ class Proxy(grpc.GenericRpcHandler):
             if context.is_active() and self.step(f"{when} {method}"):
                 context.abort(grpc.StatusCode.UNAVAILABLE, "the connection broke")
 
-        if is_write := method not in ("WatchLog", "GetTable"):
+        if is_write := method not in ("WatchLog", "GetTable", "ListWallets", "ListTransfers"):
             self.requests.append((path, request))
             step("before")
         with self.lock:
-            call = self.dealer.channel.unary_stream(path)(request)
+            call = self.dealer.channel.unary_stream(path)(request, metadata=self.dealer.metadata)
         if not context.add_callback(call.cancel):
             call.cancel()
         if is_write:
@@ -143,16 +154,18 @@ class Proxy(grpc.GenericRpcHandler):
     def send_late(self, method: str = "") -> list[grpc.StatusCode]:
         """Delivers a copy of each earlier request."""
         chosen = [(path, request) for path, request in self.requests if path.endswith(method)]
-        return [self.dealer.channel.unary_unary(path).future(request).code() for path, request in chosen]
+        return [self.dealer.channel.unary_unary(path).future(request, metadata=self.dealer.metadata).code()
+                for path, request in chosen]
 
 
 class Scene(unittest.TestCase):
     postgres = ""
+    uses_tokens = False
 
     @classmethod
     def setUpClass(cls) -> None:
         stack = cls.enterClassContext(ExitStack())
-        cls.dealer = Dealer(stack, cls.postgres)
+        cls.dealer = Dealer(stack, cls.postgres, cls.uses_tokens)
         cls.proxy = Proxy(stack, cls.dealer)
 
     @property
@@ -180,11 +193,11 @@ class Scene(unittest.TestCase):
         words = words.replace("TABLE", self.table).replace("OTHER", self.other)
         return [self.address, str(self.file), self.currency, *words.split()]
 
-    def call(self, words: str, code: int = 0, says: str = "") -> str:
+    def call(self, words: str, code: int | tuple[int, ...] = 0, says: str = "") -> str:
         """Runs a command in this process, which is quicker."""
         with redirect_stdout(io.StringIO()) as output, redirect_stderr(output):
             found = seamless.main(self.arguments(words))
-        self.assertEqual(found, code, f"{words}: {output.getvalue()}")
+        self.assertIn(found, code if isinstance(code, tuple) else (code,), f"{words}: {output.getvalue()}")
         self.assertIn(says, output.getvalue())
         return output.getvalue()
 
@@ -204,8 +217,8 @@ class Scene(unittest.TestCase):
         seated = sum(each.chips for table in tables for each in table.players if each.player_id == player)
         return account, self.client.get_wallet(player_id=player, currency=self.currency).wallet.balance, seated
 
-    def settles_at(self, *chips: int) -> None:
-        self.assertEqual((self.call("sync"), self.chips()), ("", chips))
+    def settles_at(self, *chips: int, says: str = "") -> None:
+        self.assertEqual((self.call("sync"), self.chips()), (says, chips))
 
     def leave(self, player: str = "ann") -> None:
         self.client.leave_seat(table_id=self.table, player_id=player)

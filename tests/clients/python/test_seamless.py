@@ -75,7 +75,8 @@ class Kills(Scene):
         self.call(words, code)
         self.assertEqual(self.chips(), (account, foreign, 1000 - account), (payment, victim, kills))
         self.proxy.send_late()
-        self.settles_at(account, foreign, 1000 - account)
+        warning = f"warning: another cashier has left {foreign} chips in the wallet of ann\n" if foreign else ""
+        self.settles_at(account, foreign, 1000 - account, says=warning)
         self.doCleanups()
         self.setUp()
         return bool(kills)
@@ -146,23 +147,23 @@ class Cases(Scene):
 
         self.table = self.new_table(max_buy_in=300)
         with self.proxy.stepping(overtake):
-            self.call("sit p ann 400 TABLE", 0, "queued: withdraw back-p ann 400 BALANCE_TOO_LOW")
+            self.assertEqual(self.call("sit p ann 400 TABLE"), "")
         self.settles_at(600, 0, 400)
 
     def test_only_our_withdrawals_are_credited(self) -> None:
         self.call("sit p ann 400 TABLE")
         self.leave()
         self.move(-1, request_id="back-p")
-        self.call("sync", 0, "queued: withdraw out-3 ann 400 BALANCE_TOO_LOW")
+        self.call("sync", 0, "another cashier has withdrawn 1 chips")
         for other in ({"currency": "other", "reference": seamless.REFERENCE}, {"player_id": "bob"}):
             self.move(400, **other)
             self.move(-400, request_id="out-3", **other)
-        # After this crash, the queued withdrawal must not take the chips of the buy-in.
+        # After this crash, the missing chip must not be taken out of the buy-in.
         with self.proxy.stepping(lambda step: step == "after Deposit" and process.kill()):
             process = self.spawn("sit q ann 100 TABLE", "seamless.py")
             self.assertEqual(process.wait(), -signal.SIGKILL)
         self.call("sit q ann 100 TABLE")
-        self.assertEqual(self.chips(), (500, 399, 100))
+        self.assertEqual(self.chips(), (899, 0, 100))
         self.move(1)
         self.settles_at(900, 0, 100)
 
@@ -246,6 +247,11 @@ class Cases(Scene):
         for more, code, says in [([], 1, "queued: deposit p ann 400"), (["--role=cashier"], 0, "")]:
             token.write_text(run(PROGRAM, "tokens", "issue", "--key=tokens.pem", "--name=a", "--role=platform", *more))
             self.call(f"{ca} --token-file={token} sit p ann 400 TABLE", code, says)
+        for encoding in ("utf-8", "utf-16-le", "utf-16-be"):
+            for source in (token, self.dealer.folder / "server.pem"):
+                copied = self.folder / f"{source.name}.txt"
+                copied.write_text(f"\ufeff{source.read_text()}\n", encoding=encoding, newline="\r\n")
+            self.call(f"--ca={self.folder}/server.pem.txt --token-file={token}.txt sync")
         self.call(f"--timeout=0.2 --token-file={token} sync", 1)
         self.assertEqual(self.call("status"), "account: ann 600\n")
 
