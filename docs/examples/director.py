@@ -48,6 +48,8 @@ class Plan:
     # The number of each table's last hand when hand-for-hand began, and of its hand in each round.
     stopped_at: dict[str, int] = field(default_factory=dict)
     rounds: list[dict[str, int]] = field(default_factory=list)
+    # The reason for each TakeSeat that was refused because of staff, by request id. A restart must not send it again.
+    refused_seats: dict[str, str] = field(default_factory=dict)
 
     def save(self, path: Path) -> None:
         directing.save(path, asdict(self))
@@ -161,7 +163,9 @@ class Director:
             for entry in message.entries:
                 if entry.unreadable.table_id in self.table_numbers:
                     sys.exit(f"Entry {entry.index} of the feed needs a repair: {entry.unreadable.text}")
-                if (entry.hand.table_id or entry.table_change.table_id) in self.table_numbers:
+                transfer = entry.transfer
+                is_deposit = (transfer.type, transfer.currency) == (razz.TRANSFER_TYPE_DEPOSIT, self.plan.name)
+                if is_deposit or (entry.hand.table_id or entry.table_change.table_id) in self.table_numbers:
                     yield entry
 
     def follow_entry(self) -> None:
@@ -174,15 +178,32 @@ class Director:
             for result in entry.hand.players:
                 if result.player_id in self.players:
                     self.players[result.player_id].stack += result.won - result.paid_in
+        elif entry.HasField("transfer"):
+            # A cashier may have returned the chips that a player needs for a seat.
+            if any(each.id == entry.transfer.player_id and not each.table_id for each in self.remaining()):
+                self.arrange()
+        elif player and change.type == razz.TABLE_CHANGE_TYPE_SEAT_TAKEN:
+            player.stack, player.buy_in = change.chips, max(player.buy_in - change.chips, 0)
+            if player.table_id != change.table_id and not player.is_out:
+                self.accept_move(player, change.table_id)
         elif player and change.type == razz.TABLE_CHANGE_TYPE_CHIPS_ADDED:
-            player.stack += change.chips
+            player.stack, player.buy_in = player.stack + change.chips, max(player.buy_in - change.chips, 0)
         elif player and change.type == razz.TABLE_CHANGE_TYPE_SEAT_LEFT:
-            player.table_id, player.is_leaving, player.buy_in = None, False, change.chips
+            player.table_id, player.is_leaving, player.buy_in = None, False, player.buy_in + change.chips
             if change.leave_reason == razz.LEAVE_REASON_ELIMINATED:
                 player.is_out = True
                 self.places.add_elimination(change)
                 print(f"{player.id} is out, {len(self.remaining())} left")
             self.arrange()
+
+    def accept_move(self, player: Player, table_id: str) -> None:
+        """Staff have seated the player before we could."""
+        player.table_id, player.is_leaving = table_id, False
+        player.seats_taken += 1
+        print(f"{player.id} was moved to table {self.table_numbers[table_id]}")
+        if table_id not in self.open:
+            self.unseat(player)
+        self.arrange()
 
     def remaining(self) -> list[Player]:
         return [player for player in self.players.values() if not player.is_out]
@@ -266,6 +287,23 @@ class Director:
         player.seats_taken += 1
         request = razz.TakeSeatRequest(table_id=player.table_id, player_id=player.id, buy_in=player.buy_in,
                                        request_id=f"seat-{player.number}-{player.seats_taken}")
+        refused = self.plan.refused_seats
+        try:
+            if request.request_id not in refused:
+                self.take_seat(player, request)
+        except razz.RazzError as error:
+            if error.reason not in ("ALREADY_SEATED", "BALANCE_TOO_LOW", "TABLE_FULL"):
+                raise
+            refused[request.request_id] = str(error.reason)
+            self.plan.save(self.state)
+        if reason := refused.get(request.request_id):
+            # The feed will show what staff have done, and `arrange` then tries again.
+            player.table_id = None
+            print(f"{player.id} waits for a seat with {player.buy_in} chips: {reason}", file=sys.stderr)
+        else:
+            print(f"{player.id} sits at table {self.table_numbers[request.table_id]} with {player.buy_in}")
+
+    def take_seat(self, player: Player, request: razz.TakeSeatRequest) -> None:
         try:
             self.dealer.take_seat(request, display_name=self.plan.entrants[player.id])
         except razz.RazzError as error:
@@ -274,7 +312,6 @@ class Director:
             # A bad display name must not stop the tournament.
             print(f"{player.id} plays without a name. {error.reason}: {error.message}", file=sys.stderr)
             self.dealer.take_seat(request)
-        print(f"{player.id} sits at table {self.table_numbers[player.table_id]} with {player.buy_in}")
 
     def unseat(self, player: Player) -> None:
         """The player finishes the hand. The feed then says whether they left with chips, or were eliminated."""
@@ -286,12 +323,17 @@ class Director:
 
     def pay(self) -> None:
         name, terms = self.plan.name, self.plan.terms
-        ranking = self.places.ranking(self.players)
+        ranking, unpaid = self.places.ranking(self.players), []
         for place, player, prize in directing.prizes(ranking, terms.fee * len(self.players), terms.prizes):
             if prize:
-                self.dealer.deposit(player_id=player, amount=prize, reference=f"{name}: place {place}",
-                                    request_id=f"{name}-prize")
+                unpaid.append(player)
+                with directing.expecting("CHIP_LIMIT_REACHED"):
+                    self.dealer.deposit(player_id=player, amount=prize, reference=f"{name}: place {place}",
+                                        request_id=f"{name}-prize")
+                    unpaid.remove(player)
             print(f"Place {place}: {player} wins {prize}")
+        if unpaid:
+            sys.exit(f"These wallets are too full for a prize: {' '.join(unpaid)}. Withdraw chips, and run this again.")
 
 
 def new_plan(dealer: Dealer, args: argparse.Namespace) -> Plan:
@@ -319,7 +361,7 @@ def new_plan(dealer: Dealer, args: argparse.Namespace) -> Plan:
 
 
 def saved_plan(args: argparse.Namespace) -> Plan:
-    saved = json.loads(args.state.read_text())
+    saved = json.loads(args.state.read_bytes())
     plan = Plan(terms=Terms(**saved.pop("terms", asdict(DEFAULTS))), **saved)
     if plan.name != args.name:
         sys.exit(f"{args.state} belongs to the tournament {plan.name}. Name another file with --state.")
@@ -374,7 +416,7 @@ def parse_arguments() -> argparse.Namespace:
 
 def main() -> None:
     args = parse_arguments()
-    with directing.connect(args) as dealer:
+    with directing.connect(args, tournament=args.name) as dealer:
         plan = saved_plan(args) if args.state.exists() else new_plan(dealer, args)
         if not plan.start_time:
             register(dealer, plan, args)

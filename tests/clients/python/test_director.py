@@ -8,13 +8,14 @@ import sys
 import unittest
 
 import razz.dealer.v1 as razz
-from razz.dealer.v1.client.directing import Places, bots, prizes
-from tournament_room import EXAMPLES, Room, results
+from razz.dealer.v1.client.directing import Places, bots, prizes, read_players
+from tournament_room import CASH, EXAMPLES, Room, results
 
 # Who is killed when this many players are left. Two tables still play then, so the end is not near.
 KILLS = {17: "dealer", 16: "director", 11: "dealer"}
 # All that the director of 0.1.0 saved.
 OLD_PLAN = ("name", "entrants", "start_time", "level_seconds", "resume_token")
+ENCODINGS = ("utf-8", "utf-16-le", "utf-16-be")
 
 
 class Ranking(unittest.TestCase):
@@ -92,6 +93,31 @@ class Program(Room):
         self.check_evidence()
         self.assertEqual([table.settings.tournament.stops_in_outage for table in self.tables()], [True] * 3)
 
+    def test_a_full_wallet_delays_only_its_prize_and_no_prize_is_paid_twice(self) -> None:
+        self.open()
+        self.enter({"ann": "", "bob": ""})
+        self.addCleanup(bots.start(self.dealer, "cup").set)
+        for player in ("ann", "bob"):
+            self.dealer.deposit(player_id=player, amount=10**15 - CASH)
+        command = [sys.executable, "-B", EXAMPLES / "director.py", self.address, "cup", "--players=players",
+                   "--level-seconds=1", "--start-in=0", "--chips=9", "--levels=1000"]
+        winner = re.search(r"too full for a prize: (\w+)\.", self.run_to_end(*command, code=1))[1]
+        self.assertEqual(self.transfers("bob" if winner == "ann" else "ann")[-1], (75, "place 2"))
+        self.dealer.withdraw(player_id=winner, amount=25, request_id="cup-prize")
+        self.run_to_end(*command)
+        state = self.folder / "cup.json"
+        state.write_text(state.read_text().replace("[50, 30, 20]", "[100]"))
+        self.assertIn("REQUEST_ID_REUSED", self.run_to_end(*command, "--prizes=100", code=1))
+        self.assertEqual(self.transfers(winner)[-2:], [(-25, ""), (125, "place 1")])
+
+    def test_the_players_are_read_as_windows_saves_them(self) -> None:
+        file, text = self.folder / "players", "zoe Zoë Lee\r\n\r\nbob\r\n"
+        for encoding in ENCODINGS:
+            file.write_bytes(f"\ufeff{text}".encode(encoding))
+            self.assertEqual(read_players(file), {"zoe": "Zoë Lee", "bob": ""})
+        file.write_bytes(text.encode("cp1252"))
+        self.assertRaisesRegex(ValueError, "players .* Save it as UTF-8", read_players, file)
+
     def check_evidence(self) -> None:
         """Both verifiers prove the first and the last hand of a player with a name that is not ASCII."""
         hands, folder = self.hands("bot-1"), self.folder / "evidence"
@@ -132,10 +158,14 @@ class Program(Room):
         self.assertIn("sits at table 1 with 9\n", output)
         won = [prize for _, _, prize in results(output)]
         self.assertEqual((won[0], sum(won)), (94, 140))
+        for name, encoding in zip(("platform", "ca", "own", "cup.json", "key"), ENCODINGS * 2, strict=False):
+            file = self.folder / f"{name}.txt"
+            file.write_text(f"\ufeff{(self.folder / name).read_text()}", encoding=encoding, newline="\r\n")
+        command += ["--ca=ca.txt", "--state=cup.json.txt", "--token-file=platform.txt"]
         self.assertIn(terms, self.run_to_end(*command, "--prizes=100", code=1))
         self.assertIn("was used before", self.run_to_end(*command, "--state=other", code=1))
-        command.remove("--token-file=platform")
-        again = self.run_to_end(*command, "--certificate=own", "--certificate-key=key")
+        command = [word for word in command if not word.startswith("--token-file")]
+        again = self.run_to_end(*command, "--certificate=own.txt", "--certificate-key=key.txt")
         self.assertEqual(results(again), results(output))
 
 

@@ -18,7 +18,7 @@ from unittest.mock import patch
 
 import director
 import razz.dealer.v1 as razz
-from razz.dealer.v1.client.directing import Dealer, bots
+from razz.dealer.v1.client.directing import Dealer, bots, expecting
 from tournament_room import POSTGRES, Room, results
 
 # It gets a step, such as "before TakeSeat seat-0-1 ann", and its request. Each step comes once.
@@ -162,6 +162,44 @@ class Steps(Room):
         self.assertCountEqual([player for _, player, _ in results(output)], ["p4", "p5", "p6", "p7"])
         self.assertEqual([len(self.transfers(f"p{number}")) for number in range(4)], [1, 1, 3, 3])
         self.assertEqual(self.dealer.get_wallet(player_id="p3", currency="cup").wallet.balance, 0)
+
+    def test_staff_move_players_and_take_chips_before_the_director_seats_them(self) -> None:
+        def trouble(step: str, request: Any) -> None:
+            if not step.startswith("before TakeSeat"):
+                return
+            wallet = {"player_id": request.player_id, "amount": 1, "currency": "cup"}
+            if request.request_id == "seat-0-1":
+                self.dealer.withdraw(**wallet)
+                taken.append(wallet)
+            elif request.request_id == "seat-1-1":
+                self.dealer.deposit(**taken[0])
+                crash()
+            elif request.player_id not in moved and not request.request_id.endswith("-1"):
+                moved.add(request.player_id)
+                # They prefer another table than the director, even one that is breaking.
+                for table in sorted(self.tables(), key=lambda table: table.table_id == request.table_id):
+                    with suppress(razz.RazzError):
+                        self.dealer.take_seat(table_id=table.table_id, player_id=request.player_id,
+                                              buy_in=request.buy_in)
+
+        taken, moved = [], set()
+        self.open()
+        self.assertIn("was moved", self.direct(5, "--seats=3 --levels=1000", trouble))
+
+    def test_staff_use_the_keys_of_the_director_first(self) -> None:
+        def trouble(step: str, request: Any) -> None:
+            if re.match("before (TakeSeat|LeaveSeat|UpdateTable|CloseTable) [^~]*$", step):
+                with expecting("TABLE_NOT_FOUND"):
+                    self.dealer.update_table(table_id=request.table_id, request_id=request.request_id,
+                                             settings={"display_name": request.request_id},
+                                             update_mask={"paths": ["display_name"]})
+            elif step == "start":
+                self.dealer.deposit(player_id="p0", amount=CHIPS, currency="cup", request_id="cup-chips")
+                self.dealer.deposit(player_id="p1", amount=1, currency="cup", request_id="cup-chips")
+                self.dealer.withdraw(player_id="p1", amount=1, currency="cup", request_id="cup-chips~2")
+
+        self.open()
+        self.direct(4, BUBBLE, trouble)
 
     @unittest.skipUnless(POSTGRES, "needs Postgres")
     def test_a_tournament_begins_before_the_upgrade_is_finished(self) -> None:

@@ -3,6 +3,7 @@
 test_director.py and test_seamless.py run copies of their programs against a dealer.
 """
 
+import json
 import subprocess
 import sys
 import unittest
@@ -39,6 +40,18 @@ class Examples(unittest.TestCase):
                     for path in (source / name for name in (program, *needs)):
                         subprocess.run(["cp", *(["-RL"] if path.is_dir() else []), path, folder], check=True)
                     self.assertRegex(self.python(Path(folder), program, *arguments), expected)
+
+    def test_open_cards_reads_files_as_windows_saves_them(self) -> None:
+        folder, program = Path(self.enterContext(TemporaryDirectory())), EXAMPLES / "open_cards.py"
+        vectors = json.loads((ROOT / "tests/clients/sealed-cards.json").read_bytes())
+        case = vectors["vectors"][1]
+        files = {"key": case["secret_key"], "vectors": json.dumps(vectors | {"vectors": [case]})}
+        options = [f"--hand={case['hand_id']}", f"--seat={case['seat']}", f"--sealed={''.join(case['sealed'])}"]
+        for encoding in ("utf-8", "utf-16-le", "utf-16-be"):
+            for name, text in files.items():
+                (folder / name).write_bytes(f"\ufeff{text}\r\n".encode(encoding))
+            self.assertIn(case["expect"][0][2], self.python(folder, program, "--key=key", *options))
+            self.assertIn(", 0 wrong", self.python(folder, program, "--vectors=vectors"))
 
     def test_the_old_paths_run(self) -> None:
         for program, (_, arguments, expected) in PROGRAMS.items():

@@ -6,18 +6,23 @@ import sys
 import time
 from collections.abc import Callable, Iterator
 from contextlib import contextmanager
+from copy import copy
+from itertools import count
 from pathlib import Path
 from threading import Event
+from typing import Any
 
 import grpc
 from google.protobuf.message import Message
 
 from ...log_entry_pb2 import WatchLogResponse
+from ...wallet_service_pb2 import DepositRequest, WithdrawRequest
 from ..calls import M
 from ..errors import RazzError
 from ..methods import Client
 from ..reasons import Reason
 from ..retry import FIRST_DELAY, MAX_DELAY, TRANSIENT
+from .files import read_text
 
 
 def is_transient(error: RazzError) -> bool:
@@ -98,6 +103,36 @@ class Dealer(Client):
             time.sleep(0.2)
 
 
+class TournamentDealer(Dealer):
+    """If staff have used an idempotency key, it tries KEY~2, KEY~3 and so on. A restart arrives at the same key."""
+
+    # The references of the tournament's own payments begin with this.
+    reference_prefix: str
+
+    def _call(self, path: str, request: Any, response: type[M], timeout: float | None, stop: Event | None = None) -> M:
+        key, numbers = getattr(request, "request_id", ""), count(2)
+        while True:
+            try:
+                return super()._call(path, request, response, timeout, stop)
+            except RazzError as error:
+                if error.reason != "REQUEST_ID_REUSED":
+                    raise
+                if isinstance(request, DepositRequest | WithdrawRequest) and self._is_paid(request, error):
+                    print(f"Another cashier has made the payment {key} of {request.player_id}", file=sys.stderr)
+                    return response()
+            print(f"Another caller has used the request id {request.request_id}", file=sys.stderr)
+            request = copy(request)
+            request.request_id = f"{key}~{next(numbers)}"
+
+    def _is_paid(self, request: DepositRequest | WithdrawRequest, error: RazzError) -> bool:
+        """Whether the payment that has the key has the same amount. Raises the error if it is one of our own."""
+        for transfer in self.each.list_transfers(player_id=request.player_id, currency=request.currency):
+            is_foreign = not transfer.table_id and not transfer.reference.startswith(self.reference_prefix)
+            if is_foreign and transfer.request_id == request.request_id:
+                return transfer.amount == (request.amount if isinstance(request, DepositRequest) else -request.amount)
+        raise error
+
+
 def add_access_options(parser: argparse.ArgumentParser) -> None:
     """The address and the options that `connect` reads."""
     parser.add_argument("address", help="the dealer, as in 127.0.0.1:50051, or https://HOST:PORT for TLS")
@@ -109,15 +144,25 @@ def add_access_options(parser: argparse.ArgumentParser) -> None:
 
 
 def read_pem(path: Path) -> bytes:
-    if b"-----BEGIN " not in (pem := path.read_bytes()):
+    # Text outside the PEM blocks may have any encoding.
+    if b"-----BEGIN " not in (pem := read_text(path, "replace").encode()):
         raise ValueError(f"{path} must be a PEM file")
     return pem
 
 
-def connect(args: argparse.Namespace) -> Dealer:
-    """The token's file is read again when the dealer refuses the token, so it can be renewed during a tournament."""
+def connect(args: argparse.Namespace, *, tournament: str = "") -> Dealer:
+    """The token's file is read again when the dealer refuses the token, so it can be renewed during a tournament.
+
+    tournament: With its name, a call gets another idempotency key if staff have used its own. The references of its
+        payments must begin with "NAME: ". A payment that a cashier has already made returns an empty response.
+    """
     if bool(args.certificate) != bool(args.certificate_key):
         raise ValueError("Give --certificate and --certificate-key together")
     ca, key, own = (read_pem(path) if path else None for path in (args.ca, args.certificate_key, args.certificate))
     tls = grpc.ssl_channel_credentials(ca, key, own) if ca or own else None
-    return Dealer(args.address, token=args.token_file.read_text if args.token_file else None, tls=tls)
+    token = (lambda: read_text(args.token_file)) if args.token_file else None
+    if not tournament:
+        return Dealer(args.address, token=token, tls=tls)
+    dealer = TournamentDealer(args.address, token=token, tls=tls)
+    dealer.reference_prefix = f"{tournament}: "
+    return dealer

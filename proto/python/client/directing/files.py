@@ -19,10 +19,19 @@ def save(path: Path, content: object) -> None:
     os.close(folder)
 
 
+def read_text(path: Path, errors: str = "strict") -> str:
+    """Reads UTF-8, or UTF-16 with a byte order mark."""
+    raw = path.read_bytes()
+    try:
+        return raw.decode("utf-16" if raw[:2] in (b"\xff\xfe", b"\xfe\xff") else "utf-8-sig", errors)
+    except UnicodeDecodeError:
+        raise ValueError(f"{path} has an unknown encoding. Save it as UTF-8.") from None
+
+
 def read_players(path: Path) -> dict[str, str]:
     """The display name for each id. Each line has an id, and optionally a name."""
     players = {}
-    for number, line in enumerate(path.read_text(encoding="utf-8").splitlines(), 1):
+    for number, line in enumerate(read_text(path).splitlines(), 1):
         if not line.strip():
             continue
         player, *words = line.split()
