@@ -10,6 +10,7 @@ mod due;
 mod fair_time;
 mod load;
 mod outages;
+mod past;
 mod records;
 mod table;
 mod time;

@@ -8,6 +8,7 @@ use tokio::sync::broadcast::Receiver;
 use tokio::sync::broadcast::error::RecvError;
 
 use super::change::Change;
+use super::departure::table_at_departure;
 use super::hub::Hub;
 use super::missed::{next_change, split_released};
 use crate::dealer::error::DealerError;
@@ -34,6 +35,8 @@ enum Subject {
     Hand(HandId),
     /// A hand that the viewer may see, whoever the guests are.
     OwnHand,
+    /// A private table that the viewer has left. The stream ends at its goal, which is the moment of leaving.
+    LeftTable,
 }
 
 impl Subject {
@@ -41,7 +44,7 @@ impl Subject {
         match self {
             Subject::Table => guests::check_table(table, viewer),
             Subject::Hand(hand) => guests::check_table(table, viewer).map_err(|_| DealerError::HandUnknown(hand)),
-            Subject::OwnHand => Ok(()),
+            Subject::OwnHand | Subject::LeftTable => Ok(()),
         }
     }
 }
@@ -67,6 +70,7 @@ pub(super) struct Follower {
 
 impl Follower {
     /// Follows a table from now on, for a stream of it or of this hand. Also returns the snapshot that it starts at.
+    /// Call [`Follower::check_access`] before showing anything of that snapshot.
     pub async fn start(
         state: &Arc<State>,
         hub: &Hub,
@@ -84,7 +88,6 @@ impl Follower {
             Some(hand) if guests::is_exempt(hand, viewer) => Subject::OwnHand,
             Some(hand) => Subject::Hand(hand.log.id),
         };
-        subject.check(&now, viewer)?;
         let follower = Follower {
             state: Arc::clone(state),
             viewer: viewer.clone(),
@@ -105,6 +108,25 @@ impl Follower {
     pub fn seek(&mut self, cursor: TablePlace, now: &Arc<CachedTable>) {
         self.cursor = cursor;
         self.goal = (cursor != TablePlace::public(now)).then(|| Arc::clone(now));
+    }
+
+    /// Refuses a stranger to a private table. If the viewer has become one by leaving their seat, the stream is cut off
+    /// there instead, and the table of that moment is returned in place of `newest`.
+    pub async fn check_access(&mut self, newest: Arc<CachedTable>) -> Result<Arc<CachedTable>, DealerError> {
+        let Err(refusal) = self.subject.check(&newest, &self.viewer) else { return Ok(newest) };
+        let (Subject::Table, Viewer::Player(player)) = (self.subject, &self.viewer) else { return Err(refusal) };
+        let mut sent = self.pending.front().map_or(self.cursor, |first| first.from);
+        let last = Box::pin(table_at_departure(&self.state, &newest, player, sent)).await?.ok_or(refusal)?;
+        let end = TablePlace::public(&last);
+        if !end.covers(&sent) {
+            // An action at another dealer can have a later time than the departure, and still be sent before it.
+            sent.hand_tip = end.hand_tip;
+        }
+        // Pending changes can carry a later table, so they are read again.
+        self.pending.clear();
+        self.seek(sent, &last);
+        self.subject = Subject::LeftTable;
+        Ok(last)
     }
 
     /// Shows a spectator nothing until all hands before this one are released. A stream can start anywhere, but the
@@ -133,8 +155,16 @@ impl Follower {
             // A viewer who has a seat by now does not wait. If the queue is full, only the goal shows that.
             let newest = self.goal.as_ref().or(self.pending.back().map(|last| &last.table));
             // The stream of a removed guest ends at once, also if changes still wait for their delay.
-            newest.map_or(Ok(()), |newest| self.subject.check(newest, &self.viewer))?;
-            let is_seated = newest.is_some_and(|newest| !is_spectator(newest, &self.viewer));
+            if let Some(closed) = newest.filter(|newest| self.subject.check(newest, &self.viewer).is_err()).cloned() {
+                self.check_access(closed).await?;
+                continue;
+            }
+            let has_left = matches!(self.subject, Subject::LeftTable);
+            if has_left && newest.is_none() {
+                return Err(DealerError::TableUnknown(self.table));
+            }
+            // A viewer who has left had a seat until the last of the remaining changes.
+            let is_seated = has_left || newest.is_some_and(|newest| !is_spectator(newest, &self.viewer));
             let held =
                 if self.hold.1.is_zero() { self.hold.1 } else { self.hold.1.saturating_sub(self.hold.0.elapsed()) };
             let time_left =

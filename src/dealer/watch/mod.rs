@@ -3,6 +3,7 @@
 
 mod catch_up;
 mod change;
+mod departure;
 mod follower;
 mod hub;
 mod missed;

@@ -62,15 +62,18 @@ impl Dealer {
         from: Option<TablePlace>,
     ) -> Result<TableWatch, DealerError> {
         let (mut follower, now) = Follower::start(&self.state, &self.hub, table, None, viewer).await?;
+        follower.seek(from.unwrap_or(follower.cursor), &now);
+        let now = follower.check_access(now).await?;
         let hidden = if from.is_none() && delay::is_spectator(&now, viewer) && !self.state.hides_nothing(&now) {
             let _permit = self.state.permits.read().await?;
             Box::pin(delay::first_hidden(&self.state, &now)).await?
         } else {
             None
         };
-        match from.filter(|from| *from != follower.cursor).or(hidden) {
-            Some(cursor) => follower.seek(cursor, &now),
-            None => follower.begin_with(Arc::clone(&now), None),
+        if let Some(cursor) = hidden {
+            follower.seek(cursor, &now);
+        } else if follower.cursor == TablePlace::public(&now) {
+            follower.begin_with(Arc::clone(&now), None);
         }
         if let Some(from) = from {
             // The cursor can come from anybody. If it lies inside a hand, the rest of that hand waits for its own time.
@@ -97,6 +100,7 @@ impl Dealer {
         };
         let (table, number, tip) = (loaded.get().table, loaded.get().number(), loaded.get().log.tip);
         let (mut follower, now) = Follower::start(&self.state, &self.hub, table, Some(loaded.get()), viewer).await?;
+        let now = follower.check_access(now).await?;
         let waiting = Box::pin(self.while_hidden(&now, loaded.get(), viewer, from)).await?;
         let sent = from.or(waiting.as_ref().map(|shown| shown.tip)).unwrap_or(tip);
         follower.seek(TablePlace { hands: number, hand: Some(hand), hand_tip: sent, ..follower.cursor }, &now);

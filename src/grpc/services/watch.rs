@@ -100,10 +100,13 @@ async fn watch_hand(dealer: Arc<Dealer>, request: Request<pb::WatchHandRequest>)
 }
 
 fn of_table(update: &TableUpdate) -> pb::WatchTableResponse {
+    let hand = update.place.hand.filter(|_| update.events.iter().any(|event| event.what.is_in_hand()));
     pb::WatchTableResponse {
         table: Some(convert::table(&update.table)),
         events: update.events.iter().map(|event| convert::event(event, &update.known)).collect(),
         resume_token: convert::resume_table_token(update.table.id, &update.place),
+        events_hand_id: hand.map(|id| id.to_string()).unwrap_or_default(),
+        events_hand_number: hand.map_or(0, |_| i32::try_from(update.place.hands).unwrap_or(i32::MAX)),
     }
 }
 

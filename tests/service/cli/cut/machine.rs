@@ -114,7 +114,7 @@ fn message(words: &str) -> pb::WatchTableResponse {
     };
     let player_id = ann_unless(!has("left"));
     let events = vec![pb::GameEvent { r#type: pb::GameEventType::SeatLeft.into(), player_id, ..Default::default() }];
-    pb::WatchTableResponse { table: Some(table), events, resume_token: String::new() }
+    pb::WatchTableResponse { table: Some(table), events, ..Default::default() }
 }
 
 fn in_words(effects: &Effects) -> String {

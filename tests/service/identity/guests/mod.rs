@@ -1,5 +1,6 @@
 //! Self-service, and private tables.
 
+mod departure;
 mod removal;
 mod self_service;
 mod walk;

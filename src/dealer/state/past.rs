@@ -1,0 +1,99 @@
+//! Rebuilds a table as it was after one of its earlier records.
+
+use super::State;
+use super::table::{CachedTable, LoadedHand};
+use crate::dealer::error::DealerError;
+use crate::engine::{Chips, Hand, Outcome, PerSeat, Seat, Table, TableChips, TableEvent, TableState};
+use crate::ledger::{Seq, TableId};
+use crate::record::{TableRecord, Tip};
+use crate::replay::PlayedHand;
+
+/// How many records of a table are read at once.
+const PAGE: u32 = 50;
+
+/// The chips of each seat, summed backwards in time until the seat's last hand or its buy-in.
+struct Stacks {
+    chips: PerSeat<Chips>,
+    incomplete: Vec<Seat>,
+}
+
+impl Stacks {
+    fn add(&mut self, seat: Seat, chips: Chips) {
+        if self.incomplete.contains(&seat) {
+            self.chips[seat] += chips;
+        }
+    }
+
+    fn complete(&mut self, seat: Seat, chips: Chips) {
+        self.add(seat, chips);
+        self.incomplete.retain(|other| *other != seat);
+    }
+
+    fn add_hand(&mut self, hand: &Hand) {
+        let brought = hand.players().map(|(seat, player)| (seat, player.brought));
+        for (seat, chips) in if hand.outcome() == Some(&Outcome::Settled) { hand.stacks() } else { brought.collect() } {
+            self.complete(seat, chips);
+        }
+    }
+}
+
+impl State {
+    /// The table after this record, with its latest hand as it stood then. The result is only for views: it has no rake
+    /// and no position in the store.
+    pub async fn past_table(
+        &self,
+        now: &CachedTable,
+        (tip, record): (Tip, TableRecord),
+        hands: u64,
+        latest: Option<LoadedHand>,
+    ) -> Result<CachedTable, DealerError> {
+        let (hand, latest) = latest.map(|loaded| (loaded.hand, loaded.cached)).unzip();
+        let hand = hand.unwrap_or_default();
+        let seats = self.past_chips(now.id, tip.seq, &record.state, hands, &hand).await?;
+        let table = Table::restore(record.state, TableChips { seats, rake: Chips::ZERO }, hands, hand);
+        let (changed_at, epoch) = (record.origin.at, now.epoch);
+        Ok(CachedTable { tip, public_tip: tip, changed_at, epoch, latest, ..CachedTable::new(now.id, table) })
+    }
+
+    /// Table records hold no stacks, so this reads back until it has found each player in a hand or a buy-in.
+    async fn past_chips(
+        &self,
+        table: TableId,
+        mut last: Seq,
+        state: &TableState,
+        hands: u64,
+        latest: &Hand,
+    ) -> Result<PerSeat<Chips>, DealerError> {
+        let incomplete = Seat::all().filter(|seat| state.seats[*seat].is_some()).collect();
+        let mut stacks = Stacks { chips: PerSeat::default(), incomplete };
+        for number in (0..=hands).rev() {
+            if stacks.incomplete.is_empty() {
+                break;
+            }
+            let _permit = self.permits.read().await?;
+            let played = if number == 0 { None } else { Some(self.played_hand(table, number).await?) };
+            let dealt_after = played.as_ref().map_or(Seq(0), |played| played.start.table_tip.seq);
+            while last > dealt_after {
+                let after = dealt_after.max(Seq(last.0.saturating_sub(PAGE.into())));
+                let page = self.store.table_records(table, after, PAGE).await?;
+                for stored in page.iter().rev().filter(|stored| stored.record.seq <= last) {
+                    match TableRecord::decode(&stored.record.bytes)?.event {
+                        TableEvent::ChipsAdded { seat, chips, .. } => stacks.add(seat, chips),
+                        TableEvent::SeatTaken { seat, chips, .. } => stacks.complete(seat, chips),
+                        _ => {}
+                    }
+                }
+                last = after;
+            }
+            if let Some(played) = &played {
+                stacks.add_hand(if number == latest.number() { latest } else { &played.hand });
+            }
+        }
+        Ok(stacks.chips)
+    }
+
+    async fn played_hand(&self, table: TableId, number: u64) -> Result<PlayedHand, DealerError> {
+        let id = self.store.hand_id(table, number).await?.ok_or(DealerError::HandArchived { table, hand: number })?;
+        PlayedHand::replay(id, &self.stored_hand(id).await?.records).map_err(|why| DealerError::bad_hand(id, &why))
+    }
+}

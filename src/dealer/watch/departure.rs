@@ -1,0 +1,94 @@
+//! Finds where the stream of a private table ends for a player who had access only through their seat.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use crate::dealer::error::DealerError;
+use crate::dealer::state::{CachedTable, LoadedHand, State, TablePlace};
+use crate::engine::{Micros, PlayerId, TableEvent};
+use crate::ledger::{HandId, Seq};
+use crate::record::{HandRecord, Sealed, TableRecord, Tip};
+use crate::replay::PlayedTable;
+
+/// How many records of a table are read at once.
+const PAGE: u32 = 100;
+
+/// The table just after the player left it. `None` unless they had access from the cursor until that moment, and lost
+/// it by leaving. The cursor comes from the caller, and may be forged.
+pub(super) async fn table_at_departure(
+    state: &State,
+    now: &Arc<CachedTable>,
+    player: &PlayerId,
+    from: TablePlace,
+) -> Result<Option<Arc<CachedTable>>, DealerError> {
+    let present = TablePlace::public(now);
+    if from.table.seq >= present.table.seq || !present.covers(&from) {
+        return Ok(None);
+    }
+    let Some((tip, record)) = departure(state, now, player, from.table).await? else { return Ok(None) };
+    // The hand at the cursor is looked up too, because it must not have been dealt after the departure.
+    let hands = from.hands.saturating_sub(from.hand.is_some().into());
+    let mut end = TablePlace { table: tip, hands, ..TablePlace::default() };
+    loop {
+        let _permit = state.permits.read().await?;
+        match state.hand_after(now.id, &end, &present).await? {
+            // This cursor would replay hands from before its own record.
+            Some((_, start)) if end.hands >= from.hands && start.table_tip.seq < from.table.seq => return Ok(None),
+            Some((id, start)) if start.table_tip.seq < tip.seq => (end.hands, end.hand) = (end.hands + 1, Some(id)),
+            _ => break,
+        }
+    }
+    let latest = match end.hand {
+        Some(id) => Some(hand_until(state, id, player, record.origin.at).await?),
+        None => None,
+    };
+    end.hand_tip = latest.as_ref().map(|hand| hand.get().log.tip).unwrap_or_default();
+    if end == present {
+        return Ok(Some(Arc::clone(now)));
+    }
+    // Without a hand, nothing confirms the cursor's number of hands.
+    if end.hands < from.hands || (end.hand.is_none() && end.hands > 0) {
+        return Ok(None);
+    }
+    Ok(Some(Arc::new(state.past_table(now, (tip, record), end.hands, latest).await?)))
+}
+
+/// The first record after the cursor that does not admit the player, if it is the one that frees their seat.
+async fn departure(
+    state: &State,
+    now: &CachedTable,
+    player: &PlayerId,
+    mut tip: Tip,
+) -> Result<Option<(Tip, TableRecord)>, DealerError> {
+    while tip.seq < now.public_tip.seq {
+        let _permit = state.permits.read().await?;
+        let page = state.store.table_records(now.id, tip.seq, PAGE).await?;
+        if page.is_empty() {
+            break;
+        }
+        for stored in page {
+            let Ok(record) = PlayedTable::read(now.id, &stored.record, tip) else { return Ok(None) };
+            tip = stored.record.tip();
+            if !record.state.admits(player) {
+                let has_left = matches!(&record.event, TableEvent::SeatLeft { player: leaver, .. } if leaver == player);
+                return Ok(has_left.then_some((tip, record)));
+            }
+        }
+    }
+    Ok(None)
+}
+
+/// A hand as it stood when the player left. If they were dealt in, it had ended by then.
+async fn hand_until(state: &State, id: HandId, player: &PlayerId, left_at: Micros) -> Result<LoadedHand, DealerError> {
+    let _permit = state.permits.read().await?;
+    let mut records = state.stored_hand(id).await?.records;
+    let whole = state.replay_hand(id, &records, Duration::ZERO)?;
+    if whole.get().seat_of(player).is_some() {
+        return Ok(whole);
+    }
+    let is_earlier = |sealed: &&Sealed| {
+        sealed.seq == Seq(1) || HandRecord::decode(&sealed.bytes).is_ok_and(|record| record.origin.at <= left_at)
+    };
+    records.truncate(records.iter().take_while(is_earlier).count());
+    state.replay_hand(id, &records, Duration::ZERO)
+}
