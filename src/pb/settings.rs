@@ -3,6 +3,14 @@
 use super::{Coded, Guests, HouseRules, Level, Rake, RakeCap, Stakes, TableSettings, Tournament};
 use crate::engine::{self, Chips, Micros};
 
+impl TableSettings {
+    /// The number by which people know the level at this position of the schedule: breaks do not count.
+    pub(crate) fn level_of_play(&self, number: i32) -> i32 {
+        let levels = self.tournament.iter().flat_map(|tournament| &tournament.levels);
+        number - levels.zip(0..number).map(|(level, _)| i32::from(level.stakes.is_none())).sum::<i32>()
+    }
+}
+
 /// Stakes as a message.
 pub const fn stakes(stakes: &engine::Stakes) -> Stakes {
     Stakes {

@@ -21,6 +21,12 @@ HERE = Path(__file__).parent
 FIRST = "00c8bfa"
 # The last commit with the schema from before the first release. Its folder has its migrations.
 UNRELEASED = HERE / "603530c"
+CORRECTED_LEVELS = {
+    "Level III (40/80)": "Level II (40/80)",
+    "Level IV (80/160)": "Level III (80/160)",
+    r'"level = 3\n"': r'"level = 2\n"',
+    r'"level = 4\n"': r'"level = 3\n"',
+}
 
 
 def differences(frozen, found, path=""):
@@ -48,8 +54,17 @@ def without_corrections(answer):
     return answer
 
 
+def with_corrected_levels(line):
+    """A frozen line with corrected levels: two releases counted a break as a level in PokerStars text and PHH."""
+    for old, new in CORRECTED_LEVELS.items():
+        line = line.replace(old, new)
+    return line
+
+
 def same_answers(name, product, release):
     lines = (release / f"{name}.jsonl").read_text().splitlines()
+    if release.name in ("2f066a2", "5ce6283"):
+        lines = map(with_corrected_levels, lines)
     questions, frozen = zip(*map(json.loads, lines), strict=True)
     found = [
         f"{question}: {difference}"

@@ -126,7 +126,7 @@ test("a tournament table shows its level, its clock and the next stakes, and has
     [1, /Level 1 ends in 5\d:\d\d · next 40\/80, ante 8/, /Level 1 paused at 5\d:\d\d · next/],
     [61, /Level 2 ends in 5\d:\d\d · a break, then 100\/200/, /Level 2 paused at/],
     [121, /Break ends in 5\d:\d\d · next 100\/200/, /Break paused at/],
-    [181, /Level 4 · the stakes rise no more/, /Level 4 paused · /],
+    [181, /Level 3 · the stakes rise no more/, /Level 3 paused · /],
   ];
   for (const [minutes, running, paused] of cases) {
     const tournament = { startTime: { seconds: BigInt(Date.now() - minutes * 60_000) / 1000n }, levels };
@@ -134,7 +134,8 @@ test("a tournament table shows its level, its clock and the next stakes, and has
     const tableId = await room.table({}, { currency: "cup", ...game });
     const before = words(await host.page(`/tables/${tableId}`));
     assert.match(before, running);
-    assert.doesNotMatch(before, /Collect rake/);
+    assert.doesNotMatch(before, /Collect rake|level 4/);
+    assert.match(words(await host.page(`/do/change-table?table_id=${tableId}`)), /jump ahead.*only the coming levels/);
     await room.api.pauseTournament({ tableId, reason: "dinner" });
     const after = await host.page(`/tables/${tableId}`);
     for (const text of [paused, /“Pause again” stops/]) assert.match(words(after), text);

@@ -11,6 +11,11 @@ use crate::console::known::Known;
 use crate::console::layout;
 use crate::console::visit::Visit;
 
+const LEVELS_WARNING: &str = "This form does not change the levels. Take care if your platform does: levels are timed \
+    from the start of the tournament, so shortening those already played makes the stakes jump ahead at once. To \
+    change only the coming levels, pause the tournament, keep the start time and all levels and breaks up to and \
+    including the current one, send the same new list to every table, and resume.";
+
 /// A form without fields is its own question.
 pub fn fields(visit: &Visit, form: &Form, about: &About, values: &Params, problem: Option<&Problem>) -> Response {
     let errors: Vec<_> = form.fields.iter().map(|field| field.error(problem?)).collect();
@@ -82,6 +87,9 @@ fn page(visit: &Visit, form: &Form, about: &About, values: &Params, heading: &st
             h1 { (heading) }
             p.muted { (form.effect) }
             @if let Some(warning) = &about.warning { p.notice.warn { (warning) } }
+            @if form.method == "UpdateTable" && about.settings.as_ref().is_some_and(|it| it.tournament.is_some()) {
+                p.notice.warn { (LEVELS_WARNING) }
+            }
             @for name in about.keys.iter().chain(&["request_id", "before"]) { (parts::hidden(name, values.get(name))) }
             @if values.has("sitting_out") { (parts::hidden("sitting_out", "on")) }
             (content)

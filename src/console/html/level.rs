@@ -8,13 +8,13 @@ use crate::pb;
 
 /// As in `Level 1 ends in 9:59 · next 40/80, ante 8`. Empty at a cash table.
 pub fn line(table: &pb::Table, now_us: i64) -> Markup {
-    let tournament = table.settings.as_ref().and_then(|settings| settings.tournament.as_ref());
-    let Some((level, tournament)) = table.level.as_ref().zip(tournament) else { return html! {} };
+    let Some(settings) = &table.settings else { return html! {} };
+    let Some((level, tournament)) = table.level.as_ref().zip(settings.tournament.as_ref()) else { return html! {} };
     let later = usize::try_from(level.number).ok().and_then(|done| tournament.levels.get(done..)).unwrap_or_default();
     let (name, verb) = match level.number {
         0 => ("Play".to_owned(), "starts"),
         _ if level.is_break => ("Break".to_owned(), "ends"),
-        count => (format!("Level {count}"), "ends"),
+        position => (format!("Level {}", settings.level_of_play(position)), "ends"),
     };
     html! {
         p.level {

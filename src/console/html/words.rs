@@ -70,7 +70,7 @@ pub fn game(settings: &pb::TableSettings, level: Option<&pb::CurrentLevel>) -> S
         None => stakes(settings.stakes),
         Some(level) if level.is_break => "Break".to_owned(),
         Some(level) if level.number == 0 => "Not started".to_owned(),
-        Some(level) => format!("{}, level {}", stakes(level.stakes), level.number),
+        Some(level) => format!("{}, level {}", stakes(level.stakes), settings.level_of_play(level.number)),
     };
     if level.is_some_and(|level| level.paused) { game + ", paused" } else { game }
 }

@@ -9,7 +9,7 @@ use super::histories::HandHistory;
 use crate::dealer::Dealer;
 use crate::dealer::error::DealerError;
 use crate::dealer::view::guests;
-use crate::engine::{Currencies, Micros, Seat, SeatSet, Viewer};
+use crate::engine::{Currencies, Micros, Seat, SeatSet, Tournament, Viewer};
 use crate::ledger::{HandId, TableId};
 use crate::record::{HandRecord, Sealed, Seq, Stream, TableRecord, Tip};
 use crate::store::{HandEnd, HandQuery, StoreError};
@@ -39,8 +39,9 @@ pub struct Export {
     found: VecDeque<HandEnd>,
     /// How many hands the next search finds. 0 if there are no more.
     search: u32,
-    /// A cache: each table as it was at its last exported hand. `None` if the tables are not looked up.
-    tables: Option<BTreeMap<TableId, TableAtDeal>>,
+    /// A cache: each table as it was at its last exported hand.
+    tables: BTreeMap<TableId, TableAtDeal>,
+    needs_table: fn(&HandHistory) -> bool,
     is_over: bool,
 }
 
@@ -50,6 +51,7 @@ struct TableAtDeal {
     name: Arc<str>,
     seat_count: u8,
     sitting_out: SeatSet,
+    tournament: Option<Arc<Tournament>>,
 }
 
 /// A hand of an export.
@@ -59,12 +61,15 @@ pub(crate) struct ExportedHand {
     pub seat_count: u8,
     /// Who sat out then.
     pub sitting_out: SeatSet,
+    /// Its level in a tournament, not counting breaks.
+    pub level: Option<u32>,
 }
 
 impl From<HandHistory> for ExportedHand {
-    /// A hand at a table with the most seats.
+    /// A hand at a table with the most seats, and without breaks.
     fn from(history: HandHistory) -> ExportedHand {
-        ExportedHand { history, seat_count: Seat::LAST.number(), sitting_out: SeatSet::default() }
+        let level = history.played.opening().level;
+        ExportedHand { history, seat_count: Seat::LAST.number(), sitting_out: SeatSet::default(), level }
     }
 }
 
@@ -78,9 +83,9 @@ const fn is_damage(error: &DealerError) -> bool {
 }
 
 impl Export {
-    /// Says whether the name and the seats of each hand's table are needed. They cost up to one read for each hand.
-    pub(crate) fn with_tables(self, are_needed: bool) -> Export {
-        Export { tables: are_needed.then(BTreeMap::new), ..self }
+    /// Selects the hands whose table is looked up. That costs up to one read for each hand.
+    pub(crate) fn with_tables(self, needs_table: fn(&HandHistory) -> bool) -> Export {
+        Export { needs_table, ..self }
     }
 
     /// The viewer.
@@ -102,7 +107,7 @@ impl Export {
 impl Dealer {
     /// Begins an export, or continues one from its cursor. It includes all hands that are over at its first page.
     pub fn begin_export(&self, query: HandQuery, viewer: Viewer, from: HandEnd) -> Export {
-        let (found, tables) = (VecDeque::new(), Some(BTreeMap::new()));
+        let (found, tables) = (VecDeque::new(), BTreeMap::new());
         Export {
             query,
             viewer,
@@ -112,6 +117,7 @@ impl Dealer {
             found,
             search: SEARCH.0,
             tables,
+            needs_table: |_| true,
             is_over: false,
         }
     }
@@ -192,9 +198,10 @@ impl Dealer {
         if history.hand.ended_at.is_none() {
             return Err(DealerError::Corrupt(format!("hand {id}: its last record is missing")));
         }
-        let (Some(tables), Some(first)) = (&mut export.tables, records.first()) else {
+        let Some(first) = records.first().filter(|_| (export.needs_table)(&history)) else {
             return Ok(history.into());
         };
+        let tables = &mut export.tables;
         let (table, tip) = (history.hand.table, HandRecord::decode(&first.bytes)?.start.map(|start| start.table_tip));
         let at_deal = match tables.remove(&table).filter(|cached| Some(cached.tip) == tip) {
             Some(cached) => cached,
@@ -205,8 +212,10 @@ impl Dealer {
         }
         let (table_name, seat_count, sitting_out) =
             (Arc::clone(&at_deal.name), at_deal.seat_count, at_deal.sitting_out);
+        let level = at_deal.tournament.as_ref().zip(history.played.opening().level);
+        let level = level.map(|(tournament, number)| tournament.level_of_play(number));
         tables.insert(table, at_deal);
-        Ok(ExportedHand { history: HandHistory { table_name, ..history }, seat_count, sitting_out })
+        Ok(ExportedHand { history: HandHistory { table_name, ..history }, seat_count, sitting_out, level })
     }
 
     /// A table as it was at one of its records.
@@ -219,7 +228,13 @@ impl Dealer {
         let damaged = || DealerError::Corrupt(format!("table {table}: record {} is missing or changed", tip.seq.0));
         let state = TableRecord::decode(&record.ok_or_else(damaged)?.bytes)?.state;
         let sitting_out = Seat::all().filter(|seat| state.is_away(*seat)).collect();
-        Ok(TableAtDeal { tip, name: state.settings.display_name, seat_count: state.settings.seat_count, sitting_out })
+        Ok(TableAtDeal {
+            tip,
+            name: state.settings.display_name,
+            seat_count: state.settings.seat_count,
+            sitting_out,
+            tournament: state.settings.tournament,
+        })
     }
 
     /// After a failover, the database may have lost the last exported hand, and another one can have its number.

@@ -110,6 +110,11 @@ impl Tournament {
         self.levels.get(usize::try_from(number).ok()?.checked_sub(1)?)?.stakes
     }
 
+    /// The number by which people know a level: breaks do not count.
+    pub(crate) fn level_of_play(&self, number: u32) -> u32 {
+        self.levels.iter().take(number as usize).map(|level| u32::from(level.stakes.is_some())).sum()
+    }
+
     /// The level that holds at this time. A level includes its first microsecond, but not its end.
     pub fn level_at(&self, at: Micros) -> CurrentLevel {
         match self.stops.pause_time {

@@ -32,15 +32,19 @@ pub const fn head_of_format(format: ExportFormat) -> &'static str {
 
 /// The text of each hand. They can be written to a file one after the other. PHH and `PokerStars` text cannot say that
 /// a hand was voided, so they leave out such hands. A history does not say how many seats its table had: `PokerStars`
-/// text gets eight.
+/// text gets eight. Nor does it have the schedule, so the number of a level counts breaks too.
 pub fn hands_in_format(format: ExportFormat, viewer: &Viewer, hands: Vec<HandHistory>) -> Vec<String> {
     hands.into_iter().filter_map(|history| format.write(viewer, &Currencies::default(), history.into())).collect()
 }
 
 impl ExportFormat {
-    /// Whether the text has the name and the seats of the table.
-    pub(crate) const fn describes_table(self) -> bool {
-        matches!(self, ExportFormat::Pokerstars)
+    /// Selects the hands whose text needs their table: its name, its seats or its schedule.
+    pub(crate) const fn describes_table(self) -> fn(&HandHistory) -> bool {
+        match self {
+            ExportFormat::Pokerstars => |_| true,
+            ExportFormat::Phh => |history| history.played.opening().level.is_some(),
+            _ => |_| false,
+        }
     }
 
     /// What a file of these currencies begins with.
@@ -53,15 +57,15 @@ impl ExportFormat {
 
     /// The text of a hand in a file of these currencies. `None` if the format leaves it out.
     pub(crate) fn write(self, viewer: &Viewer, currencies: &Currencies, hand: ExportedHand) -> Option<String> {
-        let ExportedHand { history, seat_count, sitting_out } = hand;
+        let ExportedHand { history, seat_count, sitting_out, level } = hand;
         match self {
             ExportFormat::Unspecified => None,
             ExportFormat::JsonLines => {
                 in_json(&hand_history(&history)).map(|json| format!("{}\n", text::for_json(&json)))
             }
-            ExportFormat::Phh => phh::write_table(&ended_hand(history, viewer)?),
+            ExportFormat::Phh => phh::write_table_at_level(&ended_hand(history, viewer)?, level),
             ExportFormat::Pokerstars => {
-                pokerstars::write_at_table(&ended_hand(history, viewer)?, seat_count, sitting_out)
+                pokerstars::write_at_table(&ended_hand(history, viewer)?, seat_count, sitting_out, level)
             }
             ExportFormat::Csv if *currencies == Currencies::All => {
                 Some(csv::write_with_currency(&ended_hand(history, viewer)?))

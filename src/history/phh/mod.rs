@@ -25,6 +25,7 @@ pub use error::{PhhError, Problem};
 pub use file::{Entry, read};
 pub(crate) use file::{Found, Hands};
 pub use write::{write, write_table};
+pub(crate) use write::{write_at_level, write_table_at_level};
 
 use crate::engine::{Card, CardSet, Deck, HouseRules, Seat, SeatSet, Street};
 use fields::Fields;

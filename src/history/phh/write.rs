@@ -12,8 +12,13 @@ use crate::text::for_json;
 
 /// The fields of a hand: a whole `.phh` file. `None` if the hand was voided, because the format cannot say so.
 ///
-/// A card that the viewer may not see is `??`.
+/// A card that the viewer may not see is `??`. A hand does not know its schedule, so `level` counts breaks too.
 pub fn write(ended: &EndedHand) -> Option<String> {
+    write_at_level(ended, ended.hand.opening().level)
+}
+
+/// As [`write()`], with this level of play.
+pub(crate) fn write_at_level(ended: &EndedHand, level: Option<u32>) -> Option<String> {
     if ended.is_voided() {
         return None;
     }
@@ -55,7 +60,7 @@ pub fn write(ended: &EndedHand) -> Option<String> {
     );
     let opening = hand.opening();
     // Writing to a string cannot fail.
-    if let Some(level) = opening.level {
+    if let Some(level) = level {
         let _ = writeln!(text, "level = {level}");
     }
     // The field `currency` is only for codes of ISO 4217.
@@ -74,7 +79,12 @@ pub fn write(ended: &EndedHand) -> Option<String> {
 
 /// The same hand for a `.phhs` file, which has a table for each hand. The name of the table is the id of the hand.
 pub fn write_table(ended: &EndedHand) -> Option<String> {
-    Some(format!("[{}]\n{}\n", ended.id, write(ended)?))
+    write_table_at_level(ended, ended.hand.opening().level)
+}
+
+/// As [`write_table`], with this level of play.
+pub(crate) fn write_table_at_level(ended: &EndedHand, level: Option<u32>) -> Option<String> {
+    Some(format!("[{}]\n{}\n", ended.id, write_at_level(ended, level)?))
 }
 
 fn array<T: Into<Value>>(values: impl Iterator<Item = T>) -> String {

@@ -8,11 +8,11 @@ use crate::history::EndedHand;
 use crate::history::times::new_york;
 
 /// Writes both lines. The currency stands at the end, where trackers do not look.
-pub(super) fn write(ended: &EndedHand, seat_count: u8) -> String {
+pub(super) fn write(ended: &EndedHand, seat_count: u8, level: Option<u32>) -> String {
     let (opening, stakes) = (ended.hand.opening(), ended.hand.stakes());
     let bets = format!("{}/{}", amount(ended, stakes.small_bet()), amount(ended, stakes.big_bet()));
     let (currency, table) = (&opening.currency, names::table(ended));
-    let (game, table) = match opening.level {
+    let (game, table) = match level {
         Some(level) => {
             let number = tournament_number(currency);
             // Trackers take only the word after the number for the table.

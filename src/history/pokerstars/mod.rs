@@ -15,17 +15,23 @@ use crate::ledger::HandId;
 
 /// The hand as text, with the empty lines that end it. `None` if it was voided, because trackers would count it.
 ///
-/// The table is written with eight seats, and as if nobody sat out at the deal.
+/// The table is written with eight seats, and as if nobody sat out at the deal. A hand does not know its
+/// schedule, so the number of its level counts breaks too.
 pub fn write(ended: &EndedHand) -> Option<String> {
-    write_at_table(ended, Seat::LAST.number(), SeatSet::default())
+    write_at_table(ended, Seat::LAST.number(), SeatSet::default(), ended.hand.opening().level)
 }
 
-/// As [`write()`], for a table with this number of seats, where these sat out at the deal.
-pub(crate) fn write_at_table(ended: &EndedHand, seat_count: u8, sitting_out: SeatSet) -> Option<String> {
+/// As [`write()`], for a table with this number of seats and this level of play, where these sat out at the deal.
+pub(crate) fn write_at_table(
+    ended: &EndedHand,
+    seat_count: u8,
+    sitting_out: SeatSet,
+    level: Option<u32>,
+) -> Option<String> {
     if ended.is_voided() {
         return None;
     }
-    let mut text = head::write(ended, seat_count);
+    let mut text = head::write(ended, seat_count, level);
     let names = names::players(ended);
     for (seat, _) in ended.players() {
         let player = &names[seat];

@@ -187,7 +187,7 @@ async fn export(dealer: &Dealer, url: &DatabaseUrl, args: &ExportArgs) -> anyhow
         for (end, hand) in hands {
             let text = match hand {
                 Ok(hand) if matches!(output, Output::Folder { .. }) => {
-                    ended_hand(hand.history, &viewer).as_ref().and_then(phh::write)
+                    ended_hand(hand.history, &viewer).and_then(|ended| phh::write_at_level(&ended, hand.level))
                 }
                 Ok(hand) => format.write(&viewer, export.currencies(), hand),
                 Err(error) => {

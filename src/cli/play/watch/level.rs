@@ -10,30 +10,31 @@ use crate::record::Micros;
 /// As in `Level 3. A break begins at 2027-01-31 20:15:00 UTC.` `None` at a cash table.
 pub(super) fn in_words(table: &pb::Table) -> Option<String> {
     let level = table.level.as_ref()?;
+    let number = table.settings.as_ref().map_or(level.number, |settings| settings.level_of_play(level.number));
     if level.paused {
-        return Some(in_pause(level));
+        return Some(in_pause(level, number));
     }
     let next_time = level.next_level_time.and_then(|time| Timestamp::from_second(time.seconds).ok());
-    let Some(next_time) = next_time else { return Some(format!("Level {}, the last one.", level.number)) };
+    let Some(next_time) = next_time else { return Some(format!("Level {number}, the last one.")) };
     let at = next_time.strftime("%Y-%m-%d %H:%M:%S UTC");
     let next = match after(table, level) {
         Some(next) if next.stakes.is_none() => "A break".to_owned(),
-        _ => format!("Level {}", level.number.saturating_add(1)),
+        _ => format!("Level {}", number.saturating_add(1)),
     };
     Some(match level.number {
         0 => format!("The tournament starts at {at}."),
         _ if level.is_break => format!("Break. {next} begins at {at}."),
-        number => format!("Level {number}. {next} begins at {at}."),
+        _ => format!("Level {number}. {next} begins at {at}."),
     })
 }
 
-fn in_pause(level: &pb::CurrentLevel) -> String {
+fn in_pause(level: &pb::CurrentLevel, number: i32) -> String {
     let left = level.time_left.map(|left| format!("{}:{:02}", left.seconds / 60, left.seconds % 60));
     match (level.number, left) {
         (0, _) => "Paused before the start.".to_owned(),
         (_, Some(left)) if level.is_break => format!("Paused. The break has {left} left."),
-        (number, Some(left)) => format!("Paused. Level {number} has {left} left."),
-        (number, None) => format!("Paused. Level {number}, the last one."),
+        (_, Some(left)) => format!("Paused. Level {number} has {left} left."),
+        (_, None) => format!("Paused. Level {number}, the last one."),
     }
 }
 
@@ -88,8 +89,8 @@ mod tests {
         let cases = [
             (599, "The tournament starts at 1970-01-01 00:10:00 UTC."),
             (600, "Level 1. A break begins at 1970-01-01 00:11:00 UTC."),
-            (719, "Break. Level 3 begins at 1970-01-01 00:12:00 UTC."),
-            (9999, "Level 3, the last one."),
+            (719, "Break. Level 2 begins at 1970-01-01 00:12:00 UTC."),
+            (9999, "Level 2, the last one."),
         ];
         for (second, expected) in cases {
             let mut table = before.clone();

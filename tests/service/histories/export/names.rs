@@ -99,3 +99,18 @@ async fn another_currency_is_named_and_is_no_dollars() {
         assert_eq!((&json["hand"]["currency"], &json["hand"]["tournamentLevel"]), (&json!("cup"), &level));
     }
 }
+
+#[tokio::test(flavor = "multi_thread")]
+async fn breaks_do_not_count_as_levels() {
+    let (ground, stakes) = (Ground::file(), Some(settings().stakes));
+    let levels = [None, stakes, None, None, stakes].map(|stakes| Level { stakes, length_ms: 1000 });
+    let tournament = Some(Arc::new(Tournament::new(Micros(1_000_000), levels.into()).expect("a schedule")));
+    let currency = Currency::new("cup").expect("a currency");
+    let mut settings = TableSettings { currency, tournament, ..settings().into() };
+    settings.hand.clock.time_to_act_ms = AN_HOUR;
+    play(&ground, settings, &["", ""]).await;
+    let cases = [("pokerstars", "Level II (10/20)"), ("phh", "\nlevel = 2\n"), ("json", "\"tournamentLevel\":5")];
+    for (format, expected) in cases {
+        has(&exported(&ground, format, &["--currency", "cup"]), &[expected]);
+    }
+}
