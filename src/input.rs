@@ -1,8 +1,13 @@
 //! Reads the small files that users name. Each has a limit, so a wrong file, a pipe or a device is refused quickly.
+//! Text may be in UTF-8 or UTF-16, with or without a byte order mark.
 
 use std::fs::File;
 use std::io::{self, ErrorKind, Read};
 use std::path::Path;
+
+use zeroize::Zeroizing;
+
+const BYTE_ORDER_MARK: &[u8] = "\u{feff}".as_bytes();
 
 /// The limit for keys, key sets, tokens and certificates, in KiB. A bundle of all public authorities has about 250.
 const MAX_KIB: usize = 4 * 1024;
@@ -21,12 +26,56 @@ pub(crate) fn read_up_to(path: &Path, max_kib: usize) -> io::Result<Vec<u8>> {
     Ok(bytes)
 }
 
-/// Reads a file with keys, tokens or certificates.
-pub(crate) fn read(path: impl AsRef<Path>) -> io::Result<Vec<u8>> {
+/// Reads a file without decoding it, for a format that is binary or has its own rules for encodings.
+pub(crate) fn read_raw(path: impl AsRef<Path>) -> io::Result<Vec<u8>> {
     read_up_to(path.as_ref(), MAX_KIB)
 }
 
-/// The same for a file that must be text.
+/// Reads a text file with keys, passwords or certificates, and [decodes](decode) it.
+pub(crate) fn read(path: impl AsRef<Path>) -> io::Result<Vec<u8>> {
+    decode(read_raw(path)?)
+}
+
+/// The same for a file that must be valid Unicode.
 pub(crate) fn read_text(path: impl AsRef<Path>) -> io::Result<String> {
-    String::from_utf8(read(path)?).map_err(|_| io::Error::new(ErrorKind::InvalidData, "expected text in UTF-8"))
+    decode_text(read_raw(path)?)
+}
+
+/// As [`decode`], but refuses other encodings.
+pub(crate) fn decode_text(bytes: Vec<u8>) -> io::Result<String> {
+    String::from_utf8(decode(bytes)?).map_err(|_| not_unicode())
+}
+
+/// Converts UTF-16 to UTF-8, and removes byte order marks. All other bytes stay, because a password or a comment can be
+/// in any encoding. Line ends stay too: every parser accepts CRLF.
+pub(crate) fn decode(bytes: Vec<u8>) -> io::Result<Vec<u8>> {
+    let bytes = Zeroizing::new(bytes);
+    // Without a mark, the zero byte of an ASCII character shows the byte order.
+    let bytes = match bytes[..] {
+        [0xff, 0xfe, ..] | [1..=0x7f, 0, ..] => from_utf16(&bytes, u16::from_le_bytes)?,
+        [0xfe, 0xff, ..] | [0, 1..=0x7f, ..] => from_utf16(&bytes, u16::from_be_bytes)?,
+        _ => bytes,
+    };
+    let mut text = Vec::with_capacity(bytes.len());
+    // Concatenated files, such as a certificate chain, have a mark at the start of each part.
+    for mut line in bytes.split_inclusive(|byte| *byte == b'\n') {
+        while let Some(rest) = line.strip_prefix(BYTE_ORDER_MARK) {
+            line = rest;
+        }
+        text.extend_from_slice(line);
+    }
+    Ok(text)
+}
+
+fn from_utf16(bytes: &[u8], unit: fn([u8; 2]) -> u16) -> io::Result<Zeroizing<Vec<u8>>> {
+    let (pairs, []) = bytes.as_chunks() else { return Err(not_unicode()) };
+    let mut text = Zeroizing::new(Vec::with_capacity(3 * pairs.len()));
+    for letter in char::decode_utf16(pairs.iter().copied().map(unit)) {
+        text.extend_from_slice(letter.map_err(|_| not_unicode())?.encode_utf8(&mut [0; 4]).as_bytes());
+    }
+    Ok(text)
+}
+
+fn not_unicode() -> io::Error {
+    io::Error::new(ErrorKind::InvalidData, "expected text in UTF-8 or UTF-16")
 }

@@ -30,6 +30,7 @@ export function baseUrl(address: string): string {
 async function authorize(source?: Token): Promise<Metadata> {
   if (source === undefined) return {};
   const token = (typeof source === "function" ? await source() : source).trim();
+  if (token.includes("\0")) throw new TypeError("the token seems to come from a file in UTF-16: save it as UTF-8");
   if (!/^[!-~]+$/.test(token)) throw new TypeError("the token must be one word of ASCII characters, without 'Bearer'");
   return { authorization: `Bearer ${token}` };
 }

@@ -59,7 +59,8 @@ impl Interceptor for Bearer {
 
 fn read(file: &Path) -> Header {
     let text = input::read_text(file).map_err(|error| format!("token file {}: {error}", file.display()))?;
-    to_header(text.trim()).map_err(|why| format!("token file {}: {why}", file.display()))
+    let header = Some(text.trim()).filter(|token| token.is_ascii()).and_then(|token| to_header(token).ok());
+    header.ok_or_else(|| format!("token file {}: expected only the token, as one line of ASCII", file.display()))
 }
 
 fn to_header(token: &str) -> Header {

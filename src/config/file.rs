@@ -14,7 +14,8 @@ const MAX_KIB: usize = 256;
 /// The text of a file with options.
 pub(crate) fn load_file(path: &Path) -> io::Result<String> {
     let bytes = input::read_up_to(path, MAX_KIB)?;
-    String::from_utf8(bytes).map_err(|_| io::Error::other("it is not UTF-8; expected a TOML file with options"))
+    input::decode_text(bytes)
+        .map_err(|_| io::Error::other("it is not UTF-8 or UTF-16; expected a TOML file with options"))
 }
 
 /// An option in the file.

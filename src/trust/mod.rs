@@ -9,6 +9,8 @@ use rustls_pki_types::pem::PemObject;
 use rustls_pki_types::{CertificateDer, TrustAnchor};
 use tokio_rustls::rustls::RootCertStore;
 
+use crate::input;
+
 pub(crate) use verifier::Verifier;
 
 /// What to do about a signature that OpenSSL can check, but rustls cannot.
@@ -23,9 +25,7 @@ const BUNDLE: &str = "/etc/ssl/cert.pem";
 pub(crate) fn authorities() -> Result<Vec<CertificateDer<'static>>, String> {
     let variables = ["SSL_CERT_FILE", "SSL_CERT_DIR"];
     let path_in = |name| std::env::var_os(name).filter(|path| !path.is_empty()).map(PathBuf::from);
-    // With one of the variables, even an empty one, this reads nothing else.
-    let mut all = load_native_certs().certs;
-    all.extend(read(path_in(variables[0]).as_deref()));
+    let mut all = native();
     match variables.map(path_in) {
         [Some(file), _] if all.is_empty() => {
             return Err(format!(
@@ -46,11 +46,25 @@ pub(crate) fn authorities() -> Result<Vec<CertificateDer<'static>>, String> {
     if all.is_empty() { Err(verifier::NO_ROOTS.to_owned()) } else { Ok(all) }
 }
 
-/// The certificates in a PEM file. Unlike `load_native_certs`, this skips a byte order mark, as OpenSSL does.
+/// The authorities in `SSL_CERT_FILE` and `SSL_CERT_DIR`. Those of the system if neither is set, not even empty.
+pub(crate) fn native() -> Vec<CertificateDer<'static>> {
+    let mut all = load_native_certs().certs;
+    // `load_native_certs` misses certificates in UTF-16 or after a byte order mark, so the files are read again.
+    let folders = std::env::var_os("SSL_CERT_DIR").unwrap_or_default();
+    let entries = std::env::split_paths(&folders).filter_map(|folder| folder.read_dir().ok()).flatten().flatten();
+    let files = entries.map(|entry| entry.path()).filter(|path| path.is_file());
+    for file in files.chain(std::env::var_os("SSL_CERT_FILE").map(PathBuf::from)) {
+        all.extend(read(Some(&file)));
+    }
+    all.sort_unstable_by(|one, other| one[..].cmp(other));
+    all.dedup();
+    all
+}
+
+/// The certificates in a PEM file.
 fn read(file: Option<&Path>) -> Vec<CertificateDer<'static>> {
-    let bytes = file.and_then(|file| std::fs::read(file).ok()).unwrap_or_default();
-    let text = String::from_utf8_lossy(&bytes).replace('\u{FEFF}', "");
-    CertificateDer::pem_slice_iter(text.as_bytes()).map_while(Result::ok).collect()
+    let pem = file.and_then(|file| std::fs::read(file).and_then(input::decode).ok()).unwrap_or_default();
+    CertificateDer::pem_slice_iter(&pem).map_while(Result::ok).collect()
 }
 
 /// The [`authorities`] for a client that takes no [`Verifier`].

@@ -30,7 +30,7 @@ impl Secrets {
 
     fn parse(text: &str) -> anyhow::Result<Secrets> {
         let mut keys = Vec::new();
-        for (number, line) in (1_u32..).zip(text.trim_start_matches('\u{feff}').lines().map(str::trim)) {
+        for (number, line) in (1_u32..).zip(text.lines().map(str::trim)) {
             if !line.is_empty() && !line.starts_with('#') {
                 keys.push(key(line).with_context(|| format!("line {number}: {EXPECTED}"))?);
             }

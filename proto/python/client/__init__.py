@@ -7,5 +7,6 @@ from .errors import RazzError
 from .methods import Client
 from .reasons import Reason
 from .receipts import Receipt
+from .text_files import read_pem, read_text
 
-__all__ = ["AsyncClient", "AsyncStream", "Client", "RazzError", "Reason", "Receipt", "Stream"]
+__all__ = ["AsyncClient", "AsyncStream", "Client", "RazzError", "Reason", "Receipt", "Stream", "read_pem", "read_text"]

@@ -72,7 +72,7 @@ class Link(Generic[Channel]):
         self.closed = Event()
 
     def use_token(self, token: str) -> Headers:
-        token = token.strip()
+        token = token.lstrip("\ufeff").strip()
         if not re.fullmatch(r"[!-~]+", token):
             raise ValueError("the token must be one word of ASCII characters, without 'Bearer'")
         headers = self.headers = (("authorization", f"Bearer {token}"),)

@@ -38,7 +38,7 @@ fn read(value: &str) -> Result<Vec<Verifier>, String> {
         Ok(keys) => Ok(keys),
         Err(why) if !Path::new(value).exists() => Err(format!("{why}. There is no such file either")),
         Err(_) => {
-            let file = input::read(value).map_err(|error| format!("file {value}: {error}"))?;
+            let file = input::read_raw(value).map_err(|error| format!("file {value}: {error}"))?;
             saved::verifier_keys(&saved::text(&file)).map_err(|why| format!("file {value}: {why}"))
         }
     }
@@ -46,7 +46,7 @@ fn read(value: &str) -> Result<Vec<Verifier>, String> {
 
 /// The text of a file with verifier keys. Empty if there is no file.
 pub(in crate::cli) fn text_if_any(path: &Path) -> io::Result<String> {
-    match input::read(path) {
+    match input::read_raw(path) {
         Err(error) if error.kind() == ErrorKind::NotFound => Ok(String::new()),
         read => Ok(saved::text(&read?).to_string()),
     }

@@ -80,7 +80,7 @@ fn new_key(path: &Path) -> anyhow::Result<u8> {
 /// Reads the file with a player's secret key.
 pub(super) fn read_secret(path: &Path) -> anyhow::Result<CardSecret> {
     let context = || format!("key file {}", path.display());
-    let text = saved::text(&Zeroizing::new(input::read(path).with_context(context)?));
+    let text = saved::text(&Zeroizing::new(input::read_raw(path).with_context(context)?));
     let bytes = from_hex(text.trim()).filter(|bytes| bytes.len() == 32);
     let bytes =
         Zeroizing::new(bytes.with_context(|| format!("{}: expected 64 lower-case hexadecimal digits", context()))?);

@@ -68,7 +68,7 @@ pub(super) fn list(folder: &Path) -> io::Result<Vec<PathBuf>> {
 /// Each checkpoint in a file, or what is wrong with it. Never empty. No signature is checked.
 pub(super) fn read(path: &Path) -> Vec<anyhow::Result<Kept>> {
     let kept = |Restored { checkpoint, note }| Kept { checkpoint, note, path: path.to_owned() };
-    match input::read(path) {
+    match input::read_raw(path) {
         Ok(bytes) => saved::checkpoints(&saved::text(&bytes)).into_iter().map(|found| Ok(kept(found?))).collect(),
         Err(error) => vec![Err(error.into())],
     }

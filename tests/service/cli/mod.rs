@@ -1,6 +1,7 @@
 //! The command `razz-dealer`, run as a process.
 
 mod cut;
+mod encodings;
 mod endless;
 mod load;
 mod office;

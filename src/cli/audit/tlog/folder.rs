@@ -110,7 +110,7 @@ impl Folder {
     /// Adds a checkpoint. A file that somebody else has put under its name stays: it may prove a fork.
     pub fn keep(&self, checkpoint: Checkpoint, note: &str) -> anyhow::Result<Kept> {
         let mut path = self.checkpoint_path(checkpoint.head().size);
-        if path.exists() && !input::read(&path).is_ok_and(|there| there == note.as_bytes()) {
+        if path.exists() && !input::read_raw(&path).is_ok_and(|there| there == note.as_bytes()) {
             path.set_extension(format!("{}.{EXTENSION}", hex::encode(&checkpoint.head().root.0[..8])));
         }
         write(&path, note)?;

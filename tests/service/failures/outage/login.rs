@@ -36,7 +36,7 @@ impl Server {
         self.cluster.start_again();
     }
 
-    fn write_private(&self, name: &str, text: &[u8]) {
+    pub(super) fn write_private(&self, name: &str, text: &[u8]) {
         std::fs::write(self.path(name), text).expect("a file");
         std::fs::set_permissions(self.path(name), PermissionsExt::from_mode(0o600)).expect("private");
     }

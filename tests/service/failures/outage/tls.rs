@@ -166,7 +166,14 @@ async fn the_login_is_the_one_that_the_url_demands() {
     std::fs::write(server.path("passwords"), "# none\nother:*:*:*:wrong\n127.0.0.1:*:*:secret:a+b\\#c\n")
         .expect("a file");
     std::fs::set_permissions(server.path("passwords"), PermissionsExt::from_mode(0o600)).expect("private");
+    for name in ["passwords", "ca.crt", "holder.crt", "holder.key"] {
+        let text = std::fs::read_to_string(server.path(name)).expect("a file").replace('\n', "\r\n");
+        let utf16: Vec<u8> = format!("\u{feff}{text}").encode_utf16().flat_map(u16::to_le_bytes).collect();
+        server.write_private(&format!("wide-{name}"), &utf16);
+    }
     server.check(&[
+        ("holder@127.0.0.1?sslcert=wide-holder.crt&sslkey=wide-holder.key&sslrootcert=wide-ca.crt", ""),
+        ("secret@127.0.0.1?passfile=wide-passwords&sslrootcert=system SSL_CERT_FILE=wide-ca.crt", ""),
         ("holder@127.0.0.1?sslcert=holder.crt&sslkey=holder.key", ""),
         ("holder@127.0.0.1?sslmode=verify-full&sslrootcert=ca.crt HOME=holder", ""),
         ("holder@127.0.0.1?sslcertmode=disable HOME=holder", "client certificate"),

@@ -13,7 +13,7 @@ use tokio_rustls::rustls::{ClientConfig, Error, InconsistentKeys, SupportedProto
 
 use crate::input;
 use crate::postgres_url::Parameters;
-use crate::trust::Verifier;
+use crate::trust::{self, Verifier};
 
 /// Who may have signed the certificate of the server.
 #[derive(Clone)]
@@ -91,7 +91,7 @@ impl Tls {
         let provider = Arc::new(ring::default_provider());
         let roots = match &self.roots {
             Roots::Any => None,
-            Roots::Public | Roots::System => Some(rustls_native_certs::load_native_certs().certs),
+            Roots::Public | Roots::System => Some(trust::native()),
             Roots::File(path) => Some(read_all("sslrootcert", path)?),
         };
         let revoked = self.revoked.as_ref().map(|path| read_all::<CertificateRevocationListDer>("sslcrl", path));
@@ -112,7 +112,9 @@ impl Tls {
 /// The certificate of the client. It may have version 1, because only the server has to read it.
 fn identity(provider: &CryptoProvider, certificate: &Path, key: &Path) -> Result<Arc<SingleCertAndKey>, String> {
     let (chain, key): (Vec<CertificateDer<'static>>, _) = (read_all("sslcert", certificate)?, read("sslkey", key)?);
-    let key = PrivateKeyDer::from_pem_slice(&key).ok().or_else(|| PrivateKeyDer::try_from(key).ok());
+    // A key in DER is binary, and must not be decoded.
+    let pem = input::decode(key.clone()).unwrap_or_default();
+    let key = PrivateKeyDer::from_pem_slice(&pem).ok().or_else(|| PrivateKeyDer::try_from(key).ok());
     let key = key.and_then(|key| provider.key_provider.load_private_key(key).ok());
     let key = key.ok_or("sslkey has no usable key. If it is encrypted, decrypt it with `openssl pkey`")?;
     let certified = CertifiedKey::new(chain, key);
@@ -128,11 +130,12 @@ fn read(parameter: &str, path: &Path) -> Result<Vec<u8>, String> {
     if text.contains("-----BEGIN") {
         return Ok(text.as_bytes().to_vec());
     }
-    input::read(path).map_err(|error| format!("{parameter} {text}: {error}"))
+    input::read_raw(path).map_err(|error| format!("{parameter} {text}: {error}"))
 }
 
 fn read_all<T: PemObject>(parameter: &str, path: &Path) -> Result<Vec<T>, String> {
-    let all = T::pem_slice_iter(&read(parameter, path)?).collect::<Result<Vec<T>, _>>().unwrap_or_default();
+    let pem = input::decode(read(parameter, path)?).unwrap_or_default();
+    let all = T::pem_slice_iter(&pem).collect::<Result<Vec<T>, _>>().unwrap_or_default();
     if all.is_empty() {
         Err(format!("the file in {parameter} is not in the PEM format, or of another kind"))
     } else {
