@@ -37,7 +37,7 @@ impl Room {
         let folder = tempfile::tempdir().expect("a folder");
         let run = |line: &str| Running::spawn(command_in(folder.path(), line)).ended(PATIENCE).out;
         run("tokens new-key key.pem --jwks keys.json");
-        for (name, role) in [("lobby", "platform --role cashier"), ("player-1", "player")] {
+        for (name, role) in [("lobby", "platform --role cashier --role operator"), ("player-1", "player")] {
             let token = run(&format!("tokens issue --key key.pem --role {role} --name {name} --days 1"));
             fs::write(folder.path().join(name), token).expect("a token");
         }
