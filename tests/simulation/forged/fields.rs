@@ -13,7 +13,7 @@ use super::{Forgery, Original};
 
 const DESCRIPTORS: &[u8] = include_bytes!(concat!(env!("OUT_DIR"), "/record_descriptor.bin"));
 const PACKAGE: &str = "razz.record.v1";
-const MANUAL: &str = "docs/audit/signed-fields.md";
+const MANUAL: &str = "docs/audit/evidence-format.md";
 
 /// A message with one changed field.
 struct Change {
