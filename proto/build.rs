@@ -16,6 +16,7 @@ const ADDED_CALLS: &[&str] = &[
     "cut",
     "list_results",
     "list_quick_losses",
+    "list_table_changes",
 ];
 
 fn main() -> Result<(), Box<dyn Error>> {
@@ -31,7 +32,10 @@ fn main() -> Result<(), Box<dyn Error>> {
     let api = compiler(names.iter().map(|name| Path::new(API).join(name)))?;
     // For reflection. What is stored is not part of the API.
     std::fs::write(out.join("razz_descriptor.bin"), api.encode_file_descriptor_set())?;
-    tonic_prost_build::configure().compile_fds(api.file_descriptor_set())?;
+    // The released type has these traits, which prost does not derive for a message with a list of messages.
+    tonic_prost_build::configure()
+        .type_attribute(".razz.dealer.v1.GameEvent", "#[derive(Eq, Hash)]")
+        .compile_fds(api.file_descriptor_set())?;
     add_default_methods(&out.join("razz.dealer.v1.rs"))?;
     let records = compiler([PathBuf::from("razz/record/v1/record.proto")])?;
     // For the test that changes every field of every record.

@@ -90,6 +90,10 @@ enum Command {
     Hands(Box<office::lists::HandsArgs>),
     /// List the wallets and their balances.
     Wallets(Box<office::lists::WalletsArgs>),
+    /// List the deposits, withdrawals, buy-ins and cash-outs of a player or a table, and who made them.
+    Transfers(Box<office::lists::TransfersArgs>),
+    /// List who changed the seats and settings of a table, newest first.
+    TableHistory(Box<office::lists::TableHistoryArgs>),
     /// Report the rake, sessions, pairs of players, suspicious pairs, or the books.
     #[command(subcommand)]
     Report(Box<office::report::Report>),
@@ -227,6 +231,8 @@ async fn dispatch(cli: Cli) -> anyhow::Result<u8> {
         Command::Tables(args) => Box::pin(office::lists::tables(&args)).await?,
         Command::Hands(args) => Box::pin(office::lists::hands(&args)).await?,
         Command::Wallets(args) => Box::pin(office::lists::wallets(&args)).await?,
+        Command::Transfers(args) => Box::pin(office::lists::transfers(&args)).await?,
+        Command::TableHistory(args) => Box::pin(office::lists::table_history(&args)).await?,
         Command::Report(report) => Box::pin(office::report::run(&report)).await?,
         Command::Evidence(args) => signals::run_until_signal(Box::pin(audit::evidence::run(&args))).await?,
         Command::Openings(args) => Box::pin(audit::openings::run(&args)).await?,

@@ -11,7 +11,7 @@ use hyper::{Method, Request};
 use super::http::{self, Answer, Params, Response};
 use super::pages::{
     audit, csv, downloads, hand, hands, live, pairs, play, player, results, room, search, sign_in, staff, table,
-    wallets,
+    table_history, wallets,
 };
 use super::visit::Visit;
 use super::{Console, assets, forms, guard, layout};
@@ -61,6 +61,7 @@ fn route(visit: &Arc<Visit>, is_post: bool) -> BoxFuture<'_, Answer> {
         (GET, ["search"]) => search::page(visit).boxed(),
         (GET, &["tables", id]) => table::page(visit, id).boxed(),
         (GET, &["tables", id, "events"]) => live::events(visit, id).boxed(),
+        (GET, &["tables", id, "history"]) => table_history::page(visit, id).boxed(),
         (POST, &["tables", id, "play"]) => play::submit(visit, id).boxed(),
         (GET, ["hands"]) => hands::page(visit).boxed(),
         (GET, &["hands", id]) => hand::page(visit, id).boxed(),

@@ -17,6 +17,7 @@ const MANAGERS: &[Role] = &[Platform, TableManager];
 const METHODS: &[(&str, Kind, &[Role])] = &[
     ("AuditService/GetHandRecords", List, &[Auditor]),
     ("AuditService/ListDeckOpenings", List, &[Auditor]),
+    ("AuditService/ListTableChanges", List, &[Auditor, Operator]),
     ("AuditService/OpenDeck", Unary, &[Auditor]),
     ("AuditService/Reconcile", Report, &[Auditor, Operator]),
     ("DealerService/Act", Unary, &[Platform, Player]),

@@ -1,6 +1,7 @@
 //! The lists of the office, which the command line prints and the console saves. A cell has a type, so text is always
 //! escaped, and a number never is.
 
+pub(crate) mod actors;
 pub(crate) mod records;
 pub(crate) mod reports;
 

@@ -1,7 +1,7 @@
 //! The columns of what the dealer has recorded.
 
 use super::Cell::{self, Absent, Currency, Ids, Integer, TableName};
-use super::{Column, detail, shown};
+use super::{Column, actors, detail, shown};
 use crate::pb;
 
 pub(crate) const TABLES: &[Column<(pb::TableSettings, pb::TableSummary)>] = &[
@@ -60,18 +60,38 @@ pub(crate) const STAFF_RECORDS: &[Column<pb::StaffRecord>] = &[
 ];
 
 pub(crate) const TRANSFERS: &[Column<pb::Transfer>] = &[
-    detail("player_id", |transfer| Cell::text(&transfer.player_id)),
-    detail("currency", |transfer| Currency(transfer.currency.clone())),
+    shown("player_id", "Player", |transfer| Cell::text(&transfer.player_id)),
+    shown("currency", "Currency", |transfer| Currency(transfer.currency.clone())),
     detail("seq", |transfer| Integer(transfer.seq.into())),
-    detail("time", |transfer| Cell::time(transfer.time)),
-    detail("type", |transfer| {
+    shown("time", "Time", |transfer| Cell::time(transfer.time)),
+    shown("type", "Type", |transfer| {
         Cell::Text(transfer.r#type().as_str_name().trim_start_matches("TRANSFER_TYPE_").to_lowercase())
     }),
-    detail("amount", |transfer| Integer(transfer.amount)),
-    detail("balance", |transfer| Integer(transfer.balance)),
+    shown("amount", "Amount", |transfer| Integer(transfer.amount)),
+    shown("balance", "Balance", |transfer| Integer(transfer.balance)),
     detail("table_id", |transfer| Cell::text(&transfer.table_id)),
-    detail("table_name", |transfer| TableName(transfer.table_id.clone())),
-    detail("reference", |transfer| Cell::text(&transfer.reference)),
+    shown("table_name", "Table", |transfer| TableName(transfer.table_id.clone())),
+    shown("reference", "Reference", |transfer| Cell::text(&transfer.reference)),
+    detail("request_id", |transfer| Cell::text(&transfer.request_id)),
+    detail("actor_type", |transfer| transfer.actor.as_ref().map_or(Absent, actor_type)),
+    detail("actor_name", |transfer| transfer.actor.as_ref().map_or(Absent, |actor| Cell::text(&actor.name))),
+    shown("by", "By", |transfer| transfer.actor.as_ref().map(actors::describe).map_or(Absent, Cell::Text)),
+];
+
+/// The released columns of the console's `transfers.csv`, which end with `reference`.
+pub(crate) const TRANSFERS_WITHOUT_ACTORS: &[Column<pb::Transfer>] = TRANSFERS.split_at(10).0;
+
+pub(crate) const TABLE_CHANGES: &[Column<pb::TableChange>] = &[
+    detail("seq", |change| Integer(change.seq.into())),
+    shown("time", "Time", |change| Cell::time(change.time)),
+    shown("type", "Change", |change| Cell::Text(change_type(change))),
+    shown("player_id", "Player", |change| Cell::text(&change.player_id)),
+    shown("chips", "Chips", |change| Integer(change.chips)),
+    detail("request_id", |change| Cell::text(&change.request_id)),
+    detail("actor_type", |change| change.actor.as_ref().map_or(Absent, actor_type)),
+    detail("actor_name", |change| change.actor.as_ref().map_or(Absent, |actor| Cell::text(&actor.name))),
+    shown("by", "By", |change| change.actor.as_ref().map(actors::describe).map_or(Absent, Cell::Text)),
+    shown("details", "Details", |change| Cell::Text(change_details(change))),
 ];
 
 pub(crate) const DECK_OPENINGS: &[Column<pb::DeckOpening>] = &[
@@ -85,6 +105,25 @@ pub(crate) const DECK_OPENINGS: &[Column<pb::DeckOpening>] = &[
     detail("reason", |opening| Cell::text(&opening.reason)),
     detail("quiet", |opening| Cell::Text(opening.quiet.to_string())),
 ];
+
+pub(crate) fn change_type(change: &pb::TableChange) -> String {
+    change.r#type().as_str_name().trim_start_matches("TABLE_CHANGE_TYPE_").to_lowercase()
+}
+
+pub(crate) fn change_details(change: &pb::TableChange) -> String {
+    let mut details = change.changed_settings.clone();
+    if change.leave_reason() != pb::LeaveReason::Unspecified {
+        details.push(change.leave_reason().as_str_name().trim_start_matches("LEAVE_REASON_").to_lowercase());
+    }
+    details.extend((change.hand_number > 0).then(|| format!("hand {}", change.hand_number)));
+    let flags = [(change.plays_on, "plays on"), (change.sitting_out, "sitting out"), (change.quiet, "quiet")];
+    details.extend(flags.into_iter().filter(|(is_set, _)| *is_set).map(|(_, words)| words.to_owned()));
+    details.join("; ")
+}
+
+fn actor_type(actor: &pb::Actor) -> Cell {
+    Cell::Text(actor.r#type().as_str_name().trim_start_matches("ACTOR_TYPE_").to_lowercase())
+}
 
 fn table_status(table: &pb::TableSummary) -> &'static str {
     match table.status() {

@@ -12,7 +12,7 @@ use crate::tlog::feed::{Content, Entry};
 pub(super) fn entry(batch: &mut Batch, entry: &Entry) {
     let index = entry.index();
     match &entry.content {
-        Content::Hand(played, events) if !matches!(played.hand.outcome(), Some(Outcome::Voided(_))) => {
+        Content::Hand(played, events, _) if !matches!(played.hand.outcome(), Some(Outcome::Voided(_))) => {
             let (start, facts) = (played.start, Facts::of(&played.hand, events));
             let stamp = Stamp { index, at: played.log.at, table: start.table, table_seq: start.table_tip.seq };
             hand(batch, &played.hand.opening().currency, stamp, played.log.id, played.hand.number(), &facts);

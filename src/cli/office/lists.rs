@@ -1,12 +1,14 @@
-//! `razz-dealer tables`, `hands` and `wallets`.
+//! `razz-dealer tables`, `hands`, `wallets`, `transfers` and `table-history`.
 
+use jiff::tz::TimeZone;
 use uuid::Uuid;
 
 use super::names::TableNames;
 use super::options::{CurrencyArgs, ListArgs, PeriodArgs};
 use super::printer::Frame;
-use super::service::ServiceArgs;
-use crate::cli::args::parse_player;
+use super::service::{Service, ServiceArgs};
+use crate::cli::args::{parse_player, zone};
+use crate::client::Failed;
 use crate::engine::PlayerId;
 use crate::lists::records;
 use crate::pb;
@@ -38,6 +40,28 @@ impl FilterArgs {
             Some(player) => Frame::new(&format!("{noun} of {player}"), currency).of_players(),
             None => Frame::new(noun, currency),
         }
+    }
+}
+
+/// Resolves a table's id or name to its id, which is empty without a table. Also returns the names to print.
+async fn find_table(
+    service: &Service,
+    table: Option<&str>,
+    currency: Option<&str>,
+) -> anyhow::Result<(String, TableNames)> {
+    let id = match table.map(|text| Uuid::try_parse(text).map_err(|_| text)).transpose() {
+        Ok(id) => id.map(|id| id.to_string()).unwrap_or_default(),
+        Err(name) => {
+            let names = TableNames::all(service, currency).await?;
+            return Ok((names.find(name)?, names));
+        }
+    };
+    match TableNames::newest(service, currency).await {
+        // A cashier may list transfers but not tables, and so sees their ids.
+        Err(error) if error.downcast_ref::<Failed>().is_some_and(|failed| failed.reason == "NOT_ALLOWED") => {
+            Ok((id, TableNames::default()))
+        }
+        names => Ok((id, names?)),
     }
 }
 
@@ -99,14 +123,7 @@ pub(in crate::cli) async fn hands(args: &HandsArgs) -> anyhow::Result<u8> {
     let (filter, service) = (&args.filter, args.service.connect().await?);
     // Without --currency, a table may have any currency.
     let currency = filter.one_currency().filter(|name| args.table.is_none() || !name.is_empty());
-    let id_or_name = args.table.as_deref().map(|text| Uuid::try_parse(text).map_err(|_| text));
-    let (table_id, names) = match id_or_name.transpose() {
-        Err(name) => {
-            let names = TableNames::all(&service, currency).await?;
-            (names.find(name)?, names)
-        }
-        Ok(id) => (id.map(|id| id.to_string()).unwrap_or_default(), TableNames::newest(&service, currency).await?),
-    };
+    let (table_id, names) = find_table(&service, args.table.as_deref(), currency).await?;
     let [start_time, end_time] = period.bounds();
     let wanted = pb::HandFilter {
         player_id: filter.player_id(),
@@ -146,4 +163,73 @@ pub(in crate::cli) async fn wallets(args: &WalletsArgs) -> anyhow::Result<u8> {
     };
     let (_, pages) = service.list(request, args.list.limit()).await?;
     filter.frame("Wallets", filter.one_currency()).print(args.list.format(), records::WALLETS, pages, Ok).await
+}
+
+/// Options of `transfers`.
+#[derive(Clone, Debug, clap::Args)]
+#[command(group(clap::ArgGroup::new("subject").args(["player", "table"]).required(true).multiple(true)))]
+#[command(after_help = "\
+The newest transfer comes first. Amount and Balance are those of the wallet, without the chips at a seat.
+By is empty unless you have the role auditor or operator, and the service is version 0.3.0 or later.")]
+pub(in crate::cli) struct TransfersArgs {
+    /// Only those of the table with this id or name. It needs no --currency.
+    #[arg(long, value_name = "TABLE")]
+    table: Option<String>,
+    #[command(flatten)]
+    filter: FilterArgs,
+    #[command(flatten)]
+    period: PeriodArgs,
+    #[command(flatten)]
+    list: ListArgs,
+    #[command(flatten)]
+    service: ServiceArgs,
+}
+
+/// Prints the transfers.
+pub(in crate::cli) async fn transfers(args: &TransfersArgs) -> anyhow::Result<u8> {
+    let period = args.period.resolve(args.list.format())?;
+    let (filter, service) = (&args.filter, args.service.connect().await?);
+    let currency = filter.one_currency().filter(|name| args.table.is_none() || !name.is_empty());
+    let (table_id, names) = find_table(&service, args.table.as_deref(), currency).await?;
+    let [start_time, end_time] = period.bounds();
+    let request = pb::ListTransfersRequest {
+        player_id: filter.player_id(),
+        table_id,
+        start_time,
+        end_time,
+        currency: filter.currency.name().to_owned(),
+        all_currencies: filter.all_currencies,
+        ..Default::default()
+    };
+    let row = |row: pb::Transfer| service.check_currency(filter.currency.name(), &row.currency).map(|()| row);
+    let (_, pages) = service.list(request, args.list.limit()).await?;
+    let frame = filter.frame("Transfers", currency).period(&period).names(names);
+    frame.print(args.list.format(), records::TRANSFERS, pages, |page| page.into_iter().map(row).collect()).await
+}
+
+/// Options of `table-history`.
+#[derive(Clone, Debug, clap::Args)]
+#[command(after_help = "It needs the role auditor or operator. `razz-dealer hands --table TABLE` lists the hands.")]
+pub(in crate::cli) struct TableHistoryArgs {
+    /// The id or name of the table.
+    #[arg(value_name = "TABLE")]
+    table: String,
+    /// The zone of all times, such as Europe/Berlin. Without it: that of this machine.
+    #[arg(long, value_name = "ZONE", value_parser = zone::parse)]
+    time_zone: Option<TimeZone>,
+    #[command(flatten)]
+    list: ListArgs,
+    #[command(flatten)]
+    service: ServiceArgs,
+}
+
+/// Prints the changes to a table.
+pub(in crate::cli) async fn table_history(args: &TableHistoryArgs) -> anyhow::Result<u8> {
+    let service = args.service.connect().await?;
+    let (table_id, names) = find_table(&service, Some(&args.table), None).await?;
+    let frame = Frame::new(&format!("History of table {}", names.label(&table_id)), None)
+        .time_zone(args.time_zone.clone().unwrap_or_else(zone::of_machine));
+    let request = pb::ListTableChangesRequest { table_id, ..Default::default() };
+    let (_, pages) = service.list(request, args.list.limit()).await?;
+    frame.print(args.list.format(), records::TABLE_CHANGES, pages, Ok).await
 }

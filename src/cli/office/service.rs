@@ -128,7 +128,16 @@ impl<L: List> Pages<'_, L> {
     async fn fetch(&mut self) -> anyhow::Result<L::Answer> {
         // One row beyond the limit shows that there are more. A token does not.
         let size = i32::try_from(self.left.saturating_add(1)).unwrap_or(PAGE_SIZE).min(PAGE_SIZE);
-        let mut answer = self.service.call(self.request.page(size, take(&mut self.token))).await?;
+        let answer = self.service.call(self.request.page(size, take(&mut self.token))).await;
+        // `ListTransfers` fails at a damaged row, and says where to continue.
+        if let Some(failed) = answer.as_ref().err().and_then(|error| error.downcast_ref::<Failed>())
+            && let Some(token) = failed.facts.get("nextPageToken")
+        {
+            self.token.clone_from(token);
+            self.damaged.push(format!("a row ({})", failed.message));
+            return Ok(L::Answer::default());
+        }
+        let mut answer = answer?;
         (self.rows, self.token) = L::take_page(&mut answer);
         self.damaged.extend_from_slice(L::damaged(&answer));
         Ok(answer)
@@ -137,7 +146,7 @@ impl<L: List> Pages<'_, L> {
 
 /// A request that is safe to repeat.
 pub(super) trait Call: Clone + Send {
-    type Answer: Send;
+    type Answer: Default + Send;
 
     fn send(self, client: Client) -> impl Future<Output = Result<Self::Answer, Failed>> + Send;
 }
@@ -191,6 +200,9 @@ macro_rules! calls {
 calls! {
     ListTablesRequest => ListTablesResponse [tables: TableSummary, damaged_table_ids], tables.list_tables;
     ListHandsRequest => ListHandsResponse [hands: HandSummary, damaged_hand_ids], histories.list_hands;
+    ListTransfersRequest => ListTransfersResponse [transfers: Transfer], wallets.list_transfers;
+    ListTableChangesRequest => ListTableChangesResponse [changes: TableChange, damaged_records],
+        audits.list_table_changes;
     ListWalletsRequest => ListWalletsResponse [wallets: Wallet], wallets.list_wallets;
     ListStaffRecordsRequest => ListStaffRecordsResponse [records: StaffRecord], staff.list_staff_records;
     SuspendPlayerRequest => SuspendPlayerResponse, staff.suspend_player;

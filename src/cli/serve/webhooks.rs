@@ -32,6 +32,6 @@ pub(super) async fn start(
 ) -> anyhow::Result<Webhooks> {
     let start = if config.webhook_from_now { Start::Now } else { Start::After(Head::default()) };
     // A receiver is never an auditor: it must not learn who has opened a deck, or why.
-    let as_platform: Render = |entries, cursor| grpc::feed_page(entries, cursor, false);
+    let as_platform: Render = |entries, cursor| grpc::feed_page(entries, &[], cursor, false);
     Ok(Webhooks::start(receivers, start, log, as_platform, &World::system()).await?)
 }

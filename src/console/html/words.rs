@@ -5,6 +5,7 @@ use maud::{Markup, html};
 
 use crate::console::http::DEFAULT_CURRENCY;
 use crate::console::visit::Visit;
+use crate::lists::actors;
 use crate::pb;
 
 /// Users' text. It cannot change the direction of what stands around it.
@@ -106,4 +107,9 @@ pub fn event(event: &pb::GameEvent) -> Markup {
         Some(deed) => html! { b { (name(&event.display_name, &event.player_id)) } " " (deed) },
         None => text(&event.text),
     }
+}
+
+/// A note such as `by player ann`, if the visitor may know the actor.
+pub fn by(actor: Option<&pb::Actor>) -> Markup {
+    html! { @if let Some(actor) = actor { " " small.actor { "by " (text(&actors::describe(actor))) } } }
 }

@@ -53,8 +53,10 @@ lists! {
         => (page.hands, page.damaged_hand_ids.is_empty());
     "wallets": records::WALLETS, wallets.list_wallets(wallets::request(visit))
         => (page.wallets, true);
-    "transfers": records::TRANSFERS, wallets.list_transfers(player::transfers_request(visit))
+    "transfers": transfer_columns(visit), wallets.list_transfers(player::transfers_request(visit))
         => (page.transfers, true);
+    "table-history": records::TABLE_CHANGES, audits.list_table_changes(changes_request(visit))
+        => (page.changes, page.damaged_records.is_empty());
     "staff-records": records::STAFF_RECORDS, staff.list_staff_records(staff::request(visit))
         => (page.records, true);
     "opened-decks": records::DECK_OPENINGS, audits.list_deck_openings(pb::ListDeckOpeningsRequest::default())
@@ -75,6 +77,14 @@ lists! {
 
 fn hands_request(visit: &Visit) -> Answer<pb::ListHandsRequest> {
     Ok(pb::ListHandsRequest { filter: Some(hands::wanted(visit)?), ..Default::default() })
+}
+
+fn changes_request(visit: &Visit) -> pb::ListTableChangesRequest {
+    pb::ListTableChangesRequest { table_id: visit.param("table"), ..Default::default() }
+}
+
+fn transfer_columns(visit: &Visit) -> &'static [Column<pb::Transfer>] {
+    if visit.params.has("actors") { records::TRANSFERS } else { records::TRANSFERS_WITHOUT_ACTORS }
 }
 
 fn with_settings(mut table: pb::TableSummary) -> (pb::TableSettings, pb::TableSummary) {

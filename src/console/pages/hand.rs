@@ -9,6 +9,7 @@ use crate::console::http::{self, Answer};
 use crate::console::layout;
 use crate::console::steps::{Step, contributions, hand_after, steps};
 use crate::console::visit::Visit;
+use crate::lists::actors;
 use crate::pb::{self, GameEventType as Type, HandPlayerStatus, HandStatus};
 
 /// How many drawings the script gets at once. All of them would make the page too large.
@@ -53,7 +54,7 @@ pub async fn page(visit: &Visit, id: &str) -> Answer {
         @if hand.status() == HandStatus::Voided {
             p.notice.warn {
                 "This hand was voided" @if !hand.has_cards() { " while it waited for cuts" }
-                ": " (words::text(&hand.void_reason))
+                ": " (words::text(&hand.void_reason)) (words::by(events.last().and_then(|void| void.actor.as_ref())))
             }
         }
         (replayer(visit, &hand, &steps(&events), settings.self_service))
@@ -92,7 +93,10 @@ fn frame(visit: &Visit, hand: &pb::Hand, steps: &[Step<'_>], index: usize, shows
 
 fn caption(step: &Step<'_>) -> Markup {
     html! {
-        span { (words::event(step.event)) }
+        span {
+            (words::event(step.event))
+            @if let Some(actors) = actors::of_event(step.event) { " " small.actor { "by " (words::text(&actors)) } }
+        }
         @if let Some(millis) = step.thinking_ms { " " small { (millis / 1000) "." (millis % 1000 / 100) " s" } }
     }
 }

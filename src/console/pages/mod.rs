@@ -24,4 +24,5 @@ pub(super) mod search;
 pub(super) mod sign_in;
 pub(super) mod staff;
 pub(super) mod table;
+pub(super) mod table_history;
 pub(super) mod wallets;

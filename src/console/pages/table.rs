@@ -123,6 +123,7 @@ fn title(visit: &Visit, table: &pb::Table, settings: &pb::TableSettings) -> Mark
             }
             div.buttons {
                 a.button href=(url("/hands", &[("table", id)])) { "Past hands" }
+                @if visit.may("ListTableChanges") { a.button href={ "/tables/" (id) "/history" } { "History" } }
                 @if visit.may("ListResults") { a.button href=(url("/results", &[("table", id)])) { "Results" } }
                 @if settings.tournament.is_none() { (form("CollectRake", "collect-rake", "Collect rake")) }
                 @if is_open(table) {

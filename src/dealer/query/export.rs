@@ -5,6 +5,7 @@ use std::collections::{BTreeMap, VecDeque};
 use std::sync::Arc;
 use std::time::Duration;
 
+use super::attribution::HandActors;
 use super::histories::HandHistory;
 use crate::dealer::Dealer;
 use crate::dealer::error::DealerError;
@@ -42,6 +43,7 @@ pub struct Export {
     /// A cache: each table as it was at its last exported hand.
     tables: BTreeMap<TableId, TableAtDeal>,
     needs_table: fn(&HandHistory) -> bool,
+    has_actors: bool,
     is_over: bool,
 }
 
@@ -57,6 +59,7 @@ struct TableAtDeal {
 /// A hand of an export.
 pub(crate) struct ExportedHand {
     pub history: HandHistory,
+    pub actors: HandActors,
     /// How many seats its table had when it was dealt.
     pub seat_count: u8,
     /// Who sat out then.
@@ -69,7 +72,8 @@ impl From<HandHistory> for ExportedHand {
     /// A hand at a table with the most seats, and without breaks.
     fn from(history: HandHistory) -> ExportedHand {
         let level = history.played.opening().level;
-        ExportedHand { history, seat_count: Seat::LAST.number(), sitting_out: SeatSet::default(), level }
+        let actors = HandActors::default();
+        ExportedHand { history, actors, seat_count: Seat::LAST.number(), sitting_out: SeatSet::default(), level }
     }
 }
 
@@ -86,6 +90,11 @@ impl Export {
     /// Selects the hands whose table is looked up. That costs up to one read for each hand.
     pub(crate) fn with_tables(self, needs_table: fn(&HandHistory) -> bool) -> Export {
         Export { needs_table, ..self }
+    }
+
+    /// Says whether the actors of each hand are wanted. A player's view never has them.
+    pub(crate) fn with_actors(self, are_wanted: bool) -> Export {
+        Export { has_actors: are_wanted && self.viewer == Viewer::Public, ..self }
     }
 
     /// The viewer.
@@ -118,6 +127,7 @@ impl Dealer {
             search: SEARCH.0,
             tables,
             needs_table: |_| true,
+            has_actors: false,
             is_over: false,
         }
     }
@@ -198,8 +208,10 @@ impl Dealer {
         if history.hand.ended_at.is_none() {
             return Err(DealerError::Corrupt(format!("hand {id}: its last record is missing")));
         }
+        let actors =
+            if export.has_actors { Box::pin(self.hand_actors(&records)).await? } else { HandActors::default() };
         let Some(first) = records.first().filter(|_| (export.needs_table)(&history)) else {
-            return Ok(history.into());
+            return Ok(ExportedHand { actors, ..history.into() });
         };
         let tables = &mut export.tables;
         let (table, tip) = (history.hand.table, HandRecord::decode(&first.bytes)?.start.map(|start| start.table_tip));
@@ -215,7 +227,7 @@ impl Dealer {
         let level = at_deal.tournament.as_ref().zip(history.played.opening().level);
         let level = level.map(|(tournament, number)| tournament.level_of_play(number));
         tables.insert(table, at_deal);
-        Ok(ExportedHand { history: HandHistory { table_name, ..history }, seat_count, sitting_out, level })
+        Ok(ExportedHand { history: HandHistory { table_name, ..history }, actors, seat_count, sitting_out, level })
     }
 
     /// A table as it was at one of its records.

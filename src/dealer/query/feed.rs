@@ -5,6 +5,7 @@ use std::time::Duration;
 
 use tokio::time::timeout;
 
+use super::attribution::Attribution;
 use crate::dealer::Dealer;
 use crate::dealer::cancel::to_the_end;
 use crate::dealer::error::DealerError;
@@ -43,17 +44,22 @@ impl LogWatch {
         self.feed.cursor()
     }
 
-    /// The next entries, or none as a heartbeat. The first call does not wait for any.
-    pub async fn next(mut self) -> Result<(Vec<Entry>, LogWatch), DealerError> {
+    /// The next entries, or none as a heartbeat. The first call does not wait for any. The second list has the actor
+    /// of each entry, or is empty if they are not wanted.
+    pub async fn next(
+        mut self,
+        with_actors: bool,
+    ) -> Result<(Vec<Entry>, Vec<Option<Attribution>>, LogWatch), DealerError> {
         if std::mem::replace(&mut self.has_begun, true) && timeout(HEARTBEAT, self.feed.ready()).await.is_err() {
-            return Ok((Vec::new(), self));
+            return Ok((Vec::new(), Vec::new(), self));
         }
         to_the_end(async move {
             let permit = self.dealer.state.permits.list().await?;
             let entries = self.feed.read().await?;
+            let actors = if with_actors { self.dealer.entry_actors(&entries).await? } else { Vec::new() };
             drop(permit);
             entries.iter().for_each(report_fault);
-            Ok((entries, self))
+            Ok((entries, actors, self))
         })
         .await
     }

@@ -6,6 +6,7 @@ use std::time::Duration;
 
 use tokio::task::yield_now;
 
+use super::attribution::{Attribution, HandActors};
 use crate::dealer::Dealer;
 use crate::dealer::error::DealerError;
 use crate::dealer::view::{HandAnswer, delay, show};
@@ -89,19 +90,20 @@ impl Dealer {
         Ok(self.hand_page(query, after, limit).await?.0)
     }
 
-    /// As [`Dealer::list_hands`], with the damaged hands that the page leaves out.
+    /// As [`Dealer::list_hands`], with the damaged hands that the page leaves out, and who voided each voided hand.
     pub(crate) async fn hand_page(
         &self,
         query: &HandQuery,
         after: Option<HandId>,
         limit: u32,
-    ) -> Result<(HandPage, Vec<HandId>), DealerError> {
+    ) -> Result<(HandPage, Vec<HandId>, BTreeMap<HandId, Attribution>), DealerError> {
         let ids = {
             let _permit = self.state.permits.list().await?;
             self.state.store.hands(query, after, limit).await?
         };
         let next = ids.last().copied().filter(|_| ids.len() >= limit as usize);
         let (mut hands, mut damaged) = (Vec::with_capacity(ids.len()), Vec::new());
+        let mut voids = BTreeMap::new();
         for ids in ids.chunks(BATCH) {
             let read = {
                 let _permit = self.state.permits.list().await?;
@@ -110,6 +112,8 @@ impl Dealer {
             // Replaying takes a while, so other calls go first.
             yield_now().await;
             for (&id, records) in ids.iter().zip(read) {
+                let last = records.as_ref().ok().and_then(|records| records.last());
+                voids.extend(last.and_then(Attribution::of_void).map(|actor| (id, actor)));
                 match records.and_then(|records| self.listed(id, &records)) {
                     Ok(listed) => hands.push(listed),
                     Err(error) => {
@@ -124,7 +128,7 @@ impl Dealer {
             let is_in = |player: &PlayerId| listed.results.iter().any(|result| result.player == *player);
             query.player.as_ref().is_none_or(is_in)
         });
-        Ok((HandPage { hands, next }, damaged))
+        Ok((HandPage { hands, next }, damaged, voids))
     }
 
     /// The records of each hand, or its damage.
@@ -175,6 +179,14 @@ impl Dealer {
             }
             history => history,
         }
+    }
+
+    /// The public history of a hand, with its actors.
+    pub(crate) async fn attributed_history(&self, id: HandId) -> Result<(HandHistory, HandActors), DealerError> {
+        let _permit = self.state.permits.hand(id, self.state.store.now()).await?;
+        let stored = self.state.stored_hand(id).await?;
+        let history = self.history_of(id, &stored.records, stored.idle, &Viewer::Public).await?;
+        Ok((history, Box::pin(self.hand_actors(&stored.records)).await?))
     }
 
     /// A hand from its records.

@@ -1,5 +1,6 @@
 //! Requests that only read. None of them waits for a command.
 
+mod attribution;
 mod deck_keys;
 mod evidence;
 mod export;
@@ -11,9 +12,12 @@ mod proofs;
 mod reports;
 mod results;
 mod staff;
+mod table_changes;
+mod table_reader;
 mod tables;
 mod wallets;
 
+pub(crate) use attribution::{Attribution, HandActors};
 pub use deck_keys::DeckKey;
 pub(crate) use evidence::RecordPage;
 pub use export::Export;
@@ -24,5 +28,6 @@ pub(crate) use openings::{DeckOpening, OpeningFilter, OpeningPage};
 pub use proofs::CardProofs;
 pub(crate) use reports::{ReportPage, ReportQuery};
 pub(crate) use results::NamedResults;
+pub(crate) use table_changes::{ChangePage, ListedChange};
 pub use tables::{Lobby, Place};
 pub use wallets::TransferPage;

@@ -22,6 +22,11 @@ pub(in crate::grpc) struct Requester {
 }
 
 impl Requester {
+    /// Whether the caller may see who requested an action, a transfer or a change to a table.
+    pub fn sees_actors(&self) -> bool {
+        self.caller.is(Role::Auditor) || self.caller.is(Role::Operator)
+    }
+
     /// How much the caller may change at a table.
     pub fn rights(&self) -> Rights {
         if self.caller.is(Role::TableManager) && !self.caller.is(Role::Platform) {
@@ -155,6 +160,7 @@ fields! {
     ListSessionsRequest { only_player: [player_id] }
     ListStaffRecordsRequest {}
     ListSuspiciousPairsRequest {}
+    ListTableChangesRequest {}
     ListTablesRequest { as_player: [as_player] }
     ListTransfersRequest { only_player: [player_id] }
     ListWalletsRequest { only_player: [player_id] }

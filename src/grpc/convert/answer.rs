@@ -122,6 +122,7 @@ pub(super) fn transfer_of(record: WalletRecord, seq: Seq, stored_at: Micros) -> 
         request_id: record.origin.request_id,
         currency: record.transfer.currency.to_string(),
         reference: record.transfer.reference.as_deref().unwrap_or_default().to_owned(),
+        actor: None,
     }
 }
 

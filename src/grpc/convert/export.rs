@@ -7,7 +7,7 @@ use prost_reflect::{DescriptorPool, DynamicMessage, MessageDescriptor, Serialize
 use sha2::{Digest, Sha256};
 
 use super::fields::{BadRequest, wrong};
-use super::hand_history;
+use super::history::attributed_history;
 use super::pages::{token, token_bytes};
 use crate::dealer::{ExportedHand, HandHistory};
 use crate::engine::{Currencies, Viewer};
@@ -47,6 +47,11 @@ impl ExportFormat {
         }
     }
 
+    /// Whether the text can say who requested each action.
+    pub(crate) const fn has_actors(self) -> bool {
+        matches!(self, ExportFormat::JsonLines)
+    }
+
     /// What a file of these currencies begins with.
     pub(crate) fn head(self, currencies: &Currencies) -> String {
         match (self, currencies) {
@@ -57,11 +62,11 @@ impl ExportFormat {
 
     /// The text of a hand in a file of these currencies. `None` if the format leaves it out.
     pub(crate) fn write(self, viewer: &Viewer, currencies: &Currencies, hand: ExportedHand) -> Option<String> {
-        let ExportedHand { history, seat_count, sitting_out, level } = hand;
+        let ExportedHand { history, actors, seat_count, sitting_out, level } = hand;
         match self {
             ExportFormat::Unspecified => None,
             ExportFormat::JsonLines => {
-                in_json(&hand_history(&history)).map(|json| format!("{}\n", text::for_json(&json)))
+                in_json(&attributed_history(&history, &actors)).map(|json| format!("{}\n", text::for_json(&json)))
             }
             ExportFormat::Phh => phh::write_table_at_level(&ended_hand(history, viewer)?, level),
             ExportFormat::Pokerstars => {

@@ -1,9 +1,10 @@
 //! The entries of the log as messages.
 
+use super::actor::actor;
 use super::answer::{chips, display_name, int, leave_reason, number, timestamp, transfer_of};
 use super::history::hand_summary;
 use super::resume::{log_cursor, resume_log_token};
-use crate::dealer::ListedHand;
+use crate::dealer::{Attribution, ListedHand};
 use crate::engine::{Chips, LeaveCause, Seat, TableEvent};
 use crate::evidence::{Head, Subject};
 use crate::ledger::{Seq, TableId};
@@ -22,21 +23,32 @@ pub fn feed_start(request: &pb::WatchLogRequest) -> Option<Start> {
     }
 }
 
-pub fn feed_page(entries: Vec<Entry>, cursor: Head, is_auditor: bool) -> pb::WatchLogResponse {
+/// `actors` is in the order of the entries, or empty if the reader may not see them.
+pub fn feed_page(
+    entries: Vec<Entry>,
+    actors: &[Option<Attribution>],
+    cursor: Head,
+    is_auditor: bool,
+) -> pb::WatchLogResponse {
+    let mut actors = actors.iter();
     let entry = |entry: Entry| pb::LogEntry {
         index: entry.index().cast_signed(),
         resume_token: resume_log_token(entry.cursor),
         leaf: entry.leaf,
-        kind: kind(entry.content, is_auditor),
+        kind: kind(entry.content, actors.next().and_then(Option::as_ref).map(actor), is_auditor),
     };
     pb::WatchLogResponse { entries: entries.into_iter().map(entry).collect(), resume_token: resume_log_token(cursor) }
 }
 
-fn kind(content: Content, is_auditor: bool) -> Option<Kind> {
+fn kind(content: Content, actor: Option<pb::Actor>, is_auditor: bool) -> Option<Kind> {
     match content {
-        Content::Hand(played, _) => Some(Kind::Hand(summary(&played))),
-        Content::Table { table, seq, record } => table_change(table, seq, &record, is_auditor).map(Kind::TableChange),
-        Content::Transfer { seq, record, stored_at } => Some(Kind::Transfer(transfer_of(*record, seq, stored_at))),
+        Content::Hand(played, ..) => Some(Kind::Hand(pb::HandSummary { voided_by: actor, ..summary(&played) })),
+        Content::Table { table, seq, record } => {
+            table_change(table, seq, &record, actor, is_auditor).map(Kind::TableChange)
+        }
+        Content::Transfer { seq, record, stored_at } => {
+            Some(Kind::Transfer(pb::Transfer { actor, ..transfer_of(*record, seq, stored_at) }))
+        }
         Content::Unreadable { subject, fault } => Some(Kind::Unreadable(unreadable(subject, fault))),
         Content::Unknown => None,
     }
@@ -52,7 +64,13 @@ fn summary(played: &PlayedHand) -> pb::HandSummary {
 }
 
 /// `None` if the caller may not know of the change.
-fn table_change(table: TableId, seq: Seq, record: &TableRecord, is_auditor: bool) -> Option<pb::TableChange> {
+pub(super) fn table_change(
+    table: TableId,
+    seq: Seq,
+    record: &TableRecord,
+    actor: Option<pb::Actor>,
+    is_auditor: bool,
+) -> Option<pb::TableChange> {
     let TableRecord { origin, event, state } = record;
     let (change_type, seat, moved) = outline(event);
     let occupant = seat.and_then(|seat| state.seats[seat].as_ref());
@@ -66,6 +84,7 @@ fn table_change(table: TableId, seq: Seq, record: &TableRecord, is_auditor: bool
         chips: chips(moved),
         request_id: origin.request_id.clone(),
         currency: state.settings.currency.to_string(),
+        actor,
         ..pb::TableChange::default()
     };
     match event {
@@ -88,8 +107,10 @@ fn table_change(table: TableId, seq: Seq, record: &TableRecord, is_auditor: bool
             (change.opened_by, change.reason) = (auditor.to_string(), reason.to_string());
         }
         TableEvent::DeckOpened { quiet: true, .. } => return None,
-        // The auditor chose the request id, so it can name the case.
-        TableEvent::DeckOpened { hand, .. } => (change.hand_number, change.request_id) = (int(*hand), String::new()),
+        // The auditor chose the request id, so it can name the case. Only auditors learn who opened a deck.
+        TableEvent::DeckOpened { hand, .. } => {
+            (change.hand_number, change.request_id, change.actor) = (int(*hand), String::new(), None);
+        }
         _ => {}
     }
     Some(change)

@@ -1,12 +1,13 @@
 //! Past hands as messages, and what can be asked about them.
 
+use super::actor::actor;
 use super::answer::{chips, number};
 use super::event::event;
 use super::fields::{All, BadRequest};
 use super::hand::hand;
 use super::ids::{player_id, uuid};
 use super::pages::{currencies, given, micros, token, token_bytes};
-use crate::dealer::{HandHistory, ListedHand};
+use crate::dealer::{HandActors, HandHistory, ListedHand};
 use crate::ledger::{HandId, PlayerResult, TableId};
 use crate::pb;
 use crate::store::HandQuery;
@@ -64,6 +65,7 @@ pub fn hand_summary(listed: &ListedHand) -> pb::HandSummary {
         result,
         currency: hand.currency,
         players: listed.results.iter().map(player).collect(),
+        voided_by: None,
     }
 }
 
@@ -74,4 +76,16 @@ pub fn hand_history(history: &HandHistory) -> pb::GetHandHistoryResponse {
         events: history.events.iter().map(|told| event(told, &history.known)).collect(),
         rules: Some(pb::house_rules(history.played.rules())),
     }
+}
+
+/// As [`hand_history`], for an auditor or an operator.
+pub fn attributed_history(history: &HandHistory, actors: &HandActors) -> pb::GetHandHistoryResponse {
+    let mut response = hand_history(history);
+    for (index, event) in response.events.iter_mut().enumerate() {
+        event.actor = actors.events.get(&index).map(actor);
+        if event.r#type() == pb::GameEventType::DeckCut {
+            event.cut_actors = actors.cuts.values().map(actor).collect();
+        }
+    }
+    response
 }

@@ -1,6 +1,7 @@
 //! Turns requests into commands, and answers into messages. All input is checked here. An error names every wrong field
 //! and says what would be right.
 
+mod actor;
 mod answer;
 mod audit;
 pub(crate) mod audit_words;
@@ -21,10 +22,12 @@ mod resume;
 mod server;
 mod settings;
 pub(super) mod staff;
+mod table_changes;
 mod tournament;
 mod update;
 mod wallets;
 
+pub(super) use actor::actor;
 pub(super) use answer::{table, table_summary, transfer, wallet};
 pub(crate) use audit::{audit_findings, audit_summary};
 pub(super) use audit::{audit_request, currency_totals, progress};
@@ -37,6 +40,7 @@ pub(super) use feed::feed_start;
 pub(super) use fields::All;
 pub use fields::BadRequest;
 pub(super) use hand::{hand, turn};
+pub(crate) use history::attributed_history;
 pub use history::hand_history;
 pub(super) use history::{hand_filter, hand_page, hand_summary, hand_token};
 pub(super) use ids::{
@@ -49,6 +53,7 @@ pub(super) use proofs::{card_proofs, opened_deck};
 pub(super) use resume::{hand_cursor, resume_hand_token, resume_table_token, table_cursor};
 pub(super) use server::{deck_keys, key_page, server_info};
 pub(super) use settings::{hashed_settings, settings};
+pub(super) use table_changes::{change_page, table_changes};
 pub(super) use update::update;
 pub(super) use wallets::{
     TransferList, deposit, transfer_cursor_token, transfer_list, wallet_filter, wallet_key, wallet_page, wallet_token,

@@ -9,6 +9,7 @@ use super::reconcile;
 use crate::dealer::{Dealer, DeckRequest, RequestContext};
 use crate::grpc::access;
 use crate::grpc::convert::{self, All};
+use crate::identity::Role;
 use crate::pb;
 use crate::pb::audit_service_server::AuditService;
 
@@ -58,6 +59,24 @@ impl AuditService for Auditing {
         )
             .all()?;
         Ok(Response::new(convert::hand_records(self.0.hand_records(hand, skip, size).await?)))
+    }
+
+    async fn list_table_changes(
+        &self,
+        request: Request<pb::ListTableChangesRequest>,
+    ) -> Result<Response<pb::ListTableChangesResponse>, Status> {
+        let (requester, request) = access::open(request)?;
+        let (table, size, from) = (
+            convert::table_id(&request.table_id),
+            convert::page_size(request.page_size),
+            convert::change_page(&request.page_token),
+        )
+            .all()?;
+        let is_auditor = requester.caller.is(Role::Auditor);
+        page(size, |size| async move {
+            Ok(convert::table_changes(table, &self.0.table_changes(table, from, size).await?, is_auditor))
+        })
+        .await
     }
 
     type ReconcileStream = reconcile::Answers;

@@ -6,7 +6,7 @@ use tonic::{Request, Response, Status};
 
 use super::export;
 use super::pieces::{each, page};
-use crate::dealer::{Dealer, DealerError};
+use crate::dealer::{Dealer, DealerError, ListedHand};
 use crate::grpc::convert::{self, All};
 use crate::grpc::{access, status};
 use crate::pb;
@@ -20,18 +20,22 @@ impl HistoryService for Histories {
         &self,
         request: Request<pb::ListHandsRequest>,
     ) -> Result<Response<pb::ListHandsResponse>, Status> {
-        let (_, request) = access::open(request)?;
+        let (requester, request) = access::open(request)?;
         let (query, after, size) = (
             convert::hand_filter(request.filter.as_ref()),
             convert::hand_page(&request.page_token),
             convert::page_size(request.page_size),
         )
             .all()?;
-        let query = &query;
+        let (query, sees_actors) = (&query, requester.sees_actors());
         page(size, |size| async move {
-            let (page, damaged) = self.0.hand_page(query, after, size).await?;
+            let (page, damaged, voids) = self.0.hand_page(query, after, size).await?;
+            let summary = |listed: &ListedHand| pb::HandSummary {
+                voided_by: voids.get(&listed.hand.id).filter(|_| sees_actors).map(convert::actor),
+                ..convert::hand_summary(listed)
+            };
             Ok(pb::ListHandsResponse {
-                hands: each(&page.hands, convert::hand_summary).await,
+                hands: each(&page.hands, summary).await,
                 next_page_token: page.next.map(convert::hand_token).unwrap_or_default(),
                 damaged_hand_ids: damaged.iter().map(ToString::to_string).collect(),
             })
@@ -45,6 +49,10 @@ impl HistoryService for Histories {
     ) -> Result<Response<pb::GetHandHistoryResponse>, Status> {
         let (requester, request) = access::open(request)?;
         let (hand, viewer) = (convert::hand_id(&request.hand_id), convert::viewer(&request.as_player)).all()?;
+        if requester.sees_actors() && request.as_player.is_empty() {
+            let (history, actors) = self.0.attributed_history(hand).await?;
+            return Ok(Response::new(convert::attributed_history(&history, &actors)));
+        }
         let history = self.0.hand_history(hand, &viewer).await;
         if let Some(player) = &requester.caller.player {
             let is_own = match &history {
@@ -65,7 +73,7 @@ impl HistoryService for Histories {
         &self,
         request: Request<pb::ExportHandsRequest>,
     ) -> Result<Response<Self::ExportHandsStream>, Status> {
-        let (_, request) = access::open(request)?;
-        Ok(Response::new(export::start(&self.0, &request)?))
+        let (requester, request) = access::open(request)?;
+        Ok(Response::new(export::start(&self.0, &request, requester.sees_actors())?))
     }
 }

@@ -97,7 +97,7 @@ impl WalletService for Wallets {
         &self,
         request: Request<pb::ListTransfersRequest>,
     ) -> Result<Response<pb::ListTransfersResponse>, Status> {
-        let (_, request) = access::open(request)?;
+        let (requester, request) = access::open(request)?;
         let (list, size) = (convert::transfer_list(&request), convert::page_size(request.page_size)).all()?;
         let (mut stored, mut next) = self.transfers(list, size).await?;
         // A program must not miss a transfer unawares. So a page ends before a damaged one, and the next page fails.
@@ -109,10 +109,17 @@ impl WalletService for Wallets {
             transfers = each(&stored, convert::transfer).await;
         }
         let next_page_token = next.unwrap_or_default();
-        match (transfers.into_iter().collect(), stored.first()) {
-            (Err(DealerError::Corrupt(why)), Some(first)) => Err(damaged(first, &why, next_page_token)),
-            (transfers, _) => Ok(Response::new(pb::ListTransfersResponse { transfers: transfers?, next_page_token })),
+        let mut transfers: Vec<pb::Transfer> = match (transfers.into_iter().collect(), stored.first()) {
+            (Err(DealerError::Corrupt(why)), Some(first)) => return Err(damaged(first, &why, next_page_token)),
+            (transfers, _) => transfers?,
+        };
+        if requester.sees_actors() {
+            let actors = self.0.transfer_actors(&stored).await?;
+            for (transfer, actor) in transfers.iter_mut().zip(&actors) {
+                transfer.actor = Some(convert::actor(actor));
+            }
         }
+        Ok(Response::new(pb::ListTransfersResponse { transfers, next_page_token }))
     }
 
     async fn collect_rake(

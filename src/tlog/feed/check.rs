@@ -6,13 +6,13 @@
 use crate::engine::Event;
 use crate::evidence::Subject;
 use crate::ledger::{HandId, Seq, TableId};
-use crate::record::{HandRecord, Hash, Micros, RecordError, Sealed, Stream, TableRecord, Tip, WalletRecord};
+use crate::record::{HandRecord, Hash, Micros, Origin, RecordError, Sealed, Stream, TableRecord, Tip, WalletRecord};
 use crate::replay::{PlayedHand, Wrong};
 
 /// What the records of a leaf say.
 pub(crate) enum Content {
-    /// A hand that is over, with its events.
-    Hand(Box<PlayedHand>, Vec<Event>),
+    /// A hand that is over, with its events and the origin of its last record.
+    Hand(Box<PlayedHand>, Vec<Event>, Origin),
     Table {
         table: TableId,
         seq: Seq,
@@ -81,15 +81,17 @@ pub(super) fn hand(table: TableId, number: u64, id: HandId, last: Hash, stored: 
         records.push(record);
     }
     let (first, rest) = records.split_first().ok_or(Fault::Invalid)?;
-    let (mut played, HandRecord { mut events, .. }) = PlayedHand::begin(id, first)?;
+    let (mut played, HandRecord { mut events, mut origin, .. }) = PlayedHand::begin(id, first)?;
     for record in rest {
-        events.extend(played.take(record)?.events);
+        let record = played.take(record)?;
+        events.extend(record.events);
+        origin = record.origin;
     }
     if (played.start.table, played.hand.number()) != (table, number) || played.hand.is_open() {
         return Err(Fault::Invalid.into());
     }
     check_times([played.log.began_at, played.log.at], Fault::Invalid)?;
-    Ok(Content::Hand(Box::new(played), events))
+    Ok(Content::Hand(Box::new(played), events, origin))
 }
 
 /// A record of a table or a wallet whose hash was checked.

@@ -63,6 +63,8 @@ export function pages({ tableId, handId }: Hand): Record<string, string[]> {
     "/audit": ["auditor", "operator"],
     "/staff-records": ANALYSTS,
     [`/tables/${tableId}`]: READERS,
+    [`/tables/${tableId}/history`]: ["auditor", "operator"],
+    [`/table-history.csv?table=${tableId}`]: ["auditor", "operator"],
     [`/tables/${tableId}/events`]: READERS,
     [`/events?watch=${handId}.${tableId}.`]: READERS,
     "/events": READERS,

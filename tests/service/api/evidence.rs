@@ -91,6 +91,7 @@ async fn wrong_fields() {
     let of_hand = |hand_id: &str| pb::ListDeckOpeningsRequest { hand_id: hand_id.to_owned(), ..list() };
     let missing = [("request_id", "1 to 64"), ("opened_by", "1 to 64"), ("reason", "1 to 200")];
     let missing = missing.map(|(field, expected)| (format!("open_deck.{field}"), expected.to_owned())).to_vec();
+    let changes = |id: &str, page_token| pb::ListTableChangesRequest { table_id: id.into(), page_token, page_size: 0 };
     // A token of the list without a filter.
     let page_token = || format!("o{:016x}", 1);
     let rows = vec![
@@ -99,6 +100,8 @@ async fn wrong_fields() {
             Refusal { fields: missing, ..refusal!("FIELD_INVALID") },
         ),
         (read!(log.get_checkpoint(pb::GetCheckpointRequest { old_size: -1 })), wrong("old_size", "")),
+        (read!(audits.list_table_changes(changes(OTHER, String::new()))), refusal!("TABLE_NOT_FOUND", OTHER)),
+        (read!(audits.list_table_changes(changes(TABLE, page_token()))), wrong("page_token", "next_page_token")),
         (watch_log("x"), refusal!("RESUME_TOKEN_INVALID")),
         (
             read!(audits.get_hand_records(pb::GetHandRecordsRequest { page_size: 1001, ..records() })),

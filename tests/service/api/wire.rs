@@ -23,7 +23,7 @@ use tonic::{Code, Status};
 
 use super::calls::{Answering, Call, Refusal, change, refusal};
 
-const PATHS: [&str; 34] = [
+const PATHS: [&str; 35] = [
     "DealerService/Deal",
     "DealerService/Act",
     "DealerService/Settle",
@@ -36,6 +36,7 @@ const PATHS: [&str; 34] = [
     "AuditService/OpenDeck",
     "AuditService/ListDeckOpenings",
     "AuditService/GetHandRecords",
+    "AuditService/ListTableChanges",
     "AuditService/Reconcile",
     "LogService/GetCheckpoint",
     "LogService/GetEvidence",

@@ -1,5 +1,6 @@
 //! Who may call: tokens, the table of roles, and what each caller may ask about players.
 
+mod actors;
 mod certificates;
 mod claims;
 mod commands;

@@ -176,7 +176,8 @@ async fn told(client: &mut Client, table_id: &str, as_player: &str) -> Vec<GameE
     for hand_id in hands.into_iter().rev() {
         let get = pb::GetHandHistoryRequest { hand_id, as_player: as_player.to_owned() };
         let history = client.histories.get_hand_history(get).await.expect("a history").into_inner();
-        events.extend(history.events.into_iter().filter(is_in_hand));
+        // Without authentication the caller is an auditor, but watchers never get actors.
+        events.extend(history.events.into_iter().filter(is_in_hand).map(|event| GameEvent { actor: None, ..event }));
     }
     events
 }

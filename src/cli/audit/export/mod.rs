@@ -179,8 +179,10 @@ async fn export(dealer: &Dealer, url: &DatabaseUrl, args: &ExportArgs) -> anyhow
         until: args.until,
         currencies: args.currencies(),
     };
-    let mut export =
-        dealer.begin_export(query, viewer.clone(), HandEnd::default()).with_tables(format.describes_table());
+    let mut export = dealer
+        .begin_export(query, viewer.clone(), HandEnd::default())
+        .with_tables(format.describes_table())
+        .with_actors(format.has_actors());
     let (mut output, mut counts) = (args.output()?, Counts::default());
     output.append(&format.head(export.currencies()))?;
     while let Some(hands) = dealer.export_batch(&mut export).await.with_context(|| format!("database {url}"))? {

@@ -21,6 +21,7 @@ use crate::{grpc, pb};
 #[derive(Clone, Debug, clap::Args)]
 #[command(after_help = "\
 Without --as-player and --open, you see what everybody may see. A card that the viewer may not see is ??.
+Auditors, operators and users of --database also see who requested each action, unless they add --as-player.
 
 Exit codes: 0 the hand is shown, 2 wrong usage or no such hand, 3 the service or the database is unavailable.")]
 pub struct ShowArgs {
@@ -84,9 +85,14 @@ async fn history_of(args: &ShowArgs, source: &mut Source) -> anyhow::Result<pb::
             Ok(client.histories.get_hand_history(ask).await?.into_inner())
         }
         Source::Database { direct, url, .. } => {
-            let viewer = args.as_player.clone().map_or(Viewer::Public, Viewer::Player);
-            let history = direct.0.hand_history(HandId(args.hand.into_bytes()), &viewer).await;
-            Ok(grpc::hand_history(&history.with_context(|| format!("database {url}"))?))
+            let (id, context) = (HandId(args.hand.into_bytes()), format!("database {url}"));
+            if let Some(player) = args.as_player.clone() {
+                return Ok(grpc::hand_history(
+                    &direct.0.hand_history(id, &Viewer::Player(player)).await.context(context)?,
+                ));
+            }
+            let (history, actors) = direct.0.attributed_history(id).await.context(context)?;
+            Ok(grpc::attributed_history(&history, &actors))
         }
     }
 }

@@ -5,6 +5,7 @@ use std::fmt::Write as _;
 
 use crate::engine::Street;
 use crate::history::Named;
+use crate::lists::actors;
 use crate::pb::{self, Coded, GameEventType as Type};
 use crate::text::{columns, for_terminal, isolate, pad};
 
@@ -138,8 +139,8 @@ impl Table<'_> {
 
     fn tell(&mut self, event: &pb::GameEvent) {
         match event.r#type() {
-            // The head says it already.
-            Type::HandStarted => return,
+            // The head says everything but the actor.
+            Type::HandStarted if event.actor.is_none() => return,
             Type::StreetDealt => {
                 let words = Street::of_code(event.street).map(Street::words).unwrap_or_default();
                 let line = format!("{} (pot {})", words.to_uppercase(), self.pot);
@@ -169,7 +170,8 @@ impl Table<'_> {
             _ => event.text.clone(),
         };
         let after = event.time.map_or(0, |time| time.seconds - self.began);
-        self.line(&format!("  {:>3}:{:02}  {text}", after / 60, after % 60));
+        let by = actors::of_event(event).map(|actors| format!("  [by {actors}]")).unwrap_or_default();
+        self.line(&format!("  {:>3}:{:02}  {text}{by}", after / 60, after % 60));
     }
 
     fn padded_name(&self, seat: i32) -> String {

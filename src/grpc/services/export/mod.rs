@@ -28,7 +28,11 @@ const WAITING: usize = 1;
 const NAMED: (usize, usize) = (80, 5);
 
 /// Starts an export. It ends early if the caller disconnects.
-pub(in crate::grpc) fn start(dealer: &Arc<Dealer>, request: &pb::ExportHandsRequest) -> Result<Answers, Status> {
+pub(in crate::grpc) fn start(
+    dealer: &Arc<Dealer>,
+    request: &pb::ExportHandsRequest,
+    sees_actors: bool,
+) -> Result<Answers, Status> {
     let filter = request.filter.clone();
     let (format, query, viewer) = (
         convert::export_format(request.format),
@@ -38,7 +42,10 @@ pub(in crate::grpc) fn start(dealer: &Arc<Dealer>, request: &pb::ExportHandsRequ
         .all()?;
     let cursor = convert::export_cursor(filter.as_ref(), &request.resume_token).ok_or_else(wrong_export_token)?;
     let head = if request.resume_token.is_empty() { format.head(&query.currencies) } else { String::new() };
-    let export = dealer.begin_export(query, viewer, cursor.after).with_tables(format.describes_table());
+    let export = dealer
+        .begin_export(query, viewer, cursor.after)
+        .with_tables(format.describes_table())
+        .with_actors(sees_actors && format.has_actors());
     let (sender, answers) = mpsc::channel(WAITING);
     let (dealer, caller) = (Arc::clone(dealer), Caller { filter, sender });
     tokio::spawn(async move {

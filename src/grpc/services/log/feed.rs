@@ -16,11 +16,11 @@ pub(super) type Answers = Pin<Box<dyn Stream<Item = Result<pb::WatchLogResponse,
 
 pub(super) async fn watch(dealer: &Arc<Dealer>, request: Request<pb::WatchLogRequest>) -> Result<Answers, Status> {
     let (requester, request) = access::open(request)?;
-    let is_auditor = requester.caller.is(Role::Auditor);
+    let (is_auditor, sees_actors) = (requester.caller.is(Role::Auditor), requester.sees_actors());
     let start = convert::feed_start(&request).ok_or_else(status::wrong_feed_token)?;
     let watch = Arc::clone(dealer).watch_log(start).await?;
     Ok(Box::pin(try_unfold(watch, move |watch| async move {
-        let (entries, watch) = watch.next().await?;
-        Ok(Some((convert::feed_page(entries, watch.cursor(), is_auditor), watch)))
+        let (entries, actors, watch) = watch.next(sees_actors).await?;
+        Ok(Some((convert::feed_page(entries, &actors, watch.cursor(), is_auditor), watch)))
     })))
 }

@@ -11,6 +11,7 @@ use std::path::Path;
 
 use razz_dealer::client::Client;
 use razz_dealer::pb;
+use razz_dealer::pb::log_entry::Kind;
 use support::database::{self, Database};
 use support::house::Ground;
 use support::requests::{deposit, settings, take_seat};
@@ -76,6 +77,19 @@ async fn size(scene: &Scene) -> i64 {
 pub async fn all(scene: &Scene) -> Vec<pb::LogEntry> {
     let size = size(scene).await;
     Reader::open(&scene.client, "").await.expect("a stream").until(size).await
+}
+
+/// An auditor's entries as a webhook must get them.
+pub fn without_actors(mut entries: Vec<pb::LogEntry>) -> Vec<pb::LogEntry> {
+    for kind in entries.iter_mut().filter_map(|entry| entry.kind.as_mut()) {
+        match kind {
+            Kind::Hand(hand) => hand.voided_by = None,
+            Kind::TableChange(change) => assert!(change.actor.take().is_some()),
+            Kind::Transfer(transfer) => assert!(transfer.actor.take().is_some()),
+            Kind::Unreadable(_) => {}
+        }
+    }
+    entries
 }
 
 /// Plays at a raked table of three.

@@ -11,7 +11,7 @@ use support::requests::{evidence, player, sit_in, sit_out};
 use support::scene::Scene;
 
 use super::receiver::{OK, Receiver};
-use crate::log::feed::{all, append, blob, play, tamper};
+use crate::log::feed::{all, append, blob, play, tamper, without_actors};
 use crate::reports::compare::counted;
 
 support::on_both! {
@@ -59,7 +59,7 @@ async fn drop_constraints(ground: &Ground) {
 /// The indexes of the unreadable entries, after checking that all readers agree.
 async fn unreadable(ground: &Ground) -> Vec<i64> {
     let mut scene = Scene::over(ground.store().await).await;
-    let entries = all(&scene).await;
+    let entries = without_actors(all(&scene).await);
     let found = entries.iter().filter(|entry| matches!(entry.kind, Some(Kind::Unreadable(_))));
     let found: Vec<i64> = found.map(|entry| entry.index).collect();
     scene.client.reports.rebuild_reports(pb::RebuildReportsRequest {}).await.expect("discarded");

@@ -72,7 +72,7 @@ async fn every_entry_arrives_in_order(ground: &Ground) {
             dealers.insert(post.path.clone(), start(&receiver, &post.path));
         }
     }
-    assert_eq!(booked, feed(&dealers["/a"], total).await);
+    assert_eq!(booked, crate::log::feed::without_actors(feed(&dealers["/a"], total).await));
     let verified = receiver.verified(&secret(1));
     assert!(verified.len() > bodies.len() && !verified.contains(&false), "{verified:?}");
 }

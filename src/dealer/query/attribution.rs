@@ -1,0 +1,193 @@
+//! Works out who is responsible for an event.
+//!
+//! A record names the request that wrote it. But if staff remove a player during a hand, the fold and the cash-out are
+//! the dealer's own records. Their cause is the table record with which the player became away or began to leave.
+
+use std::collections::BTreeMap;
+
+use super::table_reader::TableReader;
+use crate::dealer::Dealer;
+use crate::dealer::error::DealerError;
+use crate::engine::{Event, Hand, LeaveCause, Micros, Seat, TableEvent, TableState};
+use crate::history::{What, of_hand};
+use crate::ledger::{Seq, TableId};
+use crate::record::{Actor, HandRecord, HandStart, Origin, Sealed, TableRecord, WalletRecord};
+use crate::replay::time_out_in;
+use crate::store::{StoreError, StoredTransfer};
+use crate::tlog::feed::{Content, Entry};
+
+/// How many table records a search for a cause reads in each direction. `actor.proto` states this limit.
+const SEARCH_LIMIT: usize = 2000;
+
+/// Who is responsible for an event.
+pub(crate) enum Attribution {
+    /// The dealer acted without a request.
+    Dealer,
+    /// This request did it.
+    Direct(Origin),
+    /// The dealer acted because of this earlier request.
+    Indirect(Origin),
+    /// The dealer acted because of an earlier request, which was not found.
+    CauseUnknown,
+}
+
+/// The actors of a hand history.
+#[derive(Default)]
+pub(crate) struct HandActors {
+    /// By the index of the event in the history.
+    pub events: BTreeMap<usize, Attribution>,
+    pub cuts: BTreeMap<Seat, Attribution>,
+}
+
+impl Attribution {
+    /// Who voided a hand, if this record of it is a void.
+    pub(super) fn of_void(last: &Sealed) -> Option<Attribution> {
+        let record = HandRecord::decode(&last.bytes).ok()?;
+        is_voided(&record.events).then_some(Attribution::Direct(record.origin))
+    }
+}
+
+fn is_voided(events: &[Event]) -> bool {
+    matches!(events.last(), Some(Event::HandVoided { .. }))
+}
+
+fn is_dealer(origin: &Origin) -> bool {
+    Actor::of(&origin.actor) == Actor::Dealer
+}
+
+impl Dealer {
+    /// The actors of a hand whose records have been replayed without an error. The caller holds a permit.
+    pub(super) async fn hand_actors(&self, records: &[Sealed]) -> Result<HandActors, DealerError> {
+        let mut reader = TableReader::new(&*self.state.store);
+        let (mut hand, mut actors, mut start, mut index) = (Hand::default(), HandActors::default(), None, 0);
+        for sealed in records {
+            let record = HandRecord::decode(&sealed.bytes)?;
+            let at = record.origin.at;
+            start = start.or(record.start);
+            let mut requester = Some(match (time_out_in(&record), start) {
+                (Some((seat, true)), Some(start)) => {
+                    reader.absence_actor(start, seat, at, hand.has_missed_turns(seat)).await?
+                }
+                _ => Attribution::Direct(record.origin),
+            });
+            if let Some(Event::CutMade { seat, .. }) = record.events.first() {
+                actors.cuts.extend(requester.take().map(|actor| (*seat, actor)));
+            }
+            for event in of_hand(&mut hand, at, &record.events).map_err(|why| DealerError::Corrupt(why.to_string()))? {
+                if let What::HandStarted(..) | What::Acted { .. } | What::HandSettled(_) | What::HandVoided(_) =
+                    event.what
+                {
+                    // Only the first was requested. The rest, such as an opponent's muck, follows from the rules.
+                    actors.events.insert(index, requester.take().unwrap_or(Attribution::Dealer));
+                }
+                index += 1;
+            }
+        }
+        Ok(actors)
+    }
+
+    /// The actor of each transfer.
+    pub(crate) async fn transfer_actors(&self, transfers: &[StoredTransfer]) -> Result<Vec<Attribution>, DealerError> {
+        let (mut reader, mut actors) = (TableReader::new(&*self.state.store), Vec::new());
+        let _permit = self.state.permits.list().await?;
+        for transfer in transfers {
+            actors.push(reader.transfer_actor(&WalletRecord::decode(&transfer.stored.record.bytes)?).await?);
+        }
+        Ok(actors)
+    }
+
+    /// The actor of each entry of the feed that has one. The caller holds a permit.
+    pub(super) async fn entry_actors(&self, entries: &[Entry]) -> Result<Vec<Option<Attribution>>, StoreError> {
+        let (mut reader, mut actors) = (TableReader::new(&*self.state.store), Vec::new());
+        for entry in entries {
+            actors.push(match &entry.content {
+                Content::Hand(_, events, last) => is_voided(events).then(|| Attribution::Direct(last.clone())),
+                Content::Table { table, seq, record } => Some(reader.change_actor(*table, *seq, record).await?),
+                Content::Transfer { record, .. } => Some(reader.transfer_actor(record).await?),
+                Content::Unreadable { .. } | Content::Unknown => None,
+            });
+        }
+        Ok(actors)
+    }
+}
+
+impl TableReader<'_> {
+    pub async fn change_actor(
+        &mut self,
+        table: TableId,
+        seq: Seq,
+        record: &TableRecord,
+    ) -> Result<Attribution, StoreError> {
+        if !is_dealer(&record.origin) {
+            return Ok(Attribution::Direct(record.origin.clone()));
+        }
+        let before = seq.0.saturating_sub(1);
+        match record.event {
+            TableEvent::SeatLeft { seat, cause: LeaveCause::Asked, .. } => {
+                self.cause(table, before, |state| state.seats[seat].as_ref().is_some_and(|it| it.leaving)).await
+            }
+            // A player without chips would have lost the seat anyway.
+            TableEvent::SeatLeft { seat, cause: LeaveCause::Idle, chips, .. } if !chips.is_zero() => {
+                self.cause(table, before, |state| state.seats[seat].as_ref().is_some_and(|it| it.sitting_out)).await
+            }
+            TableEvent::SeatLeft { cause: LeaveCause::Closed, .. }
+            | TableEvent::RakeCollected { .. }
+            | TableEvent::TableClosed => self.cause(table, before, |state| state.closing).await,
+            _ => Ok(Attribution::Dealer),
+        }
+    }
+
+    async fn transfer_actor(&mut self, record: &WalletRecord) -> Result<Attribution, StoreError> {
+        let Some((table, seq)) = record.transfer.kind.table().filter(|_| is_dealer(&record.origin)) else {
+            return Ok(Attribution::Direct(record.origin.clone()));
+        };
+        let Some(change) = self.get(table, seq.0).await? else { return Ok(Attribution::CauseUnknown) };
+        self.change_actor(table, seq, &change).await
+    }
+
+    /// Why the dealer acted for an absent player. A hand and its table are separate streams, so only their timestamps
+    /// say which table records came before the action.
+    async fn absence_actor(
+        &mut self,
+        start: HandStart,
+        seat: Seat,
+        at: Micros,
+        has_missed_turns: bool,
+    ) -> Result<Attribution, StoreError> {
+        let (first, mut last_away) = (start.table_tip.seq.0, None);
+        for seq in (first..).take(SEARCH_LIMIT) {
+            match self.get(start.table, seq).await? {
+                Some(record) if seq == first || record.origin.at <= at => {
+                    // Without missed turns, an absence that has ended is still the cause: the return raced the action.
+                    let earlier = last_away.filter(|_| !has_missed_turns);
+                    last_away = record.state.is_away(seat).then_some(seq).or(earlier);
+                }
+                None if !self.ends_before(start.table, seq) => break,
+                _ => match last_away {
+                    Some(away) => return self.cause(start.table, away, |state| state.is_away(seat)).await,
+                    None if has_missed_turns => return Ok(Attribution::Dealer),
+                    None => break,
+                },
+            }
+        }
+        Ok(Attribution::CauseUnknown)
+    }
+
+    /// Finds the request since which a condition has held without a break, up to the record `last`.
+    async fn cause(
+        &mut self,
+        table: TableId,
+        last: u64,
+        holds: impl Fn(&TableState) -> bool + Send,
+    ) -> Result<Attribution, StoreError> {
+        let mut earliest = None;
+        for seq in (1..=last).rev().take(SEARCH_LIMIT) {
+            let Some(record) = self.get(table, seq).await? else { break };
+            if !holds(&record.state) {
+                return Ok(earliest.map_or(Attribution::Dealer, Attribution::Indirect));
+            }
+            earliest = (!is_dealer(&record.origin)).then(|| record.origin.clone());
+        }
+        Ok(Attribution::CauseUnknown)
+    }
+}

@@ -1,0 +1,23 @@
+//! Says in words who did something. The caller escapes the result for its output.
+
+use crate::pb::{self, ActorType};
+use crate::text::isolate;
+
+/// As in `player ann` or `caller "support"`. A caller's name is quoted, so that it cannot pass for another actor.
+pub(crate) fn describe(actor: &pb::Actor) -> String {
+    let who = match actor.r#type() {
+        ActorType::Player => format!("player {}", actor.name),
+        ActorType::Caller if actor.name.is_empty() => "an unnamed caller".to_owned(),
+        ActorType::Caller => format!("caller \"{}\"", isolate(&actor.name.replace('"', "\"\""))),
+        ActorType::Dealer if actor.indirect => return "the dealer, cause not found".to_owned(),
+        ActorType::Dealer => "the dealer".to_owned(),
+        ActorType::Unspecified => "an unknown actor".to_owned(),
+    };
+    if actor.indirect { format!("the dealer, after a request by {who}") } else { who }
+}
+
+/// The actors of an event, if it has any.
+pub(crate) fn of_event(event: &pb::GameEvent) -> Option<String> {
+    let all: Vec<_> = event.actor.iter().chain(&event.cut_actors).map(describe).collect();
+    (!all.is_empty()).then(|| all.join(", "))
+}
