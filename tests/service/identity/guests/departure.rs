@@ -9,7 +9,7 @@ use razz_dealer::pb::{self, GameEventType as Type};
 use support::house::{self, Ground, House};
 use support::requests::{AN_HOUR, STAKES, TABLE, act, add_chips, deposit, leave_seat, player, sit_out, take_seat};
 use support::scene::{Scene, view};
-use support::wait::{InTime, eventually};
+use support::wait::InTime;
 use tonic::{Status, Streaming};
 
 use super::{outcome, private};
@@ -94,7 +94,8 @@ async fn the_stream_ends_with_the_elimination(ground: &Ground) {
         let hand = s.deal().await;
         hands.push(finish(&mut s, hand).await);
     }
-    let end = eventually("the elimination", async || Some(s.table().await).filter(|it| it.players.len() == 2)).await;
+    s.dealer.do_due().await;
+    let end = s.table().await;
     seat(&mut s, 4, 100).await;
     s.deal().await;
     check(&mut client, stream, &hands, &end).await;
