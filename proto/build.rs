@@ -32,9 +32,11 @@ fn main() -> Result<(), Box<dyn Error>> {
     let api = compiler(names.iter().map(|name| Path::new(API).join(name)))?;
     // For reflection. What is stored is not part of the API.
     std::fs::write(out.join("razz_descriptor.bin"), api.encode_file_descriptor_set())?;
-    // The released type has these traits, which prost does not derive for a message with a list of messages.
+    // These were released with both traits, which prost does not derive for a message with a list of messages.
     tonic_prost_build::configure()
         .type_attribute(".razz.dealer.v1.GameEvent", "#[derive(Eq, Hash)]")
+        .type_attribute(".razz.dealer.v1.SuspendPlayerResponse", "#[derive(Eq, Hash)]")
+        .type_attribute(".razz.dealer.v1.ReinstatePlayerResponse", "#[derive(Eq, Hash)]")
         .compile_fds(api.file_descriptor_set())?;
     add_default_methods(&out.join("razz.dealer.v1.rs"))?;
     let records = compiler([PathBuf::from("razz/record/v1/record.proto")])?;

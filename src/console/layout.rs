@@ -11,7 +11,7 @@ use crate::identity::Role;
 use crate::text;
 
 /// What a page says after a form has led to it.
-const DONE: [(&str, &str); 18] = [
+const DONE: [(&str, &str); 20] = [
     ("new-game", "The game is ready. Go back to the invitations, and show each player their code."),
     ("create-table", "The table is open."),
     ("change-table", "The settings are saved. Stakes, rules and rake apply from the next hand."),
@@ -25,7 +25,9 @@ const DONE: [(&str, &str); 18] = [
     ("collect-rake", "The rake is in the wallet of the house."),
     ("no-rake", "This table had no rake to collect."),
     ("suspend", "The suspension is recorded."),
+    ("suspend-shared", "The suspension is recorded in the shared case, and replaces any earlier one there."),
     ("reinstate", "The reinstatement is recorded."),
+    ("end-case", "The end of the case is recorded. The player is still suspended in another case."),
     ("revoke-tokens", "The revocation is recorded. All dealers apply it within 3 seconds."),
     ("restore-tokens", "The restoration is recorded. Revoked tokens with a time of issue stay revoked."),
     ("pause", "The pause is recorded."),

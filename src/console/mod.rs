@@ -22,6 +22,7 @@ macro_rules! call {
 }
 
 mod assets;
+mod cases;
 mod forms;
 mod guard;
 mod html;

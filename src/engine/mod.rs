@@ -35,9 +35,8 @@ pub use table::event::LeaveCause;
 pub use table::event::{TableCommand, TableEvent};
 pub use table::occupant::Occupant;
 pub use table::settings::{Departure, TableSettings, TableState};
-pub(crate) use table::stops::TournamentKey;
 #[doc(hidden)]
-pub use table::stops::{Stops, TournamentClock};
+pub use table::stops::{Stops, TournamentClock, TournamentKey};
 #[doc(hidden)]
 pub use table::tournament::{CurrentLevel, Level, Tournament, TournamentError};
 pub use table::{Table, TableChips};

@@ -41,7 +41,12 @@ pub(crate) const WALLETS: &[Column<pb::Wallet>] = &[
     shown("transfer_count", "Transfers", |wallet| Integer(wallet.seq.into())),
 ];
 
-pub(crate) const STAFF_RECORDS: &[Column<pb::StaffRecord>] = &[
+/// The released CSV has no columns for cases, so it gets them only on request.
+pub(crate) fn staff_records(with_cases: bool) -> &'static [Column<pb::StaffRecord>] {
+    if with_cases { STAFF_RECORDS } else { &STAFF_RECORDS[..STAFF_RECORDS.len() - 2] }
+}
+
+const STAFF_RECORDS: &[Column<pb::StaffRecord>] = &[
     shown("number", "Number", |record| Cell::Integer(record.number)),
     shown("time", "Time", |record| Cell::time(record.time)),
     shown("kind", "Kind", |record| {
@@ -57,6 +62,11 @@ pub(crate) const STAFF_RECORDS: &[Column<pb::StaffRecord>] = &[
     shown("caller_name", "By", |record| Cell::text(&record.caller_name)),
     shown("reason", "Reason", |record| Cell::text(&record.reason)),
     detail("request_id", |record| Cell::text(&record.request_id)),
+    shown("case_id", "Case", |record| Cell::text(&record.case_id)),
+    shown("case_status", "Case status", |record| match record.case_status() {
+        pb::CaseStatus::Unspecified => Cell::Absent,
+        status => Cell::Text(status.as_str_name().trim_start_matches("CASE_STATUS_").to_lowercase()),
+    }),
 ];
 
 pub(crate) const TRANSFERS: &[Column<pb::Transfer>] = &[

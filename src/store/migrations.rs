@@ -26,6 +26,7 @@ const POSTGRES: &[(i64, &str, &str)] = &[
     (17, "staff_records", include_str!("../../migrations/postgres/0017_staff_records.sql")),
     (18, "tournament_clocks", include_str!("../../migrations/postgres/0018_tournament_clocks.sql")),
     (19, "guests", include_str!("../../migrations/postgres/0019_guests.sql")),
+    (20, "cases", include_str!("../../migrations/postgres/0020_cases.sql")),
 ];
 
 const SQLITE: &[(i64, &str, &str)] = &[
@@ -41,6 +42,7 @@ const SQLITE: &[(i64, &str, &str)] = &[
     (17, "staff_records", include_str!("../../migrations/sqlite/0017_staff_records.sql")),
     (18, "tournament_clocks", include_str!("../../migrations/sqlite/0018_tournament_clocks.sql")),
     (19, "guests", include_str!("../../migrations/sqlite/0019_guests.sql")),
+    (20, "cases", include_str!("../../migrations/sqlite/0020_cases.sql")),
 ];
 
 /// Lines that begin like this are not run. They need CREATEROLE even if the role exists, so `migrate` creates the

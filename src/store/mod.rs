@@ -18,9 +18,12 @@ pub(crate) mod months;
 mod parts;
 #[doc(hidden)]
 pub mod reports;
-pub(crate) mod staff;
-mod suspension;
-pub(crate) mod tournaments;
+#[doc(hidden)]
+pub mod staff;
+#[doc(hidden)]
+pub mod suspension;
+#[doc(hidden)]
+pub mod tournaments;
 mod wallet_lists;
 #[doc(hidden)]
 pub mod webhooks;

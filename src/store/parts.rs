@@ -21,9 +21,9 @@ pub struct Parts<'a> {
     /// The lists that cover several wallets.
     pub wallet_lists: Option<&'a dyn WalletLists>,
     /// Suspensions, revocations and pauses.
-    pub(crate) staff: Option<&'a dyn StaffStore>,
+    pub staff: Option<&'a dyn StaffStore>,
     /// The clocks of tournaments.
-    pub(crate) clocks: Option<&'a dyn ClockStore>,
+    pub clocks: Option<&'a dyn ClockStore>,
     /// The monthly partitions. Only Postgres has them.
     pub(crate) months: Option<&'a dyn Months>,
 }

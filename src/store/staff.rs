@@ -1,6 +1,7 @@
 //! The records of suspensions, revocations and pauses. Both stores run the statements here.
 
 use async_trait::async_trait;
+use sha2::{Digest, Sha256};
 use sqlx::AssertSqlSafe;
 
 use super::StoreError;
@@ -9,7 +10,7 @@ use crate::record::Micros;
 
 /// What a member of staff has asked for.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub(crate) enum StaffKind {
+pub enum StaffKind {
     Suspend,
     /// A suspension that also blocks withdrawals.
     Freeze,
@@ -46,7 +47,7 @@ impl StaffKind {
 
 /// A staff record before it is stored.
 #[derive(Clone, PartialEq, Eq, Debug)]
-pub(crate) struct StaffRequest {
+pub struct StaffRequest {
     pub kind: StaffKind,
     /// A player, the name of a caller, or a table.
     pub subject: String,
@@ -55,38 +56,60 @@ pub(crate) struct StaffRequest {
     /// Unique for its subject.
     pub id: String,
     pub hash: Vec<u8>,
+    /// Empty for the shared case of a player, and for revocations and pauses.
+    pub case_id: String,
 }
 
 #[derive(Clone, PartialEq, Eq, Debug)]
-pub(crate) struct StaffRecord {
+pub struct StaffRecord {
     /// From 1, without gaps, in the order of the commits.
     pub number: i64,
     pub at: Micros,
     pub request: StaffRequest,
+    /// What applies to the subject afterwards: the kind of the request, or that of a stricter open case.
+    pub standing: StaffKind,
+}
+
+impl StaffRecord {
+    /// The SHA-256 of all stored columns, each with its length before it. State files of audits depend on this format.
+    pub fn digest(&self) -> [u8; 32] {
+        let StaffRecord { number, at, request, standing } = self;
+        let StaffRequest { kind, subject, reason, caller, id, hash, case_id } = request;
+        let (number, at) = (number.to_be_bytes(), at.0.to_be_bytes());
+        let texts: [&str; 7] = [standing.name(), subject, reason, caller, id, case_id, kind.name()];
+        let mut sha = Sha256::new_with_prefix(b"razz.staff-record.v1");
+        for column in [&number[..], &at[..], &hash[..]].into_iter().chain(texts.map(str::as_bytes)) {
+            sha.update((column.len() as u64).to_be_bytes());
+            sha.update(column);
+        }
+        sha.finalize().into()
+    }
 }
 
 /// Which records to read.
 #[derive(Clone, Copy)]
-pub(crate) enum StaffQuery<'a> {
+pub enum StaffQuery<'a> {
     /// Those before a number, newest first. An empty subject matches all.
     Before { number: i64, subject: &'a str },
     /// Revocations and their ends from this number on, oldest first.
     Revocations(i64),
-    /// A player's suspensions and their ends, newest first.
-    Suspensions(&'a PlayerId),
+    /// All from this number on, oldest first. This query also works on an SQLite file of an older schema.
+    From(i64),
+    /// The newest record of each of a player's cases, open or ended, newest first.
+    Cases(&'a str),
     /// The one with the subject and id of this request.
     Request(&'a StaffRequest),
 }
 
 /// A suspended player who may still have to leave a seat or sit out.
-pub(crate) struct Pending {
+pub struct Pending {
     /// Random.
     pub id: String,
     pub player: PlayerId,
 }
 
 #[async_trait]
-pub(crate) trait StaffStore: Send + Sync {
+pub trait StaffStore: Send + Sync {
     /// Adds a record, and for a suspension a [`Pending`] row. After that, no commit succeeds that the suspension
     /// forbids. `DuplicateRequest` if the id was used before.
     async fn add_staff_record(&self, request: &StaffRequest) -> Result<StaffRecord, StoreError>;
@@ -106,20 +129,38 @@ pub(super) const REMOVE_PENDING: &str = "DELETE FROM pending_suspensions WHERE i
 
 const COLUMNS: &str = "number, kind, subject, reason, caller, request_id, request_hash";
 
-/// The time, and then [`COLUMNS`].
-pub(super) type StaffRow = (i64, i64, String, String, String, String, String, Vec<u8>);
+/// The first schema with the [`CASE_COLUMNS`].
+pub(crate) const SCHEMA_OF_CASES: i64 = 20;
+pub(super) const CASE_COLUMNS: &str = "case_id, case_kind";
+
+/// Matches the newest record of each case of the player `$2`.
+const NEWEST_OF_CASES: &str = "number IN (SELECT max(number) FROM staff_records \
+    WHERE subject = $2 AND kind IN ('suspend', 'freeze', 'reinstate') GROUP BY case_id)";
+
+/// The time, [`COLUMNS`] and [`CASE_COLUMNS`].
+pub(super) type StaffRow = (i64, i64, String, String, String, String, String, Vec<u8>, String, Option<String>);
 
 /// Takes the fields of a request in their order. `time` is the store's expression for `stored_at` in microseconds.
+///
+/// Inserts run one at a time, so this one sees all other cases of the player. `min` prefers `freeze` to `suspend`.
 pub(super) fn insert(time: &str) -> AssertSqlSafe<String> {
     AssertSqlSafe(format!(
-        "INSERT INTO staff_records ({COLUMNS}) \
-         SELECT coalesce(max(number), 0) + 1, $1, $2, $3, $4, $5, $6 FROM staff_records RETURNING {time}, {COLUMNS}"
+        "INSERT INTO staff_records ({COLUMNS}, {CASE_COLUMNS}) \
+         SELECT (SELECT coalesce(max(number), 0) + 1 FROM staff_records), coalesce(stricter, $1), \
+             $2, $3, $4, $5, $6, $7, CASE WHEN stricter IS NOT NULL THEN $1 END \
+         FROM ( \
+             SELECT min(coalesce(case_kind, kind)) AS stricter FROM staff_records \
+             WHERE {NEWEST_OF_CASES} AND case_id <> $7 AND (coalesce(case_kind, kind), $1) \
+                 IN (VALUES ('freeze', 'suspend'), ('freeze', 'reinstate'), ('suspend', 'reinstate')) \
+         ) AS other_cases \
+         RETURNING {time}, {COLUMNS}, {CASE_COLUMNS}"
     ))
 }
 
 impl<'a> StaffQuery<'a> {
-    /// The statement, and its first three values. The fourth is the limit.
-    pub(super) fn select(self, time: &str) -> (AssertSqlSafe<String>, i64, &'a str, &'a str) {
+    /// The statement, and its first three values. The fourth is the limit. `cases` selects the [`CASE_COLUMNS`].
+    pub(super) fn select(self, time: &str, cases: &str) -> (AssertSqlSafe<String>, i64, &'a str, &'a str) {
+        let newest_of_cases = format!("{NEWEST_OF_CASES} ORDER BY number DESC");
         let (clause, number, subject, id) = match self {
             StaffQuery::Before { number, subject: "" } => ("number < $1 ORDER BY number DESC", number, "", ""),
             StaffQuery::Before { number, subject } => {
@@ -128,20 +169,25 @@ impl<'a> StaffQuery<'a> {
             StaffQuery::Revocations(from) => {
                 ("kind IN ('revoke', 'restore') AND number >= $1 ORDER BY number", from, "", "")
             }
-            StaffQuery::Suspensions(of) => {
-                ("subject = $2 AND kind IN ('suspend', 'freeze', 'reinstate') ORDER BY number DESC", 0, of.as_str(), "")
-            }
+            StaffQuery::From(from) => ("number >= $1 ORDER BY number", from, "", ""),
+            StaffQuery::Cases(player) => (newest_of_cases.as_str(), 0, player, ""),
             StaffQuery::Request(request) => ("subject = $2 AND request_id = $3", 0, &*request.subject, &*request.id),
         };
-        let sql = format!("SELECT {time}, {COLUMNS} FROM staff_records WHERE {clause} LIMIT $4");
+        let sql = format!("SELECT {time}, {COLUMNS}, {cases} FROM staff_records WHERE {clause} LIMIT $4");
         (AssertSqlSafe(sql), number, subject, id)
     }
 }
 
 pub(super) fn record_of(row: StaffRow) -> Result<StaffRecord, StoreError> {
-    let (at, number, kind, subject, reason, caller, id, hash) = row;
-    let unknown = || StoreError::Corrupt(format!("staff record {number} has the unknown kind {kind:?}"));
-    let request =
-        StaffRequest { kind: StaffKind::named(&kind).ok_or_else(unknown)?, subject, reason, caller, id, hash };
-    Ok(StaffRecord { number, at: Micros(at), request })
+    let (at, number, kind, subject, reason, caller, id, hash, case_id, case_kind) = row;
+    let damaged = |what: String| StoreError::Corrupt(format!("staff record {number} has {what}"));
+    let standing = StaffKind::named(&kind).ok_or_else(|| damaged(format!("the unknown kind {kind:?}")))?;
+    let kind = match case_kind {
+        None => standing,
+        Some(name) => StaffKind::named(&name)
+            .filter(|requested| *requested != standing)
+            .ok_or_else(|| damaged(format!("the invalid case_kind {name:?}")))?,
+    };
+    let request = StaffRequest { kind, subject, reason, caller, id, hash, case_id };
+    Ok(StaffRecord { number, at: Micros(at), request, standing })
 }

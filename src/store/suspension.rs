@@ -17,11 +17,11 @@ pub(super) const STANDING: &str = "\
     FROM staff_records WHERE subject = $1 AND kind IN ('suspend', 'freeze', 'reinstate') \
     ORDER BY number DESC LIMIT 1";
 
-/// The kind of the record that holds, and the table record of the wallet's latest transfer that is no deposit.
-pub(super) type Standing = (String, Option<Vec<u8>>);
+/// The player's newest `kind`, and the table record of the wallet's latest transfer that is no deposit.
+pub type Standing = (String, Option<Vec<u8>>);
 
 /// A commit that depends on whether its player is suspended.
-pub(super) struct Guarded {
+pub struct Guarded {
     pub player: PlayerId,
     pub wallet: PlayerId,
     purpose: Purpose,
@@ -34,7 +34,7 @@ enum Purpose {
 }
 
 #[derive(PartialEq, Eq)]
-pub(super) enum Verdict {
+pub enum Verdict {
     Allowed,
     /// A suspended player is moved in a tournament, and must sit out again.
     Moved,

@@ -8,7 +8,7 @@ use super::staff::{StaffRecord, StaffRequest};
 use crate::engine::{Currency, Micros, Stops, TournamentClock, TournamentKey};
 
 #[derive(Clone, Debug)]
-pub(crate) struct StoredClock {
+pub struct StoredClock {
     pub key: TournamentKey,
     pub clock: TournamentClock,
     /// Whether all tables have this version.
@@ -20,14 +20,14 @@ pub(crate) struct StoredClock {
 
 /// A compare-and-swap of a clock.
 #[derive(Clone, Copy)]
-pub(crate) struct ClockChange<'a> {
+pub struct ClockChange<'a> {
     pub key: &'a TournamentKey,
     pub old: TournamentClock,
     pub new: TournamentClock,
 }
 
 #[async_trait]
-pub(crate) trait ClockStore: Send + Sync {
+pub trait ClockStore: Send + Sync {
     /// The clock with this key. Without a key: all that have heartbeats, or that some table may still have to copy.
     async fn clocks(&self, key: Option<&TournamentKey>) -> Result<Vec<StoredClock>, StoreError>;
 

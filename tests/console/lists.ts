@@ -64,7 +64,7 @@ test("each list links to a CSV file with all its rows, as the command line print
     ["/player?id=ann", "transfers", /,buy_in,-500,1000,.*,deposit,1500,1500,/s],
     ["/player?id=ann", "sessions", /\nann,/, "report sessions ann"],
     ["/pair?a=ann&b=bob", "pair", /,'=1\+1,1,/, "report pair ann bob"],
-    ["/staff-records", "staff-records", /,'-lost,/, "staff-records"],
+    ["/staff-records", "staff-records", /,'-lost,/, "staff-records --with-cases"],
     ["/audit", "opened-decks", /,ida,owner,'@why,false/],
   ];
   for (const [page, list, content, command] of cases) {

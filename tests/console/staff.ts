@@ -47,9 +47,32 @@ test("staff see that a player is suspended and why, and the player never reads t
   for (const path of Object.keys(pages(hand))) assert.doesNotMatch((await ann.get(path)).body, /private-reason/);
   const seat = () => manager.confirm("/do/seat", { table_id: hand.tableId, player_id: "ann", buy_in: "100" });
   assert.match((await seat()).body, /is suspended/);
-  await operator.confirm("/do/reinstate", { player_id: "ann" });
+
+  // Each form opens a case of its own, and a link ends only its case.
+  await operator.confirm("/do/suspend", { player_id: "ann", reason: "self-exclusion" });
+  await room.api.suspendPlayer({ playerId: "ann", reason: "an age check" });
+  const page = await operator.page("/player?id=ann");
+  assert.match(words(page), /an age check.*shared.*self-exclusion.*withdrawals blocked.*private-reason/);
+  const links = (name: string) => all(page.replaceAll("&amp;", "&"), new RegExp(`href="(/do/${name}.*?)"`, "g"));
+  const submit = async (link: string, values = {}) => {
+    const hidden = (await operator.page(link)).matchAll(/type="hidden" name="(\w+)" value="(.*?)"/g);
+    const kept = Object.fromEntries([...hidden].map(([, name, value]) => [name, value]));
+    assert.equal((await operator.confirm(link.split("?")[0], { ...kept, ...values })).status, 303);
+  };
+  for (const link of links("suspend").slice(0, 2)) await submit(link, { reason: "changed" });
+  const { openCases } = await room.api.listStaffRecords({ subject: "ann" });
+  assert.equal(openCases.map((it) => it.reason).join(), "changed,changed,<i>private-reason");
+  for (const link of links("reinstate")) {
+    assert.match((await seat()).body, /is suspended/);
+    await submit(link);
+  }
+  assert.match(await manager.page("/staff-records"), /Case ended; still suspended, withdrawals blocked/);
   assert.match(await manager.page("/player?id=ann"), /Not suspended/);
   assert.equal((await seat()).status, 303);
+
+  assert.match(await operator.page("/search?q=zoe"), /href="\/player\?id=zoe"/);
+  await operator.confirm("/do/suspend", { player_id: "zoe", reason: "on a register", allow_no_wallet: "on" });
+  assert.match(words(await manager.page("/player?id=zoe")), /Suspended since.*on a register/);
 });
 
 test("the live table shows a pause, and ends when its viewer is revoked", async () => {

@@ -1,5 +1,7 @@
 //! The commands that add a staff record.
 
+use anyhow::{bail, ensure};
+use clap::builder::NonEmptyStringValueParser;
 use uuid::Uuid;
 
 use super::names::TableNames;
@@ -21,8 +23,13 @@ fn help(effect: &str, roles: &str) -> String {
 
 const SUSPEND: &str = "\
 It covers all currencies. At a cash table, the player finishes the hand and leaves. In a tournament they sit out, and
-pay the antes. A second suspension replaces the first.";
-const REINSTATE: &str = "No seat changes. In a tournament, the player must sit in again.";
+pay the antes.
+
+The player is suspended while any of their cases is open, and withdrawals are blocked while any case blocks them.
+A second suspension in the same case replaces the first.";
+const REINSTATE: &str = "\
+It ends one case, and lists those that keep the player suspended. The exit code is 0 even if there are some.
+No seat changes. In a tournament, the player must sit in again.";
 const PAUSE: &str = "It covers all tables with the currency and the start time of this one. Open hands play on.";
 const RESUME: &str = "The level or break goes on with the time that it had left.";
 const REVOKE: &str = "\
@@ -61,15 +68,24 @@ pub(in crate::cli) enum Change {
         /// Refuse their withdrawals too.
         #[arg(long)]
         block_withdrawals: bool,
+        /// Your id for the case, in up to 64 ASCII characters without spaces. Without it: the shared case.
+        #[arg(long, value_name = "ID", value_parser = NonEmptyStringValueParser::new())]
+        case_id: Option<String>,
+        /// Accept a player who has no wallet yet. A misspelt id then succeeds too.
+        #[arg(long)]
+        allow_no_wallet: bool,
         #[command(flatten)]
         args: StopArgs,
     },
-    /// End the suspension of a player.
+    /// End a suspension of a player.
     #[command(after_help = help(REINSTATE, "operator or platform"))]
     Reinstate {
         /// The player.
         #[arg(value_name = "PLAYER_ID", value_parser = parse_player)]
         player: PlayerId,
+        /// The case to end. Without it: the shared case, and no other.
+        #[arg(long, value_name = "ID", value_parser = NonEmptyStringValueParser::new())]
+        case_id: Option<String>,
         #[command(flatten)]
         args: UndoArgs,
     },
@@ -114,17 +130,16 @@ pub(in crate::cli) enum TokenChange {
 pub(in crate::cli) async fn change(change: Change) -> anyhow::Result<u8> {
     let request_id = request_id()?;
     Ok(match change {
-        Change::Suspend { player, block_withdrawals, args: StopArgs { reason, service } } => {
+        Change::Suspend { player, block_withdrawals, case_id, allow_no_wallet, args: StopArgs { reason, service } } => {
+            let (player_id, case_id) = (player.to_string(), case_id.unwrap_or_default());
             let request =
-                pb::SuspendPlayerRequest { player_id: player.to_string(), reason, block_withdrawals, request_id };
-            let record = service.connect().await?.call(request).await?.record;
-            let can =
-                if block_withdrawals { "cannot withdraw" } else { "can still withdraw; this lifts any earlier block" };
-            done(record, &format!("{player} is suspended, and {can}"))
+                pb::SuspendPlayerRequest { player_id, reason, block_withdrawals, request_id, case_id, allow_no_wallet };
+            suspend(&service.connect().await?, request).await?
         }
-        Change::Reinstate { player, args: UndoArgs { reason, service } } => {
-            let request = pb::ReinstatePlayerRequest { player_id: player.to_string(), reason, request_id };
-            done(service.connect().await?.call(request).await?.record, &format!("{player} may play and withdraw"))
+        Change::Reinstate { player, case_id, args: UndoArgs { reason, service } } => {
+            let (player_id, case_id) = (player.to_string(), case_id.unwrap_or_default());
+            let request = pb::ReinstatePlayerRequest { player_id, reason, request_id, case_id };
+            reinstate(&service.connect().await?, request).await?
         }
         Change::Pause { table, args: StopArgs { reason, service } } => {
             let service = service.connect().await?;
@@ -157,6 +172,62 @@ pub(in crate::cli) async fn change_tokens(change: TokenChange) -> anyhow::Result
             done(service.connect().await?.call(request).await?.record, &outcome)
         }
     })
+}
+
+async fn suspend(service: &Service, request: pb::SuspendPlayerRequest) -> anyhow::Result<u8> {
+    let answer = service.call(request.clone()).await?;
+    let (player, record) = (request.player_id, answer.record.unwrap_or_default());
+    ensure!(
+        record.case_id == request.case_id,
+        "the service is too old to know cases: it has suspended {player} in the shared case instead, which replaces \
+         any earlier suspension"
+    );
+    let can = match (record.block_withdrawals, record.case_id.as_str()) {
+        (true, _) => "cannot withdraw",
+        (false, "") => "can still withdraw; this lifts any earlier block",
+        (false, _) => "can still withdraw",
+    };
+    let code = done(Some(record), &format!("{player} is suspended, and {can}"));
+    if answer.open_cases.iter().any(|case| !case.case_id.is_empty()) {
+        print_cases(&answer.open_cases);
+    }
+    Ok(code)
+}
+
+async fn reinstate(service: &Service, request: pb::ReinstatePlayerRequest) -> anyhow::Result<u8> {
+    let player = request.player_id.clone();
+    if !request.case_id.is_empty() {
+        check_case(service, &player, &request.case_id).await?;
+    }
+    let pb::ReinstatePlayerResponse { record, open_cases } = service.call(request).await?;
+    let state = match open_cases.iter().map(|case| case.block_withdrawals).max() {
+        None => "may play and withdraw",
+        Some(false) => "is still suspended, and can withdraw",
+        Some(true) => "is still suspended, and cannot withdraw",
+    };
+    let code = done(record, &format!("{player} {state}"));
+    print_cases(&open_cases);
+    Ok(code)
+}
+
+/// A dealer of release 0.2.0 would ignore the id, and end the shared case. It lists no record with a case.
+async fn check_case(service: &Service, player: &str, case_id: &str) -> anyhow::Result<()> {
+    let request = pb::ListStaffRecordsRequest { subject: player.to_owned(), ..Default::default() };
+    let (_, mut pages) = service.list(request, usize::MAX).await?;
+    while let Some(records) = pages.next().await? {
+        if records.iter().any(|record| record.case_id == case_id) {
+            return Ok(());
+        }
+    }
+    bail!("{player} has no case {case_id:?}: `razz-dealer staff-records --subject {player}` shows their cases")
+}
+
+fn print_cases(open: &[pb::OpenCase]) {
+    for case in open {
+        let id = if case.case_id.is_empty() { "(shared)" } else { &case.case_id };
+        let block = if case.block_withdrawals { ", blocks withdrawals" } else { "" };
+        say!("  open case {}{block}: {}", for_terminal(id), for_terminal(&case.reason));
+    }
 }
 
 fn request_id() -> anyhow::Result<String> {

@@ -2,7 +2,7 @@
 
 use jiff::tz::TimeZone;
 
-use super::options::ListArgs;
+use super::options::{Format, ListArgs};
 use super::printer::Frame;
 use super::service::ServiceArgs;
 use crate::cli::args::zone;
@@ -11,7 +11,11 @@ use crate::pb;
 
 /// Options of `staff-records`.
 #[derive(Clone, Debug, clap::Args)]
-#[command(after_help = "These records are not in the signed log, and `reconcile` does not check them.")]
+#[command(after_help = "\
+A player's kind and withdrawals are the result over all their cases. The case status says what was requested:
+open, blocking (open, and blocks withdrawals) or ended.
+
+These records are not in the signed log. Only `reconcile --state` notices if one changes or disappears.")]
 pub(in crate::cli) struct StaffRecordsArgs {
     /// Only those about this player, this name of a caller, or the table with this id.
     #[arg(long)]
@@ -19,6 +23,9 @@ pub(in crate::cli) struct StaffRecordsArgs {
     /// The zone of all times, such as Europe/Berlin. Without it: that of this machine.
     #[arg(long, value_name = "ZONE", value_parser = zone::parse)]
     time_zone: Option<TimeZone>,
+    /// Add the case and its status to CSV. Text and JSON always have them.
+    #[arg(long)]
+    with_cases: bool,
     #[command(flatten)]
     list: ListArgs,
     #[command(flatten)]
@@ -37,5 +44,6 @@ pub(in crate::cli) async fn run(args: &StaffRecordsArgs) -> anyhow::Result<u8> {
         pb::ListStaffRecordsRequest { subject: args.subject.clone().unwrap_or_default(), ..Default::default() };
     let (_, pages) = service.list(request, args.list.limit()).await?;
     let frame = frame.time_zone(args.time_zone.clone().unwrap_or_else(zone::of_machine));
-    frame.print(args.list.format(), records::STAFF_RECORDS, pages, Ok).await
+    let columns = records::staff_records(args.with_cases || !matches!(args.list.format(), Format::Csv));
+    frame.print(args.list.format(), columns, pages, Ok).await
 }

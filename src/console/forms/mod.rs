@@ -12,7 +12,7 @@ mod subject;
 mod typed;
 mod wallets;
 
-use form::Form;
+use form::{Form, Subject};
 
 use super::http::{self, Answer};
 use super::visit::Visit;
@@ -41,7 +41,7 @@ const FORMS: [&Form; 18] = [
 
 fn find(visit: &Visit, name: &str) -> Answer<&'static Form> {
     let form = FORMS.into_iter().find(|form| form.name == name).ok_or_else(http::not_found)?;
-    let form = seats::variant(visit, &visit.params, form);
+    let form = staff::variant(visit, seats::variant(visit, &visit.params, form));
     if name == game::START.name {
         visit.require("Deposit")?;
     }
@@ -53,6 +53,9 @@ async fn about(visit: &Visit, form: &Form) -> Answer<subject::About> {
     if form.name == game::START.name {
         game::describe(&visit.params, &mut about);
         about.warning = game::already_open(visit).await;
+    }
+    if form.subject == Subject::Player {
+        staff::describe_case(visit, form, &mut about).await?;
     }
     Ok(about)
 }

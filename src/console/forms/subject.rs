@@ -52,7 +52,7 @@ async fn look_up(visit: &Visit, subject: Subject) -> Answer<About> {
         Subject::Player => {
             let id = visit.params.get("player_id");
             let (facts, back) = (vec![("Player", words::text(id))], Some(url("/player", &[("id", id)])));
-            Ok(About { facts, keys: &["player_id"], back, ..About::default() })
+            Ok(About { facts, keys: &["player_id", "case_id", "shared_case"], back, ..About::default() })
         }
         Subject::Wallet => Ok(with_wallet(visit, About::default()).await),
         Subject::BuyIn => buy_in(visit).await,

@@ -57,7 +57,8 @@ lists! {
         => (page.transfers, true);
     "table-history": records::TABLE_CHANGES, audits.list_table_changes(changes_request(visit))
         => (page.changes, page.damaged_records.is_empty());
-    "staff-records": records::STAFF_RECORDS, staff.list_staff_records(staff::request(visit))
+    "staff-records": records::staff_records(visit.params.has("with_cases")),
+        staff.list_staff_records(staff::request(visit))
         => (page.records, true);
     "opened-decks": records::DECK_OPENINGS, audits.list_deck_openings(pb::ListDeckOpeningsRequest::default())
         => (page.openings, page.damaged_table_ids.is_empty());

@@ -8,6 +8,7 @@ use crate::console::html::{links, parts, words};
 use crate::console::http::{self, Answer};
 use crate::console::layout;
 use crate::console::visit::Visit;
+use crate::engine::PlayerId;
 use crate::pb;
 
 const MAX_TABLES: usize = 25;
@@ -34,6 +35,9 @@ pub async fn page(visit: &Visit) -> Answer {
                 "Nothing that you may see matches. Enter the whole id of a hand, table or player, or a part of the "
                 "name of an open table. In a player's id, upper and lower case differ."
             } }
+            @if visit.may("SuspendPlayer") && PlayerId::new(text).is_some() {
+                p { "To suspend somebody who has no wallet yet, open their page: " (links::player(visit, text, "")) }
+            }
         },
         _ => html! {
             @if let Some(currency) = currency { (parts::panel("Player", Ok(links::player(visit, text, currency)))) }

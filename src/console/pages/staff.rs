@@ -4,6 +4,7 @@ use maud::{Markup, html};
 
 use super::filter;
 use super::lobby::TableNames;
+use crate::console::cases::{self, is_about_player};
 use crate::console::html::{links, parts, words};
 use crate::console::http::{Answer, url};
 use crate::console::layout;
@@ -15,13 +16,14 @@ pub async fn page(visit: &Visit) -> Answer {
     let page = call!(visit, staff.list_staff_records(request))?;
     let names = TableNames::read(visit).await;
     let rows = page.records.iter().map(|record| row(visit, &names, record));
+    let subject = visit.params.get("subject");
     let list = html! {
-        (parts::list(["Time", "Kind", "Subject", "By", "Reason", "#Number"], rows, "No records."))
+        (parts::list(["Time", "Kind", "Subject", "By", "Reason", "Case", "#Number"], rows, "No records."))
         (links::pager(visit, "records", &page.next_page_token))
-        @if !page.records.is_empty() { (links::csv_of(visit, "staff-records", &["subject"])) }
-        p.muted { "These records are not in the signed log, and the audit does not check them." }
+        @if !page.records.is_empty() { (links::csv("staff-records", &[("subject", subject), ("with_cases", "on")])) }
+        p.muted { "These records are not in the signed log. Only an audit with a state file covers them." }
     };
-    let name = [("name", visit.params.get("subject"))];
+    let name = [("name", subject)];
     let content = html! {
         div.heading {
             h1 { "Staff records" }
@@ -36,7 +38,7 @@ pub async fn page(visit: &Visit) -> Answer {
     Ok(layout::page(visit, "Staff records", &content))
 }
 
-fn row(visit: &Visit, names: &TableNames, record: &pb::StaffRecord) -> [Markup; 6] {
+fn row(visit: &Visit, names: &TableNames, record: &pb::StaffRecord) -> [Markup; 7] {
     [
         words::time(visit, record.time),
         parts::plain(kind(record)),
@@ -47,14 +49,20 @@ fn row(visit: &Visit, names: &TableNames, record: &pb::StaffRecord) -> [Markup; 
         },
         words::text(&record.caller_name),
         words::text(&record.reason),
+        html! { @if is_about_player(record) { (cases::name(&record.case_id)) } },
         parts::amount(record.number),
     ]
 }
 
 fn kind(record: &pb::StaffRecord) -> &'static str {
     match record.kind() {
-        Kind::PlayerSuspended if record.block_withdrawals => "Suspended, withdrawals blocked",
-        Kind::PlayerSuspended => "Suspended",
+        Kind::PlayerSuspended => match (record.case_status(), record.block_withdrawals) {
+            (pb::CaseStatus::Ended, true) => "Case ended; still suspended, withdrawals blocked",
+            (pb::CaseStatus::Ended, false) => "Case ended; still suspended",
+            (pb::CaseStatus::Open, true) => "Suspended; another case blocks withdrawals",
+            (_, true) => "Suspended, withdrawals blocked",
+            (_, false) => "Suspended",
+        },
         Kind::PlayerReinstated => "Reinstated",
         Kind::TokensRevoked => "Tokens revoked",
         Kind::TokensRestored => "Tokens restored",
@@ -64,46 +72,30 @@ fn kind(record: &pb::StaffRecord) -> &'static str {
     }
 }
 
-fn is_about_player(record: &pb::StaffRecord) -> bool {
-    matches!(record.kind(), Kind::PlayerSuspended | Kind::PlayerReinstated)
-}
-
 /// Whether a player is suspended and why, with the forms that change it.
 pub async fn standing(visit: &Visit, player: &str) -> Answer<Markup> {
-    let (suspension, id) = (suspension(visit, player).await?, ("player_id", player));
+    let (open, id) = (cases::open(visit, player).await?, ("player_id", player));
+    let end = if open.len() > 1 { "End this case" } else { "Reinstate" };
+    let add = if open.is_empty() { "Suspend" } else { "Open another case" };
     Ok(html! {
-        @if let Some(record) = &suspension {
-            p.notice.warn {
-                b { (kind(record)) } " since " (words::time(visit, record.time))
-                @if !record.caller_name.is_empty() { ", by " (words::text(&record.caller_name)) }
-                ": " (words::text(&record.reason))
+        @for case in &open {
+            @let key = if case.case_id.is_empty() { ("shared_case", "on") } else { ("case_id", case.case_id.as_str()) };
+            @let block = ("block_withdrawals", if case.block_withdrawals { "on" } else { "" });
+            p.notice.warn { (cases::summary(visit, case)) }
+            @if visit.may("SuspendPlayer") {
+                p.buttons {
+                    (links::form(visit, "ReinstatePlayer", "reinstate", end, &[id, key]))
+                    (links::form(visit, "SuspendPlayer", "suspend", "Change the suspension", &[id, key, block]))
+                }
             }
-        } @else { p { "Not suspended." } }
+        }
+        @if open.is_empty() { p { "Not suspended." } }
         p.buttons {
-            @if let Some(record) = &suspension {
-                @let block = ("block_withdrawals", if record.block_withdrawals { "on" } else { "" });
-                (links::form(visit, "ReinstatePlayer", "reinstate", "Reinstate", &[id]))
-                (links::form(visit, "SuspendPlayer", "suspend", "Change the suspension", &[id, block]))
-            } @else {
-                (links::form(visit, "SuspendPlayer", "suspend", "Suspend", &[id]))
-            }
+            (links::form(visit, "SuspendPlayer", "suspend", add, &[id]))
             (links::form(visit, "RevokeTokens", "revoke-tokens", "Revoke tokens", &[("name", player)]))
             a.button href=(url("/staff-records", &[("subject", player)])) { "History" }
         }
     })
-}
-
-/// The suspension that holds now. Records of other kinds can have the same subject.
-async fn suspension(visit: &Visit, player: &str) -> Answer<Option<pb::StaffRecord>> {
-    let mut request = pb::ListStaffRecordsRequest { subject: player.to_owned(), ..Default::default() };
-    loop {
-        let page = call!(visit, staff.list_staff_records(request.clone()))?;
-        let latest = page.records.into_iter().find(is_about_player);
-        if latest.is_some() || page.next_page_token.is_empty() {
-            return Ok(latest.filter(|record| record.kind() == Kind::PlayerSuspended));
-        }
-        request.page_token = page.next_page_token;
-    }
 }
 
 pub fn request(visit: &Visit) -> pb::ListStaffRecordsRequest {

@@ -5,7 +5,7 @@ use std::time::Duration;
 use super::context::{RequestContext, request_hash};
 use super::repeat;
 use crate::dealer::Dealer;
-use crate::dealer::error::DealerError;
+use crate::dealer::error::{DealerError, InvalidFields};
 use crate::dealer::state::State;
 use crate::engine::PlayerId;
 use crate::ledger::HOUSE;
@@ -15,34 +15,45 @@ use crate::store::{StoreError, WalletFilter};
 const SECOND: i64 = 1_000_000;
 
 impl RequestContext {
-    pub(crate) fn staff_request(&self, kind: StaffKind, subject: &str, reason: &str) -> StaffRequest {
+    /// `case_id` is empty for the shared case of a player, and for revocations and pauses.
+    #[doc(hidden)]
+    pub fn staff_request(&self, kind: StaffKind, subject: &str, reason: &str, case_id: &str) -> StaffRequest {
+        let mut fields = vec![subject.as_bytes(), reason.as_bytes()];
+        // Without a case, the hash is that of release 0.2.0, so a retry can reach a dealer of either version.
+        if !case_id.is_empty() {
+            fields.push(case_id.as_bytes());
+        }
         StaffRequest {
             kind,
             subject: subject.to_owned(),
             reason: reason.to_owned(),
             caller: self.caller.clone(),
             id: self.request_id.as_str().to_owned(),
-            hash: request_hash(kind.name(), &[subject.as_bytes(), reason.as_bytes()]).to_vec(),
+            hash: request_hash(kind.name(), &fields).to_vec(),
+            case_id: case_id.to_owned(),
         }
     }
 }
 
 impl Dealer {
-    /// Suspends or reinstates a player. After a suspension, no cash table deals them in again.
-    pub(crate) async fn change_suspension(
+    /// Opens, changes or ends one of a player's cases. While any is open, no cash table deals them in again.
+    /// Returns the record of the request, and the newest record of each case that is open now.
+    #[doc(hidden)]
+    pub async fn change_suspension(
         &self,
         player: &PlayerId,
         request: &StaffRequest,
-    ) -> Result<StaffRecord, DealerError> {
-        // A mistyped id must not look like a success.
-        if let Some(wallets) = self.state.store.parts().wallet_lists
-            && wallets.list_wallets(&WalletFilter::Owner(player.clone()), None, 1).await?.is_empty()
-        {
-            return Err(DealerError::PlayerUnknown(player.clone()));
+        allow_no_wallet: bool,
+    ) -> Result<(StaffRecord, Vec<StaffRecord>), DealerError> {
+        let state = &*self.state;
+        if !request.case_id.is_empty() && !state.allows_cases().await? {
+            return Err(DealerError::UpgradeNotFinished("case_id"));
         }
-        let record = add_once(&self.state, request, self.state.staff()?.add_staff_record(request)).await?;
+        check_ids(state, player, request, allow_no_wallet).await?;
+        let record = add_once(state, request, state.staff()?.add_staff_record(request)).await?;
         self.finish_suspensions(Some(player)).await.map_err(DealerError::after_commit)?;
-        Ok(record)
+        let open = state.open_cases(player.as_str()).await.map_err(DealerError::from);
+        Ok((record, open.map_err(DealerError::after_commit)?))
     }
 
     /// Revokes or restores the tokens of a name.
@@ -55,6 +66,29 @@ impl Dealer {
         }
         Ok(record)
     }
+}
+
+/// A mistyped id must not look like a success. Wallets and cases are never deleted, so a retry passes again.
+async fn check_ids(
+    state: &State,
+    player: &PlayerId,
+    request: &StaffRequest,
+    allow_no_wallet: bool,
+) -> Result<(), DealerError> {
+    let cases = state.staff()?.staff_records(StaffQuery::Cases(player.as_str()), u32::MAX).await?;
+    if !allow_no_wallet
+        && cases.is_empty()
+        && let Some(wallets) = state.store.parts().wallet_lists
+        && wallets.list_wallets(&WalletFilter::Owner(player.clone()), None, 1).await?.is_empty()
+    {
+        return Err(DealerError::PlayerUnknown(player.clone()));
+    }
+    let exists = request.case_id.is_empty() || cases.iter().any(|case| case.request.case_id == request.case_id);
+    if request.kind == StaffKind::Reinstate && !exists {
+        let expected = "a case in which this player was suspended: their staff records have the ids";
+        return Err(DealerError::Invalid(InvalidFields { fields: vec![("case_id".to_owned(), expected.to_owned())] }));
+    }
+    Ok(())
 }
 
 /// By how much the dealer's reading of the database's clock can be ahead.

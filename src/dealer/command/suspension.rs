@@ -8,7 +8,7 @@ use crate::dealer::error::{DealerError, isolated};
 use crate::engine::{Currencies, PlayerId, TableCommand};
 use crate::ledger::TableId;
 use crate::store::LobbyFilter;
-use crate::store::staff::{Pending, StaffQuery, StaffStore};
+use crate::store::staff::{Pending, StaffStore};
 
 /// How many tables are read at once.
 const PAGE: u32 = 100;
@@ -28,8 +28,7 @@ impl Dealer {
     async fn finish_suspension(&self, staff: &dyn StaffStore, pending: &Pending) -> Result<(), DealerError> {
         // In this order, so that a seat which is taken after a reinstatement is never among the tables.
         let tables = self.open_tables_of(&pending.player).await?;
-        let latest = staff.staff_records(StaffQuery::Suspensions(&pending.player), 1).await?.pop();
-        if let Some(suspension) = latest.filter(|latest| latest.request.kind.suspends()) {
+        if let Some(suspension) = self.state.open_cases(pending.player.as_str()).await?.first() {
             // All dealers use the same id, so a slow one repeats nothing. Players can see it, so it names no cause.
             let context = RequestContext::of_staff(&pending.id, &suspension.request.caller);
             let mut result = Ok(());

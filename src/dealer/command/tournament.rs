@@ -25,7 +25,8 @@ const COPIES: usize = 3;
 
 impl Dealer {
     /// Pauses or resumes the tournament of a table. When it returns, all its tables have the clock.
-    pub(crate) async fn change_pause(
+    #[doc(hidden)]
+    pub async fn change_pause(
         &self,
         table: TableId,
         request: &StaffRequest,

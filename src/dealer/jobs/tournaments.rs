@@ -22,6 +22,16 @@ const FRESH: i64 = 500_000;
 const REVIEW_ROUNDS: usize = 15;
 
 impl Dealer {
+    /// One round of both loops below, for a simulation that schedules the jobs itself.
+    #[doc(hidden)]
+    pub async fn maintain_clocks(&self) -> Result<(), DealerError> {
+        beat(&self.state).await?;
+        for stored in self.state.clocks.all() {
+            Box::pin(repair(self, &stored, true)).await?;
+        }
+        Ok(())
+    }
+
     /// Waits until the active clocks are read. Before that, an answer could show a level that an outage has put off.
     pub(crate) async fn load_clocks(&self) {
         while let Err(error) = self.state.read_active_clocks().await {

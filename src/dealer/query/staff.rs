@@ -19,6 +19,15 @@ impl Dealer {
         Ok((records, next))
     }
 
+    /// The newest record of each open case of a player, newest first. Any other subject has none.
+    pub(crate) async fn open_cases(&self, subject: &str) -> Result<Vec<StaffRecord>, DealerError> {
+        if subject.is_empty() {
+            return Ok(Vec::new());
+        }
+        let _permit = self.state.permits.list().await?;
+        Ok(self.state.open_cases(subject).await?)
+    }
+
     /// All revocations and their ends from a number on, oldest first. This takes no permit: no crowd may delay it.
     pub(crate) async fn revocations(&self, mut from: i64) -> Result<Vec<StaffRecord>, DealerError> {
         const PAGE: u32 = 2_000;

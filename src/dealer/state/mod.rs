@@ -33,7 +33,7 @@ pub(super) use timers::Timer;
 
 use super::limits::{Limits, Permits};
 use crate::fairness::SealingKeys;
-use crate::store::staff::StaffStore;
+use crate::store::staff::{StaffQuery, StaffRecord, StaffStore};
 use crate::store::{Store, StoreError};
 use crate::world::World;
 
@@ -71,5 +71,12 @@ impl State {
 
     pub fn staff(&self) -> Result<&dyn StaffStore, StoreError> {
         self.store.parts().staff.ok_or_else(|| StoreError::Unusable("this store keeps no staff records".to_owned()))
+    }
+
+    /// The newest record of each open case of a player, newest first.
+    pub async fn open_cases(&self, player: &str) -> Result<Vec<StaffRecord>, StoreError> {
+        let mut cases = self.staff()?.staff_records(StaffQuery::Cases(player), u32::MAX).await?;
+        cases.retain(|case| case.request.kind.suspends());
+        Ok(cases)
     }
 }

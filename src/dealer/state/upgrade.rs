@@ -6,6 +6,7 @@ use super::State;
 use crate::dealer::error::DealerError;
 use crate::engine::RULES_REVISION;
 use crate::record::{FORMAT, Record, Sealed, Stream, Tip};
+use crate::store::staff::SCHEMA_OF_CASES;
 
 /// The first schema whose dealers know revision 2 of the rules.
 const SCHEMA_OF_REVISION_2: i64 = 2;
@@ -45,6 +46,11 @@ impl State {
 
     pub async fn allows_staff_records(&self) -> Result<bool, DealerError> {
         self.all_dealers_know(SCHEMA_OF_STAFF).await
+    }
+
+    /// An older dealer would end all of a player's cases with one reinstatement.
+    pub async fn allows_cases(&self) -> Result<bool, DealerError> {
+        self.all_dealers_know(SCHEMA_OF_CASES).await
     }
 
     /// Chains a record to its stream, or refuses it while some dealer may be too old to read it. Every record passes

@@ -71,7 +71,8 @@ impl TableSettings {
     }
 
     /// The table's copy of the tournament's clock. At a cash table, it has never stopped.
-    pub(crate) fn stops(&self) -> Stops {
+    #[doc(hidden)]
+    pub fn stops(&self) -> Stops {
         self.tournament.as_deref().map(Tournament::stops).unwrap_or_default()
     }
 

@@ -29,8 +29,10 @@ impl Stops {
 
 /// What the tables of one tournament have in common.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Debug)]
-pub(crate) struct TournamentKey {
+pub struct TournamentKey {
+    /// The currency of its chips.
     pub currency: Currency,
+    /// When the first level begins.
     pub start: Micros,
 }
 
@@ -47,7 +49,7 @@ pub struct TournamentClock {
 
 impl TournamentClock {
     /// A longer time without a heartbeat is an outage. In microseconds.
-    pub(crate) const MAX_GAP: i64 = 10_000_000;
+    pub const MAX_GAP: i64 = 10_000_000;
 
     /// A clock that has never stopped.
     pub fn new(start: Micros) -> TournamentClock {

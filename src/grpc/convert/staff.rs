@@ -19,6 +19,12 @@ pub fn reason(kind: StaffKind, reason: &str) -> Result<Arc<str>, BadRequest> {
     }
 }
 
+/// Empty for the shared case.
+pub fn case_id(id: &str) -> Result<&str, BadRequest> {
+    let fits = id.len() <= 64 && id.bytes().all(|byte| byte.is_ascii_graphic());
+    if fits { Ok(id) } else { Err(wrong("case_id", "up to 64 printable ASCII characters without spaces")) }
+}
+
 pub fn caller_name(name: &str) -> Result<Arc<str>, BadRequest> {
     text("name", name, NAME_MAX)
 }
@@ -33,15 +39,34 @@ pub fn cursor(page_token: &str) -> Result<i64, BadRequest> {
     Ok(given(page_token, |token| token_bytes(token, 'f'))?.map_or(i64::MAX, i64::from_be_bytes))
 }
 
-pub fn page((records, next): (Vec<StaffRecord>, Option<i64>)) -> pb::ListStaffRecordsResponse {
+pub fn page((records, next): (Vec<StaffRecord>, Option<i64>), open: Vec<StaffRecord>) -> pb::ListStaffRecordsResponse {
     pb::ListStaffRecordsResponse {
         records: records.into_iter().map(record).collect(),
+        open_cases: cases(open),
         next_page_token: next.map(|next| token('f', &next.to_be_bytes())).unwrap_or_default(),
     }
 }
 
-pub fn record(StaffRecord { number, at, request }: StaffRecord) -> pb::StaffRecord {
-    let kind = match request.kind {
+/// Takes the newest record of each case.
+pub fn cases(open: Vec<StaffRecord>) -> Vec<pb::OpenCase> {
+    let case = |StaffRecord { at, request, .. }| pb::OpenCase {
+        case_id: request.case_id,
+        reason: request.reason,
+        block_withdrawals: request.kind == StaffKind::Freeze,
+        caller_name: request.caller,
+        time: Some(timestamp(at)),
+    };
+    open.into_iter().map(case).collect()
+}
+
+pub fn record(StaffRecord { number, at, request, standing }: StaffRecord) -> pb::StaffRecord {
+    let case_status = match request.kind {
+        StaffKind::Suspend => pb::CaseStatus::Open,
+        StaffKind::Freeze => pb::CaseStatus::Blocking,
+        StaffKind::Reinstate => pb::CaseStatus::Ended,
+        _ => pb::CaseStatus::Unspecified,
+    };
+    let kind = match standing {
         StaffKind::Suspend | StaffKind::Freeze => Kind::PlayerSuspended,
         StaffKind::Reinstate => Kind::PlayerReinstated,
         StaffKind::Revoke => Kind::TokensRevoked,
@@ -57,6 +82,8 @@ pub fn record(StaffRecord { number, at, request }: StaffRecord) -> pb::StaffReco
         caller_name: request.caller,
         time: Some(timestamp(at)),
         request_id: request.id,
-        block_withdrawals: request.kind == StaffKind::Freeze,
+        block_withdrawals: standing == StaffKind::Freeze,
+        case_id: request.case_id,
+        case_status: case_status.into(),
     }
 }

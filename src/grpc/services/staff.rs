@@ -22,12 +22,18 @@ impl Staff {
         &self,
         kind: StaffKind,
         player: &str,
+        case_id: &str,
         reason: &str,
+        allow_no_wallet: bool,
         context: Result<RequestContext, BadRequest>,
-    ) -> Result<pb::StaffRecord, Status> {
-        let (context, player, reason) = (context, convert::seated_player(player), staff::reason(kind, reason)).all()?;
-        let (dealer, request) = (Arc::clone(&self.dealer), context.staff_request(kind, player.as_str(), &reason));
-        Ok(staff::record(to_the_end(async move { dealer.change_suspension(&player, &request).await }).await?))
+    ) -> Result<(pb::StaffRecord, Vec<pb::OpenCase>), Status> {
+        let (context, player, reason, case_id) =
+            (context, convert::seated_player(player), staff::reason(kind, reason), staff::case_id(case_id)).all()?;
+        let (dealer, request) =
+            (Arc::clone(&self.dealer), context.staff_request(kind, player.as_str(), &reason, case_id));
+        let (record, open) =
+            to_the_end(async move { dealer.change_suspension(&player, &request, allow_no_wallet).await }).await?;
+        Ok((staff::record(record), staff::cases(open)))
     }
 
     async fn of_tokens(
@@ -38,7 +44,7 @@ impl Staff {
         context: Result<RequestContext, BadRequest>,
     ) -> Result<pb::StaffRecord, Status> {
         let (context, name, reason) = (context, staff::caller_name(name), staff::reason(kind, reason)).all()?;
-        let (dealer, request) = (Arc::clone(&self.dealer), context.staff_request(kind, &name, &reason));
+        let (dealer, request) = (Arc::clone(&self.dealer), context.staff_request(kind, &name, &reason, ""));
         let record = to_the_end(async move { dealer.change_revocation(&request).await }).await?;
         // Only the other dealers wait for their next poll.
         self.revocations.catch_up().await.map_err(DealerError::after_commit)?;
@@ -53,7 +59,8 @@ impl Staff {
         context: Result<RequestContext, BadRequest>,
     ) -> Result<(pb::Table, pb::StaffRecord), Status> {
         let (context, table, reason) = (context, convert::table_id(table), staff::reason(kind, reason)).all()?;
-        let (dealer, request) = (Arc::clone(&self.dealer), context.staff_request(kind, &table.to_string(), &reason));
+        let (dealer, request) =
+            (Arc::clone(&self.dealer), context.staff_request(kind, &table.to_string(), &reason, ""));
         let (table, record) = to_the_end(Box::pin(async move { dealer.change_pause(table, &request).await })).await?;
         Ok((convert::table(&table), staff::record(record)))
     }
@@ -68,8 +75,10 @@ impl StaffService for Staff {
         let (requester, request) = access::open(request)?;
         let context = requester.context(&request.request_id);
         let kind = if request.block_withdrawals { StaffKind::Freeze } else { StaffKind::Suspend };
-        let record = self.of_player(kind, &request.player_id, &request.reason, context).await?;
-        Ok(Response::new(pb::SuspendPlayerResponse { record: Some(record) }))
+        let pb::SuspendPlayerRequest { player_id, case_id, reason, allow_no_wallet, .. } = request;
+        let (record, open_cases) =
+            self.of_player(kind, &player_id, &case_id, &reason, allow_no_wallet, context).await?;
+        Ok(Response::new(pb::SuspendPlayerResponse { record: Some(record), open_cases }))
     }
 
     async fn reinstate_player(
@@ -78,8 +87,10 @@ impl StaffService for Staff {
     ) -> Result<Response<pb::ReinstatePlayerResponse>, Status> {
         let (requester, request) = access::open(request)?;
         let context = requester.context(&request.request_id);
-        let record = self.of_player(StaffKind::Reinstate, &request.player_id, &request.reason, context).await?;
-        Ok(Response::new(pb::ReinstatePlayerResponse { record: Some(record) }))
+        let pb::ReinstatePlayerRequest { player_id, case_id, reason, .. } = request;
+        let (record, open_cases) =
+            self.of_player(StaffKind::Reinstate, &player_id, &case_id, &reason, false, context).await?;
+        Ok(Response::new(pb::ReinstatePlayerResponse { record: Some(record), open_cases }))
     }
 
     async fn revoke_tokens(
@@ -135,6 +146,10 @@ impl StaffService for Staff {
         )
             .all()?;
         let subject = &*subject;
-        page(size, |size| async move { Ok(staff::page(self.dealer.staff_records(subject, before, size).await?)) }).await
+        page(size, |size| async move {
+            let records = self.dealer.staff_records(subject, before, size).await?;
+            Ok(staff::page(records, self.dealer.open_cases(subject).await?))
+        })
+        .await
     }
 }

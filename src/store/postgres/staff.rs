@@ -20,11 +20,11 @@ impl PostgresStore {
         mut first: Vec<Statement>,
         request: &StaffRequest,
     ) -> Result<StaffRecord, StoreError> {
-        // Until the commit, nobody else takes a number.
+        // Until the commit, nobody else takes a number or changes a case.
         first.push(query("SELECT pg_advisory_xact_lock(hashtext('razz_staff_records'))"));
-        let StaffRequest { kind, subject, reason, caller, id, hash } = request.clone();
+        let StaffRequest { kind, subject, reason, caller, id, hash, case_id } = request.clone();
         let insert = query_as(staff::insert(TIME)).bind(kind.name()).bind(subject).bind(reason);
-        let mut rows = self.pool.write_after(first, insert.bind(caller).bind(id).bind(hash)).await?;
+        let mut rows = self.pool.write_after(first, insert.bind(caller).bind(id).bind(hash).bind(case_id)).await?;
         staff::record_of(rows.pop().ok_or(StoreError::Conflict)?)
     }
 }
@@ -39,7 +39,7 @@ impl StaffStore for PostgresStore {
 
     async fn staff_records(&self, query: StaffQuery<'_>, limit: u32) -> Result<Vec<StaffRecord>, StoreError> {
         let select = || {
-            let (sql, number, subject, id) = query.select(TIME);
+            let (sql, number, subject, id) = query.select(TIME, staff::CASE_COLUMNS);
             query_as(sql).bind(number).bind(subject.to_owned()).bind(id.to_owned()).bind(i64::from(limit))
         };
         // Without statistics, as after a restore, the planner would sort all rows for each page.

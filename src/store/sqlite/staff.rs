@@ -15,6 +15,9 @@ use crate::store::{Commit, StoreError};
 
 const TIME: &str = "stored_at";
 
+/// The first schema with staff records.
+const SCHEMA_OF_TABLE: i64 = 17;
+
 /// Checks that this commit may follow in the same transaction.
 pub(super) async fn admit(conn: &mut SqliteConnection, commit: &Commit) -> Result<(), StoreError> {
     let Some(guarded) = Guarded::of(commit) else { return Ok(()) };
@@ -42,9 +45,10 @@ impl SqliteStore {
                     return Err(StoreError::Conflict);
                 }
             }
-            let StaffRequest { kind, subject, reason, caller, id, hash } = request;
+            let StaffRequest { kind, subject, reason, caller, id, hash, case_id } = request;
             let insert = query_as(staff::insert(TIME)).bind(kind.name()).bind(subject).bind(reason).bind(caller);
-            let mut rows = insert.bind(id).bind(hash).fetch_all(&mut *transaction).await.map_err(meaning)?;
+            let mut rows =
+                insert.bind(id).bind(hash).bind(case_id).fetch_all(&mut *transaction).await.map_err(meaning)?;
             match transaction.commit().await {
                 Ok(()) => staff::record_of(rows.pop().ok_or(StoreError::OutcomeUnknown)?),
                 Err(error) if refused_write(&error).is_some() => Err(meaning(error)),
@@ -67,7 +71,17 @@ impl StaffStore for SqliteStore {
     }
 
     async fn staff_records(&self, query: StaffQuery<'_>, limit: u32) -> Result<Vec<StaffRecord>, StoreError> {
-        let (sql, number, subject, id) = query.select(TIME);
+        let mut cases = staff::CASE_COLUMNS;
+        // An audit reads an older file in place, without migrating it.
+        if let StaffQuery::From(_) = query {
+            let schema = query_as::<_, (i64,)>("SELECT max(version) FROM _sqlx_migrations");
+            match self.connection.lock().await.rows(schema).await?.pop() {
+                Some((..SCHEMA_OF_TABLE,)) => return Ok(Vec::new()),
+                Some((SCHEMA_OF_TABLE..staff::SCHEMA_OF_CASES,)) => cases = "'', NULL",
+                _ => {}
+            }
+        }
+        let (sql, number, subject, id) = query.select(TIME, cases);
         let select = query_as(sql).bind(number).bind(subject).bind(id).bind(limit);
         self.connection.lock().await.rows(select).await?.into_iter().map(staff::record_of).collect()
     }

@@ -2,6 +2,7 @@
 
 mod connections;
 mod start;
+mod upgrade;
 
 use std::fs::{self, File};
 use std::net::SocketAddr;

@@ -1,5 +1,6 @@
 //! Suspended players, revoked tokens, and their records.
 
+mod cases;
 mod races;
 mod records;
 mod revocations;
@@ -12,11 +13,11 @@ use tonic::Status;
 
 pub fn suspend(number: i32) -> pb::SuspendPlayerRequest {
     let reason = "case 17".to_owned();
-    pb::SuspendPlayerRequest { player_id: player(number), reason, block_withdrawals: false, request_id: fresh() }
+    pb::SuspendPlayerRequest { player_id: player(number), reason, request_id: fresh(), ..Default::default() }
 }
 
 pub fn reinstate(number: i32) -> pb::ReinstatePlayerRequest {
-    pb::ReinstatePlayerRequest { player_id: player(number), reason: String::new(), request_id: fresh() }
+    pb::ReinstatePlayerRequest { player_id: player(number), request_id: fresh(), ..Default::default() }
 }
 
 pub fn revoke(name: &str) -> pb::RevokeTokensRequest {
@@ -28,7 +29,7 @@ pub fn restore(name: &str) -> pb::RestoreTokensRequest {
 }
 
 /// The reason of a refusal. Empty after a success.
-fn outcome<T>(answer: Result<T, Status>) -> String {
+pub fn outcome<T>(answer: Result<T, Status>) -> String {
     answer.err().map(|status| reason(&status)).unwrap_or_default()
 }
 

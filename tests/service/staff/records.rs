@@ -27,7 +27,13 @@ async fn each_request_is_recorded_once_and_a_wrong_one_changes_nothing(ground: &
     let silent = pb::RevokeTokensRequest { reason: String::new(), ..revoke("ann") };
     let nameless = pb::RevokeTokensRequest { request_id: String::new(), ..revoke("ann") };
     let page = pb::ListStaffRecordsRequest { page_token: "x".to_owned(), ..Default::default() };
+    let in_case = |id: &str| pb::SuspendPlayerRequest { case_id: id.to_owned(), ..first.clone() };
+    let mistyped = pb::ReinstatePlayerRequest { case_id: "crad".to_owned(), ..reinstate(1) };
     let rows = vec![
+        (read!(staff.suspend_player(in_case("a b"))), wrong("case_id", "without spaces")),
+        (read!(staff.suspend_player(in_case(&"x".repeat(65)))), wrong("case_id", "up to 64")),
+        (read!(staff.suspend_player(in_case("card"))), refusal!("REQUEST_ID_REUSED")),
+        (change!(staff.reinstate_player(mistyped)), wrong("case_id", "was suspended")),
         (change!(staff.suspend_player(of("nobody"))), refusal!("PLAYER_NOT_FOUND", "nobody")),
         (change!(staff.reinstate_player(reinstate(9))), refusal!("PLAYER_NOT_FOUND")),
         (change!(staff.suspend_player(of(""))), wrong("player_id", "1 to 64")),

@@ -15,7 +15,7 @@ use super::{outcome, reinstate, suspend};
 support::on_both!(scripts_at_cash_and_tournament_tables);
 
 /// A step is a call, or `=STATE` of the seat. `!` expects `PLAYER_SUSPENDED`, and `#ID` is a request id. `cash` and
-/// `cup` go on at a new table, where two others sit. All tables have one currency.
+/// `cup` go on at a new table, where two others sit. All tables have one currency. `:ID` names a case.
 const SCRIPTS: &[&str] = &[
     "cash sit suspend =gone sit! deposit withdraw reinstate sit =in",
     "cash sit out suspend =gone",
@@ -29,6 +29,12 @@ const SCRIPTS: &[&str] = &[
     // A late retry undoes nothing.
     "cash suspend#a reinstate#b sit suspend#a =in suspend reinstate#b sit!",
     "cash reinstate#a suspend reinstate#a sit!",
+    // Ending or changing one case leaves the others in force.
+    "cash sit suspend:self =gone freeze:card withdraw! reinstate:card withdraw sit! reinstate:self sit =in",
+    "cash freeze:card suspend withdraw! reinstate withdraw! sit! suspend:card withdraw sit!",
+    "cash freeze suspend:self withdraw! reinstate:self withdraw! reinstate sit",
+    "cash suspend:card#a reinstate:card#b sit suspend:card#a =in freeze:card reinstate:card#b sit! withdraw!",
+    "cup sit suspend:self suspend:card reinstate:card in! leave cup sit =out",
     // The wallet cannot take the stack.
     "cash sit fill suspend =out in!",
     "cup sit suspend =out in! add! deal =dealt reinstate =out in =in",
@@ -81,9 +87,14 @@ impl Case<'_> {
                 outcome(self.scene.client.$service.$rpc(request).await)
             }};
         }
+        let (call, case_id) = call.split_once(':').unwrap_or((call, ""));
         match call {
-            "suspend" | "freeze" => send!(staff.suspend_player(suspend(who)), block_withdrawals = call == "freeze"),
-            "reinstate" => send!(staff.reinstate_player(reinstate(who))),
+            "suspend" | "freeze" => send!(
+                staff.suspend_player(suspend(who)),
+                block_withdrawals = call == "freeze",
+                case_id = case_id.into()
+            ),
+            "reinstate" => send!(staff.reinstate_player(reinstate(who)), case_id = case_id.into()),
             "deposit" => send!(wallets.deposit(deposit(who, 5000)), currency = currency),
             "fill" => send!(wallets.deposit(deposit(who, Chips::MAX.units() - 4000)), currency = currency),
             "withdraw" => send!(wallets.withdraw(withdraw(who, 10)), currency = currency),

@@ -16,7 +16,7 @@ WITH on_tables (privilege, names) AS (VALUES
     ('INSERT', 'hands', 'hand table_id number key_id sealed'),
     ('INSERT', 'hand_players', 'hand seat player put_in won rake ended'),
     ('INSERT', 'wallet_records', 'player seq actor request_id amount table_id table_seq seat hash bytes'),
-    ('INSERT', 'staff_records', 'number kind subject reason caller request_id request_hash'),
+    ('INSERT', 'staff_records', 'number kind subject reason caller request_id request_hash case_id case_kind'),
     ('UPDATE', 'tlog_head', 'size root checkpoint'),
     ('UPDATE', 'report_cursor', 'size root unreadable'),
     ('UPDATE', 'report_rake', 'rake hands')

@@ -97,3 +97,26 @@ async fn a_table_manager_pauses_and_a_watcher_sees_it() {
     assert_eq!(office.column(&format!("staff-records --subject {OTHER} {manager}"), "reason"), ["", "dinner"]);
     scene.stop().await;
 }
+
+#[tokio::test(flavor = "multi_thread")]
+async fn the_end_of_one_case_names_those_that_stay_open() {
+    let scene = Guarded::start().await;
+    let (office, operator) = (Office(scene.address()), access(&scene, Role::Operator));
+    for (line, code, words) in [
+        ("suspend zoe --reason stolen --case-id card --block-withdrawals --allow-no-wallet", 0, "cannot withdraw"),
+        ("suspend zoe --reason asked", 0, "cannot withdraw\n  open case (shared): asked\n  open case card, blocks"),
+        ("reinstate zoe --case-id crad", 2, "zoe has no case \"crad\""),
+        ("reinstate zoe --case-id=", 2, "--case-id"),
+        ("reinstate zoe --case-id card", 0, "still suspended, and can withdraw\n  open case (shared): asked\n"),
+        ("staff-records --csv --with-cases", 0, ",card,ended\r\n"),
+        ("reinstate zoe", 0, "zoe may play and withdraw"),
+    ] {
+        let ended = office.run(&format!("{line} {operator}"), code);
+        says(if code == 0 { &ended.out } else { &ended.err }, &[words]);
+    }
+    assert_eq!(
+        office.column(&format!("staff-records {operator}"), "case_status"),
+        ["ended", "ended", "open", "blocking"]
+    );
+    scene.stop().await;
+}

@@ -1,17 +1,25 @@
 //! A rolling upgrade from a real build of a release, under load (promises 2 and 5). `tests/upgrade/release`
 //! builds it and runs this test.
 
+use std::collections::BTreeSet;
 use std::process::Command;
 use std::time::Duration;
 
+use razz_dealer::pb;
 use sqlx::{Connection, PgConnection};
 use support::command::{Ended, Running, Serve, command, command_of, free_address};
 use support::database::run;
 use support::fleet::Fleet;
 use support::journal::{self, Records};
+use support::requests::{AN_HOUR, STAKES, TABLE, create, deposit, fresh, settings, withdraw};
 use support::wait::eventually;
 use support::witness::{Logged, Witness, start_log};
 use tokio::task::block_in_place;
+
+use crate::staff::{outcome, reinstate, revoke, suspend};
+
+/// The schema of the first release with staff records.
+const SCHEMA_OF_STAFF: i64 = 19;
 
 type Version = fn(&[&str]) -> Command;
 
@@ -58,6 +66,56 @@ async fn play_on(fleet: &Fleet, load: &mut Running) {
     .await;
 }
 
+/// What staff could do with the release works at each dealer. The other one obeys it, and recognises its retry.
+/// Returns the requests that have made records of wallets and tables.
+async fn staff_work_on(of_release: i64, dealers: [&Serve; 2]) -> BTreeSet<journal::Line> {
+    let mut requests = BTreeSet::new();
+    if of_release < SCHEMA_OF_STAFF {
+        return requests;
+    }
+    for index in 0..2 {
+        let (mut one, mut other) = (dealers[index].client().await, dealers[1 - index].client().await);
+        let (credit, debit) = (deposit(1, 1), withdraw(1, 1));
+        requests.extend(
+            [&credit.request_id, &debit.request_id].map(|id| (format!("wallet {}", debit.player_id), id.clone())),
+        );
+        one.wallets.deposit(credit).await.expect("a wallet");
+        let (freeze, end) = (pb::SuspendPlayerRequest { block_withdrawals: true, ..suspend(1) }, reinstate(1));
+        one.staff.suspend_player(freeze.clone()).await.expect("suspended");
+        assert_eq!(outcome(other.wallets.withdraw(withdraw(1, 1)).await), "PLAYER_SUSPENDED");
+        other.staff.reinstate_player(end.clone()).await.expect("reinstated");
+        one.staff.reinstate_player(end).await.expect("a retry");
+        other.staff.suspend_player(freeze).await.expect("a late retry");
+        one.wallets.withdraw(debit).await.expect("no longer blocked");
+    }
+    let mut client = dealers[0].client().await;
+    client.staff.revoke_tokens(revoke("ann")).await.expect("revoked");
+    let start_time = Some(prost_types::Timestamp { seconds: 1_000_000_000, nanos: 0 });
+    let levels = vec![pb::Level { stakes: STAKES, duration: None }];
+    let tournament = Some(pb::Tournament { start_time, levels, ..Default::default() });
+    let cup = pb::TableSettings {
+        currency: "cup".to_owned(),
+        time_to_act: AN_HOUR,
+        stakes: None,
+        tournament,
+        ..settings(pb::RulesPreset::Club)
+    };
+    let table = pb::CreateTableRequest { request_id: "cup".to_owned(), ..create(TABLE, cup) };
+    requests.insert((format!("table {TABLE}"), table.request_id.clone()));
+    client.tables.create_table(table).await.expect("a table, or a retry");
+    // A pause also writes a table record of format 5.
+    let pause = pb::PauseTournamentRequest { table_id: TABLE.into(), reason: "dinner".into(), request_id: fresh() };
+    client.staff.pause_tournament(pause).await.expect("paused");
+    let resume = pb::ResumeTournamentRequest { table_id: TABLE.into(), reason: String::new(), request_id: fresh() };
+    dealers[1].client().await.staff.resume_tournament(resume).await.expect("resumed");
+    requests
+}
+
+async fn open_a_case(dealer: &Serve) -> String {
+    let request = pb::SuspendPlayerRequest { case_id: "card".to_owned(), allow_no_wallet: true, ..suspend(2) };
+    outcome(dealer.client().await.staff.suspend_player(request).await)
+}
+
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "needs Postgres and a build of a release: tests/upgrade/release"]
 async fn no_call_fails_in_an_upgrade_from_the_release() {
@@ -85,6 +143,7 @@ async fn no_call_fails_in_an_upgrade_from_the_release() {
     let mut load = Running::spawn(release(&[&load[..], &["--journal", &written]].concat()));
 
     play_on(&fleet, &mut load).await;
+    let mut requests = staff_work_on(of_release, [&first, &second]).await;
     let has_old_rules = hands(&fleet).await.1 == 0;
     succeed(&fleet, command, &["migrate"]);
     start_log(fleet.database.store().await, &fleet.path("tlog-key")).await;
@@ -92,6 +151,8 @@ async fn no_call_fails_in_an_upgrade_from_the_release() {
     play_on(&fleet, &mut load).await;
     let first = replace(first, command, 0);
     play_on(&fleet, &mut load).await;
+    requests.extend(staff_work_on(of_release, [&first, &second]).await);
+    assert_eq!(open_a_case(&first).await, "UPGRADE_NOT_FINISHED");
     // Until the upgrade is finished, there is a way back, and the release can audit all that was written.
     let first = replace(first, release, 0);
     let (first, second) = (replace(first, command, 0), replace(second, command, 1));
@@ -101,6 +162,8 @@ async fn no_call_fails_in_an_upgrade_from_the_release() {
     assert_eq!(if has_old_rules { new } else { old }, 0, "the rules of the release stay in force");
     succeed(&fleet, command, &["migrate", "--finish"]);
     play_on(&fleet, &mut load).await;
+    requests.extend(staff_work_on(of_release, [&first, &second]).await);
+    assert_eq!(open_a_case(&first).await, "");
 
     let ended = block_in_place(|| load.ended(Duration::from_mins(10)));
     assert_eq!(ended.code, Some(0), "{}{}", ended.out, ended.err);
@@ -114,13 +177,10 @@ async fn no_call_fails_in_an_upgrade_from_the_release() {
     assert_eq!(report["errors"], serde_json::json!({}), "no call fails");
     assert!(hands(&fleet).await.1 >= 16, "the new rules are in force without a restart");
     assert_eq!([first.terminate(), second.terminate()], [Some(0); 2]);
-    Records::on_server(&fleet.database.owner()).await.are_all_in(&journal::read(written.as_ref()));
+    let requests = [journal::read(written.as_ref()), Vec::from_iter(requests)].concat();
+    Records::on_server(&fleet.database.owner()).await.are_all_in(&requests);
     witness.confirms(&Logged::on_server(&fleet.database.owner()).await);
     succeed(&fleet, command, &["reconcile"]);
-    if oldest_dealer(&fleet).await == of_release {
-        assert_eq!(serve(release, 0).terminate(), Some(0), "without a new schema, the release can still serve");
-    } else {
-        let refused = as_owner(&fleet, release, &["serve", "--listen", "127.0.0.1:0", "--key-file", &fleet.key_file()]);
-        assert!(refused.code == Some(2) && refused.err.contains("this version knows"), "{}", refused.err);
-    }
+    let refused = as_owner(&fleet, release, &["serve", "--listen", "127.0.0.1:0", "--key-file", &fleet.key_file()]);
+    assert!(refused.code == Some(2) && refused.err.contains("this version knows"), "{}", refused.err);
 }

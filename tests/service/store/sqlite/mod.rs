@@ -133,7 +133,7 @@ async fn a_newer_format_is_refused_and_left_alone() {
     run(&mut conn, newer).await.expect("written by a later version");
     conn.close().await.expect("closed");
     let before = std::fs::read(&path).expect("the file");
-    assert_eq!(refusal(&path).await, StoreError::NewerFormat { found: 9000, known: 19 });
+    assert_eq!(refusal(&path).await, StoreError::NewerFormat { found: 9000, known: 20 });
     assert_eq!(SqliteStore::open_reader(&path).await.err(), Some(refusal(&path).await));
     assert!(before == std::fs::read(&path).expect("the file"), "the file was changed");
 }

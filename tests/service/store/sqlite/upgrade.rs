@@ -4,6 +4,8 @@ use std::path::Path;
 
 use razz_dealer::audit::reconcile;
 use razz_dealer::store::Store;
+use razz_dealer::store::sqlite::SqliteStore;
+use razz_dealer::store::staff::{StaffQuery, StaffRecord};
 use sqlx::migrate::Migrator;
 use sqlx::{AssertSqlSafe, Connection, SqliteConnection};
 use support::command::{OutputInTime, command};
@@ -72,5 +74,26 @@ async fn schema_11_is_read_without_a_copy() {
     for args in [&["reconcile"][..], &["export", "--format", "csv", "--out", "-"]] {
         let ended = command(args).arg("--database").arg(&path).env("TMPDIR", "/nowhere").output_in_time();
         assert!(ended.as_ref().is_ok_and(|ended| ended.status.success()), "{ended:?}");
+    }
+}
+
+#[tokio::test]
+async fn a_staff_record_has_the_same_digest_before_and_after_the_migration() {
+    let (folder, source) = place();
+    filled(&source).await;
+    let insert = "INSERT INTO staff_records (number, kind, subject, reason, caller, request_id, request_hash) \
+                  VALUES (1, 'freeze', 'ann', 'why', 'desk', 'id', zeroblob(32))";
+    run(&mut plain(&source).await, insert).await.expect("a record");
+    let digests = async |store: SqliteStore| {
+        let records = store.parts().staff.expect("the part").staff_records(StaffQuery::From(1), 10).await;
+        store.close().await;
+        records.expect("readable").iter().map(StaffRecord::digest).collect::<Vec<_>>()
+    };
+    for (version, count) in [(11, 0), (19, 1)] {
+        let path = folder.path().join(format!("{version}.db"));
+        write_old(&path, version, &source).await;
+        let before = digests(SqliteStore::open_reader(&path).await.expect("a reader")).await;
+        assert_eq!((before.len(), super::schema(&path).await), (count, version));
+        assert_eq!(digests(open(&path).await).await, before);
     }
 }

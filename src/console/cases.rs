@@ -1,0 +1,48 @@
+//! The open cases of a suspended player, for their page and its forms.
+
+use maud::{Markup, html};
+
+use super::html::words;
+use super::http::Answer;
+use super::visit::Visit;
+use crate::pb::{self, StaffRecordKind as Kind};
+
+pub fn is_about_player(record: &pb::StaffRecord) -> bool {
+    matches!(record.kind(), Kind::PlayerSuspended | Kind::PlayerReinstated)
+}
+
+/// Newest first.
+pub async fn open(visit: &Visit, player: &str) -> Answer<Vec<pb::OpenCase>> {
+    // An empty subject would list the records of all players.
+    if player.is_empty() {
+        return Ok(Vec::new());
+    }
+    let mut request = pb::ListStaffRecordsRequest { subject: player.to_owned(), ..Default::default() };
+    loop {
+        let page = call!(visit, staff.list_staff_records(request.clone()))?;
+        match page.records.into_iter().find(is_about_player) {
+            // A dealer of release 0.2.0 lists no cases. Its newest suspension is the shared case.
+            Some(record)
+                if (record.kind(), record.case_status()) == (Kind::PlayerSuspended, pb::CaseStatus::Unspecified) =>
+            {
+                let pb::StaffRecord { case_id, reason, block_withdrawals, caller_name, time, .. } = record;
+                return Ok(vec![pb::OpenCase { case_id, reason, block_withdrawals, caller_name, time }]);
+            }
+            None if !page.next_page_token.is_empty() => request.page_token = page.next_page_token,
+            _ => return Ok(page.open_cases),
+        }
+    }
+}
+
+pub fn name(case_id: &str) -> Markup {
+    html! { @if case_id.is_empty() { i { "shared" } } @else { (words::text(case_id)) } }
+}
+
+pub fn summary(visit: &Visit, case: &pb::OpenCase) -> Markup {
+    html! {
+        b { "Suspended" @if case.block_withdrawals { ", withdrawals blocked" } }
+        " since " (words::time(visit, case.time))
+        @if !case.caller_name.is_empty() { ", by " (words::text(&case.caller_name)) }
+        ": " (words::text(&case.reason)) " (case: " (name(&case.case_id)) ")"
+    }
+}
