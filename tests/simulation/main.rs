@@ -3,6 +3,7 @@
 //! jumps, a request is repeated. After each step, the chips of each currency add up (promise 2). Each acknowledged
 //! request is carried out exactly once. At the end, an audit finds nothing wrong, the signed log is whole (promise 5),
 //! each hand is proved, and the tournament table has kept R42 to R45. At some tables the players cut (R46).
+//! The runs in `staff` add suspensions, pauses and outages of a tournament.
 //!
 //! `RAZZ_SIMULATION_SEED` is the first seed. `RAZZ_SIMULATION_ACTIONS` says how many records the dealers make in all
 //! runs together: with 1, there is one run.
@@ -15,6 +16,7 @@ mod log;
 mod memory;
 mod scheduler;
 mod seats;
+mod staff;
 mod tables;
 mod toggles;
 mod watch;
@@ -25,6 +27,7 @@ use std::sync::Mutex;
 use std::sync::atomic::{AtomicU64, Ordering};
 
 use razz_dealer::audit;
+use razz_dealer::engine::Currency;
 use razz_dealer::evidence::answer;
 use razz_dealer::fairness::Root;
 use razz_dealer::lab::players::Dice;
@@ -53,8 +56,24 @@ fn number(name: &str) -> Option<u64> {
     Some(text.parse().unwrap_or_else(|_| panic!("{name} is {text:?}, and must be a number")))
 }
 
-/// Plays one run. Returns how many records there are, a hash over all of them, and the rare cases in them.
+/// Each caller returns its currency, its deposits less its withdrawals, and the rare cases that it has met.
+type Callers = JoinSet<(Currency, i64, BTreeSet<&'static str>)>;
+
+/// Plays one run with a caller for each of the [`TABLES`].
 fn run(seed: u64, records: u64) -> (u64, Hash, BTreeSet<&'static str>) {
+    simulate(seed, &|fleet, callers| {
+        for (table, kind) in (1..).zip(TABLES) {
+            let mut caller = Caller::new(fleet, seed, table, kind);
+            callers.spawn_local(async move {
+                caller.play(records).await;
+                (caller.settings.currency, caller.deposited, caller.cuts.met)
+            });
+        }
+    })
+}
+
+/// Runs until all callers end. Returns how many records there are, a hash over all of them, and the rare cases in them.
+fn simulate(seed: u64, start: &dyn Fn(&Rc<Fleet>, &mut Callers)) -> (u64, Hash, BTreeSet<&'static str>) {
     // With real timers, a slow machine would take another way through the run.
     let runtime =
         tokio::runtime::Builder::new_current_thread().enable_time().start_paused(true).build().expect("a runtime");
@@ -64,13 +83,7 @@ fn run(seed: u64, records: u64) -> (u64, Hash, BTreeSet<&'static str>) {
         let fleet = Rc::new(Fleet::new(seed, dealers));
         fleet.sign_log().await;
         let mut callers = JoinSet::new();
-        for (table, kind) in (1..).zip(TABLES) {
-            let mut caller = Caller::new(&fleet, seed, table, kind);
-            callers.spawn_local(async move {
-                caller.play(records).await;
-                (caller.settings.currency, caller.deposited, caller.cuts.met)
-            });
-        }
+        start(&fleet, &mut callers);
         let mut clocks = JoinSet::new();
         for number in 0..dealers {
             let fleet = Rc::clone(&fleet);

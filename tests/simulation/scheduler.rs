@@ -226,7 +226,10 @@ impl Store for Connected {
     }
 
     fn parts(&self) -> Parts<'_> {
-        self.store.parts()
+        let mut parts = self.store.parts();
+        parts.staff = Some(self);
+        parts.clocks = Some(self);
+        parts
     }
 
     fn wallet_lists(&self) -> Option<&dyn WalletLists> {

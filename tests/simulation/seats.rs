@@ -62,7 +62,10 @@ fn check_hand(data: &Data, table: TableId, records: &[TableRecord], number: u64)
     let state = &records[seq - 1].state;
     let staying = state.seats.iter().filter(|(_, occupant)| occupant.as_ref().is_some_and(|it| !it.leaving));
     assert!(staying.map(|(seat, _)| seat).eq(opening.dealt_in.iter().map(|it| it.seat)), "R42 in hand {number}");
-    let level = level_at(state.settings.tournament.as_ref().expect("a schedule"), first.origin.at);
+    let stops = state.settings.stops();
+    assert_eq!(stops.pause_time, None, "hand {number} was dealt in a pause");
+    let on_clock = Micros(first.origin.at.0 - stops.paused_ms * 1000);
+    let level = level_at(state.settings.tournament.as_ref().expect("a schedule"), on_clock);
     assert_eq!(opening.level.map(|level| (level, opening.settings.stakes)), level, "R43 in hand {number}");
     assert!(hand.results.iter().all(|result| result.rake.is_zero()), "R45 in hand {number}");
     // Chips that were added during the hand keep a player in. After it, they come too late.

@@ -43,7 +43,7 @@ pub struct Caller {
     pub cuts: cuts::Cuts,
 }
 
-fn context(id: &str) -> RequestContext {
+pub fn context(id: &str) -> RequestContext {
     let request_id = RequestId::new(id).expect("an id");
     RequestContext { request_id, actor: "platform".to_owned(), caller: String::new(), trace: String::new(), hand: None }
 }

@@ -15,6 +15,7 @@ use tokio::sync::Notify;
 
 use super::AuditedLog;
 use super::log::LogRows;
+use super::staff::StaffRows;
 
 /// A table.
 #[derive(Clone, Default)]
@@ -75,6 +76,7 @@ pub struct Data {
     /// The keys that decks were sealed with before, and whether they are retired.
     pub old_keys: BTreeMap<Vec<u8>, bool>,
     pub log: LogRows,
+    pub staff: StaffRows,
     pub audited_log: AuditedLog,
     /// Deposits less withdrawals.
     pub deposited: BTreeMap<Currency, i64>,
@@ -110,6 +112,7 @@ impl Data {
         if epoch != self.epoch && !is_new_table {
             return Err(StoreError::Conflict);
         }
+        let moved_player = self.admit(commit)?;
         match commit {
             Commit::Act(act) => self.act(act)?,
             Commit::Deal(deal) => self.deal(deal)?,
@@ -119,6 +122,9 @@ impl Data {
                 self.check_transfer(moved)?;
                 self.transfer(moved);
             }
+        }
+        if let Some(player) = moved_player {
+            self.staff.add_pending(player);
         }
         self.records += commit.records().len() as u64;
         if !self.skips_totals && !matches!(commit, Commit::Act(_)) {

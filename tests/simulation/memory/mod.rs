@@ -6,6 +6,7 @@ mod data;
 mod lists;
 mod log;
 mod reads;
+mod staff;
 
 use std::sync::{Mutex, MutexGuard, PoisonError};
 use std::time::Duration;

@@ -1,0 +1,188 @@
+//! Staff records and tournament clocks. Like all calls of a dealer to its store, these wait for the scheduler.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use async_trait::async_trait;
+use razz_dealer::engine::{Micros, PlayerId, TournamentClock, TournamentKey};
+use razz_dealer::store::staff::{Pending, StaffKind, StaffQuery, StaffRecord, StaffRequest, StaffStore};
+use razz_dealer::store::suspension::{Guarded, Verdict};
+use razz_dealer::store::tournaments::{ClockChange, ClockStore, StoredClock};
+use razz_dealer::store::{Commit, StoreError};
+
+use super::{Data, page};
+use crate::scheduler::Connected;
+
+#[derive(Default)]
+pub struct StaffRows {
+    pub records: Vec<StaffRecord>,
+    pub pending: BTreeMap<String, PlayerId>,
+    pending_count: u64,
+    /// Each clock, and the version that all its tables have.
+    pub clocks: BTreeMap<TournamentKey, (TournamentClock, u32)>,
+}
+
+impl StaffRows {
+    pub fn add_pending(&mut self, player: PlayerId) {
+        self.pending_count += 1;
+        self.pending.insert(format!("pending {}", self.pending_count), player);
+    }
+
+    /// The newest record of each case of a player, newest first.
+    pub fn cases(&self, player: &str) -> impl Iterator<Item = &StaffRecord> {
+        let mut seen = BTreeSet::new();
+        self.records.iter().rev().filter(move |record| {
+            let StaffRequest { kind, subject, case_id, .. } = &record.request;
+            subject == player && (kind.suspends() || *kind == StaffKind::Reinstate) && seen.insert(case_id.clone())
+        })
+    }
+
+    fn first_try(&self, request: &StaffRequest) -> Option<&StaffRecord> {
+        self.records.iter().find(|it| it.request.subject == request.subject && it.request.id == request.id)
+    }
+
+    fn is_current(&self, change: ClockChange<'_>) -> bool {
+        self.clocks.get(change.key).is_none_or(|(clock, _)| *clock == change.old)
+    }
+
+    fn swap(&mut self, change: ClockChange<'_>) -> bool {
+        let is_current = self.is_current(change);
+        if is_current {
+            self.clocks.entry(change.key.clone()).or_insert((change.new, 0)).0 = change.new;
+        }
+        is_current
+    }
+}
+
+impl Data {
+    /// Refuses a commit that a suspension forbids. Returns the suspended player whom it moves in a tournament.
+    pub(super) fn admit(&self, commit: &Commit) -> Result<Option<PlayerId>, StoreError> {
+        let Some(guarded) = Guarded::of(commit) else { return Ok(None) };
+        let Some(newest) = self.staff.cases(guarded.player.as_str()).next() else { return Ok(None) };
+        let transfers = self.wallets.get(&guarded.wallet).into_iter().flat_map(|wallet| &wallet.records);
+        let last = transfers.map(|it| &it.transfer).rfind(|it| it.kind.table().is_some() || it.gain() < 0);
+        let at_table = last.and_then(|it| it.kind.table());
+        let record = at_table.and_then(|(id, seq)| self.tables[&id].records.iter().find(|it| it.record.seq == seq));
+        match guarded.verdict(Some((newest.standing.name().to_owned(), record.map(|it| it.record.bytes.clone())))) {
+            Verdict::Allowed => Ok(None),
+            Verdict::Moved => Ok(Some(guarded.player)),
+            Verdict::Forbidden => Err(StoreError::Suspended),
+        }
+    }
+
+    fn add_staff_record(&mut self, request: &StaffRequest) -> Result<StaffRecord, StoreError> {
+        let staff = &mut self.staff;
+        if staff.first_try(request).is_some() {
+            return Err(StoreError::DuplicateRequest);
+        }
+        let others = staff.cases(&request.subject).filter(|case| case.request.case_id != request.case_id);
+        let kinds: Vec<_> = others.map(|case| case.request.kind).chain([request.kind]).collect();
+        let strictest = [StaffKind::Freeze, StaffKind::Suspend].into_iter().find(|kind| kinds.contains(kind));
+        let record = StaffRecord {
+            number: staff.records.last().map_or(1, |last| last.number + 1),
+            at: Micros(self.clock),
+            request: request.clone(),
+            standing: strictest.unwrap_or(request.kind),
+        };
+        if request.kind.suspends() {
+            staff.add_pending(PlayerId::new(&request.subject).expect("a player"));
+        }
+        staff.records.push(record.clone());
+        Ok(record)
+    }
+}
+
+#[async_trait]
+impl StaffStore for Connected {
+    async fn add_staff_record(&self, request: &StaffRequest) -> Result<StaffRecord, StoreError> {
+        self.write(async { self.store.data().add_staff_record(request) }).await
+    }
+
+    async fn staff_records(&self, query: StaffQuery<'_>, limit: u32) -> Result<Vec<StaffRecord>, StoreError> {
+        self.read(async {
+            let data = self.store.data();
+            Ok(match query {
+                StaffQuery::Cases(player) => page(data.staff.cases(player).cloned(), limit),
+                StaffQuery::Request(request) => Vec::from_iter(data.staff.first_try(request).cloned()),
+                _ => unimplemented!("no command needs the other queries"),
+            })
+        })
+        .await
+    }
+
+    async fn pending_suspensions(&self, player: Option<&PlayerId>) -> Result<Vec<Pending>, StoreError> {
+        self.read(async {
+            let all = self.store.data().staff.pending.clone().into_iter().map(|(id, player)| Pending { id, player });
+            Ok(all.filter(|pending| player.is_none_or(|player| *player == pending.player)).collect())
+        })
+        .await
+    }
+
+    async fn remove_pending(&self, id: &str) -> Result<(), StoreError> {
+        self.write(async { Ok(self.store.data().staff.pending.remove(id)) }).await.map(drop)
+    }
+}
+
+#[async_trait]
+impl ClockStore for Connected {
+    async fn clocks(&self, key: Option<&TournamentKey>) -> Result<Vec<StoredClock>, StoreError> {
+        self.read(async {
+            let data = self.store.data();
+            let all = data.staff.clocks.iter().map(|(key, &(clock, copied))| StoredClock {
+                key: key.clone(),
+                clock,
+                is_copied: copied >= clock.stops.version,
+                read_at: Some(Micros(data.clock)),
+            });
+            Ok(all
+                .filter(|it| key.map_or(it.clock.alive_at.is_some() || !it.is_copied, |key| *key == it.key))
+                .collect())
+        })
+        .await
+    }
+
+    async fn change_clock(&self, change: ClockChange<'_>) -> Result<bool, StoreError> {
+        self.write(async { Ok(self.store.data().staff.swap(change)) }).await
+    }
+
+    async fn change_clock_for(
+        &self,
+        change: ClockChange<'_>,
+        request: &StaffRequest,
+    ) -> Result<StaffRecord, StoreError> {
+        self.write(async {
+            let mut data = self.store.data();
+            if !data.staff.is_current(change) {
+                return Err(StoreError::Conflict);
+            }
+            let record = data.add_staff_record(request)?;
+            data.staff.swap(change);
+            Ok(record)
+        })
+        .await
+    }
+
+    async fn beat_clocks(&self, now: Micros) -> Result<(), StoreError> {
+        self.write(async {
+            let is_recent = |last: Micros| (0..=TournamentClock::MAX_GAP).contains(&(now.0 - last.0));
+            for (clock, _) in self.store.data().staff.clocks.values_mut() {
+                if clock.stops.pause_time.is_none() && clock.alive_at.is_some_and(is_recent) {
+                    clock.alive_at = Some(now);
+                }
+            }
+            Ok(())
+        })
+        .await
+    }
+
+    async fn mark_copied(&self, key: &TournamentKey, version: u32) -> Result<(), StoreError> {
+        self.write(async {
+            if let Some((clock, copied)) = self.store.data().staff.clocks.get_mut(key)
+                && clock.stops.version == version
+            {
+                *copied = version;
+            }
+            Ok(())
+        })
+        .await
+    }
+}

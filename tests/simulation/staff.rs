@@ -1,0 +1,291 @@
+//! Two members of staff open and end cases of the same players, who keep trying to play. Meanwhile a director pauses
+//! and resumes their tournament (R43). Each checks what an answer promises, whatever the others and the dealers do.
+
+use std::cell::{Cell, RefCell};
+use std::collections::{BTreeMap, BTreeSet};
+use std::rc::Rc;
+use std::sync::Arc;
+use std::time::Duration;
+
+use razz_dealer::dealer::{Dealer, DealerError, RequestContext, TableRequest};
+use razz_dealer::engine::{
+    Currency, Micros, PlayerId, Stops, TableCommand, TableEvent, TableSettings, TableState, TournamentClock, Viewer,
+};
+use razz_dealer::lab::players::Dice;
+use razz_dealer::ledger::TableId;
+use razz_dealer::record::TableRecord;
+use razz_dealer::store::StoreError;
+use razz_dealer::store::staff::StaffKind::{self, Freeze, Pause, Reinstate, Resume, Suspend};
+use razz_dealer::store::staff::{StaffRecord, StaffRequest};
+
+use crate::caller::context;
+use crate::fleet::{Fleet, may_pass};
+use crate::tables::{TABLES, chips, schedule};
+
+const CASH: TableId = TableId([1; 16]);
+const CUP: [TableId; 2] = [TableId([2; 16]), TableId([3; 16])];
+const PLAYERS: [&str; 5] = ["ann", "bob", "cat", "dan", "eve"];
+
+/// How many records a run makes.
+const RECORDS: u64 = 1_500;
+/// The runs of a full sample. Together they must meet all the [`SITUATIONS`].
+const RUNS: u64 = 8;
+const SITUATIONS: [&str; 6] = [
+    "another case stays open",
+    "buy-in refused",
+    "late retry",
+    "moved while suspended",
+    "outage",
+    "unfinished suspension",
+];
+
+struct Room {
+    fleet: Rc<Fleet>,
+    currency: Currency,
+    dice: RefCell<Dice>,
+    requests: Cell<u64>,
+    deposited: Cell<i64>,
+    met: RefCell<BTreeSet<&'static str>>,
+}
+
+fn id(name: &str) -> PlayerId {
+    PlayerId::new(name).expect("an id")
+}
+
+impl Room {
+    fn below(&self, limit: u64) -> u64 {
+        self.dice.borrow_mut().below(limit)
+    }
+
+    fn pick<T: Copy>(&self, choices: &[T]) -> T {
+        self.dice.borrow_mut().pick(choices).expect("a choice")
+    }
+
+    fn context(&self) -> RequestContext {
+        context(&self.requests.replace(self.requests.get() + 1).to_string())
+    }
+
+    fn note(&self, situation: &'static str, is_met: bool) {
+        self.met.borrow_mut().extend(is_met.then_some(situation));
+    }
+
+    /// Lets the others work for up to this long. Returns whether the run goes on.
+    async fn wait(&self, millis: u64) -> bool {
+        tokio::time::sleep(Duration::from_millis(self.below(millis))).await;
+        self.fleet.store.data().records < RECORDS
+    }
+
+    /// Calls any of the dealers until there is a clear answer.
+    async fn call<T>(&self, call: impl AsyncFn(Arc<Dealer>) -> Result<T, DealerError>) -> Result<T, DealerError> {
+        loop {
+            match Box::pin(self.fleet.ask(self.below(8), &call)).await {
+                Some(Err(error)) if may_pass(&error) => {}
+                Some(answer) => return answer,
+                None => {}
+            }
+        }
+    }
+
+    fn state(&self, table: TableId) -> TableState {
+        let data = self.fleet.store.data();
+        TableRecord::decode(&data.tables[&table].records.last().expect("a record").record.bytes).expect("valid").state
+    }
+
+    fn clock(&self) -> TournamentClock {
+        self.fleet.store.data().staff.clocks.values().next().expect("a clock").0
+    }
+
+    fn is_suspended(&self, player: &str) -> bool {
+        self.fleet.store.data().staff.cases(player).any(|case| case.request.kind.suspends())
+    }
+
+    fn plays_at(&self, table: TableId, player: &str) -> bool {
+        let seats = self.state(table).seats;
+        seats
+            .iter()
+            .filter_map(|(_, it)| it.as_ref())
+            .any(|it| it.player == id(player) && !it.leaving && !it.sitting_out)
+    }
+
+    /// Returns the event, or `None` after a refusal.
+    async fn change(&self, table: TableId, command: TableCommand) -> Option<TableEvent> {
+        let context = self.context();
+        match self.call(async |dealer| dealer.change_table(table, command.clone(), &context).await).await {
+            Ok(changed) => return changed.event,
+            Err(DealerError::Store(StoreError::Suspended)) => self.note("buy-in refused", table == CASH),
+            Err(DealerError::Rejected { .. }) => {}
+            Err(error) => panic!("{command:?}: {error:?}"),
+        }
+        None
+    }
+
+    async fn open(&self) {
+        let now = Micros(self.fleet.store.data().clock);
+        let timed = TABLES[3].settings(&mut self.dice.borrow_mut(), now);
+        let levels = Arc::new(Arc::unwrap_or_clone(schedule(now)).with_clock(true, Stops::default()));
+        for table in [CASH, CUP[0], CUP[1]] {
+            let (tournament, context) = ((table != CASH).then(|| Arc::clone(&levels)), self.context());
+            let settings = TableSettings { tournament, deal_after_ms: Some(2), cut_time_ms: 0, ..timed.clone() };
+            self.call(async |dealer| dealer.create_table(table, settings.clone(), &context).await)
+                .await
+                .expect("a table");
+        }
+        for player in PLAYERS {
+            let (wallet, amount, context) = (id(player).wallet_key(&self.currency), chips(1_000_000), self.context());
+            self.call(async |dealer| dealer.deposit(wallet.clone(), amount, &context).await).await.expect("chips");
+            self.deposited.set(self.deposited.get() + amount.units());
+        }
+    }
+
+    /// Players sit down, sit in and move, whether they are suspended or not.
+    async fn play(&self) {
+        while self.wait(5).await {
+            let (name, table) = (self.pick(&PLAYERS), self.pick(&[CASH, CUP[0], CUP[1]]));
+            let command = match self.below(3) {
+                0 => TableCommand::TakeSeat { seat: None, player: id(name), chips: chips(200) },
+                1 => TableCommand::SetSittingOut { player: id(name), sitting_out: false },
+                _ => TableCommand::LeaveSeat { player: id(name), after_hand: false },
+            };
+            if let Some(TableEvent::SeatLeft { player, chips, .. }) = self.change(table, command).await
+                && !chips.is_zero()
+            {
+                let was_suspended = self.is_suspended(name);
+                let seated = self.change(self.pick(&CUP), TableCommand::TakeSeat { seat: None, player, chips }).await;
+                self.note("moved while suspended", was_suspended && seated.is_some() && self.is_suspended(name));
+            }
+        }
+    }
+
+    async fn change_case(&self, request: &StaffRequest) -> (StaffRecord, Vec<StaffRecord>) {
+        let player = id(&request.subject);
+        self.call(async |dealer| dealer.change_suspension(&player, request, false).await).await.expect("a record")
+    }
+
+    /// Nobody else uses this case id, so each case must stay as this caller has left it.
+    async fn work_on(&self, case_id: &str) {
+        let (mut kinds, mut done) = (BTreeMap::<&str, StaffKind>::new(), Vec::<StaffRecord>::new());
+        while self.wait(60).await {
+            let player = self.pick(&PLAYERS[..3]);
+            if let Some(first) = done.iter().find(|it| it.request.subject == player).filter(|_| self.below(4) == 0) {
+                assert_eq!(self.change_case(&first.request).await.0, *first);
+                self.note("late retry", true);
+            }
+            if let Some(kind) = kinds.get(player) {
+                self.check_case(player, *kind).await;
+            }
+            let choices = [Suspend, Freeze, Reinstate, Reinstate, Reinstate];
+            let kind = self.pick(if kinds.contains_key(player) { &choices[..] } else { &choices[..2] });
+            let (record, open) = self.change_case(&self.context().staff_request(kind, player, "why", case_id)).await;
+            assert_eq!(open.contains(&record), kind.suspends(), "{record:?} in {open:?}");
+            self.note("another case stays open", kind == Reinstate && !open.is_empty());
+            self.check_case(player, kind).await;
+            kinds.insert(player, kind);
+            done.push(record);
+        }
+    }
+
+    async fn check_case(&self, player: &str, kind: StaffKind) {
+        assert!(kind == Reinstate || !self.plays_at(CASH, player), "{player} plays while suspended");
+        let (wallet, context) = (id(player).wallet_key(&self.currency), self.context());
+        match self.call(async |dealer| dealer.withdraw(wallet.clone(), chips(1), &context).await).await {
+            Ok(_) if kind != Freeze => self.deposited.set(self.deposited.get() - 1),
+            Err(DealerError::Store(StoreError::Suspended)) => {}
+            other => panic!("{player} withdraws after {kind:?}: {:?}", other.err()),
+        }
+    }
+
+    async fn change_pause(&self, kind: StaffKind) {
+        let table = self.pick(&CUP);
+        let request = self.context().staff_request(kind, &table.to_string(), "why", "");
+        self.call(async |dealer| dealer.change_pause(table, &request).await).await.expect("a record");
+        assert_eq!(CUP.map(|table| self.state(table).settings.stops().pause_time.is_some()), [kind == Pause; 2]);
+    }
+
+    async fn direct(&self) {
+        let hands = || CUP.map(|table| self.fleet.store.data().tables[&table].hands);
+        while self.wait(300).await {
+            if self.below(3) == 0 {
+                self.outage().await;
+            }
+            self.change_pause(Pause).await;
+            let (dealt, stops, context) = (hands(), self.clock().stops, self.context());
+            self.wait(100).await;
+            let deal = TableRequest::Deal { hand: dealt[0] + 1 };
+            let refused = self.call(async |dealer| dealer.play(CUP[0], &context, &deal, &Viewer::Public).await).await;
+            assert!(matches!(refused, Err(DealerError::Rejected { .. })), "{refused:?}");
+            assert_eq!((hands(), self.clock().stops), (dealt, stops), "a pause stops the deals and the clock");
+            self.change_pause(Resume).await;
+        }
+    }
+
+    /// No dealer runs for a minute. However many of them notice it, the clock counts it once.
+    async fn outage(&self) {
+        let before = self.clock();
+        self.fleet.store.data().clock += 60_000_000;
+        self.run_jobs().await;
+        let gap = self.fleet.store.data().clock - before.alive_at.expect("a heartbeat").0;
+        // Otherwise the simulation has also changed the database's time by an hour.
+        if (60_000_000..70_000_000).contains(&gap) {
+            let counted = self.clock().stops.paused_ms - before.stops.paused_ms;
+            assert!((59_000..70_000).contains(&counted), "an outage of a minute counts as {counted} ms");
+            self.note("outage", true);
+        }
+    }
+
+    async fn run_jobs(&self) {
+        self.call(async |dealer| dealer.maintain_clocks().await).await.expect("the clocks");
+        self.call(async |dealer| dealer.take_over_tables().await).await.expect("the tables");
+    }
+
+    async fn keep_running_jobs(&self) {
+        while self.wait(50).await {
+            self.run_jobs().await;
+        }
+    }
+
+    /// A last suspension and a last pause are cut off, and never retried. The background jobs must finish them.
+    async fn abandon_requests(&self) {
+        let player = id(PLAYERS[4]);
+        let suspend = self.context().staff_request(Suspend, player.as_str(), "why", "last");
+        let pause = self.context().staff_request(Pause, &CUP[0].to_string(), "why", "");
+        tokio::join!(
+            Box::pin(self.fleet.ask(0, async |dealer| dealer.change_suspension(&player, &suspend, false).await)),
+            Box::pin(self.fleet.ask(0, async |dealer| dealer.change_pause(CUP[0], &pause).await)),
+            async {
+                self.wait(6).await;
+                self.fleet.restart(0);
+            }
+        );
+        let is_pending = || !self.fleet.store.data().staff.pending.is_empty();
+        self.note("unfinished suspension", is_pending());
+        // The search for pending suspensions leaves a failed call to its next round.
+        for _ in 0..10 {
+            self.run_jobs().await;
+        }
+        assert!(!is_pending());
+        assert_eq!(CUP.map(|table| self.state(table).settings.stops()), [self.clock().stops; 2]);
+        for player in PLAYERS.into_iter().filter(|player| self.is_suspended(player)) {
+            assert_eq!([CASH, CUP[0], CUP[1]].map(|table| self.plays_at(table, player)), [false; 3], "{player}");
+        }
+    }
+}
+
+async fn run(fleet: Rc<Fleet>, seed: u64) -> (Currency, i64, BTreeSet<&'static str>) {
+    let (currency, dice) = (Currency::new("cup").expect("a currency"), RefCell::new(Dice::new(seed, 10)));
+    let room = Room { fleet, currency, dice, requests: Cell::new(1), deposited: Cell::new(0), met: RefCell::default() };
+    room.open().await;
+    tokio::join!(room.play(), room.work_on(""), room.work_on("card"), room.direct(), room.keep_running_jobs());
+    room.abandon_requests().await;
+    (room.currency, room.deposited.get(), room.met.into_inner())
+}
+
+#[test]
+fn suspensions_and_pauses_hold_whatever_goes_wrong() {
+    let runs = support::sample::size("RAZZ_SIMULATION_STAFF_RUNS", 1, RUNS);
+    let (first, mut met) = (crate::number("RAZZ_SIMULATION_SEED").unwrap_or(1), BTreeSet::new());
+    for seed in first..first + runs {
+        println!("RAZZ_SIMULATION_SEED={seed}");
+        met.extend(crate::simulate(seed, &|fleet, callers| drop(callers.spawn_local(run(Rc::clone(fleet), seed)))).2);
+    }
+    assert!(runs < RUNS || SITUATIONS.iter().all(|it| met.contains(it)), "only these were met: {met:?}");
+}
