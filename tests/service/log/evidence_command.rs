@@ -204,7 +204,7 @@ async fn the_command_waits_until_the_hand_is_signed() {
     house.close().await;
 }
 
-/// The five commands are taken from the page. Only the names and the address are those of the test.
+/// The commands are taken from the page. Only the names and the address are those of the test.
 #[tokio::test(flavor = "multi_thread")]
 async fn the_manual_leads_from_a_complaint_to_a_verified_file() {
     let stopped = Stopped::new().await;
@@ -215,6 +215,7 @@ async fn the_manual_leads_from_a_complaint_to_a_verified_file() {
     let mut outputs = Vec::new();
     for line in lines {
         let line = line.replace("HAND_ID", &hand).replace("razz-dealer.db", "x.db").replace("player ann", "player p1");
+        let line = line.replace(" --token-file auditor.token", "");
         let is_offline = line.starts_with("cp ") || line.starts_with("razz-dealer verify ");
         let connect = if is_offline { String::new() } else { format!(" --connect {}", serve.addr()) };
         let line = line.replace("razz-dealer ", "\"$RAZZ_DEALER\" ") + &connect;
@@ -224,6 +225,7 @@ async fn the_manual_leads_from_a_complaint_to_a_verified_file() {
         assert_eq!(ended.code, Some(0), "{line}: {}{}", ended.out, ended.err);
         outputs.push(ended.out);
     }
-    let [_, hands, _, _, verdict] = &outputs[..] else { panic!("five commands: {outputs:?}") };
+    let [shown, transfers, hands, _, _, verdict] = &outputs[..] else { panic!("six commands: {outputs:?}") };
+    assert!(shown.contains("[by ") && transfers.contains("buy_in"), "{shown}{transfers}");
     assert!(hands.contains(&hand) && verdict.contains("PROVED"), "{hands}{verdict}");
 }
