@@ -31,7 +31,7 @@ async fn show_says_who_cut_and_where_each_card_was() {
 
     let opened = open_deck(&mut s, &hand.hand_id).await;
     let text = asked(&s, &format!("show {} --open --auditor ida --reason test", hand.hand_id));
-    says(&text, "The deck is cut by seats 2, 6; no cut came from seat 3\n");
+    says(&text, "The deck is cut by seats 2, 6; no cut came from seat 3  [by an unnamed caller, an unnamed caller]\n");
     assert!(!text.contains("FROM THE TOP") && !text.contains("??"), "{text}");
     let (_, rest) = text.split_once("THE POSITIONS THAT THE CUT GAVE\n").expect("the positions");
     let (by_seat, deck) = rest.split_once("THE DECK, BY POSITION\n").expect("the deck");

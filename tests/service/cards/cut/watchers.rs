@@ -69,7 +69,7 @@ async fn watchers_see_each_cut_live_resumed_and_at_a_second_dealer() {
         watchers.push(Watcher { events: watchers[0].events.clone(), ..resumed });
     }
     pledge(&mut s, SEATS[0], 9).await;
-    let (now, events) = (s.table().await, history(&mut s, &hand.hand_id, "").await.events);
+    let (now, events) = (s.table().await, watched_events(&mut s, &hand).await);
     for watcher in &mut watchers {
         watcher.until(|table| table.players == now.players).await;
         assert_eq!(watcher.events, events);
@@ -114,5 +114,11 @@ async fn pledges_and_refusals_do_not_give_away_a_hidden_hand() {
     store.ahead.store(600_000_000, Ordering::Relaxed);
     let mut resumed = Watcher::start(&s, &watcher.token).await;
     resumed.until(|table| table.hand == live.hand).await;
-    assert_eq!(resumed.events, history(&mut s, &hand.hand_id, "").await.events);
+    assert_eq!(resumed.events, watched_events(&mut s, &hand).await);
+}
+
+/// The history of a hand without its actors, which watchers never get.
+async fn watched_events(s: &mut Scene, hand: &pb::Hand) -> Vec<pb::GameEvent> {
+    let events = history(s, &hand.hand_id, "").await.events;
+    events.into_iter().map(|event| pb::GameEvent { actor: None, cut_actors: Vec::new(), ..event }).collect()
 }

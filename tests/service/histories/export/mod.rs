@@ -200,7 +200,11 @@ async fn the_command_writes_each_format() {
     };
     for (format, public, own) in expected {
         let ended = export(format, "-", &[]);
-        assert_eq!((ended.code, ended.out.ends_with(&public)), (Some(0), true), "{}{}", ended.out, ended.err);
+        // The library's histories have no actors.
+        let actor = |kind: &str| format!(r#","actor":{{"type":"ACTOR_TYPE_{kind}"}}"#);
+        let plain = ended.out.replace(&actor("CALLER"), "").replace(&actor("DEALER"), "");
+        assert_eq!(plain != ended.out, format == "json", "{format}");
+        assert_eq!((ended.code, plain.ends_with(&public)), (Some(0), true), "{}{}", ended.out, ended.err);
         let seen = export(format, "-", &["--as-player", "p2"]);
         assert!(seen.out.ends_with(&own), "{}{}", seen.out, seen.err);
         assert_eq!(own != public, format != "csv", "{format}");

@@ -19,7 +19,7 @@ use support::house::{Ground, context};
 use support::requests::{self as ask, TABLE, player};
 use support::scene::Scene;
 
-use super::{Reader, all, append, play, size, superuser, tamper, unknown_leaves};
+use super::{Reader, all, append, play, size, superuser, tamper, unknown_leaves, without_actors};
 use crate::identity::guarded::Guarded;
 
 support::on_both!(all_comes_once_and_resumes_anywhere, data_from_before_the_log_is_in_the_feed);
@@ -221,9 +221,9 @@ async fn only_auditors_learn_who_opened_a_deck_and_why() {
         assert_eq!(told, (Type::DeckOpened, 1, is_quiet, id));
         assert_eq!((&*change.opened_by, &*change.reason), ("board", "a complaint"));
     }
-    (open.opened_by, open.reason, open.request_id) = Default::default();
-    assert_eq!(read(Role::Platform).await, expected);
+    (open.opened_by, open.reason, open.request_id, open.actor) = Default::default();
     assert_eq!(read(Role::Operator).await, expected);
+    assert_eq!(read(Role::Platform).await, without_actors(expected));
     drop(staff);
     scene.stop().await;
 }

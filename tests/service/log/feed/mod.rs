@@ -79,13 +79,13 @@ pub async fn all(scene: &Scene) -> Vec<pb::LogEntry> {
     Reader::open(&scene.client, "").await.expect("a stream").until(size).await
 }
 
-/// An auditor's entries as a webhook must get them.
+/// An auditor's entries as a platform or a webhook must get them.
 pub fn without_actors(mut entries: Vec<pb::LogEntry>) -> Vec<pb::LogEntry> {
     for kind in entries.iter_mut().filter_map(|entry| entry.kind.as_mut()) {
         match kind {
             Kind::Hand(hand) => hand.voided_by = None,
-            Kind::TableChange(change) => assert!(change.actor.take().is_some()),
-            Kind::Transfer(transfer) => assert!(transfer.actor.take().is_some()),
+            Kind::TableChange(change) => change.actor = None,
+            Kind::Transfer(transfer) => transfer.actor = None,
             Kind::Unreadable(_) => {}
         }
     }
