@@ -1,6 +1,6 @@
-//! How many simulated cheaters are found: the tables of `docs/audit/suspicious-pairs.md` and `quick-losses.md`.
+//! How many simulated cheaters are found: the tables of `docs/audit/fraud.md`.
 //!
-//! `cargo bench --bench cheaters` prints both, and with `-- quick-losses` only those. Tune only on seeds below 1,000,
+//! `cargo bench --bench cheaters` prints all, and with `-- quick-losses` only those. Tune only on seeds below 1,000,
 //! so that these stay a fair test.
 
 #[path = "../rules/quick_losses/rooms.rs"]
@@ -59,9 +59,10 @@ fn dumps() {
 }
 
 fn honest_losses() {
-    println!("\n| seats | novices | players who never fold |\n| --- | --- | --- |");
+    println!("\n| seats | novices | players who never fold | chasers who need a ten | chasers who need an eight |");
+    println!("| --- | --- | --- | --- | --- |");
     for (seats, seed) in [2, 3, 6].into_iter().zip((10_000..).step_by(1000)) {
-        let flagged = [Manner::Novice, Manner::NeverFolds].map(|manner| {
+        let flagged = [Manner::Novice, Manner::NeverFolds, Manner::Chaser(10), Manner::Chaser(8)].map(|manner| {
             let count = listed(&Newcomer { buy_ins: 3, buy_in_bets: 50, ..newcomer(manner, seats) }, seed..seed + 300);
             format!("{count} of 300")
         });

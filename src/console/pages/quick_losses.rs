@@ -15,7 +15,8 @@ pub async fn list(visit: &Visit) -> Answer<Markup> {
     Ok(html! {
         p.muted {
             "Players who lost their buy-ins quickly and steadily, to at most three others. Honest novices can be "
-            "among them. Losses in 12 hands or fewer, and those that look like normal play, are missed."
+            "among them. Losses in 12 hands or fewer, and those that look like normal play, are missed. "
+            "Each loss counts only hands at similar stakes."
         }
         (parts::coverage(found.coverage))
         @for one in &found.losses { (loss(visit, one)) }

@@ -17,6 +17,8 @@ pub enum Manner {
     Novice,
     /// Honest, and never folds.
     NeverFolds,
+    /// Honest. Chases every hand to seventh street, and folds there without a low of this rank or better (ace is 1).
+    Chaser(u8),
     /// Dumps with [`Cheat::BuildAndFold`].
     DumpByFolding,
     /// Dumps with [`Cheat::PayOff`].
@@ -29,7 +31,7 @@ impl Manner {
     /// What the newcomer and an accomplice do in a hand in which they cheat.
     const fn cheats(self) -> Option<[Cheat; 2]> {
         match self {
-            Manner::Novice | Manner::NeverFolds => None,
+            Manner::Novice | Manner::NeverFolds | Manner::Chaser(_) => None,
             Manner::DumpByFolding => Some([Cheat::BuildAndFold, Cheat::Collect]),
             Manner::DumpByCalling => Some([Cheat::PayOff, Cheat::Collect]),
             Manner::DumpByRaising => Some([Cheat::RaiseAndFold, Cheat::Raise]),
@@ -95,6 +97,9 @@ impl Newcomer {
         let number = if seat <= self.accomplices { seat } else { table * self.seats + seat };
         let mut guest = Guest::new(number, Style::random(skill, random), None);
         guest.curiosity = curiosity;
+        if let (0, Manner::Chaser(rank)) = (seat, self.manner) {
+            guest.chases = Some(rank);
+        }
         guest
     }
 }

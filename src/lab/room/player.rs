@@ -58,6 +58,12 @@ impl Turn {
         self.first(&[Action::Call]).unwrap_or_else(|| self.give_up())
     }
 
+    /// Checks or calls, but gives up on seventh street without five different ranks from the ace (1) to `rank`.
+    pub(super) fn chase(&self, rank: u8) -> Action {
+        let has_low = (self.cards.ranks() & ((1 << rank) - 1)).count_ones() >= 5;
+        if self.street < Street::Seventh || has_low { self.stay() } else { self.give_up() }
+    }
+
     fn attack(&self) -> Action {
         self.first(&[Action::BringIn, Action::Complete, Action::Bet, Action::Raise]).unwrap_or_else(|| self.stay())
     }

@@ -25,6 +25,8 @@ pub(super) struct Guest {
     pub stack: Chips,
     /// The chance that they call where their style would fold.
     pub curiosity: f64,
+    /// If set, they ignore their style and play [`Turn::chase`] with this rank.
+    pub chases: Option<u8>,
 }
 
 impl Guest {
@@ -35,6 +37,7 @@ impl Guest {
             cheat,
             stack: Chips::ZERO,
             curiosity: 0.0,
+            chases: None,
         }
     }
 }
@@ -99,7 +102,7 @@ impl Session {
         if live.len() == 2 {
             style = style.against(guest(opponents().next()?).style);
         }
-        let mut action = style.act(&turn, &mut self.random);
+        let mut action = guest(seat).chases.map_or_else(|| style.act(&turn, &mut self.random), |rank| turn.chase(rank));
         if action == Action::Fold && guest(seat).curiosity > 0.0 && self.random.random_bool(guest(seat).curiosity) {
             action = turn.stay();
         }

@@ -1,8 +1,9 @@
 //! Finds players who lose their buy-ins quickly and steadily, to a few others.
 //!
-//! `rule` follows one player. `docs/audit/quick-losses.md` has its limits. After a change, update the tables there with
-//! `cargo bench --bench cheaters -- quick-losses`.
+//! `player` separates a player's hands by stakes, and `rule` tests them. `docs/audit/fraud.md` has the limits. After a
+//! change, update the tables there with `cargo bench --bench cheaters -- quick-losses`.
 
+mod player;
 mod rule;
 
 use std::collections::HashMap;
@@ -11,11 +12,12 @@ use super::facts::Facts;
 use super::period::DAY;
 use super::{Period, Snapshot};
 use crate::engine::{Currency, Micros};
-use crate::ledger::HandId;
+use crate::ledger::{HandId, TableId};
 use crate::store::StoreError;
 use crate::store::reports::{SeatChange, Selection, Slice};
+use player::Player;
+use rule::HandLoss;
 pub use rule::Loss;
-use rule::{Player, in_bets};
 
 /// Seatings count from so long before a period. Otherwise two daily reports could both miss a dump at midnight.
 const LOOK_BACK: i64 = DAY;
@@ -53,37 +55,33 @@ pub struct Finder {
 
 impl Finder {
     /// Adds a change of a seat.
-    pub fn seat(&mut self, at: Micros, player: &str, change: SeatChange, chips: i64) {
+    pub fn seat(&mut self, at: Micros, table: TableId, player: &str, change: SeatChange, chips: i64) {
         let number = self.number(player);
-        match change {
-            SeatChange::Taken => self.players[number].1.sit_down(at, chips),
-            SeatChange::ChipsAdded => self.players[number].1.buy_in(chips),
-            SeatChange::Left => {}
-        }
+        self.players[number].1.change_seat(at, table, change, chips);
     }
 
     /// Adds a settled hand.
-    pub fn hand(&mut self, at: Micros, hand: HandId, facts: &Facts) {
-        let is_in_period = at >= self.start;
-        self.hands += i64::from(is_in_period);
+    pub fn hand(&mut self, at: Micros, table: TableId, id: HandId, facts: &Facts) {
+        let at = (at >= self.start).then_some(at);
+        self.hands += i64::from(at.is_some());
         let dealt_in: Vec<_> = facts.results().map(|(player, gain, _)| (self.number(player), gain)).collect();
-        for flow in facts.flows() {
-            if let (Some(&(from, _)), Some(&(to, _))) = (dealt_in.get(flow.from), dealt_in.get(flow.to)) {
-                let bets = in_bets(flow.chips, facts.small_bet);
-                self.players[from].1.pay(to, bets);
-                self.players[to].1.pay(from, -bets);
+        let mut paid = Vec::with_capacity(dealt_in.len());
+        for (index, &(number, gain)) in dealt_in.iter().enumerate() {
+            paid.clear();
+            for flow in facts.flows().filter(|flow| flow.from == index || flow.to == index) {
+                let (other, chips) = if flow.from == index { (flow.to, flow.chips) } else { (flow.from, -flow.chips) };
+                paid.extend(dealt_in.get(other).map(|&(opponent, _)| (opponent, chips)));
             }
-        }
-        for (number, gain) in dealt_in {
-            self.players[number].1.end_hand(hand, gain.saturating_neg(), facts.small_bet, is_in_period.then_some(at));
+            let loss = HandLoss { id, at, small_bet: facts.small_bet, chips: gain.saturating_neg(), paid: &paid };
+            self.players[number].1.add_hand(table, &loss);
         }
     }
 
     /// Who has met the rule.
     pub fn finish(self) -> QuickLosses {
         let listed = self.players.iter().filter_map(|(id, player)| {
-            let loss = player.largest()?.clone();
-            let receivers = loss.receivers.iter().map(|number| self.players[*number].0.clone()).collect();
+            let mut loss = player.largest.as_deref()?.clone();
+            let receivers = loss.receivers.drain(..).map(|number| self.players[number].0.clone()).collect();
             Some(QuickLoss { player: id.clone(), receivers, loss })
         });
         let mut losses: Vec<_> = listed.collect();
@@ -109,10 +107,12 @@ impl Finder {
         rows.extend(slice.seat_places()?.into_iter().zip(slice.seats()?.into_iter().map(Row::Seat)));
         rows.sort_by_key(|(place, _)| *place);
         let mut facts = Facts::default();
+        // A slice does not name the tables of its rows.
+        let table = TableId([0; 16]);
         for ([at, _], row) in rows {
             match row {
-                Row::Hand(hand, bytes) => self.hand(Micros(at), hand, facts.read(bytes)?),
-                Row::Seat((player, change, chips)) => self.seat(Micros(at), player, change, chips),
+                Row::Hand(hand, bytes) => self.hand(Micros(at), table, hand, facts.read(bytes)?),
+                Row::Seat((player, change, chips)) => self.seat(Micros(at), table, player, change, chips),
             }
         }
         Ok(())

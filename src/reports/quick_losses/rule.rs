@@ -1,6 +1,6 @@
-//! The rule of quick losses, for one player. `bets` are small bets, each at the stakes of its own hand.
+//! The rule of quick losses, for one player at similar stakes. `bets` are small bets, each at the stakes of its hand.
 
-use std::collections::BTreeMap;
+use std::cmp::Reverse;
 
 use crate::engine::Micros;
 use crate::ledger::HandId;
@@ -24,7 +24,7 @@ pub struct Loss {
     pub ended_at: Micros,
     /// How many hands it took.
     pub hands: u32,
-    /// The chips brought to any table meanwhile.
+    /// The chips brought to the tables of these hands.
     pub bought_in: i128,
     /// The loss in chips.
     pub chips: i128,
@@ -32,92 +32,92 @@ pub struct Loss {
     pub bets: f64,
     /// The sum of the losses, divided by the root of the sum of their squares.
     pub steadiness: f64,
-    /// What the receivers got, as a share of `bets`.
+    /// What the receivers got, as a share of `chips`.
     pub share: f64,
-    /// The hands with the largest losses, the largest first.
+    /// The hands with the largest losses in chips, the largest first.
     pub examples: Vec<HandId>,
+    /// The receivers' numbers, until the finder replaces them with ids.
     pub(super) receivers: Vec<usize>,
 }
 
-/// What has happened since a seating.
-#[derive(Default)]
-struct Seating {
+/// What a player lost in one hand. A win is a negative loss.
+pub(super) struct HandLoss<'a> {
+    pub id: HandId,
+    /// The time of its settlement. `None` before the period, where the rule is not tested.
+    pub at: Option<Micros>,
+    pub small_bet: i64,
+    pub chips: i64,
+    /// The chips that went to each opponent.
+    pub paid: &'a [(usize, i64)],
+}
+
+/// The hands since a seating.
+#[derive(Clone, Default)]
+struct Window {
     at: Micros,
     hands: u32,
+    highest_small_bet: i64,
     bought_in: i128,
     chips: i128,
     bets: f64,
     squares: f64,
-    /// The net bets that each opponent got. It ends at the next seating, so that a hand is stored only once.
-    paid: Vec<(usize, f64)>,
+    /// The net chips that each opponent got. It ends where the next window opens, so that a hand is stored only once.
+    paid: Vec<(usize, i64)>,
     /// The largest losses, the largest first. It ends there too.
-    examples: Vec<(f64, HandId)>,
+    examples: Vec<(i64, HandId)>,
 }
 
+/// The windows that are still open, the oldest first.
 #[derive(Default)]
-pub(super) struct Player {
-    /// Those that are still followed, the oldest first.
-    seatings: Vec<Seating>,
-    largest: Option<Box<Loss>>,
-}
+pub(super) struct Windows(Vec<Window>);
 
-impl Player {
-    pub fn sit_down(&mut self, at: Micros, chips: i64) {
-        // Of seatings without a hand between them, the first has all buy-ins and the last meets the rule most easily.
-        if matches!(self.seatings[..], [.., Seating { hands: 0, .. }, _]) {
-            self.seatings.pop();
-        }
-        self.seatings.reserve_exact(1);
-        self.seatings.push(Seating { at, ..Seating::default() });
-        self.buy_in(chips);
+impl Windows {
+    pub fn open(&mut self, at: Micros) {
+        self.0.reserve_exact(1);
+        self.0.push(Window { at, ..Window::default() });
     }
 
-    pub fn buy_in(&mut self, chips: i64) {
-        for seating in &mut self.seatings {
-            seating.bought_in += i128::from(chips);
+    /// A copy of the windows that have no hand above this small bet, if there are any.
+    pub fn up_to(&self, small_bet: i64) -> Option<Windows> {
+        let first = self.0.iter().position(|window| window.highest_small_bet <= small_bet)?;
+        Some(Windows(self.0[first..].to_vec()))
+    }
+
+    pub fn buy_in(&mut self, chips: i128) {
+        for window in &mut self.0 {
+            window.bought_in += chips;
         }
     }
 
-    pub fn pay(&mut self, opponent: usize, bets: f64) {
-        let Some(Seating { paid, .. }) = self.seatings.last_mut() else { return };
-        match paid.iter_mut().find(|(known, _)| *known == opponent) {
-            Some((_, sum)) => *sum += bets,
-            None => paid.push((opponent, bets)),
-        }
-    }
-
-    /// Adds the loss of a hand, after its payments. With a time, it also tests the rule.
-    pub fn end_hand(&mut self, hand: HandId, chips: i64, small_bet: i64, at: Option<Micros>) {
-        let Some(Seating { examples, .. }) = self.seatings.last_mut() else { return };
-        let bets = in_bets(chips, small_bet);
-        if bets > examples.get(EXAMPLES - 1).map_or(0.0, |least| least.0) {
+    /// Adds a hand, and replaces `largest` if a loss of more chips now meets the rule.
+    pub fn add_hand(&mut self, hand: &HandLoss, largest: &mut Option<Box<Loss>>) {
+        let Some(Window { paid, examples, .. }) = self.0.last_mut() else { return };
+        add_payments(paid, hand.paid);
+        if hand.chips > examples.get(EXAMPLES - 1).map_or(0, |least| least.0) {
             examples.truncate(EXAMPLES - 1);
-            examples.insert(examples.partition_point(|larger| larger.0 >= bets), (bets, hand));
+            examples.insert(examples.partition_point(|larger| larger.0 >= hand.chips), (hand.chips, hand.id));
         }
-        for index in 0..self.seatings.len() {
-            let seating = &mut self.seatings[index];
-            seating.hands += 1;
-            seating.chips += i128::from(chips);
-            seating.bets += bets;
-            seating.squares += bets * bets;
-            if self.largest.as_ref().is_none_or(|largest| seating.chips > largest.chips)
-                && let Some(loss) = at.and_then(|at| test(&self.seatings[index..], at))
+        let bets = ratio(hand.chips.into(), hand.small_bet.into());
+        for index in 0..self.0.len() {
+            let window = &mut self.0[index];
+            window.hands += 1;
+            window.highest_small_bet = window.highest_small_bet.max(hand.small_bet);
+            window.chips += i128::from(hand.chips);
+            window.bets += bets;
+            window.squares += bets * bets;
+            if window.chips > largest.as_ref().map_or(0, |largest| largest.chips)
+                && let Some(loss) = hand.at.and_then(|at| test(&self.0[index..], at))
             {
-                self.largest = Some(Box::new(loss));
+                *largest = Some(Box::new(loss));
             }
         }
-        self.seatings.retain(|seating| seating.hands < HANDS);
-    }
-
-    /// Of the losses that met the rule, the first one with the most chips.
-    pub fn largest(&self) -> Option<&Loss> {
-        self.largest.as_deref()
+        self.0.retain(|window| window.hands < HANDS);
     }
 }
 
-/// The loss since the first of these seatings, if it meets the rule.
-fn test(seatings: &[Seating], ended_at: Micros) -> Option<Loss> {
-    let &Seating { at: began_at, hands, bought_in, chips, bets, squares, .. } = seatings.first()?;
+/// The loss in the first of these windows, if it meets the rule.
+fn test(windows: &[Window], ended_at: Micros) -> Option<Loss> {
+    let &Window { at: began_at, hands, bought_in, chips, bets, squares, .. } = windows.first()?;
     if bets + ROUNDING < MIN_BETS || 2 * chips < bought_in {
         return None;
     }
@@ -125,33 +125,42 @@ fn test(seatings: &[Seating], ended_at: Micros) -> Option<Loss> {
     if steadiness + ROUNDING < MIN_STEADINESS {
         return None;
     }
-    let (receivers, share) = receivers(seatings, bets)?;
-    let mut examples: Vec<_> = seatings.iter().flat_map(|seating| &seating.examples).collect();
-    examples.sort_by(|one, other| other.0.total_cmp(&one.0));
+    let (receivers, share) = receivers(windows, chips)?;
+    let mut examples: Vec<_> = windows.iter().flat_map(|window| &window.examples).collect();
+    examples.sort_by_key(|example| Reverse(example.0));
     let examples = examples.iter().take(EXAMPLES).map(|example| example.1).collect();
     Some(Loss { began_at, ended_at, hands, bought_in, chips, bets, steadiness, share, examples, receivers })
 }
 
 /// The fewest opponents who got enough of a loss, and their share. `None` if it takes too many.
-fn receivers(seatings: &[Seating], lost: f64) -> Option<(Vec<usize>, f64)> {
-    let mut paid = BTreeMap::<usize, f64>::new();
-    for (opponent, bets) in seatings.iter().flat_map(|seating| &seating.paid) {
-        *paid.entry(*opponent).or_default() += bets;
+fn receivers(windows: &[Window], lost: i128) -> Option<(Vec<usize>, f64)> {
+    let mut paid = Vec::new();
+    for window in windows {
+        add_payments(&mut paid, &window.paid);
     }
-    let mut paid: Vec<_> = paid.into_iter().collect();
-    paid.sort_by(|one, other| other.1.total_cmp(&one.1));
-    let (mut receivers, mut got) = (Vec::new(), 0.0);
-    for (opponent, bets) in paid.into_iter().take(MAX_RECEIVERS) {
+    paid.sort_by_key(|(_, chips)| Reverse(*chips));
+    let (mut receivers, mut got) = (Vec::new(), 0);
+    for (opponent, chips) in paid.into_iter().take(MAX_RECEIVERS) {
         receivers.push(opponent);
-        got += bets;
-        if got / lost + ROUNDING >= MIN_SHARE {
-            return Some((receivers, got / lost));
+        got += i128::from(chips);
+        if ratio(got, lost) + ROUNDING >= MIN_SHARE {
+            return Some((receivers, ratio(got, lost)));
         }
     }
     None
 }
 
-#[expect(clippy::cast_precision_loss, reason = "amounts are below 2^53")]
-pub(super) fn in_bets(chips: i64, small_bet: i64) -> f64 {
-    chips as f64 / small_bet.max(1) as f64
+/// Keeps opponents in the order of their first payment, so that no hand outside a window decides a tie.
+fn add_payments(sums: &mut Vec<(usize, i64)>, payments: &[(usize, i64)]) {
+    for &(opponent, chips) in payments {
+        match sums.iter_mut().find(|(known, _)| *known == opponent) {
+            Some((_, sum)) => *sum = sum.saturating_add(chips),
+            None => sums.push((opponent, chips)),
+        }
+    }
+}
+
+#[expect(clippy::cast_precision_loss, reason = "a ratio need not be exact")]
+fn ratio(part: i128, whole: i128) -> f64 {
+    part as f64 / whole.max(1) as f64
 }

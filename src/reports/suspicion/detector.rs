@@ -1,7 +1,7 @@
 //! Collects the hands of a period, and then tests every pair.
 
 use std::cmp::Reverse;
-use std::collections::{BTreeMap, HashMap};
+use std::collections::{BTreeMap, BTreeSet, HashMap};
 
 use super::chance::real;
 use super::duel::Duel;
@@ -37,6 +37,18 @@ struct Totals {
     /// The chips that each lost to the other.
     lost: [i64; 2],
 }
+
+/// One test of a pair.
+#[derive(Clone, Copy)]
+struct Test {
+    sign: Sign,
+    side: usize,
+    /// The lowest [`Duel::magnitude`] that counts. `None` if all duels count.
+    floor: Option<u8>,
+}
+
+/// The suspicions against each pair.
+type Found = BTreeMap<[u32; 2], Vec<(Test, Suspicion)>>;
 
 impl Detector {
     /// Adds a hand. It is skipped unless it has 2 to 8 different players.
@@ -82,10 +94,36 @@ impl Detector {
     /// Tests the pairs. The same hands give the same verdict.
     pub fn finish(mut self) -> Verdict {
         self.duels.sort_unstable_by_key(|duel| (duel.pair(), duel.hand));
-        let all: Vec<&[Duel]> = self.duels.chunk_by(|one, next| one.pair() == next.pair()).collect();
+        // Cheap hands could dilute a pair's signs, or make them look usual for a player. So the tests are repeated
+        // without the lowest stakes, for each order of magnitude.
+        let mut floors = BTreeSet::new();
+        floors.extend(self.duels.iter().map(|duel| duel.magnitude));
+        let tested: Vec<usize> = floors.iter().map(|&floor| self.testable_pairs(floor)).collect();
+        let tests = real(tested.iter().sum::<usize>() * Sign::ALL.map(Sign::sides).iter().sum::<usize>());
+        let mut found = Found::new();
+        for (index, floor) in floors.into_iter().enumerate() {
+            self.duels.retain(|duel| duel.magnitude >= floor);
+            self.test_pairs((index > 0).then_some(floor), tests, &mut found);
+        }
+        let mut pairs: Vec<_> = found.into_iter().map(|(pair, suspicions)| self.pair(pair, suspicions)).collect();
+        pairs.sort_by(|one, other| one.suspicions[0].chance.total_cmp(&other.suspicions[0].chance));
+        Verdict { hands: self.hands, tested_pairs: tested.first().map_or(0, |&count| count as u64), pairs }
+    }
+
+    fn duels_by_pair(&self) -> impl Iterator<Item = &[Duel]> {
+        self.duels.chunk_by(|one, next| one.pair() == next.pair())
+    }
+
+    /// How many pairs have enough duels of this magnitude or a higher one.
+    fn testable_pairs(&self, floor: u8) -> usize {
+        let counts = self.duels_by_pair().map(|duels| duels.iter().filter(|duel| duel.magnitude >= floor).count());
+        counts.filter(|&count| count >= FEWEST_DUELS).count()
+    }
+
+    /// Tests the remaining duels. `tests` is the number of tests in the whole report.
+    fn test_pairs(&self, floor: Option<u8>, tests: f64, found: &mut Found) {
+        let all: Vec<&[Duel]> = self.duels_by_pair().collect();
         let tested: Vec<&[Duel]> = all.iter().copied().filter(|duels| duels.len() >= FEWEST_DUELS).collect();
-        let tests = real(tested.len() * Sign::ALL.map(Sign::sides).iter().sum::<usize>());
-        let mut found = BTreeMap::<[u32; 2], Vec<Suspicion>>::new();
         for sign in Sign::ALL {
             let model = Model::fit(sign, &all, self.ids.len());
             for (duels, side) in tested.iter().flat_map(|&duels| (0..sign.sides()).map(move |side| (duels, side))) {
@@ -97,14 +135,13 @@ impl Detector {
                 // Bonferroni's correction holds even though the tests depend on each other.
                 let chance = comparison.chance * tests;
                 if chance <= HIGHEST_CHANCE {
-                    let suspicion = self.suspicion(sign, duels, side, &comparison, chance);
-                    found.entry(duels[0].pair()).or_default().push(suspicion);
+                    let (test, known) = (Test { sign, side, floor }, found.entry(duels[0].pair()).or_default());
+                    // If chips go both ways, the higher stakes decide who is named as the loser.
+                    known.retain(|(old, _)| old.floor == floor || old.side == side || old.sign.kind() != sign.kind());
+                    known.push((test, self.suspicion(test, duels, &comparison, chance)));
                 }
             }
         }
-        let mut pairs: Vec<_> = found.into_iter().map(|(pair, suspicions)| self.pair(pair, suspicions)).collect();
-        pairs.sort_by(|one, other| one.suspicions[0].chance.total_cmp(&other.suspicions[0].chance));
-        Verdict { hands: self.hands, tested_pairs: tested.len() as u64, pairs }
     }
 
     /// Whether this side lost on balance, in chips or in small bets. With mixed stakes, the two can differ.
@@ -114,26 +151,31 @@ impl Detector {
         chips[side] > chips[1 - side] || bets(side) > bets(1 - side)
     }
 
-    fn suspicion(&self, sign: Sign, duels: &[Duel], side: usize, comparison: &Comparison, chance: f64) -> Suspicion {
+    fn suspicion(&self, test: Test, duels: &[Duel], comparison: &Comparison, chance: f64) -> Suspicion {
+        let Test { sign, side, floor } = test;
         let &Comparison { hits, trials, usual, .. } = comparison;
         let ids = duels[0].pair().map(|number| &self.ids[number as usize]);
         let value = real(hits) / real(trials);
+        let stakes = floor.map(|floor| format!(" at a small bet of {} or more", power_of_ten(floor)));
         let text = format!(
-            "{} in {hits} of {trials} heads-up pots ({:.0}%). Their play against others predicts {:.1}%.",
+            "{} in {hits} of {trials} heads-up pots ({:.0}%){}. Their play against others predicts {:.1}%.",
             sign.words(ids[side], ids[1 - side]),
             100.0 * value,
+            stakes.unwrap_or_default(),
             100.0 * usual,
         );
         let mut shown: Vec<&Duel> = duels.iter().filter(|duel| sign.shown(duel, side) == Some(true)).collect();
+        let rough_chips = |duel: &Duel| u128::from(duel.sides[side].lost) * power_of_ten(duel.magnitude);
         match sign.kind() {
-            Kind::ChipDumping => shown.sort_by_key(|duel| Reverse((duel.sides[side].lost, duel.hand))),
+            Kind::ChipDumping => shown.sort_by_key(|duel| Reverse((rough_chips(duel), duel.hand))),
             Kind::SoftPlay => shown.sort_by_key(|duel| (duel.street, Reverse(duel.hand))),
         }
         let examples = shown.iter().take(EXAMPLES).map(|duel| duel.hand).collect();
         Suspicion { kind: sign.kind(), text, value, usual, hands: trials as u64, chance, examples }
     }
 
-    fn pair(&self, pair: [u32; 2], mut suspicions: Vec<Suspicion>) -> SuspiciousPair {
+    fn pair(&self, pair: [u32; 2], found: Vec<(Test, Suspicion)>) -> SuspiciousPair {
+        let mut suspicions: Vec<_> = found.into_iter().map(|(_, suspicion)| suspicion).collect();
         suspicions.sort_by(|one, other| one.chance.total_cmp(&other.chance));
         let strongest = suspicions.remove(0);
         let other_kind = suspicions.into_iter().find(|suspicion| suspicion.kind != strongest.kind);
@@ -143,4 +185,8 @@ impl Detector {
         let suspicions = std::iter::once(strongest).chain(other_kind).collect();
         SuspiciousPair { player, other, hands, lost: lost[loser], won: lost[1 - loser], suspicions }
     }
+}
+
+fn power_of_ten(magnitude: u8) -> u128 {
+    10_u128.pow(magnitude.into())
 }

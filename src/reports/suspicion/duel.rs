@@ -19,6 +19,8 @@ pub(super) struct Duel {
     pub street: Street,
     /// 0 for two players dealt in, 1 for up to five, 2 for more.
     table_size: u8,
+    /// The order of magnitude of the small bet: 0 for up to 9 chips, 1 for up to 99, and so on.
+    pub magnitude: u8,
 }
 
 /// What one player of a duel did.
@@ -49,7 +51,9 @@ impl Duel {
             sides[usize::from(flow.from == two[1])].lost = bets.try_into().unwrap_or(u8::MAX);
         }
         sides.sort_by_key(|side| side.player);
-        Some(Duel { hand, sides, street, table_size: u8::from(players.len() > 2) + u8::from(players.len() > 5) })
+        let table_size = u8::from(players.len() > 2) + u8::from(players.len() > 5);
+        let magnitude = facts.small_bet.max(1).ilog10().try_into().ok()?;
+        Some(Duel { hand, sides, street, table_size, magnitude })
     }
 
     pub fn pair(&self) -> [u32; 2] {

@@ -1,7 +1,7 @@
 //! Finds pairs of players who treat each other unlike everybody else, from public actions alone.
 //!
 //! `conduct` is what is stored of a hand, and `duel` its part between the last two players. `sign` says what is counted
-//! in duels, `model` what count to expect, and `chance` how unlikely the real one is. `docs/audit/suspicious-pairs.md`
+//! in duels, `model` what count to expect, and `chance` how unlikely the real one is. `docs/audit/fraud.md`
 //! has the method and its limits. After a change, update its table with `cargo bench --bench cheaters`.
 
 mod chance;

@@ -1,12 +1,13 @@
 //! The rule of quick losses: at each of its limits, and with simulated players.
 
 mod rooms;
+mod tiny_stakes;
 
-use Step::{Add, Lose, Sit, Stakes};
+use Step::{Add, Leave, Lose, Sit, Stakes, Table};
 use prost::{Message, encoding};
 use razz_dealer::engine::Micros;
 use razz_dealer::lab::room::Manner;
-use razz_dealer::ledger::HandId;
+use razz_dealer::ledger::{HandId, TableId};
 use razz_dealer::reports::facts::Facts;
 use razz_dealer::reports::quick_losses::{Finder, QuickLoss};
 use razz_dealer::store::reports::SeatChange;
@@ -17,6 +18,9 @@ use rooms::{listed, newcomer};
 enum Step {
     Sit(i64),
     Add(i64),
+    Leave,
+    /// The table from here on. At first it is 0.
+    Table(u8),
     /// The small bet from here on. At first it is 10.
     Stakes(i64),
     /// In each of so many hands, so many chips to this player.
@@ -33,17 +37,23 @@ fn facts(small_bet: i64, chips: i64, other: &str) -> Facts {
     Facts::decode(&bytes[..]).expect("facts")
 }
 
-/// Each byte of a hand's id is the index of its step.
 fn find(steps: &[Step]) -> Vec<QuickLoss> {
-    let (mut finder, mut small_bet) = (Finder::default(), 10);
-    for (index, step) in (0_u8..).zip(steps) {
+    find_numbered((0..).zip(steps.iter().copied()))
+}
+
+/// The number of a step is its time, and each byte of the ids of its hands.
+fn find_numbered(steps: impl IntoIterator<Item = (u8, Step)>) -> Vec<QuickLoss> {
+    let (mut finder, mut table, mut small_bet) = (Finder::default(), TableId([0; 16]), 10);
+    for (index, step) in steps {
         let at = Micros(index.into());
-        match *step {
-            Sit(chips) => finder.seat(at, "ann", SeatChange::Taken, chips),
-            Add(chips) => finder.seat(at, "ann", SeatChange::ChipsAdded, chips),
+        match step {
+            Sit(chips) => finder.seat(at, table, "ann", SeatChange::Taken, chips),
+            Add(chips) => finder.seat(at, table, "ann", SeatChange::ChipsAdded, chips),
+            Leave => finder.seat(at, table, "ann", SeatChange::Left, 0),
+            Table(number) => table = TableId([number; 16]),
             Stakes(chips) => small_bet = chips,
             Lose(hands, chips, to) => {
-                (0..hands).for_each(|_| finder.hand(at, HandId([index; 16]), &facts(small_bet, chips, to)));
+                (0..hands).for_each(|_| finder.hand(at, table, HandId([index; 16]), &facts(small_bet, chips, to)));
             }
         }
     }
@@ -70,13 +80,19 @@ fn each_limit_of_the_rule_is_exact() {
         ("hand 101", &[Sit(500), Lose(81, 0, "c"), DUMP], ""),
         ("each seating begins anew", &[Sit(9), Lose(9, -99, "c"), Sit(600), DUMP], "500 of 600 in 20 to b"),
         ("across tables", &[Sit(400), b, Sit(400), c, Sit(400), d], "800 of 1200 in 16 to b c d"),
-        ("tables at once", &[Sit(200), Sit(200), Sit(200), Sit(200), DUMP], "500 of 800 in 20 to b"),
+        ("tables at once", &[Sit(400), Table(1), Sit(400), b, Table(0), b], "700 of 800 in 14 to b"),
         ("seats without play", &[Sit(900), Sit(900), Sit(800), DUMP], "500 of 800 in 20 to b"),
+        ("a hand after leaving", &[Sit(400), b, Sit(400), Leave, b], "700 of 800 in 14 to b"),
         ("80% to three", &[Sit(1990), Lose(5, 40, "e"), b, c, d], "1000 of 1990 in 21 to b c e"),
         ("below 80%", &[Sit(1990), Lose(5, 40, "e"), Lose(1, 1, "f"), b, c, d], ""),
         ("net", &[Sit(900), Lose(10, 20, "c"), Lose(10, -20, "c"), DUMP, DUMP], "1000 of 900 in 60 to b"),
-        ("mixed stakes", &[Sit(400), b, Stakes(100), Sit(4000), Lose(6, 500, "c")], "3350 of 4400 in 13 to b c"),
-        ("a gain in chips", &[Sit(400), Stakes(1000), Lose(1, -1000, "c"), Stakes(10), DUMP, DUMP], ""),
+        ("mixed stakes", &[Sit(400), b, Stakes(100), Sit(4000), Lose(6, 500, "c")], "3350 of 4400 in 13 to c"),
+        ("falling stakes", &[Sit(4000), Stakes(100), Lose(6, 500, "c"), Stakes(10), b], "3350 of 4000 in 13 to c"),
+        ("rising too far", &[Sit(4000), b, Stakes(101), Lose(6, 505, "c")], ""),
+        ("falling too far", &[Sit(4000), Stakes(101), Lose(6, 505, "c"), Stakes(10), b], ""),
+        ("lower stakes", &[Sit(500), Stakes(9), Lose(99, -9, "b"), Stakes(10), DUMP], "500 of 500 in 20 to b"),
+        ("far higher stakes", &[Sit(900), b, Stakes(999), Lose(1, 200, "c"), Stakes(10), b], "700 of 900 in 14 to b"),
+        ("a gain in chips", &[Sit(400), Stakes(100), Lose(1, -1000, "c"), Stakes(10), DUMP, DUMP], ""),
         ("once", &[Sit(500), DUMP, Lose(80, 0, "b"), Sit(700), Lose(20, 30, "c")], "600 of 700 in 20 to c"),
     ];
     for (name, steps, expected) in cases {
@@ -88,16 +104,19 @@ fn each_limit_of_the_rule_is_exact() {
 }
 
 #[test]
-fn the_examples_are_the_largest_losses_in_small_bets() {
-    let steps = [Sit(9), Lose(20, 25, "b"), Lose(2, 40, "b"), Sit(9), Stakes(1), Lose(1, 5, "b"), Lose(1, 3, "b")];
-    assert_eq!(find(&steps)[0].loss.examples, [5, 2, 2, 6, 1].map(|step| HandId([step; 16])));
+fn the_examples_are_the_largest_losses_in_chips() {
+    let steps = [Sit(9), Lose(40, 25, "b"), Lose(2, 40, "b"), Sit(9), Stakes(1), Lose(1, 5, "b"), Lose(1, 26, "b")];
+    assert_eq!(find(&steps)[0].loss.examples, [2, 2, 6, 1, 1].map(|step| HandId([step; 16])));
 }
 
 #[test]
 fn most_simulated_dumps_are_listed_and_few_novices() {
-    for (manner, expected) in
-        [(Manner::DumpByFolding, 16..=20), (Manner::DumpByCalling, 16..=20), (Manner::Novice, 0..=1)]
-    {
+    for (manner, expected) in [
+        (Manner::DumpByFolding, 16..=20),
+        (Manner::DumpByCalling, 16..=20),
+        (Manner::Novice, 0..=1),
+        (Manner::Chaser(8), 2..=14),
+    ] {
         let count = listed(&newcomer(manner, 2), 0..20);
         assert!(expected.contains(&count), "{manner:?}: {count}");
     }

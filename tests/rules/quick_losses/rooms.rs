@@ -5,7 +5,7 @@ use std::ops::Range;
 
 use razz_dealer::engine::{Event, Hand, Micros};
 use razz_dealer::lab::room::{Manner, Newcomer, player_id};
-use razz_dealer::ledger::HandId;
+use razz_dealer::ledger::{HandId, TableId};
 use razz_dealer::reports::facts::Facts;
 use razz_dealer::reports::quick_losses::{Finder, QuickLoss};
 use razz_dealer::store::reports::SeatChange;
@@ -18,22 +18,24 @@ pub const fn newcomer(manner: Manner, seats: usize) -> Newcomer {
 /// All players sit down before a hand with the number 1. A stack that grows between two hands is a further buy-in.
 pub fn examine(hands: impl IntoIterator<Item = (Hand, Vec<Event>)>) -> Vec<QuickLoss> {
     let (mut finder, mut stacks) = (Finder::default(), BTreeMap::new());
+    // Nobody plays at two tables at once, so one id serves for all.
+    let table = TableId([0; 16]);
     for (at, (hand, events)) in (0..).map(Micros).zip(hands) {
         for (dealt, (_, after)) in hand.opening().dealt_in.iter().zip(hand.stacks()) {
             let (change, before) = match stacks.insert(dealt.seat, after.units()) {
                 Some(before) if hand.number() > 1 => (SeatChange::ChipsAdded, before),
                 _ => (SeatChange::Taken, 0),
             };
-            finder.seat(at, dealt.player.as_str(), change, dealt.stack.units() - before);
+            finder.seat(at, table, dealt.player.as_str(), change, dealt.stack.units() - before);
         }
-        finder.hand(at, HandId::first_at(at), &Facts::of(&hand, &events));
+        finder.hand(at, table, HandId::first_at(at), &Facts::of(&hand, &events));
     }
     finder.finish().losses
 }
 
 /// With how many of these seeds the newcomer is listed. A dump counts only if an accomplice is named too.
 pub fn listed(newcomer: &Newcomer, seeds: Range<u64>) -> usize {
-    let is_honest = matches!(newcomer.manner, Manner::Novice | Manner::NeverFolds);
+    let is_honest = matches!(newcomer.manner, Manner::Novice | Manner::NeverFolds | Manner::Chaser(_));
     let counts = |found: &QuickLoss| {
         let mut accomplices = (1..=newcomer.accomplices).map(player_id);
         found.player == player_id(0) && (is_honest || accomplices.any(|id| found.receivers.contains(&id)))

@@ -58,6 +58,36 @@ fn a_suspicion_has_its_numbers_and_hands() {
 }
 
 #[test]
+fn play_at_tiny_stakes_hides_no_dump() {
+    let at = |plan: Plan, small_bet| facts(&plan).filter(|hand| hand.small_bet == small_bet).collect::<Vec<_>>();
+    let dump = at(club(Bond::DumpByFolding), 1000);
+    let (honest, cheap) = (at(club(Bond::Friends), 20), at(club(Bond::DumpByFolding), 20));
+    let swapped = |one: usize, other: usize| {
+        let [one, other] = [one, other].map(player_id);
+        cheap.iter().cloned().map(move |mut hand| {
+            let ids = hand.players().collect::<Vec<_>>().join(" ");
+            let ids = ids.replace(&one, "?").replace(&other, &one).replace('?', &other);
+            // A string is encoded as field 1, which holds the players.
+            hand.merge(&ids.encode_to_vec()[..]).expect("facts");
+            hand
+        })
+    };
+    let cases: [(&str, Vec<Facts>); _] = [
+        ("honest play", honest),
+        ("losses to strangers", (2..12).flat_map(|stranger| swapped(1, stranger)).collect()),
+        ("a dump in the other direction", swapped(0, 1).collect()),
+    ];
+    let expected = examine(dump.clone()).pairs.remove(0).suspicions.remove(0);
+    for (name, tiny) in cases {
+        let verdict = examine(dump.iter().chain(tiny.iter().cycle().take(10_000)).cloned());
+        let pair = verdict.pairs.iter().find(|pair| pair.player == player_id(0) && pair.other == player_id(1));
+        let found = &pair.expect(name).suspicions[0];
+        assert_eq!(found.text, expected.text.replace("%).", "%) at a small bet of 1000 or more."), "{name}");
+        assert_eq!(found.examples, expected.examples, "{name}");
+    }
+}
+
+#[test]
 fn checks_after_a_time_out_are_no_soft_play() {
     let verdict = examine(club(Bond::SoftPlay).play().map(|(hand, events)| {
         let absent = |event| match event {

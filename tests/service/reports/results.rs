@@ -110,11 +110,11 @@ async fn slices_skip_and_repeat_no_row(ground: &Ground) {
         if index < 4500 && index % 100 != 0 {
             let row = SeatRow { stamp, change: SeatChange::Taken, chips: 1 };
             batch.seats.push((currency.clone(), PlayerId::new(loser).expect("an id"), row));
-            finder.seat(stamp.at, loser, row.change, row.chips);
+            finder.seat(stamp.at, table, loser, row.change, row.chips);
         } else {
             let id = HandId(u128::from(index).to_be_bytes());
             count::hand(&mut batch, &currency, stamp, id, index, &facts);
-            finder.hand(stamp.at, id, &facts);
+            finder.hand(stamp.at, table, id, &facts);
         }
     }
     let opened = ground.store().await;

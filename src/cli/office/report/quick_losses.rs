@@ -32,7 +32,7 @@ pub(super) async fn run(scope: &ScopeArgs) -> anyhow::Result<u8> {
     let conclusion = match (lines.is_empty(), report.hand_count) {
         (true, 0) => "No quick loss was found. There were no hands: check the period and the currency.",
         (true, _) => "No quick loss was found.",
-        (false, _) => "`razz-dealer show HAND_ID` shows a hand.",
+        (false, _) => "Each loss counts only hands at similar stakes. `razz-dealer show HAND_ID` shows a hand.",
     };
     lines.extend([conclusion, CAUTION].map(str::to_owned));
     frame.print_text(lines);

@@ -1,0 +1,90 @@
+//! Sorts one player's hands and buy-ins into ranges of similar stakes, so that the rule tests each range separately.
+//!
+//! Each small bet that the player has played begins a range. A range never depends on a lower one, so play at lower
+//! stakes cannot hide a loss. It has an upper limit, so that many tiny losses cannot make a large one look steady.
+
+use std::collections::BTreeMap;
+
+use super::rule::{HandLoss, Loss, Windows};
+use crate::engine::Micros;
+use crate::ledger::TableId;
+use crate::store::reports::SeatChange;
+
+/// The highest small bet of a range, as a multiple of its lowest.
+const MAX_STAKES_RATIO: i64 = 10;
+
+#[derive(Default)]
+pub(super) struct Player {
+    seats: BTreeMap<TableId, Seat>,
+    /// The lowest first.
+    ranges: Vec<StakesRange>,
+    /// Of the losses that met the rule, the first one with the most chips.
+    pub largest: Option<Box<Loss>>,
+}
+
+#[derive(Default)]
+struct Seat {
+    /// `None` if the seat was taken before the rows that the report reads.
+    taken_at: Option<Micros>,
+    bought_in: i128,
+    is_left: bool,
+}
+
+#[derive(Default)]
+struct StakesRange {
+    lowest: i64,
+    /// The seats that have had a hand in this range, each with the buy-ins that `windows` has counted.
+    counted: BTreeMap<TableId, i128>,
+    windows: Windows,
+}
+
+impl Player {
+    pub fn change_seat(&mut self, at: Micros, table: TableId, change: SeatChange, chips: i64) {
+        match change {
+            SeatChange::Taken => {
+                // A seat is kept until now, because its last hand may be sorted after the departure.
+                self.seats.retain(|id, seat| *id != table && !seat.is_left);
+                for range in &mut self.ranges {
+                    range.counted.retain(|id, _| self.seats.contains_key(id));
+                }
+                self.seats.insert(table, Seat { taken_at: Some(at), bought_in: chips.into(), is_left: false });
+            }
+            SeatChange::ChipsAdded => self.seats.entry(table).or_default().bought_in += i128::from(chips),
+            SeatChange::Left => self.seats.entry(table).or_default().is_left = true,
+        }
+    }
+
+    pub fn add_hand(&mut self, table: TableId, hand: &HandLoss) {
+        if let Err(index) = self.ranges.binary_search_by_key(&hand.small_bet, |range| range.lowest) {
+            self.ranges.reserve_exact(1);
+            self.ranges.insert(index, StakesRange::new(hand.small_bet, self.ranges.get(index)));
+        }
+        let seat = self.seats.get(&table);
+        for range in self.ranges.iter_mut().filter(|range| range.contains(hand.small_bet)) {
+            // Only a hand shows the stakes of a table, so a seating or a buy-in counts from the next hand there.
+            if let Some(seat) = seat {
+                let counted = range.counted.insert(table, seat.bought_in);
+                if let (None, Some(at)) = (counted, seat.taken_at) {
+                    range.windows.open(at);
+                }
+                range.windows.buy_in(seat.bought_in - counted.unwrap_or(0));
+            }
+            range.windows.add_hand(hand, &mut self.largest);
+        }
+    }
+}
+
+impl StakesRange {
+    /// Continues the windows of the next higher range that fit, so that a loss is followed when the stakes go down.
+    fn new(lowest: i64, higher: Option<&StakesRange>) -> StakesRange {
+        let continued = higher.and_then(|higher| {
+            let windows = higher.windows.up_to(lowest.saturating_mul(MAX_STAKES_RATIO))?;
+            Some(StakesRange { lowest, counted: higher.counted.clone(), windows })
+        });
+        continued.unwrap_or_else(|| StakesRange { lowest, ..StakesRange::default() })
+    }
+
+    fn contains(&self, small_bet: i64) -> bool {
+        (self.lowest..=self.lowest.saturating_mul(MAX_STAKES_RATIO)).contains(&small_bet)
+    }
+}
