@@ -133,7 +133,8 @@ async fn check_sitting_out(ground: Ground) {
     scene.close().await;
 
     let bytes = blob(&ground, b"x");
-    tamper(&ground, &format!("UPDATE table_records SET bytes = {bytes} WHERE seq = 10; UPDATE wallet_records SET bytes = {bytes} WHERE seq = 2")).await;
+    tamper(&ground, &format!("UPDATE table_records SET bytes = {bytes} WHERE seq = 10")).await;
+    tamper(&ground, &format!("UPDATE wallet_records SET bytes = {bytes} WHERE seq = 2")).await;
     let scene = Guarded::over(ground.store().await).await;
     prints(&scene, &show, &["player-1 is away", "[by the dealer, cause not found]"]);
     for (line, kept, lost) in [
