@@ -6,7 +6,8 @@
 use super::marks::ConductMark;
 use super::order::Order;
 use super::rows::{PAGE, Rows};
-use super::walk::{Audit, CLOCK_GAP};
+use super::times::CLOCK_GAP;
+use super::walk::Audit;
 use super::{Finding, Place};
 use crate::engine::{Event, Hand, Micros, Seat, SeatSet, Table, TableEvent, TableState};
 use crate::ledger::TableId;

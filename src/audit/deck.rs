@@ -5,10 +5,10 @@ use super::walk::Audit;
 use super::{Finding, Place};
 use crate::engine::{DeckBond, DeckOrigin};
 use crate::fairness::{DeckSecret, HandRef, SaltedDeck, SealError, SealingKeys, sealed_with};
-use crate::ledger::TableId;
+use crate::ledger::{HandId, TableId};
 use crate::record::HandRecord;
 use crate::replay::{Foul, KnownDeck, check_play};
-use crate::store::{AuditedHand, LogAudit, SealedDeck, StoreError, months};
+use crate::store::{AuditedHand, LogAudit, SealedDeck, StoreError, StoredDeck, months};
 
 /// A hand whose deck is still to be opened.
 pub(super) struct Unopened {
@@ -28,17 +28,9 @@ impl<'a> Audit<'a> {
     /// Checks the envelopes of all decks, unless the check of each table reads its own.
     pub(super) async fn envelopes(&mut self) -> Result<(), StoreError> {
         let mut after = None;
-        while self.deck_reader().is_none() {
-            let page = self.store.decks(after, 4 * PAGE).await;
-            // The page after the last deck fails if a month is missing. That is a finding already.
-            if let Err(error @ StoreError::Corrupt(_)) = &page
-                && months::check(self.store, months::ALL_HANDS).await.as_ref() == Err(error)
-            {
-                break;
-            }
-            let page = self.readable(&Place::default(), page)?.unwrap_or_default();
-            let Some(last) = page.last() else { break };
-            after = Some(last.hand);
+        while self.deck_reader().is_none()
+            && let Some(page) = self.next_decks(&mut after).await?
+        {
             for stored in page {
                 if let Err(what) = check_envelope(&stored.deck) {
                     self.find(Finding::Deck { at: Place::hand(stored.table, stored.number, stored.hand), what });
@@ -46,6 +38,23 @@ impl<'a> Audit<'a> {
             }
         }
         Ok(())
+    }
+
+    /// Reads the next page of all decks, in the order of their deals, and moves `after` to its end.
+    pub(super) async fn next_decks(
+        &mut self,
+        after: &mut Option<HandId>,
+    ) -> Result<Option<Vec<StoredDeck>>, StoreError> {
+        let page = self.store.decks(*after, 4 * PAGE).await;
+        // The page after the last deck fails if a month is missing. That is a finding already.
+        if let Err(error @ StoreError::Corrupt(_)) = &page
+            && months::check(self.store, months::ALL_HANDS).await.as_ref() == Err(error)
+        {
+            return Ok(None);
+        }
+        let page = self.readable(&Place::default(), page)?.unwrap_or_default();
+        *after = page.last().map(|last| last.hand);
+        Ok(after.map(|_| page))
     }
 
     /// Opens the decks of these hands, and compares them with their commitments and their records. Returns how many
@@ -58,6 +67,13 @@ impl<'a> Audit<'a> {
         for Unopened { stored, bond, is_marked } in hands {
             let at = Place::hand(table, stored.number, stored.id);
             let deck = decks.iter().find(|(id, _)| *id == stored.id).ok_or_else(|| "it is missing".to_owned());
+            // An audit of all tables compares the seeds in a job of its own.
+            if let Ok((_, deck)) = deck
+                && self.scope.only.is_some()
+                && !stored.results.is_empty()
+            {
+                self.compare_seed(&at, deck);
+            }
             let opened = deck.and_then(|(_, deck)| open(keys, &stored, bond, deck));
             let is_opened = keys.is_some() && !matches!(opened, Ok(None));
             self.report.coverage.opened_decks += u64::from(is_opened);

@@ -101,7 +101,7 @@ pub enum Finding {
         /// What is wrong.
         what: String,
     },
-    /// A record was stored at another time than the one that it gives.
+    /// A record was stored before the time that it gives, or has another time that no delay explains.
     #[error("{at}: its time is {seconds} s away from the time at which it was stored")]
     Time {
         /// Where.

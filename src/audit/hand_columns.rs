@@ -7,11 +7,11 @@ use std::collections::BTreeMap;
 
 use super::rows::PAGE;
 use super::table::capped;
-use super::walk::{Audit, CLOCK_GAP};
+use super::walk::Audit;
 use super::{Finding, Place};
 use crate::ledger::{HandId, TableId};
 use crate::replay::PlayedHand;
-use crate::store::{AuditedHand, HandColumns, StoreError, wake_after_ms};
+use crate::store::{HandColumns, StoreError, wake_after_ms};
 
 /// How many results are read at a time.
 const RESULTS: u32 = 10 * PAGE;
@@ -40,17 +40,6 @@ impl WakeTimes {
 }
 
 impl Audit<'_> {
-    /// Lists filter and sort hands by the time in their ids.
-    pub(super) fn compare_id_time(&mut self, at: &Place, stored: &AuditedHand, played: &PlayedHand) {
-        let in_id = stored.id.began_at();
-        // The time of the record was compared already.
-        if let Some(first) = stored.records.first()
-            && in_id.0.abs_diff(played.log.began_at.0) > CLOCK_GAP
-        {
-            self.compare_time(at, in_id, first.stored_at);
-        }
-    }
-
     /// Checks all hands of a table, also those with a number that the replay does not reach. After a mark, it
     /// starts with the `marked` hand, whose end must be the lowest.
     pub(super) async fn hand_columns(

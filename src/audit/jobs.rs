@@ -27,6 +27,9 @@ enum Job {
     Total,
     Tree,
     Queue,
+    Staff,
+    Seeds,
+    Reports,
 }
 
 impl Audit<'_> {
@@ -70,9 +73,11 @@ impl Audit<'_> {
         self.all_tables().await?;
         self.all_wallets().await?;
         self.lost_rows();
-        // These two read all hands.
-        let mut jobs = if self.start().is_none() { vec![Job::Envelopes, Job::Strays] } else { Vec::new() };
-        jobs.extend([Job::Ends, Job::Total, Job::Tree, Job::Queue]);
+        // These read all hands.
+        let mut jobs =
+            if self.start().is_none() { vec![Job::Envelopes, Job::Strays, Job::Reports] } else { Vec::new() };
+        jobs.extend([Job::Ends, Job::Total, Job::Tree, Job::Queue, Job::Staff]);
+        jobs.extend(self.scope.keys.is_some().then_some(Job::Seeds));
         self.run_all(jobs).await?;
         self.unclaimed_leaves().await
     }
@@ -150,6 +155,9 @@ impl Audit<'_> {
             Job::Total => self.totals().await,
             Job::Tree => self.tree().await,
             Job::Queue => self.queue().await,
+            Job::Staff => self.staff_records().await,
+            Job::Seeds => self.all_seeds().await,
+            Job::Reports => self.reports().await,
         }
     }
 

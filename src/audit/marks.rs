@@ -1,7 +1,7 @@
 //! What an audit leaves for the next one, which then checks only what is new.
 //!
 //! The *boundary* is the size of the stored head: a failover can lose later leaves. The *mark* of a table or wallet is
-//! the state of its replay before the first step that has no leaf below the boundary. No mark is copied from a row.
+//! the state of its replay before the first step that has no leaf below the boundary. Neither is copied from a row.
 
 use std::collections::BTreeMap;
 
@@ -13,8 +13,12 @@ use crate::evidence::Frontier;
 use crate::ledger::TableId;
 use crate::record::{Hash, Seq, Tip};
 
-/// Raise this with each new check, and each change to a mark. The next audit must then be a full one.
-pub(crate) const VERSION_OF_CHECKS: u32 = 1;
+/// Raise this with each new check, and each change to a mark.
+pub(crate) const VERSION_OF_CHECKS: u32 = 2;
+
+/// The oldest version whose marks an incremental audit can continue. Raising it fails every nightly job until somebody
+/// runs a full audit.
+pub(crate) const OLDEST_MARKS: u32 = 1;
 
 /// How far an audit has got. The default is the start of any database.
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
@@ -23,6 +27,16 @@ pub struct Marks {
     pub(crate) log: Frontier,
     pub(crate) tables: BTreeMap<TableId, TableMark>,
     pub(crate) wallets: BTreeMap<PlayerId, WalletMark>,
+    /// The versions of each staff record that audits have seen, oldest first. An unchanged record has one.
+    pub(crate) staff: BTreeMap<u64, Vec<StaffMark>>,
+}
+
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
+pub(crate) struct StaffMark {
+    /// Tells the auditor what a deleted record was about.
+    pub(super) summary: String,
+    #[serde(with = "as_hex")]
+    pub(super) hash: [u8; 32],
 }
 
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default, Serialize, Deserialize)]

@@ -15,21 +15,26 @@ mod log;
 mod marks;
 mod order;
 mod report;
+mod reports;
 mod resume;
 mod rows;
+mod seeds;
 mod since;
+mod staff;
 mod table;
+mod times;
 mod walk;
 mod wallet;
 
 use parking_lot::Mutex;
 
 pub use finding::{Finding, Place};
-pub(crate) use marks::{TableMark, VERSION_OF_CHECKS, WalletMark};
+pub(crate) use marks::{OLDEST_MARKS, StaffMark, TableMark, VERSION_OF_CHECKS, WalletMark};
 #[doc(hidden)]
 pub use report::{Coverage, LogFinding, Report, Scope, Witness};
 #[doc(hidden)]
 pub use {marks::Marks, since::Extent};
+pub(crate) use {reports::REBUILD_REPORTS, seeds::SEED_DAYS};
 
 use crate::ledger::TableId;
 use crate::record::Hash;
@@ -168,6 +173,8 @@ async fn run(
     let (progress, tell) = listener.into_inner();
     tell(progress);
     report.records.progress = progress;
+    report.coverage.seed_window = if scope.keys.is_some() { seeds::SEED_WINDOW as u64 } else { 0 };
+    report.join_warnings();
     (report, ended)
 }
 

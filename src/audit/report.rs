@@ -35,8 +35,12 @@ pub struct Report {
     pub currencies: BTreeMap<String, i128>,
     /// Where the log differs from the records, from itself, or from a checkpoint.
     pub log: Vec<LogFinding>,
-    /// The first warnings: facts that can be fraud, and can have an innocent cause.
+    /// Facts that can be fraud, and can have an innocent cause: the first ones, and then all late transfers.
     pub warnings: Vec<String>,
+    /// Kept apart until the end, so that one stall does not displace the other warnings.
+    pub(super) late_records: Vec<String>,
+    /// These have no limit, because the time at which a transfer was stored decides its day in the books.
+    pub(super) late_transfers: Vec<String>,
     /// How far the checks reach.
     pub coverage: Coverage,
 }
@@ -62,6 +66,10 @@ pub struct Coverage {
     pub opened_decks: u64,
     /// The hands whose first record says that the deck was scripted.
     pub scripted_hands: u64,
+    /// How many entries of the log the reports count. `None` if they were not compared.
+    pub report_leaves: Option<u64>,
+    /// How many earlier seeds each seed was compared with, at least.
+    pub seed_window: u64,
 }
 
 /// Something that is wrong with the log.
@@ -89,6 +97,17 @@ impl Report {
         self.warnings.extend(more.into_iter().take(MAX_WARNINGS - self.warnings.len()));
     }
 
+    pub(super) fn list_late_records(&mut self, more: impl IntoIterator<Item = String>) {
+        self.late_records.extend(more.into_iter().take(MAX_WARNINGS - self.late_records.len()));
+    }
+
+    /// Moves all warnings into one list. Call it last.
+    pub(super) fn join_warnings(&mut self) {
+        let late_records = std::mem::take(&mut self.late_records);
+        self.list_warnings(late_records);
+        self.warnings.append(&mut self.late_transfers);
+    }
+
     /// Counts chips of a currency.
     pub(super) fn add_chips(&mut self, currency: &str, chips: i128) {
         match currency {
@@ -98,7 +117,8 @@ impl Report {
     }
 
     /// Adds the report of another part of the audit, without its progress.
-    pub(super) fn merge(&mut self, Report { records, currencies, log, warnings, coverage }: Report) {
+    pub(super) fn merge(&mut self, part: Report) {
+        let Report { records, currencies, log, warnings, late_records, late_transfers, coverage } = part;
         self.records.chips += records.chips;
         for (currency, chips) in currencies {
             self.add_chips(&currency, chips);
@@ -106,11 +126,14 @@ impl Report {
         self.records.findings.extend(records.findings);
         self.log.extend(log);
         self.list_warnings(warnings);
+        self.list_late_records(late_records);
+        self.late_transfers.extend(late_transfers);
         let sum = &mut self.coverage;
         sum.is_hashed |= coverage.is_hashed;
         sum.checkpoints += coverage.checkpoints;
         sum.covered_leaves += coverage.covered_leaves;
         sum.warnings += coverage.warnings;
+        sum.report_leaves = sum.report_leaves.or(coverage.report_leaves);
         sum.queued += coverage.queued;
         sum.open_hands += coverage.open_hands;
         sum.opened_decks += coverage.opened_decks;

@@ -5,12 +5,12 @@ use std::collections::{BTreeMap, BTreeSet};
 use parking_lot::Mutex;
 
 use super::log::Series;
-use super::marks::{Marks, TableMark, WalletMark};
+use super::marks::{Marks, StaffMark, TableMark, WalletMark};
 use super::walk::Audit;
 use super::{Finding, Place};
 use crate::engine::PlayerId;
 use crate::evidence::Frontier;
-use crate::ledger::TableId;
+use crate::ledger::{HandId, TableId};
 
 /// How much such an audit checks. Either way, the log must begin with the earlier one.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -39,15 +39,18 @@ pub(super) struct Reached {
     pub replayed: BTreeSet<Series>,
     /// The lowest `ended` of the hands that were checked.
     pub first_end: Option<i64>,
+    /// The lowest id of the ended hands that were checked.
+    pub first_hand: Option<HandId>,
+    pub staff: BTreeMap<u64, Vec<StaffMark>>,
 }
 
 impl Reached {
     pub fn into_marks(self) -> Option<Marks> {
-        let Reached { log, mut tables, mut wallets, .. } = self;
+        let Reached { log, mut tables, mut wallets, staff, .. } = self;
         // Nothing of these is below the boundary, so a failover may still lose them.
         tables.retain(|_, mark| *mark != TableMark::default());
         wallets.retain(|_, mark| *mark != WalletMark::default());
-        Some(Marks { log: log?, tables, wallets })
+        Some(Marks { log: log?, tables, wallets, staff })
     }
 }
 

@@ -4,14 +4,12 @@ use std::fmt::Display;
 
 use super::log::{Fingerprint, Log};
 use super::rows::{PAGE, Rows};
+use super::seeds::RecentSeeds;
 use super::since::Since;
 use super::{Finding, LogFinding, Place, Progress, Report, Scope, Witness};
-use crate::record::{Micros, Origin, Sealed, Stream, Tip};
+use crate::record::{Origin, Sealed, Stream, Tip};
 use crate::replay::Wrong;
 use crate::store::{LogAudit, Store, StoreError, StoredRecord};
-
-/// How far the time of a record may be from the time at which the database stored it, in microseconds.
-pub(super) const CLOCK_GAP: u64 = 5_000_000;
 
 /// How many differences from the log are named for one table or wallet. One changed record changes all later hashes.
 const LOG_FINDINGS: u64 = 100;
@@ -39,6 +37,7 @@ pub(super) struct Audit<'a> {
     pub hashed: Fingerprint,
     /// The leaves that were compared with the records.
     pub compared: Fingerprint,
+    pub seeds: RecentSeeds,
     /// How many differences from the log this part has met.
     log_findings: u64,
     /// How many hands were checked since other tasks had the thread.
@@ -60,6 +59,7 @@ impl<'a> Audit<'a> {
             report,
             hashed,
             compared,
+            seeds: RecentSeeds::default(),
             log_findings: 0,
             busy_for: 0,
         }
@@ -182,14 +182,6 @@ impl<'a> Audit<'a> {
     pub fn compare_balance(&mut self, at: &Place, of: &str, found: i64, expected: i64) {
         if found != expected {
             self.find(Finding::Balance { at: at.clone(), of: of.to_owned(), found, expected });
-        }
-    }
-
-    /// Compares a time with the one at which the database stored it.
-    pub fn compare_time(&mut self, at: &Place, time: Micros, stored_at: Micros) {
-        let gap = time.0.abs_diff(stored_at.0);
-        if gap > CLOCK_GAP {
-            self.find(Finding::Time { at: at.clone(), seconds: gap.saturating_add(500_000) / 1_000_000 });
         }
     }
 

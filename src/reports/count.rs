@@ -7,11 +7,10 @@ use super::period::{DAY, QUARTER, floor};
 use crate::engine::{Currency, Outcome, TableEvent};
 use crate::ledger::{HandId, TableId};
 use crate::store::reports::{Batch, HandRow, Scope, SeatChange, SeatRow, Stamp, Sum, SumKey};
-use crate::tlog::feed::{Content, Entry};
+use crate::tlog::feed::Content;
 
-pub(super) fn entry(batch: &mut Batch, entry: &Entry) {
-    let index = entry.index();
-    match &entry.content {
+pub(crate) fn entry(batch: &mut Batch, index: u64, content: &Content) {
+    match content {
         Content::Hand(played, events, _) if !matches!(played.hand.outcome(), Some(Outcome::Voided(_))) => {
             let (start, facts) = (played.start, Facts::of(&played.hand, events));
             let stamp = Stamp { index, at: played.log.at, table: start.table, table_seq: start.table_tip.seq };

@@ -24,4 +24,4 @@ pub use snapshot::{Coverage, Scan, Snapshot};
 pub(crate) use update::Reports;
 
 /// The version of what is stored. Raise it when [`count`] or [`facts`] gives other results: dealers then rebuild.
-const VERSION: i64 = 1;
+pub(crate) const VERSION: i64 = 1;

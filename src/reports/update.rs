@@ -149,7 +149,7 @@ impl Reports {
             let (mut batch, end) = (Batch::default(), target.size.min(cursor.head.size + BATCH_ENTRIES));
             while feed.cursor().size < end {
                 for entry in feed.read().await? {
-                    count::entry(&mut batch, &entry);
+                    count::entry(&mut batch, entry.index(), &entry.content);
                 }
             }
             if !store.add_batch(&cursor, feed.cursor(), &batch).await? {

@@ -2,6 +2,7 @@
 
 use super::months::Months;
 use super::reports::ReportStore;
+use super::reports::audit::ReportAudit;
 use super::staff::StaffStore;
 use super::tournaments::ClockStore;
 use super::webhooks::WebhookStore;
@@ -16,6 +17,8 @@ pub struct Parts<'a> {
     pub log_audit: Option<&'a dyn LogAudit>,
     /// The reports that are derived from the feed.
     pub reports: Option<&'a dyn ReportStore>,
+    /// What an audit reads of the reports.
+    pub(crate) report_audit: Option<&'a dyn ReportAudit>,
     /// How far each webhook has read the feed.
     pub webhooks: Option<&'a dyn WebhookStore>,
     /// The lists that cover several wallets.
@@ -31,11 +34,12 @@ pub struct Parts<'a> {
 impl<'a> Parts<'a> {
     /// Both of our stores use this, so neither can lack a common part.
     pub(super) fn all(
-        store: &'a (impl LogAudit + ReportStore + WebhookStore + WalletLists + StaffStore + ClockStore),
+        store: &'a (impl LogAudit + ReportStore + ReportAudit + WebhookStore + WalletLists + StaffStore + ClockStore),
     ) -> Parts<'a> {
         Parts {
             log_audit: Some(store),
             reports: Some(store),
+            report_audit: Some(store),
             webhooks: Some(store),
             wallet_lists: Some(store),
             staff: Some(store),

@@ -123,7 +123,7 @@ impl Log {
     /// # Errors
     /// If it has none. Both of our stores do.
     pub fn log_store(&self) -> Result<&dyn LogStore, StoreError> {
-        self.store.log().ok_or_else(|| StoreError::Unusable("this kind of store has no log".to_owned()))
+        log_store(&*self.store)
     }
 
     fn fork(&self) -> Option<LogError> {
@@ -149,4 +149,8 @@ impl Log {
             hashed.fork.take().is_some() || has_grown
         });
     }
+}
+
+fn log_store(store: &dyn Store) -> Result<&dyn LogStore, StoreError> {
+    store.log().ok_or_else(|| StoreError::Unusable("this kind of store has no log".to_owned()))
 }

@@ -115,7 +115,7 @@ test("a host runs a club through every form, without the role platform", async (
   await tab.route("/audit/reconcile", (route) => tab.waitForSelector("progress").then(() => route.continue()));
   await click(tab, "Run the check");
   await shows(tab, "#outcome", /No findings.*2 hands, 1 table, 3 wallets and 2 decks/);
-  await shows(tab, "#outcome", /Not checked:.*reports of rake.*positions of webhooks/s);
+  await shows(tab, "#outcome", /reports were compared.*Not checked:.*500000 hands apart.*positions of webhooks/s);
   await follow(tab, "Sign out");
   await tab.goto("/");
   await shows(tab, "h1", "Sign in");

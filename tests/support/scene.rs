@@ -173,8 +173,7 @@ impl Scene {
         balances
     }
 
-    /// Checks the whole database. Only times may be wrong, because the scene has a clock of its own. Returns all chips
-    /// in wallets and at tables.
+    /// Checks the whole database, and returns all chips in wallets and at tables.
     pub async fn total_chips(&mut self) -> i64 {
         let mut answers = self.client.audits.reconcile(pb::ReconcileRequest::default()).await.expect("it starts");
         loop {
@@ -185,8 +184,7 @@ impl Scene {
                 .await
                 .expect("no error")
                 .expect("a summary at the end");
-            let wrong = answer.findings.iter().find(|finding| finding.r#type() != pb::FindingType::Time);
-            assert_eq!(wrong, None);
+            assert_eq!(answer.findings, []);
             if let Some(summary) = answer.summary {
                 return summary.total_chips;
             }

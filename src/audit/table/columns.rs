@@ -25,7 +25,8 @@ impl Audit<'_> {
             self.compare_with_state(&at, &columns, state);
         }
         if let Some(stored_at) = columns.first_stored_at {
-            self.compare_time(&at, Micros(columns.created_at), Micros(stored_at));
+            // SQLite stores the row after the first record, and a dealer can freeze between the two.
+            self.compare_time(&at, Micros(stored_at), Micros(columns.created_at));
         }
         if let Some(bank_seq) = columns.bank_seq {
             self.compare(&at, "`bank_seq` in its row", &bank_seq, &columns.transfer_seq.unwrap_or(0));

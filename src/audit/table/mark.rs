@@ -60,9 +60,11 @@ impl Audit<'_> {
         let records = self.store.table_records(id, Seq(seq.saturating_sub(2)), if seq > 1 { 2 } else { 1 }).await;
         let mut records = self.readable(&at, records)?.unwrap_or_default();
         let (last, previous) = (records.pop(), records.pop().map(|stored| stored.record.tip()));
+        let has_record = last.as_ref().is_some_and(|last| last.record.tip() == mark.record.tip());
         let state = last.and_then(|last| marked_state(id, mark, &last.record, previous.unwrap_or_default()));
         // Without the real hand, the table would believe the time banks and missed turns that the next one claims.
-        let hand = if number == 0 { Some(Hand::default()) } else { self.marked_hand(id, mark).await? };
+        let (has_hand, hand) =
+            if number == 0 { (true, Some(Hand::default())) } else { self.marked_hand(id, mark).await? };
         let at = match (state, hand) {
             (Some(state), Some(hand)) => {
                 replay.skip_to(mark, state, hand);
@@ -70,19 +72,23 @@ impl Audit<'_> {
                 replay.has_ended = replay.row.is_some_and(|row| row.latest == as_open);
                 return Ok(());
             }
-            (None, _) => at.record(Seq(seq)),
-            (_, None) => Place::hand(id, number, HandId(mark.hand_id)),
+            _ if !has_record => at.record(Seq(seq)),
+            _ if !has_hand => Place::hand(id, number, HandId(mark.hand_id)),
+            // The last check may have seen the same damage, and the auditor may have acknowledged it.
+            _ => return Ok(()),
         };
         self.find(Finding::Record { at, what: "the last check ended here, but it is missing or changed".to_owned() });
         Ok(())
     }
 
-    async fn marked_hand(&mut self, table: TableId, mark: &TableMark) -> Result<Option<Hand>, StoreError> {
+    /// Whether the stored hand ends with the hash in the mark, and the hand if it can also be replayed.
+    async fn marked_hand(&mut self, table: TableId, mark: &TableMark) -> Result<(bool, Option<Hand>), StoreError> {
         let hands = self.store.hands_of(table, mark.hand.number - 1, 1).await;
         let hands = self.readable(&Place::table(table), hands)?.unwrap_or_default();
         let records: Vec<Sealed> = hands.into_iter().flat_map(|hand| hand.records).map(|row| row.record).collect();
         let played = PlayedHand::replay(HandId(mark.hand_id), &records).ok();
-        Ok(played.filter(|played| played.log.tip.hash.0 == mark.hand.hash).map(|played| played.hand))
+        let has_hash = records.last().is_some_and(|last| last.hash.0 == mark.hand.hash);
+        Ok((has_hash, played.filter(|_| has_hash).map(|played| played.hand)))
     }
 }
 

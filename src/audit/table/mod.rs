@@ -192,6 +192,7 @@ impl Audit<'_> {
             replay.open = Some(number);
             self.report.coverage.open_hands += 1;
         } else if let Some(last) = stored.records.last() {
+            self.reached(|reached| reached.first_hand = reached.first_hand.into_iter().chain([id]).min());
             let subject = Subject::Hand { table, number, hand: id };
             self.follow(leaves, &Leaf { subject, hash: last.record.hash }).await?;
         }

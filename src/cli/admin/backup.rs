@@ -5,7 +5,7 @@ use std::path::{Path, PathBuf};
 use anyhow::{Context, bail, ensure};
 use tempfile::TempPath;
 
-use crate::audit::{self, Progress, Reconciled, Scope};
+use crate::audit::{self, Progress, Reconciled, Report, Scope};
 use crate::cli::args::database;
 use crate::cli::args::log_keys::DefaultKey;
 use crate::cli::exit::{CLEAN, FINDING};
@@ -52,15 +52,18 @@ pub(in crate::cli) async fn run(args: &BackupArgs) -> anyhow::Result<u8> {
     database::check_readable(source).with_context(|| format!("database {url}"))?;
     let out = args.out.display();
     let written = Box::pin(write(source, &args.out)).await;
-    let (copied, reconciled) = written.with_context(|| format!("database {url} was not copied to {out}"))?;
+    let (copied, report) = written.with_context(|| format!("database {url} was not copied to {out}"))?;
 
     say!("{url} was copied to {out}");
     say!("checked: the pages and indexes of the copy");
-    match reconciled.as_ref().map(|reconciled| reconciled.progress) {
+    match report.as_ref().map(|report| report.records.progress) {
         Some(Progress { records, tables, hands, wallets, .. }) => {
             say!("checked: {records} records (tables: {tables}, hands: {hands}, wallets: {wallets})");
         }
         None => say!("not checked: the records, because the copy keeps the schema of an older version"),
+    }
+    if let Some(warnings @ 1..) = report.as_ref().map(|report| report.coverage.warnings) {
+        say!("warnings: {warnings}, which `razz-dealer reconcile` lists");
     }
     let needed: Vec<String> = deck_keys(args, &url, &copied).into_iter().chain(log_key(args, &url, &copied)).collect();
     if !needed.is_empty() {
@@ -69,7 +72,7 @@ pub(in crate::cli) async fn run(args: &BackupArgs) -> anyhow::Result<u8> {
     for line in needed {
         say!("  {line}");
     }
-    if reconciled.is_some_and(|reconciled| !reconciled.findings.is_empty()) {
+    if report.is_some_and(|report| !Reconciled::from(report).findings.is_empty()) {
         warn(&format!("the copy does not reconcile: keep older backups, and run `razz-dealer reconcile` on {out}"));
         return Ok(FINDING);
     }
@@ -77,7 +80,7 @@ pub(in crate::cli) async fn run(args: &BackupArgs) -> anyhow::Result<u8> {
 }
 
 /// The copy gets its name only when it is complete, checked and on the disk.
-async fn write(source: &Path, out: &Path) -> anyhow::Result<(Copied, Option<Reconciled>)> {
+async fn write(source: &Path, out: &Path) -> anyhow::Result<(Copied, Option<Report>)> {
     check_name(out)?;
     // It is not created: it may be on a disk that is not mounted.
     if let Some(folder) = out.parent().filter(|folder| !folder.as_os_str().is_empty()) {
@@ -90,7 +93,7 @@ async fn write(source: &Path, out: &Path) -> anyhow::Result<(Copied, Option<Reco
         Err(held @ StoreError::Held) => return Err(held).context("stop the dealer if it is of an older version"),
         copied => copied?,
     };
-    let reconciled = match copied.schema {
+    let report = match copied.schema {
         Schema::Current => Some(reconcile(draft.temporary()).await?),
         Schema::Older => None,
     };
@@ -99,7 +102,7 @@ async fn write(source: &Path, out: &Path) -> anyhow::Result<(Copied, Option<Reco
     if let Err(error) = files::sync_name(out) {
         warn(&format!("warning: the folder of the copy cannot be synced: {error}"));
     }
-    Ok((copied, reconciled))
+    Ok((copied, report))
 }
 
 /// Refuses a name under which the copy would later be deleted, or mixed with the changes of another database.
@@ -115,13 +118,13 @@ fn check_name(out: &Path) -> anyhow::Result<()> {
     Ok(())
 }
 
-async fn reconcile(path: &Path) -> anyhow::Result<Reconciled> {
+async fn reconcile(path: &Path) -> anyhow::Result<Report> {
     let scope = Scope { salt: World::system().random()?, ..Scope::default() };
     let store = SqliteStore::open_reader(path).await?;
     let (report, ended) = Box::pin(audit::check(&store, &scope, &mut |_| {})).await;
     store.close().await;
     ended?;
-    Ok(report.into())
+    Ok(report)
 }
 
 /// A line for each key that encrypts decks of the copy.

@@ -78,19 +78,20 @@ pub async fn reconcile(visit: &Arc<Visit>) -> Answer {
         }
         stream => stream?,
     };
-    let lines = unfold(Some((Arc::clone(visit), stream, Vec::new())), move |state| async move {
-        let (visit, mut stream, mut findings) = state?;
+    let lines = unfold(Some((Arc::clone(visit), stream, Vec::new(), Vec::new())), move |state| async move {
+        let (visit, mut stream, mut findings, mut warnings) = state?;
         let message = match stream.message().await {
             Ok(message) => message?,
             Err(status) => return Some((last(parts::problem(&Problem::from(status))), None)),
         };
         findings.extend(message.findings);
         findings.truncate(MAX_FINDINGS);
+        warnings.extend(message.warnings);
         if let Some(summary) = message.summary {
-            return Some((last(outcome(&summary, &findings, &message.warnings, &message.not_checked)), None));
+            return Some((last(outcome(&summary, &findings, &warnings, &message.not_checked)), None));
         }
         let progress = json!({ "checked": message.records_checked, "total": message.records_total });
-        Some((format!("{progress}\n"), Some((visit, stream, findings))))
+        Some((format!("{progress}\n"), Some((visit, stream, findings, warnings))))
     });
     Ok(http::stream(LINES, lines))
 }
@@ -110,6 +111,7 @@ fn outcome(
             "Checked: " (count(summary.hand_count, "hand")) ", " (count(summary.table_count, "table")) ", "
             (count(summary.wallet_count, "wallet")) " and "
             (count(coverage.opened_deck_count, "deck")) "."
+            @if coverage.report_leaf_count > Some(0) { " The reports were compared with the records." }
         }
         @if scripted > 0 { p.notice.warn { "Not random: " (count(scripted, "hand")) " with a scripted deck." } }
         @for finding in findings {

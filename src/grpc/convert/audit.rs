@@ -53,6 +53,8 @@ fn coverage(coverage: &Coverage) -> pb::ReconcileCoverage {
         open_hand_count: count(coverage.open_hands),
         opened_deck_count: count(coverage.opened_decks),
         warning_count: count(coverage.warnings),
+        report_leaf_count: coverage.report_leaves.map(count),
+        seed_window: count(coverage.seed_window),
         scripted_hand_count: Some(count(coverage.scripted_hands)),
     }
 }

@@ -3,12 +3,12 @@
 use crate::pb;
 
 /// What is stored, but compared with nothing. The limits in `docs/audit/check-the-records.md` list the columns.
-const NEVER_CHECKED: [&str; 4] = [
-    "the reports of rake, results, sessions, pairs and losses: run `razz-dealer report rebuild` before you pay by them",
+const NEVER_CHECKED: [&str; 2] = [
     "the order of different tables in exports and in the queue of the log, and differences in time of up to 5 s",
     "the positions of webhooks, the lists of old keys and of migrations, and the signature of the stored checkpoint",
-    "the staff records of suspensions, revocations and pauses",
 ];
+
+const REPORTS: &str = "the reports of rake, results, sessions, pairs and losses";
 
 const OLD_SERVICE: &str =
     "actors, time-outs, scripted decks, and the columns of lists, exports and timers: the service is too old for that";
@@ -17,19 +17,24 @@ const OLD_SERVICE: &str =
 pub fn checked(coverage: &pb::ReconcileCoverage) -> Vec<String> {
     let (leaves, covered) = (count(coverage.leaf_count, "leaf"), coverage.covered_leaf_count);
     let checkpoints = count(coverage.checkpoint_count, "checkpoint");
+    let in_reports = coverage.report_leaf_count.unwrap_or(0);
     lines([
         (coverage.log_hashed, format!("the log, which has {leaves}")),
         (coverage.checkpoint_count > 0, format!("{checkpoints} from outside, confirming {covered} of {leaves}")),
         (coverage.opened_deck_count > 0, count(coverage.opened_deck_count, "deck")),
+        (in_reports > 0, format!("{REPORTS}, which count {}", count(in_reports, "leaf"))),
     ])
 }
 
 /// What an audit was given.
 #[derive(Clone, Copy)]
+#[expect(clippy::struct_excessive_bools, reason = "they are independent options")]
 pub struct AuditInputs {
     pub is_one_table: bool,
     pub checkpoints: usize,
     pub has_keys: bool,
+    /// It compares the staff records with a state file.
+    pub has_state: bool,
     /// The sentences may name the options of `reconcile`.
     pub is_command: bool,
 }
@@ -39,11 +44,33 @@ impl AuditInputs {
     pub fn not_checked(self, summary: &pb::ReconcileSummary) -> Vec<String> {
         let is_old = summary.coverage.is_none_or(|coverage| coverage.scripted_hand_count.is_none());
         let always = is_old.then_some(OLD_SERVICE).into_iter().chain(NEVER_CHECKED).map(str::to_owned);
-        self.left_out(summary).into_iter().chain(always).collect()
+        let others = self.beside_the_records(summary.coverage.unwrap_or_default());
+        self.left_out(summary).into_iter().chain(others).chain(always).collect()
+    }
+
+    /// What is left out of the seeds, the reports and the staff records.
+    fn beside_the_records(self, coverage: pb::ReconcileCoverage) -> Vec<String> {
+        let seeds = match coverage.seed_window {
+            0 if self.has_keys => "repeated seeds: the service is too old for that".to_owned(),
+            0 => "repeated seeds: that needs the keys of the decks".to_owned(),
+            window => format!("repeated seeds in open hands, or more than {window} hands apart"),
+        };
+        let uncounted = coverage.report_leaf_count.map_or(0, |counted| coverage.leaf_count - counted);
+        let advice = "before you pay by them, run a full check of all tables, or `razz-dealer report rebuild`";
+        let staff = "changes to the staff records of suspensions, revocations and pauses: that needs a state file";
+        lines([
+            (true, seeds),
+            (coverage.report_leaf_count.is_none(), format!("{REPORTS}: {advice}")),
+            (
+                uncounted > 0,
+                format!("the reports for the last {}, which no dealer has counted yet", count(uncounted, "leaf")),
+            ),
+            (!self.has_state, staff.to_owned()),
+        ])
     }
 
     fn left_out(self, summary: &pb::ReconcileSummary) -> Vec<String> {
-        let AuditInputs { is_one_table, checkpoints, has_keys, is_command } = self;
+        let AuditInputs { is_one_table, checkpoints, has_keys, is_command, .. } = self;
         let others = (is_one_table, "other tables, the wallets, and the sum of all chips".to_owned());
         let Some(coverage) = summary.coverage else {
             return lines([

@@ -25,6 +25,9 @@ const WAITING: usize = 16;
 /// How many findings are in one message.
 const FINDINGS: usize = 100;
 
+/// How many warnings are in one message.
+const WARNINGS: usize = 1_000;
+
 /// How many totals of currencies are in one message. Each tournament has a currency.
 const TOTALS: usize = 10_000;
 
@@ -60,12 +63,14 @@ async fn run(dealer: &Dealer, scope: &Scope, sender: &mpsc::Sender<Answer>) {
     let totals = convert::currency_totals(&report);
     let mut totals =
         totals.chunks(TOTALS).map(|some| pb::ReconcileResponse { currency_totals: some.to_vec(), ..progress.clone() });
+    let mut warnings = report.warnings.chunks(WARNINGS).map(<[String]>::to_vec);
     let summary = convert::audit_summary(&report);
     let inputs = AuditInputs {
         is_one_table: scope.only.is_some(),
         checkpoints: scope.checkpoints.len(),
         has_keys: scope.keys.is_some(),
         is_command: false,
+        has_state: false,
     };
     let last = match (ended, scope.only) {
         (Err(error), _) => Err(DealerError::from(error).into()),
@@ -76,7 +81,7 @@ async fn run(dealer: &Dealer, scope: &Scope, sender: &mpsc::Sender<Answer>) {
         }
         (Ok(_), _) => Ok(pb::ReconcileResponse {
             summary: Some(summary),
-            warnings: report.warnings.clone(),
+            warnings: warnings.next().unwrap_or_default(),
             not_checked: inputs.not_checked(&summary),
             ..totals.next_back().unwrap_or_else(|| progress.clone())
         }),
@@ -84,7 +89,8 @@ async fn run(dealer: &Dealer, scope: &Scope, sender: &mpsc::Sender<Answer>) {
     let findings = convert::audit_findings(&report);
     let findings =
         findings.chunks(FINDINGS).map(|some| pb::ReconcileResponse { findings: some.to_vec(), ..progress.clone() });
-    for message in findings.chain(totals).collect::<Vec<_>>() {
+    let warnings = warnings.map(|warnings| pb::ReconcileResponse { warnings, ..progress.clone() });
+    for message in findings.chain(warnings).chain(totals).collect::<Vec<_>>() {
         if sender.send(Ok(message)).await.is_err() {
             return;
         }

@@ -1,5 +1,6 @@
 //! What the reports store. Migration 11 explains the tables.
 
+pub(crate) mod audit;
 pub(super) mod rows;
 mod slice;
 

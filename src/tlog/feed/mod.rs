@@ -12,6 +12,7 @@ use std::sync::Arc;
 use tokio::sync::watch;
 
 pub(crate) use check::{Content, Fault};
+pub(crate) use records::contents;
 
 use super::tiles::Tiles;
 use super::{Hashed, Log, LogError};
@@ -19,7 +20,7 @@ use crate::evidence::tree::TILE_HEIGHT;
 use crate::evidence::{Frontier, Head};
 
 /// The most entries of a page. Their records are read at once, and SQLite runs no command meanwhile.
-const PAGE: usize = 32;
+pub(crate) const PAGE: usize = 32;
 
 /// Leaves are read and proved up to the end of a tile, because the proof is cheapest there.
 const TILE: u64 = 1 << TILE_HEIGHT;
@@ -117,7 +118,7 @@ impl Feed {
             return Err(error);
         }
         let count = self.proved.len().min(PAGE);
-        let contents = records::contents(&self.log, &self.proved.make_contiguous()[..count]).await?;
+        let contents = contents(&*self.log.store, &self.proved.make_contiguous()[..count]).await?;
         let entries = self.proved.drain(..contents.len()).zip(contents).map(|(leaf, content)| {
             self.tree.push(&leaf);
             Entry { leaf, cursor: self.tree.head(), content }

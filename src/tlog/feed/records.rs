@@ -7,8 +7,8 @@ use super::check::{self, Content, Failure, Fault};
 use crate::evidence::{Leaf, LeafError, Subject};
 use crate::ledger::{HandId, Seq};
 use crate::record::{Hash, Sealed, Stream, chain};
-use crate::store::{LinkedRecord, StoreError};
-use crate::tlog::{Log, LogError};
+use crate::store::{LinkedRecord, Store, StoreError};
+use crate::tlog::{LogError, log_store};
 
 /// The stored records of some leaves.
 #[derive(Default)]
@@ -21,16 +21,16 @@ struct Rows {
 ///
 /// # Errors
 /// `TooNew` if that is the first leaf of the page.
-pub(super) async fn contents(log: &Log, leaves: &[Vec<u8>]) -> Result<Vec<Content>, LogError> {
+pub(crate) async fn contents(store: &dyn Store, leaves: &[Vec<u8>]) -> Result<Vec<Content>, LogError> {
     let leaves: Vec<_> = leaves.iter().map(|leaf| Leaf::decode(leaf)).collect();
     let subjects: Vec<Subject> = leaves.iter().flatten().map(|leaf| leaf.subject.clone()).collect();
-    let rows = read(log, &subjects).await?;
+    let rows = read(store, &subjects).await?;
     let mut contents = Vec::with_capacity(leaves.len());
     for leaf in leaves {
         contents.push(match leaf {
             Err(LeafError::UnknownKind) => Content::Unknown,
             Err(LeafError::Malformed) => Content::Unreadable { subject: None, fault: Fault::Invalid },
-            Ok(leaf) => match content(log, &leaf, rows.as_ref()).await? {
+            Ok(leaf) => match content(store, &leaf, rows.as_ref()).await? {
                 Ok(content) => content,
                 Err(Failure::Fault(fault)) => Content::Unreadable { subject: Some(leaf.subject), fault },
                 Err(Failure::TooNew(format)) if contents.is_empty() => return Err(LogError::TooNew(format)),
@@ -42,7 +42,7 @@ pub(super) async fn contents(log: &Log, leaves: &[Vec<u8>]) -> Result<Vec<Conten
 }
 
 /// `None` if a row is so damaged that the store cannot return it.
-async fn read(log: &Log, subjects: &[Subject]) -> Result<Option<Rows>, StoreError> {
+async fn read(store: &dyn Store, subjects: &[Subject]) -> Result<Option<Rows>, StoreError> {
     let (mut hands, mut others) = (Vec::new(), Vec::new());
     for subject in subjects {
         match subject {
@@ -53,10 +53,10 @@ async fn read(log: &Log, subjects: &[Subject]) -> Result<Option<Rows>, StoreErro
     let read = async {
         let mut rows = Rows::default();
         if !hands.is_empty() {
-            rows.hands.extend(log.store.records_of(&hands).await?);
+            rows.hands.extend(store.records_of(&hands).await?);
         }
         if !others.is_empty() {
-            let records = log.log_store()?.records(&others).await?;
+            let records = log_store(store)?.records(&others).await?;
             rows.others.extend(others.into_iter().zip(records).filter_map(|(subject, found)| Some((subject, found?))));
         }
         Ok(rows)
@@ -68,8 +68,8 @@ async fn read(log: &Log, subjects: &[Subject]) -> Result<Option<Rows>, StoreErro
 }
 
 /// The content of one leaf. Without the rows of its page, its own are read alone, so that damage stays in one entry.
-async fn content(log: &Log, leaf: &Leaf, page: Option<&Rows>) -> Result<Result<Content, Failure>, StoreError> {
-    let alone = if page.is_none() { read(log, slice::from_ref(&leaf.subject)).await? } else { None };
+async fn content(store: &dyn Store, leaf: &Leaf, page: Option<&Rows>) -> Result<Result<Content, Failure>, StoreError> {
+    let alone = if page.is_none() { read(store, slice::from_ref(&leaf.subject)).await? } else { None };
     let Some(rows) = page.or(alone.as_ref()) else { return Ok(Err(Fault::Changed.into())) };
     let stream = match &leaf.subject {
         &Subject::Hand { table, number, hand } => {
@@ -83,17 +83,17 @@ async fn content(log: &Log, leaf: &Leaf, page: Option<&Rows>) -> Result<Result<C
     };
     let follows = |previous: Hash| chain(previous, &stream, record.seq, &record.bytes) == leaf.hash;
     // If the record before was erased or hashed again, its leaf still has its true hash.
-    let matches = follows(*previous) || logged_before(log, &leaf.subject).await?.into_iter().any(follows);
+    let matches = follows(*previous) || logged_before(store, &leaf.subject).await?.into_iter().any(follows);
     Ok(if matches { check::record(&stream, record, *stored_at) } else { Err(Fault::Changed.into()) })
 }
 
 /// The hashes that the log has for the record before this one.
-async fn logged_before(log: &Log, subject: &Subject) -> Result<Vec<Hash>, StoreError> {
+async fn logged_before(store: &dyn Store, subject: &Subject) -> Result<Vec<Hash>, StoreError> {
     let mut before = subject.clone();
     if let Subject::Table { seq, .. } | Subject::Wallet { seq, .. } = &mut before {
         *seq = Seq(seq.0.saturating_sub(1));
     }
-    let found = match log.log_store()?.find(&before).await {
+    let found = match log_store(store)?.find(&before).await {
         Err(StoreError::Corrupt(_)) => Vec::new(),
         found => found?,
     };

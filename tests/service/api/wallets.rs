@@ -1,6 +1,6 @@
 //! Wallets in several currencies, and references.
 
-use razz_dealer::audit::{Finding, reconcile};
+use razz_dealer::audit::reconcile;
 use razz_dealer::pb;
 use support::database::run;
 use support::house::Ground;
@@ -234,11 +234,9 @@ async fn what_older_dealers_do_not_know_waits_for_the_end_of_the_upgrade() {
     stop_and_reconcile(s).await;
 }
 
-/// The clock of a scene is scripted, so only the times may differ from the database's.
 async fn stop_and_reconcile(s: Scene) {
     let store = s.stop_server().await;
-    let mut findings = reconcile(&*store, None, &mut |_| {}).await.expect("reconciled").findings;
-    findings.retain(|finding| !matches!(finding, Finding::Time { .. }));
+    let findings = reconcile(&*store, None, &mut |_| {}).await.expect("reconciled").findings;
     assert_eq!(findings, []);
     store.close().await;
 }

@@ -1,5 +1,6 @@
 //! `ReportService`.
 
+mod audit;
 pub mod compare;
 mod days;
 mod expected;

@@ -1,12 +1,13 @@
 //! `razz-dealer reconcile`: checks the records, chips, decks and log of a database against each other.
 
 mod checkpoints;
+mod finding_hash;
+mod kept;
 mod outcome;
 mod progress;
 mod state;
 mod state_file;
 
-use std::collections::BTreeMap;
 use std::path::PathBuf;
 
 use anyhow::Context;
@@ -65,7 +66,10 @@ Checks that:
 - the chips at each table and in each wallet match the records,
 - every buy-in and cash-out is recorded both at the table and in the wallet,
 - no chip was created or lost, or has changed its currency,
-- every ended hand, table record and transfer is in the log exactly once, and the log has nothing else.
+- every ended hand, table record and transfer is in the log exactly once, and the log has nothing else,
+- the reports of rake, results and sessions match the records,
+- with the keys, every deck matches its commitment, and no seed is repeated,
+- with --state, no staff record has changed.
 Each finding is printed on a line. The summary says what was not checked. The database is not changed.
 The chips in the last line are those of the default currency. Each other currency has a line of its own.
 
@@ -73,6 +77,7 @@ The owner of the database can rewrite the records and the log together. --checkp
 if the records are older than the last check.
 
 To check each night, run once with --state FILE --full, and then with --state FILE. Repeat --full each month.
+If a finding has an explanation but cannot be fixed, run once with --acknowledge ID --reason TEXT.
 
 An SQLite file can be checked while a service is using it.
 
@@ -109,6 +114,16 @@ pub(in crate::cli) struct Options {
     /// findings of earlier runs.
     #[arg(long, requires = "state", conflicts_with_all = ["connect", "table"])]
     full: bool,
+    /// With --state, accept the finding with this id. It is still listed and counted, but no longer fails a run, unless
+    /// its record changes again. The option can be repeated. Findings about the signed log, a checkpoint or the reports
+    /// cannot be acknowledged.
+    #[arg(long, value_name = "ID", value_delimiter = ',', value_parser = kept::parse_id)]
+    #[arg(requires_all = ["state", "reason"], conflicts_with_all = ["connect", "table"])]
+    acknowledge: Vec<String>,
+    /// Why you acknowledge these findings. It is saved in the state file.
+    #[arg(long, value_name = "TEXT", value_parser = kept::parse_reason)]
+    #[arg(requires = "acknowledge", conflicts_with_all = ["connect", "table"])]
+    reason: Option<String>,
 }
 
 const KEY_FILE_HELP: &str = "Open each deck with the keys in this file, and compare it with its commitment. No card is \
@@ -168,7 +183,11 @@ pub(in crate::cli) async fn run_with(options: Options) -> anyhow::Result<u8> {
     }
     let extent = if options.full { Extent::Full } else { Extent::New };
     let saved = match &options.state {
-        Some(path) => Some(StateFile::open(path, extent).await.map(|(file, state)| Saved { file, state, extent })?),
+        Some(path) => {
+            let (file, state) = StateFile::open(path, extent).await?;
+            let (acknowledge, reason) = (options.acknowledge.clone(), options.reason.clone().unwrap_or_default());
+            Some(Saved { file, state, extent, acknowledge, reason })
+        }
         None => None,
     };
     // Before the audit begins, so that the log has all leaves that they cover.
@@ -201,11 +220,13 @@ impl Options {
     }
 }
 
-/// What `--state` and `--full` give.
+/// The state file, and the options that need it.
 struct Saved {
     file: StateFile,
     state: State,
     extent: Extent,
+    acknowledge: Vec<String>,
+    reason: String,
 }
 
 async fn check_database(
@@ -230,7 +251,7 @@ async fn check_database(
     let ended = Box::pin(check_store(&*store, &url, &scope, saved, &mut outcome)).await;
     store.close().await;
     // If the database failed on the way, the findings so far are still printed.
-    outcome::print_findings(&outcome.findings, args.json);
+    outcome.print_findings(args.json);
     ended?;
     Ok(outcome.print_summary(args, outside, scope.keys.is_some()))
 }
@@ -246,7 +267,7 @@ async fn check_store(
     let (meter, database) = (Meter::new(), || format!("database {url}"));
     let mut tell = |progress: Progress| meter.set(progress.records, progress.records_total());
     let unfinished = |report: Report, source| audit::Unfinished { so_far: report.into(), source };
-    let Some(Saved { file, mut state, extent }) = saved else {
+    let Some(Saved { file, mut state, extent, acknowledge, reason }) = saved else {
         let (report, ended) = meter.show_during(audit::check(store, scope, &mut tell)).await;
         *outcome = Outcome::of(&report);
         return ended.map(drop).map_err(|source| unfinished(report, source)).with_context(database);
@@ -258,7 +279,13 @@ async fn check_store(
     let (report, ended) = meter.show_during(check).await;
     *outcome = Outcome::of(&report);
     let marks = ended.map_err(|source| unfinished(report, source)).with_context(database)?;
-    state.update(Run { extent, scope, began_at, house, marks }, outcome);
+    let run = Run { extent, scope, began_at, house, marks };
+    state.findings.update(&run, outcome);
+    state.findings.compute_hashes(store).await.with_context(database)?;
+    let accepted = state.findings.acknowledge(&acknowledge, &reason, &run);
+    // Even after a wrong id, the findings are printed with their right ones.
+    state.update(run, outcome);
+    accepted.with_context(|| format!("{} is unchanged", file.name))?;
     file.save(&state)
 }
 
@@ -270,24 +297,27 @@ async fn ask_service(address: &Address, options: &Options, outside: &Checkpoints
     };
     let check_decks = request.check_decks;
     let mut client = options.access.connect(address).await?;
-    let (meter, mut findings, mut currencies) = (Meter::new(), Vec::new(), BTreeMap::new());
+    let (meter, mut outcome) = (Meter::new(), Outcome::default());
     let answers = async {
         let mut answers = client.audits.reconcile(request).await?.into_inner();
         while let Some(answer) = answers.message().await? {
             meter.set(answer.records_checked.unsigned_abs(), answer.records_total.unsigned_abs());
-            findings.extend(answer.findings);
-            currencies.extend(answer.currency_totals.into_iter().map(|sum| (sum.currency, sum.total_chips.into())));
+            outcome.findings.extend(answer.findings);
+            let totals = answer.currency_totals.into_iter();
+            outcome.currencies.extend(totals.map(|sum| (sum.currency, sum.total_chips.into())));
             if let Some(summary) = answer.summary {
-                return Ok(Some((summary, answer.records_checked.unsigned_abs(), answer.warnings)));
+                outcome.warnings.splice(..0, answer.warnings);
+                return Ok(Some((summary, answer.records_checked.unsigned_abs())));
             }
+            outcome.warnings.extend(answer.warnings);
         }
         Ok(None)
     };
     let ended = meter.show_during(answers).await.map_err(|status| client::explain_loss(status, address));
-    outcome::print_findings(&findings, options.args.json);
-    let (summary, records, warnings) = ended?.context("the service ended the check without a summary")?;
+    outcome.print_findings(options.args.json);
+    let (summary, records) = ended?.context("the service ended the check without a summary")?;
     let chips = summary.total_chips.into();
-    let outcome = Outcome { findings, warnings, summary, records, chips, currencies, earlier: None };
+    let outcome = Outcome { summary, records, chips, ..outcome };
     let code = outcome.print_summary(&options.args, outside, check_decks);
     // An older service ignores what it does not know. Exit code 0 would claim checks that nobody made.
     let compared = summary.coverage.map(|coverage| coverage.checkpoint_count);

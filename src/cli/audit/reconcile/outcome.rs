@@ -6,8 +6,8 @@ use serde_json::json;
 
 use super::ReconcileArgs;
 use super::checkpoints::Checkpoints;
-use super::state::MAX_FINDINGS;
-use crate::audit::{Extent, Report};
+use super::kept::MAX_FINDINGS;
+use crate::audit::{Extent, Report, SEED_DAYS};
 use crate::cli::exit::{CLEAN, FINDING};
 use crate::grpc::audit_words::{AuditInputs, checked, count, lines};
 use crate::text::{for_json, for_terminal};
@@ -26,6 +26,17 @@ pub(super) struct Outcome {
     pub currencies: BTreeMap<String, i128>,
     /// With `--state`.
     pub earlier: Option<Earlier>,
+    /// These are not among `findings`, and do not fail the run.
+    pub acknowledged: Vec<Acknowledged>,
+    /// The ids for `--acknowledge`, by the text of their findings.
+    pub ids: BTreeMap<String, String>,
+}
+
+pub(super) struct Acknowledged {
+    pub finding: pb::Finding,
+    /// In RFC 3339.
+    pub time: String,
+    pub reason: String,
 }
 
 /// What the earlier runs with the same state file have checked and found.
@@ -40,6 +51,9 @@ pub(super) struct Earlier {
     pub leaves: u64,
     pub hands: u64,
     pub unopened_decks: u64,
+    pub staff_records: usize,
+    /// How many staff records this run is the first to see.
+    pub new_staff_records: usize,
     /// How many of their findings are repeated.
     pub findings: usize,
     pub has_dropped_findings: bool,
@@ -50,10 +64,11 @@ impl Earlier {
         let grew = format!("that the log only grew, from {} to {}", self.leaves, count(coverage.leaf_count, "leaf"));
         let log_hashed = coverage.log_hashed && self.extent == Extent::Full;
         let others = checked(&pb::ReconcileCoverage { log_hashed, ..coverage });
-        [lines([(self.has_only_grown && !self.is_first, grew)]), others].concat()
+        let staff = format!("{} against the state file", count_staff_records(self.staff_records));
+        [lines([(self.has_only_grown && !self.is_first, grew), (self.staff_records > 0, staff)]), others].concat()
     }
 
-    fn not_checked(&self) -> Vec<String> {
+    fn not_checked(&self, has_keys: bool) -> Vec<String> {
         let counts = [(self.hands, "hand"), (self.leaves, "leaf"), (self.unopened_decks, "deck")];
         let [hands, leaves, decks] = counts.map(|(number, name)| count(number.try_into().unwrap_or(i64::MAX), name));
         let (is_night, at) = (self.extent == Extent::New, &self.last_full_check);
@@ -63,6 +78,11 @@ impl Earlier {
             (
                 is_night && self.unopened_decks > 0,
                 format!("{decks} from before, which were last checked without a key"),
+            ),
+            (is_night && has_keys, format!("seeds from more than {SEED_DAYS} days before the first new hand")),
+            (
+                self.new_staff_records > 0,
+                format!("{} that no earlier check has seen", count_staff_records(self.new_staff_records)),
             ),
             (is_night && self.has_dropped_findings, format!("earlier findings after the first {MAX_FINDINGS}")),
         ])
@@ -81,17 +101,11 @@ impl Earlier {
     }
 }
 
-pub(super) fn print_findings(findings: &[pb::Finding], as_json: bool) {
-    for finding in findings {
-        if as_json {
-            say!("{}", for_json(&finding_json(finding).to_string()));
-        } else {
-            say!("{}", for_terminal(&finding.text));
-        }
-    }
+fn count_staff_records(number: usize) -> String {
+    count(number.try_into().unwrap_or(i64::MAX), "staff record")
 }
 
-fn finding_json(finding: &pb::Finding) -> serde_json::Value {
+fn finding_json(finding: &pb::Finding, ids: &BTreeMap<String, String>) -> serde_json::Value {
     let id = |id: &str| (!id.is_empty()).then(|| id.to_owned());
     let mut object = json!({
         "type": finding.r#type().as_str_name().trim_start_matches("FINDING_TYPE_").to_lowercase(),
@@ -102,6 +116,9 @@ fn finding_json(finding: &pb::Finding) -> serde_json::Value {
         "player": id(&finding.player_id),
         "seq": (finding.seq != 0).then_some(finding.seq),
     });
+    if let Some(id) = ids.get(&finding.text) {
+        object["id"] = json!(id);
+    }
     if !finding.currency.is_empty() {
         object["currency"] = json!(finding.currency);
     }
@@ -118,47 +135,48 @@ impl Outcome {
             records: report.records.progress.records,
             chips: report.records.chips,
             currencies: report.currencies.clone(),
-            earlier: None,
+            ..Outcome::default()
         }
+    }
+
+    pub fn print_findings(&self, as_json: bool) {
+        for finding in &self.findings {
+            if as_json {
+                say!("{}", for_json(&finding_json(finding, &self.ids).to_string()));
+            } else {
+                say!("{}", self.line(finding));
+            }
+        }
+    }
+
+    fn line(&self, finding: &pb::Finding) -> String {
+        let id = self.ids.get(&finding.text).map(|id| format!(" [id {id}]")).unwrap_or_default();
+        format!("{}{id}", for_terminal(&finding.text))
     }
 
     /// Prints the summary, and returns the exit code. `checkpoints` and `has_keys` say what the check was given.
     pub fn print_summary(&self, args: &ReconcileArgs, checkpoints: &Checkpoints, has_keys: bool) -> u8 {
         let pb::ReconcileSummary { table_count, hand_count, wallet_count, finding_count, .. } = self.summary;
         let is_one_table = args.table.is_some();
-        let inputs = AuditInputs { is_one_table, checkpoints: checkpoints.kept.len(), has_keys, is_command: true };
-        let old = self.earlier.as_ref().map(Earlier::not_checked).unwrap_or_default();
+        let inputs = AuditInputs {
+            is_one_table,
+            checkpoints: checkpoints.kept.len(),
+            has_keys,
+            has_state: self.earlier.is_some(),
+            is_command: true,
+        };
+        let old = self.earlier.as_ref().map(|earlier| earlier.not_checked(has_keys)).unwrap_or_default();
         let not_checked = [old, inputs.not_checked(&self.summary), checkpoints.skipped.clone()].concat();
         let coverage = self.summary.coverage.unwrap_or_default();
         if args.json {
-            let mut summary = json!({
-                "tables": table_count,
-                "hands": hand_count,
-                "wallets": wallet_count,
-                "records": self.records,
-                "chips": self.summary.total_chips,
-                "findings": finding_count,
-                "leaves": coverage.leaf_count,
-                "checkpoints": coverage.checkpoint_count,
-                "leaves_covered": coverage.covered_leaf_count,
-                "leaves_not_covered": coverage.leaf_count - coverage.covered_leaf_count,
-                "leaves_queued": coverage.queued_leaf_count,
-                "open_hands": coverage.open_hand_count,
-                "decks_opened": coverage.opened_deck_count,
-                "decks_not_opened": hand_count - coverage.opened_deck_count,
-                "scripted_hands": coverage.scripted_hand_count,
-                "warnings": self.warnings,
-                "warning_count": coverage.warning_count,
-                "not_checked": not_checked,
-            });
-            for (currency, chips) in &self.currencies {
-                summary["currencies"][currency] = json!(i64::try_from(*chips).unwrap_or(i64::MAX));
-            }
-            if let Some(earlier) = &self.earlier {
-                summary["state"] = earlier.to_json();
-            }
-            say!("{}", for_json(&summary.to_string()));
+            say!("{}", for_json(&self.summary_json(&not_checked).to_string()));
         } else {
+            for Acknowledged { finding, time, reason } in &self.acknowledged {
+                say!("acknowledged: {} (at {time}: {})", self.line(finding), for_terminal(reason));
+            }
+            if !self.acknowledged.is_empty() {
+                say!("acknowledged findings: {}", self.acknowledged.len());
+            }
             for what in &self.warnings {
                 say!("warning: {}", for_terminal(what));
             }
@@ -184,5 +202,47 @@ impl Outcome {
             say!("{counts}, {} chips: {}", self.chips, count(finding_count, "finding"));
         }
         if self.findings.is_empty() { CLEAN } else { FINDING }
+    }
+
+    fn summary_json(&self, not_checked: &[String]) -> serde_json::Value {
+        let pb::ReconcileSummary { table_count, hand_count, wallet_count, finding_count, .. } = self.summary;
+        let coverage = self.summary.coverage.unwrap_or_default();
+        let mut summary = json!({
+            "tables": table_count,
+            "hands": hand_count,
+            "wallets": wallet_count,
+            "records": self.records,
+            "chips": self.summary.total_chips,
+            "findings": finding_count,
+            "leaves": coverage.leaf_count,
+            "checkpoints": coverage.checkpoint_count,
+            "leaves_covered": coverage.covered_leaf_count,
+            "leaves_not_covered": coverage.leaf_count - coverage.covered_leaf_count,
+            "leaves_queued": coverage.queued_leaf_count,
+            "open_hands": coverage.open_hand_count,
+            "decks_opened": coverage.opened_deck_count,
+            "decks_not_opened": hand_count - coverage.opened_deck_count,
+            "scripted_hands": coverage.scripted_hand_count,
+            "leaves_in_reports": coverage.report_leaf_count,
+            "seed_window": coverage.seed_window,
+            "warnings": self.warnings,
+            "warning_count": coverage.warning_count,
+            "not_checked": not_checked,
+        });
+        for (currency, chips) in &self.currencies {
+            summary["currencies"][currency] = json!(i64::try_from(*chips).unwrap_or(i64::MAX));
+        }
+        if let Some(earlier) = &self.earlier {
+            let acknowledged = self.acknowledged.iter().map(|Acknowledged { finding, time, reason }| {
+                let mut object = finding_json(finding, &self.ids);
+                object["acknowledged_at"] = json!(time);
+                object["reason"] = json!(reason);
+                object
+            });
+            summary["acknowledged"] = acknowledged.collect();
+            summary["acknowledged_count"] = json!(self.acknowledged.len());
+            summary["state"] = earlier.to_json();
+        }
+        summary
     }
 }

@@ -10,19 +10,21 @@ use serde::{Deserialize, Serialize};
 use sha2::{Digest, Sha256};
 use uuid::Uuid;
 
-use super::state::{House, KeptFinding, State};
-use crate::audit::{Extent, TableMark, VERSION_OF_CHECKS, WalletMark};
+use super::kept::KeptFinding;
+use super::state::{House, State};
+use crate::audit::{Extent, OLDEST_MARKS, StaffMark, TableMark, VERSION_OF_CHECKS, WalletMark};
 use crate::cli::files::{self, Draft};
 use crate::cli::output::warn;
 use crate::engine::PlayerId;
 use crate::evidence::{Frontier, TreeHash};
+use crate::input;
 use crate::ledger::TableId;
 use crate::text::for_terminal;
 
 const MISSING: &str = "it does not exist. If this is the first check, add --full";
 const LOCK_RETRY: Duration = Duration::from_millis(200);
 
-/// Only the marks may change with the version of the checks: `--full` reads the other lines of any version.
+/// Only `Table` and `Wallet` may change with the version of the checks: `--full` reads the other lines of any version.
 #[derive(Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 enum Line {
@@ -30,6 +32,7 @@ enum Line {
     Finding(KeptFinding),
     Table(String, Box<TableMark>),
     Wallet(String, WalletMark),
+    Staff(u64, Vec<StaffMark>),
     Sha256(String),
 }
 
@@ -60,7 +63,7 @@ impl StateFile {
             let lock = lock(&path.with_added_extension("lock"), &name).await.context("its lock file")?;
             let state = match std::fs::read(&path) {
                 Err(error) if error.kind() == ErrorKind::NotFound => None,
-                bytes => Some(decode(&String::from_utf8_lossy(&bytes?), extent)?),
+                bytes => Some(decode(&input::decode_text(bytes?).unwrap_or_default(), extent)?),
             };
             ensure!(state.is_some() || extent == Extent::Full, MISSING);
             anyhow::Ok((StateFile { path, name: name.clone(), _lock: lock }, state.unwrap_or_default()))
@@ -98,11 +101,12 @@ fn encode(State { house, last_full_check, marks, findings }: &State) -> serde_js
         leaves: marks.log.size(),
         subtrees: marks.log.subtrees().iter().map(ToString::to_string).collect(),
     };
-    let findings = findings.iter().cloned().map(Line::Finding);
+    let findings = findings.0.iter().cloned().map(Line::Finding);
     let tables = marks.tables.iter().map(|(id, mark)| Line::Table(id.to_string(), Box::new(*mark)));
     let wallets = marks.wallets.iter().map(|(key, mark)| Line::Wallet(key.as_str().to_owned(), *mark));
+    let staff = marks.staff.iter().map(|(number, versions)| Line::Staff(*number, versions.clone()));
     let mut text = String::new();
-    for line in [header].into_iter().chain(findings).chain(tables).chain(wallets) {
+    for line in [header].into_iter().chain(findings).chain(tables).chain(wallets).chain(staff) {
         text.extend([&serde_json::to_string(&line)?, "\n"]);
     }
     let last = serde_json::to_string(&Line::Sha256(checksum(text.lines())))?;
@@ -114,13 +118,13 @@ fn decode(text: &str, extent: Extent) -> anyhow::Result<State> {
         anyhow!("it is cut short, changed, or not a state file. Put back a whole copy, or move it away and run --full")
     };
     let parse = |line: &str| serde_json::from_str::<Line>(line).ok();
-    let mut lines = text.trim_start_matches('\u{feff}').trim().lines();
+    let mut lines = text.trim().lines();
     let Some(Line::Sha256(sum)) = lines.next_back().and_then(parse) else { return Err(damaged()) };
     let header = (sum == checksum(lines.clone())).then(|| lines.next().and_then(parse)).flatten();
     let Some(Line::RazzAuditState { checks, house, last_full_check, leaves, subtrees }) = header else {
         return Err(damaged());
     };
-    let is_current = checks == VERSION_OF_CHECKS;
+    let is_current = (OLDEST_MARKS..=VERSION_OF_CHECKS).contains(&checks);
     ensure!(
         is_current || extent == Extent::Full,
         "it was made by version {checks} of the checks, and this program has version {VERSION_OF_CHECKS}: add --full"
@@ -131,7 +135,8 @@ fn decode(text: &str, extent: Extent) -> anyhow::Result<State> {
     state.marks.log = Frontier::new(leaves, subtrees);
     for line in lines.map(parse) {
         match line {
-            Some(Line::Finding(kept)) => state.findings.push(kept),
+            Some(Line::Finding(kept)) => state.findings.0.push(kept),
+            Some(Line::Staff(number, versions)) => _ = state.marks.staff.insert(number, versions),
             _ if !is_current => {}
             Some(Line::Table(id, mark)) => {
                 state.marks.tables.insert(TableId(Uuid::parse_str(&id).map_err(|_| damaged())?.into_bytes()), *mark);
@@ -141,6 +146,9 @@ fn decode(text: &str, extent: Extent) -> anyhow::Result<State> {
             }
             _ => return Err(damaged()),
         }
+    }
+    if checks == 1 {
+        state.findings.upgrade_from_version_1();
     }
     Ok(state)
 }

@@ -50,9 +50,14 @@ pub(in crate::cli) enum Tlog {
                             exit code is 1.")]
     Checkpoint(Box<checkpoint::CheckpointArgs>),
     /// Keep the checkpoints of a running service in a folder, and check that its log only grows.
-    #[command(after_help = "Run it on a machine that the house does not control. If the log has forked or shrunk, or \
-                            has another origin or a bad signature, it keeps both notes and ends with exit code 1. \
-                            `razz-dealer reconcile --checkpoint FOLDER` compares the records with what it has kept.")]
+    #[command(after_help = "\
+Run it on a machine that the house does not control. If the log has forked or shrunk, or has another origin or a bad
+signature, it raises an alarm and keeps both notes. `razz-dealer reconcile --checkpoint FOLDER` compares the records
+with what it has kept.
+
+Exit codes: 0 the log has only grown, or SIGINT or SIGTERM arrived, 1 an alarm, 2 wrong usage, a refused token, or a
+damaged newest checkpoint or key file, 3 another watcher uses the folder, or the disk is full. With --once also: 2 the
+log was never started, 3 the dealer does not answer, or a file could not be compared with the log.")]
     Watch(Box<watch::WatchArgs>),
 }
 

@@ -1,5 +1,7 @@
 //! The reports.
 
+mod audit;
+
 use std::ops::Range;
 
 use async_trait::async_trait;

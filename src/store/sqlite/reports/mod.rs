@@ -1,5 +1,7 @@
 //! The reports. They are read on a connection of their own, so no command waits for one.
 
+mod audit;
+
 use std::ops::Range;
 
 use async_trait::async_trait;

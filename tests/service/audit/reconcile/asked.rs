@@ -114,7 +114,7 @@ async fn asked(serve: &Serve, table_id: &str) -> Result<(Vec<pb::Finding>, pb::R
     while let Some(answer) = answers.message().in_time("a message").await? {
         assert_eq!(summary, None, "something comes after the summary");
         assert!(answer.records_checked <= answer.records_total, "{answer:?}");
-        assert_eq!(answer.not_checked.iter().any(|what| what.contains("report rebuild")), answer.summary.is_some());
+        assert_eq!(answer.not_checked.iter().any(|what| what.contains("webhooks")), answer.summary.is_some());
         findings.extend(answer.findings);
         summary = answer.summary;
     }

@@ -11,23 +11,17 @@ use super::played::{TABLE, are_expected};
 
 on_both!(plausible_values_and_added_rows_are_named);
 
-const DERIVED: &str = "Counted from the signed log. `razz-dealer report rebuild` counts again.";
-const STAFF: &str = "Staff records are not in the signed log.";
 const KEYS: &str = "No record says which keys were replaced.";
 
 /// The columns that no audit checks: their table, their names, and why.
 const UNCHECKED: &[(&str, &str, &str)] = &[
-    ("report_rake", "currency kind is_day start name rake hands", DERIVED),
-    ("report_hands", "n at table_seq number table_id hand currency facts", DERIVED),
-    ("report_seats", "currency player n at table_id table_seq kind chips", DERIVED),
-    ("report_cursor", "version generation size root unreadable only_row", DERIVED),
+    ("report_cursor", "generation unreadable only_row", "No amount in a report depends on them."),
     (
         "webhooks",
         "name size root post_end failures holder not_before behind_since",
         "Only the receiver knows what it has got.",
     ),
-    ("staff_records", "number stored_at kind subject reason caller request_id request_hash", STAFF),
-    ("pending_suspensions", "id player", STAFF),
+    ("pending_suspensions", "id player", "They are work in progress, and dealers delete them."),
     ("deck_keys", "key_id retired", KEYS),
     ("old_keys", "key_id retired_at", KEYS),
     (
@@ -95,6 +89,8 @@ fn is_listed(column: &Column) -> bool {
 /// An expression whose value differs from that of the column. Times move by more than the tolerance.
 fn other_value(Column { name, kind, .. }: &Column) -> String {
     let value = match kind.as_str() {
+        // Just after midnight, the row of the whole day has the same start.
+        "boolean" if name == "is_day" => "NOT @, start = start + (start % 86400000000 = 0)::integer",
         "boolean" => "NOT @",
         "integer" if name.ends_with("_at") => "coalesce(@, 0) + 60000000",
         // SQLite stores booleans as numbers, and the next number of a key is taken.

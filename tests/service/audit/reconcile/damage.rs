@@ -97,7 +97,7 @@ const TABLE_RECORDS: &[Case] = &[
     ),
     ("UPDATE table_records SET stored_at = stored_at + 4000000 WHERE seq = 3", &[]),
     (
-        "UPDATE table_records SET stored_at = stored_at + 9000000 WHERE seq = 3",
+        "UPDATE table_records SET stored_at = stored_at - 9000000 WHERE seq = 3",
         &["time: table T, record 3: its time is 9 s away"],
     ),
     (

@@ -1,14 +1,18 @@
 //! With the keys, an audit opens each deck. Without them, it cannot tell a destroyed deck from a good one.
 
-use razz_dealer::audit::Scope;
+use razz_dealer::audit::{Extent, Marks, Scope, check, check_since};
 use razz_dealer::fairness::{DeckSecret, SaltsKey, SealingKey, Seed, seal};
 use razz_dealer::ledger::HandId;
 use razz_dealer::record::Micros;
-use support::books::table_id;
-use support::house::key;
+use support::books::{What, table_id};
+use support::house::{Ground, key};
+use support::model::Model;
 
+use super::nights::hash_log;
 use super::owner::{Owner, history};
 use super::played::are_expected;
+
+support::on_both!(a_seed_of_another_table_is_a_finding_once_the_hand_has_ended);
 
 fn sealed(key: &SealingKey, hand: HandId, number: u64, seed: u8) -> Vec<u8> {
     seal(key, [0; 24], hand.0, number, &DeckSecret::Seed(Seed::new([seed; 32])))
@@ -59,4 +63,38 @@ async fn decks_are_opened_on_sqlite() {
 #[ignore = "needs Postgres: tests/run"]
 async fn decks_are_opened_on_postgres() {
     decks_are_opened(Owner::of_server().await).await;
+}
+
+/// The first hand of every model has the same seed.
+async fn a_seed_of_another_table_is_a_finding_once_the_hand_has_ended(ground: &Ground) {
+    let store = ground.store().await;
+    let mut models = [Model::dealt(&*store, 1).await, Model::dealt(&*store, 2).await];
+    let (scope, mut marks) = (Scope { keys: Some(models[0].key.clone().into()), ..Scope::default() }, Marks::default());
+    for (model, expected) in
+        models.iter_mut().zip([&[][..], &["table * hand 1 (*): its deck has the same seed as hand "]])
+    {
+        model.commit(&*store, model.void("void")).await.expect("voided");
+        hash_log(&store).await;
+        let (night, reached) = check_since(&*store, &scope, &marks, Extent::New, &mut |_| {}).await;
+        let findings: Vec<String> = night.records.findings.iter().map(ToString::to_string).collect();
+        assert!(are_expected(&findings, expected), "{findings:#?}");
+        assert_eq!(check(&*store, &scope, &mut |_| {}).await.0.records.findings, night.records.findings);
+        marks = reached.expect("a whole audit").expect("marks");
+    }
+    store.close().await;
+}
+
+#[tokio::test]
+async fn a_repeated_seed_at_one_table_is_a_finding() {
+    let (mut owner, mut steps) = (Owner::of_file().await, history());
+    steps[13].what = What::Hand { table: 1, seed: 1, calls: 2 };
+    owner.sign(&owner.books(&steps)).await;
+    let expected =
+        format!("table 0101* hand 2 (*): *same seed as hand {}", HandId::first_at(Micros(owner.start.0 + 5_000)));
+    for only in [None, Some(table_id(1))] {
+        let report = owner.audit(&Scope { only, keys: Some(key(1).into()), ..Scope::default() }).await;
+        let findings: Vec<String> = report.records.findings.iter().map(ToString::to_string).collect();
+        assert!(are_expected(&findings, &[&expected]), "{findings:#?}");
+        assert_eq!(report.coverage.seed_window, 500_000);
+    }
 }

@@ -11,19 +11,18 @@ use support::books::Dialect;
 use support::database::{Database, url};
 use support::house::Ground;
 use support::model::Model;
+use support::scene::Scene;
 
 use super::nights::{clean, hash_log, since};
 use super::played::{Names, play_at, seated};
+use crate::reports::compare::counted;
 
 /// Rows for the tables that only a running service or a rotation of keys fills. `:B` is 32 bytes.
 const ROWS: &str = "INSERT INTO webhooks (name, size, root) VALUES ('hook', 0, :B); \
                     INSERT INTO staff_records (number, kind, subject, reason, caller, request_id, request_hash) \
                         VALUES (1, 'suspend', 'ann', 'why', 'desk', 'id', :B); \
                     INSERT INTO pending_suspensions (player) VALUES ('ann'); \
-                    INSERT INTO report_hands VALUES (1, 1, 1, 1, :B, :B, '', :B); \
-                    INSERT INTO report_seats VALUES ('', 'ann', 1, 1, :B, 1, 0, 1); \
-                    INSERT INTO tournament_clocks VALUES ('cup', 1, 0, NULL, 0, NULL, 0); \
-                    INSERT INTO report_rake VALUES ('', 0, false, 0, '', 1, 1)";
+                    INSERT INTO tournament_clocks VALUES ('cup', 1, 0, NULL, 0, NULL, 0)";
 
 const FREE_POSTGRES: &str = "
     SET session_replication_role = replica;
@@ -97,10 +96,9 @@ impl Filled {
                 (Dialect::Postgres, store, Session::Server(Box::new(server)), setup)
             }
         };
-        let marks = clean(&*store, &Marks::default(), Extent::Full).await;
-        let mut filled = Filled { dialect, names, store, owner, marks, early_marks };
+        let mut filled = Filled { dialect, names, store, owner, marks: Marks::default(), early_marks };
         filled.run(&format!("{setup}; {ROWS}").replace(":B", &dialect.bytes(&[9; 32]))).await;
-        assert_eq!(filled.findings(None).await, [""; 0]);
+        filled.marks = clean(&*filled.store, &Marks::default(), Extent::Full).await;
         filled
     }
 
@@ -123,11 +121,13 @@ impl Filled {
         findings
     }
 
-    /// What a full audit finds after the marks. A night must find it too if the change is new, unless it is a stray.
-    /// The rows of tables and wallets are always new.
+    /// The findings and warnings of a full audit after the marks. An incremental one must notice a new change too,
+    /// except for strays and reports. The rows of tables and wallets are always new.
     async fn old_and_new(&self, table: &str, change: &str) -> Vec<String> {
         let found = async |marks: &Marks, extent| {
-            self.names.in_words(&Reconciled::from(since(&*self.store, marks, extent).await.0).findings)
+            let (report, _) = since(&*self.store, marks, extent).await;
+            let warnings = report.warnings.iter().map(|text| format!("warning: {text}")).collect();
+            [self.names.in_words(&Reconciled::from(report).findings), warnings].concat()
         };
         let (full, start) = (found(&self.marks, Extent::Full).await, Marks::default());
         let before = match table {
@@ -137,7 +137,8 @@ impl Filled {
             _ => &self.marks,
         };
         let night = found(before, Extent::New).await;
-        assert_eq!(night.is_empty(), full.iter().all(|text| text.starts_with("stray")), "{change}: {night:?} {full:?}");
+        let needs_full = table.starts_with("report_") || full.iter().all(|text| text.starts_with("stray"));
+        assert_eq!(night.is_empty(), needs_full, "{change}: {night:?} {full:?}");
         full
     }
 
@@ -179,6 +180,9 @@ async fn fill(shared: &Arc<dyn Store>) -> (Names, Marks) {
         model.commit(store, model.deposit(1, &number.to_string(), 2)).await.expect("deposited");
     }
     hash_log(shared).await;
+    let mut scene = Scene::over(Arc::clone(shared)).await;
+    counted(&mut scene.client).await;
+    scene.stop_server().await;
     model.commit(store, model.void("void")).await.expect("voided");
     (names, marks)
 }

@@ -319,6 +319,11 @@ async fn the_id_of_a_hand_has_its_time() {
     forge(&path, |record| of_hand(4, record, |record| record.origin.at.0 += 86_400_000_000)).await;
     let findings = played.names.in_words(&audited(&path, None).await.findings);
     assert!(are_expected(&findings, &["time: hand H4: its time is 864"]), "{findings:?}");
+    // A stall cannot make the first record older than the id.
+    let path = played.copy();
+    forge(&path, |record| of_hand(4, record, |record| record.origin.at.0 -= 86_400_000_000)).await;
+    let findings = played.names.in_words(&audited(&path, None).await.findings);
+    assert!(are_expected(&findings, &["time: hand H4: its time is 864"]), "{findings:?}");
 }
 
 #[tokio::test(flavor = "multi_thread")]

@@ -21,7 +21,7 @@ const CASES: &[(&str, &[&str])] = &[
         &["record: table T, record 3: the request id in its row is other"],
     ),
     (
-        "UPDATE table_records SET stored_at = stored_at + interval '9 seconds' WHERE table_id = :T AND seq = 3",
+        "UPDATE table_records SET stored_at = stored_at - interval '9 seconds' WHERE table_id = :T AND seq = 3",
         &["time: table T, record 3: its time is 9 s away"],
     ),
     (

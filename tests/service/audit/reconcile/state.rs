@@ -18,15 +18,15 @@ use super::checkpoints::file;
 use super::owner::{Owner, history, signer};
 
 /// A house with 21 leaves. The auditor's first check saw 17 of them.
-struct Audited {
-    owner: Owner,
-    honest: Books,
+pub struct Audited {
+    pub owner: Owner,
+    pub honest: Books,
     folder: TempDir,
     state: PathBuf,
 }
 
 impl Audited {
-    async fn new() -> Audited {
+    pub async fn new() -> Audited {
         let (mut owner, folder) = (Owner::of_file().await, tempfile::tempdir().expect("a folder"));
         owner.sign(&owner.books(&history()[..12])).await;
         let (honest, state) = (owner.books(&history()), folder.path().join("audit.state"));
@@ -37,7 +37,7 @@ impl Audited {
         house
     }
 
-    fn check(&self, more: &[&str]) -> Ended {
+    pub fn check(&self, more: &[&str]) -> Ended {
         run(&[&["reconcile", "--database", &self.owner.url(), "--state", self.path()], more].concat())
     }
 
@@ -45,7 +45,7 @@ impl Audited {
         self.state.to_str().expect("a path")
     }
 
-    fn saved(&self) -> String {
+    pub fn saved(&self) -> String {
         fs::read_to_string(&self.state).expect("the state")
     }
 }
@@ -216,4 +216,20 @@ async fn a_run_waits_for_another_one() {
     assert!(lines.any(|line| line.contains("waiting for another check")));
     other.unlock().expect("unlocked");
     assert!(support::command::wait(&mut night, Duration::from_mins(2)).success());
+}
+
+#[tokio::test]
+async fn a_full_check_clears_the_finding_of_a_stall_in_a_released_file() {
+    let mut house = Audited::new().await;
+    // The release had the same text for an early and a late record.
+    house.owner.run("UPDATE wallet_records SET stored_at = stored_at - 7000000 WHERE player = 'cy'").await;
+    ends(&house.check(&["--full"]), 1, &[]);
+    house.owner.run("UPDATE wallet_records SET stored_at = stored_at + 14000000 WHERE player = 'cy'").await;
+    let whole = house.saved().replace("\"checks\":2", "\"checks\":1");
+    let body = &whole[..whole.rfind("{\"sha256").expect("a checksum")];
+    let sum = razz_dealer::record::Hash(Sha256::digest(body).into());
+    fs::write(&house.state, format!("{body}{{\"sha256\":\"{sum}\"}}\n")).expect("written");
+    ends(&house.check(&[]), 1, &["its time is 7 s away", "run --full"]);
+    ends(&house.check(&["--full"]), 0, &["warning: wallet of cy, record 1: it was stored 7 s late"]);
+    ends(&house.check(&[]), 0, &[]);
 }

@@ -131,7 +131,7 @@ async fn a_hand_goes_on_after_kill_9_to_the_same_end() {
 /// The deck that was dealt, opened with the key that sealed it, and the table's records.
 async fn what_was_played(path: &Path, table: TableId) -> (Deck, Vec<Said>) {
     let store = SqliteStore::open(path).await.expect("let go of");
-    audit::verify_table(&store, table).await.expect("the record is whole");
+    assert_eq!(audit::reconcile(&store, None, &mut |_| {}).await.expect("reconciled").findings, []);
     let mut key = path.to_owned().into_os_string();
     key.push(".key");
     let key = keyfile::load_or_create(Path::new(&key), &World::without_entropy()).expect("the key");

@@ -12,7 +12,6 @@ mod urls;
 
 use std::time::Duration;
 
-use razz_dealer::audit::Finding;
 use razz_dealer::client::{Client, reason};
 use razz_dealer::lab::players::Bots;
 use razz_dealer::pb;
@@ -172,10 +171,7 @@ impl Scene {
     async fn end(mut self) {
         self.go_on().await;
         assert_eq!(self.serve.terminate(), Some(0));
-        let mut findings = self.fleet.findings().await;
-        // A record that was on its way during the outage is stored late.
-        findings.retain(|finding| !matches!(finding, Finding::Time { .. }));
-        assert_eq!(findings, []);
+        self.fleet.reconcile().await;
     }
 }
 

@@ -63,3 +63,21 @@ async fn a_stalled_session_behind_a_pooler_ends_soon() {
     let (fleet, pooler) = (Fleet::fresh().await, Pooler::start());
     Box::pin(a_stalled_session_delays_nobody_for_long(&fleet, pooler.settings(&fleet.database))).await;
 }
+
+#[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs Postgres and an idle machine: tests/run"]
+async fn an_action_that_a_stall_delays_is_only_a_warning() {
+    let mut scene = super::Scene::with_options(&super::LONG_LIMITS).await;
+    // Both writers open their connections.
+    scene.go_on().await;
+    let (act, mut client) = (scene.next(), scene.client.clone());
+    scene.relay.stall();
+    let stall = async {
+        tokio::time::sleep(Duration::from_secs(7)).await;
+        scene.relay.restore();
+    };
+    scene.last = tokio::join!(sent(&mut client, &act), stall).0;
+    let audit = support::command::run(&["reconcile", "--database", &scene.fleet.database.dealer()]);
+    assert!(audit.code == Some(0) && audit.out.contains(" s late: its time is "), "{}{}", audit.out, audit.err);
+    Box::pin(scene.end()).await;
+}

@@ -1,0 +1,110 @@
+//! Reduces the rows of the reports to a few totals per day and currency, so memory does not grow with the hands.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::fmt::Debug;
+
+use sha2::{Digest, Sha256};
+
+use crate::history::rfc3339;
+use crate::record::Micros;
+use crate::store::reports::Scope;
+use crate::store::reports::audit::{StoredHand, StoredSeat, StoredSum};
+
+const DAY: i64 = 86_400_000_000;
+
+/// The totals of either the stored rows or the rows that the records give.
+pub(super) struct Days {
+    /// Without it, the house could search for other rows with the same fingerprint.
+    salt: [u8; 16],
+    totals: BTreeMap<Group, Total>,
+}
+
+#[derive(PartialEq, Eq, PartialOrd, Ord)]
+struct Group {
+    currency: String,
+    /// In days since 1970.
+    day: i64,
+    part: Part,
+}
+
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+enum Part {
+    Rake { kind: i64, is_day: bool },
+    Hands,
+    Seats,
+}
+
+#[derive(Clone, Copy, PartialEq, Eq, Default)]
+struct Total {
+    rake: i128,
+    count: i128,
+    /// The sum of the amounts, each multiplied by a hash of its row's key. It is the same whether hands are added one
+    /// by one or as a sum, but changes if an amount moves to another row.
+    fingerprint: i128,
+}
+
+impl Days {
+    pub const fn new(salt: [u8; 16]) -> Days {
+        Days { salt, totals: BTreeMap::new() }
+    }
+
+    pub fn add_sum(&mut self, StoredSum { id, sum }: &StoredSum) {
+        let part = Part::Rake { kind: id.kind, is_day: id.is_day == 1 };
+        self.add(Group::of(&id.currency, id.start, part), id, sum.rake, sum.hands.into());
+    }
+
+    pub fn add_hand(&mut self, row: &StoredHand) {
+        self.add(Group::of(&row.currency, row.at, Part::Hands), row, 0, 1);
+    }
+
+    pub fn add_seat(&mut self, row: &StoredSeat) {
+        self.add(Group::of(&row.currency, row.at, Part::Seats), row, 0, 1);
+    }
+
+    fn add(&mut self, group: Group, key: &impl Debug, rake: i128, count: i128) {
+        // Fingerprints are never saved, so any unambiguous encoding will do.
+        let hash = Sha256::new().chain_update(self.salt).chain_update(format!("{key:?}")).finalize();
+        let total = self.totals.entry(group).or_default();
+        for (factor, amount) in hash.as_chunks().0.iter().zip([rake, count]) {
+            total.fingerprint = total.fingerprint.wrapping_add(i128::from_be_bytes(*factor).wrapping_mul(amount));
+        }
+        total.rake += rake;
+        total.count += count;
+    }
+
+    /// Describes the first difference from the counted rows for each day and currency.
+    pub fn differences(&self, counted: &Days) -> Vec<String> {
+        let totals = |group: &Group| [self, counted].map(|days| days.totals.get(group).copied().unwrap_or_default());
+        let groups: BTreeSet<&Group> = self.totals.keys().chain(counted.totals.keys()).collect();
+        let mut wrong: Vec<&Group> = groups.into_iter().filter(|group| totals(group)[0] != totals(group)[1]).collect();
+        wrong.dedup_by(|next, first| (&next.currency, next.day) == (&first.currency, first.day));
+        wrong.into_iter().map(|group| group.describe(totals(group))).collect()
+    }
+}
+
+impl Group {
+    fn of(currency: &str, at: i64, part: Part) -> Group {
+        Group { currency: currency.to_owned(), day: at.div_euclid(DAY), part }
+    }
+
+    fn describe(&self, [stored, counted]: [Total; 2]) -> String {
+        let (name, unit) = match self.part {
+            Part::Rake { kind, .. } if kind == Scope::Table as i64 => ("the rake report by table", "hands"),
+            Part::Rake { kind, .. } if kind == Scope::Player as i64 => ("the rake report by player", "hands"),
+            Part::Rake { .. } => ("the rake report", "hands"),
+            Part::Hands => ("`report_hands`", "rows"),
+            Part::Seats => ("`report_seats`", "rows"),
+        };
+        let difference = if stored.rake != counted.rake {
+            format!("has {} chips of rake, but the hands give {}", stored.rake, counted.rake)
+        } else if stored.count != counted.count {
+            format!("has {} {unit}, but the records give {}", stored.count, counted.count)
+        } else {
+            "has rows that differ from the records".to_owned()
+        };
+        let midnight = rfc3339(Micros(self.day.saturating_mul(DAY)));
+        let date = midnight.split('T').next().unwrap_or_default();
+        let currency = if self.currency.is_empty() { String::new() } else { format!(" in {:?}", self.currency) };
+        format!("{name} for {date} (UTC){currency} {difference}")
+    }
+}

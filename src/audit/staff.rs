@@ -1,0 +1,72 @@
+//! Checks the staff records. They are not in the signed log, so only an earlier audit can show that one has changed.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use super::marks::StaffMark;
+use super::rows::{PAGE, Rows};
+use super::walk::Audit;
+use super::{Finding, Place};
+use crate::history::rfc3339;
+use crate::store::StoreError;
+use crate::store::staff::{StaffQuery, StaffRecord, StaffRequest};
+
+impl Audit<'_> {
+    /// Reads all staff records, even in an incremental audit: there are few of them.
+    pub(super) async fn staff_records(&mut self) -> Result<(), StoreError> {
+        let mut seen = self.since.map(|since| since.earlier.staff.clone()).unwrap_or_default();
+        let mut stored = match self.read_staff_records().await {
+            // The schema is too old, or the login may not read them. Neither may hide records that were seen before.
+            Err(StoreError::Unusable(why)) if seen.is_empty() => {
+                if self.since.is_some() {
+                    self.warn(&Place::default(), &format!("the staff records cannot be read: {why}"));
+                }
+                return Ok(());
+            }
+            stored => stored?,
+        };
+        let mut previous = 0;
+        for number in seen.keys().chain(stored.keys()).copied().collect::<BTreeSet<u64>>() {
+            let gap = match number - previous {
+                0 | 1 => None,
+                2 => Some(format!("staff record {} is missing", number - 1)),
+                _ => Some(format!("staff records {} to {} are missing", previous + 1, number - 1)),
+            };
+            let lost = lost_versions(seen.entry(number).or_default(), stored.remove(&number)).into_iter().map(|mark| {
+                let (summary, hash) = (mark.summary, hex::encode(&mark.hash[..16]));
+                format!("staff record {number} is missing or changed: an earlier check saw {summary} (hash {hash})")
+            });
+            for what in gap.into_iter().chain(lost) {
+                self.find(Finding::Record { at: Place::default(), what });
+            }
+            previous = number;
+        }
+        self.reached(|reached| reached.staff = seen);
+        Ok(())
+    }
+
+    async fn read_staff_records(&mut self) -> Result<BTreeMap<u64, StaffMark>, StoreError> {
+        let mut marks = BTreeMap::new();
+        let Some(store) = self.store.parts().staff else { return Ok(marks) };
+        let number = |record: &StaffRecord| record.number.unsigned_abs();
+        let after = |number: u64| StaffQuery::From(i64::try_from(number + 1).unwrap_or(i64::MAX));
+        let mut rows = Rows::new(0, PAGE, number, |last, limit| store.staff_records(after(last), limit));
+        while let Some(record) = self.next(&Place::default(), &mut rows, |_| true).await? {
+            let StaffRequest { kind, subject, caller, .. } = &record.request;
+            let summary = format!("`{}` of {subject:?} by {caller:?} at {}", kind.name(), rfc3339(record.at));
+            marks.insert(number(&record), StaffMark { summary, hash: record.digest() });
+        }
+        Ok(marks)
+    }
+}
+
+/// Adds the stored version of a record to those that were seen, and returns the others. So each further change is a
+/// new finding, until the first version is restored.
+fn lost_versions(seen: &mut Vec<StaffMark>, stored: Option<StaffMark>) -> Vec<StaffMark> {
+    let hash = stored.as_ref().map(|mark| mark.hash);
+    match seen.iter().position(|mark| Some(mark.hash) == hash) {
+        Some(0) => seen.truncate(1),
+        Some(_) => {}
+        None => seen.extend(stored),
+    }
+    seen.iter().filter(|mark| Some(mark.hash) != hash).cloned().collect()
+}

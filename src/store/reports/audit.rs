@@ -1,0 +1,164 @@
+//! What an audit reads of the reports: every row as it is stored, including values that no dealer writes.
+
+use async_trait::async_trait;
+
+use super::{HandRow, SeatRow, Stamp, Sum, SumKey, rows};
+use crate::engine::{Currency, PlayerId};
+use crate::store::StoreError;
+use crate::store::log::bigint;
+
+/// Pages of rows, in the order of their primary keys.
+#[async_trait]
+pub(crate) trait ReportAudit: Send + Sync {
+    /// Also returns how many entries of the log these sums count.
+    async fn stored_sums(&self, after: &SumId, limit: u32) -> Result<(u64, Vec<StoredSum>), StoreError>;
+
+    /// Only the rows with an index below `size`.
+    async fn stored_hands(
+        &self,
+        after: Option<&StoredHand>,
+        size: u64,
+        limit: u32,
+    ) -> Result<Vec<StoredHand>, StoreError>;
+
+    /// Only the rows with an index below `size`.
+    async fn stored_seats(
+        &self,
+        after: Option<&StoredSeat>,
+        size: u64,
+        limit: u32,
+    ) -> Result<Vec<StoredSeat>, StoreError>;
+}
+
+/// The primary key of `report_rake`. It sorts as in the database.
+#[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Debug)]
+pub(crate) struct SumId {
+    pub currency: String,
+    pub kind: i64,
+    /// SQLite can store any number here, and a report would then leave the row out.
+    pub is_day: i64,
+    pub start: i64,
+    pub name: String,
+}
+
+pub(crate) struct StoredSum {
+    pub id: SumId,
+    pub sum: Sum,
+}
+
+#[derive(Clone, Debug)]
+pub(crate) struct StoredHand {
+    pub currency: String,
+    pub index: i64,
+    pub at: i64,
+    table: Vec<u8>,
+    table_seq: i64,
+    hand: Vec<u8>,
+    number: i64,
+    pub facts: Vec<u8>,
+}
+
+#[derive(Debug)]
+pub(crate) struct StoredSeat {
+    pub currency: String,
+    pub player: String,
+    pub index: i64,
+    pub at: i64,
+    /// `table_id`, `table_seq`, `kind` and `chips`.
+    #[expect(dead_code, reason = "the audit hashes the output of Debug")]
+    rest: (Vec<u8>, i64, i64, i64),
+}
+
+/// The row without a currency has the size of the cursor, from the same snapshot as the sums.
+pub(in crate::store) const SUMS: &str = "\
+    SELECT NULL, size, 0, 0, '', 0, 0 FROM report_cursor UNION ALL SELECT * FROM ( \
+        SELECT currency, kind, CAST(CAST(is_day AS integer) AS bigint) AS day, start, name, rake, hands \
+        FROM report_rake WHERE (currency, kind, is_day, start, name) > ($1, $2, $3, $4, $5) \
+        ORDER BY currency, kind, is_day, start, name LIMIT $6 \
+    ) AS page";
+pub(in crate::store) const HANDS: &str = "\
+    SELECT currency, n, at, table_id, table_seq, hand, number, facts FROM report_hands \
+    WHERE n >= $1 AND n < $2 ORDER BY n LIMIT $3";
+pub(in crate::store) const SEATS: &str = "\
+    SELECT currency, player, n, at, table_id, table_seq, kind, chips FROM report_seats \
+    WHERE (currency, player, n) >= ($1, $2, $3) AND n < $4 ORDER BY currency, player, n LIMIT $5";
+
+type SumColumns = (Option<String>, i64, i64, i64, String, i64, i64);
+type HandColumns = (String, i64, i64, Vec<u8>, i64, Vec<u8>, i64, Vec<u8>);
+type SeatColumns = (String, String, i64, i64, Vec<u8>, i64, i64, i64);
+
+pub(in crate::store) fn sums(rows: Vec<SumColumns>) -> (u64, Vec<StoredSum>) {
+    let (mut size, mut sums) = (0, Vec::new());
+    for (currency, kind, is_day, start, name, rake, hands) in rows {
+        let sum = Sum { rake: rake.into(), hands };
+        match currency {
+            Some(currency) => sums.push(StoredSum { id: SumId { currency, kind, is_day, start, name }, sum }),
+            None => size = kind.unsigned_abs(),
+        }
+    }
+    // A union need not keep the order of its parts.
+    sums.sort_by(|one, other| one.id.cmp(&other.id));
+    (size, sums)
+}
+
+impl SumId {
+    /// Sorts before every row that a report can read.
+    pub const FIRST: SumId =
+        SumId { currency: String::new(), kind: i64::MIN, is_day: 0, start: 0, name: String::new() };
+}
+
+impl From<SumKey> for SumId {
+    fn from(SumKey { currency, scope, is_day, start, name }: SumKey) -> SumId {
+        SumId {
+            currency: currency.as_str().to_owned(),
+            kind: scope as i64,
+            is_day: is_day.into(),
+            start: start.0,
+            name,
+        }
+    }
+}
+
+impl StoredHand {
+    /// The row that a dealer stores.
+    pub fn of(currency: &Currency, row: &HandRow) -> StoredHand {
+        let ((index, at, table, seq), currency) = (stamp_columns(row.stamp), currency.as_str().to_owned());
+        StoredHand::new((currency, index, at, table, seq, row.hand.0.to_vec(), bigint(row.number), row.facts.clone()))
+    }
+
+    pub fn new((currency, index, at, table, table_seq, hand, number, facts): HandColumns) -> StoredHand {
+        StoredHand { currency, index, at, table, table_seq, hand, number, facts }
+    }
+
+    /// `None` if no dealer could have stored it.
+    pub fn decode(&self) -> Option<(Currency, HandRow)> {
+        let StoredHand { currency, index, at, table, table_seq, hand, number, facts } = self.clone();
+        Currency::new(&currency).zip(rows::hands(vec![(index, at, table, table_seq, hand, number, facts)]).ok()?.pop())
+    }
+
+    /// The first key of the page after this row.
+    pub fn next_key(row: Option<&StoredHand>) -> i64 {
+        row.map_or(i64::MIN, |row| row.index + 1)
+    }
+}
+
+impl StoredSeat {
+    /// The row that a dealer stores.
+    pub fn of(currency: &Currency, player: &PlayerId, row: &SeatRow) -> StoredSeat {
+        let ((index, at, table, seq), currency) = (stamp_columns(row.stamp), currency.as_str().to_owned());
+        StoredSeat::new((currency, player.as_str().to_owned(), index, at, table, seq, row.change as i64, row.chips))
+    }
+
+    pub fn new((currency, player, index, at, table, table_seq, kind, chips): SeatColumns) -> StoredSeat {
+        StoredSeat { currency, player, index, at, rest: (table, table_seq, kind, chips) }
+    }
+
+    /// The first key of the page after this row.
+    pub fn next_key(row: Option<&StoredSeat>) -> (&str, &str, i64) {
+        row.map_or(("", "", i64::MIN), |row| (&row.currency, &row.player, row.index + 1))
+    }
+}
+
+fn stamp_columns(stamp: Stamp) -> (i64, i64, Vec<u8>, i64) {
+    (bigint(stamp.index), stamp.at.0, stamp.table.0.to_vec(), bigint(stamp.table_seq.0))
+}
