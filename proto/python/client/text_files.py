@@ -9,7 +9,7 @@ def read_text(path: str | Path) -> str:
     try:
         return _read_as_utf8(path).decode()
     except UnicodeError:
-        raise ValueError(f"{path} must be text in UTF-8 or UTF-16") from None
+        raise ValueError(f"{path} is not in UTF-8 or UTF-16. Save it as UTF-8.") from None
 
 
 def read_pem(path: str | Path) -> bytes:

@@ -22,7 +22,7 @@ from ..errors import RazzError
 from ..methods import Client
 from ..reasons import Reason
 from ..retry import FIRST_DELAY, MAX_DELAY, TRANSIENT
-from .files import read_text
+from ..text_files import read_pem, read_text
 
 
 def is_transient(error: RazzError) -> bool:
@@ -141,13 +141,6 @@ def add_access_options(parser: argparse.ArgumentParser) -> None:
     group.add_argument("--ca", type=Path, metavar="FILE", help="use TLS, and trust the authorities in this PEM file")
     group.add_argument("--certificate", type=Path, metavar="FILE", help="a client certificate, instead of a token")
     group.add_argument("--certificate-key", type=Path, metavar="FILE", help="its private key")
-
-
-def read_pem(path: Path) -> bytes:
-    # Text outside the PEM blocks may have any encoding.
-    if b"-----BEGIN " not in (pem := read_text(path, "replace").encode()):
-        raise ValueError(f"{path} must be a PEM file")
-    return pem
 
 
 def connect(args: argparse.Namespace, *, tournament: str = "") -> Dealer:

@@ -5,6 +5,8 @@ import os
 import re
 from pathlib import Path
 
+from ..text_files import read_text
+
 
 def save(path: Path, content: object) -> None:
     """Writes JSON. After a crash, the file has all of the old content or all of the new."""
@@ -17,15 +19,6 @@ def save(path: Path, content: object) -> None:
     folder = os.open(path.parent, os.O_RDONLY)
     os.fsync(folder)
     os.close(folder)
-
-
-def read_text(path: Path, errors: str = "strict") -> str:
-    """Reads UTF-8, or UTF-16 with a byte order mark."""
-    raw = path.read_bytes()
-    try:
-        return raw.decode("utf-16" if raw[:2] in (b"\xff\xfe", b"\xfe\xff") else "utf-8-sig", errors)
-    except UnicodeDecodeError:
-        raise ValueError(f"{path} has an unknown encoding. Save it as UTF-8.") from None
 
 
 def read_players(path: Path) -> dict[str, str]:
