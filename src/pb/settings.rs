@@ -1,6 +1,6 @@
 //! Stakes and settings as messages.
 
-use super::{Coded, Guests, HouseRules, Level, Rake, RakeCap, Stakes, TableSettings, Tournament};
+use super::{Coded, Guests, Hand, HouseRules, Level, Rake, RakeCap, Stakes, TableSettings, Tournament};
 use crate::engine::{self, Chips, Micros};
 
 impl TableSettings {
@@ -8,6 +8,20 @@ impl TableSettings {
     pub(crate) fn level_of_play(&self, number: i32) -> i32 {
         let levels = self.tournament.iter().flat_map(|tournament| &tournament.levels);
         number - levels.zip(0..number).map(|(level, _)| i32::from(level.stakes.is_none())).sum::<i32>()
+    }
+}
+
+impl Hand {
+    /// As in `level 2`. A hand has only its position in the schedule. If the table's schedule is unknown, or has other
+    /// stakes there by now, the text gives that position and says so.
+    pub(crate) fn level_in_words(&self, settings: &TableSettings) -> String {
+        let position = self.tournament_level;
+        let levels = settings.tournament.iter().flat_map(|tournament| &tournament.levels);
+        if levels.zip(1..).any(|(level, at)| at == position && level.stakes == self.stakes) {
+            format!("level {}", settings.level_of_play(position))
+        } else {
+            format!("level {position}, counting breaks")
+        }
     }
 }
 

@@ -41,7 +41,7 @@ pub async fn page(visit: &Visit, id: &str) -> Answer {
                 p.muted {
                     "Razz " (words::stakes(hand.stakes)) " · " (words::time(visit, hand.start_time))
                     @if !hand.currency.is_empty() { " · " (hand.currency) }
-                    @if hand.tournament_level > 0 { " · level " (hand.tournament_level) }
+                    @if hand.tournament_level > 0 { " · " (hand.level_in_words(&settings)) }
                     " · " code { (id) }
                 }
             }

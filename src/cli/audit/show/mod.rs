@@ -14,7 +14,7 @@ use crate::cli::exit::CLEAN;
 use crate::client::Address;
 use crate::config::{KeysConfig, PostgresConfig};
 use crate::engine::{PlayerId, Viewer};
-use crate::ledger::HandId;
+use crate::ledger::{HandId, TableId};
 use crate::{grpc, pb};
 
 /// Options of `show`.
@@ -68,13 +68,29 @@ pub async fn run(args: &ShowArgs) -> anyhow::Result<u8> {
 async fn describe(args: &ShowArgs, source: &mut Source) -> anyhow::Result<String> {
     // The history comes first, because the record of an opened deck is permanent.
     let mut history = history_of(args, source).await?;
-    let Some(options) = args.opening.options(source).await? else { return Ok(text::of_hand(&history)) };
+    let settings = tournament_settings(&history, source).await.unwrap_or_default();
+    let Some(options) = args.opening.options(source).await? else { return Ok(text::of_hand(&history, &settings)) };
     let opened = open_deck(source, args.hand, options).await?;
     if history.hand.as_ref().is_none_or(|hand| hand.end_time.is_none()) {
         // The hand has ended between the two calls.
         history = history_of(args, source).await?;
     }
-    Ok(text::of_opened_hand(history.events, &opened))
+    Ok(text::of_opened_hand(history.events, &opened, &settings))
+}
+
+/// The settings of a tournament hand's table. The hand is shown even if they cannot be read.
+async fn tournament_settings(history: &pb::GetHandHistoryResponse, source: &mut Source) -> Option<pb::TableSettings> {
+    let table_id = history.hand.as_ref().filter(|hand| hand.tournament_level > 0)?.table_id.clone();
+    match source {
+        Source::Service { client, .. } => {
+            let request = pb::GetTableRequest { table_id, as_player: String::new() };
+            client.tables.get_table(request).await.ok()?.into_inner().table?.settings
+        }
+        Source::Database { direct, .. } => {
+            let id = TableId(Uuid::parse_str(&table_id).ok()?.into_bytes());
+            Some(pb::table_settings(&direct.0.table(id, &Viewer::Public).await.ok()?.state.settings))
+        }
+    }
 }
 
 async fn history_of(args: &ShowArgs, source: &mut Source) -> anyhow::Result<pb::GetHandHistoryResponse> {

@@ -28,12 +28,16 @@ struct Table<'a> {
 }
 
 /// The whole hand as text, without a line break at the end.
-pub(super) fn of_hand(history: &pb::GetHandHistoryResponse) -> String {
-    write(&history.hand.clone().unwrap_or_default(), &history.events, None)
+pub(super) fn of_hand(history: &pb::GetHandHistoryResponse, settings: &pb::TableSettings) -> String {
+    write(&history.hand.clone().unwrap_or_default(), &history.events, None, settings)
 }
 
 /// The same with all cards, and a list of them at the end.
-pub(super) fn of_opened_hand(mut events: Vec<pb::GameEvent>, opened: &pb::OpenDeckResponse) -> String {
+pub(super) fn of_opened_hand(
+    mut events: Vec<pb::GameEvent>,
+    opened: &pb::OpenDeckResponse,
+    settings: &pb::TableSettings,
+) -> String {
     let hand = opened.hand.clone().unwrap_or_default();
     for player in &hand.players {
         // Both have the cards of a player in the order in which they were dealt.
@@ -42,7 +46,7 @@ pub(super) fn of_opened_hand(mut events: Vec<pb::GameEvent>, opened: &pb::OpenDe
             shown.clone_from(card);
         }
     }
-    write(&hand, &events, Some(opened))
+    write(&hand, &events, Some(opened), settings)
 }
 
 /// The cards of a player in three groups: down, up, and down again.
@@ -69,7 +73,12 @@ fn names(hand: &pb::Hand) -> BTreeMap<i32, String> {
     hand.players.iter().map(|player| (player.seat, name(player))).collect()
 }
 
-fn write(hand: &pb::Hand, events: &[pb::GameEvent], opened: Option<&pb::OpenDeckResponse>) -> String {
+fn write(
+    hand: &pb::Hand,
+    events: &[pb::GameEvent],
+    opened: Option<&pb::OpenDeckResponse>,
+    settings: &pb::TableSettings,
+) -> String {
     let names = names(hand);
     let mut table = Table {
         width: names.values().map(|name| columns(name)).max().unwrap_or_default(),
@@ -83,7 +92,7 @@ fn write(hand: &pb::Hand, events: &[pb::GameEvent], opened: Option<&pb::OpenDeck
         text: String::new(),
         hand,
     };
-    table.head();
+    table.head(settings);
     let mut events = events.iter().peekable();
     while let Some(event) = events.next() {
         table.tell(event);
@@ -116,7 +125,7 @@ impl Table<'_> {
         }
     }
 
-    fn head(&mut self) {
+    fn head(&mut self, settings: &pb::TableSettings) {
         let hand = self.hand;
         let stakes = hand.stakes.unwrap_or_default();
         let (small, big) = (stakes.small_bet, stakes.small_bet * 2);
@@ -127,7 +136,7 @@ impl Table<'_> {
         match (hand.currency.as_str(), hand.tournament_level) {
             ("", _) => {}
             (currency, 0) => self.line(&format!("Currency: {currency}")),
-            (currency, level) => self.line(&format!("Currency: {currency}. Tournament level {level}")),
+            (currency, _) => self.line(&format!("Currency: {currency}. Tournament {}", hand.level_in_words(settings))),
         }
         self.gap();
         for player in &hand.players {

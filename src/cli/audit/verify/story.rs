@@ -52,7 +52,8 @@ fn name(dealt: &DealtIn) -> String {
 /// `None` for the default currency.
 fn currency(hand: &Hand) -> Option<String> {
     let opening = hand.opening();
-    let level = opening.level.map(|level| format!(", at level {level} of a tournament")).unwrap_or_default();
+    let level =
+        opening.level.map(|level| format!(", at level {level} of a tournament, counting breaks")).unwrap_or_default();
     let currency = Some(&opening.currency).filter(|currency| !currency.is_default())?;
     Some(format!("It was played in the currency {}{level}.", currency.as_str()))
 }

@@ -108,7 +108,8 @@ async fn breaks_do_not_count_as_levels() {
     let currency = Currency::new("cup").expect("a currency");
     let mut settings = TableSettings { currency, tournament, ..settings().into() };
     settings.hand.clock.time_to_act_ms = AN_HOUR;
-    play(&ground, settings, &["", ""]).await;
+    let id = play(&ground, settings, &["", ""]).await;
+    has(&run(&["show", &id, "--database", &ground.url()]).out, &["Tournament level 2\n"]);
     let cases = [("pokerstars", "Level II (10/20)"), ("phh", "\nlevel = 2\n"), ("json", "\"tournamentLevel\":5")];
     for (format, expected) in cases {
         has(&exported(&ground, format, &["--currency", "cup"]), &[expected]);
