@@ -37,7 +37,7 @@ pub enum DealerError {
         /// Whose turn it is now.
         turn: Option<Box<Turn>>,
     },
-    /// Settings that do not fit together.
+    /// Fields that do not fit together, or do not fit what is stored.
     #[error("{0}")]
     Invalid(InvalidFields),
     /// The player is not in this hand.

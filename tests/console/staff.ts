@@ -73,6 +73,7 @@ test("staff see that a player is suspended and why, and the player never reads t
   assert.match(await operator.page("/search?q=zoe"), /href="\/player\?id=zoe"/);
   await operator.confirm("/do/suspend", { player_id: "zoe", reason: "on a register", allow_no_wallet: "on" });
   assert.match(words(await manager.page("/player?id=zoe")), /Suspended since.*on a register/);
+  assert.match(String((await operator.get("/do/reinstate?player_id=zoe")).headers.location), /case_id=console-/);
 });
 
 test("the live table shows a pause, and ends when its viewer is revoked", async () => {

@@ -62,6 +62,9 @@ async fn about(visit: &Visit, form: &Form) -> Answer<subject::About> {
 
 pub(super) async fn show(visit: &Visit, name: &str) -> Answer {
     let (form, mut values) = (find(visit, name)?, visit.params.clone());
+    if let Some(redirect) = staff::redirect_to_only_case(visit, form).await? {
+        return Ok(redirect);
+    }
     let about = about(visit, form).await?;
     values.set("request_id", visit.id.clone());
     match form.method {

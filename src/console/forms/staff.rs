@@ -122,6 +122,16 @@ pub fn variant(visit: &Visit, form: &'static Form) -> &'static Form {
     if form.name == SUSPEND.name && names_case(visit) { &CHANGE_CASE } else { form }
 }
 
+/// A saved link to the reinstatement may name no case. If only one is open, it leads to the form for that one.
+pub async fn redirect_to_only_case(visit: &Visit, form: &Form) -> Answer<Option<Response>> {
+    if form.name != REINSTATE.name || names_case(visit) {
+        return Ok(None);
+    }
+    let open = cases::open(visit, visit.params.get("player_id")).await?;
+    let only = open.first().filter(|case| open.len() == 1 && !case.case_id.is_empty());
+    Ok(only.map(|case| http::redirect(&visit.url_with("case_id", &case.case_id))))
+}
+
 /// Shows which case a form changes, and which others are open.
 pub async fn describe_case(visit: &Visit, form: &Form, about: &mut About) -> Answer<()> {
     let mut others = cases::open(visit, visit.params.get("player_id")).await?;

@@ -100,7 +100,8 @@ export async function* commands(room: Room): AsyncGenerator<[who: string, path: 
   yield ["bob", play, { ...bob, move: "sit-in" }];
   yield ["table-manager", "/do/close-table", { table_id }, "platform"];
   yield ["operator", "/do/suspend", { player_id: "bob", reason: "a chargeback" }, "platform"];
-  yield ["operator", "/do/reinstate", { player_id: "bob" }, "platform"];
+  const [{ caseId }] = (await room.api.listStaffRecords({ subject: "bob" })).openCases;
+  yield ["operator", "/do/reinstate", { player_id: "bob", case_id: caseId }, "platform"];
   yield ["operator", "/do/revoke-tokens", { name: "dan", reason: "a lost phone" }];
   yield ["operator", "/do/restore-tokens", { name: "dan" }];
   const cup = { table_id: await room.tournament("cup") };
