@@ -110,17 +110,19 @@ async fn transfers(visit: &Visit, names: &TableNames) -> Answer<Markup> {
         };
         [
             words::time(visit, transfer.time),
-            html! { span.nowrap { (kind) } },
+            html! { span.nowrap { (kind) } (words::by(transfer.actor.as_ref())) },
             html! { (names.link(visit, &transfer.table_id)) (words::text(&transfer.reference)) },
             words::gain(transfer.amount),
             amount(transfer.balance),
         ]
     };
+    let mut query = wallet(visit).to_vec();
+    query.extend(page.transfers.iter().any(|transfer| transfer.actor.is_some()).then_some(("actors", "1")));
     let headings = ["Time", "Kind", "Table or reference", "#Amount", "#Balance"];
     Ok(html! {
         (parts::list(headings, page.transfers.iter().map(row), "No transfers."))
         (links::pager(visit, "transfers", &page.next_page_token))
-        @if !page.transfers.is_empty() { (links::csv("transfers", &wallet(visit))) }
+        @if !page.transfers.is_empty() { (links::csv("transfers", &query)) }
     })
 }
 
