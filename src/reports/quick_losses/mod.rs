@@ -107,9 +107,7 @@ impl Finder {
         rows.extend(slice.seat_places()?.into_iter().zip(slice.seats()?.into_iter().map(Row::Seat)));
         rows.sort_by_key(|(place, _)| *place);
         let mut facts = Facts::default();
-        // A slice does not name the tables of its rows.
-        let table = TableId([0; 16]);
-        for ([at, _], row) in rows {
+        for (([at, _], table), row) in rows {
             match row {
                 Row::Hand(hand, bytes) => self.hand(Micros(at), table, hand, facts.read(bytes)?),
                 Row::Seat((player, change, chips)) => self.seat(Micros(at), table, player, change, chips),

@@ -67,9 +67,9 @@ impl Selection {
 
 /// Values with spaces between them.
 type Words = Option<String>;
-type Columns = (Vec<u8>, Words, Vec<u8>, Words, Words, Words, Words);
-/// The time of a row, and the index of its entry.
-type Place = [i64; 2];
+type Columns = (Vec<u8>, Words, Vec<u8>, Words, Vec<u8>, Words, Words, Words, Vec<u8>);
+/// The time of a row with the index of its entry, and its table.
+type Place = ([i64; 2], TableId);
 
 /// Hands and changes of seats, in no order. Each method returns them in the same one.
 pub struct Slice {
@@ -77,17 +77,20 @@ pub struct Slice {
     lengths: Words,
     hands: Vec<u8>,
     hand_places: Words,
+    hand_tables: Vec<u8>,
     players: Words,
     changes: Words,
     seat_places: Words,
+    seat_tables: Vec<u8>,
     /// Where the next slice begins. `None` after the last one.
     pub(crate) next: Option<i64>,
 }
 
 impl Slice {
     pub(in crate::store) fn new(mut rows: Vec<Columns>, next: Option<i64>) -> Result<Slice, StoreError> {
-        let (facts, lengths, hands, hand_places, players, changes, seat_places) = rows.pop().ok_or_else(damaged)?;
-        Ok(Slice { facts, lengths, hands, hand_places, players, changes, seat_places, next })
+        let (facts, lengths, hands, hand_places, hand_tables, players, changes, seat_places, seat_tables) =
+            rows.pop().ok_or_else(damaged)?;
+        Ok(Slice { facts, lengths, hands, hand_places, hand_tables, players, changes, seat_places, seat_tables, next })
     }
 
     /// The encoded facts of each hand.
@@ -99,7 +102,7 @@ impl Slice {
 
     /// Empty unless the selection has places.
     pub(crate) fn hand_places(&self) -> Result<Vec<(Place, HandId)>, StoreError> {
-        let places = pairs(self.hand_places.as_deref())?;
+        let places = places(self.hand_places.as_deref(), &self.hand_tables)?;
         if self.hands.len() != places.len() * size_of::<HandId>() {
             return Err(damaged());
         }
@@ -117,12 +120,20 @@ impl Slice {
 
     /// Empty unless the selection has places.
     pub(crate) fn seat_places(&self) -> Result<Vec<Place>, StoreError> {
-        pairs(self.seat_places.as_deref())
+        places(self.seat_places.as_deref(), &self.seat_tables)
     }
 }
 
 fn words(column: Option<&str>) -> std::str::SplitAsciiWhitespace<'_> {
     column.unwrap_or_default().split_ascii_whitespace()
+}
+
+fn places(column: Option<&str>, tables: &[u8]) -> Result<Vec<Place>, StoreError> {
+    let times = pairs(column)?;
+    if tables.len() != times.len() * size_of::<TableId>() {
+        return Err(damaged());
+    }
+    Ok(times.into_iter().zip(tables.as_chunks().0.iter().copied().map(TableId)).collect())
 }
 
 fn pairs(column: Option<&str>) -> Result<Vec<[i64; 2]>, StoreError> {

@@ -9,10 +9,15 @@ use support::scene::{Scene, view};
 use super::compare::{counted, time};
 use super::expected::micros;
 
-support::on_both!(a_dump_is_listed_in_each_period_in_which_it_meets_the_rule);
+support::on_both!(a_dump_is_listed_in_each_period_in_which_it_meets_the_rule, a_seat_at_another_table_hides_no_dump);
 
 /// Player 1 buys in for 800, and loses 14 hands to player 2. A large ante keeps the hands short.
 pub async fn dump(scene: &mut Scene) -> Vec<pb::Hand> {
+    sit_down(scene).await;
+    lose(scene).await
+}
+
+async fn sit_down(scene: &mut Scene) {
     let stakes = Some(pb::Stakes { small_bet: 8, ante: Some(7), bring_in: 4 });
     let usual = ask::settings(pb::RulesPreset::Pokerstars);
     scene.create(pb::TableSettings { stakes, display_name: "Main".into(), ..usual }).await;
@@ -21,6 +26,9 @@ pub async fn dump(scene: &mut Scene) -> Vec<pb::Hand> {
         let seat = pb::TakeSeatRequest { display_name: name.into(), ..ask::take_seat(number, 800) };
         scene.client.tables.take_seat(seat).await.expect("a seat");
     }
+}
+
+async fn lose(scene: &mut Scene) -> Vec<pb::Hand> {
     let mut hands = Vec::new();
     for _ in 0..14 {
         let mut hand = scene.deal().await;
@@ -35,6 +43,20 @@ pub async fn dump(scene: &mut Scene) -> Vec<pb::Hand> {
     }
     counted(&mut scene.client).await;
     hands
+}
+
+async fn a_seat_at_another_table_hides_no_dump(ground: &Ground) {
+    let mut scene = Scene::over(ground.store().await).await;
+    sit_down(&mut scene).await;
+    let other = ask::create(ask::OTHER, ask::settings(pb::RulesPreset::Pokerstars));
+    scene.client.tables.create_table(other).await.expect("a table");
+    scene.deposit(1, 1000).await;
+    let seat = pb::TakeSeatRequest { table_id: ask::OTHER.into(), ..ask::take_seat(1, 1000) };
+    scene.client.tables.take_seat(seat).await.expect("a seat");
+    lose(&mut scene).await;
+    let found = scene.client.reports.list_quick_losses(pb::ListQuickLossesRequest::default()).await.expect("a list");
+    let figures: Vec<_> = found.get_ref().losses.iter().map(|loss| (loss.chips_lost, loss.bought_in)).collect();
+    assert_eq!(figures, [(434, 800)]);
 }
 
 async fn a_dump_is_listed_in_each_period_in_which_it_meets_the_rule(ground: &Ground) {
