@@ -30,7 +30,6 @@ pub(crate) const REBUILD_REPORTS: &str = "Find out why, and then run `razz-deale
 const ATTEMPTS: usize = 5;
 /// How many differences are listed. The rest are counted.
 const LISTED: usize = 100;
-const ROWS_PER_READ: u32 = 4 * PAGE;
 
 /// Why the reports were not compared.
 enum Skipped {
@@ -114,14 +113,14 @@ impl Comparison<'_> {
     async fn read_sums(&mut self) -> Result<(), StoreError> {
         let mut after = SumId::FIRST;
         loop {
-            let (size, mut page) = self.reads.stored_sums(&after, ROWS_PER_READ).await?;
+            let (size, mut page) = self.reads.stored_sums(&after, PAGE).await?;
             if self.sizes.values().next_back() != Some(&size) {
                 self.sizes.insert(after, size);
             }
             for row in &page {
                 self.stored.add_sum(row);
             }
-            let is_full = page.len() == ROWS_PER_READ as usize;
+            let is_full = page.len() == PAGE as usize;
             let Some(last) = page.pop().filter(|_| is_full) else { return Ok(()) };
             after = last.id;
         }
@@ -132,7 +131,7 @@ impl Comparison<'_> {
         let mut tree = Frontier::default();
         while tree.size() < head.size {
             let Some(log) = self.audit.reads else { break };
-            let leaves = log.first_leaves(tree.size()..head.size, ROWS_PER_READ).await?;
+            let leaves = log.first_leaves(tree.size()..head.size, PAGE).await?;
             let leaves: Vec<Vec<u8>> = leaves.into_iter().map(|leaf| leaf.bytes).collect();
             if leaves.is_empty() {
                 break;
@@ -181,7 +180,7 @@ impl Comparison<'_> {
     }
 
     async fn read_hands(&mut self, size: u64) -> Result<(), StoreError> {
-        let mut page = self.reads.stored_hands(None, size, ROWS_PER_READ).await?;
+        let mut page = self.reads.stored_hands(None, size, PAGE).await?;
         while let Some(last) = page.last() {
             for stored in &page {
                 if !self.damaged.contains(&stored.index.cast_unsigned()) {
@@ -192,18 +191,18 @@ impl Comparison<'_> {
                     self.count_sums(row.stamp.index, batch);
                 }
             }
-            page = self.reads.stored_hands(Some(last), size, ROWS_PER_READ).await?;
+            page = self.reads.stored_hands(Some(last), size, PAGE).await?;
         }
         Ok(())
     }
 
     async fn read_seats(&mut self, size: u64) -> Result<(), StoreError> {
-        let mut page = self.reads.stored_seats(None, size, ROWS_PER_READ).await?;
+        let mut page = self.reads.stored_seats(None, size, PAGE).await?;
         while let Some(last) = page.last() {
             for row in page.iter().filter(|row| !self.damaged.contains(&row.index.cast_unsigned())) {
                 self.stored.add_seat(row);
             }
-            page = self.reads.stored_seats(Some(last), size, ROWS_PER_READ).await?;
+            page = self.reads.stored_seats(Some(last), size, PAGE).await?;
         }
         Ok(())
     }

@@ -42,6 +42,9 @@ async fn a_service_gives_the_same_output() {
     let serve = Serve::spawn(command(&serve));
     let address = serve.addr().to_string();
 
+    // The output says how much the reports count.
+    crate::reports::compare::counted(&mut serve.client().await).await;
+
     let cases: [(&[&str], &str); 4] = [
         (&[], "not checked: 2 decks: no --key-file was given\n"),
         (&["--json"], r#""hand_number":1"#),
