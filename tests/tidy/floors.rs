@@ -12,7 +12,8 @@ pub const FLOORS: &[(&str, &[&str])] = &[
     ("src/engine", &["values", "rules", "pots", "hand", "table view"]),
     ("src/grpc", &["methods", "net", "convert", "status", "access", "layers", "services", "server site", "echo"]),
     ("src/console", &[
-        "Access Console http steps verify", "assets guard visit", "html known", "layout", "forms pages", "routes",
+        "Access Console http steps verify", "assets guard visit", "html known", "cases layout", "forms pages",
+        "routes",
     ]),
     ("src/cli", &[
         "exit files named output signals bytes console_server", "args", "admin audit lab office play serve",

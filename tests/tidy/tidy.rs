@@ -17,7 +17,7 @@ const WALLS: &[(&str, &[&str])] = &[
     ("text", &[]),
     ("world", &[]),
     ("postgres_url", &[]),
-    ("trust", &[]),
+    ("trust", &["input"]),
     ("https", &["trust"]),
     ("config", &["input", "text", "postgres_url"]),
     ("telemetry", &["input", "text", "world", "trust"]),
@@ -51,7 +51,13 @@ const WALLS: &[(&str, &[&str])] = &[
             "reports",
         ],
     ),
-    ("audit", &["engine", "fairness", "ledger", "record", "replay", "store", "text", "evidence", "tlog"]),
+    (
+        "audit",
+        &[
+            "engine", "fairness", "ledger", "record", "replay", "store", "text", "evidence", "tlog", "history",
+            "reports",
+        ],
+    ),
     (
         "grpc",
         &[
