@@ -151,8 +151,13 @@ impl Detector {
         chips[side] > chips[1 - side] || bets(side) > bets(1 - side)
     }
 
-    fn suspicion(&self, test: Test, duels: &[Duel], comparison: &Comparison, chance: f64) -> Suspicion {
-        let Test { sign, side, floor } = test;
+    fn suspicion(
+        &self,
+        Test { sign, side, floor }: Test,
+        duels: &[Duel],
+        comparison: &Comparison,
+        chance: f64,
+    ) -> Suspicion {
         let &Comparison { hits, trials, usual, .. } = comparison;
         let ids = duels[0].pair().map(|number| &self.ids[number as usize]);
         let value = real(hits) / real(trials);
