@@ -41,6 +41,8 @@ pub use query::{
 };
 pub(crate) use query::{DeckOpening, ExportedHand, OpeningFilter, OpeningPage, RecordPage, ReportPage, ReportQuery};
 pub(crate) use state::Script;
+#[doc(hidden)]
+pub use state::TableCopy;
 pub use state::{CacheSize, Decks, ScriptedDecks, TablePlace};
 pub use turn::{Turn, TurnClock};
 #[doc(hidden)]
@@ -52,7 +54,7 @@ use crate::engine::Micros;
 use crate::evidence::Signer;
 use crate::fairness::SealingKeys;
 use crate::reports::Reports;
-use crate::store::Store;
+use crate::store::{Store, StoredHand, StoredTable};
 use crate::tlog::Log;
 use crate::world::World;
 
@@ -112,6 +114,18 @@ impl Dealer {
     pub fn with_log_keys(self, keys: Vec<Signer>) -> Dealer {
         let log = Arc::new(Log::new(Arc::clone(&self.state.store), keys));
         Dealer { reports: Reports::new(Arc::clone(&log)), log, ..self }
+    }
+
+    /// Shows `observer` each table that this dealer brings up to date without a full load. Only the first call counts.
+    #[doc(hidden)]
+    pub fn observe_catch_ups(&self, observer: impl Fn(TableCopy) + Send + Sync + 'static) {
+        self.state.catch_up_observer.get_or_init(|| Box::new(observer));
+    }
+
+    /// The table that a full load builds from these rows. `None` if they do not fit together.
+    #[doc(hidden)]
+    pub async fn table_from(&self, table: &StoredTable, hand: &StoredHand) -> Option<TableCopy> {
+        self.state.restore(table, hand).await.ok().flatten().map(TableCopy)
     }
 
     /// The signed log.

@@ -17,7 +17,7 @@ pub struct PlayedHand {
 }
 
 /// What must be known about the records of a hand to add the next one.
-#[derive(Clone, Debug)]
+#[derive(Clone, PartialEq, Eq, Debug)]
 pub struct HandLog {
     /// The hand.
     pub id: HandId,
@@ -88,11 +88,15 @@ impl PlayedHand {
     /// [`Wrong`] if the record does not open the hand.
     pub fn begin(id: HandId, first: &Sealed) -> Result<(PlayedHand, HandRecord), Wrong> {
         let record = read(id, first, Tip::default())?;
-        let start = record.start.ok_or_else(|| Wrong::new(first.seq, &"it does not open the hand"))?;
-        let log = HandLog::new(id);
-        let mut played = PlayedHand { start, hand: Hand::default(), log };
-        played.apply(first, &record)?;
-        Ok((played, record))
+        Ok((PlayedHand::open(id, first.tip(), &record)?, record))
+    }
+
+    /// As [`PlayedHand::begin`], for a caller who has computed the record's hash and decoded it.
+    pub(crate) fn open(id: HandId, tip: Tip, record: &HandRecord) -> Result<PlayedHand, Wrong> {
+        let start = record.start.ok_or_else(|| Wrong::new(tip.seq, &"it does not open the hand"))?;
+        let mut played = PlayedHand { start, hand: Hand::default(), log: HandLog::new(id) };
+        played.log.apply(&mut played.hand, tip, record)?;
+        Ok(played)
     }
 
     /// Adds the next record.
@@ -111,16 +115,8 @@ impl PlayedHand {
     ) -> Result<(HandRecord, T), Wrong> {
         let record = read(self.log.id, sealed, self.log.tip)?;
         let inspected = inspect(&self.hand, &record);
-        self.apply(sealed, &record)?;
+        self.log.apply(&mut self.hand, sealed.tip(), &record)?;
         Ok((record, inspected))
-    }
-
-    fn apply(&mut self, sealed: &Sealed, record: &HandRecord) -> Result<(), Wrong> {
-        for event in &record.events {
-            self.hand.apply(event).map_err(|why| Wrong::new(sealed.seq, &why))?;
-        }
-        self.log.add(sealed.tip(), &record.origin, &record.events);
-        Ok(())
     }
 }
 
@@ -129,6 +125,20 @@ impl HandLog {
     pub fn new(id: HandId) -> HandLog {
         let (began_at, at, opening) = Default::default();
         HandLog { id, tip: Tip::default(), acted: Seq(0), began_at, at, requests: Requests::default(), opening }
+    }
+
+    /// As [`PlayedHand::take`], for a hand that is kept apart from its log.
+    pub(crate) fn replay(&mut self, hand: &mut Hand, sealed: &Sealed) -> Result<(), Wrong> {
+        self.apply(hand, sealed.tip(), &read(self.id, sealed, self.tip)?)
+    }
+
+    /// Applies the next record to its hand. The caller has checked the hash chain up to `tip`.
+    pub(crate) fn apply(&mut self, hand: &mut Hand, tip: Tip, record: &HandRecord) -> Result<(), Wrong> {
+        for event in &record.events {
+            hand.apply(event).map_err(|why| Wrong::new(tip.seq, &why))?;
+        }
+        self.add(tip, &record.origin, &record.events);
+        Ok(())
     }
 
     /// Adds a record that this request has led to.

@@ -5,6 +5,7 @@
 
 mod audit_reads;
 mod batch;
+mod catch_up;
 mod commit;
 mod deck_keys;
 mod error;
@@ -41,6 +42,8 @@ use crate::ledger::{HandId, TableId};
 use crate::record::{Hash, Micros, Sealed, Seq, Tip};
 
 pub use audit_reads::{AuditReads, AuditedHand, Row, StoredRecord, StoredTransfer, StoredWallet, Stray, Total};
+#[doc(hidden)]
+pub use catch_up::{CatchUp, Progress};
 pub(crate) use commit::guests_column;
 pub use commit::{Act, Commit, Deal, End, NewTransfer, RequestKey, TableChange};
 pub(crate) use commit::{wake_after_ms, wake_in_play_ms};

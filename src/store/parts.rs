@@ -6,7 +6,7 @@ use super::reports::audit::ReportAudit;
 use super::staff::StaffStore;
 use super::tournaments::ClockStore;
 use super::webhooks::WebhookStore;
-use super::{LogAudit, WalletLists};
+use super::{CatchUp, LogAudit, WalletLists};
 
 /// One small trait for each kind of stored thing, besides the records and the signed log. A new kind gets a field here,
 /// and no method in `Store`: then a wrapper of a store cannot lose it.
@@ -27,6 +27,8 @@ pub struct Parts<'a> {
     pub staff: Option<&'a dyn StaffStore>,
     /// The clocks of tournaments.
     pub clocks: Option<&'a dyn ClockStore>,
+    /// The newest records of an open hand. Without it, a dealer loads a stale table completely.
+    pub catch_up: Option<&'a dyn CatchUp>,
     /// The monthly partitions. Only Postgres has them.
     pub(crate) months: Option<&'a dyn Months>,
 }
@@ -44,6 +46,7 @@ impl<'a> Parts<'a> {
             wallet_lists: Some(store),
             staff: Some(store),
             clocks: Some(store),
+            catch_up: None,
             months: None,
         }
     }

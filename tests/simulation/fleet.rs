@@ -12,6 +12,7 @@ use razz_dealer::tlog::LogError;
 use razz_dealer::world::World;
 use tokio::sync::{Notify, oneshot};
 
+use crate::catch_up::Checker;
 use crate::log::KEY;
 use crate::memory::MemoryStore;
 use crate::scheduler::{Connected, Scheduler};
@@ -23,6 +24,7 @@ pub const STEP: Duration = Duration::from_micros(150);
 pub struct Fleet {
     pub store: Arc<MemoryStore>,
     pub scheduler: Arc<Scheduler>,
+    pub checker: Arc<Checker>,
     dealers: Vec<Slot>,
     seed: u64,
 }
@@ -53,7 +55,8 @@ impl Fleet {
     pub fn new(seed: u64, count: u64) -> Fleet {
         let store = Arc::new(MemoryStore::default());
         store.data().clock = 1_750_000_000_000_000;
-        let mut fleet = Fleet { store, scheduler: Arc::new(Scheduler::new(seed)), dealers: Vec::new(), seed };
+        let (scheduler, checker) = (Arc::new(Scheduler::new(seed)), Arc::default());
+        let mut fleet = Fleet { store, scheduler, checker, dealers: Vec::new(), seed };
         for number in 0..count {
             let dealer = Mutex::new(fleet.start(number));
             fleet.dealers.push(Slot { dealer, calls: Mutex::default(), tick: Notify::new(), log_tick: Notify::new() });
@@ -63,11 +66,14 @@ impl Fleet {
 
     /// A new dealer, with nothing in memory.
     fn start(&self, number: u64) -> Arc<Dealer> {
-        let connected = Connected { store: Arc::clone(&self.store), scheduler: Arc::clone(&self.scheduler) };
+        let (store, scheduler) = (Arc::clone(&self.store), Arc::clone(&self.scheduler));
+        let connected = Connected { store, scheduler, checker: Arc::clone(&self.checker) };
         // The random numbers of a dealer follow from the seed, and are never those of an earlier one.
         let world = World::scripted(0, 1, Dice::new(self.seed, 100 + number).below(u64::MAX));
         let dealer = Dealer::new(Arc::new(connected), world, SealingKey::new([1; 32]), Decks::OsEntropy);
-        Arc::new(dealer.with_log_keys(vec![KEY.clone()]))
+        let dealer = Arc::new(dealer.with_log_keys(vec![KEY.clone()]));
+        self.checker.observe(&dealer);
+        dealer
     }
 
     /// Kills a dealer and starts it again. Whoever waits for its answer gets none.

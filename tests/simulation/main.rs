@@ -3,12 +3,13 @@
 //! jumps, a request is repeated. After each step, the chips of each currency add up (promise 2). Each acknowledged
 //! request is carried out exactly once. At the end, an audit finds nothing wrong, the signed log is whole (promise 5),
 //! each hand is proved, and the tournament table has kept R42 to R45. At some tables the players cut (R46).
-//! The runs in `staff` add suspensions, pauses and outages of a tournament.
+//! The runs in `staff` add suspensions, pauses and outages of a tournament, and those in `catch_up` lose records.
 //!
 //! `RAZZ_SIMULATION_SEED` is the first seed. `RAZZ_SIMULATION_ACTIONS` says how many records the dealers make in all
 //! runs together: with 1, there is one run.
 
 mod caller;
+mod catch_up;
 mod clock;
 mod fleet;
 mod forged;
@@ -129,6 +130,7 @@ fn simulate(seed: u64, start: &dyn Fn(&Rc<Fleet>, &mut Callers)) -> (u64, Hash, 
         // The clock may jump between a decision and its commit.
         let findings: Vec<_> = findings.iter().filter(|finding| !finding.contains("its time is")).collect();
         assert!(findings.is_empty(), "{findings:#?}");
+        assert!(fleet.checker.compared.load(Ordering::Relaxed) > 0, "no table was caught up");
         verify_hands(&fleet);
         let hash = fingerprint(&fleet);
         (fleet.store.data().records, hash, met)

@@ -18,6 +18,7 @@ use razz_dealer::store::{
 };
 use tokio::sync::oneshot;
 
+use crate::catch_up::Checker;
 use crate::memory::MemoryStore;
 
 /// What happens to a call of the store.
@@ -81,6 +82,7 @@ impl Scheduler {
 pub struct Connected {
     pub store: Arc<MemoryStore>,
     pub scheduler: Arc<Scheduler>,
+    pub checker: Arc<Checker>,
 }
 
 impl Connected {
@@ -229,6 +231,7 @@ impl Store for Connected {
         let mut parts = self.store.parts();
         parts.staff = Some(self);
         parts.clocks = Some(self);
+        parts.catch_up = Some(self);
         parts
     }
 

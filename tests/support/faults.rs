@@ -11,10 +11,10 @@ use razz_dealer::engine::PlayerId;
 use razz_dealer::ledger::{HandId, TableId};
 use razz_dealer::record::{Micros, Sealed, Seq};
 use razz_dealer::store::{
-    AuditReads, AuditedHand, Commit, DeckKeys, Epoch, HandEnd, HandLists, HandQuery, InPlay, ListedTable, LobbyFilter,
-    LogStore, OpenHand, Parts, Position, RecordsOf, RequestKey, Row, SealedDeck, SeenTable, Store, StoreError,
-    StoredDeck, StoredHand, StoredRecord, StoredTable, StoredTransfer, StoredWallet, Stray, Total, TransferQuery,
-    WalletLists,
+    AuditReads, AuditedHand, CatchUp, Commit, DeckKeys, Epoch, HandEnd, HandLists, HandQuery, InPlay, ListedTable,
+    LobbyFilter, LogStore, OpenHand, Parts, Position, Progress, RecordsOf, RequestKey, Row, SealedDeck, SeenTable,
+    Store, StoreError, StoredDeck, StoredHand, StoredRecord, StoredTable, StoredTransfer, StoredWallet, Stray, Total,
+    TransferQuery, WalletLists,
 };
 use razz_dealer::world::World;
 use tokio::sync::Notify;
@@ -49,6 +49,8 @@ pub struct Faulty {
     pub positions: AtomicU64,
     /// How often a hand was read.
     pub hands: AtomicU64,
+    /// How often the records of several hands were read by their ids.
+    pub hand_lists: AtomicU64,
     /// How many changes to tables were sent to the store.
     pub changes: AtomicU64,
     /// How many ends of hands were sent to the store.
@@ -71,6 +73,7 @@ impl Faulty {
             unreadable: AtomicBool::new(false),
             positions: AtomicU64::new(0),
             hands: AtomicU64::new(0),
+            hand_lists: AtomicU64::new(0),
             changes: AtomicU64::new(0),
             ends: AtomicU64::new(0),
             ahead: AtomicI64::new(0),
@@ -106,6 +109,15 @@ impl Faulty {
     /// Waits until the fault has happened.
     pub async fn dies(&self) {
         self.struck.notified().in_time("the fault").await;
+    }
+}
+
+#[async_trait]
+impl CatchUp for Faulty {
+    async fn progress(&self, table: TableId, hand: HandId, seen: Seq) -> Result<Option<Progress>, StoreError> {
+        self.positions.fetch_add(1, Ordering::Relaxed);
+        self.readable()?;
+        self.store.parts().catch_up.expect("a store that can catch up").progress(table, hand, seen).await
     }
 }
 
@@ -271,7 +283,9 @@ impl Store for Faulty {
     }
 
     fn parts(&self) -> Parts<'_> {
-        self.store.parts()
+        let mut parts = self.store.parts();
+        parts.catch_up = parts.catch_up.and(Some(self));
+        parts
     }
 
     fn wallet_lists(&self) -> Option<&dyn WalletLists> {
@@ -348,6 +362,7 @@ impl HandLists for Faulty {
     }
 
     async fn records_of(&self, hands: &[HandId]) -> Result<Vec<RecordsOf>, StoreError> {
+        self.hand_lists.fetch_add(1, Ordering::Relaxed);
         self.store.records_of(hands).await
     }
 }

@@ -11,7 +11,7 @@ use crate::dealer::limits::lock;
 use crate::engine::{Hand, Table};
 use crate::ledger::{HandId, TableId};
 use crate::record::{Micros, Sealed};
-use crate::replay::{PlayedHand, PlayedTable};
+use crate::replay::{HandLog, PlayedHand, PlayedTable};
 use crate::store::{LatestHand, StoredHand, StoredTable, months};
 use crate::telemetry;
 
@@ -61,15 +61,21 @@ impl State {
         Ok(is_latest.then_some(cached))
     }
 
-    /// Compares the snapshot with the store, and loads the table if another process has changed it. After a failover
+    /// Compares the snapshot with the store, and renews it if another process has changed the table. After a failover
     /// the store may also be behind the snapshot: then what was in memory never happened.
     async fn check(&self, table: TableId, slot: &Slot) -> Result<Arc<CachedTable>, DealerError> {
+        let generation = slot.generation();
         let Some(cached) = slot.latest() else { return self.load_into(table, slot).await };
-        let position = self.store.position(table, cached.stored.map(|latest| latest.id)).await?;
-        if position == Some(cached.position()) {
+        let progress = self.progress(&cached).await?;
+        if progress.as_ref().is_some_and(|progress| progress.position == cached.position()) {
             return Ok(cached);
         }
+        let caught_up = progress.and_then(|progress| self.catch_up(&cached, &progress));
+        // The new snapshot may not get into the slot. Readers who share this check must not find the stale one there.
         slot.discard(&cached);
+        if let Some(caught_up) = caught_up {
+            return Ok(self.publish(caught_up, slot, generation));
+        }
         let loaded = self.load_into(table, slot).await?;
         // Another dealer has played on in the same hand. Its deck is the same.
         if let (Some(old), Some(new)) = (&cached.latest, &loaded.latest)
@@ -88,10 +94,15 @@ impl State {
         if matches!(loaded, Err(DealerError::TableUnknown(_))) {
             self.cache.forget(table);
         }
-        let cached = Arc::new(loaded?);
+        Ok(self.publish(loaded?, slot, generation))
+    }
+
+    /// Caches a table. `generation` is that of the slot before the store was read.
+    fn publish(&self, table: CachedTable, slot: &Slot, generation: u64) -> Arc<CachedTable> {
+        let cached = Arc::new(table);
         slot.publish_loaded(Arc::clone(&cached), generation);
         self.cache.weigh(&cached);
-        Ok(cached)
+        cached
     }
 
     async fn load_table(&self, table: TableId) -> Result<CachedTable, DealerError> {
@@ -116,7 +127,7 @@ impl State {
     }
 
     /// Builds a table from its rows. `None` if its hand ended between the two reads.
-    async fn restore(&self, stored: &StoredTable, hand: &StoredHand) -> Result<Option<CachedTable>, DealerError> {
+    pub async fn restore(&self, stored: &StoredTable, hand: &StoredHand) -> Result<Option<CachedTable>, DealerError> {
         let table = stored.id;
         let damaged = |why: &str| DealerError::Corrupt(format!("table {table}: {why}"));
         let record = PlayedTable::read(table, &stored.record, stored.previous);
@@ -181,10 +192,14 @@ impl State {
 
     /// The same for a hand that is replayed already.
     pub fn loaded_hand(&self, played: PlayedHand, idle: Duration) -> LoadedHand {
+        let cached = CachedHand { moved_at: self.moved_at(&played.log, idle), log: played.log, deck: OnceLock::new() };
+        LoadedHand { table: played.start.table, hand: played.hand, cached }
+    }
+
+    /// When a hand last moved by the clock of this dealer, if its last record was stored `idle` ago.
+    pub(super) fn moved_at(&self, log: &HandLog, idle: Duration) -> Micros {
         let stored_at = Micros(self.now().0.saturating_sub(i64::try_from(idle.as_micros()).unwrap_or(i64::MAX)));
         // No timer may fire early by the times in the records, even if the clock jumped before the commit.
-        let moved_at = stored_at.max(played.log.at);
-        let cached = CachedHand { log: played.log, moved_at, deck: OnceLock::new() };
-        LoadedHand { table: played.start.table, hand: played.hand, cached }
+        stored_at.max(log.at)
     }
 }

@@ -3,6 +3,7 @@
 
 mod backlog;
 mod cache;
+mod catch_up;
 mod clocks;
 mod cursor;
 mod decks;
@@ -18,11 +19,12 @@ mod time;
 mod timers;
 mod upgrade;
 
-use std::sync::Arc;
+use std::sync::{Arc, OnceLock};
 
 pub(super) use backlog::{Hidden, MAX_DELAY_MS, time_left};
 pub use cache::CacheSize;
 pub(super) use cache::Slot;
+pub use catch_up::TableCopy;
 pub use cursor::TablePlace;
 pub(super) use decks::NextDeck;
 pub use decks::{Decks, ScriptedDecks};
@@ -52,6 +54,8 @@ pub(super) struct State {
     pub permits: Permits,
     /// `None` except in a sandbox.
     pub scripts: Option<Scripts>,
+    /// Only the simulation sets it.
+    pub catch_up_observer: OnceLock<catch_up::CatchUpObserver>,
     decks: Decks,
     readings: time::Readings,
     upgrade: upgrade::Upgrade,
@@ -69,6 +73,7 @@ impl State {
             outages: Outages::default(),
             permits: Permits::new(limits),
             scripts: None,
+            catch_up_observer: OnceLock::new(),
             decks,
             readings: time::Readings::default(),
             upgrade: upgrade::Upgrade::default(),

@@ -15,7 +15,7 @@ use crate::store::{Epoch, LatestHand, Position};
 const CUT_BYTES: usize = 1500;
 
 /// A table with its latest hand.
-#[derive(Clone, Debug)]
+#[derive(Clone, PartialEq, Debug)]
 pub(crate) struct CachedTable {
     pub id: TableId,
     pub table: Table,
@@ -43,6 +43,13 @@ pub(crate) struct CachedHand {
     pub moved_at: Micros,
     /// The deck, once somebody needed it.
     pub deck: OnceLock<SaltedDeck>,
+}
+
+/// The deck does not count: it follows from the hand, and is loaded when it is first needed.
+impl PartialEq for CachedHand {
+    fn eq(&self, CachedHand { log, moved_at, deck: _ }: &CachedHand) -> bool {
+        (&self.log, self.moved_at) == (log, *moved_at)
+    }
 }
 
 impl CachedHand {

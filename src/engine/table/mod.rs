@@ -42,7 +42,7 @@ impl TableChips {
 }
 
 /// A table with its chips and its latest hand.
-#[derive(Clone, Debug)]
+#[derive(Clone, PartialEq, Eq, Debug)]
 pub struct Table {
     state: TableState,
     chips: TableChips,

@@ -20,9 +20,10 @@ use crate::store::hand_lists::by_hand;
 use crate::store::hand_search;
 use crate::store::months::Months;
 use crate::store::{
-    AuditReads, AuditedHand, Commit, Epoch, HandEnd, HandLists, HandQuery, InPlay, ListedTable, LobbyFilter, LogStore,
-    OpenHand, Parts, Position, RecordsOf, RequestKey, Row, SealedDeck, SeenTable, Store, StoreError, StoredHand,
-    StoredRecord, StoredTable, StoredTransfer, StoredWallet, Stray, Total, TransferQuery, WalletLists, Writable,
+    AuditReads, AuditedHand, CatchUp, Commit, Epoch, HandEnd, HandLists, HandQuery, InPlay, ListedTable, LobbyFilter,
+    LogStore, OpenHand, Parts, Position, Progress, RecordsOf, RequestKey, Row, SealedDeck, SeenTable, Store,
+    StoreError, StoredHand, StoredRecord, StoredTable, StoredTransfer, StoredWallet, Stray, Total, TransferQuery,
+    WalletLists, Writable,
 };
 
 /// How many months have partitions ahead of time.
@@ -164,7 +165,7 @@ impl Store for PostgresStore {
     }
 
     fn parts(&self) -> Parts<'_> {
-        Parts { months: Some(self), ..Parts::all(self) }
+        Parts { catch_up: Some(self), months: Some(self), ..Parts::all(self) }
     }
 
     fn wallet_lists(&self) -> Option<&dyn WalletLists> {
@@ -187,6 +188,13 @@ impl Store for PostgresStore {
         self.tasks.iter().for_each(AbortHandle::abort);
         self.writers.close().await;
         self.pool.close().await;
+    }
+}
+
+#[async_trait]
+impl CatchUp for PostgresStore {
+    async fn progress(&self, table: TableId, hand: HandId, seen: Seq) -> Result<Option<Progress>, StoreError> {
+        state::progress_of(self.read_month(Some(hand), || state::progress(table, hand, seen)).await?)
     }
 }
 

@@ -114,4 +114,6 @@ async fn an_old_hand_does_not_wait_for_its_locked_month() {
     let errors =
         [store.hand(old).await.err(), store.deck(old).await.err(), store.position(table, Some(old)).await.err()];
     assert_eq!(errors, [const { Some(StoreError::Busy) }; 3]);
+    let catch_up = store.parts().catch_up.expect("Postgres is shared");
+    assert_eq!(catch_up.progress(table, old, razz_dealer::ledger::Seq(1)).await, Err(StoreError::Busy));
 }

@@ -2,6 +2,7 @@
 //! each request is carried out exactly once.
 
 pub mod cuts;
+mod losses;
 
 use std::rc::Rc;
 

@@ -96,6 +96,8 @@ pub struct Data {
     pub delayed: Option<Arc<Notify>>,
     /// The requests that led to records of hands. Each is there once.
     pub requests: BTreeSet<(HandId, String, String)>,
+    /// All commits with their times. Only runs with [`Data::fail_over`] keep them.
+    pub journal: Option<Vec<(i64, Commit)>>,
 }
 
 type Done = Result<(), StoreError>;
@@ -127,10 +129,24 @@ impl Data {
             self.staff.add_pending(player);
         }
         self.records += commit.records().len() as u64;
+        if let Some(journal) = &mut self.journal {
+            journal.push((self.clock, commit.clone()));
+        }
         if !self.skips_totals && !matches!(commit, Commit::Act(_)) {
             self.check_totals(commit);
         }
         Ok(())
+    }
+
+    /// A standby takes over that lacks the last commits.
+    pub fn fail_over(&mut self, lost: usize) {
+        let (journal, epoch) = (self.journal.take().expect("a journal"), Epoch(self.epoch.0 + 1));
+        let mut standby = Data { epoch, journal: Some(Vec::new()), ..Data::default() };
+        for (clock, commit) in &journal[..journal.len() - lost] {
+            standby.clock = *clock;
+            standby.commit(epoch, commit).expect("it was committed before");
+        }
+        *self = Data { clock: self.clock, ..standby };
     }
 
     /// Promise 2: the chips of each currency add up. This reads all tables and wallets.

@@ -16,8 +16,9 @@ use razz_dealer::engine::PlayerId;
 use razz_dealer::ledger::{HandId, TableId};
 use razz_dealer::record::{Micros, Sealed, Seq, Tip};
 use razz_dealer::store::{
-    Commit, Epoch, InPlay, ListedTable, LobbyFilter, LogStore, OpenHand, Position, RequestKey, Row, SealedDeck, Store,
-    StoreError, StoredHand, StoredTable, StoredTransfer, StoredWallet, TransferQuery,
+    CatchUp, Commit, Epoch, InPlay, ListedTable, LobbyFilter, LogStore, OpenHand, Parts, Position, Progress,
+    RequestKey, Row, SealedDeck, Store, StoreError, StoredHand, StoredTable, StoredTransfer, StoredWallet,
+    TransferQuery,
 };
 
 pub use audited_log::AuditedLog;
@@ -70,6 +71,20 @@ fn page<T>(rows: impl Iterator<Item = T>, limit: u32) -> Vec<T> {
 }
 
 #[async_trait]
+impl CatchUp for MemoryStore {
+    async fn progress(&self, table: TableId, hand: HandId, seen: Seq) -> Result<Option<Progress>, StoreError> {
+        let Some(position) = self.position(table, Some(hand)).await? else { return Ok(None) };
+        let mut data = self.data();
+        let added = data.hands.get(&hand).map_or_else(StoredHand::default, |hand| {
+            let records = hand.records.iter().map(|stored| &stored.record).filter(|record| record.seq > seen);
+            StoredHand { records: records.cloned().collect(), idle: idle(&data, hand) }
+        });
+        data.read += added.records.len() as u64;
+        Ok(Some(Progress { position, added }))
+    }
+}
+
+#[async_trait]
 impl Store for MemoryStore {
     fn is_shared(&self) -> bool {
         true
@@ -77,6 +92,13 @@ impl Store for MemoryStore {
 
     fn log(&self) -> Option<&dyn LogStore> {
         self.data().audited_log.is_written().then_some(self)
+    }
+
+    fn parts(&self) -> Parts<'_> {
+        let mut parts = Parts::default();
+        parts.log_audit = self.log().and_then(LogStore::audit);
+        parts.catch_up = Some(self);
+        parts
     }
 
     fn now(&self) -> Option<Micros> {

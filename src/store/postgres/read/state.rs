@@ -10,7 +10,9 @@ use crate::ledger::{HandId, Seq, TableId};
 use crate::record::{Hash, Sealed, Tip};
 use crate::store::postgres::link::pool::Rows;
 use crate::store::postgres::values::{RecordRow, chips, from_i32, hash, player, tip, to_i32, uuid};
-use crate::store::{Epoch, LatestHand, OpenHand, Position, Row, SeenTable, StoreError, StoredTable};
+use crate::store::{
+    Epoch, LatestHand, OpenHand, Position, Progress, Row, SeenTable, StoreError, StoredHand, StoredTable,
+};
 
 row! {
     /// The columns of `sql/table.sql`.
@@ -96,6 +98,28 @@ pub(crate) fn position_of(row: PositionRow) -> Result<Position, StoreError> {
         latest: hand.map(|id| LatestHand { id: HandId(id.into_bytes()), is_open: hand_open }),
         hand: hand_seq.zip(hand_hash).map_or(Ok(Tip::default()), |(seq, hash)| tip(seq, hash))?,
     })
+}
+
+/// The columns of a [`PositionRow`] for one record, then its bytes if it is new, and its age in microseconds.
+pub(crate) type ProgressRow =
+    (i64, i32, Vec<u8>, Option<Uuid>, bool, Option<i32>, Option<Vec<u8>>, Option<Vec<u8>>, i64);
+
+pub(crate) fn progress(table: TableId, hand: HandId, seen: Seq) -> Rows<ProgressRow> {
+    sqlx::query_as(include_str!("sql/progress.sql")).bind(uuid(table.0)).bind(uuid(hand.0)).bind(to_i32(seen.0))
+}
+
+pub(crate) fn progress_of(mut rows: Vec<ProgressRow>) -> Result<Option<Progress>, StoreError> {
+    rows.sort_unstable_by_key(|(.., hand_seq, _, _, _)| *hand_seq);
+    let (mut last, mut added) = (None, StoredHand::default());
+    for (epoch, seq, hash, hand, hand_open, hand_seq, hand_hash, bytes, age) in rows {
+        let position = position_of((epoch, seq, hash, hand, hand_open, hand_seq, hand_hash))?;
+        if let Some(bytes) = bytes {
+            added.records.push(Sealed { seq: position.hand.seq, hash: position.hand.hash, bytes });
+            added.idle = duration(age);
+        }
+        last = Some(position);
+    }
+    Ok(last.map(|position| Progress { position, added }))
 }
 
 pub(crate) fn moved(seen: &[SeenTable]) -> Rows<(Uuid,)> {

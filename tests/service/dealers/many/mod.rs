@@ -2,6 +2,7 @@
 
 mod absent;
 mod behind;
+mod catch_up;
 mod clock;
 mod copies;
 mod gone;

@@ -1,0 +1,53 @@
+//! Brings a cached table up to date with only the records that other dealers have added to its open hand.
+
+use super::State;
+use super::table::{CachedHand, CachedTable};
+use crate::engine::Table;
+use crate::store::{Position, Progress, StoreError, StoredHand};
+
+/// A table as a dealer holds it in memory. The simulation compares these.
+#[derive(PartialEq, Debug)]
+pub struct TableCopy(pub(in crate::dealer) CachedTable);
+
+/// Sees each table that was caught up.
+pub(crate) type CatchUpObserver = Box<dyn Fn(TableCopy) + Send + Sync>;
+
+impl State {
+    /// What the store has beyond this snapshot. Records come only for an open hand, from a store that can read them.
+    pub(super) async fn progress(&self, cached: &CachedTable) -> Result<Option<Progress>, StoreError> {
+        let open = cached.latest().filter(|latest| latest.is_open());
+        if let Some((reads, hand)) = self.store.parts().catch_up.zip(open) {
+            return reads.progress(cached.id, hand.log.id, hand.log.tip.seq).await;
+        }
+        let position = self.store.position(cached.id, cached.stored.map(|latest| latest.id)).await?;
+        Ok(position.map(|position| Progress { position, added: StoredHand::default() }))
+    }
+
+    /// The table as a full load would give it. `None` if more has changed than the play in its open hand, or if a
+    /// record does not follow. A full load then finds the new state, or reports the damage.
+    pub(super) fn catch_up(&self, cached: &CachedTable, progress: &Progress) -> Option<CachedTable> {
+        // While the table's last record and its open hand are the same, so are its seats and its chips. That holds only
+        // within one epoch, because a failover can lose records.
+        if progress.position != (Position { hand: progress.position.hand, ..cached.position() }) {
+            return None;
+        }
+        let (table, latest) = (&cached.table, cached.latest.as_ref()?);
+        let (mut hand, mut log) = (table.hand().clone(), latest.log.clone());
+        for sealed in &progress.added.records {
+            log.replay(&mut hand, sealed).ok()?;
+        }
+        if log.tip != progress.position.hand || !hand.is_open() {
+            return None;
+        }
+        let moved_at = self.moved_at(&log, progress.added.idle);
+        let caught_up = CachedTable {
+            table: Table::restore(table.state().clone(), *table.chips(), table.next_number() - 1, hand),
+            latest: Some(CachedHand { log, moved_at, deck: latest.deck.clone() }),
+            ..*cached
+        };
+        if let Some(observer) = self.catch_up_observer.get() {
+            observer(TableCopy(caught_up.clone()));
+        }
+        Some(caught_up)
+    }
+}

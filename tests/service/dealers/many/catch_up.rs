@@ -1,0 +1,47 @@
+//! A dealer reads only the new records of an open hand. The simulation compares the result with a full load.
+
+use std::sync::Arc;
+use std::sync::atomic::Ordering;
+
+use razz_dealer::dealer::{DealerError, Decks, HandAnswer};
+use razz_dealer::engine::{Action, TableCommand, Viewer};
+use support::faults::{Fault, Faulty};
+use support::house::{Ground, House, TABLE, act, key, player, settings};
+
+/// Makes the cheapest bet, call or check, so that the hand goes on.
+async fn stay_in(house: &House, hand: &HandAnswer) -> HandAnswer {
+    let legal = &hand.view.legal;
+    let offer = legal.offers().find(|offer| offer.action != Action::Fold).expect("an action");
+    house.play(act(hand, legal.seat.expect("a turn"), offer.action)).await.expect("a legal action")
+}
+
+#[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs Postgres: tests/run"]
+async fn only_a_change_of_the_table_or_damage_causes_a_full_load() {
+    let ground = Ground::server().await;
+    let first = House::seated(&ground, settings(), 6).await;
+    let store = Arc::new(Faulty::new(ground.store().await, Fault::Waits, 0));
+    let second = House::with(store.clone(), key(1), Decks::OsEntropy);
+    let loads = || store.hands.load(Ordering::Relaxed);
+
+    let mut hand = first.deal().await;
+    for house in [&second, &first, &second, &first, &first, &first, &second, &first] {
+        hand = stay_in(house, &hand).await;
+    }
+    assert_eq!(second.table().await.hand.expect("a hand").view, hand.view);
+    assert_eq!(loads(), 1, "only its first call loads the hand");
+
+    hand = stay_in(&first, &hand).await;
+    let changed = first.change(TableCommand::SetSittingOut { player: player(1), sitting_out: true }).await;
+    changed.expect("sits out");
+    assert_eq!((second.table().await.tip, loads()), (first.table().await.tip, 2));
+
+    let last = stay_in(&first, &hand).await.tip.seq.0;
+    ground.damage(&format!("UPDATE hand_records SET bytes = hash WHERE seq = {last}")).await;
+    let refusal = second.dealer.table(TABLE, &Viewer::Public).await.expect_err("a damaged record");
+    assert!(matches!(&refusal, DealerError::Corrupt(why) if why.contains("its hash does not match")), "{refusal:?}");
+
+    // The store is now behind the first dealer, although its epoch is the same.
+    ground.damage(&format!("DELETE FROM hand_records WHERE seq = {last}")).await;
+    assert_eq!(first.table().await.hand.expect("a hand").tip, hand.tip);
+}

@@ -1,0 +1,105 @@
+//! In every run, each table that a dealer catches up is compared with a full load of the same moment.
+//! The runs of this file add failovers that lose acknowledged records, which the callers of the others do not allow.
+
+use std::rc::Rc;
+use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
+use std::sync::{Arc, Mutex};
+
+use async_trait::async_trait;
+use futures_util::FutureExt;
+use razz_dealer::dealer::Dealer;
+use razz_dealer::lab::players::Dice;
+use razz_dealer::ledger::{HandId, Seq, TableId};
+use razz_dealer::store::{CatchUp, Progress, Store, StoreError, StoredHand, StoredTable};
+use tokio::task::{JoinSet, LocalSet};
+
+use crate::caller::Caller;
+use crate::fleet::{Fleet, STEP};
+use crate::scheduler::Connected;
+use crate::tables::TABLES;
+
+/// Compares the caught-up tables of all dealers of a run.
+#[derive(Default)]
+pub struct Checker {
+    /// What a full load would have read instead of the last read that was answered.
+    rows: Mutex<Option<(StoredTable, StoredHand)>>,
+    pub compared: AtomicU64,
+    /// A planted mistake: new records come without their age.
+    forgets_age: AtomicBool,
+}
+
+impl Checker {
+    pub fn observe(self: &Arc<Checker>, dealer: &Arc<Dealer>) {
+        let (checker, weak) = (Arc::clone(self), Arc::downgrade(dealer));
+        dealer.observe_catch_ups(move |caught_up| {
+            let (table, hand) = checker.rows.lock().expect("no panic").take().expect("a read before each catch-up");
+            let loaded = weak.upgrade().expect("a running dealer").table_from(&table, &hand).now_or_never().flatten();
+            assert_eq!(Some(caught_up), loaded, "a caught-up table differs from a loaded one");
+            checker.compared.fetch_add(1, Ordering::Relaxed);
+        });
+    }
+}
+
+#[async_trait]
+impl CatchUp for Connected {
+    async fn progress(&self, table: TableId, hand: HandId, seen: Seq) -> Result<Option<Progress>, StoreError> {
+        let read = async {
+            let stored = self.store.table(table).await?;
+            let latest = stored.as_ref().and_then(|stored| stored.latest).map_or(hand, |latest| latest.id);
+            Ok((self.store.progress(table, hand, seen).await?, stored.zip(Some(self.store.hand(latest).await?))))
+        };
+        let (mut progress, rows) = self.read(read).await?;
+        *self.checker.rows.lock().expect("no panic") = rows;
+        if let Some(progress) = progress.as_mut().filter(|_| self.checker.forgets_age.load(Ordering::Relaxed)) {
+            progress.added.idle = std::time::Duration::ZERO;
+        }
+        Ok(progress)
+    }
+}
+
+/// Three dealers play at the cash tables. Returns how many tables they caught up, and how many commits were lost.
+fn run(seed: u64, forgets_age: bool) -> (u64, usize) {
+    let runtime =
+        tokio::runtime::Builder::new_current_thread().enable_time().start_paused(true).build().expect("a runtime");
+    LocalSet::new().block_on(&runtime, async {
+        let (fleet, mut dice) = (Rc::new(Fleet::new(seed, 3)), Dice::new(seed, 0));
+        fleet.checker.forgets_age.store(forgets_age, Ordering::Relaxed);
+        fleet.store.data().journal = Some(Vec::new());
+        let mut callers = JoinSet::new();
+        for (table, kind) in (1..).zip(&TABLES[..3]) {
+            let mut caller = Caller::new(&fleet, seed, table, *kind);
+            callers.spawn_local(async move { caller.play_through_losses(400).await });
+        }
+        let mut lost = 0;
+        while !callers.is_empty() {
+            tokio::time::advance(STEP).await;
+            while let Some(ended) = callers.try_join_next() {
+                ended.unwrap_or_else(|error| std::panic::resume_unwind(error.into_panic()));
+            }
+            fleet.scheduler.step();
+            let mut data = fleet.store.data();
+            data.clock += 150;
+            // By then, all tables exist.
+            if data.records > 100 && dice.below(150) == 0 {
+                let commits = usize::try_from(dice.below(8)).expect("few");
+                data.fail_over(commits);
+                lost += commits;
+            }
+        }
+        (fleet.checker.compared.load(Ordering::Relaxed), lost)
+    })
+}
+
+#[test]
+fn a_caught_up_table_equals_a_loaded_one_although_failovers_lose_records() {
+    for seed in 1..=support::sample::size("RAZZ_SIMULATION_FAILOVER_RUNS", 1, 5) {
+        let (compared, lost) = run(seed, false);
+        assert!(compared > 100 && lost > 20, "seed {seed} has only {compared} catch-ups and {lost} lost commits");
+    }
+}
+
+#[test]
+#[should_panic = "a caught-up table differs from a loaded one"]
+fn a_planted_mistake_is_found() {
+    run(1, true);
+}
