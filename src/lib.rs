@@ -31,6 +31,7 @@ pub mod record;
 pub mod replay;
 #[doc(hidden)]
 pub mod reports;
+mod sha256;
 pub mod store;
 pub mod telemetry;
 mod text;

@@ -10,18 +10,18 @@ use crate::replay::{CutCheck, HandCards, PlayedHand};
 use crate::store::AuditedHand;
 
 impl Audit<'_> {
-    /// Replays the next hand of a table. `None` if a record is wrong.
+    /// Replays the next hand of a table, and returns it with its events. `None` if a record is wrong.
     pub(super) fn hand(
         &mut self,
         at: &Place,
         stored: &AuditedHand,
         table: Option<&TableState>,
         since: &mut SinceDeal,
-    ) -> Option<PlayedHand> {
+    ) -> Option<(PlayedHand, Vec<Event>)> {
         let pause = self.next_deal(since, stored.number, table);
         let stream = Stream::Hand(stored.id);
         let (mut played, mut cards): (Option<PlayedHand>, Option<HandCards>) = (None, None);
-        let mut cut = None;
+        let (mut cut, mut events) = (None, Vec::new());
         for row in &stored.records {
             self.count_record();
             let before = played.as_ref().map_or(Tip::default(), |played| played.log.tip);
@@ -55,6 +55,7 @@ impl Audit<'_> {
             if let Err(what) = prove(hand, was_over, &record, cards.as_ref()).and(cuts).and(conduct) {
                 self.find(Finding::Replay { at, what });
             }
+            events.extend(record.events);
         }
         let Some(played) = played else {
             self.find(Finding::Record { at: at.clone(), what: "it has no records".to_owned() });
@@ -71,7 +72,7 @@ impl Audit<'_> {
                 self.compare(at, "the result", &found, &expected);
             }
         }
-        Some(played)
+        Some((played, events))
     }
 }
 

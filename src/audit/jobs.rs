@@ -29,7 +29,6 @@ enum Job {
     Queue,
     Staff,
     Seeds,
-    Reports,
 }
 
 impl Audit<'_> {
@@ -73,13 +72,15 @@ impl Audit<'_> {
         self.all_tables().await?;
         self.all_wallets().await?;
         self.lost_rows();
-        // These read all hands.
-        let mut jobs =
-            if self.start().is_none() { vec![Job::Envelopes, Job::Strays, Job::Reports] } else { Vec::new() };
+        let mut jobs = if self.reads_all_hands() { vec![Job::Envelopes, Job::Strays] } else { Vec::new() };
         jobs.extend([Job::Ends, Job::Total, Job::Tree, Job::Queue, Job::Staff]);
         jobs.extend(self.scope.keys.is_some().then_some(Job::Seeds));
         self.run_all(jobs).await?;
-        self.unclaimed_leaves().await
+        self.unclaimed_leaves().await?;
+        if self.reads_all_hands() {
+            self.reports().await?;
+        }
+        Ok(())
     }
 
     async fn all_tables(&mut self) -> Result<(), StoreError> {
@@ -157,7 +158,6 @@ impl Audit<'_> {
             Job::Queue => self.queue().await,
             Job::Staff => self.staff_records().await,
             Job::Seeds => self.all_seeds().await,
-            Job::Reports => self.reports().await,
         }
     }
 

@@ -158,6 +158,8 @@ async fn run(
     };
     let mut audit = Audit::new(store, scope, &add_progress);
     audit.since = since;
+    let comparison = Mutex::new(audit.begin_reports().await);
+    audit.comparison = Some(&comparison);
     let state = match audit.log_state().await {
         Ok(state) => state,
         Err(error) => return (audit.finish(), Err(error)),

@@ -2,7 +2,10 @@
 
 use std::fmt::Display;
 
+use parking_lot::Mutex;
+
 use super::log::{Fingerprint, Log};
+use super::reports::Comparison;
 use super::rows::{PAGE, Rows};
 use super::seeds::RecentSeeds;
 use super::since::Since;
@@ -27,6 +30,8 @@ pub(super) struct Audit<'a> {
     pub log: Option<Log<'a>>,
     /// `None` if it leaves no marks.
     pub since: Option<&'a Since<'a>>,
+    /// What all parts count for the check of the reports.
+    pub comparison: Option<&'a Mutex<Option<Comparison>>>,
     /// Adds to the progress of the whole audit.
     add_progress: &'a (dyn Fn(Progress) + Sync),
     /// What was checked since that was called.
@@ -54,6 +59,7 @@ impl<'a> Audit<'a> {
             reads,
             log: None,
             since: None,
+            comparison: None,
             add_progress,
             untold,
             report,
@@ -67,7 +73,13 @@ impl<'a> Audit<'a> {
 
     /// A new part of this audit, which has checked nothing yet.
     pub fn part(&self) -> Audit<'a> {
-        Audit { log: self.log, since: self.since, ..Audit::new(self.store, self.scope, self.add_progress) }
+        let Audit { log, since, comparison, .. } = *self;
+        Audit { log, since, comparison, ..Audit::new(self.store, self.scope, self.add_progress) }
+    }
+
+    /// Whether this audit is neither incremental nor limited to one table.
+    pub fn reads_all_hands(&self) -> bool {
+        self.scope.only.is_none() && self.start().is_none()
     }
 
     /// Takes over the results of a part.

@@ -8,7 +8,8 @@ use std::ops::Range;
 
 use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
-use sha2::{Digest, Sha256};
+
+use crate::sha256::sha256;
 
 /// A stored subtree of level `n` has `2^(n * TILE_HEIGHT)` leaves, as in c2sp.org/tlog-tiles.
 pub const TILE_HEIGHT: u32 = 8;
@@ -23,18 +24,18 @@ pub struct TreeHash(pub [u8; 32]);
 impl TreeHash {
     /// The hash of a leaf.
     pub fn of_leaf(leaf: &[u8]) -> TreeHash {
-        TreeHash(Sha256::new().chain_update([0]).chain_update(leaf).finalize().into())
+        TreeHash(sha256(&[&[0], leaf]))
     }
 
     /// The hash of two neighbours.
     pub fn of_pair(left: TreeHash, right: TreeHash) -> TreeHash {
-        TreeHash(Sha256::new().chain_update([1]).chain_update(left.0).chain_update(right.0).finalize().into())
+        TreeHash(sha256(&[&[1], &left.0, &right.0]))
     }
 
     /// The hash of a range, from those of its [`full_subtrees`].
     pub fn of_subtrees(subtrees: &[TreeHash]) -> TreeHash {
         let root = subtrees.iter().rev().copied().reduce(|right, left| TreeHash::of_pair(left, right));
-        root.unwrap_or_else(|| TreeHash(Sha256::digest([]).into()))
+        root.unwrap_or_else(|| TreeHash(sha256(&[])))
     }
 
     /// Reads what it prints.

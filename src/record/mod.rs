@@ -9,10 +9,9 @@ mod encode;
 mod enums;
 mod format;
 
-use sha2::{Digest, Sha256};
-
 use crate::engine::{Card, Chips, Event, PlayerId, TableEvent, TableState};
 use crate::ledger::{HandId, TableId, Transfer};
+use crate::sha256::sha256;
 
 pub use crate::engine::Micros;
 pub use crate::ledger::Seq;
@@ -205,12 +204,5 @@ pub fn chain(previous: Hash, stream: &Stream, seq: Seq, bytes: &[u8]) -> Hash {
     };
     // No id has more than 105 bytes.
     let length = u8::try_from(id.len()).unwrap_or(u8::MAX);
-    let sha = Sha256::new()
-        .chain_update(b"razz.record.v1")
-        .chain_update(previous.0)
-        .chain_update([letter, length])
-        .chain_update(id)
-        .chain_update(seq.0.to_be_bytes())
-        .chain_update(bytes);
-    Hash(sha.finalize().into())
+    Hash(sha256(&[b"razz.record.v1", &previous.0, &[letter, length], id, &seq.0.to_be_bytes(), bytes]))
 }

@@ -4,32 +4,42 @@ use prost::Message;
 
 use super::facts::Facts;
 use super::period::{DAY, QUARTER, floor};
-use crate::engine::{Currency, Outcome, TableEvent};
-use crate::ledger::{HandId, TableId};
+use crate::engine::{Currency, Event, Outcome, TableEvent};
+use crate::ledger::{HandId, Seq, TableId};
+use crate::record::TableRecord;
+use crate::replay::PlayedHand;
 use crate::store::reports::{Batch, HandRow, Scope, SeatChange, SeatRow, Stamp, Sum, SumKey};
 use crate::tlog::feed::Content;
 
 pub(crate) fn entry(batch: &mut Batch, index: u64, content: &Content) {
     match content {
-        Content::Hand(played, events, _) if !matches!(played.hand.outcome(), Some(Outcome::Voided(_))) => {
-            let (start, facts) = (played.start, Facts::of(&played.hand, events));
-            let stamp = Stamp { index, at: played.log.at, table: start.table, table_seq: start.table_tip.seq };
-            hand(batch, &played.hand.opening().currency, stamp, played.log.id, played.hand.number(), &facts);
-        }
-        Content::Table { table, seq, record } => {
-            let (change, player, chips) = match &record.event {
-                TableEvent::SeatTaken { player, chips, .. } => (SeatChange::Taken, player, chips),
-                TableEvent::ChipsAdded { player, chips, .. } => (SeatChange::ChipsAdded, player, chips),
-                TableEvent::SeatLeft { player, chips, .. } => (SeatChange::Left, player, chips),
-                _ => return,
-            };
-            let stamp = Stamp { index, at: record.origin.at, table: *table, table_seq: *seq };
-            let row = SeatRow { stamp, change, chips: chips.units() };
-            batch.seats.push((record.state.settings.currency.clone(), player.clone(), row));
-        }
+        Content::Hand(played, events, _) => ended_hand(batch, index, played, events),
+        Content::Table { table, seq, record } => table_record(batch, index, *table, *seq, record),
         Content::Unreadable { .. } => batch.unreadable += 1,
-        Content::Hand(..) | Content::Transfer { .. } | Content::Unknown => {}
+        Content::Transfer { .. } | Content::Unknown => {}
     }
+}
+
+/// Adds a hand with these events, if it was settled.
+pub(crate) fn ended_hand(batch: &mut Batch, index: u64, played: &PlayedHand, events: &[Event]) {
+    if played.hand.outcome() == Some(&Outcome::Settled) {
+        let (start, facts) = (played.start, Facts::of(&played.hand, events));
+        let stamp = Stamp { index, at: played.log.at, table: start.table, table_seq: start.table_tip.seq };
+        hand(batch, &played.hand.opening().currency, stamp, played.log.id, played.hand.number(), &facts);
+    }
+}
+
+/// Adds a record of a table, if it moves a player's chips.
+pub(crate) fn table_record(batch: &mut Batch, index: u64, table: TableId, seq: Seq, record: &TableRecord) {
+    let (change, player, chips) = match &record.event {
+        TableEvent::SeatTaken { player, chips, .. } => (SeatChange::Taken, player, chips),
+        TableEvent::ChipsAdded { player, chips, .. } => (SeatChange::ChipsAdded, player, chips),
+        TableEvent::SeatLeft { player, chips, .. } => (SeatChange::Left, player, chips),
+        _ => return,
+    };
+    let stamp = Stamp { index, at: record.origin.at, table, table_seq: seq };
+    let row = SeatRow { stamp, change, chips: chips.units() };
+    batch.seats.push((record.state.settings.currency.clone(), player.clone(), row));
 }
 
 /// Adds a settled hand.

@@ -16,23 +16,24 @@ const WALLS: &[(&str, &[&str])] = &[
     ("input", &[]),
     ("text", &[]),
     ("world", &[]),
+    ("sha256", &[]),
     ("postgres_url", &[]),
     ("trust", &["input"]),
     ("https", &["trust"]),
     ("config", &["input", "text", "postgres_url"]),
     ("telemetry", &["input", "text", "world", "trust"]),
     ("pb", &["engine"]),
-    ("fairness", &["engine"]),
+    ("fairness", &["engine", "sha256"]),
     ("ledger", &["engine"]),
     ("identity", &["engine", "ledger"]),
     ("keyfile", &["fairness", "world", "evidence"]),
-    ("record", &["engine", "ledger", "pb"]),
+    ("record", &["engine", "ledger", "pb", "sha256"]),
     ("replay", &["engine", "fairness", "ledger", "record"]),
     ("history", &["engine", "ledger", "record", "replay", "text"]),
-    ("evidence", &["engine", "fairness", "ledger", "record", "replay", "pb", "text"]),
+    ("evidence", &["engine", "fairness", "ledger", "record", "replay", "pb", "text", "sha256"]),
     ("store", &["engine", "input", "ledger", "record", "telemetry", "world", "evidence", "postgres_url", "trust"]),
     ("tlog", &["engine", "evidence", "history", "ledger", "record", "replay", "store", "world"]),
-    ("reports", &["engine", "ledger", "store", "tlog", "world"]),
+    ("reports", &["engine", "ledger", "record", "replay", "store", "tlog", "world"]),
     ("webhooks", &["evidence", "https", "input", "pb", "store", "telemetry", "text", "tlog", "world"]),
     (
         "dealer",
@@ -55,7 +56,7 @@ const WALLS: &[(&str, &[&str])] = &[
         "audit",
         &[
             "engine", "fairness", "ledger", "record", "replay", "store", "text", "evidence", "tlog", "history",
-            "reports",
+            "reports", "sha256",
         ],
     ),
     (
@@ -108,7 +109,7 @@ const ARCHITECTURE: &str = "docs/architecture.md";
 /// module of the standard library, however it is named.
 const BANS: &[(&[&str], &[&str])] = &[
     (
-        &["engine", "fairness", "ledger", "record", "replay", "text"],
+        &["engine", "fairness", "ledger", "record", "replay", "sha256", "text"],
         &["tokio*", "async*", "await", "std::time", "std::fs", "std::net", "std::env", "HashMap", "HashSet", "serde*"],
     ),
     (&["evidence"], &["tokio*", "async*", "await", "std::time", "std::fs", "std::net", "std::env"]),

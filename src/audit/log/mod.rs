@@ -9,8 +9,6 @@ mod leftovers;
 mod trail;
 mod tree;
 
-use sha2::{Digest, Sha256};
-
 pub(super) use trail::Trail;
 
 use super::Place;
@@ -18,6 +16,7 @@ use super::walk::Audit;
 use crate::engine::PlayerId;
 use crate::evidence::Subject;
 use crate::ledger::{HandId, Seq, TableId};
+use crate::sha256::sha256;
 use crate::store::{LogAudit, LogStore, StoreError, StoredLog};
 
 /// The log, as it was before the audit read any record. So each of its leaves has a record in the rows that follow.
@@ -49,7 +48,7 @@ pub(super) struct Fingerprint(u128);
 impl Fingerprint {
     /// Without the salt, somebody could search for other leaves with the same sum.
     fn add(&mut self, salt: [u8; 16], index: u64, leaf: &[u8]) {
-        let hash = Sha256::new().chain_update(salt).chain_update(index.to_be_bytes()).chain_update(leaf).finalize();
+        let hash = sha256(&[&salt, &index.to_be_bytes(), leaf]);
         self.merge(Fingerprint(u128::from_be_bytes(std::array::from_fn(|at| hash[at]))));
     }
 

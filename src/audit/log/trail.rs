@@ -80,12 +80,17 @@ impl Audit<'_> {
     }
 
     /// Compares the next record of a series with its leaf. The record must have been stored before the trail began.
-    pub(in crate::audit) async fn follow(&mut self, trail: &mut Trail, record: &Leaf) -> Result<(), StoreError> {
+    /// Returns the index of the leaf, if this audit has read it and it has left the queue.
+    pub(in crate::audit) async fn follow(
+        &mut self,
+        trail: &mut Trail,
+        record: &Leaf,
+    ) -> Result<Option<u64>, StoreError> {
         let (_, number) = Series::of(&record.subject);
         let link = Link { number, hash: record.hash.0 };
         if trail.due.is_some_and(|due| number <= due.number) {
             trail.due.take_if(|due| *due == link);
-            return Ok(());
+            return Ok(None);
         }
         let mut leaves = self.leaves_up_to(trail, number).await?;
         if leaves.is_empty() && !trail.with_queue {
@@ -97,7 +102,7 @@ impl Audit<'_> {
             if self.log.is_some() {
                 self.add_log_finding(place_of(&record.subject), "it is not in the log".to_owned());
             }
-            return Ok(());
+            return Ok(None);
         };
         for entry in leaves.iter().filter(|entry| entry.leaf != *record) {
             let what = match (&entry.leaf.subject, &record.subject) {
@@ -125,7 +130,7 @@ impl Audit<'_> {
         if first.stored.index.is_some_and(|index| index < self.boundary()) {
             trail.logged = Logged { link, leaf: first.stored.index };
         }
-        Ok(())
+        Ok(first.stored.index)
     }
 
     /// Ends a series. No record is left, so no leaf may be. `open` is the number of the hand that is open, if any.

@@ -1,12 +1,11 @@
 //! Reduces the rows of the reports to a few totals per day and currency, so memory does not grow with the hands.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::fmt::Debug;
-
-use sha2::{Digest, Sha256};
+use std::hash::{Hash, Hasher};
 
 use crate::history::rfc3339;
 use crate::record::Micros;
+use crate::sha256::sha256;
 use crate::store::reports::Scope;
 use crate::store::reports::audit::{StoredHand, StoredSeat, StoredSum};
 
@@ -43,6 +42,20 @@ struct Total {
     fingerprint: i128,
 }
 
+/// The bytes that a value gives to a hasher. They differ for different values, and are the same only within one build.
+/// That is enough, because fingerprints are never saved.
+struct Encoding(Vec<u8>);
+
+impl Hasher for Encoding {
+    fn write(&mut self, bytes: &[u8]) {
+        self.0.extend(bytes);
+    }
+
+    fn finish(&self) -> u64 {
+        unreachable!("only the bytes are used")
+    }
+}
+
 impl Days {
     pub const fn new(salt: [u8; 16]) -> Days {
         Days { salt, totals: BTreeMap::new() }
@@ -61,9 +74,10 @@ impl Days {
         self.add(Group::of(&row.currency, row.at, Part::Seats), row, 0, 1);
     }
 
-    fn add(&mut self, group: Group, key: &impl Debug, rake: i128, count: i128) {
-        // Fingerprints are never saved, so any unambiguous encoding will do.
-        let hash = Sha256::new().chain_update(self.salt).chain_update(format!("{key:?}")).finalize();
+    fn add(&mut self, group: Group, key: &impl Hash, rake: i128, count: i128) {
+        let mut bytes = Encoding(Vec::with_capacity(256));
+        key.hash(&mut bytes);
+        let hash = sha256(&[&self.salt, &bytes.0]);
         let total = self.totals.entry(group).or_default();
         for (factor, amount) in hash.as_chunks().0.iter().zip([rake, count]) {
             total.fingerprint = total.fingerprint.wrapping_add(i128::from_be_bytes(*factor).wrapping_mul(amount));

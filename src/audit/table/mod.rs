@@ -18,8 +18,9 @@ use super::{Finding, Place};
 use crate::engine::Currency;
 use crate::evidence::{Leaf, Subject};
 use crate::ledger::{HandId, PlayerResult, TableId, Transfer, transfer_in};
-use crate::record::{HandRecord, Hash, Seq, Stream, Tip};
+use crate::record::{HandRecord, Hash, Seq, Stream, TableRecord, Tip};
 use crate::replay::{PlayedHand, PlayedTable};
+use crate::reports::count;
 use crate::store::{
     AuditedHand, LatestHand, StoreError, StoredRecord, StoredTable, StoredTransfer, TransferQuery, TransfersOf,
 };
@@ -138,9 +139,14 @@ impl Audit<'_> {
             while let Some(next) = self.next(&at, &mut source.transfers, belongs).await? {
                 moved.push(next);
             }
-            self.take_record(&mut replay, &record, &moved);
+            let taken = self.take_record(&mut replay, &record, &moved);
             let subject = Subject::Table { table: id, seq: record.record.seq };
-            self.follow(&mut record_leaves, &Leaf { subject, hash: record.record.hash }).await?;
+            let index = self.follow(&mut record_leaves, &Leaf { subject, hash: record.record.hash }).await?;
+            if let Some(taken) = taken {
+                self.count_for_reports(index, |batch, index| {
+                    count::table_record(batch, index, id, record.record.seq, &taken);
+                });
+            }
             replay.move_mark(record_leaves.is_logged(record_seq(&record)));
         }
         while let Some(hand) = self.next(&at, &mut source.hands, |hand| hand.number <= last_number).await? {
@@ -180,13 +186,14 @@ impl Audit<'_> {
         let (table, id, number) = (replay.id, stored.id, stored.number);
         self.untold.hands += 1;
         let state = replay.table.as_ref().map(|played| played.table.state());
-        let played = self.hand(&Place::hand(table, number, id), &stored, state, &mut replay.since_deal);
+        let (played, events) =
+            self.hand(&Place::hand(table, number, id), &stored, state, &mut replay.since_deal).unzip();
         if played.is_none() {
             replay.since_deal.lose_hand();
         }
         self.take_hand(replay, &stored, played.as_ref());
         replay.wake_times.add(number, played.as_ref());
-        let bond = played.map(|played| played.hand.opening().bond);
+        let bond = played.as_ref().map(|played| played.hand.opening().bond);
         // The row says whether the hand had ended, and so whether its leaf was stored, when the audit got here.
         if replay.row.map_or(stored.results.is_empty(), |row| row.latest == Some(LatestHand { id, is_open: true })) {
             replay.open = Some(number);
@@ -194,7 +201,10 @@ impl Audit<'_> {
         } else if let Some(last) = stored.records.last() {
             self.reached(|reached| reached.first_hand = reached.first_hand.into_iter().chain([id]).min());
             let subject = Subject::Hand { table, number, hand: id };
-            self.follow(leaves, &Leaf { subject, hash: last.record.hash }).await?;
+            let index = self.follow(leaves, &Leaf { subject, hash: last.record.hash }).await?;
+            if let Some((played, events)) = played.as_ref().zip(events) {
+                self.count_for_reports(index, |batch, index| count::ended_hand(batch, index, played, &events));
+            }
         }
         replay.move_mark(leaves.is_logged(number));
         if self.deck_reader().is_some() {
@@ -207,8 +217,13 @@ impl Audit<'_> {
         Ok(())
     }
 
-    /// Replays the next record, and compares it with its transfer.
-    fn take_record(&mut self, replay: &mut Replay<'_>, stored: &StoredRecord, transfers: &[StoredTransfer]) {
+    /// Replays the next record, and compares it with its transfer. Returns the record, if it follows.
+    fn take_record(
+        &mut self,
+        replay: &mut Replay<'_>,
+        stored: &StoredRecord,
+        transfers: &[StoredTransfer],
+    ) -> Option<TableRecord> {
         let moved: Vec<Transfer> = transfers.iter().map(|stored| stored.transfer.clone()).collect();
         self.count_record();
         let (sealed, at) = (&stored.record, Place::table(replay.id));
@@ -216,7 +231,7 @@ impl Audit<'_> {
             None => PlayedTable::begin(replay.id, sealed),
             Some(mut table) => table.take(sealed).map(|record| (table, record)),
         };
-        match next {
+        let taken = match next {
             Ok((table, record)) => {
                 let at = at.record(sealed.seq);
                 self.compare_origin(&at, &record.origin, stored);
@@ -233,16 +248,19 @@ impl Audit<'_> {
                 if let Err(what) = conduct.and_then(|()| check_same_request(&record, own)) {
                     self.find(Finding::Replay { at, what });
                 }
+                Some(record)
             }
             Err(wrong) => {
                 let before = replay.table.as_ref().map_or(Tip::default(), |table| table.tip);
                 self.wrong(&at, &Stream::Table(replay.id), before, sealed, wrong);
                 replay.table = after_record(replay.id, replay.table.take(), sealed, &moved);
+                None
             }
-        }
+        };
         if let Some(played) = &replay.table {
             replay.since_deal.see(played.table.state());
         }
+        taken
     }
 
     /// Lets the table go on with what the next hand leaves. `played` is `None` if the hand cannot be replayed.

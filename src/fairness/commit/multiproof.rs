@@ -72,8 +72,8 @@ impl Climb<'_> {
         if below & self.known == 0 {
             let Some(given) = self.nodes.next() else { unreachable!("they were counted") };
             *given
-        } else if below & PADDING == below && below.is_power_of_two() {
-            padding()
+        } else if let Some(padding) = padding(node) {
+            padding
         } else if below.is_power_of_two() {
             let Some(shown) = self.cards.next() else { unreachable!("each known leaf has its card") };
             leaf(self.of, shown.position, &shown.salt, shown.card)

@@ -4,10 +4,11 @@
 //! nodes never hash the same bytes. Nodes are numbered as in a heap: 1 is the root, `2n` and `2n + 1` are below `n`,
 //! and leaf `i` is `64 + i`.
 
-use sha2::{Digest, Sha256};
+use std::sync::LazyLock;
 
 use super::{HandRef, Node, PATH_NODES, Root, Salt};
 use crate::engine::Card;
+use crate::sha256::sha256;
 
 /// The tag of a leaf that holds a card. Together with the other parts it fits in one block of SHA-256.
 const CARD_TAG: &[u8] = b"razz.card.v1";
@@ -21,24 +22,22 @@ const LEAVES: usize = 1 << PATH_NODES;
 /// The empty leaves, which everybody can compute, a bit each.
 pub(super) const PADDING: u64 = u64::MAX << Card::COUNT;
 
-fn digest(parts: &[&[u8]]) -> Node {
-    let mut hash = Sha256::new();
-    for part in parts {
-        hash.update(part);
-    }
-    hash.finalize().into()
-}
-
 pub(super) fn leaf(of: HandRef, position: u8, salt: &Salt, card: Card) -> Node {
-    digest(&[CARD_TAG, &of.0, &[position], salt, &[card.index()]])
+    sha256(&[CARD_TAG, &of.0, &[position], salt, &[card.index()]])
 }
 
-pub(super) fn padding() -> Node {
-    digest(&[PADDING_TAG])
+/// The hash of a node that has only padding below it. `None` for all other nodes.
+pub(super) fn padding(node: usize) -> Option<Node> {
+    static BY_HEIGHT: LazyLock<Vec<Node>> = LazyLock::new(|| {
+        std::iter::successors(Some(sha256(&[PADDING_TAG])), |below| Some(inner(below, below)))
+            .take(PATH_NODES)
+            .collect()
+    });
+    (leaves_below(node) & !PADDING == 0).then(|| BY_HEIGHT[PATH_NODES - node.ilog2() as usize])
 }
 
 pub(super) fn inner(left: &Node, right: &Node) -> Node {
-    digest(&[NODE_TAG, left, right])
+    sha256(&[NODE_TAG, left, right])
 }
 
 /// The leaves below a node, a bit each.
@@ -69,12 +68,12 @@ pub(super) struct Tree(Box<[Node; 2 * LEAVES]>);
 
 impl Tree {
     pub(super) fn new(of: HandRef, cards: &[Card; Card::COUNT], salts: &[Salt; Card::COUNT]) -> Tree {
-        let mut nodes = Box::new([padding(); 2 * LEAVES]);
+        let mut nodes = Box::new([Node::default(); 2 * LEAVES]);
         for (position, (card, salt)) in (0..).zip(cards.iter().zip(salts)) {
             nodes[LEAVES + usize::from(position)] = leaf(of, position, salt, *card);
         }
-        for node in (1..LEAVES).rev() {
-            nodes[node] = inner(&nodes[2 * node], &nodes[2 * node + 1]);
+        for node in (1..LEAVES).chain(LEAVES + Card::COUNT..2 * LEAVES).rev() {
+            nodes[node] = padding(node).unwrap_or_else(|| inner(&nodes[2 * node], &nodes[2 * node + 1]));
         }
         Tree(nodes)
     }

@@ -31,7 +31,7 @@ pub(crate) trait ReportAudit: Send + Sync {
 }
 
 /// The primary key of `report_rake`. It sorts as in the database.
-#[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Debug)]
+#[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub(crate) struct SumId {
     pub currency: String,
     pub kind: i64,
@@ -46,7 +46,7 @@ pub(crate) struct StoredSum {
     pub sum: Sum,
 }
 
-#[derive(Clone, Debug)]
+#[derive(Clone, Hash)]
 pub(crate) struct StoredHand {
     pub currency: String,
     pub index: i64,
@@ -58,14 +58,13 @@ pub(crate) struct StoredHand {
     pub facts: Vec<u8>,
 }
 
-#[derive(Debug)]
+#[derive(Hash)]
 pub(crate) struct StoredSeat {
     pub currency: String,
     pub player: String,
     pub index: i64,
     pub at: i64,
     /// `table_id`, `table_seq`, `kind` and `chips`.
-    #[expect(dead_code, reason = "the audit hashes the output of Debug")]
     rest: (Vec<u8>, i64, i64, i64),
 }
 

@@ -6,7 +6,9 @@
 use crate::engine::Event;
 use crate::evidence::Subject;
 use crate::ledger::{HandId, Seq, TableId};
-use crate::record::{HandRecord, Hash, Micros, Origin, RecordError, Sealed, Stream, TableRecord, Tip, WalletRecord};
+use crate::record::{
+    HandRecord, Hash, Micros, Origin, RecordError, Sealed, Stream, TableRecord, Tip, WalletRecord, chain,
+};
 use crate::replay::{PlayedHand, Wrong};
 
 /// What the records of a leaf say.
@@ -76,14 +78,17 @@ pub(super) fn hand(table: TableId, number: u64, id: HandId, last: Hash, stored: 
     }
     let (mut stored, mut records, mut tip) = (stored.iter(), Vec::new(), Tip::default());
     while tip.hash != last {
-        let record = Sealed::next(&Stream::Hand(id), tip, stored.next().ok_or(Fault::Changed)?.bytes.clone());
-        tip = record.tip();
-        records.push(record);
+        let (seq, bytes) = (tip.seq.next(), &stored.next().ok_or(Fault::Changed)?.bytes);
+        tip = Tip { seq, hash: chain(tip.hash, &Stream::Hand(id), seq, bytes) };
+        records.push((tip, bytes));
     }
-    let (first, rest) = records.split_first().ok_or(Fault::Invalid)?;
-    let (mut played, HandRecord { mut events, mut origin, .. }) = PlayedHand::begin(id, first)?;
-    for record in rest {
-        let record = played.take(record)?;
+    let (&(tip, bytes), rest) = records.split_first().ok_or(Fault::Invalid)?;
+    let first = HandRecord::decode(bytes)?;
+    let mut played = PlayedHand::open(id, tip, &first)?;
+    let HandRecord { mut events, mut origin, .. } = first;
+    for &(tip, bytes) in rest {
+        let record = HandRecord::decode(bytes)?;
+        played.log.apply(&mut played.hand, tip, &record)?;
         events.extend(record.events);
         origin = record.origin;
     }

@@ -1,11 +1,13 @@
 //! A full audit compares the reports with the records. `audit::reconcile::columns` changes each of their columns.
 
 use std::cell::Cell;
+use std::sync::atomic::Ordering;
 
 use razz_dealer::audit::{Report, Scope, check};
 use razz_dealer::pb;
 use razz_dealer::store::Store;
 use razz_dealer::world::World;
+use support::faults::{Fault, Faulty};
 use support::house::{Ground, key};
 use support::scene::{Scene, decks};
 
@@ -49,7 +51,9 @@ async fn a_false_report_is_a_finding(ground: &Ground) {
     ] {
         scene.client.reports.rebuild_reports(pb::RebuildReportsRequest {}).await.expect("discarded");
         counted(&mut scene.client).await;
-        let honest = audit(&*scene.store).await;
+        let counting = Faulty::new(scene.store.clone(), Fault::Waits, 0);
+        let honest = audit(&counting).await;
+        assert_eq!(counting.hand_lists.load(Ordering::Relaxed), 0, "right reports need no second read of the hands");
         assert_eq!((honest.records.findings, honest.coverage.report_leaves), (vec![], Some(honest.coverage.leaves)));
         ground.damage(change).await;
         let findings = audit(&*scene.store).await.records.findings;

@@ -1,0 +1,49 @@
+//! SHA-256 for the hashes that every hand needs: its records, its commitment and its leaf in the signed log.
+
+use sha2::Digest;
+
+/// The hash of these parts, one after the other.
+///
+/// `sha2` is faster on short inputs if the processor has SHA instructions. Without them it runs portable code, and the
+/// vector code of `ring` is much faster.
+#[inline]
+pub(crate) fn sha256(parts: &[&[u8]]) -> [u8; 32] {
+    #[cfg(target_arch = "x86_64")]
+    if !is_x86_feature_detected!("sha") {
+        return with_ring(parts);
+    }
+    let mut hash = sha2::Sha256::new();
+    for part in parts {
+        hash.update(part);
+    }
+    hash.finalize().into()
+}
+
+#[cfg(any(target_arch = "x86_64", test))]
+fn with_ring(parts: &[&[u8]]) -> [u8; 32] {
+    let mut hash = ring::digest::Context::new(&ring::digest::SHA256);
+    for part in parts {
+        hash.update(part);
+    }
+    let mut bytes = [0; 32];
+    bytes.copy_from_slice(hash.finish().as_ref());
+    bytes
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    /// All other tests use only the implementation that their processor selects.
+    #[test]
+    fn both_implementations_agree_at_every_length_and_split() {
+        let bytes: Vec<u8> = (0..200).collect();
+        for length in 0..bytes.len() {
+            let expected: [u8; 32] = sha2::Sha256::digest(&bytes[..length]).into();
+            for split in 0..=length {
+                let parts = [&bytes[..split], &bytes[split..length]];
+                assert_eq!([sha256(&parts), with_ring(&parts)], [expected; 2], "{length} bytes, split at {split}");
+            }
+        }
+    }
+}
