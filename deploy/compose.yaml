@@ -82,7 +82,7 @@ services:
       <<: *dealer-settings
       OTEL_RESOURCE_ATTRIBUTES: service.instance.id=dealer-2
 
-  # Sends each call to a dealer that works.
+  # Sends all calls to dealer-1, and to dealer-2 while that fails.
   envoy:
     <<: *locked-down
     image: ${ENVOY_IMAGE:-envoyproxy/envoy:distroless-v1.40.0}

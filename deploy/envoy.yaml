@@ -1,4 +1,5 @@
-# Envoy sends each call to a dealer that works. Only clients set timeouts, so that streams can last.
+# Envoy sends all calls to the first dealer, and to the second only while the first fails. A dealer is fastest if it
+# gets all calls for a table. Only clients set timeouts, so that streams can last.
 static_resources:
   listeners:
     - address: {socket_address: {address: 0.0.0.0, port_value: 50051}}
@@ -16,16 +17,6 @@ static_resources:
                   max_concurrent_streams: 128
                   connection_keepalive: {interval: 30s, timeout: 10s}
                 http_filters:
-                  # A dealer is fastest at the tables that it has in memory. So calls with the same header `razz-table`
-                  # go to the same dealer. A call without it gets the address of its connection.
-                  - name: envoy.filters.http.header_mutation
-                    typed_config:
-                      "@type": type.googleapis.com/envoy.extensions.filters.http.header_mutation.v3.HeaderMutation
-                      mutations:
-                        request_mutations:
-                          - append:
-                              header: {key: razz-table, value: "%DOWNSTREAM_REMOTE_ADDRESS%"}
-                              append_action: ADD_IF_ABSENT
                   - name: envoy.filters.http.router
                     typed_config:
                       "@type": type.googleapis.com/envoy.extensions.filters.http.router.v3.Router
@@ -38,7 +29,6 @@ static_resources:
                           route:
                             cluster: dealers
                             timeout: 0s
-                            hash_policy: [{header: {header_name: razz-table}}]
                             # If a dealer answers UNAVAILABLE or not at all, Envoy sends the same request again. This is
                             # safe, because a command with the same `request_id` is done only once.
                             retry_policy:
@@ -47,18 +37,19 @@ static_resources:
                               retriable_status_codes: [503]
                               num_retries: 3
                               retry_back_off: {base_interval: 0.05s, max_interval: 1s}
-                              # Prefer the other dealer.
-                              retry_host_predicate:
-                                - name: envoy.retry_host_predicates.previous_hosts
-                                  typed_config:
-                                    "@type": "type.googleapis.com/\
-                                      envoy.extensions.retry.host.previous_hosts.v3.PreviousHostsPredicate"
-                              host_selection_retry_max_attempts: 3
+                              # Prefer the other dealer. Health checks need seconds to notice that one has failed.
+                              retry_priority:
+                                name: envoy.retry_priorities.previous_priorities
+                                typed_config:
+                                  "@type": "type.googleapis.com/\
+                                    envoy.extensions.retry.priority.previous_priorities.v3.PreviousPrioritiesConfig"
+                                  update_frequency: 1
 
   clusters:
     - name: dealers
       type: STRICT_DNS
-      lb_policy: MAGLEV
+      # Not MAGLEV or RING_HASH: with those, a retry ignores `retry_priority` and goes to the failed dealer again.
+      lb_policy: ROUND_ROBIN
       # A dealer limits what comes through one connection. So no client may share a connection with others.
       connection_pool_per_downstream_connection: true
       load_assignment:
@@ -66,6 +57,8 @@ static_resources:
         endpoints:
           - lb_endpoints:
               - endpoint: {address: {socket_address: {address: dealer-1, port_value: 50051}}}
+          - priority: 1
+            lb_endpoints:
               - endpoint: {address: {socket_address: {address: dealer-2, port_value: 50051}}}
       health_checks:
         - grpc_health_check: {service_name: razz.dealer.v1.DealerService}
