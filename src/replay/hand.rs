@@ -128,7 +128,7 @@ impl HandLog {
     }
 
     /// As [`PlayedHand::take`], for a hand that is kept apart from its log.
-    pub(crate) fn replay(&mut self, hand: &mut Hand, sealed: &Sealed) -> Result<(), Wrong> {
+    pub(crate) fn take(&mut self, hand: &mut Hand, sealed: &Sealed) -> Result<(), Wrong> {
         self.apply(hand, sealed.tip(), &read(self.id, sealed, self.tip)?)
     }
 

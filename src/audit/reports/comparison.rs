@@ -64,7 +64,7 @@ impl Comparison {
         if index >= self.head.size {
             return;
         }
-        // The first page of sums is the oldest. Otherwise this attempt has no result.
+        // The first size is the smallest, because `finish` discards an attempt in which they did not only grow.
         let is_common = self.sizes.values().next().is_some_and(|size| index < *size);
         let mut batch = if is_common { std::mem::take(&mut self.common) } else { Batch::default() };
         add(&mut batch);
@@ -100,6 +100,7 @@ impl Comparison {
         reads: &dyn ReportAudit,
     ) -> Result<Option<Vec<String>>, StoreError> {
         let common = std::mem::take(&mut self.common);
+        // Every sum counts these entries, as it does the first one.
         self.count_sums(0, common);
         self.read_hands(reads).await?;
         self.read_seats(reads).await?;

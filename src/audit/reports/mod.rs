@@ -41,7 +41,7 @@ impl From<StoreError> for Skipped {
 
 impl Audit<'_> {
     /// Begins the comparison that the check of the tables counts for. Call it before the state of the log is read, so
-    /// that the audit covers all that the reports count. If it fails, [`Audit::reports`] will meet the same error.
+    /// that the audit covers all that the reports count. If it fails, [`Audit::reports`] tries again.
     pub(super) async fn begin_reports(&self) -> Option<Comparison> {
         let parts = self.store.parts();
         let (store, reads) = parts.reports.zip(parts.report_audit).filter(|_| self.reads_all_hands())?;

@@ -23,8 +23,9 @@ impl State {
         Ok(position.map(|position| Progress { position, added: StoredHand::default() }))
     }
 
-    /// The table as a full load would give it. `None` if more has changed than the play in its open hand, or if a
-    /// record does not follow. A full load then finds the new state, or reports the damage.
+    /// The table after the added records. Like every cached table, it does not notice later damage to older ones.
+    /// `None` if more has changed than the play in its open hand, or if a record does not follow. A full load then
+    /// finds the new state, or reports the damage.
     pub(super) fn catch_up(&self, cached: &CachedTable, progress: &Progress) -> Option<CachedTable> {
         // While the table's last record and its open hand are the same, so are its seats and its chips. That holds only
         // within one epoch, because a failover can lose records.
@@ -34,7 +35,7 @@ impl State {
         let (table, latest) = (&cached.table, cached.latest.as_ref()?);
         let (mut hand, mut log) = (table.hand().clone(), latest.log.clone());
         for sealed in &progress.added.records {
-            log.replay(&mut hand, sealed).ok()?;
+            log.take(&mut hand, sealed).ok()?;
         }
         if log.tip != progress.position.hand || !hand.is_open() {
             return None;

@@ -63,7 +63,10 @@ impl AuditInputs {
             (coverage.report_leaf_count.is_none(), format!("{REPORTS}: {advice}")),
             (
                 uncounted > 0,
-                format!("the reports for the last {}, which no dealer has counted yet", count(uncounted, "leaf")),
+                format!(
+                    "the reports for the last {}, which no dealer had counted when the check began",
+                    count(uncounted, "leaf")
+                ),
             ),
             (!self.has_state, staff.to_owned()),
         ])
