@@ -15,7 +15,7 @@ use crate::replay::{HandLog, PlayedHand, PlayedTable};
 use crate::store::{LatestHand, StoredHand, StoredTable, months};
 use crate::telemetry;
 
-/// How many times a table is read if its hand ends between two reads. Each time, it must be another hand.
+/// How many times a table is read if it changes between two reads.
 const MAX_READS: u32 = 10;
 
 impl State {
@@ -105,23 +105,27 @@ impl State {
         cached
     }
 
+    /// The table and its hand are two reads. Between them, the hand can end, or a failover can lose records. Both look
+    /// like damage. So damage counts only if the next read of the table has the same epoch and the same latest hand.
     async fn load_table(&self, table: TableId) -> Result<CachedTable, DealerError> {
-        let mut ended = None;
+        let mut suspected = None;
         for _ in 0..MAX_READS {
             let stored = self.store.table(table).await?.ok_or(DealerError::TableUnknown(table))?;
-            if ended.is_some() && stored.latest == ended {
-                return Err(DealerError::Corrupt(format!(
-                    "the latest hand of table {table} is over, and the table says that it is open"
-                )));
+            let read = (stored.epoch, stored.latest);
+            if let Some((_, why)) = suspected.filter(|(before, _)| *before == read) {
+                return Err(DealerError::Corrupt(why));
             }
             let hand = match stored.latest {
                 Some(latest) => self.store.hand(latest.id).await?,
                 None => StoredHand::default(),
             };
-            if let Some(cached) = self.restore(&stored, &hand).await? {
-                return Ok(cached);
-            }
-            ended = stored.latest;
+            let why = match self.restore(&stored, &hand).await {
+                Ok(Some(cached)) => return Ok(cached),
+                Ok(None) => format!("the latest hand of table {table} is over, and the table says that it is open"),
+                Err(DealerError::Corrupt(why)) => why,
+                Err(error) => return Err(error),
+            };
+            suspected = Some((read, why));
         }
         Err(DealerError::Busy)
     }
