@@ -29,8 +29,8 @@ static_resources:
                           route:
                             cluster: dealers
                             timeout: 0s
-                            # If a dealer answers UNAVAILABLE or not at all, Envoy sends the same request again. This is
-                            # safe, because a command with the same `request_id` is done only once.
+                            # Envoy retries if a dealer answers UNAVAILABLE, or if its connection fails. This is safe,
+                            # because a command with the same `request_id` is done only once.
                             retry_policy:
                               retry_on: unavailable,reset,connect-failure,refused-stream,retriable-status-codes
                               # A JSON call reports UNAVAILABLE with this status.
