@@ -1,9 +1,13 @@
 """Puts the questions of a frozen file to the product."""
 
+import acknowledgements
 import console
+import init_folder
+import json_probes
 import libraries
 import log_probes
 import probes
+import scripted_hands
 import staff_probes
 from sandbox import Sandbox
 
@@ -28,10 +32,17 @@ PROBES = {
     "office": log_probes.office,
     "receipts": log_probes.office,
     "audit-state": log_probes.audit_state,
+    "acknowledged": acknowledgements.acknowledged,
+    "cases": staff_probes.access,
     "suspensions": staff_probes.access,
     "revocations": staff_probes.access,
     "private": staff_probes.access,
     "pause": staff_probes.pause,
+    "json-calls": json_probes.json_calls,
+    "json-errors": json_probes.json_calls,
+    "sandbox": scripted_hands.scripted_hands,
+    "init-serve": init_folder.serve_from_folder,
+    "init-again": init_folder.run_again,
     "console": console.routes,
     "python": libraries.python,
     "typescript": libraries.typescript,

@@ -9,6 +9,7 @@ from service import PATIENCE_S, serve
 FORMS = {
     "": ["create-table", "deposit", "withdraw", "new-game", "revoke-tokens", "restore-tokens"],
     "player_id=ann": ["suspend", "reinstate"],
+    "player_id=xia&case_id=card-17": ["suspend", "reinstate"],
     "table_id={table}": ["change-table", "close-table", "seat", "collect-rake", "pause", "resume"],
     "table_id={table}&player_id=dan": ["add-chips", "remove"],
     "hand_id={hand}": ["void", "open-deck"],
@@ -17,6 +18,9 @@ FILES = ["hand.phhs", "hand.txt", "hand.jsonl", "hand.csv", "evidence.json"]
 LISTS = {
     "": ["tables", "hands", "wallets", "staff-records", "opened-decks", "rake"],
     "id=ann": ["transfers", "sessions"],
+    "id=ann&actors=1": ["transfers"],
+    "with_cases=1": ["staff-records"],
+    "table={table}": ["table-history"],
     "a=ann&b=bob": ["pair"],
     "from=2020-01-01": ["results", "suspicious", "quick-losses"],
 }
@@ -25,7 +29,7 @@ PAGES = [
     *("/tables/{table}", "/tables/{table}/events", "/hands", "/hands/{hand}", "/hands/{hand}/steps"),
     *("/players", "/player?id=ann", "/pair?a=ann&b=bob", "/suspicious?from=2020-01-01", "/no-such-page"),
     *(f"/hands/{{hand}}/{file}" for file in FILES),
-    *("/events", "/staff-records", "/results?from=2020-01-01", "/results?table={table}"),
+    *("/events", "/staff-records", "/results?from=2020-01-01", "/results?table={table}", "/tables/{table}/history"),
     *(f"/{name}.csv?{query}" for query, names in LISTS.items() for name in names),
 ]
 POSTS = ["/sign-in", "/sign-out", "/audit/reconcile", "/tables/{table}/play?move=sit-in&script=1"]

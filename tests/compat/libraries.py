@@ -11,6 +11,8 @@ from product import NPX
 HERE = Path(__file__).resolve().parent
 # The types that are not generated, and have members.
 TYPES = ("ClientOptions", "CallOptions", "NodeOptions", "RazzError", "CutDecksOptions", "Receipt")
+TYPES += ("Sandbox", "SandboxOptions")
+NODE_ONLY = ("NodeOptions", "Sandbox", "SandboxOptions")
 
 
 def output(sandbox, *command, **variables):
@@ -58,14 +60,14 @@ def typescript_program(sandbox):
     built = sandbox.product.npm_package / "gen"
     own = "".join(file.read_text() for file in sorted(built.glob("*.d.ts")))
     generated = "".join(file.read_text() for file in sorted(built.glob("gen/razz/dealer/v1/*.d.ts")))
-    names = ["Client", "Code", "Methods", "Reason", "CutDecksRequest", "ReceiptStore", *TYPES]
+    names = ["Client", "Code", "Methods", "Reason", "CutDecksRequest", "ReceiptStore", "JsonValue", *TYPES]
     names += re.findall(r"(?m)^export (?:type|declare enum) (\w+)", generated)
     yield f'import type {{ {", ".join(names)} }} from "razz-dealer";'
     yield 'import type { SecureContextOptions } from "node:tls";'
     yield re.search(r"type Token = .*", own)[0]
     for entry, options in (("node", "NodeOptions"), ("web", "ClientOptions")):
         yield f'import * as {entry} from "razz-dealer/{entry}";'
-        yield f"(x: [{', '.join(f'{entry}.{name}' for name in names if name != 'NodeOptions')}]) => x;"
+        yield f"(x: [{', '.join(f'{entry}.{name}' for name in names if name not in NODE_ONLY)}]) => x;"
         yield f'(x: {entry}.{options}): Client[] => [{entry}.createClient(), {entry}.createClient("", x)];'
     for name in TYPES:
         body = re.search(rf"(?ms)^export (?:interface|declare class) {name}\b.*?^}}", own)[0]
@@ -88,6 +90,13 @@ def typescript_program(sandbox):
     yield '(): ReceiptStore => ({ read: async () => "", append: async (text: string) => {} });'
     yield "(c: Client, r: CutDecksRequest, o: CutDecksOptions): Promise<void> => c.cutDecks(r, o);"
     yield "(c: Client) => c.close();"
+    yield "(o: node.SandboxOptions): Promise<node.Sandbox>[] => [node.startSandbox(), node.startSandbox(o)];"
+    yield "(s: Sandbox): Promise<void> => s.close();"
+    yield '(e: unknown): [Error, "SandboxError"] | false => e instanceof node.SandboxError && [e, e.name];'
+    for entry in ("node", "web"):
+        yield f"(h: Hand): [JsonValue, string] => [{entry}.toJson(h), {entry}.toJsonString(h)];"
+        yield f"(j: JsonValue): Hand => {entry}.fromJson({entry}.HandSchema, j);"
+        yield f"(s: string): Hand => {entry}.fromJsonString({entry}.HandSchema, s);"
 
 
 def typescript_types(sandbox, lines):

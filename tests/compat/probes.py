@@ -15,6 +15,8 @@ from receiver import receive
 from service import RefusedError, serve, wait_for
 
 PASSIVE = [f"ACTION_TYPE_{name}" for name in ("CHECK", "CALL", "BRING_IN", "SHOW")]
+# Columns of lists whose text is for people, and may be reworded.
+PROSE_COLUMNS = {"by", "details"}
 
 
 def options(sandbox, commands):
@@ -67,6 +69,11 @@ def commands(sandbox, questions):
                     answer[keep] = json_lines(ended.stdout)
                 case "object":
                     answer[keep] = json.loads(ended.stdout or "null")
+                case "header":
+                    answer[keep] = ended.stdout.partition("\n")[0]
+                case "rows":
+                    rows = json.loads(ended.stdout)["rows"]
+                    answer[keep] = [row | dict.fromkeys(row.keys() & PROSE_COLUMNS, True) for row in rows]
                 case "files":
                     answer[keep] = {file.name: json.loads(file.read_text()) for file in sandbox.folder.glob("out/*")}
                     shutil.rmtree(sandbox.folder / "out", ignore_errors=True)
@@ -116,7 +123,7 @@ def stable(sandbox, value, hand_id=None):
         return value
     hand_id = value.get("hand_id", hand_id)
     value = {name: stable(sandbox, item, hand_id) for name, item in value.items()}
-    for name in value.keys() & {"resume_token", "resumeToken", "next_page_token"}:
+    for name in value.keys() & {"resume_token", "resumeToken", "next_page_token", "nextPageToken"}:
         value[name] = bool(value[name])
     if coverage := value.get("coverage"):
         value["coverage"] = coverage | dict.fromkeys(coverage.keys() & {"entry_count", "pending_count"}, True)

@@ -20,6 +20,8 @@ def signature(function, is_method=True):
         found["async"] = True
     for at, one in enumerate(list(inspect.signature(function).parameters.values())[1 if is_method else 0 :]):
         default = "required" if one.default is one.empty else "function" if callable(one.default) else repr(one.default)
+        if one.kind == one.VAR_POSITIONAL and one.name != "_":
+            found["variadic"] = True
         if one.kind in (one.VAR_POSITIONAL, one.VAR_KEYWORD):
             continue
         found["required"] += one.default is one.empty
@@ -32,6 +34,7 @@ def signature(function, is_method=True):
 
 def members(kind):
     found = {field.name: True for field in dataclasses.fields(kind)} if dataclasses.is_dataclass(kind) else {}
+    found |= {name: True for name in inspect.get_annotations(kind) if not name.startswith("_")}
     for name, member in inspect.getmembers(kind):
         # Only the library makes a `Stream` or an `Each`.
         is_internal = name == "__init__" and kind.__name__.removeprefix("Async") in ("Stream", "Each")

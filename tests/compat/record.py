@@ -7,12 +7,16 @@ import sys
 import tomllib
 from pathlib import Path
 
+import acknowledgements
 import console
+import init_folder
 import libraries
 import scene_cut
 import scene_formats
+import scene_json
 import scene_log
 import scene_staff
+import scripted_hands
 from answers import answers
 from keys import LOG_PUBLIC, log_key_line
 from log_probes import counted_size, read_feed, signed
@@ -39,11 +43,18 @@ EXIT_CODES = [
     ["code", "tokens new-key tokens.pem --jwks tokens.json"],
     ["code", "tokens issue --key tokens.pem --role table-manager --name eve"],
     ["code", "tokens invite --key tokens.pem --url https://compat.example --out ann.html ann"],
+    ["code", "transfers --player ann --connect {closed}"],
+    ["code", "table-history Open --connect {closed}"],
+    ["code", "reinstate ann --case-id card-17 --connect {closed}"],
+    ["code", "sandbox --listen nonsense"],
+    ["code", "init new --trust-callers"],
 ]
 # The record formats that each database must have.
 FORMATS = {"hand": {1, 2, 4, 5}, "table": {1, 2, 3, 4, 5}, "wallet": {1, 4}}
 # Members of JSON output that are sentences for people. Their words may change.
 PROSE = {"not_checked", "note"}
+# Members whose values depend on the version: a later one may rebuild the reports, or compare more seeds.
+VERSION_DEPENDENT = {"leaves_in_reports", "seed_window"}
 # Values for config keys that have no default, and that do not take any text.
 CONFIG_VALUES = {
     "console": "127.0.0.1:0",
@@ -118,6 +129,7 @@ def play_scene(sandbox):
         questions = {
             "private": scene_staff.private_table(scene),
             "suspensions": scene_staff.suspensions(scene),
+            "cases": scene_staff.cases(scene),
             "revocations": scene_staff.revocations(scene),
             "pause": scene_staff.paused_tournament(scene),
         }
@@ -134,6 +146,7 @@ def play_scene(sandbox):
             "reports": scene_log.reports(),
             "office": [*scene_log.office(), *scene_staff.commands()],
         }
+        scene.json = {"json-calls": scene_json.calls(scene), "json-errors": scene_json.errors(scene)}
         with scene.unrepeated():
             scene_cut.overdue_table(scene)
             scene.overdue_tables()
@@ -161,16 +174,18 @@ def fill(product, release, store):
             sandbox.succeed(f"proof --database {{database}} --hand {scene.raked['hand_id']} --out recorded")
             shutil.copyfile(sandbox.folder / "recorded/hand.json", release / "proofs/hand.json")
             files = {"proofs": scene.proofs, "console": console.requests(scene.open_table_id, scene.raked["hand_id"])}
+            files |= scene.json
         check_formats(sandbox)
-        sandbox.dump()
+        sandbox.dump(sandbox.frozen_database)
+        of_log["acknowledged"] = acknowledgements.record(sandbox, scene)
     of_scene = {name: getattr(scene, name) for name in ("commands", "calls", "repeats", "tokens", "play", "overdue")}
     return files | {f"{store}/{name}": questions for name, questions in (of_scene | of_log).items()}
 
 
-def without_prose(value):
+def promised(value):
     if isinstance(value, dict):
-        return {name: without_prose(item) for name, item in value.items() if name not in PROSE}
-    return list(map(without_prose, value)) if isinstance(value, list) else value
+        return {name: promised(item) for name, item in value.items() if name not in PROSE | VERSION_DEPENDENT}
+    return list(map(promised, value)) if isinstance(value, list) else value
 
 
 def record(product, release):
@@ -181,14 +196,18 @@ def record(product, release):
             "config": config_lines(sandbox),
             "exit-codes": EXIT_CODES,
             "metrics": ["all"],
+            "sandbox": scripted_hands.QUESTIONS,
+            "init-again": init_folder.REPEATS,
             "python": libraries.python_modules(product),
             "typescript": list(libraries.entry_points(product)),
             "typescript-types": list(libraries.typescript_program(sandbox)),
         }
     for store in STORES:
         files |= fill(product, release, store)
+        with Sandbox(product, release, store) as sandbox:
+            files[f"{store}/init-serve"] = init_folder.record(sandbox)
     for name, questions in files.items():
-        pairs = zip(questions, without_prose(answers(product, release, name, questions)), strict=True)
+        pairs = zip(questions, promised(answers(product, release, name, questions)), strict=True)
         lines = [json.dumps(pair, separators=(",", ":")) + "\n" for pair in pairs]
         (release / f"{name}.jsonl").write_text("".join(lines))
 

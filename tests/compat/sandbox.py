@@ -101,18 +101,21 @@ class Sandbox(ExitStack):
     def frozen_database(self):
         return self.release / self.store / ("database.db.gz" if self.store == "sqlite" else "database.sql.gz")
 
-    def restore(self):
-        """Loads the database of the release, and upgrades it as an operator would."""
-        content = gzip.decompress(self.frozen_database.read_bytes())
+    def load(self, file):
+        content = gzip.decompress(file.read_bytes())
         if self.store == "sqlite":
             (self.folder / "razz.db").write_bytes(content)
         else:
             self.execute(content.decode())
+
+    def restore(self):
+        """Loads the database of the release, and upgrades it as an operator would."""
+        self.load(self.frozen_database)
         if (self.release / "verifier-key").exists():
             self.add_log_key()
         self.migrate()
 
-    def dump(self):
+    def dump(self, file):
         if self.store == "sqlite":
             self.execute("PRAGMA wal_checkpoint(TRUNCATE)")
             content = (self.folder / "razz.db").read_bytes()
@@ -121,5 +124,5 @@ class Sandbox(ExitStack):
             sql = subprocess.check_output(["pg_dump", "--inserts", "--no-owner", self.database])
             # Commands of psql, and a setting that Postgres 15 does not have.
             content = re.sub(rb"(?m)^(\\(un)?restrict |SET transaction_timeout ).*\n", b"", sql)
-        self.frozen_database.parent.mkdir(exist_ok=True)
-        self.frozen_database.write_bytes(gzip.compress(content, mtime=0))
+        file.parent.mkdir(exist_ok=True)
+        file.write_bytes(gzip.compress(content, mtime=0))

@@ -18,6 +18,7 @@ class Scene:
         # The questions for each probe.
         self.repeats, self.calls, self.tokens, self.commands, self.play, self.overdue = [], [], [], [], [], []
         self.proofs = []
+        self.json = {}
         # For the proof files, `cards open`, the evidence and the console.
         self.raked = self.sealed = self.folded_hand = self.tournament_hand = self.open_table_id = None
         self.requests = 0
@@ -122,12 +123,16 @@ class Scene:
         self.read_table(table_id)
         self.note_token("ListHands", "page_token", filter={"table_id": table_id}, page_size=1)
         self.note_token("ListTransfers", "page_token", player_id="ann", page_size=1)
+        self.calls.append(["ListTableChanges", {"table_id": table_id}])
+        self.note_token("ListTableChanges", "page_token", table_id=table_id, page_size=2)
         self.calls += [["GetWallet", {"player_id": player}] for player in ("ann", "house")]
         self.calls.append(["Deal", {"table_id": table_id, "hand_number": 4, "request_id": "refused"}])
         for value in EXPORT_FORMATS.values():
             request = {"format": f"EXPORT_FORMAT_{value}", "filter": {"table_id": table_id}, "as_player": "ann"}
             self.calls.append(["ExportHands", request])
         self.export()
+        day = f"--table {table_id} --day {self.raked['start_time'][:10]} --time-zone UTC"
+        self.commands.append(["text", f"export --database {{database}} --format csv --out - {day}"])
         self.commands.append(["files", f"proof --database {{database}} --hand {settled['hand_id']} --out out"])
 
     def open_table(self):

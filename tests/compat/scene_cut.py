@@ -48,12 +48,24 @@ def cut_hand(scene, table_id, number, bob_cuts):
         return scene.act(scene.act(table()["hand"], "COMPLETE"), "FOLD")
 
 
+def hand_without_ann(sandbox, scene, table_id, number):
+    """Her receipts get a range of hands that are not counted."""
+    with scene.unrepeated():
+        scene.seat(table_id, "cat", CURRENCY)
+        scene.write("SitOut", table_id=table_id, player_id="ann")
+        scene.act(scene.act(scene.deal(table_id, number), "COMPLETE"), "FOLD")
+        wait_for("the range", lambda: "not_counted_from" in (sandbox.folder / "receipts").read_text())
+        scene.write("LeaveSeat", table_id=table_id, player_id="cat")
+        scene.write("SitIn", table_id=table_id, player_id="ann")
+
+
 def hands(sandbox, scene):
     """A full cut and a partial one. The program of the release cuts for ann, and leaves a pledge for the next hand."""
     table_id = scene.table("Cut", ["ann", "bob"], currency=CURRENCY, cut_time="10s", time_to_act="300s")
     with cutting_program(sandbox, table_id, "ann"):
         cut_hand(scene, table_id, 1, bob_cuts=True)
-        scene.read_hand(cut_hand(scene, table_id, 2, bob_cuts=False))
+        hand_without_ann(sandbox, scene, table_id, 2)
+        scene.read_hand(cut_hand(scene, table_id, 3, bob_cuts=False))
     scene.read_table(table_id)
     scene.export(f"--currency {CURRENCY}")
 

@@ -68,3 +68,6 @@ def office():
     for command in ["tables", "wallets", "report books", *(f"{one} --time-zone {ZONE}" for one in timed)]:
         for keep, form in (("object", "--json"), ("text", "--csv")):
             yield [keep, f"{command} --connect {{service}} --currency play {form}"]
+    for command in ("transfers --player ann --currency play", "transfers --table Closed", "table-history Closed"):
+        for keep, form in (("rows", "--json"), ("header", "--csv")):
+            yield [keep, f"{command} --connect {{service}} --time-zone {ZONE} {form}"]

@@ -52,6 +52,33 @@ def suspensions(scene):
     return [[STAFF, method, request | {"request_id": f"try-{at}"}] for at, (method, request) in enumerate(calls)]
 
 
+def cases(scene):
+    """The player xia has the shared case, two other open ones and an ended one. The player yan has no wallet."""
+    with scene.unrepeated():
+        table_id = scene.table("Cases", [], currency=CURRENCY)
+        scene.write("Deposit", player_id="xia", currency=CURRENCY, amount=2000)
+    for case in ("ended", "", "exclusion", "card-17"):
+        blocks = case in ("ended", "card-17")
+        scene.write("SuspendPlayer", player_id="xia", case_id=case, reason=f"Case {case!r}", block_withdrawals=blocks)
+    scene.write("ReinstatePlayer", player_id="xia", case_id="ended")
+    scene.write("SuspendPlayer", player_id="yan", case_id="exclusion", reason="Their request", allow_no_wallet=True)
+    scene.calls.append(["ListStaffRecords", {"subject": "xia"}])
+
+    def attempts(name):
+        yield "Withdraw", {"player_id": name, "currency": CURRENCY, "amount": 1}
+        yield "TakeSeat", {"player_id": name, "table_id": table_id, "buy_in": 1000}
+
+    calls = [*attempts("xia")]
+    for case in ("unknown", "ended", "", "card-17", "exclusion"):
+        calls += [("ReinstatePlayer", {"player_id": "xia", "case_id": case}), *attempts("xia")]
+    calls += [("Deposit", {"player_id": "yan", "currency": CURRENCY, "amount": 2000}), *attempts("yan")]
+    for case in ("", "exclusion"):
+        calls += [("ReinstatePlayer", {"player_id": "yan", "case_id": case}), *attempts("yan")]
+    for is_allowed in (False, True):
+        calls.append(("SuspendPlayer", {"player_id": "zoe", "reason": "A test", "allow_no_wallet": is_allowed}))
+    return [[STAFF, method, request | {"request_id": f"try-{at}"}] for at, (method, request) in enumerate(calls)]
+
+
 def revocations(scene):
     """Tokens from the second of a revocation, from the next one, and without a time. The name wes is restored."""
     questions = []
@@ -84,6 +111,8 @@ def commands():
     """The lists come first, because the other commands add to them."""
     listed = "staff-records --connect {service} --time-zone UTC"
     changes = ["suspend tom", "suspend nobody", "reinstate tom", "tokens revoke val", "tokens restore val"]
+    changes += ["suspend zoe --case-id early --allow-no-wallet", "reinstate xia --case-id card-17"]
+    changes += ["reinstate xia --case-id unknown"]
     changes += ["resume 'League 1'", "pause 'League 1'", "pause Open"]
     return [
         ["object", f"{listed} --json"],

@@ -71,9 +71,22 @@ class Client:
 
 
 @contextmanager
+def connect(sandbox, address, log=None, certificate=None):
+    direct = [("grpc.enable_http_proxy", 0)]
+    if certificate:
+        channel = grpc.secure_channel(address, grpc.ssl_channel_credentials(certificate), direct)
+    else:
+        channel = grpc.insecure_channel(address, direct)
+    sandbox.service = address
+    with channel:
+        yield Client(channel, address, sandbox.release, log)
+
+
+@contextmanager
 def serve(sandbox, *options, certificate=None):
     log = sandbox.folder / "service.log"
-    command = [sandbox.binary, "serve", "--listen", "127.0.0.1:0", "--database", sandbox.database, *options]
+    database = [] if "--config" in options else ["--database", sandbox.database]
+    command = [sandbox.binary, "serve", "--listen", "127.0.0.1:0", *database, *options]
     with log.open("w") as output:
         process = subprocess.Popen(command, cwd=sandbox.folder, env=sandbox.environment, stdout=output, stderr=output)
 
@@ -82,14 +95,8 @@ def serve(sandbox, *options, certificate=None):
         return re.search(r"address=(127\.0\.0\.1:\d+)\b.*\n", log.read_text())
 
     try:
-        address, direct = wait_for("the service", find_address)[1], [("grpc.enable_http_proxy", 0)]
-        if certificate:
-            channel = grpc.secure_channel(address, grpc.ssl_channel_credentials(certificate), direct)
-        else:
-            channel = grpc.insecure_channel(address, direct)
-        sandbox.service = address
-        with channel:
-            yield Client(channel, address, sandbox.release, log)
+        with connect(sandbox, wait_for("the service", find_address)[1], log, certificate) as client:
+            yield client
         process.terminate()
         assert process.wait(PATIENCE_S) == 0, f"the service did not stop cleanly: {log.read_text()}"
     finally:

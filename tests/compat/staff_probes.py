@@ -8,6 +8,8 @@ import jwt
 from probes import deal_next, play_out
 from service import PATIENCE_S, RefusedError, serve, wait_for
 
+CASE_FIELDS = ("case_id", "reason", "block_withdrawals")
+
 
 def verdict(client, method, request):
     try:
@@ -15,19 +17,27 @@ def verdict(client, method, request):
     except RefusedError as refusal:
         return {"refused": list(refusal.args)}
     listed = {"tables": [table["table_id"] for table in response["tables"]]} if method == "ListTables" else {}
+    if "open_cases" in response:
+        listed["open_cases"] = [[case[name] for name in CASE_FIELDS] for case in response["open_cases"]]
     return {"refused": None} | listed
+
+
+def token_issuer(sandbox):
+    """Writes the key set `tokens.json`. Returns a function that turns claims into an `authorization` header."""
+    sandbox.succeed("tokens new-key tokens.pem --jwks tokens.json")
+    key = (sandbox.folder / "tokens.pem").read_text()
+    header = {"kid": json.loads((sandbox.folder / "tokens.json").read_text())["keys"][0]["kid"]}
+    valid = {"aud": "razz-dealer", "exp": int(time.time()) + 24 * 3600}
+    return lambda claims: f"Bearer {jwt.encode(valid | claims, key, 'EdDSA', header)}"
 
 
 def access(sandbox, questions):
     """Whether each call is refused to a token with these claims. Tokens expire, so only their claims are frozen."""
     sandbox.restore()
-    sandbox.succeed("tokens new-key tokens.pem --jwks tokens.json")
-    key = (sandbox.folder / "tokens.pem").read_text()
-    header = {"kid": json.loads((sandbox.folder / "tokens.json").read_text())["keys"][0]["kid"]}
-    valid = {"aud": "razz-dealer", "exp": int(time.time()) + 24 * 3600}
+    authorization = token_issuer(sandbox)
     with serve(sandbox, "--token-keys", "tokens.json") as client:
         for claims, method, request in questions:
-            client.metadata = [("authorization", f"Bearer {jwt.encode(claims | valid, key, 'EdDSA', header)}")]
+            client.metadata = [("authorization", authorization(claims))]
             yield verdict(client, method, request)
 
 
