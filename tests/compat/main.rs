@@ -14,3 +14,7 @@ mod release_2f066a2;
 #[rustfmt::skip]
 #[path = "5ce6283/api.rs"]
 mod release_5ce6283;
+
+#[rustfmt::skip]
+#[path = "cde249e/api.rs"]
+mod release_cde249e;
