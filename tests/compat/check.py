@@ -82,9 +82,10 @@ def contract(product, release):
 
 
 def rust_api(product, release):
-    """The compiler checks the Rust API, but only if the test target has the program of the release."""
-    module = f'\n\n#[rustfmt::skip]\n#[path = "{release.name}/api.rs"]\nmod '
-    assert module in product.rust_test.read_text(), f"main.rs does not compile {release.name}/api.rs"
+    """The compiler checks the Rust API, but only if the test target has both programs of the newest release."""
+    for file in (f"{release.name}/api.rs", f"{release.name}/older_api.rs"):
+        module = f'\n\n#[rustfmt::skip]\n#[path = "{file}"]\nmod '
+        assert module in product.rust_test.read_text(), f"main.rs does not compile {file}"
 
 
 def refused(store, product, folder):
@@ -115,7 +116,8 @@ def tests_of(folder):
         return {f"{store}/refused": partial(refused, store) for store in STORES}
     names = sorted(str(file.relative_to(folder).with_suffix("")) for file in folder.rglob("*.jsonl"))
     assert names, f"{folder} is not the folder of a release"
-    return {name: partial(same_answers, name) for name in names} | {"contract": contract, "rust-api": rust_api}
+    tests = {name: partial(same_answers, name) for name in names} | {"contract": contract}
+    return tests | ({"rust-api": rust_api} if (folder / "api.rs").exists() else {})
 
 
 def must_fail(expected, test, product, folder):
@@ -139,6 +141,7 @@ def all_jobs(product, releases, scratch):
 def main(binary, clients, *folders):
     releases = [Path(folder) for folder in folders] or sorted(file.parent for file in HERE.glob("*/contract.binpb"))
     assert releases, "there is no release"
+    assert len(list(HERE.glob("*/api.rs"))) == 1, "exactly one release, the newest, must have an api.rs"
     with tempfile.TemporaryDirectory() as scratch, ThreadPoolExecutor(6) as pool:
         # Write all wrappers first. A process that starts meanwhile would hold one open, and then it cannot run.
         jobs = dict(all_jobs(Product.at(binary, clients), releases, Path(scratch)))

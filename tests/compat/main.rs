@@ -1,20 +1,14 @@
-//! Programs that use the whole public Rust API of a release: paths, signatures, fields, variants and traits. If this
-//! target does not compile, a change breaks users of that release. `tests/compat/run` checks everything else.
+//! Programs that use the whole public Rust API of all releases: paths, signatures, fields, variants and traits. If this
+//! target does not compile, a change breaks users of a release. `tests/compat/run` checks everything else.
+//!
+//! `api.rs` covers the newest release, and `older_api.rs` has the checks of earlier ones that it does not imply.
 
 #![allow(warnings, clippy::all, clippy::pedantic, reason = "generated code that never runs")]
 
 #[rustfmt::skip]
-#[path = "00c8bfa/api.rs"]
-mod release_00c8bfa;
-
-#[rustfmt::skip]
-#[path = "2f066a2/api.rs"]
-mod release_2f066a2;
-
-#[rustfmt::skip]
-#[path = "5ce6283/api.rs"]
-mod release_5ce6283;
-
-#[rustfmt::skip]
 #[path = "cde249e/api.rs"]
-mod release_cde249e;
+mod newest_release;
+
+#[rustfmt::skip]
+#[path = "cde249e/older_api.rs"]
+mod older_releases;

@@ -82,7 +82,7 @@ def update_sqlite(file, content, table, assignment):
 
 def forget_rust_api(product, folder, _name):
     copy = shutil.copyfile(product.rust_test, folder.with_name("main.rs"))
-    substitute(copy, f"{folder.name}/api.rs", "other.rs")
+    substitute(copy, f"{folder.name}/older_api.rs", "other.rs")
     return replace(product, rust_test=copy)
 
 
