@@ -20,6 +20,8 @@ use crate::staff::{outcome, reinstate, revoke, suspend};
 
 /// The schema of the first release with staff records.
 const SCHEMA_OF_STAFF: i64 = 19;
+/// The schema of the first release with suspension cases.
+const SCHEMA_OF_CASES: i64 = 20;
 
 type Version = fn(&[&str]) -> Command;
 
@@ -152,7 +154,7 @@ async fn no_call_fails_in_an_upgrade_from_the_release() {
     let first = replace(first, command, 0);
     play_on(&fleet, &mut load).await;
     requests.extend(staff_work_on(of_release, [&first, &second]).await);
-    assert_eq!(open_a_case(&first).await, "UPGRADE_NOT_FINISHED");
+    assert_eq!(open_a_case(&first).await, if of_release < SCHEMA_OF_CASES { "UPGRADE_NOT_FINISHED" } else { "" });
     // Until the upgrade is finished, there is a way back, and the release can audit all that was written.
     let first = replace(first, release, 0);
     let (first, second) = (replace(first, command, 0), replace(second, command, 1));
@@ -181,6 +183,9 @@ async fn no_call_fails_in_an_upgrade_from_the_release() {
     Records::on_server(&fleet.database.owner()).await.are_all_in(&requests);
     witness.confirms(&Logged::on_server(&fleet.database.owner()).await);
     succeed(&fleet, command, &["reconcile"]);
-    let refused = as_owner(&fleet, release, &["serve", "--listen", "127.0.0.1:0", "--key-file", &fleet.key_file()]);
-    assert!(refused.code == Some(2) && refused.err.contains("this version knows"), "{}", refused.err);
+    // A release with the current schema can still serve.
+    if of_release < oldest_dealer(&fleet).await {
+        let refused = as_owner(&fleet, release, &["serve", "--listen", "127.0.0.1:0", "--key-file", &fleet.key_file()]);
+        assert!(refused.code == Some(2) && refused.err.contains("this version knows"), "{}", refused.err);
+    }
 }
