@@ -25,9 +25,9 @@ jobs:
           node-version: "20"
       - name: Trust the checkout, which belongs to the runner's user
         run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
-      - run: tests/debian python3-venv
+      - run: tests/tools/debian python3-venv
       - run: mkdir -p target && deploy/release --tag "$GITHUB_REF_NAME" target/dist >target/notes.md
-      - run: tests/release target/dist
+      - run: tests/system/release target/dist
       - uses: actions/upload-artifact@v7
         with:
           name: release

@@ -1,4 +1,4 @@
-# Turns on every feature, for deploy/check and tests/chart.
+# Turns on every feature, for deploy/check and tests/system/chart.
 image:
   repository: registry.example/razz-dealer
   digest: sha256:0123456789abcdef0123456789abcdef0123456789abcdef0123456789abcdef

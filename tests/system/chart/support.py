@@ -51,7 +51,7 @@ def wait_until(condition: Callable[[], object], process: subprocess.Popen[bytes]
 
 
 def start_loopback() -> None:
-    assert not run("ip", "link", "show", "up"), "this test needs a new network namespace: use tests/chart/run"
+    assert not run("ip", "link", "show", "up"), "this test needs a new network namespace: use tests/system/chart/run"
     run("ip", "link", "set", "lo", "up")
 
 

@@ -1,4 +1,4 @@
-"""Tests of the image, and of the commands that compose.yaml runs in it. Start them with tests/image/run."""
+"""Tests of the image, and of the commands that compose.yaml runs in it. Start them with tests/system/image/run."""
 
 import re
 import shutil

@@ -7,7 +7,7 @@ import shutil
 import subprocess
 from pathlib import Path
 
-ROOT = Path(__file__).resolve().parents[2]
+ROOT = Path(__file__).resolve().parents[3]
 SCRATCH = Path(os.environ["TMPDIR"])
 CLONE = SCRATCH / "clone"
 PREBUILT = SCRATCH / "prebuilt"
@@ -60,7 +60,7 @@ def make_base() -> None:
     (PREBUILT / "inputs").write_text("".join(f"{path}\n" for path in build_inputs(binary)))
     base = buildah("from", "scratch")
     buildah("add", base, os.environ["RAZZ_BASE_TAR"], "/")
-    buildah("copy", base, ROOT / "tests/image/cargo", "/usr/local/bin/cargo")
+    buildah("copy", base, ROOT / "tests/system/image/cargo", "/usr/local/bin/cargo")
     buildah("config", "--env=PATH=/usr/local/bin:/usr/bin", "--env=CARGO_HOME=/cargo", base)
     buildah("commit", "--rm", base, BASE)
     buildah("tag", BASE, re.findall(r"rust:\S+", (CLONE / "deploy/Dockerfile").read_text())[0])
