@@ -85,6 +85,7 @@ fn cards(seats: &[Seat], cut: Option<Cut>, percent: u64, dice: &mut Dice) -> Per
 }
 
 #[test]
+#[ignore = "needs an optimised build: tests/run"]
 fn r47_nobody_changes_a_card_by_folding_or_leaving() {
     let shifts = |number: u8, is_cut: bool| {
         let (dice, cut) = (&mut Dice::new(47, number.into()), is_cut.then_some(Cut([number; 32])));

@@ -132,6 +132,7 @@ fn same_order_over_every_set(size: usize, sets: usize, different_values: usize) 
 
 /// R28 over all C(52,5) hands of five cards.
 #[test]
+#[ignore = "needs an optimised build: tests/run"]
 fn r28_every_five_card_hand_is_valued_and_ordered_as_the_oracle_has_it() {
     // C(13,5) unpaired, 13 C(12,3) pairs, C(13,2) 11 two pair, 13 C(12,2) trips, 13 12 full houses, 13 12 quads.
     same_order_over_every_set(5, 2_598_960, 1287 + 2860 + 858 + 858 + 156 + 156);
@@ -151,7 +152,7 @@ fn r28_a_million_seven_card_hands_have_the_best_of_their_21_fives() {
     let mut dice = Dice::new(28, 7);
     let mut cards: Vec<Card> = Card::all().collect();
     let mut before: Option<(Low, Key)> = None;
-    for _ in 0..support::sample::size("RAZZ_LOW_HANDS", 50_000, 1_000_000) {
+    for _ in 0..support::sample::size("RAZZ_LOW_HANDS", 10_000, 1_000_000) {
         let seven = draw::<7>(&mut dice, &mut cards);
         let (low, key) = (Low::of(set(&seven)), best_of_seven(seven));
         assert_agrees(low, &key, &seven);
@@ -167,7 +168,7 @@ fn r28_a_million_seven_card_hands_have_the_best_of_their_21_fives() {
 #[test]
 fn r28_six_and_seven_cards_of_few_ranks_have_the_best_of_their_fives() {
     let mut dice = Dice::new(28, 6);
-    for round in 0..60_000u32 {
+    for round in 0..support::sample::size("RAZZ_PAIRED_HANDS", 3_000, 60_000u32) {
         let ranks = 2 + round % 12;
         let mut cards: Vec<Card> = Card::all().filter(|card| u32::from(card.rank().index()) < ranks).collect();
         let seven = draw::<7>(&mut dice, &mut cards);

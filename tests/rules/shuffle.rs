@@ -99,6 +99,7 @@ const SPREAD_LIMIT: f64 = 130.0;
 const SHUFFLES: u32 = 100_000;
 
 #[test]
+#[ignore = "needs an optimised build: tests/run"]
 fn every_card_is_as_likely_at_every_position() {
     let spreads = spread(SHUFFLES, |number| {
         let mut seed = [0; 32];
@@ -111,6 +112,7 @@ fn every_card_is_as_likely_at_every_position() {
 }
 
 #[test]
+#[ignore = "needs an optimised build: tests/run"]
 fn a_biased_shuffle_is_found() {
     let mut rng = ChaCha20Rng::seed_from_u64(1);
     // The well-known mistake: each place is swapped with any other, instead of one that is not final yet.

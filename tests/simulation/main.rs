@@ -179,6 +179,7 @@ fn fingerprint(fleet: &Fleet) -> Hash {
 }
 
 #[test]
+#[ignore = "needs an optimised build: tests/run"]
 fn many_dealers_play_as_one_whatever_goes_wrong() {
     let actions = support::sample::size("RAZZ_SIMULATION_ACTIONS", 1, ACTIONS);
     let first = number("RAZZ_SIMULATION_SEED").unwrap_or(1);
@@ -207,6 +208,7 @@ fn many_dealers_play_as_one_whatever_goes_wrong() {
 }
 
 #[test]
+#[ignore = "needs an optimised build: tests/run"]
 fn the_same_seed_gives_the_same_run() {
     assert_eq!(run(7, 3_000), run(7, 3_000));
     assert_ne!(run(7, 3_000).1, run(8, 3_000).1);

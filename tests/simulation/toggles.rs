@@ -19,6 +19,7 @@ fn context(id: &str) -> RequestContext {
 
 /// Each of them once made every repeat and every proof read all of them.
 #[tokio::test]
+#[ignore = "needs an optimised build: tests/run"]
 async fn thirty_thousand_toggles_are_not_read_again() {
     let chips = |units| Chips::new(units).expect("chips");
     let store = Arc::new(MemoryStore::default());

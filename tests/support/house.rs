@@ -128,9 +128,12 @@ impl Ground {
 }
 
 /// Runs each test on SQLite and on Postgres. A test that needs more than its database gives the reasons for `#[ignore]`
-/// after its name: `name: ["for SQLite", "for Postgres"]`.
+/// after its name: `name: ["for SQLite", "for Postgres"]`. `slow:` marks all tests as needing an optimised build.
 #[macro_export]
 macro_rules! on_both {
+    (slow: $($test:ident),+ $(,)?) => {
+        $crate::on_both!($($test: ["needs an optimised build: tests/run", "needs Postgres: tests/run"]),+);
+    };
     ($($test:ident $(: [$sqlite:literal, $postgres:literal])?),+ $(,)?) => {
         mod over_sqlite {
             $(#[tokio::test(flavor = "multi_thread")]

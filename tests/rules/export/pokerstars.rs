@@ -101,6 +101,7 @@ fn computed(text: &str) -> (BTreeMap<String, i64>, i64, i64) {
 }
 
 #[test]
+#[ignore = "needs an optimised build: tests/run"]
 fn amounts_always_add_up() {
     for played in randoms(77, false, 2000) {
         let text = pokerstars::write(&played.ended).expect("it was settled");

@@ -9,6 +9,7 @@ pub use records::records;
 
 /// The rules, pots and chips are those of a second implementation, whatever the players do.
 #[test]
+#[ignore = "needs an optimised build: tests/run"]
 fn stored_commands() {
     support::fuzz::run_stored("commands", commands);
 }

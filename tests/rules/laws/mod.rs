@@ -47,7 +47,7 @@ const THOROUGH: u64 = 10;
 
 #[test]
 fn laws_hold_over_random_hands() {
-    let wanted = support::sample::size("RAZZ_LAW_HANDS", 1_000, HANDS);
+    let wanted = support::sample::size("RAZZ_LAW_HANDS", 200, HANDS);
     let (world, hands) = (AtomicU64::new(0), AtomicU64::new(0));
     let work = || {
         let mut tally = Tally::default();

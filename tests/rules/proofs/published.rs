@@ -33,6 +33,7 @@ fn no_two_hashes_share_a_label() {
 }
 
 #[test]
+#[ignore = "needs an optimised build: tests/run"]
 fn no_leaf_can_be_made_from_what_is_published() {
     for seed in 0..support::sample::size("RAZZ_GUESSED_DECKS", 1, 8) {
         let seed = Seed::new([seed; 32]);

@@ -99,6 +99,7 @@ fn written(record: &Record) -> Vec<String> {
 }
 
 #[test]
+#[ignore = "needs an optimised build: tests/run"]
 fn every_event_is_read_back_as_it_was_written() {
     let mut seen = BTreeSet::new();
     for record in (0..200).flat_map(life).chain(wallet()).chain(formats::of_format_4()).chain(cut::of_format_5()) {
@@ -133,6 +134,7 @@ fn a_down_card_leaves_no_trace_in_the_bytes() {
 }
 
 #[test]
+#[ignore = "needs an optimised build: tests/run"]
 fn changed_bytes_are_never_taken_for_the_same_record() {
     let additions = formats::of_format_4().into_iter().chain(cut::of_format_5());
     for record in golden().chain(wallet()).chain(additions).chain(life(3).into_iter().step_by(7)) {

@@ -26,6 +26,7 @@ const POSITION: &str = "position by card";
 
 /// Swaps every place with any of the 52 places. A correct shuffle chooses only among the places that are not final yet.
 #[test]
+#[ignore = "needs an optimised build: tests/run"]
 fn a_naive_swap() {
     let naive = |hand| {
         let (mut cards, mut dice) = (unshuffled(), Dice::new(1, hand));
@@ -39,6 +40,7 @@ fn a_naive_swap() {
 
 /// Takes a random byte modulo the number of places, which makes low numbers more likely than high ones.
 #[test]
+#[ignore = "needs an optimised build: tests/run"]
 fn a_draw_by_modulo_of_a_byte() {
     let modulo = |hand| {
         let (mut cards, mut dice) = (unshuffled(), Dice::new(2, hand));
@@ -53,6 +55,7 @@ fn a_draw_by_modulo_of_a_byte() {
 
 /// The shuffle is fair except for the last card, which never moves.
 #[test]
+#[ignore = "needs an optimised build: tests/run"]
 fn a_last_card_that_never_moves() {
     let stuck = |hand| {
         let mut cards = unshuffled();
@@ -64,6 +67,7 @@ fn a_last_card_that_never_moves() {
 
 /// Sattolo's algorithm: the index is off by one, so no card ever keeps its place.
 #[test]
+#[ignore = "needs an optimised build: tests/run"]
 fn a_fisher_yates_that_is_off_by_one() {
     let sattolo = |hand| {
         let (mut cards, mut dice) = (unshuffled(), Dice::new(4, hand));
@@ -78,6 +82,7 @@ fn a_fisher_yates_that_is_off_by_one() {
 
 /// The service's own shuffle with repeated seeds: the last of every thousand hands has the seed of the hand before.
 #[test]
+#[ignore = "needs an optimised build: tests/run"]
 fn a_seed_used_for_two_hands_running() {
     let reused = |hand| cards(&numbered_seed(5, if hand % 1000 == 999 { hand - 1 } else { hand }));
     rejected_from_hand_to_hand(reused, &["identical hands", "cards in the same position as before"]);
@@ -86,6 +91,7 @@ fn a_seed_used_for_two_hands_running() {
 /// First every thousandth hand reuses a seed after 50,000 hands. Then every hand reuses the seed of a thousand hands
 /// before.
 #[test]
+#[ignore = "needs an optimised build: tests/run"]
 fn a_seed_that_comes_again_later() {
     let reused = |hand: u64| cards(&numbered_seed(6, if hand.is_multiple_of(1000) { hand % 50_000 } else { hand }));
     let reused = report(SHUFFLES, reused);
@@ -96,6 +102,7 @@ fn a_seed_that_comes_again_later() {
 
 /// Moves a card away from a neighbour of the same rank.
 #[test]
+#[ignore = "needs an optimised build: tests/run"]
 fn pairs_pulled_apart() {
     let apart = |hand| {
         let mut cards = fair(7, hand);
@@ -111,6 +118,7 @@ fn pairs_pulled_apart() {
 
 /// Sorts two random neighbours in each hand, so neighbours are in order a little too often.
 #[test]
+#[ignore = "needs an optimised build: tests/run"]
 fn neighbours_put_in_order() {
     let ordered = |hand| {
         let (mut cards, mut dice) = (fair(8, hand), Dice::new(9, hand));
@@ -122,6 +130,7 @@ fn neighbours_put_in_order() {
 }
 
 #[test]
+#[ignore = "needs an optimised build: tests/run"]
 fn the_lower_of_two_hands_first() {
     let sorted = |hand: u64| {
         let mut two = [fair(10, hand & !1), fair(10, hand | 1)];
@@ -133,6 +142,7 @@ fn the_lower_of_two_hands_first() {
 
 /// The first card is often near the first card of the hand before.
 #[test]
+#[ignore = "needs an optimised build: tests/run"]
 fn a_first_card_that_lingers() {
     let lingering = |hand: u64| {
         let two = [fair(11, hand & !1), fair(11, hand | 1)];
@@ -145,6 +155,7 @@ fn a_first_card_that_lingers() {
 
 /// A hand with an odd number never begins with the last card of the hand before.
 #[test]
+#[ignore = "needs an optimised build: tests/run"]
 fn a_hand_that_remembers_the_last_card() {
     let remembering = |hand: u64| {
         let mut cards = fair(12, hand);
@@ -160,6 +171,7 @@ fn a_hand_that_remembers_the_last_card() {
 /// Every fourth hand begins with a club, and no other hand does. Clubs are as frequent as by chance, but the gaps are
 /// equal.
 #[test]
+#[ignore = "needs an optimised build: tests/run"]
 fn clubs_that_come_regularly() {
     let regular = |hand: u64| {
         let mut cards = fair(13, hand);
@@ -172,6 +184,7 @@ fn clubs_that_come_regularly() {
 
 /// First every card is the first card once in 52 hands. Then one card never is, so that no collection is ever complete.
 #[test]
+#[ignore = "needs an optimised build: tests/run"]
 fn first_cards_that_take_turns() {
     let first = |hand, first: u8| {
         let mut cards = fair(14, hand);

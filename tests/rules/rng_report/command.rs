@@ -17,6 +17,7 @@ fn is(told: &serde_json::Value, number: f64) -> bool {
 
 /// The command and this test give the same report, however the cores share the work.
 #[test]
+#[ignore = "needs an optimised build: tests/run"]
 fn a_report_from_a_number_can_be_repeated() {
     let folder = tempfile::tempdir().expect("a folder");
     let picture = folder.path().join("picture.svg").display().to_string();
@@ -38,6 +39,7 @@ fn a_report_from_a_number_can_be_repeated() {
 }
 
 #[test]
+#[ignore = "needs an optimised build: tests/run"]
 fn without_a_number_every_report_is_another() {
     let told = |args: &[&str]| run(&[&["rng-report", "--shuffles", SHUFFLES], args].concat());
     let (first, second) = (told(&[]), told(&["--os"]));
@@ -54,6 +56,7 @@ fn without_a_number_every_report_is_another() {
 
 /// The first line is the verdict. Who asks for a picture is told how to read it.
 #[test]
+#[ignore = "needs an optimised build: tests/run"]
 fn the_report_begins_with_its_verdict() {
     let folder = tempfile::tempdir().expect("a folder");
     let picture = folder.path().join("picture.svg").display().to_string();
@@ -64,6 +67,7 @@ fn the_report_begins_with_its_verdict() {
 }
 
 #[test]
+#[ignore = "needs an optimised build: tests/run"]
 fn the_exit_code_tells_a_finding() {
     assert_eq!(report_code(&report(100_000, |hand| cards(&numbered_seed(1, hand)))), 0);
     assert_eq!(report_code(&report(100_000, |_| unshuffled())), 1);

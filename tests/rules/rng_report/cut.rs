@@ -9,7 +9,7 @@ use crate::cut::CutHand;
 const HANDS: u64 = 100_000;
 
 #[test]
-#[ignore = "needs a large sample: tests/run"]
+#[ignore = "needs an optimised build: tests/run"]
 fn a_sorted_deck_passes_with_one_honest_cutter_and_fails_without() {
     let seats: Vec<Seat> = Seat::all().take(Cut::MAX_SEATS.into()).collect();
     // The antes put all seats all-in, so the last cut deals 49 cards.

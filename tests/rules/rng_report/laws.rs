@@ -69,7 +69,7 @@ fn of_first_cards_that_turn() {
 /// This finds a wrong number of degrees of freedom, and counts that are wrongly taken as independent. A single run
 /// would not.
 #[test]
-#[ignore = "needs a large sample: tests/run"]
+#[ignore = "needs an optimised build: tests/run"]
 fn on_average_each_statistic_is_as_its_law_says() {
     const REPORTS: u32 = 100;
     let reports: Vec<_> = (0..REPORTS).map(|seed| report(20_000, |hand| fair(u64::from(seed), hand))).collect();

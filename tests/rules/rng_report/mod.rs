@@ -44,6 +44,7 @@ fn names_of_findings(report: &Report) -> Vec<&str> {
 }
 
 #[test]
+#[ignore = "needs an optimised build: tests/run"]
 fn the_shuffle_passes() {
     let report = report(SHUFFLES, |hand| cards(&numbered_seed(1, hand)));
     assert!(report.passes(), "{:?}: {:?}", names_of_findings(&report), report.kolmogorov_smirnov);
@@ -77,6 +78,7 @@ fn without_entropy_there_is_no_report() {
 
 /// Values just inside and just outside both limits. A p-value can be too near to 0 or too near to 1.
 #[test]
+#[ignore = "needs an optimised build: tests/run"]
 fn a_finding_is_what_the_limits_say() {
     let report = report(100_000, |hand| fair(2, hand));
     let with = |p: f64, evenness: f64| {

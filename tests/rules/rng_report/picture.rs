@@ -36,6 +36,7 @@ fn elements(text: &str) -> Vec<String> {
 }
 
 #[test]
+#[ignore = "needs an optimised build: tests/run"]
 fn it_is_well_formed_and_shows_a_card_that_never_moves() {
     let report = report(100_000, |hand| {
         let mut cards = unshuffled();

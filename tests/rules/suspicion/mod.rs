@@ -14,20 +14,21 @@ fn club(bond: Bond) -> Plan {
 }
 
 #[test]
-#[ignore = "needs a large sample: tests/run"]
+#[ignore = "needs an optimised build: tests/run"]
 fn eight_of_ten_blatant_pairs_of_each_kind_are_found() {
     let score = score([room(101, 1000, 1.0)]);
     assert!(score.found.iter().all(|&found| found >= 8) && score.honest <= 1, "{score:?}");
 }
 
 #[test]
-#[ignore = "needs a large sample: tests/run"]
+#[ignore = "needs an optimised build: tests/run"]
 fn an_honest_room_has_at_most_one_flag() {
     let verdict = examine(facts(&room(102, 1000, 0.0)));
     assert!(verdict.tested_pairs > 500 && verdict.pairs.len() <= 1, "{verdict:?}");
 }
 
 #[test]
+#[ignore = "needs an optimised build: tests/run"]
 fn a_suspicion_has_its_numbers_and_hands() {
     for (bond, kind) in CHEATERS {
         let hands: Vec<Facts> = facts(&club(bond)).collect();
@@ -58,6 +59,7 @@ fn a_suspicion_has_its_numbers_and_hands() {
 }
 
 #[test]
+#[ignore = "needs an optimised build: tests/run"]
 fn play_at_tiny_stakes_hides_no_dump() {
     let at = |plan: Plan, small_bet| facts(&plan).filter(|hand| hand.small_bet == small_bet).collect::<Vec<_>>();
     let dump = at(club(Bond::DumpByFolding), 1000);
@@ -102,6 +104,7 @@ fn checks_after_a_time_out_are_no_soft_play() {
 }
 
 #[test]
+#[ignore = "needs an optimised build: tests/run"]
 fn damaged_facts_do_not_stop_the_report() {
     assert_eq!(examine([Facts::default()]), Verdict::default());
     let mut hands: Vec<Facts> = facts(&club(Bond::SoftPlay)).collect();

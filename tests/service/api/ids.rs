@@ -51,6 +51,7 @@ fn changing_hand(id: &str) -> Vec<Call> {
 }
 
 #[tokio::test]
+#[ignore = "needs an optimised build: tests/run"]
 async fn tables_and_hands_that_are_none() {
     let mut s = Scene::seated(pb::RulesPreset::Pokerstars, false).await;
     let of_table = |id: &str| changing_table(id).into_iter().chain([read!(tables.get_table(get_table(id)))]);

@@ -50,6 +50,7 @@ async fn every_answer_is_had_by_a_repeat(store: Arc<dyn Store>) {
 }
 
 #[tokio::test]
+#[ignore = "needs an optimised build: tests/run"]
 async fn an_answer_lost_over_a_file_is_had_by_a_repeat() {
     let folder = tempfile::tempdir().expect("a folder");
     let store = SqliteStore::open(&folder.path().join("lost.db")).await.expect("a store");

@@ -163,6 +163,7 @@ async fn transfers_make_the_balances() {
 
 /// Somebody who reads page after page while transfers are made never misses one.
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs an optimised build: tests/run"]
 async fn no_transfer_is_skipped() {
     const DEPOSITS: usize = 200;
     let mut s = Scene::start().await;

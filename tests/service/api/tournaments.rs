@@ -177,6 +177,7 @@ async fn the_lobby_goes_by_the_present_level(ground: &Ground) {
 }
 
 #[tokio::test]
+#[ignore = "needs an optimised build: tests/run"]
 async fn pages_of_long_schedules_end_by_bytes() {
     let (mut scene, mut settings) = (Scene::start().await, cup());
     let stakes = Some(pb::Stakes { small_bet: 4 << 30, ante: Some(1 << 30), bring_in: 2 << 30 });

@@ -103,7 +103,8 @@ async fn no_answer_holds_a_card_too_early() {
         (pb::RulesPreset::Wsop, false),
         (pb::RulesPreset::Romanian, false),
     ];
-    for (rules, mucked_are_seen) in houses {
+    let sample = support::sample::size("RAZZ_VIEW_PRESETS", 1, houses.len());
+    for (rules, mucked_are_seen) in houses.into_iter().take(sample) {
         let mut s = Scene::seated(rules, false).await;
         let mut seen = Seen::default();
         let mut hands = 0;

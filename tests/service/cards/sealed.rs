@@ -265,6 +265,7 @@ async fn a_keyed_players_cards_are_proved_without_being_told() {
 
 /// R32 with keys: nobody sees the mucked hands of a player with a key, and that player sees nobody else's.
 #[tokio::test]
+#[ignore = "needs an optimised build: tests/run"]
 async fn mucked_hands_of_and_for_keyed_players() {
     let secret = CardSecret::new([0x44; 32]);
     let mut s = keyed(&secret).await;

@@ -153,6 +153,7 @@ async fn racing_runs_agree_on_one_set_of_keys(ground: &Ground) {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs an optimised build: tests/run"]
 async fn a_run_that_is_killed_after_any_file_is_finished_by_the_next() {
     for file in FILES.into_iter().chain(["", "razz.db", "razz.db-wal", "razz.db.created"]) {
         let machine = Machine::new(&[]);

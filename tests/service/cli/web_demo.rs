@@ -36,6 +36,7 @@ fn only_the_web_demo_listens_and_only_on_loopback() {
 }
 
 #[tokio::test]
+#[ignore = "needs an optimised build: tests/run"]
 async fn the_club_has_a_clean_past_plays_on_and_leaves_nothing() {
     let [temporary, own] = [(); 2].map(|()| tempfile::tempdir().expect("a folder"));
     let (mut demo, output) = (command(&["demo", "--web"]), own.path().join("output"));

@@ -99,6 +99,7 @@ fn truncate(path: &Path, bytes: u64) {
 }
 
 #[test]
+#[ignore = "needs an optimised build: tests/run"]
 fn a_lost_file_does_not_start_as_an_empty_house() {
     type Damage = fn(&Path);
     // Whether the last dealer has crashed, what happens to the file, and what `serve` says.

@@ -24,6 +24,7 @@ async fn difference(service: &mut Service, ended: &EndedHand) -> Option<String> 
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[ignore = "needs an optimised build: tests/run"]
 async fn random_hands_survive_a_replay() {
     // The preset is for hands that name no rules. All of these do.
     let mut service = Service::start(Preset::Romanian).await.expect("a service");

@@ -138,6 +138,7 @@ fn is_allowed(name: &str, role: Role, names_player: bool, is_own: bool, is_platf
 /// Promise 3: no request shows or does more than its caller may see and do. The answer is the same for ids that do not
 /// exist, so nobody can find out which ones exist.
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs an optimised build: tests/run"]
 async fn every_method_with_every_role_about_oneself_and_others() {
     let scene = Guarded::start().await;
     let hand = scene.deal().await.hand_id;

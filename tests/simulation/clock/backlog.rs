@@ -52,6 +52,7 @@ async fn finish(mut room: Room) -> [usize; 2] {
 }
 
 #[tokio::test]
+#[ignore = "needs an optimised build: tests/run"]
 async fn r38_a_long_queue_gives_nobody_their_time_again() {
     let mut room = halfway().await;
     // This sets the timer of a waiting table again.
@@ -60,6 +61,7 @@ async fn r38_a_long_queue_gives_nobody_their_time_again() {
 }
 
 #[tokio::test]
+#[ignore = "needs an optimised build: tests/run"]
 async fn r38_a_late_action_during_a_long_queue_uses_the_time_bank() {
     let mut room = halfway().await;
     let seen = room.hand().await;
@@ -69,6 +71,7 @@ async fn r38_a_late_action_during_a_long_queue_uses_the_time_bank() {
 }
 
 #[tokio::test]
+#[ignore = "needs an optimised build: tests/run"]
 async fn r40_a_queue_that_stalls_times_nobody_else_out() {
     let room = halfway().await;
     room.pause(1_000);
@@ -80,6 +83,7 @@ async fn r40_a_queue_that_stalls_times_nobody_else_out() {
 
 /// Another dealer moves the deadline to just after the end of the queue. The database stalls at that moment.
 #[tokio::test]
+#[ignore = "needs an optimised build: tests/run"]
 async fn r40_time_in_the_queue_does_not_excuse_a_later_stall() {
     let mut room = halfway().await;
     let [first, ..] = order(&room).await;

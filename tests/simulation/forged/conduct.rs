@@ -212,6 +212,7 @@ impl Forgery {
 }
 
 #[tokio::test]
+#[ignore = "needs an optimised build: tests/run"]
 async fn a_record_must_fit_its_actor_its_time_and_its_table() {
     let (house, mut wrong) = (Forgery::new().await, Vec::new());
     for (rig, finding, answer) in CASES {
@@ -222,6 +223,7 @@ async fn a_record_must_fit_its_actor_its_time_and_its_table() {
 
 /// Version 0.1.0 wrote this if the player came back while the time-out waited for the table.
 #[tokio::test]
+#[ignore = "needs an optimised build: tests/run"]
 async fn an_early_time_out_of_a_player_who_was_away_is_only_a_warning() {
     let house = Forgery::new().await;
     let after_missed_turns = Hand(|it, _| match &mut it.events[..] {
@@ -242,6 +244,7 @@ async fn an_early_time_out_of_a_player_who_was_away_is_only_a_warning() {
 }
 
 #[tokio::test]
+#[ignore = "needs an optimised build: tests/run"]
 async fn small_steps_back_add_up() {
     let house = Forgery::new().await;
     let first = &house.originals.iter().find(|it| matches!(it.stream, Stream::Hand(_))).expect("a hand").stream;

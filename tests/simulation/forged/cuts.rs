@@ -124,6 +124,7 @@ async fn forge(table: TableId, number: u64, rig: Rig) -> (Forgery, Stream) {
 }
 
 #[tokio::test]
+#[ignore = "needs an optimised build: tests/run"]
 async fn a_cut_must_fit_its_pledge_its_record_its_time_and_its_actor() {
     let mut wrong = Vec::new();
     for (index, &(table, number, rig, finding, answer)) in CASES.iter().enumerate() {

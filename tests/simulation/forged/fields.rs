@@ -122,7 +122,7 @@ fn listed(heading: &str) -> BTreeSet<String> {
 }
 
 #[tokio::test]
-#[ignore = "needs a large sample: tests/run"]
+#[ignore = "needs an optimised build: tests/run"]
 async fn a_changed_field_is_found_unless_the_manual_says_why_not() {
     let (house, pool) = (Forgery::new().await, DescriptorPool::decode(DESCRIPTORS).expect("descriptors"));
     let messages = pool.all_messages();

@@ -55,6 +55,7 @@ impl Forgery {
 }
 
 #[tokio::test]
+#[ignore = "needs an optimised build: tests/run"]
 async fn two_runs_leave_the_marks_of_one_wherever_the_log_is_split() {
     let house = Forgery::new().await;
     let all = house.marks.len() - 1;

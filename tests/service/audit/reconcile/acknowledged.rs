@@ -31,6 +31,7 @@ impl Audited {
 }
 
 #[tokio::test]
+#[ignore = "needs an optimised build: tests/run"]
 async fn a_finding_is_listed_but_passes_until_it_changes() {
     let (early, zeros) = ("stored_at = stored_at - 9000000", "bytes = zeroblob(9)");
     let (of_hand, of_ann) = (format!("{LAST_HAND} AND seq = 2"), "player = 'ann' AND seq = 1");

@@ -254,6 +254,7 @@ const HANDS: &[Case] = &[
 ];
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs an optimised build: tests/run"]
 async fn every_damage_is_named_and_nothing_else_is() {
     let played = Played::new().await;
     for only in [None, Some(TABLE), Some(EMPTY)] {

@@ -8,6 +8,7 @@ use super::asked::ends;
 use super::owner::{Owner, history};
 
 #[tokio::test]
+#[ignore = "needs an optimised build: tests/run"]
 async fn a_late_row_is_a_warning_and_an_early_one_is_a_finding() {
     let mut owner = Owner::of_file().await;
     owner.start.0 = 1_800_000_000_000_000;

@@ -71,6 +71,7 @@ async fn a_night_says_what_it_left_out_and_saves_the_marks_of_a_full_check() {
 }
 
 #[tokio::test]
+#[ignore = "needs an optimised build: tests/run"]
 async fn a_finding_stays_until_a_full_check_finds_it_mended() {
     let mut house = Audited::new().await;
     // Whether a night finds it, the damage, and a part of the finding.

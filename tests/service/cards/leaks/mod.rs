@@ -31,10 +31,10 @@ const ALL: &str = "trace,sqlx=trace,h2=trace,hyper=trace,hyper_util=trace,tower=
 const OWN: &str = "trace,sqlx=trace";
 
 /// The number of hands and the log filter of a short and a long comparison. `RAZZ_LEAK_HANDS` sets the number of hands
-/// of the long one: `tests/run --long` plays 150.
-fn pairs(usual: [u64; 2]) -> [(u64, &'static str); 2] {
+/// of the long one: `tests/run --long` plays 150. A small sample has only the short one.
+fn pairs(usual: [u64; 2]) -> Vec<(u64, &'static str)> {
     let many = support::sample::size("RAZZ_LEAK_HANDS", 8, usual[1]);
-    [(usual[0].min(many), ALL), (many, OWN)]
+    if many > usual[0] { vec![(usual[0], ALL), (many, OWN)] } else { vec![(many, ALL)] }
 }
 
 /// Both runs of a comparison. Each has a service of its own, with its real log at its most detailed level.
@@ -98,6 +98,7 @@ async fn nothing_hidden_shows_over_sqlite() {
 }
 
 #[tokio::test]
+#[ignore = "needs an optimised build: tests/run"]
 async fn each_planted_leak_is_found() {
     // Each plant repeats a part of the comparison, so the runs must be short.
     plants::each_is_found(Twins::over_sqlite((8, OWN), 7).await);

@@ -14,6 +14,7 @@ async fn wait_for_reports(office: &Office) {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs an optimised build: tests/run"]
 async fn reports_print_the_figures_of_the_hands() {
     let ground = Ground::file();
     let mut scene = Scene::over(ground.store().await).await;

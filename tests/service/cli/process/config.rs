@@ -140,6 +140,7 @@ fn a_printed_value_keeps_its_text_and_is_read_back() {
 }
 
 #[test]
+#[ignore = "needs an optimised build: tests/run"]
 fn print_finds_what_serve_refuses() {
     // The file, whether it is wrong on every machine, and what the message says.
     let table = [

@@ -54,6 +54,7 @@ fn the_options_of_serve_are_grouped_and_its_short_help_is_short() {
 }
 
 #[test]
+#[ignore = "needs an optimised build: tests/run"]
 fn each_command_has_an_example_that_parses() {
     fn check(command: &clap::Command, parents: &[&str]) {
         let path = [parents, &[command.get_name()]].concat();

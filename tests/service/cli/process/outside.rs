@@ -162,6 +162,7 @@ fn no_password_is_shown() {
 }
 
 #[test]
+#[ignore = "needs an optimised build: tests/run"]
 fn no_command_repeats_a_password() {
     let folder = tempfile::tempdir().expect("a folder");
     let key = folder.path().join("razz.key").display().to_string();

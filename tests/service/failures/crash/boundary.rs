@@ -163,6 +163,7 @@ fn every_commit(place: &Place) {
 }
 
 #[test]
+#[ignore = "needs an optimised build: tests/run"]
 fn a_kill_at_any_commit_of_a_file_changes_nothing() {
     let folder = tempfile::tempdir().expect("a folder");
     every_commit(&Place::File(folder.path().join("boundary.db")));

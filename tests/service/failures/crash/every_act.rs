@@ -104,7 +104,7 @@ fn restarted(place: &Place, seed: u64) -> (End, u32) {
 #[test]
 fn a_restart_after_every_act_ends_as_none() {
     let folder = tempfile::tempdir().expect("a folder");
-    for seed in SEEDS {
+    for seed in SEEDS.into_iter().take(support::sample::size("RAZZ_RESTART_SEEDS", 1, SEEDS.len())) {
         let expected = Runtime::new().expect("a runtime").block_on(undisturbed(seed));
         let (ended, lives) = restarted(&Place::File(folder.path().join(format!("{seed}.db"))), seed);
         assert_eq!(ended, expected, "seed {seed}");

@@ -22,7 +22,6 @@ use support::wait::eventually;
 use tokio::task::JoinHandle;
 
 const TABLES: u8 = 8;
-const KILLS: u64 = 10;
 const CHIPS: i64 = 100_000;
 
 /// The acknowledged requests. Each has a line in the file, which is written before the caller goes on. The requests
@@ -127,7 +126,8 @@ async fn every_acknowledged_command_survives_kill_9_exactly_once() {
     let journal = Arc::new(Mutex::new(Journal { file, sent: BTreeMap::new() }));
     let mut callers: Vec<Caller> = (1..=TABLES).map(Caller::new).collect();
     let (mut dice, mut repeated) = (Dice::new(17, 0), 0);
-    for round in 0..KILLS {
+    let kills = support::sample::size("RAZZ_CRASH_KILLS", 2, 10_u16);
+    for round in 0..kills {
         let serve = Serve::start(&database);
         let mut playing = Vec::new();
         for caller in callers.drain(..) {
@@ -148,7 +148,8 @@ async fn every_acknowledged_command_survives_kill_9_exactly_once() {
         assert_eq!(check(&database, &written).await, before, "round {round}: repeats change nothing");
     }
     let hands = callers.iter().filter_map(|caller| Some(caller.hand.as_ref()?.hand_number)).sum::<i32>();
-    assert!(repeated > 500 && hands > 10, "too little happened: {repeated} requests, {hands} hands");
+    let is_enough = repeated > 50 * usize::from(kills) && hands > i32::from(kills);
+    assert!(is_enough, "too little happened: {repeated} requests, {hands} hands");
 }
 
 /// Starts the service again after a crash, repeats all requests that were acknowledged since the last time, and kills

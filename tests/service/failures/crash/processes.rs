@@ -212,6 +212,7 @@ impl House {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs an optimised build: tests/run"]
 async fn load_over_a_file_whose_dealer_is_killed() {
     let folder = tempfile::tempdir().expect("a folder");
     let base = Base::File(folder.path().join("crash.db"));

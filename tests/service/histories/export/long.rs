@@ -74,6 +74,7 @@ fn as_released(first: &pb::ExportHandsResponse, line: &str) -> (String, String) 
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs an optimised build: tests/run"]
 async fn any_hand_can_be_exported_shown_and_proved() {
     let ground = Ground::file();
     let id = long_hand(&ground).await;

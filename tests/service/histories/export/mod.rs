@@ -125,6 +125,7 @@ on_both!(every_hand_is_told_once, a_place_that_is_not_in_the_record_is_refused);
 
 /// Some hands are never played to their end. They must not keep an export from the hands behind them.
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs an optimised build: tests/run"]
 async fn abandoned_hands_do_not_stop_an_export() {
     // Each look at the clock takes a second, so that these hands are soon old.
     let world = World::scripted(1_750_000_000_000_000, 1_000_000, 1);

@@ -13,6 +13,7 @@ fn exported(played: &[Played], viewer: impl Fn(usize, &Played) -> Viewer) -> Str
 }
 
 #[test]
+#[ignore = "needs an optimised build: tests/run"]
 fn random_hands_are_replayed_from_the_default_view_and_from_a_players() {
     let count = hands(1_000);
     let departures = (1_000_000..).filter_map(|index| with_departure(SEED, index)).take(count / 10);

@@ -39,6 +39,7 @@ fn hand_is_over(table: &pb::Table) -> bool {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs an optimised build: tests/run"]
 async fn a_fold_and_a_cash_out_name_their_cause() {
     let own_request = "the dealer, after a request by player ID";
     for (steps, fold, cash_out) in [

@@ -105,6 +105,7 @@ impl House {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs an optimised build: tests/run"]
 async fn in_each_form_the_signature_decides() {
     let house = House::with_leaves(2).await;
     let key = house.files.read("key");
@@ -126,6 +127,7 @@ async fn in_each_form_the_signature_decides() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs an optimised build: tests/run"]
 async fn a_fork_is_found_under_any_name() {
     let house = House::with_leaves(3).await;
     let names = [

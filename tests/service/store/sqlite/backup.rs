@@ -30,6 +30,7 @@ async fn ended_hand(path: &Path) -> String {
 }
 
 #[tokio::test]
+#[ignore = "needs an optimised build: tests/run"]
 async fn under_load_readers_work_and_a_backup_has_every_acknowledged_command() {
     let (folder, path) = place();
     let [copy, written, before] = ["copy.db", "journal", "before"].map(|name| folder.path().join(name));

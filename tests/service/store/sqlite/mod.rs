@@ -92,6 +92,7 @@ async fn a_file_that_is_opened_again_has_everything() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs an optimised build: tests/run"]
 async fn large_sums_are_exact() {
     let (store, _folder) = fresh().await;
     super::audit::large_sums_are_exact(store).await;

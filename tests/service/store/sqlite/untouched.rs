@@ -87,6 +87,7 @@ impl Auditor {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs an optimised build: tests/run"]
 async fn readers_find_every_hand_and_writers_are_refused() {
     let ((_folder, path), auditor) = (place(), Auditor::new());
     // From now on the file is a valid house without its write-ahead log too.

@@ -22,6 +22,7 @@ fn hands() -> usize {
 }
 
 #[test]
+#[ignore = "needs an optimised build: tests/run"]
 fn no_honest_hand_fails() {
     let (mut events, mut presets) = (BTreeSet::new(), BTreeSet::new());
     let mut has_no_pot = false;

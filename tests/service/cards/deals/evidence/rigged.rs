@@ -151,6 +151,7 @@ fn rigged(rig: Rig) -> Vec<Forged> {
 }
 
 #[test]
+#[ignore = "needs an optimised build: tests/run"]
 fn a_rigged_hand_is_false_although_it_is_signed() {
     for (what, rig) in UNSEEN_BY_REPLAY {
         for mut forged in rigged(rig) {
