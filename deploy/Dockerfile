@@ -22,7 +22,7 @@ RUN --mount=type=cache,target=/usr/local/cargo/registry,sharing=locked \
     --mount=type=cache,target=/src/target,sharing=locked \
     set -e; \
     find migrations proto src -exec touch {} +; \
-    cargo build --profile "$CARGO_PROFILE" --locked; \
+    cargo build --profile "$CARGO_PROFILE" --locked --package razz-dealer; \
     bash deploy/collect-image-files "target/$CARGO_PROFILE/razz-dealer"
 
 # hadolint ignore=DL3006

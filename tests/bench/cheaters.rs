@@ -1,7 +1,7 @@
 //! How many simulated cheaters are found: the tables of `docs/audit/fraud.md`.
 //!
-//! `cargo bench --bench cheaters` prints all, and with `-- quick-losses` only those. Tune only on seeds below 1,000,
-//! so that these stay a fair test.
+//! `cargo bench -p razz-dealer-bench --bench cheaters` prints all, and with `-- quick-losses` only those. Tune only on
+//! seeds below 1,000, so that these stay a fair test.
 
 #[path = "../rules/quick_losses/rooms.rs"]
 mod newcomers;

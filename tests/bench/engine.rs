@@ -1,8 +1,8 @@
 //! Benchmarks of the pure rooms: the value of seven cards, whole hands through decide and apply, and a deck with its
 //! commitment.
 //!
-//! `cargo bench --bench engine`. Targets on one core: a hundred million values a second, a million actions a second,
-//! the state of a table in 2 KiB, and a deck with its commitment in 60 microseconds.
+//! `cargo bench -p razz-dealer-bench --bench engine`. Targets on one core: a hundred million values a second, a million
+//! actions a second, the state of a table in 2 KiB, and a deck with its commitment in 60 microseconds.
 
 use std::hint::black_box;
 use std::mem::size_of;

@@ -1,6 +1,7 @@
 //! Measures "my last 50 hands" and "this table's last 50 hands" over ten years with ten million hands. Fills a database
-//! of its own, `hand_lists`, the first time. `RAZZ_TEST_POSTGRES_URL=URL_OF_A_SUPERUSER cargo bench --bench
-//! hand_lists [-- HANDS_A_MONTH]`.
+//! of its own, `hand_lists`, the first time. `RAZZ_TEST_POSTGRES_URL` must be the URL of a superuser.
+//!
+//! `cargo bench -p razz-dealer-bench --bench hand_lists [-- HANDS_A_MONTH]`
 
 use std::sync::Arc;
 

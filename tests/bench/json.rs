@@ -1,6 +1,6 @@
 //! Compares the service's CPU time for an action as JSON and as gRPC, and times the start of the sandbox. Linux only.
 //!
-//! `cargo bench --bench json -- DEALER URL`, where the URL names an empty database.
+//! `cargo bench -p razz-dealer-bench --bench json -- DEALER URL`, where the URL names an empty database.
 
 use std::process::Stdio;
 use std::time::Duration;

@@ -1,5 +1,5 @@
 //! Measures the memory of an open hand, and whether calls slow down as tables are added: 100,000 tables with a hand in
-//! play, all in one process over `SQLite`. `cargo bench --bench open_hands [-- TABLES]`.
+//! play, all in one process over `SQLite`. `cargo bench -p razz-dealer-bench --bench open_hands [-- TABLES]`.
 
 use std::sync::Arc;
 

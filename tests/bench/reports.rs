@@ -1,5 +1,7 @@
-//! Times the reports at 100,000 and at 1,000,000 hands. `cargo bench --bench reports [-- POSTGRES_URL]` uses SQLite,
-//! and also that Postgres database, which must be empty.
+//! Times the reports at 100,000 and at 1,000,000 hands.
+//!
+//! `cargo bench -p razz-dealer-bench --bench reports [-- POSTGRES_URL]` uses SQLite, and also that Postgres database,
+//! which must be empty.
 //!
 //! The engine plays the hands of 200 simulated players. They are counted as if at 25 tables that each deal
 //! a hand a minute. Their records are not stored, so the results are timed without the names of a page.

@@ -1,5 +1,7 @@
-//! Measures the cost of telemetry: the same load on `serve` without and with a collector, in turn. `cargo bench --bench
-//! telemetry [-- PAIRS]`; the service inherits the environment, such as `OTEL_TRACES_SAMPLER`.
+//! Measures the cost of telemetry: the same load on `serve` without and with a collector, in turn. The service inherits
+//! the environment, such as `OTEL_TRACES_SAMPLER`.
+//!
+//! `cargo bench -p razz-dealer-bench --bench telemetry [-- PAIRS]`
 
 use std::io::{BufRead, BufReader};
 use std::net::SocketAddr;
@@ -10,9 +12,8 @@ use hyper::body::{Bytes, Incoming};
 use hyper::{HeaderMap, Request, Response};
 use hyper_util::rt::{TokioExecutor, TokioIo};
 use serde_json::Value;
+use support::command::program;
 use tokio::net::TcpListener;
-
-const DEALER: &str = env!("CARGO_BIN_EXE_razz-dealer");
 
 /// The result of one run.
 struct Run {
@@ -85,7 +86,7 @@ async fn take(
 fn run(collector: Option<&str>) -> Run {
     let folder = tempfile::tempdir().expect("a folder");
     let url = format!("sqlite:{}", folder.path().join("x.db").display());
-    let mut serve = Command::new(DEALER);
+    let mut serve = Command::new(program());
     serve.args(["serve", "--listen", "127.0.0.1:0", "--database", &url, "--log-json"]);
     serve.args(collector.iter().flat_map(|endpoint| ["--otlp-endpoint", endpoint]));
     let mut serve = serve.stderr(Stdio::piped()).spawn().expect("it starts");
@@ -97,7 +98,7 @@ fn run(collector: Option<&str>) -> Run {
         }
     };
     std::thread::spawn(move || log.for_each(drop));
-    let mut load = Command::new(DEALER);
+    let mut load = Command::new(program());
     load.args(["load", "--connect", &address, "--tables", "64", "--seconds", "8", "--json"]);
     let told = load.output().expect("it ends");
     assert!(told.status.success(), "{}", String::from_utf8_lossy(&told.stderr));

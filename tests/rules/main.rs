@@ -1,5 +1,5 @@
 //! The tests that need no service and no async code: the rules of the game, records, shuffles, proofs and hand
-//! histories. They compute, so they are built with optimisation. `cargo test --test rules` runs them.
+//! histories. They are CPU-bound. `cargo test --test rules` runs the quick ones.
 
 mod cut;
 mod export;

@@ -1,4 +1,4 @@
-//! What the tests share. This is built with optimisation, so it is also the place for helpers that compute much.
+//! What the tests share. Unlike the service tests, `tests/run` optimises this, so CPU-heavy helpers belong here too.
 //!
 //! Most service tests begin with one of these:
 //! - [`scene::Scene`]: a dealer behind a real socket inside the test, with a client. [`requests`] makes its requests.

@@ -11,15 +11,14 @@ pub fn program() -> String {
 }
 
 /// `cargo test --test service` does not build the binary of another package, so the one in the target folder could be
-/// stale. This asks cargo for it. After a plain `cargo test`, there is nothing to compile.
+/// stale. This asks cargo for it, with the profile of this test. After a plain `cargo test`, nothing is compiled.
 fn build() -> Result<String, String> {
     // This test is TARGET/PROFILE/deps/NAME.
     let test = env::current_exe().expect("the path of this test");
     let folder = test.ancestors().nth(2).expect("the folder of the profile");
-    let profile = folder.file_name().filter(|name| *name != "debug").unwrap_or("test".as_ref());
+    let profile = folder.file_name().filter(|name| *name != "debug").unwrap_or("dev".as_ref());
     let mut cargo = Command::new(env!("CARGO"));
-    // There are no examples. But with --examples, the dependencies get the features that they have in the tests.
-    cargo.args(["build", "--locked", "--bins", "--examples", "--message-format=json-render-diagnostics"]);
+    cargo.args(["build", "--locked", "--message-format=json-render-diagnostics"]);
     cargo.arg("--profile").arg(profile).arg("--target-dir").arg(folder.parent().expect("the target folder"));
     // Cargo sets these for a test. Some build scripts watch them, and would run again.
     for name in env::vars_os().filter_map(|(name, _)| name.into_string().ok()) {

@@ -1,7 +1,7 @@
 //! Finds players who lose their buy-ins quickly and steadily, to a few others.
 //!
 //! `player` separates a player's hands by stakes, and `rule` tests them. `docs/audit/fraud.md` has the limits. After a
-//! change, update the tables there with `cargo bench --bench cheaters -- quick-losses`.
+//! change, update the tables there with `cargo bench -p razz-dealer-bench --bench cheaters -- quick-losses`.
 
 mod player;
 mod rule;

@@ -2,7 +2,8 @@
 //!
 //! `conduct` is what is stored of a hand, and `duel` its part between the last two players. `sign` says what is counted
 //! in duels, `model` what count to expect, and `chance` how unlikely the real one is. `docs/audit/fraud.md`
-//! has the method and its limits. After a change, update its table with `cargo bench --bench cheaters`.
+//! has the method and its limits. After a change, update its table with
+//! `cargo bench -p razz-dealer-bench --bench cheaters`.
 
 mod chance;
 mod conduct;
