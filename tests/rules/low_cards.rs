@@ -52,6 +52,7 @@ fn r33_low_cards_are_in_the_order_of_the_hands_name() {
 
 /// Most of these decks have only a few ranks, because hands with many pairs are rare in a full deck.
 #[test]
+#[ignore = "needs an optimised build: tests/run"]
 fn r28_low_cards_are_the_best_choice_on_every_street() {
     let (view, mut dice) = (one_seat(), Dice::new(28, 5));
     for round in 0..3_000 {

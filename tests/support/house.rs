@@ -127,29 +127,32 @@ impl Ground {
     }
 }
 
-/// Runs each test on SQLite and on Postgres. A test that needs more than its database gives the reasons for `#[ignore]`
-/// after its name: `name: ["for SQLite", "for Postgres"]`. `slow:` marks all tests as needing an optimised build.
+/// Runs each test on SQLite and on Postgres. `name: slow` marks a test that needs an optimised build. A test that needs
+/// anything else gives its reasons for `#[ignore]`: `name: ["for SQLite", "for Postgres"]`.
 #[macro_export]
 macro_rules! on_both {
-    (slow: $($test:ident),+ $(,)?) => {
-        $crate::on_both!($($test: ["needs an optimised build: tests/run", "needs Postgres: tests/run"]),+);
-    };
-    ($($test:ident $(: [$sqlite:literal, $postgres:literal])?),+ $(,)?) => {
+    ($($test:ident $(: $needs:tt)?),+ $(,)?) => {
         mod over_sqlite {
-            $(#[tokio::test(flavor = "multi_thread")]
-            $(#[ignore = $sqlite])?
-            async fn $test() {
-                super::$test(&$crate::house::Ground::file()).await;
-            })+
+            $($crate::on_both!(@sqlite $test $($needs)?);)+
         }
         mod over_postgres {
-            $($crate::on_both!(@postgres $test $($postgres)?);)+
+            $($crate::on_both!(@postgres $test $($needs)?);)+
         }
     };
-    (@postgres $test:ident) => {
-        $crate::on_both!(@postgres $test "needs Postgres: tests/run");
+    (@sqlite $test:ident slow) => {
+        $crate::on_both!(@sqlite $test ["needs an optimised build: tests/run", ""]);
     };
-    (@postgres $test:ident $reason:literal) => {
+    (@sqlite $test:ident $([$reason:literal, $_postgres:literal])?) => {
+        #[tokio::test(flavor = "multi_thread")]
+        $(#[ignore = $reason])?
+        async fn $test() {
+            super::$test(&$crate::house::Ground::file()).await;
+        }
+    };
+    (@postgres $test:ident $(slow)?) => {
+        $crate::on_both!(@postgres $test ["", "needs Postgres: tests/run"]);
+    };
+    (@postgres $test:ident [$_sqlite:literal, $reason:literal]) => {
         #[tokio::test(flavor = "multi_thread")]
         #[ignore = $reason]
         async fn $test() {

@@ -18,6 +18,7 @@ fn lasting(text: &str) -> Vec<&str> {
 
 /// Also writes some of the hands to `target/tmp/random.phhs`. `tests/clients/python/read_phh.py` reads that file.
 #[test]
+#[ignore = "needs an optimised build: tests/run"]
 fn random_hands_are_the_same_when_they_are_played_again() {
     let (mut file, for_pokerkit) = (String::new(), hands(1_000));
     let replayed = support::sample::size("RAZZ_REPLAYED_HANDS", 500, 10_000);

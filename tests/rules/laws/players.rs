@@ -104,6 +104,7 @@ fn played(bots: &mut Bots, deck: &Deck) -> (u32, Vec<Event>) {
 }
 
 #[test]
+#[ignore = "needs an optimised build: tests/run"]
 fn seeded_players_play_lively_and_the_same_for_the_same_seed() {
     let (mut bots, mut twins) = (Bots::new(7), Bots::new(7));
     let (mut acts, mut shown, mut raises, mut folds) = (0, 0, 0, 0);
@@ -136,6 +137,7 @@ fn a_seed_gives_these_cards_and_these_draws() {
 
 /// Each card is on top of as many decks as any other.
 #[test]
+#[ignore = "needs an optimised build: tests/run"]
 fn decks_are_even() {
     let mut tops = [0u32; Card::COUNT];
     (0..52_000).for_each(|number| tops[usize::from(players::deck(5, number).order()[0].index())] += 1);

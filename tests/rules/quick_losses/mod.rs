@@ -110,6 +110,7 @@ fn the_examples_are_the_largest_losses_in_chips() {
 }
 
 #[test]
+#[ignore = "needs an optimised build: tests/run"]
 fn most_simulated_dumps_are_listed_and_few_novices() {
     for (manner, expected) in [
         (Manner::DumpByFolding, 16..=20),

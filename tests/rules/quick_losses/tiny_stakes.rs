@@ -41,6 +41,7 @@ fn tiny_play(random: &mut ChaCha8Rng) -> [Step; 4] {
 }
 
 #[test]
+#[ignore = "needs an optimised build: tests/run"]
 fn play_at_tiny_stakes_changes_no_verdict_on_a_large_loss() {
     let mut listed = 0;
     for seed in 0..300 {

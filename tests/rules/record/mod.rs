@@ -152,6 +152,7 @@ fn changed_bytes_are_never_taken_for_the_same_record() {
 
 /// Bytes changed, taken out, put in and cut off anywhere in real records: read as what they say or refused, never more.
 #[test]
+#[ignore = "needs an optimised build: tests/run"]
 fn records_with_changed_bytes_are_read_without_a_panic() {
     let script = OpenDeck::Script { order: Dice(3).deck().order().to_vec(), salts_key: [4; 32] };
     let action = golden::action();

@@ -55,6 +55,7 @@ fn the_shuffle_passes() {
 /// The number of hands is not a multiple of the block size. Still no hand is left out or counted twice, however the
 /// cores share the work.
 #[test]
+#[ignore = "needs an optimised build: tests/run"]
 fn every_hand_is_shuffled_once() {
     let (asked, counted) = (std::sync::Mutex::new(vec![0u8; 150_001]), std::sync::atomic::AtomicU64::new(0));
     let deal = |hand: u64| {

@@ -90,6 +90,7 @@ fn play_at_tiny_stakes_hides_no_dump() {
 }
 
 #[test]
+#[ignore = "needs an optimised build: tests/run"]
 fn checks_after_a_time_out_are_no_soft_play() {
     let verdict = examine(club(Bond::SoftPlay).play().map(|(hand, events)| {
         let absent = |event| match event {

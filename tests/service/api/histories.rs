@@ -41,6 +41,7 @@ fn leads_to(events: &[pb::GameEvent], hand: &pb::Hand) {
 }
 
 #[tokio::test]
+#[ignore = "needs an optimised build: tests/run"]
 async fn a_history_says_the_same_as_its_hand() {
     for rules in [pb::RulesPreset::Pokerstars, pb::RulesPreset::Club, pb::RulesPreset::Wsop] {
         let mut s = Scene::seated(rules, true).await;

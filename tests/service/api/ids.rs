@@ -104,6 +104,7 @@ async fn request_ids_that_are_none() {
 }
 
 #[tokio::test]
+#[ignore = "needs an optimised build: tests/run"]
 async fn players_that_are_none() {
     let mut s = Scene::seated(pb::RulesPreset::Pokerstars, false).await;
     let hand = s.deal().await;

@@ -175,6 +175,7 @@ async fn overloaded() -> (Embedded, Call) {
 }
 
 #[tokio::test]
+#[ignore = "needs an optimised build: tests/run"]
 async fn every_reason_that_a_client_can_cause() {
     let mut story = Story { scene: Scene::start().await, met: BTreeSet::new() };
     let s = &mut story.scene;

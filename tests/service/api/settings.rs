@@ -91,6 +91,7 @@ fn mistakes() -> Vec<(pb::TableSettings, &'static str, &'static str)> {
 
 /// Each mistake is refused to a new table, and to one that exists.
 #[tokio::test]
+#[ignore = "needs an optimised build: tests/run"]
 async fn settings_that_cannot_be() {
     const ALL: [&str; 10] = [
         "display_name",

@@ -152,6 +152,7 @@ async fn a_compression_that_is_not_supported() {
 }
 
 #[tokio::test]
+#[ignore = "needs an optimised build: tests/run"]
 async fn noise_for_every_method() {
     let mut s = Scene::seated(pb::RulesPreset::Pokerstars, false).await;
     s.deal().await;

@@ -37,6 +37,7 @@ fn succeed(command: &mut std::process::Command) -> String {
 }
 
 #[test]
+#[ignore = "needs an optimised build: tests/run"]
 fn tokens_keys_secrets_and_options_are_read() {
     for encoding in ENCODINGS {
         let temporary = tempfile::tempdir().expect("a folder");

@@ -33,6 +33,7 @@ async fn check(database: &Path, written: &Path) -> u64 {
 }
 
 #[tokio::test]
+#[ignore = "needs an optimised build: tests/run"]
 async fn it_counts_what_it_plays_and_its_journal_is_the_record() {
     let folder = tempfile::tempdir().expect("a folder");
     let (database, written) = (folder.path().join("load.db"), folder.path().join("journal"));
@@ -69,6 +70,7 @@ async fn its_service_updates_the_reports() {
 }
 
 #[tokio::test]
+#[ignore = "needs an optimised build: tests/run"]
 async fn it_plays_through_several_addresses() {
     let folder = tempfile::tempdir().expect("a folder");
     let (database, written) = (folder.path().join("load.db"), folder.path().join("journal"));

@@ -24,6 +24,7 @@ use support::wait::{PATIENCE, eventually};
 const PLACE: &str = "RAZZ_TEST_PANIC";
 
 #[test]
+#[ignore = "needs an optimised build: tests/run"]
 fn only_a_panic_in_the_background_ends_the_process() {
     let program = std::env::current_exe().expect("this test").display().to_string();
     let places = [

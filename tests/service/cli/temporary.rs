@@ -58,6 +58,7 @@ impl Folders {
 }
 
 #[test]
+#[ignore = "needs an optimised build: tests/run"]
 fn no_signal_leaves_a_temporary_database() {
     let folders = Folders::new();
     let load = ["load", "--tables", "2", "--seconds", "600", "--journal", "output"];

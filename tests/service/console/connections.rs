@@ -16,6 +16,7 @@ async fn create_table(client: &mut Client) {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs an optimised build: tests/run"]
 async fn hundreds_of_players_watch_until_the_dealer_stops() {
     let folder = folder();
     let (dealer, console) = serve(&folder, "--token-keys keys.json");

@@ -23,12 +23,14 @@ fn stored_log() {
 
 /// A hand history can be played, or its first wrong line is named.
 #[test]
+#[ignore = "needs an optimised build: tests/run"]
 fn stored_histories() {
     support::fuzz::run_stored("histories", histories);
 }
 
 /// A request is answered, or refused with a reason. If it is refused, nothing has changed.
 #[test]
+#[ignore = "needs an optimised build: tests/run"]
 fn stored_requests() {
     support::fuzz::run_stored("requests", requests);
 }

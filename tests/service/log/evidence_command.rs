@@ -129,6 +129,7 @@ fn blob(bytes: &[u8]) -> String {
 
 /// Promise 5. `GetHandRecords` still gives what is stored.
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs an optimised build: tests/run"]
 async fn changed_records_give_no_evidence() {
     let stopped = Stopped::new().await;
     assert_eq!(stopped.evidence("-", &[]).code, Some(0));

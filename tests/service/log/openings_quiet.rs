@@ -88,6 +88,7 @@ async fn watchers_are_not_told(ground: &Ground) {
 
 /// There are more of them than one read returns.
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs an optimised build: tests/run"]
 async fn many_quiet_openings_are_skipped_after_a_restart() {
     let ground = Ground::file();
     let mut house = House::seated(&ground, settings(), 2).await;

@@ -99,6 +99,7 @@ async fn call(serve: &Serve, method: &str, headers: &[(&str, &str)], chunks: &[&
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs an optimised build: tests/run"]
 async fn text_mode_gives_the_same_answers_in_base64() {
     const LIST: &str = "TableService/ListTables";
     let (_folder, serve) = start(&["--grpc-web-origin", PAGE]);

@@ -14,7 +14,7 @@ use support::scene::{Scene, decks};
 use super::compare::counted;
 use super::room::Room;
 
-support::on_both!(slow: a_false_report_is_a_finding, play_and_rebuilds_cause_no_finding);
+support::on_both!(a_false_report_is_a_finding: slow, play_and_rebuilds_cause_no_finding: slow);
 
 async fn audit(store: &dyn Store) -> Report {
     let (report, ended) = check(store, &Scope::default(), &mut |_| {}).await;

@@ -12,7 +12,7 @@ use super::expected::{Expected, micros};
 use super::room::Room;
 use super::upkeep::store;
 
-support::on_both!(slow: a_day_ends_at_the_midnight_of_its_zone);
+support::on_both!(a_day_ends_at_the_midnight_of_its_zone: slow);
 
 const MINUTE: i64 = 60_000_000;
 const DAY: i64 = 1440 * MINUTE;

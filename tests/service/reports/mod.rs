@@ -21,11 +21,7 @@ use compare::{counted, time};
 use expected::Expected;
 use room::Room;
 
-support::on_both!(
-    each_report_equals_the_export_also_when_built_again:
-        ["needs an optimised build: tests/run", "needs Postgres: tests/run"],
-    later_pages_count_the_hands_of_the_first,
-);
+support::on_both!(each_report_equals_the_export_also_when_built_again: slow, later_pages_count_the_hands_of_the_first);
 
 async fn each_report_equals_the_export_also_when_built_again(ground: &Ground) {
     let mut scene = Scene::over(ground.store().await).await;

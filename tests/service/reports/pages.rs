@@ -7,7 +7,7 @@ use support::scene::Scene;
 
 use super::compare::counted;
 
-support::on_both!(collecting_the_rake_of_each_row_skips_no_table);
+support::on_both!(collecting_the_rake_of_each_row_skips_no_table: slow);
 
 /// Plays a raked hand at a new table.
 async fn play_at(scene: &mut Scene, table: &str) -> pb::Hand {

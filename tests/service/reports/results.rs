@@ -20,7 +20,7 @@ use super::upkeep::store;
 
 support::on_both!(
     a_closed_tournament_table_has_its_results_with_the_names_of_then,
-    later_pages_of_results_ignore_new_hands,
+    later_pages_of_results_ignore_new_hands: slow,
     slices_skip_and_repeat_no_row,
 );
 

@@ -13,7 +13,7 @@ use support::scene::Scene;
 use super::upkeep::store;
 use crate::log::feed::{append, tamper, unknown_leaves};
 
-support::on_both!(a_planted_pair_is_listed_with_its_hands);
+support::on_both!(a_planted_pair_is_listed_with_its_hands: slow);
 
 async fn a_planted_pair_is_listed_with_its_hands(ground: &Ground) {
     // The simulated hands have no records. They are counted in the place of these entries.

@@ -16,7 +16,7 @@ use tokio::time::sleep;
 use super::compare::{self, counted};
 use super::room::Room;
 
-support::on_both!(slow: dealers_are_killed_during_updates);
+support::on_both!(dealers_are_killed_during_updates: slow);
 
 pub fn store(store: &dyn Store) -> &dyn ReportStore {
     store.log().and_then(|log| log.reports()).expect("reports")

@@ -41,6 +41,7 @@ async fn each_seat_gets_its_cards() {
 }
 
 #[tokio::test]
+#[ignore = "needs an optimised build: tests/run"]
 async fn scripted_and_random_hands_are_marked_and_pass_an_audit() {
     let (mut sandbox, folder) = (Sandbox::with_table(club()).await, tempfile::tempdir().expect("a folder"));
     for (number, seats) in [(3, TWO_SEATS), (1, THREE_SEATS), (1, TWO_SEATS)] {

@@ -12,7 +12,7 @@ use support::scene::Scene;
 
 use super::{outcome, reinstate, suspend};
 
-support::on_both!(slow: scripts_at_cash_and_tournament_tables);
+support::on_both!(scripts_at_cash_and_tournament_tables: slow);
 
 /// A step is a call, or `=STATE` of the seat. `!` expects `PLAYER_SUSPENDED`, and `#ID` is a request id. `cash` and
 /// `cup` go on at a new table, where two others sit. All tables have one currency. `:ID` names a case.

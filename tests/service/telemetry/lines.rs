@@ -48,6 +48,7 @@ fn told<'a>(lines: &'a [Value], message: &str) -> Vec<&'a Value> {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs an optimised build: tests/run"]
 async fn each_level_tells_what_it_should() {
     let info = played("info").await;
     let [ended] = told(&info, "hand settled")[..] else { panic!("one line for the hand: {info:#?}") };

@@ -41,6 +41,7 @@ fn signals(received: &Received) -> String {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs an optimised build: tests/run"]
 async fn each_signal_goes_where_the_variables_say() {
     // What the collectors A and B get, and what the log warns about.
     for (variables, at_a, at_b, warning) in [

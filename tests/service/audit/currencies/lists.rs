@@ -152,4 +152,4 @@ async fn a_list_has_one_currency(ground: &Ground) {
     check_command(["--database", &url]);
 }
 
-support::on_both!(a_list_has_one_currency);
+support::on_both!(a_list_has_one_currency: slow);

@@ -86,4 +86,4 @@ async fn each_currency_adds_up(ground: &Ground) {
     }
 }
 
-support::on_both!(each_currency_adds_up);
+support::on_both!(each_currency_adds_up: slow);

@@ -105,6 +105,7 @@ async fn a_refused_acknowledgement_leaves_the_file_unchanged() {
 }
 
 #[tokio::test]
+#[ignore = "needs an optimised build: tests/run"]
 async fn findings_that_the_file_had_no_room_for_still_fail() {
     let (mut house, mut steps) = (Audited::new().await, history());
     steps.extend((100..1_101).map(|id| Step { id, what: What::Deposit(player("dee"), 1) }));
@@ -115,6 +116,7 @@ async fn findings_that_the_file_had_no_room_for_still_fail() {
 }
 
 #[tokio::test]
+#[ignore = "needs an optimised build: tests/run"]
 async fn each_loss_of_a_staff_record_is_a_finding_of_its_own() {
     let mut house = Audited::new().await;
     let add = |number: u8, subject: &str| {

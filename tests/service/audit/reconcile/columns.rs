@@ -9,7 +9,7 @@ use support::on_both;
 use super::filled::{Column, Filled};
 use super::played::{TABLE, are_expected};
 
-on_both!(plausible_values_and_added_rows_are_named);
+on_both!(plausible_values_and_added_rows_are_named: slow);
 
 const KEYS: &str = "No record says which keys were replaced.";
 

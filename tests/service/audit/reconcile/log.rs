@@ -133,6 +133,7 @@ async fn check(owner: &mut Owner, history: &[Step], cases: &[Case]) {
 }
 
 #[tokio::test]
+#[ignore = "needs an optimised build: tests/run"]
 async fn damage_to_the_log_is_named_on_sqlite() {
     let mut owner = Owner::of_file().await;
     check(&mut owner, &long_history(), LONG).await;

@@ -16,7 +16,7 @@ use tokio::task::JoinHandle;
 use super::nights::clean;
 use super::owner::signer;
 
-on_both!(slow: what_moves_is_not_damaged);
+on_both!(what_moves_is_not_damaged: slow);
 
 const HANDS: u64 = 50;
 

@@ -15,7 +15,7 @@ use support::on_both;
 
 use super::owner::{Owner, history, signer};
 
-on_both!(a_game_can_be_split_after_any_commit, a_record_that_was_logged_during_a_hand_cannot_be_taken_back);
+on_both!(a_game_can_be_split_after_any_commit: slow, a_record_that_was_logged_during_a_hand_cannot_be_taken_back);
 
 pub async fn since(store: &dyn Store, earlier: &Marks, extent: Extent) -> (Report, Option<Marks>) {
     let (report, marks) = check_since(store, &Scope::default(), earlier, extent, &mut |_| {}).await;

@@ -116,6 +116,7 @@ async fn only_a_check_of_all_decks_clears_the_finding_of_one() {
 }
 
 #[tokio::test]
+#[ignore = "needs an optimised build: tests/run"]
 async fn a_shorter_or_rewritten_log_never_becomes_the_saved_one() {
     let (mut house, mut steps) = (Audited::new().await, history());
     let shorter = house.owner.books(&steps[..8]);
@@ -157,6 +158,7 @@ async fn a_night_proves_the_largest_old_checkpoint() {
 }
 
 #[tokio::test]
+#[ignore = "needs an optimised build: tests/run"]
 async fn a_file_that_cannot_be_used_is_refused_and_left_alone() {
     let mut house = Audited::new().await;
     let whole = house.saved();

@@ -225,6 +225,7 @@ async fn tamper_with(mut owner: Owner, rounds: std::ops::Range<u64>) {
 
 /// In 60 rounds, each kind meets each cover. `tests/run --long` plays 940.
 #[tokio::test]
+#[ignore = "needs an optimised build: tests/run"]
 async fn rounds_on_sqlite() {
     let rounds = support::sample::size("RAZZ_TAMPER_ROUNDS", 20, 240);
     tamper_with(Owner::of_file().await, 0..rounds).await;

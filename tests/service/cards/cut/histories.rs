@@ -53,6 +53,7 @@ async fn show_says_who_cut_and_where_each_card_was() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs an optimised build: tests/run"]
 async fn exports_feed_and_reports_have_cut_hands_and_one_without_cards() {
     let (ground, folder) = (Ground::file(), tempfile::tempdir().expect("a folder"));
     let mut s = seated(ground.store().await, settings()).await;

@@ -17,7 +17,7 @@ on_both!(
     every_hand_proves_what_it_showed,
     a_hand_ends_without_its_key_and_then_proves_less,
     a_deck_is_opened_to_all_where_the_table_says_so,
-    every_viewer_is_given_the_proofs_of_what_they_see,
+    every_viewer_is_given_the_proofs_of_what_they_see: slow,
 );
 
 /// What the records of a hand say about its cards.

@@ -24,6 +24,7 @@ const EVIDENCE: &str = "evidence --receipts receipts --out hands as player-1";
 const VERIFY: &str = "verify hands --verifier-key db.tlog-key.pub --receipts receipts";
 
 #[tokio::test]
+#[ignore = "needs an optimised build: tests/run"]
 async fn a_player_cuts_through_crashes_and_proves_it() {
     let mut room = Room::open().await;
     room.create(None).await;

@@ -38,6 +38,7 @@ async fn names_stay_text_and_columns_stay_aligned() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs an optimised build: tests/run"]
 async fn lists_are_filtered_and_tables_are_found_by_name() {
     let mut scene = Scene::seated(Pokerstars, true).await;
     let office = Office(scene.address());

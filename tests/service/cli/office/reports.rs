@@ -74,6 +74,7 @@ async fn reports_print_the_figures_of_the_hands() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs an optimised build: tests/run"]
 async fn results_and_quick_losses_show_a_dump() {
     let ground = Ground::file();
     let mut scene = Scene::over(ground.store().await).await;

@@ -21,6 +21,7 @@ fn access(scene: &Guarded, role: Role) -> String {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs an optimised build: tests/run"]
 async fn an_operator_suspends_and_revokes_and_staff_read_why() {
     let scene = Guarded::start().await;
     scene.deal().await;

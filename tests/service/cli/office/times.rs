@@ -5,6 +5,7 @@ use support::scene::Scene;
 use super::{Office, ends_with, says};
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs an optimised build: tests/run"]
 async fn a_period_is_read_in_the_time_zone() {
     let scene = Scene::start().await;
     let office = Office(scene.address());

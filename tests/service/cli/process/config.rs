@@ -126,6 +126,7 @@ fn values(printed: &str) -> Vec<&str> {
 }
 
 #[test]
+#[ignore = "needs an optimised build: tests/run"]
 fn a_printed_value_keeps_its_text_and_is_read_back() {
     for text in ["007", "7", "1e3", "true", "0x10", "+5", "-0", "1_000", "", "two\nlines", "a # b"] {
         let (audience, issuer) = (format!("--token-audience={text}"), format!("--token-issuer={text}"));

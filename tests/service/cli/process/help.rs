@@ -31,6 +31,7 @@ fn the_help_lists_every_command_under_a_heading() {
 }
 
 #[test]
+#[ignore = "needs an optimised build: tests/run"]
 fn only_the_long_help_has_the_tuning_options() {
     let help = |line: String| ends_with(&line.split(' ').collect::<Vec<_>>(), 0).out;
     for name in ["show", "evidence", "openings", "proof", "export", "reconcile", "keys list", "serve", "keys rewrap"] {

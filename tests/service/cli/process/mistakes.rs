@@ -67,6 +67,7 @@ impl Folder {
 }
 
 #[test]
+#[ignore = "needs an optimised build: tests/run"]
 fn a_wrong_port_names_the_right_one() {
     let (folder, console, metrics) = (Folder::new(), free_address(), free_address());
     let _dealer = folder.serve(&format!("--console {console} --metrics-listen {metrics}"));
@@ -120,6 +121,7 @@ fn each_mistake_with_tls_names_its_remedy() {
 }
 
 #[test]
+#[ignore = "needs an optimised build: tests/run"]
 fn a_refused_token_says_how_to_get_one() {
     let folder = Folder::new();
     for key in ["own", "other"] {
@@ -147,6 +149,7 @@ fn whoever_creates_a_deck_key_is_told_to_back_it_up() {
 }
 
 #[test]
+#[ignore = "needs an optimised build: tests/run"]
 fn a_file_of_another_kind_names_the_right_way() {
     let folder = Folder::new();
     let dealer = folder.serve("--database x");

@@ -329,6 +329,7 @@ async fn bots_say_why_they_cannot_play() {
 }
 
 #[tokio::test]
+#[ignore = "needs an optimised build: tests/run"]
 async fn bots_and_watchers_go_on_after_a_crash() {
     let folder = tempfile::tempdir().expect("a folder");
     let database = folder.path().join("bots.db");

@@ -45,6 +45,7 @@ async fn house_over(path: &std::path::Path) -> House {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs an optimised build: tests/run"]
 async fn damaged_tables_stand_in_nobodys_way() {
     let folder = tempfile::tempdir().expect("a folder");
     let path = folder.path().join("x.db");

@@ -108,7 +108,7 @@ async fn a_list_goes_on_after_a_damaged_transfer(ground: &Ground) {
     scene.stop().await;
 }
 
-on_both!(a_list_goes_on_after_a_damaged_transfer, all_other_hands_are_exported, lists_name_a_damaged_table);
+on_both!(a_list_goes_on_after_a_damaged_transfer, all_other_hands_are_exported: slow, lists_name_a_damaged_table);
 
 #[tokio::test(flavor = "multi_thread")]
 async fn an_old_hand_without_records_is_named_too() {

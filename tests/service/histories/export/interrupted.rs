@@ -38,6 +38,7 @@ async fn stalling_after(server: SocketAddr, bytes: usize) -> (String, JoinHandle
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs an optimised build: tests/run"]
 async fn an_interrupted_export_leaves_no_file() {
     let ground = Ground::file();
     // They are sent in two parts.

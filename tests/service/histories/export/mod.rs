@@ -172,6 +172,7 @@ async fn a_csv_without_hands_has_its_header() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs an optimised build: tests/run"]
 async fn the_command_writes_each_format() {
     let ground = Ground::file();
     let keys = key_file(&ground);

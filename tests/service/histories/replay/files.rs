@@ -85,6 +85,7 @@ fn a_broken_hand_leaves_the_others_readable() {
 
 /// The reader once counted the lines of the file anew for each value.
 #[test]
+#[ignore = "needs an optimised build: tests/run"]
 fn long_files_are_read_once() {
     let comments = "  '# nothing happens',\n".repeat(45_000);
     let long_hand = changed(STOLEN, "actions = [\n", &format!("actions = [\n{comments}")) + "_rules = 'vegas'\n";

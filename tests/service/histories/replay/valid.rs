@@ -31,6 +31,7 @@ fn hiding_p1(hand: &str) -> String {
 }
 
 #[test]
+#[ignore = "needs an optimised build: tests/run"]
 fn hands_are_shown_in_any_way() {
     let mut cases = Cases::default();
     cases.add(&showing("'p1 sm -', 'p2 sm -'"), "ok");
@@ -61,6 +62,7 @@ fn hands_are_shown_in_any_way() {
 }
 
 #[test]
+#[ignore = "needs an optimised build: tests/run"]
 fn unknown_cards_decide_nothing() {
     let mut cases = Cases::default();
     let undecided = "line 11: 'd dh p2 ????Kd' has an unknown card, but the hand goes to showdown";
@@ -178,6 +180,7 @@ fn an_unfinished_hand_is_played_as_far_as_it_goes() {
 }
 
 #[test]
+#[ignore = "needs an optimised build: tests/run"]
 fn winnings_are_compared_and_may_show_a_rake() {
     // The pot is 22.
     let hand = with(SHOWDOWN, &[("'p2 pb', 'p1 cc'", "'p2 cbr 10', 'p1 cc'"), (STACKS, "")]);

@@ -33,6 +33,7 @@ async fn feed(scene: &Guarded, client: &mut Client) -> Result<String, Status> {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs an optimised build: tests/run"]
 async fn only_auditors_and_operators_see_actors() {
     let scene = Guarded::start().await;
     seat_two(&scene, cash()).await;

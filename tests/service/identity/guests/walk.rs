@@ -15,7 +15,7 @@ use super::{Guarded, Host, NAME, client_of, private};
 use crate::identity::guarded::{key, token};
 use crate::identity::roles::methods;
 
-on_both!(a_stranger_gets_the_answers_of_an_unknown_id, lists_and_their_tokens_leave_it_out);
+on_both!(a_stranger_gets_the_answers_of_an_unknown_id: slow, lists_and_their_tokens_leave_it_out);
 
 /// A valid request, as far as players may send it.
 fn request(kind: &MessageDescriptor, [table, hand]: [&str; 2], player: &str) -> DynamicMessage {

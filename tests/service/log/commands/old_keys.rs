@@ -38,6 +38,7 @@ fn linked(serve: &Serve) -> Vec<String> {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs an optimised build: tests/run"]
 async fn sqlite_publishes_the_current_keys_and_the_older_ones() {
     let files = Files::new();
     let [first, second, _] = &["x.db.tlog-key", "second", "wrong"].map(|file| files.new_key(file, NAME));

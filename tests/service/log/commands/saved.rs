@@ -205,6 +205,7 @@ async fn a_running_watcher_reads_each_new_file_once() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs an optimised build: tests/run"]
 async fn the_list_of_compared_checkpoints_hides_no_fork() {
     let house = House::with_leaves(10).await;
     house.put("all", house.notes.concat());
@@ -219,6 +220,7 @@ async fn the_list_of_compared_checkpoints_hides_no_fork() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs an optimised build: tests/run"]
 async fn an_added_file_is_sent_even_if_not_all_checkpoints_fit() {
     let house = House::with_leaves(8).await;
     for (size, note) in house.notes.iter().enumerate() {
@@ -232,6 +234,7 @@ async fn an_added_file_is_sent_even_if_not_all_checkpoints_fit() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs an optimised build: tests/run"]
 async fn no_key_is_trusted_by_accident() {
     let house = House::with_leaves(0).await;
     let (key, other) = (house.files.read("key").trim().to_owned(), house.files.new_key("other", NAME));
@@ -255,6 +258,7 @@ async fn no_key_is_trusted_by_accident() {
 }
 
 #[test]
+#[ignore = "needs an optimised build: tests/run"]
 fn secret_keys_survive_an_editor() {
     let files = Files::new();
     let [log, deck] = ["log", "deck"].map(|name| files.arg(name));

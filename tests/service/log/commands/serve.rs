@@ -41,6 +41,7 @@ async fn a_new_house_is_signed_from_its_start_to_its_last_call() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs an optimised build: tests/run"]
 async fn only_a_key_that_has_never_signed_starts_the_log() {
     type Change = fn(&Files);
     // What lies beside a database without a checkpoint, and whether `serve` starts the log.

@@ -67,6 +67,7 @@ async fn it_waits_out_an_outage_and_an_older_checkpoint() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs an optimised build: tests/run"]
 async fn a_restore_is_an_alarm_until_the_log_is_started_anew() {
     let files = Files::new();
     stop(grown(&files, 1, 1).await);
@@ -126,6 +127,7 @@ async fn a_damaged_folder_is_no_alarm() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs an optimised build: tests/run"]
 async fn of_old_checkpoints_one_in_an_hour_stays() {
     let files = Files::new();
     let serve = grown(&files, 103, 103).await;

@@ -13,7 +13,7 @@ use support::wait::InTime;
 
 use super::{Reader, play, size};
 
-support::on_both!(a_platform_that_is_stopped_anywhere_has_the_right_balances);
+support::on_both!(a_platform_that_is_stopped_anywhere_has_the_right_balances: slow);
 
 /// What an entry adds to each account.
 fn bookings(entry: &pb::LogEntry) -> Vec<(String, i64)> {

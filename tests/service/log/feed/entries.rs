@@ -22,7 +22,7 @@ use support::scene::Scene;
 use super::{Reader, all, append, play, size, superuser, tamper, unknown_leaves, without_actors};
 use crate::identity::guarded::Guarded;
 
-support::on_both!(all_comes_once_and_resumes_anywhere, data_from_before_the_log_is_in_the_feed);
+support::on_both!(all_comes_once_and_resumes_anywhere: slow, data_from_before_the_log_is_in_the_feed);
 
 fn changes(entries: &[pb::LogEntry]) -> Vec<&pb::TableChange> {
     let kinds = entries.iter().filter_map(|entry| entry.kind.as_ref());
@@ -153,7 +153,7 @@ async fn all_comes_once_and_resumes_anywhere(ground: &Ground) {
 async fn data_from_before_the_log_is_in_the_feed(ground: &Ground) {
     let unpack = |file: &str| {
         let file = support::root().join("tests/compat/00c8bfa").join(file);
-        Command::new("gunzip").arg("--stdout").arg(file).output_in_time().expect("gunzip").stdout
+        Command::new("gzip").arg("-dc").arg(file).output_in_time().expect("gzip").stdout
     };
     let store = if let Ground::Server(fleet) = ground {
         let (url, dump) = (superuser(&fleet.database), unpack("postgres/database.sql.gz"));

@@ -13,7 +13,7 @@ use support::house::Ground;
 use support::model::player;
 use support::on_both;
 
-on_both!(every_filter_finds_the_same_as_a_plain_search);
+on_both!(every_filter_finds_the_same_as_a_plain_search: slow);
 
 struct Made {
     id: HandId,

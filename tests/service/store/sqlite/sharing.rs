@@ -124,6 +124,7 @@ async fn an_outside_write_lock_is_an_outage_in_which_no_other_writer_gets_in() {
 }
 
 #[tokio::test]
+#[ignore = "needs an optimised build: tests/run"]
 async fn a_long_read_stops_no_command_and_the_write_ahead_log_shrinks_after_it() {
     const LIMIT: u64 = 128 << 20;
     let (_folder, path) = place();

@@ -135,6 +135,7 @@ fn sealed_cards_are_proved_with_the_key_of_their_player() {
 }
 
 #[test]
+#[ignore = "needs an optimised build: tests/run"]
 fn it_takes_several_files_and_folders() {
     let (desk, (mut forged, [own, _])) = (Desk::new(), plain_hand());
     let evidence = forged.json(&view_of(own));

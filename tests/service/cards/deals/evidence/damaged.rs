@@ -99,6 +99,7 @@ fn only_the_key_of_the_house_proves_evidence() {
 }
 
 #[test]
+#[ignore = "needs an optimised build: tests/run"]
 fn a_file_may_be_saved_in_any_usual_way() {
     let (forged, [own, _]) = plain_hand();
     let file = forged.json(&view_of(own));

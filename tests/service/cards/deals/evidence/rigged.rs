@@ -204,6 +204,7 @@ fn a_mucked_winner_is_found_by_whoever_has_its_cards() {
 }
 
 #[test]
+#[ignore = "needs an optimised build: tests/run"]
 fn a_hand_that_cannot_lose_is_not_mucked_even_if_its_cards_are_hidden() {
     let first_to_show: Rig = |it| {
         let hand = it.replayed().filter(|hand| hand.players().all(|(_, player)| !player.is_all_in()))?;
