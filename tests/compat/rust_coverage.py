@@ -71,6 +71,22 @@ def uncovered(newest, older):
             yield line
 
 
+def check_comparison():
+    """`freeze` deletes what this script calls implied. So first make sure that each weaker check is noticed."""
+    match = "const _: () = { fn f(x: &E) { match *x { E::A { n: ref a0 } => { let _: &u8 = a0; } E::B => {} } } };"
+    traits = "const _: () = { fn f(x: E) -> impl Clone + Send { x } };"
+    for line, old, new in [
+        (match, " E::B => {}", ""),
+        (match, " E::B => {}", " E::B => {} _ => {}"),
+        (match, "&u8", "&u16"),
+        (match, "ref a0", "ref a0, .."),
+        (traits, " + Send", ""),
+    ]:
+        assert not list(uncovered([line], [line]))
+        assert list(uncovered([line.replace(old, new)], [line])) == [line], f"{old!r} to {new!r} was not noticed"
+
+
 if __name__ == "__main__":
+    check_comparison()
     lines = uncovered(checks(sys.argv[1]), [line for file in sys.argv[2:] for line in checks(file)])
     sys.stdout.write(HEADER + "".join(f"{line}\n" for line in lines))

@@ -1,7 +1,7 @@
 //! The tests of the running service, by subject. They use real sockets, databases and processes, so most of their time
 //! is spent waiting. They are built without optimisation: put code that computes much into `tests/support`.
 //!
-//! `cargo test` runs those on SQLite. The others say in their `#[ignore]` what they need, and `tests/run` runs them.
+//! `cargo test` runs the quick ones, on SQLite. The others say in their `#[ignore]` what they need.
 
 mod api;
 mod audit;
