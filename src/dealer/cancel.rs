@@ -1,4 +1,4 @@
-//! Cancellation: what happens to a request when its caller stops waiting.
+//! Handles the cancellation of a request whose caller has stopped waiting.
 
 use tokio::sync::oneshot;
 
@@ -7,15 +7,15 @@ use crate::store::StoreError;
 use crate::telemetry;
 
 tokio::task_local! {
-    /// Closed when the caller of the present command has stopped waiting.
+    /// A channel that closes when the caller of the current command stops waiting.
     static CALLER: oneshot::Sender<()>;
 }
 
-/// Finishes a command or a read even if its caller stops waiting. Otherwise a database session could still be busy
-/// after its permit has gone to the next caller. A request that is cancelled while it waits in a queue never starts.
+/// Runs a command or a read to completion, even if its caller stops waiting. Otherwise a database session could still
+/// be busy after its permit has passed to the next caller. A request that is cancelled while queued never starts.
 ///
 /// # Errors
-/// As the command.
+/// Returns the error of `command`.
 pub async fn to_the_end<T: Send + 'static>(
     command: impl Future<Output = Result<T, DealerError>> + Send + 'static,
 ) -> Result<T, DealerError> {
@@ -24,7 +24,7 @@ pub async fn to_the_end<T: Send + 'static>(
     task.await.unwrap_or(Err(DealerError::Store(StoreError::OutcomeUnknown)))
 }
 
-/// Fails if the caller has stopped waiting. Nobody receives this error.
+/// Fails if the caller has stopped waiting. The error only aborts the request, and never reaches a client.
 pub(super) fn check_cancelled() -> Result<(), DealerError> {
     // Background jobs have no caller.
     let is_gone = CALLER.try_with(oneshot::Sender::is_closed).unwrap_or(false);

@@ -1,4 +1,4 @@
-//! Everything that can go wrong with a request to the dealer.
+//! The errors that a request to the dealer can return.
 
 use futures_util::FutureExt;
 
@@ -12,100 +12,100 @@ use crate::tlog::LogError;
 use crate::world::NoEntropy;
 use crate::world::panics::contain;
 
-/// Why a request was refused or has failed. Nothing has changed, unless the error says otherwise.
+/// The reason why a request was rejected or failed. Nothing has changed, unless the error says otherwise.
 #[derive(Debug, thiserror::Error)]
 pub enum DealerError {
-    /// The request id was used before, for another request.
+    /// The request ID was already used for a different request.
     #[error("this request_id was used before for another request; use a new one")]
     RequestIdReused,
-    /// No such table.
+    /// The table does not exist.
     #[error("there is no table {0}")]
     TableUnknown(TableId),
-    /// A table of this id was created by another request.
+    /// A different request already created a table with this ID.
     #[error("table {0} already exists")]
     TableExists(TableId),
-    /// No such hand.
+    /// The hand does not exist.
     #[error("there is no hand {0}")]
     HandUnknown(HandId),
-    /// Somebody has acted since the caller saw the hand.
+    /// The hand has changed since the caller last saw it.
     #[error("expected_seq is {expected}, but the hand is at seq {latest}: look at it and decide again")]
     HandChanged {
-        /// As given.
+        /// The `expected_seq` of the request.
         expected: u64,
-        /// The hand's last record.
+        /// The sequence number of the hand's last record.
         latest: u64,
-        /// Whose turn it is now.
+        /// The current turn, if a player must act.
         turn: Option<Box<Turn>>,
     },
-    /// Fields that do not fit together, or do not fit what is stored.
+    /// Some fields are inconsistent with each other or with the stored state.
     #[error("{0}")]
     Invalid(InvalidFields),
     /// The player is not in this hand.
     #[error("the player was not dealt into this hand")]
     NotInHand,
-    /// The rules refuse it.
+    /// The rules do not allow the request.
     #[error("{why}")]
     Rejected {
         /// The reason.
         why: Rejection,
-        /// The hand that it is about.
+        /// The hand that the rejection refers to.
         hand: Option<HandId>,
-        /// Whose turn it is.
+        /// The current turn, if a player must act.
         turn: Option<Box<Turn>>,
     },
-    /// The wallet does not hold enough.
+    /// The wallet has too few chips.
     #[error("{} has {balance} chips in the wallet{}, but needs {needed}", player.owner(), of_currency(player))]
     BalanceTooLow {
         /// The key of the wallet.
         player: PlayerId,
-        /// What it holds.
+        /// The wallet's balance.
         balance: i64,
-        /// What was asked for.
+        /// The number of chips that the request needs.
         needed: Chips,
     },
     /// A wallet or a table would hold too many chips.
     #[error("a wallet or a table can hold at most {max} chips", max = Chips::MAX)]
     ChipLimit,
-    /// The records of the hand are not in the database any more.
+    /// The hand's records are no longer in the database.
     #[error("hand {hand} of table {table} was archived: its records are no longer in this database")]
     HandArchived {
-        /// The table.
+        /// The ID of the table.
         table: TableId,
-        /// The hand.
+        /// The hand's number.
         hand: u64,
     },
-    /// The record does not lead to the place where a watcher wants to go on.
+    /// The position in a watcher's resume token is not in the event log.
     #[error("the record does not contain the place of this resume_token: begin again without one")]
     PlaceUnknown,
     /// A watcher reads too slowly.
     #[error("the stream was read too slowly: watch again with its last resume_token")]
     TooSlow,
-    /// The stream has ended before its time.
+    /// The dealer closed the stream early.
     #[error("the stream was closed by the dealer: watch again with its last resume_token")]
     Closed,
     /// Other callers kept changing the table.
     #[error("other callers are changing this table or wallet: try again")]
     Busy,
-    /// The dealer has too much to do.
+    /// The dealer is overloaded.
     #[error("{crowd} (the limit is {limit}): try again later")]
     Crowded {
-        /// Which limit was reached.
+        /// The kind of limit that was reached.
         crowd: Crowd,
-        /// The limit.
+        /// The value of the limit.
         limit: u32,
     },
-    /// The command was carried out, but its answer cannot be given now.
+    /// The command was committed, but its result could not be read.
     #[error("the command was carried out, but its result cannot be read: {0}; repeat it with the same request_id")]
     AnswerUnread(Box<DealerError>),
-    /// The operating system gave no randomness; no hand is dealt without it.
+    /// The operating system provided no random numbers, so no hand can be dealt.
     #[error("the operating system provides no random numbers, so no hand can be dealt: try again later")]
     NoEntropy,
-    /// The hand's deck cannot be opened.
+    /// The hand's deck cannot be loaded or decrypted.
     #[error("the deck of hand {hand} cannot be read: {why}")]
     DeckUnreadable {
-        /// The hand.
+        /// The hand's number.
         hand: u64,
-        /// What is wrong. It never names a card.
+        /// A description of the problem. It never reveals a card.
         why: String,
     },
     /// The table's records were written by a newer version.
@@ -114,28 +114,28 @@ pub enum DealerError {
     /// The stored records are damaged.
     #[error("the records are damaged: {0}")]
     Corrupt(String),
-    /// The engine contradicted itself: a defect.
+    /// A bug: the engine produced an event that it cannot apply.
     #[error("internal error in the engine: {0}")]
     Broken(Impossible),
-    /// Older dealers may still use the database, and would get this wrong.
+    /// The request needs a feature that older dealers would mishandle, and they may still be using the database.
     #[error("{0} needs all dealers to be new: when the older ones are gone, run `razz-dealer migrate --finish`")]
     UpgradeNotFinished(&'static str),
-    /// The signed log cannot give what was asked for.
+    /// The signed log cannot serve the request.
     #[error(transparent)]
     Log(LogError),
     /// The store failed.
     #[error(transparent)]
     Store(StoreError),
-    /// No such player.
+    /// The player does not exist.
     #[error("there is no player {0}: nobody with this id has a wallet. Upper and lower case differ")]
     PlayerUnknown(PlayerId),
     /// A cash table has no clock to pause.
     #[error("table {0} is a cash table, and has no tournament clock: deal_after starts and stops its deals")]
     NotATournament(TableId),
-    /// A table manager may not do this.
+    /// The request needs the `platform` role. A table manager's rights are not enough.
     #[error("only a platform may {0}")]
     PlatformOnly(&'static str),
-    /// In a sandbox, the table cannot deal the script of a hand.
+    /// A sandbox table cannot deal the scripted hand.
     #[error("{0}")]
     ScriptMismatch(String),
 }
@@ -143,15 +143,15 @@ pub enum DealerError {
 /// The limit that was reached.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum Crowd {
-    /// Commands of all callers.
+    /// The limit on commands in progress across all callers.
     Commands,
-    /// Commands to one table.
+    /// The limit on commands in progress at one table.
     Table,
-    /// Commands to one wallet, or to those that share its queue.
+    /// The limit on commands to one wallet, including the wallets that share its queue.
     Wallet,
-    /// Reads.
+    /// The limit on waiting reads.
     Reads,
-    /// Reconciliations.
+    /// The limit on concurrent reconciliations.
     Reconciliations,
 }
 
@@ -167,10 +167,10 @@ impl std::fmt::Display for Crowd {
     }
 }
 
-/// The settings that a change would lead to are not valid.
+/// The invalid fields of a request, or of the settings that it would produce.
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
 pub struct InvalidFields {
-    /// Each invalid field, and what would be valid.
+    /// The name of each invalid field, with a description of the valid values.
     pub fields: Vec<(String, String)>,
 }
 
@@ -182,40 +182,40 @@ impl std::fmt::Display for InvalidFields {
 }
 
 impl DealerError {
-    /// The records of a hand cannot be replayed.
+    /// Returns the error for a hand whose records cannot be replayed.
     pub(super) fn bad_hand(id: HandId, why: &Wrong) -> DealerError {
         why.newer.map_or_else(|| DealerError::Corrupt(format!("hand {id}: {why}")), DealerError::FormatTooNew)
     }
 
-    /// The record of a table cannot be read.
+    /// Returns the error for a table whose record cannot be read.
     pub(super) fn bad_table(id: TableId, why: &Wrong) -> DealerError {
         why.newer.map_or_else(|| DealerError::Corrupt(format!("table {id}: {why}")), DealerError::FormatTooNew)
     }
 
-    /// Whether the store fails, whatever is asked of it.
+    /// Whether the store is unavailable, so that any other request would fail too.
     pub(super) const fn is_outage(&self) -> bool {
         matches!(self, DealerError::Store(error) if error.is_outage())
     }
 
-    /// Whether a retry can succeed without anybody fixing anything.
+    /// Whether a retry can succeed without manual intervention.
     pub(super) const fn is_transient(&self) -> bool {
         self.is_outage()
             || matches!(self, DealerError::Busy | DealerError::Crowded { .. } | DealerError::Store(StoreError::Busy))
     }
 
-    /// The failure of whatever came after the commit of a command. The caller must not believe that nothing was done.
+    /// Marks this error as having occurred after the commit, so that the caller knows that the command took effect.
     #[must_use]
     pub fn after_commit(self) -> DealerError {
         match self {
-            // These say already what became of the command.
+            // These errors already report the outcome of the command.
             DealerError::AnswerUnread(_) | DealerError::RequestIdReused => self,
             failure => DealerError::AnswerUnread(Box::new(failure)),
         }
     }
 }
 
-/// Runs background work for one table, and turns its panic into an error. A restart would only meet the same table
-/// again, so the panic must not end the process.
+/// Runs background work for one table, and converts a panic into an error. The panic must not end the process, because
+/// a restarted dealer would panic on the same table again.
 pub(super) fn isolated<T>(
     work: impl Future<Output = Result<T, DealerError>>,
 ) -> impl Future<Output = Result<T, DealerError>> {
@@ -269,7 +269,7 @@ impl From<RecordError> for DealerError {
     }
 }
 
-/// Names the currency of a wallet, unless that is the default.
+/// Formats a wallet's currency for an error message. Returns an empty string for the default currency.
 fn of_currency(key: &PlayerId) -> String {
     let currency = key.currency();
     if currency.is_default() { String::new() } else { format!(" for the currency {currency}") }

@@ -1,4 +1,4 @@
-//! Limits for the work in progress. Beyond a limit, a request is refused at once, so that queues stay short.
+//! Limits on work in progress. A request that exceeds a limit is rejected immediately, so that queues stay short.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -15,10 +15,10 @@ use crate::record::Micros;
 pub struct Limits {
     /// Memory for cached tables, in bytes.
     pub cache_bytes: usize,
-    /// The number of commands in progress at one time.
+    /// The maximum number of concurrent commands.
     pub commands: u32,
-    /// The number of reads that use the store at one time. Other reads wait, so that commands are not delayed. Lists
-    /// and reports each have as many again.
+    /// The maximum number of concurrent reads from the store. Further reads wait, so that commands are not delayed.
+    /// Lists and reports each have a separate limit of the same size.
     pub reads: u32,
 }
 
@@ -28,14 +28,14 @@ impl Default for Limits {
     }
 }
 
-/// How long a request waits for a lock. If the database does not answer, queued requests would otherwise wait for it
-/// one after the other.
+/// How long a request waits for a lock. Without a timeout, queued requests would each wait in turn for an unresponsive
+/// database.
 const LOCK_TIMEOUT: Duration = Duration::from_secs(10);
 
-/// The number of reads that may wait.
+/// The maximum number of queued reads.
 const WAITING_READS: u32 = 4_096;
 
-/// A semaphore that refuses a request instead of queueing it.
+/// A semaphore that rejects a request instead of queueing it.
 #[derive(Debug)]
 pub(super) struct Quota {
     permits: Semaphore,
@@ -53,7 +53,7 @@ impl Quota {
     }
 }
 
-/// Takes a lock, or fails with [`DealerError::Busy`] after [`LOCK_TIMEOUT`].
+/// Acquires a lock, or fails with [`DealerError::Busy`] after [`LOCK_TIMEOUT`].
 pub(super) async fn lock<T>(mutex: &Mutex<T>) -> Result<MutexGuard<'_, T>, DealerError> {
     // Usually the lock is free, and no timer is needed.
     if let Ok(guard) = mutex.try_lock() {
@@ -62,7 +62,7 @@ pub(super) async fn lock<T>(mutex: &Mutex<T>) -> Result<MutexGuard<'_, T>, Deale
     tokio::time::timeout(LOCK_TIMEOUT, mutex.lock()).await.map_err(|_| DealerError::Busy)
 }
 
-/// The permits and the queue of one kind of reads.
+/// The permits and the queue for one kind of read.
 struct Readers {
     waiting: Quota,
     running: Semaphore,
@@ -74,7 +74,7 @@ impl Readers {
         Readers { waiting: Quota::new(Crowd::Reads, WAITING_READS), running }
     }
 
-    /// Waits for a permit. If the caller is gone by then, nothing is read.
+    /// Waits for a permit. Fails if the caller has stopped waiting by then, so that the read is skipped.
     async fn acquire(&self) -> Result<SemaphorePermit<'_>, DealerError> {
         let _waiting = self.waiting.try_acquire()?;
         // The semaphore is never closed.
@@ -84,7 +84,8 @@ impl Readers {
     }
 }
 
-/// The permits that all tables share. Lists and reports have their own: they can be slow, and the game must not wait.
+/// The permits that all tables share. Lists and reports have separate permits, because they can be slow and must not
+/// delay play.
 pub(super) struct Permits {
     commands: Quota,
     reads: Readers,
@@ -110,17 +111,17 @@ impl Permits {
         self.commands.try_acquire()
     }
 
-    /// Waits for a permit to read what the game needs: tables, the lobby, recent hands and balances.
+    /// Waits for a permit to read data that play depends on: tables, the lobby, recent hands and balances.
     pub async fn read(&self) -> Result<SemaphorePermit<'_>, DealerError> {
         self.reads.acquire().await
     }
 
-    /// Waits for a permit to read the past: lists, exports, evidence and the feed.
+    /// Waits for a permit to read historical data: lists, exports, evidence and the feed.
     pub async fn list(&self) -> Result<SemaphorePermit<'_>, DealerError> {
         self.lists.acquire().await
     }
 
-    /// Waits for a permit to read one hand. `now` is the time of the store.
+    /// Waits for a permit to read one hand. `now` is the store's current time.
     pub async fn hand(&self, hand: HandId, now: Option<Micros>) -> Result<SemaphorePermit<'_>, DealerError> {
         if now.is_some_and(|now| hand.is_old(now)) { self.list().await } else { self.read().await }
     }

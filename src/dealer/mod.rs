@@ -1,17 +1,17 @@
-//! Runs every request: loads a table, decides, commits, and only then answers.
+//! Executes requests: loads the table, decides the events, commits them, and only then responds.
 //!
-//! In one process, the commands of a table run one after the other. Other dealers may change the same table at the same
-//! time: then the database accepts one of them, and the others decide again on the new state.
+//! Within one process, the commands to a table run sequentially. If several dealers change the same table concurrently,
+//! the database accepts one change, and the other dealers decide again on the new state.
 //!
-//! The folders are layers. Each uses only those below it, and the files beside this one.
+//! The folders are layers. Each layer uses only the layers below it and the files next to this one.
 //! `tests/tidy/floors.rs` checks that.
 //!
 //! | layer | job |
 //! | --- | --- |
-//! | `jobs` | what the dealer does without a request |
+//! | `jobs` | background work that needs no request |
 //! | `command`, `query` | requests that change something, and requests that only read |
 //! | `watch` | live updates |
-//! | `view` | what one viewer may see |
+//! | `view` | views that contain only what one viewer may see |
 //! | `state` | tables, hands and decks in memory, and their timers |
 
 mod cancel;
@@ -58,7 +58,7 @@ use crate::store::{Store, StoredHand, StoredTable};
 use crate::tlog::Log;
 use crate::world::World;
 
-/// The dealer of all tables. Cheap to share behind an [`Arc`].
+/// Runs all tables and wallets in a store. Share it behind an [`Arc`].
 pub struct Dealer {
     state: Arc<state::State>,
     hub: Arc<watch::Hub>,
@@ -69,12 +69,12 @@ pub struct Dealer {
 }
 
 impl Dealer {
-    /// A dealer over this store. The keys seal and open the decks of hands, here and after a restart.
+    /// Creates a dealer that uses `store`. `keys` encrypt and decrypt the decks of hands, including after a restart.
     pub fn new(store: Arc<dyn Store>, world: World, keys: impl Into<SealingKeys>, decks: Decks) -> Dealer {
         Dealer::with_limits(store, world, keys, decks, Limits::default())
     }
 
-    /// As [`Dealer::new`], within these limits.
+    /// Like [`Dealer::new`], but with custom resource limits.
     pub fn with_limits(
         store: Arc<dyn Store>,
         world: World,
@@ -85,7 +85,7 @@ impl Dealer {
         Dealer::with_state(state::State::new(store, world, keys.into(), decks, &limits))
     }
 
-    /// The dealer of `razz-dealer sandbox`. No other dealer lets a caller choose cards.
+    /// Creates the dealer for `razz-dealer sandbox`, the only one that lets a caller choose cards.
     pub(crate) fn sandbox(store: Arc<dyn Store>, world: World, keys: SealingKeys) -> Dealer {
         let mut state = state::State::new(store, world, keys, Decks::OsEntropy, &Limits::default());
         state.scripts = Some(state::Scripts::default());
@@ -108,7 +108,7 @@ impl Dealer {
         }
     }
 
-    /// Signs the log with these keys. They must have the same name.
+    /// Sets the keys that sign the log. They must all have the same name.
     #[doc(hidden)]
     #[must_use]
     pub fn with_log_keys(self, keys: Vec<Signer>) -> Dealer {
@@ -116,13 +116,13 @@ impl Dealer {
         Dealer { reports: Reports::new(Arc::clone(&log)), log, ..self }
     }
 
-    /// Shows `observer` each table that this dealer brings up to date without a full load. Only the first call counts.
+    /// Calls `observer` with each table that this dealer updates without a full load. Only the first observer is kept.
     #[doc(hidden)]
     pub fn observe_catch_ups(&self, observer: impl Fn(TableCopy) + Send + Sync + 'static) {
         self.state.catch_up_observer.get_or_init(|| Box::new(observer));
     }
 
-    /// The table that a full load builds from these rows. `None` if they do not fit together.
+    /// Builds a table from these rows, as a full load does. Returns `None` if the rows are inconsistent.
     #[doc(hidden)]
     pub async fn table_from(&self, table: &StoredTable, hand: &StoredHand) -> Option<TableCopy> {
         self.state.restore(table, hand).await.ok().flatten().map(TableCopy)
@@ -134,35 +134,35 @@ impl Dealer {
         &self.log
     }
 
-    /// The time on the dealer's clock.
+    /// Returns the current time on the dealer's clock.
     pub(crate) fn time(&self) -> Micros {
         self.state.now()
     }
 
-    /// How much is in the cache of tables.
+    /// Returns the size of the table cache.
     pub fn cache_size(&self) -> CacheSize {
         self.state.cache.size()
     }
 
-    /// Whether the dealer has the key with this id.
+    /// Whether the dealer has the sealing key with this ID.
     pub fn has_key(&self, id: &[u8]) -> bool {
         self.state.keys.ids().any(|key| key.0 == id)
     }
 
-    /// The keys that open the decks, for an audit.
+    /// Returns the keys that decrypt the decks, for use in an audit.
     pub(crate) fn sealing_keys(&self) -> &SealingKeys {
         &self.state.keys
     }
 
-    /// The dealer's store. Use it only to read.
+    /// Returns the dealer's store. Use it only for reads.
     pub fn store(&self) -> &dyn Store {
         &*self.state.store
     }
 
-    /// Takes the permit for a reconciliation. Only one may run at a time, because it reads the whole database.
+    /// Acquires the permit for a reconciliation. Only one may run at a time, because it reads the whole database.
     ///
     /// # Errors
-    /// [`DealerError::Crowded`] if one is running.
+    /// [`DealerError::Crowded`] if another reconciliation is running.
     pub fn begin_reconciliation(&self) -> Result<OwnedSemaphorePermit, DealerError> {
         self.state.permits.reconciliation()
     }

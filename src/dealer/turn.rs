@@ -1,30 +1,30 @@
-//! Whose turn it is. Answers and refusals both say so.
+//! Describes the current turn. Both responses and rejections include it.
 
 use std::time::Duration;
 
 use crate::engine::{Chips, Legal, PlayerId};
 use crate::record::Micros;
 
-/// Whose turn it is, and what they may do.
+/// The player who must act, and their legal actions.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct Turn {
-    /// The player.
+    /// The ID of the player to act.
     pub player: PlayerId,
-    /// What the player has put in, in this round.
+    /// The chips that the player has bet in this round.
     pub wager: Chips,
     /// The seat and the legal actions.
     pub legal: Legal,
-    /// The player's time, if there is a clock.
+    /// The player's remaining time, if the table has a clock.
     pub clock: Option<TurnClock>,
 }
 
-/// The time of the player to act.
+/// The deadline and remaining time of the player to act.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct TurnClock {
-    /// When it is up.
+    /// When the player's time runs out.
     pub deadline: Micros,
-    /// What is left of it.
+    /// The time until the deadline.
     pub left: Duration,
-    /// How much of that comes from the time bank.
+    /// The part of `left` that comes from the time bank.
     pub bank: Duration,
 }

@@ -1,5 +1,5 @@
-//! The chores of a table as commands. The clock does them when they are due. A request that depends on them does not
-//! wait for the clock.
+//! Executes a table's automatic commands, such as freeing a seat. The timer job normally runs them when they are due,
+//! but a request that depends on them runs them immediately.
 
 use std::sync::Arc;
 
@@ -12,10 +12,10 @@ use crate::dealer::state::CachedTable;
 use crate::engine::{Chore, Rejection};
 use crate::ledger::TableId;
 
-/// More than a table can have at one time: two for each seat, the rake, and closing it.
+/// An upper bound on a table's pending automatic commands: two per seat, one to collect the rake and one to close.
 const MAX_CHORES: usize = 24;
 
-/// The request for a chore, under an id that the table has not used.
+/// Builds the request for an automatic command, with a request ID that the table has not used yet.
 pub(crate) fn chore_request(cached: &CachedTable, chore: Chore) -> (RequestContext, TableRequest) {
     let verb = match chore {
         Chore::SitOut(_) => "sit out",
@@ -27,14 +27,15 @@ pub(crate) fn chore_request(cached: &CachedTable, chore: Chore) -> (RequestConte
     (RequestContext::of_dealer(&format!("{verb} {}", cached.tip.seq.0)), TableRequest::Table(chore.command()))
 }
 
-/// Does the chores that are due at once, and returns the table after them. If one fails, the clock retries it.
+/// Runs the automatic commands that are due immediately, and returns the updated table. If one fails, the timer job
+/// retries it.
 pub(super) async fn do_chores(dealer: &Dealer, mut cached: Arc<CachedTable>) -> Arc<CachedTable> {
     for _ in 0..MAX_CHORES {
         let Some((_, chore)) = cached.table.chores().find(|(at, _)| at.is_none()) else { break };
         let (context, request) = chore_request(&cached, chore);
         cached = match execute(dealer, cached.id, &context, &request).await {
             Ok(done) => done.table,
-            // The clock was faster, and has used the id for another seat.
+            // The timer job ran first, and used this request ID for another seat.
             Err(DealerError::RequestIdReused) => dealer.state.snapshot(cached.id).await.unwrap_or(cached),
             Err(_) => break,
         };
@@ -42,7 +43,7 @@ pub(super) async fn do_chores(dealer: &Dealer, mut cached: Arc<CachedTable>) -> 
     cached
 }
 
-/// Executes a request. If it is a deal that eliminations hold up (R44), it records them first.
+/// Executes a request. If the request is a deal that is blocked by pending eliminations (R44), records those first.
 pub(super) async fn execute_after_eliminations(
     dealer: &Dealer,
     table: TableId,

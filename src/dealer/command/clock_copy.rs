@@ -1,8 +1,8 @@
-//! Brings the clock of a tournament up to date, and copies it to one table.
+//! Updates the shared clock of a tournament, and copies it to one table.
 //!
 //! No hand is dealt with a stale copy: each deal reads the shared clock first, and its commit conflicts with a later
-//! copy. A copy carries the clock's version, which must grow, so an old copy cannot replace a new one. After a crash,
-//! any dealer's background job finishes the copies of each clock whose `copied` column is behind.
+//! copy. A copy carries the clock's version, which must increase, so an old copy cannot replace a newer one. After a
+//! crash, any dealer's background job finishes copying each clock whose `copied` column is behind.
 
 use std::sync::Arc;
 
@@ -19,22 +19,22 @@ use crate::ledger::TableId;
 use crate::store::StoreError;
 use crate::store::tournaments::ClockChange;
 
-/// Whoever finds an older heartbeat writes one, and does not wait for the job. In microseconds.
+/// The heartbeat age, in microseconds, above which a command writes a new heartbeat without waiting for the job.
 const LATE: u64 = 4_000_000;
 
-/// Whether the job's plain heartbeat is not enough: it is late, there was an outage, or the time was set back.
+/// Whether the clock's heartbeat is overdue: the heartbeat job is late, there was an outage, or the time was set back.
 pub(crate) fn is_overdue(clock: TournamentClock, now: Micros) -> bool {
     clock.gap(now).unsigned_abs() > LATE
 }
 
-/// A clock, and the time of the read.
+/// Reads a tournament's clock, and returns it with the time of the read.
 pub(super) async fn read_clock(state: &State, key: &TournamentKey) -> Result<(TournamentClock, Micros), StoreError> {
     let stored = state.clock_store()?.clocks(Some(key)).await?.pop();
     let now = stored.as_ref().and_then(|stored| stored.read_at).unwrap_or_else(|| state.now());
     Ok((stored.map_or(TournamentClock::new(key.start), |stored| stored.clock), now))
 }
 
-/// Counts an outage, applies `change`, and returns the clock. If nothing changes, nothing is written.
+/// Accounts for any outage, applies `change`, and returns the new clock. Writes nothing if the clock is unchanged.
 pub(super) async fn update_clock(
     state: &State,
     key: &TournamentKey,
@@ -45,7 +45,7 @@ pub(super) async fn update_clock(
         let (old, now) = read_clock(state, key).await?;
         let new = change(if is_overdue(old, now) { old.beat(now) } else { old }, now);
         let is_stored = new == old || state.clock_store()?.change_clock(ClockChange { key, old, new }).await?;
-        // A long wait for the answer may itself have been an outage.
+        // A slow response from the store may itself have been an outage, so check again in that case.
         if is_stored && (new.alive_at.is_none() || state.now().0.abs_diff(began.0) <= LATE) {
             return Ok(new);
         }
@@ -53,17 +53,18 @@ pub(super) async fn update_clock(
     Err(DealerError::Busy)
 }
 
-/// The clock as a table with this schedule needs it.
+/// Returns `clock` with the heartbeats that a table with this schedule needs.
 fn needed_by(schedule: &Tournament, clock: TournamentClock, now: Micros) -> TournamentClock {
     match clock.alive_at {
         None => clock.with_heartbeats(schedule.stops_in_outage(), now),
-        // An outage takes the clock back to the last heartbeat. No hand may have been dealt at a later level.
+        // An outage rewinds the clock to the last heartbeat, so write one before any hand is dealt at a new level.
         Some(last) if last < now && schedule.level_at(last) != schedule.level_at(now) => clock.beat(now),
         Some(_) => clock,
     }
 }
 
-/// Copies a newer clock to a table whose lock the caller has. Returns whether `cached` is out of date now.
+/// Copies the shared clock to a table if its copy is older. The caller must hold the table's lock. Returns whether
+/// `cached` is stale afterwards.
 pub(super) async fn copy_clock(
     dealer: &Dealer,
     slot: &Arc<Slot>,
@@ -86,7 +87,7 @@ pub(super) async fn copy_clock(
     }
 }
 
-/// A table, after it has got the present clock.
+/// Locks a table, updates its copy of the tournament clock, and returns the updated table.
 pub(super) async fn with_current_clock(dealer: &Dealer, table: TableId) -> Result<Arc<CachedTable>, DealerError> {
     let slot = dealer.state.cache.slot(table);
     let _guard = lock(&slot.writer).await?;

@@ -11,7 +11,7 @@ use crate::dealer::watch::{Change, Hub};
 use crate::store::{Commit, StoreError};
 use crate::telemetry;
 
-/// Returns the table after the commit.
+/// Commits a prepared command, and returns the updated table.
 pub(super) async fn commit(
     dealer: &Dealer,
     slot: &Arc<Slot>,
@@ -29,14 +29,14 @@ pub(super) async fn commit(
     };
     let work = in_flight.run(commit, Arc::clone(&after));
     let result = if ends_hand(before, &after) {
-        // In its own task, so that the hand is counted and logged even if the caller stops waiting. The task fails only
-        // if the runtime stops.
+        // Commit in a separate task, so that the hand is counted and logged even if the caller stops waiting. The task
+        // fails only if the runtime shuts down.
         tokio::spawn(telemetry::in_current_call(work)).await.unwrap_or(Err(StoreError::OutcomeUnknown))
     } else {
         work.await
     };
     if is_action && result == Err(StoreError::Busy) {
-        // The player has acted in time, and must not be timed out for it (R40).
+        // Record an outage, because the player acted in time and must not be timed out (R40).
         dealer.state.outages.record(dealer.state.now());
     }
     result.map(|()| after)
@@ -48,7 +48,7 @@ struct InFlight {
     hub: Arc<Hub>,
     slot: Arc<Slot>,
     before: Arc<CachedTable>,
-    /// It changes the table, and another dealer can play on without noticing that.
+    /// Whether this dealer must follow the hand, because another dealer could continue it unaware of this table change.
     must_follow: bool,
     is_committed: bool,
 }
@@ -57,7 +57,7 @@ impl InFlight {
     async fn run(mut self, commit: Commit, after: Arc<CachedTable>) -> Result<(), StoreError> {
         let InFlight { state, hub, slot, before, must_follow, is_committed } = &mut self;
         let is_deal = matches!(commit, Commit::Deal(_));
-        // Usually nobody watches, and nothing is decoded.
+        // Decode the change only if the table is watched, which it usually is not.
         let change = hub.is_watched(after.id).then(|| Change::of_commit(before, &after, &commit)).flatten();
         state.store.commit(before.epoch, commit).await?;
         if ends_hand(before, &after) {
@@ -88,8 +88,8 @@ impl InFlight {
     }
 }
 
-/// A commit that has failed or was cancelled may still happen. So the cache, the timer and the watchers all ask the
-/// store.
+/// A failed or cancelled commit may still take effect, so dropping it makes the cache, the timer and the watchers check
+/// the store.
 impl Drop for InFlight {
     fn drop(&mut self) {
         if !self.is_committed {

@@ -1,4 +1,4 @@
-//! What makes a call repeatable: its id, and a hash of what it asked for.
+//! The request ID and request hash, which make it safe to retry a call.
 
 use sha2::{Digest, Sha256};
 
@@ -8,58 +8,58 @@ use crate::ledger::HandId;
 use crate::record::{self, DEALER, Micros, Origin, RequestHash};
 use crate::store::RequestKey;
 
-/// The longest request id, in bytes.
+/// The maximum length of a request ID, in bytes.
 pub const REQUEST_ID_MAX_BYTES: usize = 64;
 
-/// The actor of a player's own requests begins with this. The player's id follows.
+/// The prefix of the actor in a player's own requests. It is followed by the player's ID.
 pub const PLAYER: &str = record::PLAYER;
 
-/// The actor of all requests that do not come from players. They share their request ids, so a platform can repeat a
-/// request under another name.
+/// The actor of all requests that do not come from players. These callers share one namespace of request IDs, so a
+/// platform can retry a request under a different name.
 pub(crate) const PLATFORM: &str = "platform";
 
-/// A caller's id for one request: 1 to 64 printable ASCII characters.
+/// A caller's ID for one request: 1 to 64 printable ASCII characters.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct RequestId(String);
 
 impl RequestId {
-    /// `None` if the text is not a valid request id.
+    /// Returns `None` if `text` is not a valid request ID.
     pub fn new(text: &str) -> Option<RequestId> {
         let is_printable = |byte: u8| byte == b' ' || byte.is_ascii_graphic();
         let fits = (1..=REQUEST_ID_MAX_BYTES).contains(&text.len()) && text.bytes().all(is_printable);
         fits.then(|| RequestId(text.to_owned()))
     }
 
-    /// As given.
+    /// Returns the ID as the caller sent it.
     pub fn as_str(&self) -> &str {
         &self.0
     }
 }
 
-/// Who makes a request, and under which id.
+/// The caller and the ID of a request.
 #[derive(Clone, Debug)]
 pub struct RequestContext {
-    /// Makes it safe to repeat the request.
+    /// The idempotency key, which makes it safe to retry the request.
     pub request_id: RequestId,
-    /// Whose request it is: all platforms are one actor, and each player is another. Each actor has their own request
-    /// ids.
+    /// The owner of the request. All platforms count as one actor, and each player is a separate actor. Request IDs are
+    /// unique per actor.
     pub actor: String,
-    /// The name of the caller, for the record. Empty for a player, whom `actor` names.
+    /// The caller's name, which is stored in the record. Empty for a player, because `actor` identifies them.
     pub caller: String,
     /// The W3C trace context, or empty.
     pub trace: String,
-    /// The hand that the request names by its id. Its number alone is not enough: after a failover, another hand can
-    /// have it.
+    /// The hand ID that the request specifies, if any. The hand's number is not enough, because a different hand can
+    /// have the same number after a failover.
     pub hand: Option<HandId>,
 }
 
 impl RequestContext {
-    /// For a settlement that nobody requested.
+    /// Creates the context for an automatic settlement.
     pub(crate) fn of_settlement() -> RequestContext {
         RequestContext::of_dealer("settle")
     }
 
-    /// For what the dealer does without a request.
+    /// Creates the context for a command that the dealer itself initiates.
     pub(crate) fn of_dealer(id: &str) -> RequestContext {
         RequestContext {
             request_id: RequestId(id.to_owned()),
@@ -70,17 +70,17 @@ impl RequestContext {
         }
     }
 
-    /// For what the dealer does because this member of staff has asked for it.
+    /// Creates the context for a command that the dealer runs on behalf of the staff member `caller`.
     pub(super) fn of_staff(id: &str, caller: &str) -> RequestContext {
         RequestContext { actor: PLATFORM.to_owned(), caller: caller.to_owned(), ..RequestContext::of_dealer(id) }
     }
 
-    /// The player who makes the request under their own identity.
+    /// Returns the requesting player, or `None` if the actor is not a player.
     pub(super) fn player(&self) -> Option<Viewer> {
         self.actor.strip_prefix(PLAYER).and_then(PlayerId::new).map(Viewer::Player)
     }
 
-    /// Checks that this is the hand that the request names.
+    /// Checks that `found` is the hand that the request specifies, if it specifies one.
     pub(super) fn check_hand(&self, found: HandId) -> Result<(), DealerError> {
         match self.hand {
             Some(named) if named != found => Err(DealerError::HandUnknown(named)),
@@ -88,12 +88,12 @@ impl RequestContext {
         }
     }
 
-    /// Identifies the request among those to the same table, hand or wallet.
+    /// Returns the key that identifies this request within one table, hand or wallet.
     pub(super) fn key(&self) -> RequestKey {
         RequestKey { actor: self.actor.clone(), id: self.request_id.as_str().to_owned() }
     }
 
-    /// The origin of a record that this request leads to.
+    /// Returns the `Origin` for a record that this request creates.
     pub(super) fn origin(&self, request_hash: RequestHash, at: Micros) -> Origin {
         Origin {
             at,
@@ -106,8 +106,8 @@ impl RequestContext {
     }
 }
 
-/// A hash of the verb and the fields of a request, each with its length before it. The viewer is left out, because a
-/// repeat may change it.
+/// Hashes the verb and the fields of a request, each prefixed with its length. The viewer is not included, because a
+/// retry may use a different one.
 pub(super) fn request_hash(verb: &str, fields: &[&[u8]]) -> RequestHash {
     let mut sha = Sha256::new();
     sha.update(b"razz.request.v1");

@@ -1,11 +1,13 @@
-//! The events of a cut, and of the end of the wait for cuts (R46). The hashes are computed here, outside the engine.
+//! Decides the events for a cut, and for the end of the wait for cuts (R46). The hashes are computed here, outside the
+//! engine.
 
 use crate::dealer::error::DealerError;
 use crate::dealer::state::{HandAt, State};
 use crate::engine::{Command, Cut, Event, PlayerId, Pledge, Rejection, decide};
 use crate::fairness::{pledge_of, positions_of};
 
-/// A cut counts until the deck is cut, even after the deadline: each missing one gives the house a choice.
+/// Returns the events for a player's cut. A cut is accepted until the deck is cut, even after the deadline, because
+/// each missing cut gives the house a choice.
 pub(super) async fn make(
     state: &State,
     hand: HandAt<'_>,
@@ -21,7 +23,8 @@ pub(super) async fn make(
     Ok(decide(&hand, &state.deck_of(hand).await?.deck, &Command::Cut { seat, cut, next_pledge, positions })?)
 }
 
-/// Deals from the cuts that have come. It never opens the hand again: that would be a second try for the house.
+/// Returns the events that deal the hand from the cuts received so far. The hand is never reopened, because that would
+/// give the house a second try.
 pub(super) async fn end_wait(state: &State, hand: HandAt<'_>) -> Result<Vec<Event>, DealerError> {
     let positions = positions_of(&hand.log.opening.0, hand.cuts());
     Ok(decide(&hand, &state.deck_of(hand).await?.deck, &Command::EndCut { positions })?)

@@ -1,4 +1,4 @@
-//! Asks the engine what a request does to a table. This changes nothing yet.
+//! Asks the engine which events a request causes at a table, without changing any state.
 
 use std::sync::Arc;
 
@@ -13,18 +13,18 @@ use crate::record::{DEALER, Micros, Seq};
 
 /// The effect of a command.
 pub(super) enum Effect {
-    /// A new hand.
+    /// The events and the deck of a new hand.
     Deal(Vec<Event>, Box<NextDeck>),
     /// Events of the latest hand.
     Hand(Vec<Event>),
-    /// An event of the table.
+    /// An event that affects the table rather than a hand.
     Table(TableEvent),
 }
 
-/// Returns the effect, and the time for its record. `None` if everything is already as requested, or a timer is not due
-/// any more. `arrived` is when an action reached the dealer, if that is known.
+/// Returns the effect of a request and the timestamp for its record. Returns `None` if there is nothing to change, or
+/// if a timer is no longer due. `arrived` is the time at which an action reached the dealer, if known.
 ///
-/// An audit judges a record by its time. So all that depends on the time uses this one reading of the clock.
+/// An audit checks a record against its timestamp, so all time-dependent decisions use this one reading of the clock.
 pub(super) async fn decide(
     state: &State,
     cached: &CachedTable,
@@ -45,17 +45,17 @@ pub(super) async fn decide(
     Ok(decided.filter(|(_, at)| !is_own || is_still_due(cached, request, *at)))
 }
 
-/// Whether the reason for a request of the dealer still holds. Since its timer fired, the request has waited for the
-/// table. Meanwhile a player may have come back or lost the connection, or the settings may have changed.
+/// Whether one of the dealer's own requests is still due. While it waited for the table's lock, a player may have
+/// returned or disconnected, or the settings may have changed.
 fn is_still_due(cached: &CachedTable, request: &TableRequest, now: Micros) -> bool {
     let due = cached.duty_of_hand().filter(|duty| cached.waits_until(*duty, now).is_none());
     match request {
-        // A clock that was set back makes everything due, but it must not end a turn.
+        // Setting the clock back makes all tasks due, but must not end a turn, so compare the times directly.
         TableRequest::TimeOut { .. } => due.is_some_and(|duty| duty.at <= now),
         TableRequest::RestartClock { .. } => due.is_some_and(|duty| duty.task == Task::TimeOut),
         TableRequest::Settle { .. } => due.is_some() || cached.table.hand().opening().settings.settle_after_ms == 0,
         TableRequest::Deal { .. } | TableRequest::DealInPause { .. } | TableRequest::EndCut { .. } => due.is_some(),
-        // The engine checks a chore itself. The others have no timer.
+        // The engine checks automatic table commands itself, and the other requests have no timer.
         TableRequest::Table(_)
         | TableRequest::Update(_)
         | TableRequest::Act { .. }
@@ -75,7 +75,7 @@ async fn effect_of(
     let of_hand = |events: Vec<Event>| (!events.is_empty()).then(|| (Effect::Hand(events), state.now()));
     Ok(match request {
         TableRequest::Deal { hand } | TableRequest::DealInPause { hand } => {
-            // Check this first, so that a refused command uses no random numbers.
+            // Check this first, so that a rejected command consumes no random numbers.
             table.ready_to_deal(*hand)?;
             if matches!(request, TableRequest::Deal { .. }) {
                 table.check_not_paused()?;
@@ -99,8 +99,8 @@ async fn effect_of(
             let latest = to_act(cached, *hand)?;
             check_seq(state, latest, *seq, latest.log.tip.seq)?;
             let is_expired = !latest.waits_for().is_some_and(|seat| table.is_absent(seat));
-            // The request may have waited for others at this table. If an action that came in time has failed
-            // meanwhile, the player can repeat it.
+            // The time-out may have been queued behind other commands. If a timely action failed in the meantime, the
+            // player must be able to retry it.
             if is_expired && state.chance(cached, state.now(), Queued::default()) == Chance::Interrupted {
                 return Err(DealerError::Busy);
             }
@@ -136,7 +136,7 @@ async fn effect_of(
     })
 }
 
-/// Who gives a command, as far as the rules care.
+/// Classifies the caller of a command for the rules.
 async fn asker(state: &State, context: &RequestContext, command: &TableCommand) -> Result<Asker, DealerError> {
     if context.player().is_some() {
         return Ok(Asker::Player);
@@ -146,21 +146,21 @@ async fn asker(state: &State, context: &RequestContext, command: &TableCommand) 
     Ok(if removes && Box::pin(state.rules_revision()).await? >= 2 { Asker::Platform } else { Asker::Anybody })
 }
 
-/// The hand with this number, if it is the latest one.
+/// Returns the hand with this number, or an error if it is not the table's latest hand.
 fn latest(cached: &CachedTable, hand: u64) -> Result<HandAt<'_>, DealerError> {
     cached.table.check_number(hand)?;
     cached.latest().ok_or(DealerError::HandArchived { table: cached.id, hand })
 }
 
-/// The hand with this number, if a player must act in it.
+/// Returns the hand with this number, or an error if it is not waiting for a player to act.
 fn to_act(cached: &CachedTable, hand: u64) -> Result<HandAt<'_>, DealerError> {
     let latest = latest(cached, hand)?;
     latest.to_act()?;
     Ok(latest)
 }
 
-/// Checks that nobody has acted since the caller has seen the hand. `oldest` is the first record that counts as the
-/// present state.
+/// Checks that the hand has not changed since the caller saw record `expected`. `oldest` is the earliest record that
+/// still counts as the current state.
 fn check_seq(state: &State, hand: HandAt<'_>, expected: Seq, oldest: Seq) -> Result<(), DealerError> {
     if (oldest..=hand.log.tip.seq).contains(&expected) {
         return Ok(());
@@ -169,7 +169,7 @@ fn check_seq(state: &State, hand: HandAt<'_>, expected: Seq, oldest: Seq) -> Res
     Err(DealerError::HandChanged { expected: expected.0, latest: hand.log.tip.seq.0, turn })
 }
 
-/// The effect of an action or a time-out, with what the player has used of the time bank.
+/// Returns the effect of an action or a time-out, including any charge to the player's time bank.
 async fn play(
     state: &State,
     cached: &CachedTable,
@@ -182,11 +182,11 @@ async fn play(
     let mut events = cached.table.play(&deck.deck, hand.number(), command)?;
     let at = state.now();
     if cached.has_clock() {
-        // The player does not pay for the time in which the action has waited for other commands.
+        // Do not charge the player for the time that the action spent waiting for other commands.
         let now = arrived.map_or(at, |arrived| arrived.max(hand.moved_at).min(at));
         let is_charged = |_: &Event| match state.chance(cached, now, state.timers.queued(cached.id)) {
             Chance::Fair => true,
-            // The clock has judged this time-out before. A wait since then must not give the time bank back.
+            // The timer job already found this time-out fair. A later delay must not refund the time bank.
             Chance::Stalled => is_expired,
             Chance::Interrupted => false,
         };

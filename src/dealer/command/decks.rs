@@ -1,4 +1,4 @@
-//! Opens decks for auditors. Who does it, and why, is recorded before any card is shown.
+//! Opens decks for auditors. The auditor and their reason are recorded before any card is shown.
 
 use std::sync::Arc;
 
@@ -15,16 +15,17 @@ use crate::ledger::{HandId, TableId};
 pub(crate) struct DeckRequest {
     pub auditor: Arc<str>,
     pub reason: Arc<str>,
-    /// The watchers of the table are not told.
+    /// Whether to hide the opening from the table's watchers.
     pub quiet: bool,
     pub context: RequestContext,
 }
 
 impl Dealer {
-    /// The whole deck of a hand that is over. Who opens it, and why, is recorded first.
+    /// Reveals the whole deck of a finished hand, after recording the auditor and their reason.
     ///
     /// # Errors
-    /// If there is no such hand, it is not over, or its deck cannot be read. Nothing is recorded then.
+    /// Fails if the hand does not exist or is not finished, or if its deck cannot be read. In those cases nothing is
+    /// recorded.
     pub async fn open_deck(
         &self,
         table: TableId,
@@ -36,7 +37,7 @@ impl Dealer {
         self.open_deck_for(table, hand, DeckRequest { auditor, reason, quiet: false, context: context.clone() }).await
     }
 
-    /// As [`Dealer::open_deck`], also quietly.
+    /// Like [`Dealer::open_deck`], but also supports quiet openings.
     pub(crate) async fn open_deck_for(
         &self,
         table: TableId,
@@ -54,14 +55,14 @@ impl Dealer {
         context.check_hand(opened.hand.id).map(|()| opened)
     }
 
-    /// The evidence of a hand with its whole deck.
+    /// Returns the evidence for a hand, including its whole deck.
     pub(crate) async fn evidence_with_deck(
         &self,
         hand: HandId,
         viewer: &Viewer,
         mut request: DeckRequest,
     ) -> Result<HandEvidence, DealerError> {
-        // The opening comes last. Its record is permanent, so evidence that is refused must leave none.
+        // Open the deck last. An opening is recorded permanently, so a rejected request must not cause one.
         let mut evidence = HandEvidence::of(&self.state, self.log(), hand, viewer).await?;
         request.context.hand = Some(hand);
         evidence.add_deck(self.open_deck_for(evidence.table, evidence.number, request).await?);

@@ -1,4 +1,4 @@
-//! Metrics and a log line for each hand that this dealer has settled or voided. They contain no cards.
+//! Emits metrics and a log line for each hand that this dealer settles or voids. Neither contains any cards.
 
 use std::collections::BTreeSet;
 
@@ -21,7 +21,8 @@ pub(super) fn report_finished_hand(table: &CachedTable) {
         Some(Outcome::Voided(_)) => (Ending::Voided, 0),
         None => return,
     };
-    // No sum crosses currencies. A label for each would add a series with every tournament.
+    // Count rake only in the default currency. Currencies must not be summed, and a label per currency would add a time
+    // series with every tournament.
     let counted_rake = if hand.opening().currency.is_default() { rake.unsigned_abs() } else { 0 };
     telemetry::count_hand(ending, counted_rake);
     tracing::info!(
@@ -36,7 +37,7 @@ pub(super) fn report_finished_hand(table: &CachedTable) {
     );
 }
 
-/// The seats that won a part of a pot, such as `2,5`.
+/// Formats the seats that won a share of any pot, such as `2,5`.
 fn winners(hand: &Hand) -> String {
     let seats: BTreeSet<Seat> = hand.awards().iter().flat_map(|award| &award.shares).map(|share| share.0).collect();
     seats.iter().map(Seat::to_string).collect::<Vec<_>>().join(",")

@@ -1,4 +1,4 @@
-//! Executes a request to a table exactly once, whoever repeats it or competes with it.
+//! Executes a request to a table exactly once, despite retries and concurrent commands.
 
 use std::sync::Arc;
 
@@ -22,17 +22,17 @@ use crate::record::{DEALER, Micros, Origin, RequestHash};
 use crate::store::StoreError;
 use crate::telemetry;
 
-/// A command that has succeeded.
+/// The result of a successful command.
 pub(crate) struct Done {
-    /// The table now.
+    /// The current state of the table.
     pub table: Arc<CachedTable>,
-    /// Whether this very call did it, and not an earlier one or another dealer.
+    /// Whether this call made the change, rather than an earlier call or another dealer.
     pub is_new: bool,
-    /// What happened at the table itself, now or when the request came first.
+    /// The table event that the request caused, either in this call or in its original attempt.
     pub event: Option<TableEvent>,
 }
 
-/// Executes a request, once for its request id. A repeat changes nothing.
+/// Executes a request at most once per request ID. A retry changes nothing.
 pub(crate) fn execute(
     dealer: &Dealer,
     table: TableId,
@@ -42,7 +42,7 @@ pub(crate) fn execute(
     execute_with(Rights::Full, dealer, table, context, request)
 }
 
-/// As [`execute`], for a caller with these rights.
+/// Like [`execute`], but for a caller with the given rights.
 pub(super) async fn execute_with(
     rights: Rights,
     dealer: &Dealer,
@@ -56,7 +56,8 @@ pub(super) async fn execute_with(
     let arrived = in_time::arrival(state, &slot, request);
     let command =
         Command { dealer, state, table, slot: &slot, context, request, hash: request.hash(), arrived, rights };
-    // What the dealer itself must do is never refused. Otherwise players could stop the clock with many calls.
+    // The dealer's own commands are exempt from the limits. Otherwise players could stop the clock with a flood of
+    // calls.
     let admitted = async {
         let is_own = context.actor == DEALER;
         let permits = if is_own { None } else { Some((state.permits.command()?, slot.commands.try_acquire()?)) };
@@ -78,7 +79,7 @@ pub(super) async fn execute_with(
     Err(DealerError::Busy)
 }
 
-/// A request to a table.
+/// A request to a table, with everything needed to execute it.
 struct Command<'a> {
     dealer: &'a Dealer,
     state: &'a State,
@@ -91,13 +92,15 @@ struct Command<'a> {
     rights: Rights,
 }
 
-/// `Ok(None)` means that the cached table was stale. The next attempt has the current one.
+/// The result of one attempt. `Ok(None)` means that the command must be tried again, usually because the cached table
+/// was stale.
 type Attempt = Result<Option<Done>, DealerError>;
 
-/// The fast path: decide on the cached table and commit, without a read. The slow paths are boxed, because they would
-/// make the future of every command larger.
+/// The fast path, which decides on the cached table and commits without a read. The slow paths are boxed, because they
+/// would enlarge the future of every command.
 impl Command<'_> {
-    /// `was_locked` says that an action has failed before, because its settlement waited for the row of the table.
+    /// Tries once to decide and commit the command. `was_locked` records whether an earlier attempt failed because its
+    /// settlement had to wait for the table's row.
     async fn attempt(&self, was_locked: &mut bool) -> Attempt {
         let cached = match self.slot.latest() {
             Some(cached) => cached,
@@ -140,7 +143,7 @@ impl Command<'_> {
         }
     }
 
-    /// Commits an effect, and returns the table after it.
+    /// Commits an effect, and returns the updated table.
     async fn apply(
         &self,
         cached: &Arc<CachedTable>,
@@ -159,7 +162,8 @@ impl Command<'_> {
                     let key = transfer.wallet();
                     let guard = Box::pin(dealer.wallet_locks.lock(&key)).await?;
                     let (_, wallet) = state.store.wallet(&key).await?;
-                    // The wait for the wallet can take seconds. A record is never older than its decision.
+                    // The wait for the wallet can take seconds, so refresh the timestamp. It must not precede the
+                    // decision.
                     let origin = Origin { at: state.now().max(at), ..origin };
                     let prepared = prepare_table(state, cached, context, origin, event, Some((transfer, &wallet)));
                     (Box::pin(prepared).await?, Some(guard))
@@ -178,7 +182,7 @@ impl Command<'_> {
         Ok(!Arc::ptr_eq(&self.state.snapshot_in(self.table, self.slot).await?, cached))
     }
 
-    /// The latest hand has this request id already, or it is not the hand that the request names.
+    /// Handles a request whose ID the latest hand already contains, or that specifies a different hand.
     async fn repeated_or_wrong_hand(&self, cached: &Arc<CachedTable>, hand: HandAt<'_>) -> Attempt {
         if self.is_stale(cached).await? {
             return Ok(None);
@@ -187,7 +191,8 @@ impl Command<'_> {
         self.find_repeat(Scope::Hand(hand), cached).await
     }
 
-    /// The request is refused, or everything is already as it asks. Both can be the result of its own first try.
+    /// Handles a request that was rejected or has nothing to change. In both cases it may be a retry of a request that
+    /// succeeded.
     async fn without_effect(&self, cached: Arc<CachedTable>, refusal: Option<DealerError>) -> Attempt {
         if self.is_stale(&cached).await? {
             return Ok(None);
@@ -215,10 +220,10 @@ impl Command<'_> {
                 telemetry::count_conflict();
                 Ok(None)
             }
-            // Another dealer has taken chips from the wallet. The next attempt says how many are left.
+            // Another dealer took chips from the wallet. The next attempt reports the new balance.
             DealerError::Store(StoreError::BalanceTooLow) => Ok(None),
             DealerError::Store(StoreError::ChipLimit) => Err(DealerError::ChipLimit),
-            // Perhaps this very request has succeeded before.
+            // These errors can also mean that the request is a retry of one that succeeded.
             DealerError::BalanceTooLow { .. }
             | DealerError::ChipLimit
             | DealerError::UpgradeNotFinished(_)
@@ -230,7 +235,7 @@ impl Command<'_> {
         }
     }
 
-    /// Looks for the request among the records of the table itself. Requests to a hand are never there.
+    /// Looks for an earlier execution of the request in the table's stream. Requests to a hand are never stored there.
     async fn find_table_repeat(&self, current: &Arc<CachedTable>) -> Result<Option<Done>, DealerError> {
         if self.request.hand().is_some() { Ok(None) } else { self.find_repeat(Scope::Table(self.table), current).await }
     }
@@ -242,8 +247,9 @@ impl Command<'_> {
     }
 }
 
-/// Whether an action charges the time bank at a table with `reconnect_time`, which is used first (R38). Another dealer
-/// may have recorded a lost connection. The commit would not notice: an action never conflicts with a table's record.
+/// Whether an action charges the time bank at a table with `reconnect_time`, which must be used up first (R38). Another
+/// dealer may have recorded a disconnection, and the commit would not detect that, because an action never conflicts
+/// with a table record.
 fn depends_on_connection(cached: &CachedTable, effect: &Effect) -> bool {
     matches!(effect, Effect::Hand(events) if matches!(events[..], [Event::TimeBankUsed { .. }, ..]))
         && cached.table.hand().opening().settings.clock.reconnect_ms > 0

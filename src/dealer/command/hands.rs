@@ -1,4 +1,4 @@
-//! Commands to a hand.
+//! Commands that deal, play, settle or void a hand.
 
 use super::chores::execute_after_eliminations;
 use super::context::RequestContext;
@@ -14,12 +14,12 @@ use crate::engine::{Outcome, Rejection, Viewer};
 use crate::ledger::TableId;
 
 impl Dealer {
-    /// Executes a request to a hand: a deal, an action with all that follows from it, a settlement or a void. Nothing
-    /// changes if the hand is already in that state, or if this request was executed before. The answer always shows
-    /// the hand as it is now.
+    /// Executes a request to a hand: a deal, an action and its consequences, a settlement or a void. Nothing changes if
+    /// the hand is already in the requested state, or if the request is a retry. The response always shows the current
+    /// state of the hand.
     ///
     /// # Errors
-    /// If the rules refuse it, the caller has seen an older state of the hand, or there is no entropy.
+    /// Fails if the rules reject the request, the caller's view of the hand is stale, or no entropy is available.
     pub async fn play(
         &self,
         table: TableId,
@@ -45,13 +45,14 @@ impl Dealer {
                 guests::check_hand(&done.table, latest, viewer).map_err(DealerError::after_commit)?;
                 show::hand(&self.state, latest, viewer).await.map_err(DealerError::after_commit)
             }
-            // This is a repeat, and another dealer has dealt the next hand.
+            // The request is a retry, and another dealer has since dealt the next hand.
             _ => Box::pin(self.answer_ended(table, request.hand().unwrap_or_default(), context, request, viewer)).await,
         }
     }
 
-    /// At a table that settles at once, the answer to the last action shows a settled hand. That holds also if the
-    /// settlement has a commit of its own, and for a repeat.
+    /// Executes a request, and then any settlement that it deferred. At a table that settles immediately, the response
+    /// to the last action must show a settled hand, even if the settlement needs a separate commit or the request is a
+    /// retry.
     async fn execute_and_settle(
         &self,
         table: TableId,
@@ -68,7 +69,7 @@ impl Dealer {
         let Some(hand) = deferred_settlement(&done.table).filter(is_action) else { return Ok(done) };
         let (context, settle) = (RequestContext::of_settlement(), TableRequest::Settle { hand });
         match Box::pin(execute(self, table, &context, &settle)).await {
-            // Somebody has voided the hand, or has dealt the next one.
+            // Another command has voided the hand or dealt the next one.
             Err(DealerError::Rejected { .. }) => {
                 Box::pin(self.state.snapshot(table)).await.map(|table| Done { table, ..done })
             }
@@ -77,8 +78,8 @@ impl Dealer {
         .map_err(DealerError::after_commit)
     }
 
-    /// The answer to a request to a hand that takes no more actions. It is no error to repeat a request, and to settle
-    /// or void the hand again.
+    /// Responds to a request to a hand that accepts no more actions. A retry succeeds, as does settling a settled hand
+    /// or voiding a voided one.
     async fn answer_ended(
         &self,
         table: TableId,

@@ -1,4 +1,4 @@
-//! R40: a player who acts in time is not timed out because the dealer cannot take the action.
+//! Ensures that a player who acts in time is not timed out because the dealer is slow to accept the action (R40).
 
 use std::time::Duration;
 
@@ -17,25 +17,25 @@ use crate::record::Micros;
 /// A commit that waits for a locked row fails within this time.
 const LOCK_WAIT: Duration = Duration::from_secs(3);
 
-/// The time before the deadline that an action keeps for its own commit.
+/// The time that an action reserves for its commit before the deadline.
 const COMMIT_TIME: Duration = Duration::from_millis(300);
 
-/// An action waits at least this long for the command before it. Most commands are faster.
+/// The minimum time that an action waits for the previous command. Most commands finish sooner.
 const MIN_PATIENCE: Duration = Duration::from_millis(50);
 
-/// How much of a turn its own commit may take, in microseconds.
+/// How long the commit that starts a turn may take before the turn counts as delayed, in microseconds.
 const MAX_LOST_TIME: i64 = 500_000;
 
-/// The time, if this is an action and a clock may be running.
+/// Returns the current time if `request` is an action and the table may have a clock.
 pub(super) fn arrival(state: &State, slot: &Slot, request: &TableRequest) -> Option<Micros> {
     let is_action = matches!(request, TableRequest::Act { .. });
     (is_action && slot.latest().is_none_or(|table| table.has_clock())).then(|| state.now())
 }
 
-/// Takes the lock of the table. An action whose time runs out goes on without it.
+/// Acquires the table's lock. An action that is about to miss its deadline continues without the lock.
 ///
-/// The command before it may wait for a locked row, and the timer may be at another dealer, which knows nothing of this
-/// queue. The lock only saves conflicts: the database decides between two commands, as it does between two dealers.
+/// The previous command may be waiting for a locked row, and the timer may be on another dealer that cannot see this
+/// queue. The lock only avoids conflicts: the database arbitrates between two commands, as it does between two dealers.
 pub(super) async fn lock_table<'a>(
     state: &State,
     slot: &'a Slot,
@@ -47,14 +47,14 @@ pub(super) async fn lock_table<'a>(
     if let Ok(guard) = slot.writer.try_lock() {
         return Ok(Some(guard));
     }
-    // Without a snapshot, a command has just failed, and the deadline is not known.
+    // No snapshot means that a command has just failed. The deadline is then unknown, so assume that no time is left.
     let left = slot.latest().map_or(Some(Duration::ZERO), |table| state.turn_clock(&table).map(|clock| clock.left));
     let patience = left.map_or(Duration::MAX, |left| left.saturating_sub(COMMIT_TIME).max(MIN_PATIENCE));
     timeout(patience, lock(&slot.writer)).await.ok().transpose()
 }
 
-/// A turn begins with the time in its record, but nobody sees it before the commit. If that was slow, the player has
-/// lost time.
+/// Records a delay if the commit that started a turn was slow. The turn begins at its record's timestamp, but the
+/// player cannot see it until the commit completes.
 pub(super) fn check_turn_start(state: &State, before: &CachedTable, after: &CachedTable) {
     let Some(hand) = after.latest().filter(|_| after.has_clock()) else { return };
     let is_new = before.latest().is_none_or(|before| before.log.tip != hand.log.tip);
@@ -65,7 +65,7 @@ pub(super) fn check_turn_start(state: &State, before: &CachedTable, after: &Cach
     }
 }
 
-/// Remembers an action that was refused for overload, or was lost in the queue of its table.
+/// Records a delay for an action that was rejected because of overload, or abandoned in its table's queue.
 pub(super) fn not_admitted(
     state: &State,
     table: TableId,
@@ -74,16 +74,17 @@ pub(super) fn not_admitted(
     error: &DealerError,
 ) {
     let (TableRequest::Act { player, .. }, Some(arrived)) = (request, arrived) else { return };
-    // A caller who cancels at once has not waited for the dealer.
+    // Ignore a caller who cancels immediately, because the dealer did not delay them.
     if error.is_transient() || state.now().0.saturating_sub(arrived.0) > MAX_STALL {
         state.outages.record_hindrance(table, player, arrived);
     }
 }
 
-/// Takes the settlement out of an action that cannot afford to wait. Returns whether an action under a clock keeps one.
+/// Removes the settlement from an action that cannot afford to wait. Returns `true` if a timed action on a shared
+/// database still includes a settlement.
 ///
-/// An action only inserts a row, but a settlement needs the row of the table, which another session can lock. While the
-/// action waits for that, any dealer can time the player out. The hand is settled in a commit of its own instead.
+/// An action only inserts a row, but a settlement needs the table's row, which another session can lock. While the
+/// action waits for that row, any dealer could time the player out. The hand is settled in a separate commit instead.
 pub(super) fn defer_settlement(
     state: &State,
     table: &CachedTable,
@@ -103,7 +104,7 @@ pub(super) fn defer_settlement(
     !defers
 }
 
-/// The number of the latest hand, if it lacks the settlement that belongs to its last action.
+/// Returns the number of the latest hand, if its settlement was deferred and is still outstanding.
 pub(super) fn deferred_settlement(table: &CachedTable) -> Option<u64> {
     let hand = table.latest()?;
     (hand.is_open() && hand.is_played_out() && hand.opening().settings.settle_after_ms == 0).then(|| hand.number())

@@ -1,5 +1,5 @@
-//! In one process, the commands of a wallet run one after the other, so that they do not conflict in the database. A
-//! command takes its table's lock before a wallet's, never after.
+//! Serialises the commands to a wallet within one process, so that they do not conflict in the database. A command
+//! always acquires its table's lock before a wallet's lock.
 
 use tokio::sync::{Mutex, MutexGuard, SemaphorePermit};
 
@@ -8,7 +8,7 @@ use crate::dealer::error::{Crowd, DealerError};
 use crate::dealer::limits::{Quota, lock};
 use crate::engine::PlayerId;
 
-/// The number of commands that hold or wait for one lock. Several wallets share a lock.
+/// The maximum number of commands that hold or wait for one lock. Several wallets share a lock.
 const MAX_COMMANDS: u32 = 512;
 
 pub(crate) struct WalletLocks([(Quota, Mutex<()>); 64]);

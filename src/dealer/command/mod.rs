@@ -1,7 +1,7 @@
-//! Requests that change something: the only write path.
+//! Executes requests that change state. This is the only write path.
 //!
-//! `hands`, `tables`, `wallets`, `decks` and `staff` have the public calls. `execute` takes a `request` to a table
-//! through `decide`, `prepare` and `commit`. `repeat` recognises a request that was executed before.
+//! `hands`, `tables`, `wallets`, `decks` and `staff` contain the public methods. `execute` runs a table's `request`
+//! through `decide`, `prepare` and `commit`. `repeat` recognises a retry of a request that was already executed.
 
 mod chores;
 mod clock_copy;
@@ -37,5 +37,5 @@ pub(super) use locks::WalletLocks;
 pub use request::{SettingsUpdate, TableRequest};
 pub(crate) use rights::Rights;
 
-/// How many times a command is decided again after another dealer was faster. Then the caller is asked to retry.
+/// The maximum number of attempts for a command that conflicts with other dealers. After that, the caller must retry.
 const MAX_ATTEMPTS: u32 = 16;

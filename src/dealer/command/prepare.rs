@@ -1,4 +1,4 @@
-//! From the effect of a command to its commit, and to the table after it.
+//! Turns the effect of a command into a commit, and computes the resulting table.
 
 use std::sync::Arc;
 
@@ -12,10 +12,10 @@ use crate::ledger::{HandId, Transfer, results, transfer_in};
 use crate::record::{HandRecord, HandStart, Origin, Sealed, Stream, TableRecord, WalletRecord};
 use crate::store::{Act, Commit, Deal, End, LatestHand, NewTransfer, StoredWallet, TableChange, wake_after_ms};
 
-/// A commit, and the table after it. A table is large, so it is built on the heap and never moved.
+/// A commit and the resulting table. A table is large, so it is built on the heap and never moved.
 pub(super) type Prepared = (Commit, Arc<CachedTable>);
 
-/// The next hand.
+/// Prepares the commit that deals the next hand.
 pub(super) async fn prepare_deal(
     state: &State,
     cached: &CachedTable,
@@ -29,8 +29,8 @@ pub(super) async fn prepare_deal(
     next.latest = Some(CachedHand::new(id, deck.deck));
     next.stored = Some(LatestHand { id, is_open: true });
     let start = HandStart { table: cached.id, table_tip: cached.tip, previous_hand: cached.last_hand };
-    // If all players are all-in with the antes, the hand is over before anybody can act. Then its settlement is a
-    // record of its own, as in every hand.
+    // If the antes put all players all-in, the hand ends before anyone can act. Its settlement still gets a separate
+    // record.
     let is_settlement = |event: &Event| matches!(event, Event::HandSettled { .. });
     let (settlement, events): (Vec<Event>, Vec<Event>) = events.into_iter().partition(is_settlement);
     let record = add_record(state, next, events, Some(start), &origin, None).await?;
@@ -54,7 +54,7 @@ pub(super) async fn prepare_deal(
     Ok((Commit::Deal(Box::new(deal)), after))
 }
 
-/// More events of the latest hand.
+/// Prepares the commit that adds events to the latest hand.
 pub(super) async fn prepare_hand(
     state: &State,
     cached: &CachedTable,
@@ -74,7 +74,7 @@ pub(super) async fn prepare_hand(
     Ok((commit, after))
 }
 
-/// Applies events to the latest hand, and chains their record to it.
+/// Applies events to the latest hand, and appends their record to its hash chain.
 async fn add_record(
     state: &State,
     next: &mut CachedTable,
@@ -97,7 +97,7 @@ async fn add_record(
     Ok(sealed)
 }
 
-/// A change to the table, with the transfer of a wallet if chips move.
+/// Prepares the commit for a table event, including the wallet transfer if chips move.
 pub(super) async fn prepare_table(
     state: &State,
     cached: &CachedTable,
@@ -124,7 +124,7 @@ pub(super) async fn prepare_table(
     Ok((Commit::Table(Box::new(change)), after))
 }
 
-/// The change that leads from one state of a table to the next. For a new table, both are the same.
+/// Builds the `TableChange` from `before` to `next`. For a new table, pass the same state as both.
 pub(super) fn table_change(
     next: &CachedTable,
     before: &CachedTable,
@@ -155,19 +155,19 @@ pub(super) fn table_change(
     }
 }
 
-/// The end of the latest hand.
+/// Marks the latest hand as finished in `next`, and returns the `End` to commit.
 fn end_hand(next: &mut CachedTable, hand: HandId, record: Sealed) -> End {
     next.stored = Some(LatestHand { id: hand, is_open: false });
     next.last_hand = record.hash;
     End { table: next.id, hand, record, results: results(next.table.hand()) }
 }
 
-/// The chips that an event of a table moves from or to a wallet.
+/// Returns the wallet transfer that a table event causes, if any.
 pub(super) fn transfer(cached: &CachedTable, event: &TableEvent) -> Option<Transfer> {
     transfer_in(&cached.table.state().settings.currency, cached.id, cached.tip.seq.next(), event)
 }
 
-/// A transfer with its record.
+/// Builds the wallet record for a transfer. Fails if the new balance would be out of range.
 pub(super) async fn new_transfer(
     state: &State,
     transfer: Transfer,
@@ -179,7 +179,7 @@ pub(super) async fn new_transfer(
     let stream = Stream::Wallet(wallet.player.clone());
     let damaged = || DealerError::Corrupt(format!("the {stream} holds {}", wallet.balance));
     let balance = transfer.balance_after(before.ok_or_else(damaged)?);
-    // The format is checked before the balance: during an upgrade, a wallet in a new currency cannot be filled.
+    // Check the format before the balance, because a wallet in a new currency cannot be funded during an upgrade.
     let record = WalletRecord { origin, transfer, balance: balance.unwrap_or(Chips::ZERO) };
     let sealed = state.chain(&stream, wallet.tip, &record).await?;
     let WalletRecord { transfer, .. } = record;

@@ -1,4 +1,4 @@
-//! What a record holds to prove the cards that its events reveal.
+//! Builds the proof that a record stores for the cards that its events reveal.
 
 use crate::dealer::error::DealerError;
 use crate::dealer::state::{HandAt, State};
@@ -6,11 +6,11 @@ use crate::engine::Event;
 use crate::fairness::{DeckSecret, HandRef, Node};
 use crate::record::{OpenDeck, Proof};
 
-/// The proof for these events, which lead to the present state of the hand. `was_over` says whether the play was
-/// over before them. `new_deck` is the deck of a hand that is not stored yet.
+/// Builds the proof for `events`, which have already been applied to `hand`. `was_over` is whether play had ended
+/// before these events. `new_deck` is the deck of a hand that is not stored yet.
 ///
-/// A hand can be settled and voided without its sealing key, so that no chip depends on a key. Only the proof is
-/// then missing. An action needs the deck itself, so it needs the key.
+/// A hand can be settled or voided without its sealing key, so that no chip depends on a key. In that case only the
+/// proof is missing. An action needs the deck itself, and therefore the key.
 pub(super) async fn proof(
     state: &State,
     hand: HandAt<'_>,
@@ -32,12 +32,12 @@ pub(super) async fn proof(
     Ok(Proof { salts, nodes, deck })
 }
 
-/// The hashes that lead from the leaves of all revealed cards to the root.
+/// Returns the Merkle nodes that link the leaves of all revealed cards to the deck root.
 async fn closing(state: &State, hand: HandAt<'_>) -> Result<Vec<Node>, DealerError> {
     let Some(deck) = keyless(state.deck_of(hand).await)? else { return Ok(Vec::new()) };
     let positions: Vec<u8> = hand.revealed().collect();
     let proof = deck.commit(HandRef(hand.log.id.0)).multiproof(&positions);
-    // There is no proof only if no card was revealed.
+    // The proof is `None` only if no card was revealed.
     Ok(proof.map(|proof| proof.nodes).unwrap_or_default())
 }
 
@@ -55,7 +55,7 @@ fn open_deck(secret: &DeckSecret) -> OpenDeck {
     }
 }
 
-/// `None` if the deck cannot be opened. The record then has no proof.
+/// Converts an unreadable deck into `None` and logs a warning. The record then has no proof.
 fn keyless<T>(read: Result<T, DealerError>) -> Result<Option<T>, DealerError> {
     match read {
         Ok(read) => Ok(Some(read)),

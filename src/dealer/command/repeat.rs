@@ -1,5 +1,5 @@
-//! Recognises a request that was executed before. Each record holds the id and the hash of its request, so the records
-//! are the only memory of that.
+//! Recognises a retry of a request that was already executed. Each record contains the ID and hash of its request, so
+//! no other state is needed.
 
 use super::context::RequestContext;
 use crate::dealer::error::DealerError;
@@ -9,38 +9,38 @@ use crate::ledger::{Seq, TableId};
 use crate::record::{HandRecord, RequestHash, TableRecord, WalletRecord};
 use crate::store::{Epoch, StoreError};
 
-/// The records among which a request id is unique.
+/// The set of records within which a request ID is unique.
 #[derive(Clone, Copy)]
 pub(super) enum Scope<'a> {
     Hand(HandAt<'a>),
     Table(TableId),
-    /// Only the first record of a table.
+    /// The first record of a table, which creates it.
     NewTable(TableId),
     Wallet(&'a PlayerId),
 }
 
-/// A request that was executed before.
+/// A request that was already executed.
 #[must_use = "confirm it before you answer"]
 pub(super) struct Repeat {
     event: Option<TableEvent>,
 }
 
 impl Repeat {
-    /// Checks that the earlier record is durable, and returns its event if it belongs to a table.
+    /// Checks that the original record is durable, and returns its event if it is a table record.
     pub async fn confirm(self, state: &State, epoch: Epoch) -> Result<Option<TableEvent>, DealerError> {
         confirm(state, epoch).await.map(|()| self.event)
     }
 }
 
-/// The record of a hand that has this request id. This reads nothing.
+/// Returns the sequence number of the hand's record with this request ID, without reading from the store.
 pub(super) fn seq_in(hand: HandAt<'_>, context: &RequestContext) -> Option<Seq> {
     hand.log.requests.find(&context.actor, context.request_id.as_str())
 }
 
-/// Looks for an earlier record with this request id.
+/// Looks for an earlier record with this request ID.
 ///
 /// # Errors
-/// [`DealerError::RequestIdReused`] if there is one, but of another request.
+/// [`DealerError::RequestIdReused`] if such a record exists but belongs to a different request.
 pub(super) async fn find(
     state: &State,
     scope: Scope<'_>,
@@ -51,7 +51,7 @@ pub(super) async fn find(
         Scope::Hand(hand) => {
             let Some(seq) = seq_in(hand, context) else { return Ok(None) };
             let records = state.store.hand(hand.log.id).await?.records;
-            // It was there a moment ago. Only a failover can take it away, and a retry finds that out.
+            // The record existed a moment ago, so only a failover can have removed it. A retry detects that.
             let record = records.into_iter().find(|record| record.seq == seq).ok_or(DealerError::Busy)?;
             (HandRecord::decode(&record.bytes)?.origin, None)
         }
@@ -70,8 +70,8 @@ pub(super) async fn find(
     if origin.request_hash == hash { Ok(Some(Repeat { event })) } else { Err(DealerError::RequestIdReused) }
 }
 
-/// Checks that the server has not failed over since `epoch`, and that what was read from it is durable. Call this
-/// before you acknowledge a command that has committed nothing itself.
+/// Checks that the database has not failed over since `epoch`, and that the data read from it is durable. Call this
+/// before acknowledging a command that committed nothing itself.
 pub(super) async fn confirm(state: &State, epoch: Epoch) -> Result<(), DealerError> {
     match state.store.confirm(epoch).await {
         Err(StoreError::Conflict) => Err(DealerError::Busy),

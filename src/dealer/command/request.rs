@@ -1,4 +1,4 @@
-//! All commands to a table, and their hashes.
+//! Defines the commands to a table, and computes their request hashes.
 
 use std::sync::Arc;
 
@@ -16,44 +16,44 @@ use crate::telemetry::CallDetails;
 pub enum TableRequest {
     /// Deal a hand.
     Deal {
-        /// The hand's number: the next one of the table.
+        /// The hand's number, which must be the table's next one.
         hand: u64,
     },
     /// A player's action.
     Act {
         /// The hand's number.
         hand: u64,
-        /// The player.
+        /// The ID of the acting player.
         player: PlayerId,
-        /// The action.
+        /// The action to perform.
         action: Action,
-        /// The number of the latest record of the hand that the caller has seen.
+        /// The sequence number of the last record of the hand that the caller has seen.
         expected_seq: Option<u64>,
     },
-    /// The time of the player to act is up. Only the dealer itself asks for this.
+    /// Time out the player to act. Only the dealer itself may request this.
     TimeOut {
         /// The hand's number.
         hand: u64,
-        /// The last record of the hand. If there is a newer one, somebody has acted, and nobody is timed out.
+        /// The hand's last record. If there is a newer one, the hand has moved on and no player is timed out.
         seq: Seq,
     },
-    /// The player to act gets all their time again (R40). Only the dealer itself asks for this.
+    /// Restart the clock of the player to act (R40). Only the dealer itself may request this.
     RestartClock {
         /// The hand's number.
         hand: u64,
-        /// The last record of the hand, as for a time-out.
+        /// The hand's last record, checked in the same way as for a time-out.
         seq: Seq,
     },
-    /// Settle the hand: pay its pots.
+    /// Settle the hand by paying out its pots.
     Settle {
         /// The hand's number.
         hand: u64,
     },
-    /// Void the hand: every player gets their chips back.
+    /// Void the hand, and return every player's chips.
     Void {
         /// The hand's number.
         hand: u64,
-        /// The reason, for the record.
+        /// The reason for voiding the hand, which is stored in the record.
         reason: Arc<str>,
     },
     /// Change a seat or the settings.
@@ -64,35 +64,35 @@ pub enum TableRequest {
     Cut {
         /// The hand's number.
         hand: u64,
-        /// The player.
+        /// The ID of the player who cuts.
         player: PlayerId,
-        /// The cut that they have pledged.
+        /// The cut that the player pledged.
         cut: Cut,
-        /// Their pledge for the next hand.
+        /// The player's pledge for the next hand.
         next_pledge: Option<Pledge>,
     },
-    /// The time for cuts is up. Only the dealer itself asks for this.
+    /// End the wait for cuts at its deadline. Only the dealer itself may request this.
     EndCut {
         /// The hand's number.
         hand: u64,
     },
-    /// As [`TableRequest::Deal`], also while a tournament is paused.
+    /// Like [`TableRequest::Deal`], but also allowed while a tournament is paused.
     DealInPause {
-        /// The hand's number: the next one of the table.
+        /// The hand's number, which must be the table's next one.
         hand: u64,
     },
 }
 
-/// A change to some of the settings of a table. The others stay as they are at that moment.
+/// A partial update of a table's settings. The other settings keep their current values.
 #[derive(Clone)]
 pub struct SettingsUpdate {
-    /// The request in canonical form. It tells a repeat from another request with the same id.
+    /// The request in canonical form, used to distinguish a retry from a different request with the same ID.
     pub bytes: Vec<u8>,
-    /// Makes the new settings from the present ones, or says which field is wrong.
+    /// Computes the new settings from the current ones, or returns the invalid fields.
     pub apply: Arc<NewSettings>,
 }
 
-/// Makes new settings from the present ones.
+/// A function that computes new settings from the current ones.
 pub type NewSettings = dyn Fn(&TableSettings) -> Result<TableSettings, InvalidFields> + Send + Sync;
 
 impl std::fmt::Debug for SettingsUpdate {
@@ -102,7 +102,7 @@ impl std::fmt::Debug for SettingsUpdate {
 }
 
 impl TableRequest {
-    /// The number of the hand that the request names. The request id counts within that hand.
+    /// Returns the number of the hand that the request specifies. The request ID is scoped to that hand.
     pub(super) const fn hand(&self) -> Option<u64> {
         match self {
             TableRequest::Deal { hand }
@@ -135,12 +135,12 @@ impl TableRequest {
         }
     }
 
-    /// The hash of the request in canonical form.
+    /// Hashes the request in canonical form.
     pub(super) fn hash(&self) -> RequestHash {
         match self {
             TableRequest::Deal { hand } => request_hash("Deal", &[&hand.to_be_bytes()]),
             TableRequest::DealInPause { hand } => request_hash("DealInPause", &[&hand.to_be_bytes()]),
-            // With another expected_seq it is another action, and not a repeat.
+            // An action with a different `expected_seq` is a new request, not a retry.
             TableRequest::Act { hand, player, action, expected_seq } => {
                 let (player, seq) = (player.as_str().as_bytes(), expected_seq.unwrap_or_default().to_be_bytes());
                 request_hash("Act", &[&hand.to_be_bytes(), player, action.word().as_bytes(), &seq])
@@ -164,7 +164,7 @@ impl TableRequest {
     }
 }
 
-/// Settings in canonical form: the same bytes as in a record.
+/// Encodes settings in canonical form, using the same bytes as a record.
 pub(super) fn settings_bytes(settings: &TableSettings) -> Vec<u8> {
     let state = TableState::new(settings.clone(), Micros(0));
     TableRecord { origin: Origin::default(), event: TableEvent::TableCreated, state }.encode()

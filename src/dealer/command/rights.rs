@@ -1,26 +1,27 @@
-//! What a table manager may not do to a table: uncover cards, or decide how a player's hand goes on.
+//! Restricts table managers, who may not expose cards or influence how a player's hand continues.
 
 use crate::dealer::error::DealerError;
 use crate::engine::{Clock, LosingHands, MuckedHands, Occupant, Settings, TableEvent, TableState};
 
-/// How much a caller may change. The records do not say it.
+/// The changes that a caller may make to a table. Records do not store this.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(crate) enum Rights {
-    /// All that the rules allow.
+    /// Any change that the rules allow.
     Full,
-    /// Those of a table manager who is no platform.
+    /// The restricted rights of a table manager without the `platform` role.
     TableManager,
 }
 
 impl Rights {
-    // Values of `DealerError::PlatformOnly` that have their own cause in the API.
+    // The values of `DealerError::PlatformOnly` that map to a specific `cause` in the API.
     pub(crate) const SHORTEN_CLOCK: &str =
         "add a clock, or shorten time_to_act, time_bank or reconnect_time, while anybody is seated";
     pub(crate) const SHOW_MORE_CARDS: &str =
         "change to rules that show losing or mucked hands to more people, while anybody is seated";
     pub(crate) const MAKE_LEAVER_PLAY: &str = "make this player play on: they already leave after the hand";
 
-    /// Checks an event against the state that it was decided on. The commit fails if that state is stale.
+    /// Checks that these rights allow `event`, given the state that it was decided on. If that state is stale, the
+    /// commit fails.
     pub(super) fn check(self, before: &TableState, event: &TableEvent) -> Result<(), DealerError> {
         let refused = match event {
             _ if self == Rights::Full => None,

@@ -23,11 +23,11 @@ impl Dealer {
                 return Err(DealerError::Rejected { why, hand: state.store.hand_id(table, hand).await?, turn: None });
             }
             Err(why @ Rejection::TableClosed) => return Err(why.into()),
-            // The other obstacles to a deal are temporary.
+            // Any other reason not to deal is temporary, so accept the script.
             _ => scripts.set(&cached, hand, script)?,
         }
         if cached.duty_of_hand().is_some_and(|duty| duty.task == Task::Deal) {
-            // An automatic deal may be waiting for a script that fits the seats.
+            // Wake the timer, because an automatic deal may be waiting for a script that matches the seats.
             state.timers.set(table, state.now(), None);
         }
         Ok(())

@@ -15,11 +15,11 @@ use crate::store::{StoreError, WalletFilter};
 const SECOND: i64 = 1_000_000;
 
 impl RequestContext {
-    /// `case_id` is empty for the shared case of a player, and for revocations and pauses.
+    /// Builds a staff request. `case_id` is empty for a player's shared case, and for revocations and pauses.
     #[doc(hidden)]
     pub fn staff_request(&self, kind: StaffKind, subject: &str, reason: &str, case_id: &str) -> StaffRequest {
         let mut fields = vec![subject.as_bytes(), reason.as_bytes()];
-        // Without a case, the hash is that of release 0.2.0, so a retry can reach a dealer of either version.
+        // Without a case, the hash matches that of release 0.2.0, so a retry works on a dealer of either version.
         if !case_id.is_empty() {
             fields.push(case_id.as_bytes());
         }
@@ -36,8 +36,8 @@ impl RequestContext {
 }
 
 impl Dealer {
-    /// Opens, changes or ends one of a player's cases. While any is open, no cash table deals them in again.
-    /// Returns the record of the request, and the newest record of each case that is open now.
+    /// Opens, changes or ends one of a player's cases. While any case is open, no cash table deals the player in.
+    /// Returns the record of the request, and the newest record of each case that is open afterwards.
     #[doc(hidden)]
     pub async fn change_suspension(
         &self,
@@ -56,11 +56,12 @@ impl Dealer {
         Ok((record, open.map_err(DealerError::after_commit)?))
     }
 
-    /// Revokes or restores the tokens of a name.
+    /// Revokes or restores the tokens issued to a name.
     pub(crate) async fn change_revocation(&self, request: &StaffRequest) -> Result<StaffRecord, DealerError> {
         let record = add_once(&self.state, request, self.state.staff()?.add_staff_record(request)).await?;
         if request.kind == StaffKind::Revoke {
-            // A token knows only the second of its issue. One that is issued after the answer must work.
+            // A token's issue time has a resolution of one second. Wait for the next second, so that a token issued
+            // after the response is valid.
             let left = (record.at.0 / SECOND + 1) * SECOND - self.state.now().0;
             tokio::time::sleep(Duration::from_micros(left.clamp(0, SECOND).unsigned_abs()) + CLOCK_ERROR).await;
         }
@@ -68,7 +69,8 @@ impl Dealer {
     }
 }
 
-/// A mistyped id must not look like a success. Wallets and cases are never deleted, so a retry passes again.
+/// Checks that the player and the case exist, so that a mistyped ID does not appear to succeed. Wallets and cases are
+/// never deleted, so a retry also passes.
 async fn check_ids(
     state: &State,
     player: &PlayerId,
@@ -91,10 +93,10 @@ async fn check_ids(
     Ok(())
 }
 
-/// By how much the dealer's reading of the database's clock can be ahead.
+/// The maximum amount by which the dealer's estimate of the database's clock can be ahead.
 const CLOCK_ERROR: Duration = Duration::from_millis(50);
 
-/// Runs `add`, which stores the request. A repeat gets the record of its first try.
+/// Runs `add`, which stores the request. For a retry, returns the record of the original request.
 pub(super) async fn add_once(
     state: &State,
     request: &StaffRequest,
@@ -108,9 +110,9 @@ pub(super) async fn add_once(
         Err(StoreError::DuplicateRequest) => {}
         added => return Ok(added?),
     }
-    // Any wallet tells the epoch.
+    // Read an arbitrary wallet to get the store's epoch.
     let (epoch, _) = state.store.wallet(&PlayerId::new(HOUSE).ok_or(DealerError::Busy)?).await?;
-    // It was there a moment ago. Only a failover can take it away, and a retry finds that out.
+    // The record existed a moment ago, so only a failover can have removed it. A retry detects that.
     let first = state.staff()?.staff_records(StaffQuery::Request(request), 1).await?.pop().ok_or(DealerError::Busy)?;
     if first.request.hash != request.hash {
         return Err(DealerError::RequestIdReused);

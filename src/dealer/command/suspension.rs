@@ -1,4 +1,4 @@
-//! Takes suspended players out of play. The store keeps this work until it is done, and any dealer may do it.
+//! Removes suspended players from play. The pending work is stored until it is done, so any dealer can finish it.
 
 use super::context::RequestContext;
 use super::execute::execute;
@@ -10,11 +10,11 @@ use crate::ledger::TableId;
 use crate::store::LobbyFilter;
 use crate::store::staff::{Pending, StaffStore};
 
-/// How many tables are read at once.
+/// The number of tables to read per page.
 const PAGE: u32 = 100;
 
 impl Dealer {
-    /// Finishes the pending suspensions of one player, or of all. Says whether there were any.
+    /// Finishes the pending suspensions of one player, or of all players. Returns whether there were any.
     pub(in crate::dealer) async fn finish_suspensions(&self, player: Option<&PlayerId>) -> Result<bool, DealerError> {
         let Some(staff) = self.state.store.parts().staff else { return Ok(false) };
         let all = staff.pending_suspensions(player).await?;
@@ -26,13 +26,14 @@ impl Dealer {
     }
 
     async fn finish_suspension(&self, staff: &dyn StaffStore, pending: &Pending) -> Result<(), DealerError> {
-        // In this order, so that a seat which is taken after a reinstatement is never among the tables.
+        // Read the tables before the cases, so that the list never includes a seat taken after a reinstatement.
         let tables = self.open_tables_of(&pending.player).await?;
         if let Some(suspension) = self.state.open_cases(pending.player.as_str()).await?.first() {
-            // All dealers use the same id, so a slow one repeats nothing. Players can see it, so it names no cause.
+            // All dealers use the same request ID, so a slow dealer does not repeat the work. Players can see the ID,
+            // so it must not reveal the cause.
             let context = RequestContext::of_staff(&pending.id, &suspension.request.caller);
             let mut result = Ok(());
-            // A table that fails must not keep the player at the others.
+            // Continue after an error, so that one failing table does not keep the player at the others.
             for table in tables {
                 result = isolated(Box::pin(self.suspend_at(table, &pending.player, &context))).await.and(result);
             }
@@ -44,7 +45,7 @@ impl Dealer {
     async fn suspend_at(&self, table: TableId, player: &PlayerId, context: &RequestContext) -> Result<(), DealerError> {
         let suspend = TableRequest::Table(TableCommand::Suspend { player: player.clone() });
         match execute(self, table, context, &suspend).await {
-            // The wallet is too full for the stack, so the player keeps the seat.
+            // The wallet has no room for the stack, so the player keeps the seat and is sat out instead.
             Err(DealerError::ChipLimit | DealerError::RequestIdReused) => {}
             done => return done.map(drop),
         }

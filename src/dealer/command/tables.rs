@@ -22,10 +22,10 @@ use crate::store::{Commit, StoreError};
 use crate::telemetry;
 
 impl Dealer {
-    /// Makes a table with the caller's id.
+    /// Creates a table with an ID that the caller has chosen.
     ///
     /// # Errors
-    /// [`DealerError::TableExists`] if another request made a table with this id.
+    /// [`DealerError::TableExists`] if a different request already created a table with this ID.
     pub async fn create_table(
         &self,
         id: TableId,
@@ -35,7 +35,7 @@ impl Dealer {
         self.create_table_as(id, &settings, &settings, context).await
     }
 
-    /// The same, but a repeat is recognised by the `hashed` settings.
+    /// Like `create_table`, but computes the request hash that identifies a retry from `hashed`.
     pub(crate) async fn create_table_as(
         &self,
         id: TableId,
@@ -81,10 +81,10 @@ impl Dealer {
         }
     }
 
-    /// Changes seats.
+    /// Executes a table command, such as taking or leaving a seat.
     ///
     /// # Errors
-    /// If the table is unknown, the rules refuse it, or the wallet cannot pay.
+    /// Fails if the table does not exist, the rules reject the command, or the wallet has too few chips.
     pub async fn change_table(
         &self,
         table: TableId,
@@ -94,10 +94,10 @@ impl Dealer {
         self.change(Rights::Full, table, &TableRequest::Table(command), context).await
     }
 
-    /// Changes some of the settings.
+    /// Updates some of a table's settings.
     ///
     /// # Errors
-    /// If the table is unknown, or the new settings do not fit together.
+    /// Fails if the table does not exist, or if the new settings are inconsistent.
     pub async fn update_settings(
         &self,
         table: TableId,
@@ -107,7 +107,7 @@ impl Dealer {
         Ok(self.change(Rights::Full, table, &TableRequest::Update(update), context).await?.table)
     }
 
-    /// Changes seats or settings, for a caller with these rights.
+    /// Changes a table's seats or settings, for a caller with the given rights.
     pub(crate) async fn change(
         &self,
         rights: Rights,
@@ -131,14 +131,14 @@ impl Dealer {
         {
             done.table = Box::pin(do_chores(self, done.table)).await;
         }
-        // A suspended player can be moved, and must then sit out again.
+        // A suspended player can be moved to another tournament table, and must then sit out there too.
         if let Some(TableEvent::SeatTaken { player, .. }) = &done.event
             && done.table.table.state().settings.tournament.is_some()
             && Box::pin(self.finish_suspensions(Some(player))).await.map_err(DealerError::after_commit)?
         {
             done.table = Box::pin(self.state.snapshot(table)).await.map_err(DealerError::after_commit)?;
         }
-        // A player who has left may still repeat a request, and must wait for the hand like all spectators.
+        // A player who has left can still retry a request, so apply the spectator delay to the response.
         let viewer = if delay::waits_in_calls(&done.table, &caller) { caller } else { Viewer::Public };
         let table = show::table(&self.state, &done.table, &viewer).await.map_err(DealerError::after_commit)?;
         Ok(TableChanged { table, event: done.event })

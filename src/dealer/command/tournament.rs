@@ -1,4 +1,4 @@
-//! What concerns all tables of a tournament: pauses, the copies of its clock, and the end of its heartbeats.
+//! Operations on all tables of a tournament: pausing, distributing its clock, and stopping its heartbeats.
 
 use std::sync::Arc;
 
@@ -18,13 +18,13 @@ use crate::store::staff::{StaffKind, StaffRecord, StaffRequest};
 use crate::store::tournaments::ClockChange;
 use crate::store::{LobbyFilter, Row, StoreError};
 
-/// How many tables are read at once.
+/// The number of tables to read per page.
 const PAGE: u32 = 25;
-/// How many tables get their copy at once. Each takes a connection from the game.
+/// The number of tables whose clock is updated concurrently. Each update uses a connection that play also needs.
 const COPIES: usize = 3;
 
 impl Dealer {
-    /// Pauses or resumes the tournament of a table. When it returns, all its tables have the clock.
+    /// Pauses or resumes a table's tournament. When this returns, all of its tables have the updated clock.
     #[doc(hidden)]
     pub async fn change_pause(
         &self,
@@ -43,7 +43,7 @@ impl Dealer {
         Ok((show::table(state, &cached, &Viewer::Public).await.map_err(DealerError::after_commit)?, record))
     }
 
-    /// Counts an outage, and copies the clock to each table that has an older one.
+    /// Accounts for any outage, and copies the tournament's clock to each table that has an older version.
     pub(in crate::dealer) async fn spread_clock(&self, key: &TournamentKey) -> Result<(), DealerError> {
         let version = update_clock(&self.state, key, &|clock, _| clock).await?.stops.version;
         let stale = find_tables(&self.state, key, usize::MAX, &|table| table.stops().version < version).await?;
@@ -53,7 +53,7 @@ impl Dealer {
             for outcome in join_all(copies).await {
                 match outcome {
                     Err(error) if error.is_outage() => return Err(error),
-                    // A table that fails must not keep the clock from the others.
+                    // Continue after an error, so that one failing table does not stop the others from being updated.
                     outcome => result = outcome.and(result),
                 }
             }
@@ -62,21 +62,21 @@ impl Dealer {
         Ok(self.state.clock_store()?.mark_copied(key, version).await?)
     }
 
-    /// Ends the heartbeats of a clock, unless an open table has `stops_in_outage`.
+    /// Stops a clock's heartbeats, unless an open table has `stops_in_outage`.
     pub(in crate::dealer) async fn review_heartbeats(&self, key: &TournamentKey) -> Result<(), DealerError> {
         let state = &*self.state;
         if !find_tables(state, key, 1, &TableSettings::stops_in_outage).await?.is_empty() {
             return Ok(());
         }
         update_clock(state, key, &|clock, now| clock.with_heartbeats(false, now)).await?;
-        // A table that was created meanwhile has relied on the heartbeats. It starts them again.
+        // A table created in the meantime relies on the heartbeats. Updating its clock restarts them.
         let created = find_tables(state, key, 1, &TableSettings::stops_in_outage).await?.pop();
         let Some(created) = created else { return Ok(()) };
         with_current_clock(self, created).await.map(drop)
     }
 
-    /// Joins a table with new settings to the clock of its tournament. This follows the commit: so either a pause finds
-    /// the table, or the table finds the pause.
+    /// Attaches a table with new settings to its tournament's clock. This runs after the commit, so that either a
+    /// concurrent pause finds the table, or the table sees the pause.
     pub(super) async fn join_clock(&self, cached: Arc<CachedTable>) -> Result<Arc<CachedTable>, DealerError> {
         let key = cached.table.state().clock_key().filter(|_| self.state.store.parts().clocks.is_some());
         let Some(key) = key else { return Ok(cached) };
@@ -92,7 +92,7 @@ async fn store_pause(state: &State, key: &TournamentKey, request: &StaffRequest)
     for _ in 0..MAX_ATTEMPTS {
         let (old, now) = read_clock(state, key).await?;
         let new = if request.kind == StaffKind::Pause { old.pause(now) } else { old.resume(now) };
-        // Also if nothing changes. Otherwise the latest staff record could contradict the clock.
+        // Write the clock even if it is unchanged. Otherwise the latest staff record could contradict the clock.
         match state.clock_store()?.change_clock_for(ClockChange { key, old, new }, request).await {
             Err(StoreError::Conflict) => {}
             stored => return stored,
@@ -101,8 +101,8 @@ async fn store_pause(state: &State, key: &TournamentKey, request: &StaffRequest)
     Err(StoreError::Busy)
 }
 
-/// The tables that follow this clock and pass the test, until there are `enough`. A table in the currency that cannot
-/// be read may be one of them, so it counts.
+/// Finds the tables that follow this clock and satisfy `test`, stopping once there are at least `enough`. An unreadable
+/// table in the same currency is included, because it might match.
 async fn find_tables(
     state: &State,
     key: &TournamentKey,

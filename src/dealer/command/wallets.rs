@@ -1,4 +1,4 @@
-//! Deposits and withdrawals. The database computes every balance, and refuses one below zero.
+//! Deposits and withdrawals. The database computes every balance, and rejects overdrafts.
 
 use super::MAX_ATTEMPTS;
 use super::context::{RequestContext, request_hash};
@@ -14,10 +14,10 @@ use crate::store::{Commit, StoreError};
 use crate::telemetry;
 
 impl Dealer {
-    /// Brings chips from outside into the wallet with this key.
+    /// Deposits chips into the wallet whose key is `player`.
     ///
     /// # Errors
-    /// [`DealerError::ChipLimit`] if the wallet would hold too many.
+    /// [`DealerError::ChipLimit`] if the wallet would hold too many chips.
     pub async fn deposit(
         &self,
         player: PlayerId,
@@ -27,10 +27,10 @@ impl Dealer {
         self.pay(&Transfer::of_wallet(&player, chips, TransferKind::Deposit), context).await
     }
 
-    /// Takes chips out of the wallet with this key.
+    /// Withdraws chips from the wallet whose key is `player`.
     ///
     /// # Errors
-    /// [`DealerError::BalanceTooLow`] if the wallet holds less.
+    /// [`DealerError::BalanceTooLow`] if the wallet has too few chips.
     pub async fn withdraw(
         &self,
         player: PlayerId,
@@ -40,7 +40,7 @@ impl Dealer {
         self.pay(&Transfer::of_wallet(&player, chips, TransferKind::Withdrawal), context).await
     }
 
-    /// Carries out a deposit or a withdrawal.
+    /// Executes a deposit or a withdrawal.
     pub(crate) async fn pay(&self, transfer: &Transfer, context: &RequestContext) -> Result<WalletAnswer, DealerError> {
         let (state, player, hash) = (&*self.state, &transfer.wallet(), payment_hash(transfer));
         let _permit = state.permits.command()?;
@@ -57,7 +57,7 @@ impl Dealer {
                             telemetry::count_conflict();
                             continue;
                         }
-                        // Without an earlier record of this request, only the limit can be the cause.
+                        // Unless the check below finds that this is a retry, the cause must be the chip limit.
                         Err(StoreError::ChipLimit | StoreError::DuplicateRequest) => DealerError::ChipLimit,
                         Err(refusal @ StoreError::Suspended) => refusal.into(),
                         Err(error) => return Err(error.into()),
@@ -66,7 +66,7 @@ impl Dealer {
                 Err(refusal @ (DealerError::BalanceTooLow { .. } | DealerError::ChipLimit)) => refusal,
                 Err(error) => return Err(error),
             };
-            // Perhaps this very request has moved the chips before.
+            // The request may be a retry of one that already moved the chips.
             let repeat = repeat::find(state, Scope::Wallet(player), context, hash).await?.ok_or(error)?;
             repeat.confirm(state, epoch).await?;
             let (_, now) = state.store.wallet(player).await.map_err(|error| DealerError::from(error).after_commit())?;
@@ -76,7 +76,8 @@ impl Dealer {
     }
 }
 
-/// Without a currency and a reference, this is the hash that older dealers have stored. So a retry still matches.
+/// Computes the request hash of a deposit or withdrawal. Without a currency or a reference, it equals the hash that
+/// older dealers stored, so a retry still matches.
 fn payment_hash(transfer: &Transfer) -> RequestHash {
     let (wallet, chips) = (transfer.wallet(), transfer.chips.units().to_be_bytes());
     let mut fields = vec![wallet.as_str().as_bytes(), &chips];

@@ -1,5 +1,5 @@
-//! The hands of a table that are still hidden from spectators. All readers of the table share them, so each hand is
-//! read from the store once.
+//! Tracks the hands of a table that are still hidden from spectators. All readers of the table share this backlog, so
+//! each hand is read from the store only once.
 
 use std::collections::VecDeque;
 
@@ -11,38 +11,40 @@ use crate::engine::{Chips, DealtIn, Micros, Now, PerSeat};
 use crate::record::{Seq, TableRecord};
 use crate::store::Epoch;
 
-/// The longest `spectator_delay`.
+/// The maximum `spectator_delay`.
 pub(crate) const MAX_DELAY_MS: u32 = 60 * 60 * 1000;
 
-/// How many records of the table are read at once.
+/// The number of table records to read per page.
 const PAGE: u64 = 100;
 
-/// How long something that was recorded at this time is still hidden, in microseconds.
+/// Returns how much longer a record with timestamp `at` stays hidden, in microseconds.
 pub(crate) fn time_left(now: Now, at: Micros, delay_ms: u32) -> i64 {
     let delay = i64::from(delay_ms) * 1000;
     delay.saturating_sub(now.since(at)).clamp(0, delay)
 }
 
-/// Where the hidden part of a table's record begins.
+/// The point from which a table's history is hidden from spectators.
 pub(crate) struct Hidden {
-    /// The first hand with a hidden record. All later hands are hidden whole.
+    /// The first hand that has a hidden record. All later hands are hidden entirely.
     pub hand: u64,
-    /// What the players had in front before that hand.
+    /// The players' stacks before that hand.
     pub chips: PerSeat<Chips>,
 }
 
 #[derive(Debug, Default)]
 pub(crate) struct Backlog {
-    /// After a failover, other hands can have the same numbers.
+    /// The epoch in which the backlog was read. After a failover, different hands can have the same numbers.
     epoch: Epoch,
-    /// The longest delay that a hidden hand can have, by the table's records up to `read`. It ends the search.
+    /// The longest delay that a hidden hand can have, according to the table records up to `read`. It bounds the search
+    /// for hidden hands.
     longest_ms: u32,
     read: Seq,
-    /// Each hand up to this number is in `hidden`, or is released.
+    /// Every hand up to this number is either in `hidden` or released.
     known: u64,
-    /// Oldest first, without gaps.
+    /// The hidden hands, oldest first and without gaps.
     hidden: VecDeque<Summary>,
-    /// The number of a hand and its last record that is known to be released. It never goes back, even if a clock does.
+    /// The hand number and sequence number of the last record known to be released. This never decreases, even if the
+    /// clock is set back.
     released: (u64, Seq),
 }
 
@@ -67,13 +69,14 @@ impl Summary {
 }
 
 impl Backlog {
-    /// Whether nothing up to this snapshot can be hidden. The snapshot has the settings of its last record.
+    /// Whether no hand up to this snapshot can have a delay. The snapshot itself supplies the settings of its last
+    /// record.
     fn is_without_delay(&self, table: &CachedTable) -> bool {
         let is_read = self.epoch == table.epoch && table.tip.seq <= self.read.next();
         is_read && self.longest_ms == 0 && longest_ms(table) == 0
     }
 
-    /// Learns the hands before the latest one of this snapshot, and forgets those that are released.
+    /// Adds the hidden hands that precede this snapshot's latest hand, and drops the hands that have been released.
     async fn update(&mut self, state: &State, table: &CachedTable, now: Now) -> Result<(), DealerError> {
         if self.epoch != table.epoch {
             *self = Backlog { epoch: table.epoch, ..Backlog::default() };
@@ -81,7 +84,7 @@ impl Backlog {
         self.read_delays(state, table, now).await?;
         let before_latest = table.table.next_number().saturating_sub(2);
         let mut new = Vec::new();
-        // No hand ends after the next one begins. That corrects the times of a clock that was ahead.
+        // A hand cannot end after the next one begins. Use that to correct timestamps from a clock that was ahead.
         let mut next_began = table.latest().map_or(Micros(i64::MAX), |latest| latest.log.began_at);
         for number in (self.known + 1..=before_latest).rev().take_while(|_| self.longest_ms > 0) {
             let hand = match state.load_hand_number(table.id, number).await {
@@ -110,7 +113,7 @@ impl Backlog {
         (hand.number, hand.last.0) <= self.released || hand.time_left(now) == 0
     }
 
-    /// Reads the records of the table backwards, until they are too old to matter.
+    /// Updates `longest_ms` by reading the table's records backwards, until they are too old to matter.
     async fn read_delays(&mut self, state: &State, table: &CachedTable, now: Now) -> Result<(), DealerError> {
         self.longest_ms = self.longest_ms.max(longest_ms(table));
         let mut last = table.tip.seq.0.saturating_sub(1);
@@ -131,13 +134,13 @@ impl Backlog {
     }
 }
 
-/// The longer one of the delays of the latest hand and the next one.
+/// Returns the spectator delay of the latest hand or of the next hand, whichever is longer.
 fn longest_ms(table: &CachedTable) -> u32 {
     table.table.settings().spectator_delay_ms.max(table.table.hand().opening().settings.spectator_delay_ms)
 }
 
 impl State {
-    /// Whether it is certain, without a read, that spectators may see all of this snapshot.
+    /// Whether spectators are known to be allowed to see this whole snapshot. Does not read from the store.
     pub fn hides_nothing(&self, table: &CachedTable) -> bool {
         let slot = self.cache.slot(table.id);
         let Ok(mut backlog) = slot.backlog.try_lock() else { return false };
@@ -148,21 +151,21 @@ impl State {
         is_without_delay
     }
 
-    /// What is hidden of this snapshot. `None` if spectators may see all of it.
+    /// Returns the hidden part of this snapshot, or `None` if spectators may see all of it.
     pub async fn hidden(&self, table: &CachedTable) -> Result<Option<Hidden>, DealerError> {
         let Some(latest) = table.latest().filter(|_| !self.hides_nothing(table)) else { return Ok(None) };
         let slot = self.cache.slot(table.id);
         let mut backlog = lock(&slot.backlog).await?;
         let (now, latest) = (self.present(), Summary::of(latest));
         backlog.update(self, table, now).await?;
-        // An older snapshot does not have the later hands.
+        // The snapshot may be older than the backlog, so ignore any later hands.
         let earlier = backlog.hidden.partition_point(|hand| hand.number < latest.number);
         if earlier == 0 && backlog.is_released(&latest, now) {
             backlog.released = backlog.released.max((latest.number, latest.last.0));
             return Ok(None);
         }
         let mut hidden = Hidden { hand: latest.number, chips: table.table.chips().seats };
-        // From the newest hand to the oldest. Players may have changed seats since.
+        // Go from the newest hand to the oldest, and match players by ID, because they may have changed seats.
         for hand in backlog.hidden.range(..earlier).chain([&latest]).rev() {
             hidden.hand = hand.number;
             for dealt in &hand.dealt_in {
@@ -174,7 +177,7 @@ impl State {
         Ok(Some(hidden))
     }
 
-    /// How long it takes until all hands before this one are released, in microseconds.
+    /// Returns the time until all hands before `hand` are released, in microseconds.
     pub async fn hidden_before(&self, table: &CachedTable, hand: u64) -> Result<i64, DealerError> {
         if self.hidden(table).await?.is_none_or(|hidden| hidden.hand >= hand) {
             return Ok(0);
@@ -182,7 +185,7 @@ impl State {
         let slot = self.cache.slot(table.id);
         let mut backlog = lock(&slot.backlog).await?;
         let (now, latest) = (self.present(), table.latest().map(Summary::of));
-        // The cache may have dropped the slot meanwhile.
+        // Update again, because the cache may have evicted the slot in the meantime.
         backlog.update(self, table, now).await?;
         let earlier = backlog.hidden.iter().chain(&latest).filter(|earlier| earlier.number < hand);
         Ok(earlier.map(|earlier| earlier.time_left(now)).max().unwrap_or(0))

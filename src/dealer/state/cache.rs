@@ -1,5 +1,5 @@
-//! Tables in memory. Each has one current snapshot, which never changes: readers take it and wait for nobody, and a
-//! command replaces it once it is committed.
+//! The in-memory table cache. Each table has one current, immutable snapshot. Readers use it without waiting, and a
+//! command replaces it after its commit.
 
 use std::collections::HashMap;
 use std::sync::Arc;
@@ -15,25 +15,25 @@ use crate::dealer::limits::Quota;
 use crate::ledger::{HandId, TableId};
 use crate::store::StoreError;
 
-/// What a slot takes in memory beside its table: the locks, the counters, the links of the list, and the index entry
-/// of its hand.
+/// The memory that a slot uses in addition to its table: the locks, the counters, the LRU list links, and the index
+/// entry for its hand.
 const SLOT_BYTES: usize = 480;
 
-/// The number of commands in progress at one table, including those that wait. Eight players and their platform never
-/// need as many. Without this limit, one flooded table could block all others.
+/// The maximum number of running or waiting commands at one table. Eight players and their platform never need this
+/// many. Without the limit, one flooded table could block all others.
 const MAX_COMMANDS: u32 = 64;
 
-/// A table's locks, and its snapshot.
+/// A table's locks and its cached snapshot.
 #[derive(Debug)]
 pub(crate) struct Slot {
     pub commands: Quota,
     /// Held while a command on the table is decided and committed. Readers never take it.
     pub writer: tokio::sync::Mutex<()>,
-    /// Held while the snapshot is compared with the store, so that readers who come together share one lookup.
+    /// Held while the snapshot is compared with the store, so that concurrent readers share one lookup.
     pub(super) checking: tokio::sync::Mutex<LastCheck>,
     /// Held while the dealer records whether a player is connected.
     pub reporting: tokio::sync::Mutex<()>,
-    /// What is hidden from spectators. Held while it is brought up to date.
+    /// The hands that are hidden from spectators. Held while the backlog is updated.
     pub(super) backlog: tokio::sync::Mutex<Backlog>,
     snapshot: Mutex<Snapshot>,
 }
@@ -43,16 +43,16 @@ struct Snapshot {
     latest: Option<Arc<CachedTable>>,
     /// How many times the slot was invalidated.
     generation: u64,
-    /// How many checks have begun.
+    /// The number of checks against the store that have started.
     checks: u64,
 }
 
-/// The last check that has ended.
+/// The result of the most recently completed check against the store.
 #[derive(Debug, Default)]
 pub(super) struct LastCheck {
-    /// Its number, counted from 1.
+    /// The check's number, starting at 1.
     pub number: u64,
-    /// Why the store could not answer.
+    /// The store's error, if the check failed because of an outage.
     pub outage: Option<Box<StoreError>>,
 }
 
@@ -75,10 +75,10 @@ impl Slot {
         self.snapshot.lock().latest.clone()
     }
 
-    /// Makes what a command has committed the current snapshot, unless a newer one is there already.
+    /// Makes the table that a command has committed the current snapshot, unless the slot has a newer one.
     ///
-    /// An action and a change of the table do not conflict. If the snapshot has one of them and `after` the other,
-    /// neither is current. Then this drops the snapshot, and returns false.
+    /// An action does not conflict with a table change. If the snapshot contains only one of the two and `after` only
+    /// the other, neither is current. In that case this drops the snapshot and returns `false`.
     pub fn publish(&self, after: Arc<CachedTable>) -> bool {
         let mut snapshot = self.snapshot.lock();
         let (ours, known) = (TablePlace::of(&after), snapshot.latest.as_deref().map(TablePlace::of));
@@ -91,20 +91,20 @@ impl Slot {
         !has_forked
     }
 
-    /// Drops the snapshot after a commit that failed or has an unknown outcome. The store may be ahead of it, and of
-    /// any load in progress.
+    /// Drops the snapshot after a commit that failed or has an unknown outcome. The store may be ahead of both the
+    /// snapshot and any load in progress.
     pub fn invalidate(&self, before: &CachedTable) {
         self.snapshot.lock().generation += 1;
         self.discard(before);
     }
 
-    /// Read this before a load, for [`Slot::publish_loaded`].
+    /// Returns the slot's generation. Read it before a load, and pass it to [`Slot::publish_loaded`].
     pub(super) fn generation(&self) -> u64 {
         self.snapshot.lock().generation
     }
 
-    /// Makes a loaded table the current snapshot, unless a newer one is there already, or the slot was invalidated
-    /// since the load began.
+    /// Makes a loaded table the current snapshot, unless the slot has a newer one or was invalidated since the load
+    /// began.
     pub(super) fn publish_loaded(&self, table: Arc<CachedTable>, generation: u64) {
         let mut snapshot = self.snapshot.lock();
         if snapshot.generation == generation {
@@ -112,7 +112,7 @@ impl Slot {
         }
     }
 
-    /// Drops a snapshot that is not what is stored, and copies of it. A newer one stays.
+    /// Drops the current snapshot, unless it is newer than `wrong`, which is known to differ from the store.
     pub(super) fn discard(&self, wrong: &CachedTable) {
         let mut snapshot = self.snapshot.lock();
         if snapshot.latest.as_ref().is_some_and(|latest| latest.version() <= wrong.version()) {
@@ -120,12 +120,12 @@ impl Slot {
         }
     }
 
-    /// How many checks have begun so far. A reader may use the result of any later one.
+    /// Returns the number of checks started so far. A reader may use the result of any check that starts later.
     pub(super) fn checks_begun(&self) -> u64 {
         self.snapshot.lock().checks
     }
 
-    /// Counts a check that begins now, and returns its number.
+    /// Registers the start of a check, and returns its number.
     pub(super) fn begin_check(&self) -> u64 {
         let mut snapshot = self.snapshot.lock();
         snapshot.checks += 1;
@@ -141,7 +141,7 @@ impl Snapshot {
     }
 }
 
-/// The cached tables, up to a number of bytes. Beyond it, the least recently used are dropped.
+/// A table cache with a budget in bytes. When the budget is exceeded, the least recently used tables are evicted.
 pub(crate) struct TableCache {
     budget: usize,
     entries: Mutex<Entries>,
@@ -149,7 +149,7 @@ pub(crate) struct TableCache {
 
 struct Entries {
     slots: LruCache<TableId, Entry>,
-    /// The table and the number of the latest hand of each table.
+    /// Maps the ID of each table's latest hand to the table and the hand's number.
     hands: HashMap<HandId, (TableId, u64)>,
     bytes: usize,
 }
@@ -157,16 +157,16 @@ struct Entries {
 struct Entry {
     slot: Arc<Slot>,
     bytes: usize,
-    /// The latest hand. It is in `hands`.
+    /// The ID of the table's latest hand, which is a key in `hands`.
     hand: Option<HandId>,
 }
 
-/// How much the cache holds.
+/// The size of the table cache.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct CacheSize {
-    /// Tables.
+    /// The number of cached tables.
     pub tables: usize,
-    /// Bytes.
+    /// The estimated memory use, in bytes.
     pub bytes: usize,
 }
 
@@ -178,7 +178,7 @@ impl TableCache {
         }
     }
 
-    /// The table's slot, which is made if there is none.
+    /// Returns the table's slot, creating it if necessary.
     pub fn slot(&self, table: TableId) -> Arc<Slot> {
         let mut entries = self.entries.lock();
         if let Some(entry) = entries.slots.get(&table) {
@@ -192,13 +192,12 @@ impl TableCache {
         slot
     }
 
-    /// The snapshot of a table, if there is one. This does not count as a use.
+    /// Returns the table's snapshot, if there is one, without marking the table as recently used.
     pub fn peek(&self, table: TableId) -> Option<Arc<CachedTable>> {
         self.entries.lock().slots.peek(&table)?.slot.latest()
     }
 
-    /// Counts what a table takes now, and remembers where its latest hand is played. To be called for each table that
-    /// was loaded, and for each new hand.
+    /// Updates the recorded size of a table, and indexes its latest hand. Call this after each load and each new hand.
     pub fn weigh(&self, table: &CachedTable) {
         let mut entries = self.entries.lock();
         let entries = &mut *entries;
@@ -215,12 +214,12 @@ impl TableCache {
         entries.shrink(self.budget);
     }
 
-    /// The table and the number of a hand, if it is the latest hand of a cached table.
+    /// Returns the table and the number of a hand, if it is the latest hand of a cached table.
     pub fn locate(&self, hand: HandId) -> Option<(TableId, u64)> {
         self.entries.lock().hands.get(&hand).copied()
     }
 
-    /// Drops the slot of a table that does not exist. The caller still holds it; if others do too, it stays.
+    /// Removes the slot of a table that does not exist, unless a task other than the caller still holds it.
     pub fn forget(&self, table: TableId) {
         let mut entries = self.entries.lock();
         if entries.slots.peek(&table).is_some_and(|entry| Arc::strong_count(&entry.slot) <= 2)
@@ -237,7 +236,7 @@ impl TableCache {
 }
 
 impl Entries {
-    /// An entry that is no longer in `slots`.
+    /// Updates the byte count and the hand index for an entry that was removed from `slots`.
     fn release(&mut self, entry: &Entry) {
         self.bytes -= entry.bytes;
         if let Some(hand) = entry.hand {
@@ -245,7 +244,8 @@ impl Entries {
         }
     }
 
-    /// Slots that somebody uses stay: a second slot of the same table would not learn what the first one commits.
+    /// Evicts tables until the cache fits its budget. Slots in use are kept, because a second slot for the same table
+    /// would miss the commits made through the first.
     fn shrink(&mut self, budget: usize) {
         for _ in 0..self.slots.len() {
             if self.bytes <= budget || self.slots.len() == 1 {
@@ -273,7 +273,7 @@ mod tests {
         Arc::new(CachedTable::new(TableId([1; 16]), Table::new(settings, Micros(0))))
     }
 
-    /// Readers load the table at the same time as a command. Then the caller of the command stops waiting.
+    /// A reader and a command load the table concurrently, and then the command's caller stops waiting.
     #[test]
     fn no_copy_of_a_snapshot_outlives_a_commit_without_an_outcome() {
         let (slot, by_command) = (Slot::default(), loaded());

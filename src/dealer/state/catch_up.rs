@@ -1,19 +1,20 @@
-//! Brings a cached table up to date with only the records that other dealers have added to its open hand.
+//! Updates a cached table incrementally, by applying the records that other dealers have added to its open hand.
 
 use super::State;
 use super::table::{CachedHand, CachedTable};
 use crate::engine::Table;
 use crate::store::{Position, Progress, StoreError, StoredHand};
 
-/// A table as a dealer holds it in memory. The simulation compares these.
+/// A copy of a dealer's cached table, which the simulation test uses for comparisons.
 #[derive(PartialEq, Debug)]
 pub struct TableCopy(pub(in crate::dealer) CachedTable);
 
-/// Sees each table that was caught up.
+/// A callback that receives each table after an incremental update.
 pub(crate) type CatchUpObserver = Box<dyn Fn(TableCopy) + Send + Sync>;
 
 impl State {
-    /// What the store has beyond this snapshot. Records come only for an open hand, from a store that can read them.
+    /// Reads the table's position in the store. If the hand is open and the store supports it, also reads the hand's
+    /// records after this snapshot.
     pub(super) async fn progress(&self, cached: &CachedTable) -> Result<Option<Progress>, StoreError> {
         let open = cached.latest().filter(|latest| latest.is_open());
         if let Some((reads, hand)) = self.store.parts().catch_up.zip(open) {
@@ -23,12 +24,12 @@ impl State {
         Ok(position.map(|position| Progress { position, added: StoredHand::default() }))
     }
 
-    /// The table after the added records. Like every cached table, it does not notice later damage to older ones.
-    /// `None` if more has changed than the play in its open hand, or if a record does not follow. A full load then
-    /// finds the new state, or reports the damage.
+    /// Applies the added records, and returns the updated table. Like any cached table, it does not detect later damage
+    /// to older records. Returns `None` if anything but the play in the open hand has changed, or if a record does not
+    /// follow from the previous one. A full load then finds the new state or reports the damage.
     pub(super) fn catch_up(&self, cached: &CachedTable, progress: &Progress) -> Option<CachedTable> {
-        // While the table's last record and its open hand are the same, so are its seats and its chips. That holds only
-        // within one epoch, because a failover can lose records.
+        // The seats and chips are unchanged as long as the table's last record and its open hand are the same. This
+        // holds only within one epoch, because a failover can lose records.
         if progress.position != (Position { hand: progress.position.hand, ..cached.position() }) {
             return None;
         }

@@ -1,5 +1,5 @@
-//! The active clocks of tournaments, as last read. With them, an answer shows the right level during an outage, and
-//! after it while the table has no new copy yet. No command depends on them.
+//! Caches the active tournament clocks, so that responses show the right level during an outage, and afterwards until
+//! the table has a new copy of its clock. No command depends on this cache.
 
 use std::collections::BTreeMap;
 
@@ -18,7 +18,8 @@ impl ActiveClocks {
         self.0.lock().values().cloned().collect()
     }
 
-    /// Adds an outage that the table has not copied yet. A pause is shown only with its own record.
+    /// Adds an outage that the table has not copied yet to its settings. A pause is not added, because it is shown only
+    /// once the table has recorded it.
     pub fn show_outage(&self, table: &mut TableState, now: Micros) {
         let Some(clock) = table.clock_key().and_then(|key| Some(self.0.lock().get(&key)?.clock)) else { return };
         let (copy, stops) = (table.settings.stops(), clock.beat(now).stops);

@@ -1,25 +1,25 @@
-//! The cursor of a watcher: how far they have read in the record of a table.
+//! A watcher's cursor, which marks how far they have read in a table's history.
 
 use super::table::CachedTable;
 use crate::ledger::HandId;
 use crate::record::Tip;
 
-/// A cursor in the record of a table: the last record of the table itself, and the last one of its latest hand. The
-/// hashes in it show whether the record still leads here.
+/// A cursor in a table's history, made of the last table record and the last record of the latest hand. Its hashes show
+/// whether the stored history still contains this position.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
 pub struct TablePlace {
     /// The last record of the table.
     pub table: Tip,
-    /// How many hands were dealt.
+    /// The number of hands dealt.
     pub hands: u64,
-    /// The latest hand. `None` before the first one, and if the latest one is missing.
+    /// The ID of the latest hand. `None` if no hand has been dealt, or if the latest hand is missing.
     pub hand: Option<HandId>,
     /// The last record of the latest hand.
     pub hand_tip: Tip,
 }
 
 impl TablePlace {
-    /// The cursor at the end of this snapshot.
+    /// Returns the cursor at the end of this snapshot.
     pub(crate) fn of(cached: &CachedTable) -> TablePlace {
         let latest = cached.latest.as_ref().map(|latest| &latest.log);
         TablePlace {
@@ -30,12 +30,13 @@ impl TablePlace {
         }
     }
 
-    /// The same for watchers. Their cursors never stand on a quiet record, so it is no change for them.
+    /// Returns the cursor that watchers see for this snapshot. It never points to a quiet record, so watchers do not
+    /// notice one.
     pub(crate) fn public(cached: &CachedTable) -> TablePlace {
         TablePlace { table: cached.public_tip, ..TablePlace::of(cached) }
     }
 
-    /// Whether everything up to the other cursor lies before this one.
+    /// Whether this cursor is at or past `other`, in both the table's records and its hands.
     pub fn covers(&self, other: &TablePlace) -> bool {
         let hand = |place: &TablePlace| (place.hands, place.hand_tip.seq);
         self.table.seq >= other.table.seq && hand(self) >= hand(other)

@@ -11,34 +11,35 @@ use crate::ledger::{HandId, TableId};
 use crate::record::Micros;
 use crate::store::{SealedDeck, StoreError, months};
 
-/// Gives the deck for a table's hand with this number. `None` if the script has no deck for it.
+/// A function that returns the deck for a table and hand number, or `None` if the script has no deck for that hand.
 pub type ScriptedDecks = Arc<dyn Fn(TableId, u64) -> Option<Deck> + Send + Sync>;
 
 /// The source of decks. A request cannot choose it.
 #[derive(Clone)]
 pub enum Decks {
-    /// The random numbers of the operating system. `serve` has no other source.
+    /// Decks shuffled with the operating system's random numbers. This is the only source that `serve` uses.
     OsEntropy,
-    /// Decks that `replay`, `demo --seed` or a test has chosen. The record marks them as SCRIPTED.
+    /// Decks chosen by `replay`, `demo --seed` or a test. The record marks them as `SCRIPTED`.
     Scripted(ScriptedDecks),
 }
 
-/// The deck of a hand that is about to open.
+/// The deck of a hand that is about to be dealt.
 pub(crate) struct NextDeck {
-    /// The id of the hand.
+    /// The ID of the hand.
     pub hand: HandId,
-    /// When the hand begins. The id holds the same time, so that hands are listed by the time that their records show.
+    /// The hand's start time. The hand's ID contains the same time, so that hands are listed in the order of their
+    /// recorded times.
     pub at: Micros,
     pub deck: SaltedDeck,
     pub bond: DeckBond,
-    /// What the deck was computed from.
+    /// The secret from which the deck is derived.
     pub secret: DeckSecret,
-    /// The deck for the database.
+    /// The encrypted secret, as stored in the database.
     pub sealed: SealedDeck,
 }
 
 impl State {
-    /// A new deck for a hand.
+    /// Creates the ID and the deck for a new hand.
     pub fn next_deck(&self, table: &CachedTable, hand: u64) -> Result<NextDeck, DealerError> {
         let at = self.now();
         let id = HandId(self.world.uuid_v7(at.0)?);
@@ -74,7 +75,7 @@ impl State {
         Ok(SealedDeck { key_id: key.id().to_vec(), sealed })
     }
 
-    /// The deck of a hand, loaded when it is first needed.
+    /// Returns the deck of a hand, loading it on first use.
     pub async fn deck_of(&self, hand: HandAt<'_>) -> Result<SaltedDeck, DealerError> {
         if let Some(deck) = hand.deck.get() {
             return Ok(deck.clone());

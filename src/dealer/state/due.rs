@@ -1,4 +1,4 @@
-//! What the dealer must do at a table without a request, and when.
+//! Derives a table's scheduled tasks, such as time-outs and automatic deals, from its state.
 
 use std::time::Duration;
 
@@ -9,23 +9,23 @@ use crate::dealer::turn::TurnClock;
 use crate::engine::{Chore, Event, TurnTime};
 use crate::record::Micros;
 
-/// Something that the dealer must do.
+/// A task that the dealer must perform at a given time.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(crate) struct Duty {
-    /// When.
+    /// When the task is due.
     pub at: Micros,
     pub task: Task,
 }
 
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(crate) enum Task {
-    /// Change the table itself.
+    /// Run an automatic command on the table, such as freeing a seat.
     Chore(Chore),
-    /// Act for a player who is not there any more.
+    /// Act for an absent player.
     ActForAbsent,
-    /// Act for the player to act: their time is up.
+    /// Time out the player to act.
     TimeOut,
-    /// Deal from the cuts that have come: their time is up.
+    /// End the wait for cuts, and deal from those received.
     EndCut,
     /// Settle the hand with this number.
     Settle(u64),
@@ -33,40 +33,41 @@ pub(crate) enum Task {
     Deal,
 }
 
-/// Before any other time.
+/// A due time earlier than any real time, for tasks that must run immediately.
 const AT_ONCE: Micros = Micros(0);
 
 impl CachedTable {
-    /// The next thing that the dealer must do here without a request.
+    /// Returns the table's earliest scheduled task.
     pub fn duty(&self) -> Option<Duty> {
         self.unsorted_duties().min_by_key(|duty| duty.at)
     }
 
-    /// Everything that the dealer must do here without a request, the most urgent first. If one thing fails, the others
-    /// must not wait for it.
+    /// Returns all of the table's scheduled tasks, earliest first, so that one failing task need not block the others.
     pub fn duties(&self) -> Vec<Duty> {
         let mut duties: Vec<Duty> = self.unsorted_duties().collect();
         duties.sort_by_key(|duty| duty.at);
         duties
     }
 
-    /// The next thing that a dealer with an older state of the table may do too late. A usual time-out is left to that
-    /// dealer: it has told the player the deadline, and knows best whether they could act (R40).
+    /// Returns the earliest task that another dealer with a stale copy of the table might perform too late. An ordinary
+    /// time-out is left to that dealer, because it announced the deadline and knows best whether the player could act
+    /// (R40).
     pub fn duty_of_follower(&self) -> Option<Duty> {
         self.unsorted_duties().filter(|duty| duty.task != Task::TimeOut).min_by_key(|duty| duty.at)
     }
 
-    /// Of those that are due at the same time, the chores come first: they decide who plays the next hand.
+    /// Returns the scheduled tasks in no order of time. Automatic commands are listed first so that they win ties,
+    /// because they determine who plays the next hand.
     fn unsorted_duties(&self) -> impl Iterator<Item = Duty> + '_ {
         let chores =
             self.table.chores().map(|(at, chore)| Duty { at: at.unwrap_or(AT_ONCE), task: Task::Chore(chore) });
         chores.chain(self.duty_of_hand())
     }
 
-    /// Until when a duty must wait. `None` if it is due.
+    /// Returns the time until which a task must wait, or `None` if it is due.
     pub fn waits_until(&self, duty: Duty, now: Micros) -> Option<Micros> {
         match duty.task {
-            // Nobody loses a seat early because the clock was set back.
+            // Compare the times directly, so that no player loses a seat early because the clock was set back.
             Task::Chore(_) => (duty.at > now).then_some(duty.at),
             _ if !self.is_due(duty.at, now) => Some(duty.at),
             // A break may have begun since the deal was due (R43).
@@ -75,7 +76,7 @@ impl CachedTable {
         }
     }
 
-    /// What the dealer must do for the latest hand, or the next one.
+    /// Returns the scheduled task for the open hand or, if there is none, for the next deal.
     pub fn duty_of_hand(&self) -> Option<Duty> {
         let table = &self.table;
         let Some(latest) = self.latest().filter(|latest| latest.is_open()) else { return self.next_deal() };
@@ -92,13 +93,14 @@ impl CachedTable {
         }
     }
 
-    /// Whether something that is planned for this time is due. If the clock was set back since the latest hand has
-    /// moved, everything is: nobody has to wait until the clock is there again.
+    /// Whether a task scheduled for `at` is due. If the clock was set back since the latest hand's last record, all
+    /// tasks are due, so that play does not wait for the clock to catch up.
     pub fn is_due(&self, at: Micros, now: Micros) -> bool {
         at <= now || self.latest.as_ref().is_some_and(|latest| latest.moved_at.0 > now.0.saturating_add(MAX_LAG))
     }
 
-    /// The pause counts from the end of the latest hand. If there are enough players only later, nobody waits again.
+    /// Returns the task for the next automatic deal. The wait counts from the end of the latest hand, and does not
+    /// restart if the table only later has enough players.
     fn next_deal(&self) -> Option<Duty> {
         let pause = i64::from(self.table.pause_ms()?) * 1000;
         self.table.ready_to_deal(self.table.next_number()).ok()?;
@@ -106,7 +108,7 @@ impl CachedTable {
         Some(Duty { at: self.table.next_play(at), task: Task::Deal })
     }
 
-    /// Whether the players of the latest hand have to act in time.
+    /// Whether the latest hand has a time limit for actions.
     pub fn has_clock(&self) -> bool {
         self.table.hand().opening().settings.clock.is_on()
     }
@@ -116,13 +118,13 @@ impl CachedTable {
         self.turn_time().is_some()
     }
 
-    /// When the turn of the player to act began, and how long they may think. `None` without a clock.
+    /// Returns when the current turn began, and how much time the player has. Returns `None` if there is no clock.
     fn turn_time(&self) -> Option<(Micros, TurnTime)> {
         let began = self.latest.as_ref()?.moved_at;
         Some((began, self.table.turn_time(began)?))
     }
 
-    /// The clock of the player to act, as it stands at this time.
+    /// Returns the clock of the player to act, as of `now`.
     pub(super) fn turn_clock(&self, now: Micros) -> Option<TurnClock> {
         let (began, time) = self.turn_time()?;
         let deadline = began.0.saturating_add(time.free + time.bank);
@@ -131,10 +133,10 @@ impl CachedTable {
         Some(TurnClock { deadline: Micros(deadline), left: duration(left), bank: duration(left.min(time.bank)) })
     }
 
-    /// What the player to act has used of the time bank, if they act now.
+    /// Returns the time bank charge for the player to act if they act at `now`, or `None` if there is no charge.
     pub fn time_bank_used(&self, now: Micros) -> Option<Event> {
         let (seat, (began, time)) = (self.table.hand().waits_for()?, self.turn_time()?);
-        // An absent player does not pay for the time that the dealer takes to act for them.
+        // Do not charge an absent player for the time that the dealer takes to act for them.
         let until = if self.table.is_absent(seat) { now.min(self.changed_at) } else { now };
         let millis = time.bank_used_ms(until.0.saturating_sub(began.0));
         (millis > 0).then_some(Event::TimeBankUsed { seat, millis })
@@ -142,7 +144,7 @@ impl CachedTable {
 }
 
 impl State {
-    /// The time of the player to act, if there is a clock.
+    /// Returns the current clock of the player to act, if the table has a clock.
     pub fn turn_clock(&self, table: &CachedTable) -> Option<TurnClock> {
         table.has_clock().then(|| table.turn_clock(self.now())).flatten()
     }

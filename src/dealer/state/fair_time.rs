@@ -1,35 +1,36 @@
-//! R40: could the player act in time? Nobody is timed out, or charged from the time bank, for the dealer's fault.
+//! Decides whether a player had a fair chance to act in time (R40). No player is timed out or loses time bank through
+//! the dealer's fault.
 
 use crate::record::Micros;
 
-/// How long after a deadline the dealer may notice it, in microseconds. After a longer pause of the process, an action
-/// that came in time may still wait to be read.
+/// The maximum delay with which the dealer may notice a deadline, in microseconds. If the process was paused for
+/// longer, an action that arrived in time may still be unread.
 pub(crate) const MAX_STALL: i64 = 200_000;
 
-/// The same if the clock was already restarted in this turn. A slow machine must not keep a table waiting for ever. A
-/// dealer that lags more than this counts as gone.
+/// Replaces `MAX_STALL` once the clock has been restarted in a turn, so that a slow machine cannot hold up a table
+/// forever. A dealer that lags by more than this is considered gone.
 pub(crate) const MAX_LAG: i64 = 2_000_000;
 
 /// Whether the player to act had a fair chance to do so.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(crate) enum Chance {
-    /// Yes.
+    /// The player had their full time.
     Fair,
-    /// Perhaps not: the dealer noticed the deadline too late, so it may have been stalled.
+    /// The dealer noticed the deadline too late, so it may have been stalled and missed an action.
     Stalled,
-    /// No: the dealer or its database was unreachable during the turn.
+    /// The dealer or its database was unreachable during the turn.
     Interrupted,
 }
 
-/// The period in which a timer was due and waited behind other tables, while the queue was moving. Players could act
-/// during this period, so it is no sign of a stall.
+/// The period that a due timer spent behind other tables' timers while the queue was moving. Players could act during
+/// this period, so it does not count as a stall.
 #[derive(Clone, Copy, PartialEq, Eq, Default, Debug)]
 pub(crate) struct Queued {
     pub(super) from: Micros,
     pub(super) until: Micros,
 }
 
-/// All that [`chance`] depends on.
+/// The inputs of [`chance`].
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Facts {
     pub turn_began: Micros,
@@ -38,7 +39,7 @@ pub(super) struct Facts {
     pub was_restarted: bool,
     /// When this dealer or its database was last unreachable.
     pub last_outage: Micros,
-    /// When this dealer last had no room for an action of this player, or was slow to begin their turn.
+    /// When this dealer last was too busy to accept this player's action, or was slow to start their turn.
     pub last_hindrance: Micros,
     pub database_started: Micros,
     pub queued: Queued,
@@ -48,12 +49,12 @@ pub(super) struct Facts {
 pub(super) fn chance(facts: &Facts) -> Chance {
     let Facts { turn_began, deadline, was_restarted, last_outage, last_hindrance, database_started, queued, now } =
         *facts;
-    // If the server's clock was set back, its start can be in the future. That says nothing about this turn.
+    // If the database server's clock was set back, its start time can be in the future. Ignore it in that case.
     let reachable_since = if database_started <= now { last_outage.max(database_started) } else { last_outage };
     if !(reachable_since..=now).contains(&turn_began) {
         return Chance::Interrupted;
     }
-    // Only once in a turn, because players can cause that themselves.
+    // A delay restarts the clock only once per turn, because players can cause delays themselves.
     if !was_restarted && (turn_began..=deadline).contains(&last_hindrance) {
         return Chance::Interrupted;
     }
@@ -89,12 +90,12 @@ mod tests {
         }
     }
 
-    /// In milliseconds. Each turn begins at 10,000, and its deadline is 20,000.
+    /// Times are in milliseconds. Each turn begins at 10,000, and its deadline is 20,000.
     #[test]
     fn r40_only_a_player_who_could_act_loses_their_time() {
         #[rustfmt::skip]
         let cases = [
-            // what happened                       now     restarted outage  database queued
+            // scenario                            now     restarted outage  database queued
             ("an action within the time",          15_000, false,    0,      0,       (0, 0),           Fair),
             ("the deadline is noticed in time",    20_200, false,    0,      0,       (0, 0),           Fair),
             ("it is noticed too late",             20_201, false,    0,      0,       (0, 0),           Stalled),

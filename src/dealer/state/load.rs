@@ -15,18 +15,19 @@ use crate::replay::{HandLog, PlayedHand, PlayedTable};
 use crate::store::{LatestHand, StoredHand, StoredTable, months};
 use crate::telemetry;
 
-/// How many times a table is read if it changes between two reads.
+/// The maximum number of attempts to load a table that keeps changing between reads.
 const MAX_READS: u32 = 10;
 
 impl State {
-    /// The table as it is stored at this moment. Readers get this, and no refusal is based on anything older. It never
-    /// waits for a command on the table, and no command waits for it.
+    /// Returns the table as it is currently stored. Readers use this snapshot, and no rejection is based on an older
+    /// one. It never waits for a command on the table, and no command waits for it.
     pub async fn snapshot(&self, table: TableId) -> Result<Arc<CachedTable>, DealerError> {
         telemetry::describe_call(|call| call.table = Some(table.0));
         self.snapshot_in(table, &self.cache.slot(table)).await
     }
 
-    /// The same, if the caller has the slot already. Callers who arrive during a check share the next one.
+    /// Like `snapshot`, for a caller that already has the slot. Callers that arrive during a check share the next
+    /// check.
     pub async fn snapshot_in(&self, table: TableId, slot: &Slot) -> Result<Arc<CachedTable>, DealerError> {
         if !self.store.is_shared()
             && let Some(latest) = slot.latest()
@@ -53,7 +54,7 @@ impl State {
         checked
     }
 
-    /// The snapshot of the table whose latest hand this is, if the cache knows the hand.
+    /// Returns the snapshot of a hand's table, if the hand is in the cache and is still that table's latest.
     pub async fn snapshot_with_hand(&self, hand: HandId) -> Result<Option<Arc<CachedTable>>, DealerError> {
         let Some((table, _)) = self.cache.locate(hand) else { return Ok(None) };
         let cached = self.snapshot(table).await?;
@@ -61,8 +62,8 @@ impl State {
         Ok(is_latest.then_some(cached))
     }
 
-    /// Compares the snapshot with the store, and renews it if another process has changed the table. After a failover
-    /// the store may also be behind the snapshot: then what was in memory never happened.
+    /// Compares the snapshot with the store, and refreshes it if another process has changed the table. After a
+    /// failover the store may also be behind the snapshot, in which case the lost changes are discarded.
     async fn check(&self, table: TableId, slot: &Slot) -> Result<Arc<CachedTable>, DealerError> {
         let generation = slot.generation();
         let Some(cached) = slot.latest() else { return self.load_into(table, slot).await };
@@ -71,13 +72,14 @@ impl State {
             return Ok(cached);
         }
         let caught_up = progress.and_then(|progress| self.catch_up(&cached, &progress));
-        // The new snapshot may not get into the slot. Readers who share this check must not find the stale one there.
+        // Discard the stale snapshot first. The new one may not be published, and readers that share this check must
+        // not find the old one.
         slot.discard(&cached);
         if let Some(caught_up) = caught_up {
             return Ok(self.publish(caught_up, slot, generation));
         }
         let loaded = self.load_into(table, slot).await?;
-        // Another dealer has played on in the same hand. Its deck is the same.
+        // If another dealer has only continued the same hand, reuse the deck that is already loaded.
         if let (Some(old), Some(new)) = (&cached.latest, &loaded.latest)
             && old.log.id == new.log.id
             && let Some(deck) = old.deck.get()
@@ -97,7 +99,7 @@ impl State {
         Ok(self.publish(loaded?, slot, generation))
     }
 
-    /// Caches a table. `generation` is that of the slot before the store was read.
+    /// Caches a table. `generation` is the slot's generation from before the store was read.
     fn publish(&self, table: CachedTable, slot: &Slot, generation: u64) -> Arc<CachedTable> {
         let cached = Arc::new(table);
         slot.publish_loaded(Arc::clone(&cached), generation);
@@ -105,8 +107,9 @@ impl State {
         cached
     }
 
-    /// The table and its hand are two reads. Between them, the hand can end, or a failover can lose records. Both look
-    /// like damage. So damage counts only if the next read of the table has the same epoch and the same latest hand.
+    /// Loads a table and its latest hand, in two reads. Between them the hand can end, or a failover can lose records,
+    /// and both look like damage. Damage is therefore reported only if the next read of the table has the same epoch
+    /// and latest hand.
     async fn load_table(&self, table: TableId) -> Result<CachedTable, DealerError> {
         let mut suspected = None;
         for _ in 0..MAX_READS {
@@ -130,7 +133,7 @@ impl State {
         Err(DealerError::Busy)
     }
 
-    /// Builds a table from its rows. `None` if its hand ended between the two reads.
+    /// Builds a table from its rows. Returns `None` if its hand ended between the two reads.
     pub async fn restore(&self, stored: &StoredTable, hand: &StoredHand) -> Result<Option<CachedTable>, DealerError> {
         let table = stored.id;
         let damaged = |why: &str| DealerError::Corrupt(format!("table {table}: {why}"));
@@ -149,7 +152,7 @@ impl State {
                 (hand, Some(cached))
             }
             Some(LatestHand { id, is_open: true }) => return Err(damaged(&format!("open hand {id} has no records"))),
-            // The hand is missing.
+            // The table has no hand yet, or the records of its latest hand are missing.
             _ => (Hand::default(), None),
         };
         let tip = stored.record.tip();
@@ -167,7 +170,7 @@ impl State {
         }))
     }
 
-    /// Loads a hand by its number at a table.
+    /// Loads a hand by its table and number.
     pub async fn load_hand_number(&self, table: TableId, number: u64) -> Result<LoadedHand, DealerError> {
         let id = self.store.hand_id(table, number).await?.ok_or(DealerError::HandArchived { table, hand: number })?;
         let loaded = self.load_hand(id).await?;
@@ -177,12 +180,12 @@ impl State {
         Ok(loaded)
     }
 
-    /// The records of a hand. There is at least one.
+    /// Reads the records of a hand. The result has at least one record.
     pub async fn stored_hand(&self, id: HandId) -> Result<StoredHand, DealerError> {
         months::find_hand(&*self.store, id).await?.ok_or(DealerError::HandUnknown(id))
     }
 
-    /// Loads a hand by its id.
+    /// Loads a hand by its ID.
     pub async fn load_hand(&self, id: HandId) -> Result<LoadedHand, DealerError> {
         let stored = self.stored_hand(id).await?;
         self.replay_hand(id, &stored.records, stored.idle)
@@ -194,16 +197,16 @@ impl State {
         Ok(self.loaded_hand(played, idle))
     }
 
-    /// The same for a hand that is replayed already.
+    /// Wraps a hand that has already been replayed. `idle` is the age of its last record.
     pub fn loaded_hand(&self, played: PlayedHand, idle: Duration) -> LoadedHand {
         let cached = CachedHand { moved_at: self.moved_at(&played.log, idle), log: played.log, deck: OnceLock::new() };
         LoadedHand { table: played.start.table, hand: played.hand, cached }
     }
 
-    /// When a hand last moved by the clock of this dealer, if its last record was stored `idle` ago.
+    /// Returns the time of a hand's last record on this dealer's clock, given that it was stored `idle` ago.
     pub(super) fn moved_at(&self, log: &HandLog, idle: Duration) -> Micros {
         let stored_at = Micros(self.now().0.saturating_sub(i64::try_from(idle.as_micros()).unwrap_or(i64::MAX)));
-        // No timer may fire early by the times in the records, even if the clock jumped before the commit.
+        // Never go below the recorded time, so that no timer fires early even if the clock jumped before the commit.
         stored_at.max(log.at)
     }
 }

@@ -1,5 +1,4 @@
-//! What a dealer holds in memory, and how it is loaded: tables, hands, decks and timers. Nothing here writes to the
-//! store.
+//! Loads and holds a dealer's in-memory state: tables, hands, decks and timers. Nothing here writes to the store.
 
 mod backlog;
 mod cache;
@@ -42,7 +41,7 @@ use crate::store::staff::{StaffQuery, StaffRecord, StaffStore};
 use crate::store::{Store, StoreError};
 use crate::world::World;
 
-/// What all layers of a dealer share. Only this folder adds methods to it, so none of them can call a higher layer.
+/// The state that all layers of a dealer share. Its methods are all in this folder, so they cannot call a higher layer.
 pub(super) struct State {
     pub store: Arc<dyn Store>,
     pub world: World,
@@ -52,9 +51,9 @@ pub(super) struct State {
     pub clocks: clocks::ActiveClocks,
     pub outages: Outages,
     pub permits: Permits,
-    /// `None` except in a sandbox.
+    /// The scripted decks of a sandbox, or `None` in any other dealer.
     pub scripts: Option<Scripts>,
-    /// Only the simulation sets it.
+    /// A hook that only the simulation test sets.
     pub catch_up_observer: OnceLock<catch_up::CatchUpObserver>,
     decks: Decks,
     readings: time::Readings,
@@ -84,7 +83,7 @@ impl State {
         self.store.parts().staff.ok_or_else(|| StoreError::Unusable("this store keeps no staff records".to_owned()))
     }
 
-    /// The newest record of each open case of a player, newest first.
+    /// Returns the newest record of each of a player's open cases, newest first.
     pub async fn open_cases(&self, player: &str) -> Result<Vec<StaffRecord>, StoreError> {
         let mut cases = self.staff()?.staff_records(StaffQuery::Cases(player), u32::MAX).await?;
         cases.retain(|case| case.request.kind.suspends());

@@ -1,4 +1,4 @@
-//! Remembers when players could not reach this dealer or its database, so that nobody is timed out for it (R40).
+//! Tracks when this dealer or its database was unreachable, so that no player is timed out because of an outage (R40).
 
 use std::sync::atomic::{AtomicI64, Ordering};
 
@@ -19,7 +19,8 @@ const MAX_HINDRANCES: usize = 100_000;
 pub(crate) struct Outages {
     latest: AtomicI64,
     last_tick: AtomicI64,
-    /// When a player was last hindered: the dealer had no room for their action, or was slow to begin their turn.
+    /// When each player was last delayed, because the dealer was too busy to accept their action or slow to start their
+    /// turn.
     hindrances: Mutex<LruCache<(TableId, PlayerId), Micros>>,
 }
 
@@ -51,8 +52,8 @@ impl Outages {
         self.hindrances.lock().peek(&(table, player.clone())).copied()
     }
 
-    /// Records an outage if the last tick is too far from now. Then the process was paused or has just started, or the
-    /// clock was set.
+    /// Records an outage if the last tick is too far from `now`. That means that the process was paused or has just
+    /// started, or that the clock was changed.
     pub fn tick(&self, now: Micros) {
         let since = now.0.saturating_sub(self.last_tick.swap(now.0, Ordering::Relaxed));
         if !(-MAX_LAG..=Outages::TICK + MAX_LAG).contains(&since) {
@@ -62,14 +63,14 @@ impl Outages {
 }
 
 impl State {
-    /// Records an outage if this error is one.
+    /// Records an outage if `error` indicates one.
     pub fn record_if_outage(&self, error: &DealerError) {
         if error.is_outage() {
             self.outages.record(self.now());
         }
     }
 
-    /// Whether the player to act had a fair chance until now. Without a clock, they always have.
+    /// Decides whether the player to act has had a fair chance up to `now`. A turn without a clock is always fair.
     pub fn chance(&self, table: &CachedTable, now: Micros, queued: Queued) -> Chance {
         let (Some(hand), Some(clock)) = (table.latest(), table.turn_clock(now)) else { return Chance::Fair };
         chance(&Facts {

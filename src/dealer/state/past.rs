@@ -8,10 +8,10 @@ use crate::ledger::{Seq, TableId};
 use crate::record::{TableRecord, Tip};
 use crate::replay::PlayedHand;
 
-/// How many records of a table are read at once.
+/// The number of table records to read per page.
 const PAGE: u32 = 50;
 
-/// The chips of each seat, summed backwards in time until the seat's last hand or its buy-in.
+/// Accumulates each seat's stack, going back in time to the seat's last hand or its buy-in.
 struct Stacks {
     chips: PerSeat<Chips>,
     incomplete: Vec<Seat>,
@@ -38,8 +38,8 @@ impl Stacks {
 }
 
 impl State {
-    /// The table after this record, with its latest hand as it stood then. The result is only for views: it has no rake
-    /// and no position in the store.
+    /// Rebuilds the table as of `record`, with its latest hand at that time. The result is only suitable for views,
+    /// because it has no rake and no position in the store.
     pub async fn past_table(
         &self,
         now: &CachedTable,
@@ -55,7 +55,8 @@ impl State {
         Ok(CachedTable { tip, public_tip: tip, changed_at, epoch, latest, ..CachedTable::new(now.id, table) })
     }
 
-    /// Table records hold no stacks, so this reads back until it has found each player in a hand or a buy-in.
+    /// Computes the stacks as of record `last`. Table records contain no stacks, so this reads backwards until it has
+    /// found each player in a hand or a buy-in.
     async fn past_chips(
         &self,
         table: TableId,

@@ -10,10 +10,10 @@ use crate::ledger::{HandId, Seq, TableId};
 use crate::record::{HandStart, Micros, Sealed, TableRecord, Tip};
 use crate::replay::{PlayedHand, PlayedTable, Wrong};
 
-/// How many records of a table are read at once.
+/// The number of table records to read per page.
 const PAGE: u32 = 500;
 
-/// A hand, and its events after a cursor.
+/// A hand, with its events after a cursor.
 pub(crate) struct HandTail {
     pub hand: LoadedHand,
     pub tip: Tip,
@@ -21,7 +21,7 @@ pub(crate) struct HandTail {
 }
 
 impl State {
-    /// The hand after the one at `from`, if there is one up to `end`.
+    /// Returns the hand that follows the one at `from`, or `None` if there is no such hand up to `end`.
     pub async fn hand_after(
         &self,
         table: TableId,
@@ -40,8 +40,8 @@ impl State {
         Ok(Some((id, played.start)))
     }
 
-    /// The events of the table itself after one record and up to another, and the last of these records that is
-    /// not quiet. It stops before the first record whose time is not `wanted`.
+    /// Reads the table events between `after` and `until`, and returns them with the last of those records that is not
+    /// quiet. Stops before the first record whose timestamp fails `wanted`.
     pub async fn table_events(
         &self,
         table: TableId,
@@ -51,7 +51,7 @@ impl State {
     ) -> Result<(Tip, Vec<GameEvent>), DealerError> {
         let (mut tip, mut read, mut events) = (after, after, Vec::new());
         let mut before = None;
-        // A page with only quiet records does not move the cursor, so the next one is read too.
+        // A page that has only quiet records does not advance the cursor, so read the next page too.
         while tip == after && read.seq < until {
             let page = self.store.table_records(table, read.seq, PAGE).await?;
             if page.is_empty() {
@@ -61,13 +61,13 @@ impl State {
                 if stored.record.seq > until {
                     return Ok((tip, events));
                 }
-                // A record that does not chain to the cursor shows that the cursor is not in the record any more.
+                // If the record does not chain to the cursor, the cursor is no longer part of the table's history.
                 let record = PlayedTable::read(table, &stored.record, read).map_err(|_| DealerError::PlaceUnknown)?;
                 if !wanted(record.origin.at) {
                     return Ok((tip, events));
                 }
                 if before.is_none() && matches!(record.event, TableEvent::SeatLeft { .. }) {
-                    // Only the record before it has the player's name.
+                    // Load the previous state, because only that has the name of the player who left.
                     before = self.state_at(table, read.seq).await?;
                 }
                 read = stored.record.tip();
@@ -81,13 +81,13 @@ impl State {
         Ok((tip, events))
     }
 
-    /// The seats and settings of a table after this record.
+    /// Reads the seats and settings of a table as of record `seq`.
     async fn state_at(&self, table: TableId, seq: Seq) -> Result<Option<TableState>, DealerError> {
         let page = self.store.table_records(table, Seq(seq.0.saturating_sub(1)), 1).await?;
         Ok(page.first().map(|stored| TableRecord::decode(&stored.record.bytes)).transpose()?.map(|record| record.state))
     }
 
-    /// The last record of a table that is not quiet, up to this one.
+    /// Finds the table's last record at or before `tip` that is not quiet.
     pub async fn public_tip(&self, table: TableId, tip: Tip) -> Result<Tip, DealerError> {
         let is_quiet = |sealed: &Sealed| TableRecord::decode(&sealed.bytes).is_ok_and(|it| it.event.is_quiet());
         // Quiet records are rare, so the first page is short.
@@ -104,8 +104,9 @@ impl State {
         Ok(tip)
     }
 
-    /// The hand at a cursor, and its events from there to `end`. A resume token can be forged, so the hand must really
-    /// belong there. Otherwise a seat at one table would show the hands of all others without their `spectator_delay`.
+    /// Loads the hand at cursor `from`, with its events from there to `end`. A resume token can be forged, so this
+    /// checks that the hand belongs to that table and position. Otherwise a player seated at one table could see the
+    /// hands of all others without their `spectator_delay`.
     pub async fn hand_from(
         &self,
         table: TableId,
@@ -117,7 +118,7 @@ impl State {
         if hand.table == table && hand.number() == from.hands { Ok(tail) } else { Err(DealerError::PlaceUnknown) }
     }
 
-    /// A hand and its events after a record. Records beyond `end` are left out.
+    /// Loads a hand, with its events after the record `after`. Records beyond `end` are omitted.
     pub async fn hand_tail(&self, id: HandId, after: Tip, end: &TablePlace) -> Result<HandTail, DealerError> {
         let unreadable = |why: Wrong| DealerError::bad_hand(id, &why);
         let damaged = |why| DealerError::Corrupt(format!("hand {id}: {why}"));

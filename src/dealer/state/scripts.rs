@@ -9,17 +9,17 @@ use crate::dealer::error::{DealerError, InvalidFields};
 use crate::engine::{Deck, SeatSet, Table};
 use crate::ledger::TableId;
 
-/// How many scripts can wait for their hands, at all tables together.
+/// The maximum number of pending scripts across all tables.
 const MAX_SCRIPTS: usize = 10_000;
 
-/// A deck, and the seats for which it is ordered.
+/// A scripted deck, and the seats that it was arranged for.
 #[derive(Clone)]
 pub(crate) struct Script {
     pub seats: SeatSet,
     pub deck: Deck,
 }
 
-/// The scripts by table and hand number. Use those of a table only while holding its lock.
+/// The pending scripts, by table and hand number. Hold a table's lock while accessing its scripts.
 #[derive(Default)]
 pub(crate) struct Scripts(Mutex<BTreeMap<(TableId, u64), Script>>);
 
@@ -40,7 +40,8 @@ impl Scripts {
         Ok(())
     }
 
-    /// The deck of the table's next hand, if that has a script. Fails if its cards would go to the wrong seats.
+    /// Returns the scripted deck for the table's next hand, if there is one. Fails if its cards would go to the wrong
+    /// seats.
     pub(super) fn next_deck(&self, cached: &CachedTable) -> Result<Option<Deck>, DealerError> {
         let hand = cached.table.next_number();
         let Some(script) = self.0.lock().get(&(cached.id, hand)).cloned() else { return Ok(None) };

@@ -1,4 +1,4 @@
-//! Tables and hands as they are kept in memory.
+//! The in-memory representation of tables and hands.
 
 use std::ops::Deref;
 use std::sync::OnceLock;
@@ -11,7 +11,7 @@ use crate::record::{Hash, Micros, Tip};
 use crate::replay::HandLog;
 use crate::store::{Epoch, LatestHand, Position};
 
-/// About what the cuts and pledges of a full table take in memory.
+/// The approximate memory used by the cuts and pledges of a full table.
 const CUT_BYTES: usize = 1500;
 
 /// A table with its latest hand.
@@ -21,31 +21,32 @@ pub(crate) struct CachedTable {
     pub table: Table,
     /// The last record of the table.
     pub tip: Tip,
-    /// The time of that record.
+    /// The timestamp of the table's last record.
     pub changed_at: Micros,
-    /// The last record that is not quiet. Answers and resume tokens name only this one, so they give no opening away.
+    /// The last record that is not quiet. Responses and resume tokens refer only to this record, so that they do not
+    /// reveal a quiet deck opening.
     pub public_tip: Tip,
-    /// The start of the database server that it was read from.
+    /// The start time of the database server from which the table was read.
     pub epoch: Epoch,
-    /// The latest hand. `None` before the first one, and if the latest one is missing.
+    /// The latest hand. `None` if no hand has been dealt, or if the latest hand is missing.
     pub latest: Option<CachedHand>,
-    /// The latest hand as the store has it.
+    /// The ID and status of the latest hand, according to the store.
     pub stored: Option<LatestHand>,
-    /// The hash of the last record of the latest hand that has ended.
+    /// The hash of the last record of the most recently finished hand.
     pub last_hand: Hash,
 }
 
-/// What is needed beside the state of a hand to continue and to show it.
+/// The data needed to continue and display a hand, in addition to the engine's state.
 #[derive(Clone, Debug)]
 pub(crate) struct CachedHand {
     pub log: HandLog,
-    /// When it last moved, by the clock of this dealer.
+    /// The time of the hand's last record, on this dealer's clock.
     pub moved_at: Micros,
-    /// The deck, once somebody needed it.
+    /// The deck, which is loaded on first use.
     pub deck: OnceLock<SaltedDeck>,
 }
 
-/// The deck does not count: it follows from the hand, and is loaded when it is first needed.
+/// Ignores the deck, which is determined by the hand and loaded lazily.
 impl PartialEq for CachedHand {
     fn eq(&self, CachedHand { log, moved_at, deck: _ }: &CachedHand) -> bool {
         (&self.log, self.moved_at) == (log, *moved_at)
@@ -53,7 +54,7 @@ impl PartialEq for CachedHand {
 }
 
 impl CachedHand {
-    /// A hand that is about to begin.
+    /// Creates the entry for a hand that is about to begin.
     pub fn new(id: HandId, deck: SaltedDeck) -> CachedHand {
         CachedHand { log: HandLog::new(id), moved_at: Micros(0), deck: deck.into() }
     }
@@ -97,25 +98,25 @@ impl Deref for HandAt<'_> {
 }
 
 impl HandAt<'_> {
-    /// When the dealer settles the hand, if nobody else does it before.
+    /// Returns when the dealer will settle the hand automatically, unless a caller settles it first.
     pub fn settles_at(&self) -> Option<Micros> {
         let wait = i64::from(self.opening().settings.settle_after_ms) * 1000;
         (self.is_open() && self.is_played_out()).then(|| Micros(self.moved_at.0.saturating_add(wait)))
     }
 
-    /// Until when the hand waits for cuts. It counts from the first record, so no cut prolongs it. If the clock was set
-    /// back since, it counts from the latest one.
+    /// Returns the deadline for cuts, if the hand is waiting for any. The wait counts from the first record, so that a
+    /// cut does not extend it. If the clock has since been set back, it counts from the latest record.
     pub fn cut_deadline(&self) -> Option<Micros> {
         let (from, wait) = (self.log.began_at.min(self.log.at), i64::from(self.opening().cut_time_ms) * 1000);
         (self.due() == Due::Cuts).then(|| Micros(from.0.saturating_add(wait)))
     }
 
-    /// When the hand was settled or voided.
+    /// Returns when the hand was settled or voided.
     pub fn ended_at(&self) -> Option<Micros> {
         (!self.is_open()).then_some(self.log.at)
     }
 
-    /// Whose turn it is.
+    /// Returns the current turn, or `None` if no player must act.
     pub fn turn(&self, clock: Option<TurnClock>) -> Option<Turn> {
         let legal = self.legal();
         let seat = legal.seat?;
@@ -124,7 +125,7 @@ impl HandAt<'_> {
 }
 
 impl CachedTable {
-    /// A table that is not stored yet. It has no epoch, because it depends on nothing that was read.
+    /// Creates a table that is not stored yet. It has no epoch, because it does not depend on any data from the store.
     pub fn new(id: TableId, table: Table) -> CachedTable {
         let (tip, epoch, last_hand) = (Tip::default(), Epoch::default(), Hash::default());
         CachedTable {
@@ -145,19 +146,20 @@ impl CachedTable {
         Some(self.latest.as_ref()?.at(self.id, self.table.hand(), Some(self)))
     }
 
-    /// What the store must have if this copy is current.
+    /// Returns the position that the store must report if this copy is current.
     pub fn position(&self) -> Position {
         let hand = self.latest.as_ref().map_or(Tip::default(), |latest| latest.log.tip);
         Position { epoch: self.epoch, table: self.tip, latest: self.stored, hand }
     }
 
-    /// Grows with every change. It compares two states that were read from the same server.
+    /// Returns a version that increases with every change. Only versions read from the same database server are
+    /// comparable.
     pub fn version(&self) -> (u64, u64, u64) {
         let hand = self.latest.as_ref().map_or(0, |latest| latest.log.tip.seq.0);
         (self.table.next_number(), hand, self.tip.seq.0)
     }
 
-    /// What it takes in memory. An estimate, because names of players can be shared.
+    /// Estimates the memory that the table uses. The result is inexact, because player names can be shared.
     pub fn bytes(&self) -> usize {
         let hand = self.table.hand();
         let key = |key: Option<&CardKey>| key.map_or(0, |key| size_of_val(key.bytes()) + 16);

@@ -1,4 +1,4 @@
-//! The dealer's time. Its clock can be set back, and records can have times that lie in the future.
+//! Reads the dealer's clock. The clock can be set back, so records can have timestamps in the future.
 
 use std::sync::atomic::{AtomicI64, Ordering};
 
@@ -8,7 +8,7 @@ use crate::engine::{Micros, Now};
 #[derive(Debug)]
 pub(super) struct Readings {
     last: AtomicI64,
-    /// The first reading, or the first one after the clock went back.
+    /// The first reading since the dealer started, or since the clock was last set back.
     set_at: AtomicI64,
 }
 
@@ -19,11 +19,12 @@ impl Default for Readings {
 }
 
 impl State {
-    /// The time. All dealers of a shared database use its clock.
+    /// Returns the current time. Dealers that share a database all use the database's clock.
     pub fn now(&self) -> Micros {
         let now = self.store.now().unwrap_or_else(|| Micros(self.world.now()));
         let Readings { last, set_at } = &self.readings;
-        // In this order: whoever sees the new reading as the last one also sees that the clock was set.
+        // Store `set_at` before `last`, so that any thread that sees the new reading also sees that the clock was set
+        // back.
         if last.load(Ordering::Acquire) > now.0.saturating_add(Now::SKEW) {
             set_at.store(now.0, Ordering::Relaxed);
         }
@@ -31,7 +32,7 @@ impl State {
         now
     }
 
-    /// The time, to compare it with the times of records.
+    /// Returns the current time as a `Now`, for comparison with the timestamps of records.
     pub fn present(&self) -> Now {
         let at = self.now();
         Now { at, set_at: Micros(self.readings.set_at.load(Ordering::Relaxed)) }

@@ -1,4 +1,4 @@
-//! When the dealer must check a table without a request. One queue serves all tables, however many there are.
+//! The timers that tell the dealer when to check a table for due tasks. A single queue serves all tables.
 
 use std::collections::{BTreeMap, BTreeSet, HashMap};
 use std::mem;
@@ -12,30 +12,30 @@ use super::table::CachedTable;
 use crate::ledger::TableId;
 use crate::record::Micros;
 
-/// The backoff after a failure, in microseconds. It doubles from the first to the second value.
+/// The initial backoff after a failure, in microseconds. It doubles with each failure, up to `MAX_BACKOFF`.
 const MIN_BACKOFF: i64 = 1_000_000;
 const MAX_BACKOFF: i64 = 3_600_000_000;
 
-/// When to check a table.
+/// A scheduled check of one table.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(crate) struct Timer {
     at: Micros,
-    /// The state that the timer was set for. If another dealer has played on since, that dealer has the timer. `None`:
-    /// check in any case.
+    /// The table state that the timer was set for. If another dealer has changed the table since, that dealer owns the
+    /// timer. `None` means that the table is checked regardless of its state.
     pub cursor: Option<TablePlace>,
-    /// How many times the dealer has failed at this table.
+    /// The number of consecutive failures at this table.
     failures: u32,
-    /// The last poll of the queue before this timer was set. That can be after `at`.
+    /// The time of the last poll of the queue before this timer was set. It can be later than `at`.
     set_at: Micros,
-    /// Its wait in the queue. Only `take_due` sets this.
+    /// The period that the timer spent waiting in the queue. Only `take_due` sets this.
     pub queued: Queued,
 }
 
-/// The timers of all tables that this dealer has changed last.
+/// The timers of all tables whose latest change was made by this dealer.
 #[derive(Default)]
 pub(crate) struct Timers {
     queue: Mutex<Queue>,
-    /// Notified when the first timer has changed.
+    /// Notified when the earliest timer changes.
     pub wake: Notify,
 }
 
@@ -43,7 +43,7 @@ pub(crate) struct Timers {
 struct Queue {
     by_table: HashMap<TableId, Timer>,
     by_time: BTreeSet<(Micros, TableId)>,
-    /// The tables that this dealer has changed during their hand, each as it was last seen.
+    /// The tables that this dealer changed during an open hand, each with its last known position.
     followed: BTreeMap<TableId, TablePlace>,
     polled_at: Micros,
     /// When the last stall or idle period ended.
@@ -57,9 +57,9 @@ impl Queue {
         Some(timer)
     }
 
-    /// Returns whether this is the first timer now.
+    /// Sets a table's timer, and returns whether it is the earliest in the queue.
     fn set(&mut self, table: TableId, at: Micros, cursor: Option<TablePlace>, failures: u32) -> bool {
-        // Keep the waiting time. Otherwise any change of the table would give a late player their time again.
+        // If the deadline is unchanged, keep `set_at`. Otherwise any table change would restart a late player's clock.
         let set_at = self.remove(table).filter(|old| old.at == at).map_or(self.polled_at, |old| old.set_at);
         self.by_table.insert(table, Timer { at, cursor, failures, set_at, queued: Queued::default() });
         self.by_time.insert((at, table));
@@ -70,8 +70,8 @@ impl Queue {
         Queued { from: timer.at.max(timer.set_at).max(self.moving_since), until: self.polled_at }
     }
 
-    /// Detects a long pause since the last poll. If the clock was set back, all timers are due. Small steps are normal,
-    /// because the clock of the database is read again and again.
+    /// Detects a long pause since the last poll, and makes all timers due if the clock was set back. Small backward
+    /// steps are normal, because the dealer regularly resynchronises with the database's clock.
     fn poll(&mut self, now: Micros) {
         let pause = now.0.saturating_sub(mem::replace(&mut self.polled_at, now).0);
         if !(-MAX_LAG..=MAX_STALL).contains(&pause) {
@@ -102,7 +102,7 @@ impl Timers {
         }
     }
 
-    /// Sets a timer, unless the table has one. Whoever has set that one knows more.
+    /// Sets a timer unless the table already has one, which would be based on newer information.
     pub fn set_if_none(&self, table: TableId, at: Micros, cursor: Option<TablePlace>) {
         let mut queue = self.queue.lock();
         if !queue.by_table.contains_key(&table) && queue.set(table, at, cursor, 0) {
@@ -110,8 +110,8 @@ impl Timers {
         }
     }
 
-    /// Schedules a check after a commit that failed or has an unknown outcome. This never delays an earlier timer.
-    /// Otherwise a player could stop the clock with calls that fail.
+    /// Schedules a check after a commit that failed or has an unknown outcome. This never postpones an earlier timer,
+    /// because a player could otherwise stop the clock with failing calls.
     pub fn check_soon(&self, table: TableId) {
         let mut queue = self.queue.lock();
         let soon = Micros(queue.polled_at.0.saturating_add(MIN_BACKOFF));
@@ -119,7 +119,7 @@ impl Timers {
         queue.set(table, at, None, 0);
     }
 
-    /// Schedules a retry, unless the table has a new timer already. Transient failures do not raise the backoff.
+    /// Schedules a retry, unless the table already has a new timer. Transient failures do not increase the backoff.
     pub fn retry(&self, table: TableId, now: Micros, failed: Timer, is_transient: bool) {
         let mut queue = self.queue.lock();
         if !queue.by_table.contains_key(&table) {
@@ -129,19 +129,20 @@ impl Timers {
         }
     }
 
-    /// Whether the table has a timer until then, or is backing off. A later timer may be for a state that another
-    /// dealer has changed since.
+    /// Whether the table has a timer that is due by `until`, or is backing off. A later timer does not count, because
+    /// another dealer may have changed the table since it was set.
     pub fn is_scheduled(&self, table: TableId, until: Micros) -> bool {
         self.queue.lock().by_table.get(&table).is_some_and(|timer| timer.at <= until || timer.failures > 0)
     }
 
-    /// Whether there is a timer for this state of a table.
+    /// Whether the table has a timer that applies to this snapshot.
     pub fn covers(&self, table: &CachedTable) -> bool {
         let is_current = |cursor| cursor == TablePlace::of(table);
         self.queue.lock().by_table.get(&table.id).is_some_and(|timer| timer.cursor.is_none_or(is_current))
     }
 
-    /// Takes out the first timer, if it is due. The others stay here, so that they do not look lost.
+    /// Removes and returns the earliest timer, if it is due. Other due timers stay queued, so that they do not appear
+    /// lost.
     pub fn take_due(&self, now: Micros) -> Option<(TableId, Timer)> {
         let mut queue = self.queue.lock();
         queue.poll(now);
@@ -150,19 +151,19 @@ impl Timers {
         Some((table, Timer { queued: queue.queued(&timer), ..timer }))
     }
 
-    /// How long the timer of this table has waited so far.
+    /// Returns the period that this table's timer has spent waiting in the queue so far.
     pub fn queued(&self, table: TableId) -> Queued {
         let queue = self.queue.lock();
         queue.by_table.get(&table).map(|timer| queue.queued(timer)).unwrap_or_default()
     }
 
-    /// The tables whose timers were set for a known state.
+    /// Returns each table whose timer was set for a known state, with the cursor of that state.
     pub fn cursors(&self) -> Vec<(TableId, TablePlace)> {
         let queue = self.queue.lock();
         queue.by_time.iter().filter_map(|(_, table)| Some((*table, queue.by_table.get(table)?.cursor?))).collect()
     }
 
-    /// Makes the timer of a table due by this time.
+    /// Moves a table's timer forward to `at`, if it is set for a later time.
     pub fn bring_forward(&self, table: TableId, at: Micros) {
         let mut queue = self.queue.lock();
         if let Some(&timer) = queue.by_table.get(&table).filter(|timer| timer.at > at) {
@@ -171,15 +172,15 @@ impl Timers {
         }
     }
 
-    /// The time of the first timer.
+    /// Returns the due time of the earliest timer.
     pub fn first(&self) -> Option<Micros> {
         self.queue.lock().by_time.first().map(|(at, _)| *at)
     }
 }
 
-/// Hands that another dealer may play on without knowing of a change of their table.
+/// Tracks the hands that another dealer may continue without knowing that their table has changed.
 impl Timers {
-    /// Follows the hand of this table, if it is open.
+    /// Starts following the table's hand if it is open, and otherwise stops following the table.
     pub fn follow(&self, table: &CachedTable) {
         if table.latest().is_some_and(|hand| hand.is_open()) {
             self.queue.lock().followed.insert(table.id, TablePlace::of(table));
@@ -196,10 +197,10 @@ impl Timers {
         self.queue.lock().followed.iter().map(|(table, seen)| (*table, *seen)).collect()
     }
 
-    /// Sets the timer of a followed table that has moved on from `seen`.
+    /// Sets the timer of a followed table whose position has advanced from `seen`.
     pub fn catch_up(&self, seen: TablePlace, current: &CachedTable) {
         let (table, cursor, mut queue) = (current.id, TablePlace::of(current), self.queue.lock());
-        // A commit of this dealer came in between, and knows more.
+        // This dealer committed a change in the meantime, and that commit set a more recent timer.
         if queue.followed.get(&table) != Some(&seen) {
             return;
         }

@@ -1,4 +1,5 @@
-//! During an upgrade, old and new dealers serve together. Until `migrate --finish`, all play by the old rules.
+//! Holds back new features during an upgrade, while old and new dealers share a database. All dealers follow the old
+//! rules until `migrate --finish`.
 
 use std::sync::atomic::{AtomicI64, Ordering};
 
@@ -8,29 +9,29 @@ use crate::engine::RULES_REVISION;
 use crate::record::{FORMAT, Record, Sealed, Stream, Tip};
 use crate::store::staff::SCHEMA_OF_CASES;
 
-/// The first schema whose dealers know revision 2 of the rules.
+/// The first schema whose dealers support revision 2 of the rules.
 const SCHEMA_OF_REVISION_2: i64 = 2;
-/// The first schema whose dealers know the generation in the page token of a report.
+/// The first schema whose dealers support the generation in a report's page token.
 const SCHEMA_OF_REPORT_GENERATIONS: i64 = 14;
-/// The first schema whose dealers know quiet openings of decks.
+/// The first schema whose dealers support quiet deck openings.
 const SCHEMA_OF_QUIET_OPENINGS: i64 = 6;
-/// The first schema whose dealers obey suspensions, revocations and pauses.
+/// The first schema whose dealers enforce suspensions, revocations and pauses.
 const SCHEMA_OF_STAFF: i64 = 18;
 /// The first schema whose dealers hide private tables.
 const SCHEMA_OF_GUESTS: i64 = 19;
-/// For each record format from 1, the first schema whose dealers read it. Format 1 has 0, so that an action never has
-/// to ask the store.
+/// The first schema whose dealers can read each record format, starting with format 1. Its entry is 0, so that an
+/// action never has to query the store.
 const SCHEMA_OF_FORMAT: [i64; FORMAT as usize] =
     [0, SCHEMA_OF_REVISION_2, SCHEMA_OF_QUIET_OPENINGS, 7, SCHEMA_OF_GUESTS];
 
 #[derive(Debug, Default)]
 pub(super) struct Upgrade {
-    /// The schema of the oldest dealers, as last read. It only grows.
+    /// The schema of the oldest dealers, as last read from the store. It never decreases.
     oldest_dealer: AtomicI64,
 }
 
 impl State {
-    /// The revision of the rules that is in force.
+    /// Returns the revision of the rules that is in force.
     pub async fn rules_revision(&self) -> Result<u32, DealerError> {
         Ok(if self.all_dealers_know(SCHEMA_OF_REVISION_2).await? { RULES_REVISION } else { 1 })
     }
@@ -48,13 +49,14 @@ impl State {
         self.all_dealers_know(SCHEMA_OF_STAFF).await
     }
 
-    /// An older dealer would end all of a player's cases with one reinstatement.
+    /// Whether suspensions can have separate cases. An older dealer would end all of a player's cases with one
+    /// reinstatement.
     pub async fn allows_cases(&self) -> Result<bool, DealerError> {
         self.all_dealers_know(SCHEMA_OF_CASES).await
     }
 
-    /// Chains a record to its stream, or refuses it while some dealer may be too old to read it. Every record passes
-    /// this gate before its commit: `tests/tidy` finds any other way.
+    /// Appends a record to its stream's hash chain, or rejects it while any dealer may be too old to read it. Every
+    /// record must pass through here before its commit, which `tests/tidy` enforces.
     pub async fn chain(&self, stream: &Stream, tip: Tip, record: &impl Record) -> Result<Sealed, DealerError> {
         let format = record.format();
         if !self.all_dealers_know(SCHEMA_OF_FORMAT[format.number as usize - 1]).await? {
@@ -63,7 +65,8 @@ impl State {
         Ok(Sealed::next(stream, tip, record.to_bytes()))
     }
 
-    /// Until they do, each call asks the store. So `migrate --finish` takes effect at every dealer at once.
+    /// Whether all dealers support `schema`. Until they do, each call queries the store, so that `migrate --finish`
+    /// takes effect on every dealer immediately.
     async fn all_dealers_know(&self, schema: i64) -> Result<bool, DealerError> {
         let oldest = &self.upgrade.oldest_dealer;
         if oldest.load(Ordering::Relaxed) < schema {
