@@ -1,4 +1,4 @@
-//! The clock of the database. All dealers use it, so a wrong clock of one machine does no harm.
+//! Tracks the database's clock. All dealers use it, so a wrong clock on one machine does no harm.
 
 use std::time::Duration;
 
@@ -7,25 +7,26 @@ use parking_lot::Mutex;
 use crate::record::Micros;
 use crate::world::Stopwatch;
 
-/// Two clocks move apart by less than this part of the time.
+/// Two clocks are assumed to drift apart by less than the elapsed time divided by this number.
 const DRIFT: u32 = 1_000;
 
-/// The time of the database, as it was last read.
+/// An estimate of the database's time, based on the last accepted reading.
 #[derive(Debug, Default)]
 pub(super) struct Clock(Mutex<Option<Reading>>);
 
 #[derive(Clone, Copy, Debug)]
 struct Reading {
     at: Micros,
-    /// Runs since then.
+    /// Measures the time since this reading.
     since: Stopwatch,
-    /// How wrong it can be.
+    /// The maximum error of this reading.
     error: Duration,
 }
 
 impl Clock {
-    /// Sets the clock to the answer of the database. `question` was started when the database was asked: the time was
-    /// read in the middle between then and now. If the answer was so slow that the clock knows better, it stays.
+    /// Sets the clock from a time that the database returned. `question` was started when the query was sent, and the
+    /// time is assumed to be from halfway through the round trip. A reading that is less precise than the current
+    /// estimate is ignored.
     pub fn set(&self, answer: Micros, question: Stopwatch) {
         let error = question.elapsed() / 2;
         let new = Reading { at: Micros(answer.0 + micros(error)), since: Stopwatch::start(), error };
@@ -35,7 +36,7 @@ impl Clock {
         }
     }
 
-    /// The time now. `None` before the clock was set.
+    /// Returns the database's current time, or `None` if the clock has not been set yet.
     pub fn now(&self) -> Option<Micros> {
         let last = *self.0.lock();
         last.map(|last| Micros(last.at.0 + micros(last.since.elapsed())))

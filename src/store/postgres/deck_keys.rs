@@ -1,4 +1,4 @@
-//! Sealed decks, and the keys that they are sealed with.
+//! Implements `DeckKeys`: lists and reseals encrypted decks, and retires their keys.
 
 use std::collections::BTreeMap;
 
@@ -14,7 +14,7 @@ use crate::ledger::{HandId, TableId};
 use crate::store::months::ALL_HANDS;
 use crate::store::{DeckKeys, SealedDeck, StoreError, StoredDeck};
 
-/// A deck: the hand, its table and number, the key, the sealed deck, and whether the hand is open.
+/// The hand's ID, table and number, the key ID, the sealed deck, and whether the hand is open.
 type DeckRow = (Uuid, Uuid, i32, Vec<u8>, Vec<u8>, bool);
 
 fn decks(after: Option<HandId>, limit: u32) -> Rows<DeckRow> {
@@ -29,7 +29,8 @@ fn stored((hand, table, number, key_id, sealed, in_use): DeckRow) -> Result<Stor
     Ok(StoredDeck { hand, table, number: from_i32(number)?, in_use, deck: SealedDeck { key_id, sealed } })
 }
 
-/// Seals a deck with another key that is not retired, and remembers that the old key was used.
+/// Builds the statement that replaces a sealed deck unless the new key is retired, and records that the old key was
+/// used.
 fn reseal(hand: HandId, old: &SealedDeck, new: &SealedDeck) -> Rows<(i64,)> {
     let sql = "WITH known AS (INSERT INTO deck_keys (key_id, retired) VALUES ($3, false) ON CONFLICT DO NOTHING) \
                UPDATE hands SET key_id = $4, sealed = $5 WHERE hand = $1 AND sealed = $2 \
@@ -47,7 +48,7 @@ fn reseal(hand: HandId, old: &SealedDeck, new: &SealedDeck) -> Rows<(i64,)> {
 impl DeckKeys for PostgresStore {
     async fn decks(&self, after: Option<HandId>, limit: u32) -> Result<Vec<StoredDeck>, StoreError> {
         let page = self.pool.read(|| decks(after, limit)).await?;
-        // An empty page says that the caller has seen all decks.
+        // An empty page tells the caller that there are no more decks, so check that no partition is missing.
         if page.is_empty() {
             check_months(&self.pool, ALL_HANDS).await?;
         }
@@ -73,13 +74,13 @@ impl DeckKeys for PostgresStore {
         Ok(self.pool.read(|| sqlx::query_as("SELECT key_id, retired FROM deck_keys")).await?.into_iter().collect())
     }
 
-    /// Hands are dealt all the time while this searches: nothing is locked. First look for a deck that is sealed with
-    /// the key. If there is none, forbid the key, wait for the deals that have not seen this yet, and look again.
+    /// Retires the key without taking locks, so dealing continues meanwhile. If no deck is sealed with the key, this
+    /// marks it as retired, waits for deals that have not seen the mark yet, and then searches the decks again.
     async fn retire_key(&self, key_id: &[u8]) -> Result<(), StoreError> {
-        // The decks of a missing month may need the key.
+        // Decks in a missing partition might still need the key.
         check_months(&self.pool, ALL_HANDS).await?;
         if self.is_needed(key_id).await? {
-            // An earlier attempt may have been interrupted after it had forbidden the key.
+            // An earlier attempt may have been interrupted after marking the key as retired, so clear the mark.
             return self.allow(key_id).await;
         }
         let forbid = "UPDATE deck_keys SET retired = true WHERE key_id = $1 RETURNING 1::bigint";
@@ -92,14 +93,15 @@ impl DeckKeys for PostgresStore {
 }
 
 impl PostgresStore {
-    /// Keeps a key in use, because there are decks that need it.
+    /// Clears the `retired` mark of a key that decks still need, and returns `KeyNeeded`.
     async fn allow(&self, key_id: &[u8]) -> Result<(), StoreError> {
         let allow = "UPDATE deck_keys SET retired = false WHERE key_id = $1 RETURNING 1::bigint";
         self.pool.write(sqlx::query_as::<_, (i64,)>(allow).bind(key_id.to_vec())).await?;
         Err(StoreError::KeyNeeded)
     }
 
-    /// Whether a deck is sealed with the key. This can read all hands, so it has no timeout.
+    /// Returns whether any deck is sealed with the key. This may scan all hands, so it runs as a slow read, without the
+    /// usual statement timeout.
     async fn is_needed(&self, key_id: &[u8]) -> Result<bool, StoreError> {
         let sql = "SELECT EXISTS (SELECT FROM hands WHERE key_id = $1)";
         let search = self.office.lists.read_slowly::<(bool,)>(sqlx::query_as(sql).bind(key_id.to_vec()));

@@ -1,25 +1,25 @@
-//! What the errors of the driver and the server mean.
+//! Classifies errors from sqlx and the Postgres server, and converts them to `StoreError`.
 
 use sqlx::postgres::{PgDatabaseError, PgSeverity};
 
 use crate::store::StoreError;
 
-/// What to do about a pooler that was not configured.
+/// Advice for errors that suggest a connection pooler which the dealer is not configured for.
 const POOLER: &str = "if a pooler such as pgbouncer shares connections between transactions, use --database-pooler";
 
-/// What to do if the role does not have the right to do something.
+/// Advice for when the database role lacks a privilege.
 const ROLES: &str = "for `migrate`, `keys rewrap`, `keys retire` and `tlog start --repair`, the role must own the \
                      schema. For all else, it must be a member of razz_dealer. After a restore without rights, run \
                      `migrate` as the role that made the restore. A read-only login for `reconcile` needs \
                      `GRANT SELECT ON ALL TABLES IN SCHEMA public` again after each `migrate`";
 
-/// What to do about a certificate that libpq takes, but rustls does not.
+/// Advice for a certificate that libpq accepts but rustls rejects.
 const CERTIFICATE: &str = "The server needs an X.509 version 3 certificate that has its host name in subjectAltName \
     and is not marked as a CA. Make one with `openssl req -new -key server.key -subj /CN=HOST -addext \
     subjectAltName=DNS:HOST | openssl x509 -req -copy_extensions copy -days 365 -CA ca.crt -CAkey ca.key -out \
     server.crt`";
 
-/// Words in an error of rustls, and what to do about it.
+/// Substrings of rustls errors, each with the advice to append to the error.
 const TLS_ADVICE: [(&str, &str); 7] = [
     ("UnsupportedSignatureAlgorithm", crate::trust::SIGNATURE_ADVICE),
     ("UnsupportedCertVersion", CERTIFICATE),
@@ -30,18 +30,18 @@ const TLS_ADVICE: [(&str, &str); 7] = [
     ("HandshakeFailure", "The server must offer TLS 1.2 or newer, with an RSA, P-256, P-384 or Ed25519 key"),
 ];
 
-/// Why a statement failed.
+/// The reason why a statement failed.
 #[derive(Clone, Debug)]
 pub(in crate::store) enum Failure {
-    /// A constraint refused it. Nothing was done.
+    /// The server rejected the data, for example because of a constraint. Nothing was written.
     Refused(StoreError),
-    /// Another session was faster, or both waited for each other. Nothing was done, and it can be tried again.
+    /// Another session won a race, or a deadlock occurred. Nothing was written, and the statement can be retried.
     Raced,
-    /// Another session keeps a lock. Nothing was done.
+    /// Another session holds a lock that the statement needs. Nothing was written.
     Locked,
-    /// The server did not carry it out, and said so.
+    /// The statement is known not to have taken effect.
     NotDone(StoreError),
-    /// The connection was lost or does not answer. It was done or not.
+    /// The connection was lost or stopped responding, so the outcome is unknown.
     Lost(String),
 }
 
@@ -69,7 +69,7 @@ impl From<sqlx::Error> for Failure {
 }
 
 impl Failure {
-    /// The error of a read, which changes nothing.
+    /// Converts the failure of a read. A read changes nothing, so a lost connection is just `Unreachable`.
     pub fn of_read(self) -> StoreError {
         match self {
             Failure::Refused(error) | Failure::NotDone(error) => error,
@@ -77,12 +77,12 @@ impl Failure {
         }
     }
 
-    /// The error of a commit.
+    /// Converts the failure of a commit. A lost connection is logged and becomes `OutcomeUnknown`.
     pub fn of_commit(self) -> StoreError {
         match self {
             Failure::Refused(error) | Failure::NotDone(error) => error,
             Failure::Raced => StoreError::Conflict,
-            // That is no outage: all others can go on.
+            // A held lock is not an outage, because other commands can still proceed.
             Failure::Locked => StoreError::Busy,
             Failure::Lost(why) => {
                 tracing::error!(
@@ -96,12 +96,12 @@ impl Failure {
 }
 
 fn from_server(database: &PgDatabaseError) -> Failure {
-    // The server has ended a transaction because no statement came for a while. Or it has too many connections, which a
-    // pooler reports at the first statement.
+    // 25P03: the server ended a transaction that was idle for too long. 53300: the server has too many connections,
+    // which a pooler reports on the first statement.
     if ["25P03", "53300"].contains(&database.code()) {
         return Failure::NotDone(StoreError::Unreachable(database.message().to_owned()));
     }
-    // A server that shuts down may have committed before it said so. So may one that a pooler has given up on.
+    // The outcome is unknown: the server may have committed before it shut down, or before a pooler gave up on it.
     if matches!(database.severity(), PgSeverity::Fatal | PgSeverity::Panic) || database.code().starts_with("08") {
         return Failure::Lost(database.message().to_owned());
     }
@@ -113,14 +113,14 @@ fn from_server(database: &PgDatabaseError) -> Failure {
         ("23505", "table_requests" | "wallet_requests" | "staff_requests") => {
             Failure::Refused(StoreError::DuplicateRequest)
         }
-        // Two sessions added the same row, or waited for each other.
+        // Two sessions inserted the same row, or deadlocked.
         ("23505" | "40001" | "40P01", _) => Failure::Raced,
         ("55P03", _) => Failure::Locked,
-        // The month has no partition. `maintain` creates it.
+        // This month's partition does not exist yet. `maintain` creates it.
         ("23514", "") if database.message().starts_with("no partition") => {
             Failure::Refused(StoreError::Unreachable(format!("{}; it will be created soon", message())))
         }
-        // A constraint, a value out of range, something too large, or a damaged page. Only this row is concerned.
+        // A constraint violation, a value out of range or too large, or a damaged page. Only this row is affected.
         (code, _) if ["23", "RZ", "22", "54", "XX00"].iter().any(|class| code.starts_with(class)) => {
             Failure::Refused(StoreError::Corrupt(message()))
         }
@@ -128,22 +128,22 @@ fn from_server(database: &PgDatabaseError) -> Failure {
     }
 }
 
-/// An error that is not about a row. It will pass, or an operator must fix it.
+/// Converts a server error that is not caused by a particular row. It is either transient or needs an operator.
 fn from_code(code: &str, message: &str) -> StoreError {
     match code {
         "57014" => StoreError::Unreachable(format!("{message} (--database-timeout-ms)")),
-        // Prepared statements of another client, or a setting that a pooler does not know.
+        // Signs of a pooler: a clash with another client's prepared statements, or an unsupported startup parameter.
         "42P05" | "26000" => StoreError::Unusable(format!("{message}: {POOLER}")),
         "08P01" if message.contains("startup parameter") => StoreError::Unusable(format!("{message}: {POOLER}")),
         "42501" => StoreError::Unusable(format!("{message}: {ROLES}")),
-        // A role, password, database, schema or table does not exist, or the server is read-only.
+        // The role, password, database, schema or table is wrong or missing, or the server is read-only.
         "3D000" | "3F000" | "25006" => StoreError::Unusable(message.to_owned()),
         _ if code.starts_with("28") || code.starts_with("42") => StoreError::Unusable(message.to_owned()),
         _ => StoreError::Unreachable(message.to_owned()),
     }
 }
 
-/// Why there is no connection. Nothing was in progress.
+/// Converts the error of a failed connection attempt, when no statement was in progress.
 pub(super) fn no_connection(error: &sqlx::Error) -> StoreError {
     match error {
         sqlx::Error::Database(database) => {
@@ -151,7 +151,7 @@ pub(super) fn no_connection(error: &sqlx::Error) -> StoreError {
             from_code(database.code(), database.message())
         }
         sqlx::Error::Tls(_) | sqlx::Error::Configuration(_) => StoreError::Unusable(error.to_string()),
-        // A wrong certificate.
+        // TLS errors, such as a rejected certificate, are reported as `InvalidData`.
         sqlx::Error::Io(io) if io.kind() == std::io::ErrorKind::InvalidData => {
             let why = io.to_string();
             let advice = TLS_ADVICE.iter().find(|(words, _)| why.contains(words));

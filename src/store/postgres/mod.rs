@@ -1,11 +1,11 @@
-//! The store in a Postgres database (15 or newer) that many dealers share.
+//! The Postgres store (version 15 or newer), which many dealers can share.
 //!
-//! Dealers connect as a member of `razz_dealer`, which can add records but not change them. The schema belongs to
-//! another role, which migrates it.
+//! Dealers connect as a member of `razz_dealer`, which can add records but not change them. A separate role owns the
+//! schema and runs the migrations.
 //!
 //! Each layer uses only those before it: `clock`, `error`, `settings`, `values` and `warnings`; then `link`; then
-//! `migrate`, `notify`, `read` and `write`; then [`PostgresStore`], with its traits in `store`, `deck_keys`,
-//! `log`, `reports`, `staff`, `tournaments`, `wallet_lists` and `webhooks`.
+//! `migrate`, `notify`, `read` and `write`; then [`PostgresStore`], with its traits in `store`, `deck_keys`, `log`,
+//! `reports`, `staff`, `tournaments`, `wallet_lists` and `webhooks`.
 
 mod clock;
 mod deck_keys;
@@ -50,25 +50,25 @@ use link::servers::Servers;
 use notify::Notifier;
 use write::Writers;
 
-/// A warning for each part of the URLs, or of the environment, that is ignored.
+/// Returns a warning for each setting in the URLs or the environment that is ignored.
 pub(crate) fn url_warnings(settings: &PostgresSettings) -> BTreeSet<String> {
     settings.urls.iter().filter_map(|url| Endpoint::new(settings, url).ok()).flat_map(|one| one.warnings).collect()
 }
 
-/// Finds what is wrong with the URLs and their files, without a connection.
+/// Validates the URLs and the files that they refer to, without connecting.
 pub(crate) fn check_urls(settings: &PostgresSettings) -> Result<(), StoreError> {
     settings.urls.iter().try_for_each(|url| Endpoint::check(settings, url)).map_err(StoreError::Unusable)
 }
 
-/// A store in a Postgres database.
+/// A store backed by a Postgres database.
 pub struct PostgresStore {
-    /// For the game.
+    /// The whole connection pool, which gameplay uses directly.
     pool: Arc<Pool>,
     office: Office,
     writers: Writers,
     clock: Clock,
     notifier: Arc<Notifier>,
-    /// Tasks that end with the store.
+    /// Background tasks that are aborted when the store is closed or dropped.
     tasks: Vec<AbortHandle>,
 }
 
@@ -79,11 +79,11 @@ impl Drop for PostgresStore {
 }
 
 impl PostgresStore {
-    /// Connects to a database with the schema that this version needs. Must be called within a runtime.
+    /// Connects to the database and checks that this build can use its schema. Must be called within a Tokio runtime.
     ///
     /// # Errors
-    /// `NotMigrated` or `NewerFormat` if the schema is another one, `Unreachable` or `Unusable` if there is no
-    /// connection. `Unusable` also if the schema is from before 0.1.0.
+    /// `NotMigrated` or `NewerFormat` if the schema version is incompatible. `Unreachable` or `Unusable` if the
+    /// connection fails. `Unusable` if the schema predates 0.1.0.
     pub async fn open(settings: PostgresSettings) -> Result<PostgresStore, StoreError> {
         let servers = Arc::new(Servers::new(settings)?);
         servers.find_primary().await?;
@@ -96,28 +96,29 @@ impl PostgresStore {
         store.pool.start().await.map_err(Failure::of_read)?;
         migrate::check_schema(&store.pool).await?;
         store.read_clock().await?;
-        // A pooler does not pass notifications on.
+        // A pooler does not forward notifications, so only listen on a direct connection.
         if !servers.settings.pooler {
             store.tasks.push(tokio::spawn(Arc::clone(&store.notifier).run(servers)).abort_handle());
         }
         Ok(store)
     }
 
-    /// Whether the role of this store owns the schema, and whether it may deposit and withdraw chips.
+    /// Returns whether the store's database role owns the schema, and whether it may deposit and withdraw chips.
     pub(crate) async fn is_owner_and_cashier(&self) -> Result<(bool, bool), StoreError> {
         let query = || sqlx::query_as::<_, (i64, bool, bool, bool, bool)>(include_str!("migrate/server.sql"));
         let (.., is_owner, is_cashier) = self.pool.read(query).await?.pop().unwrap_or_default();
         Ok((is_owner, is_cashier))
     }
 
-    /// For a command that serves no game: its lists and audits may use all connections.
+    /// Lets lists and audits use all connections. Meant for subcommands that do not serve games.
     pub(crate) fn without_game(mut self) -> PostgresStore {
         self.office.lists = self.pool.share(vec![Arc::new(Semaphore::new(Semaphore::MAX_PERMITS))]);
         self
     }
 
-    /// Reads in the month of a hand. A table needs its latest hand, however old that is. So if an old month is locked
-    /// for maintenance, this fails at once, and does not keep a permit of the game.
+    /// Runs a read in the monthly partition of `hand`. Loading a table needs its latest hand, however old that is. If
+    /// an old partition is locked for maintenance, the read fails at once instead of holding a connection that gameplay
+    /// needs.
     async fn read_month<T: Decoded>(
         &self,
         hand: Option<HandId>,
@@ -130,7 +131,7 @@ impl PostgresStore {
         }
     }
 
-    /// Sets the clock to the time of the database.
+    /// Synchronises the store's clock with the database's time.
     async fn read_clock(&self) -> Result<(), StoreError> {
         let question = Stopwatch::start();
         let sql = "SELECT (extract(epoch FROM clock_timestamp()) * 1000000)::bigint";

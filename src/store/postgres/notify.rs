@@ -1,7 +1,7 @@
-//! Dealers tell each other which tables have moved on, so that watchers of one dealer soon see what another one does.
+//! Notifies other dealers of changed tables with `LISTEN` and `NOTIFY`, so that their watchers see changes promptly.
 //!
-//! Each notification is sent in a transaction of its own. Sent by the commit itself, it would make all commits of the
-//! database wait for each other. Notifications can get lost: they only say where to look.
+//! Each notification is sent in a separate transaction. Sending it as part of the commit would serialise all commits in
+//! the database. Notifications can be lost, so they are only hints about which tables to read.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -22,33 +22,34 @@ use crate::world::Stopwatch;
 
 const CHANNEL: &str = "razz_dealer";
 
-/// The message of a dealer whose clients watch tables.
+/// The message by which a dealer announces that it has table watchers.
 const WATCHING: &str = "watching";
 
-/// The message of a dealer that has begun to listen. Dealers with watchers answer it at once.
+/// The message that a dealer sends when it starts listening. Dealers with watchers reply at once.
 const HELLO: &str = "hello";
 
-/// How long tables are collected for one notification.
+/// How long to collect changed tables before sending them in one notification.
 const COLLECT: Duration = Duration::from_millis(3);
 
-/// How often a dealer says that its clients watch tables. The others are silent if they have not heard it for three
-/// times as long.
+/// How often a dealer announces that it has watchers. Other dealers stop sending table changes after three such
+/// intervals without an announcement.
 const REMIND: Duration = Duration::from_secs(5);
 
-/// A connection without traffic is checked after this time. Otherwise one that has gone silent would stay for ever.
+/// How long the connection may be idle before it is checked. Without the check, a silently dropped connection would
+/// never be replaced.
 const IDLE: Duration = Duration::from_secs(3);
 
-/// The settings of the session. The server ends it if the checks stop, because a listener that does not read keeps all
-/// notifications in the queue. Notifications need not wait for a standby.
+/// The listener's session settings. The server ends the session if the idle checks stop, because a listener that no
+/// longer reads keeps all notifications in the queue. Notifications need not wait for a standby.
 const SETTINGS: &str = "SET idle_session_timeout = '30s'; SET synchronous_commit = off";
 
-/// How long to wait before the next attempt to connect.
+/// How long to wait before reconnecting.
 const RETRY_INTERVAL: Duration = Duration::from_secs(1);
 
-/// How many tables fit into a notification. The database allows 8,000 bytes.
+/// The maximum number of table IDs in one notification. Postgres limits the payload to 8,000 bytes.
 const TABLES_PER_MESSAGE: usize = 200;
 
-/// The tables to announce, and those that others have announced.
+/// Buffers the changed tables that this dealer must announce, and those that other dealers have announced.
 #[derive(Default)]
 pub(super) struct Notifier {
     outgoing: Mutex<Outgoing>,
@@ -60,13 +61,13 @@ pub(super) struct Notifier {
 #[derive(Default)]
 struct Outgoing {
     tables: BTreeSet<TableId>,
-    /// Since the last message from another dealer whose clients watch tables.
+    /// The time since another dealer last announced that it has watchers.
     heard: Option<Stopwatch>,
-    /// Since the last time that this dealer has sent such a message.
+    /// The time since this dealer last announced that it has watchers.
     reminded: Option<Stopwatch>,
     remind: bool,
     greet: bool,
-    /// Since such a message has last come back to this dealer. That proves that its listener works.
+    /// The time since this dealer last received its own `WATCHING` message, which proves that its listener works.
     echoed: Option<Stopwatch>,
 }
 
@@ -75,7 +76,7 @@ fn is_recent(since: Option<Stopwatch>, limit: Duration) -> bool {
 }
 
 impl Notifier {
-    /// Sends this table to the other dealers, if their clients watch tables.
+    /// Queues a notification that the table has changed, if any other dealer has watchers.
     pub fn announce(&self, table: TableId) {
         let mut outgoing = self.outgoing.lock();
         if is_recent(outgoing.heard, 3 * REMIND) {
@@ -85,7 +86,7 @@ impl Notifier {
         }
     }
 
-    /// Tells the other dealers now and then that clients of this one watch tables.
+    /// Announces to the other dealers that this dealer has watchers, at most once per `REMIND`.
     pub fn remind(&self) {
         let mut outgoing = self.outgoing.lock();
         if !is_recent(outgoing.reminded, REMIND) {
@@ -96,12 +97,12 @@ impl Notifier {
         }
     }
 
-    /// Whether other dealers know of the watchers here, and their notifications arrive.
+    /// Returns whether other dealers know that this dealer has watchers, and their notifications are being received.
     pub fn is_working(&self) -> bool {
         is_recent(self.outgoing.lock().echoed, REMIND + RETRY_INTERVAL)
     }
 
-    /// Waits for tables from others.
+    /// Waits until other dealers announce changed tables, and returns their IDs.
     pub async fn announced(&self) -> Vec<TableId> {
         loop {
             let arrived = std::mem::take(&mut *self.incoming.lock());
@@ -112,7 +113,7 @@ impl Notifier {
         }
     }
 
-    /// Takes the messages that wait to be sent.
+    /// Removes and returns the messages that are waiting to be sent.
     fn take_messages(&self) -> Vec<String> {
         let mut outgoing = self.outgoing.lock();
         let tables: Vec<TableId> = std::mem::take(&mut outgoing.tables).into_iter().collect();
@@ -143,7 +144,7 @@ impl Notifier {
         self.arrived.notify_one();
     }
 
-    /// Sends and receives over one connection, until the task is aborted.
+    /// Sends and receives notifications over one connection, until the task is aborted.
     pub async fn run(self: Arc<Notifier>, servers: Arc<Servers>) {
         loop {
             let server = servers.primary().await;
@@ -181,9 +182,9 @@ impl Notifier {
         }
     }
 
-    /// Receives until the connection is lost. No message is lost if this is cancelled.
+    /// Receives notifications until the connection is lost. Cancelling this future loses no message.
     async fn receive_all(&self, listener: &mut PgListener, own_pid: u32) -> Result<(), sqlx::Error> {
-        // `recv` would reconnect by itself, and hide that notifications were lost.
+        // Use `try_recv`, because `recv` would reconnect automatically and hide that notifications were lost.
         while let Some(message) = listener.try_recv().await? {
             self.receive(message.payload(), message.process_id() == own_pid);
         }
@@ -198,17 +199,17 @@ async fn connect(options: PgConnectOptions) -> Result<PgListener, sqlx::Error> {
     Ok(listener)
 }
 
-/// Begins to listen. Returns the id of the server process, which tells own notifications from those of others.
+/// Starts listening. Returns the backend's process ID, which distinguishes this dealer's notifications from others.
 async fn listen(listener: &mut PgListener) -> Result<u32, sqlx::Error> {
     let sql = format!("LISTEN {CHANNEL}; {SETTINGS}; SELECT pg_backend_pid()");
     let rows = sqlx::raw_sql(AssertSqlSafe(sql)).fetch_all(listener).await?;
     Ok(rows.first().ok_or(sqlx::Error::RowNotFound)?.try_get::<i32, _>(0)?.unsigned_abs())
 }
 
-/// Sends a message, or only checks the connection. A repeated `LISTEN` does nothing, but it shows in `pg_stat_activity`
-/// what the session is for.
+/// Sends `message`, or just checks the connection if it is `None`. The repeated `LISTEN` has no effect, but identifies
+/// the session's purpose in `pg_stat_activity`.
 async fn send(listener: &mut PgListener, message: Option<&str>) -> Result<(), sqlx::Error> {
-    // A message has only letters and digits.
+    // Messages contain only letters and digits, so they need no escaping.
     let notify = message.map(|message| format!("; NOTIFY {CHANNEL}, '{message}'")).unwrap_or_default();
     sqlx::raw_sql(AssertSqlSafe(format!("LISTEN {CHANNEL}{notify}"))).execute(listener).await.map(drop)
 }

@@ -1,50 +1,52 @@
-//! The settings of the store.
+//! Connection settings for the Postgres store.
 
 use std::time::Duration;
 
-/// At a locked table, the dealer may first try to change it, and must still time out the player to act.
+/// The longest wait for a lock. A dealer may first try to change a locked table, and must then still be able to time
+/// out the player whose turn it is.
 const MAX_LOCK_TIMEOUT: Duration = Duration::from_millis(1_500);
 
-/// How to use a database.
+/// Settings for connecting to a Postgres database.
 #[derive(Clone, PartialEq, Eq)]
 pub struct PostgresSettings {
-    /// A URL for each server: `postgres://role@host:port/database?sslmode=verify-full&sslrootcert=...`, as for libpq.
+    /// One libpq-style URL per server: `postgres://role@host:port/database?sslmode=verify-full&sslrootcert=...`.
     pub urls: Vec<String>,
-    /// Use only a server that is the primary and confirms commits, and follow a failover. Else the first one is used,
-    /// whatever it is.
+    /// Whether to use only a primary that confirms commits, and to follow failovers. If false, the first server is used
+    /// whatever its state.
     pub needs_primary: bool,
-    /// The most connections for reads, and for commands with a transaction of their own.
+    /// The maximum number of connections for reads and for commands that need their own transaction.
     pub connections: u32,
-    /// The number of connections that write actions. New hands and ends of hands have one more each.
+    /// The number of connections that write actions. Deals and hand ends each get one more connection.
     pub writers: u32,
     /// How long a caller waits for a connection.
     pub acquire_timeout: Duration,
-    /// How long the server may take for a statement.
+    /// The maximum time that the server may spend on a statement.
     pub statement_timeout: Duration,
-    /// The URL leads to a pooler such as pgbouncer, which shares connections between transactions.
+    /// Whether the URL points to a pooler such as pgbouncer, which shares connections between transactions.
     pub pooler: bool,
-    /// Commands share statements. Without this, each has a transaction of its own. This shows what sharing gains.
+    /// Whether commands are written in batches. If false, each command gets its own transaction, which is useful for
+    /// measuring the benefit of batching.
     pub batches: bool,
 }
 
 impl PostgresSettings {
-    /// How long a change to a table or a wallet waits for a lock. It is shorter than the time for a statement. So a
-    /// lock that another session keeps does not look like a database that is too slow for everybody.
+    /// Returns how long a change to a table or wallet waits for a lock. This is shorter than the statement timeout, so
+    /// that a lock held by another session is not mistaken for a database that is slow for all callers.
     pub(super) fn lock_timeout(&self) -> Duration {
         MAX_LOCK_TIMEOUT.min(self.statement_timeout / 2)
     }
 
-    /// How many sessions the pool and the writers have together.
+    /// Returns the total number of sessions of the pool and the writers.
     pub(super) fn sessions(&self) -> usize {
         self.connections.max(1) as usize + self.writers.max(1) as usize + 2
     }
 
-    /// The defaults of `serve` for this URL of a single server.
+    /// Creates settings for a single server, with the same defaults as `serve`.
     pub fn new(url: &str) -> PostgresSettings {
         PostgresSettings::of(&[url.to_owned()], false)
     }
 
-    /// The defaults of `serve` for these URLs.
+    /// Creates settings for the servers at `urls`, with the same defaults as `serve`.
     pub fn of(urls: &[String], needs_primary: bool) -> PostgresSettings {
         PostgresSettings {
             urls: urls.to_vec(),
@@ -60,7 +62,7 @@ impl PostgresSettings {
 }
 
 impl std::fmt::Debug for PostgresSettings {
-    /// Without the URL, because it may hold a password.
+    /// Omits the URLs, because they may contain passwords.
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
         f.debug_struct("PostgresSettings").field("pooler", &self.pooler).finish_non_exhaustive()
     }

@@ -1,4 +1,4 @@
-//! Staff records. They use the connections of the game, so that no slow list delays a revocation.
+//! Stores staff records. These statements use the gameplay connections, so that a slow list cannot delay a revocation.
 
 use async_trait::async_trait;
 use sqlx::{query, query_as};
@@ -13,14 +13,14 @@ use crate::store::staff::{self, Pending, StaffQuery, StaffRecord, StaffRequest, 
 const TIME: &str = "(extract(epoch FROM stored_at) * 1000000)::bigint";
 
 impl PostgresStore {
-    /// Adds a record after other statements, in one transaction. A duplicate request undoes them.
-    /// `Conflict` if one of them finds no row.
+    /// Runs the `first` statements and adds a staff record, in one transaction. A duplicate request rolls everything
+    /// back. Returns `Conflict` if one of the statements matches no row.
     pub(super) async fn add_staff_record_after(
         &self,
         mut first: Vec<Statement>,
         request: &StaffRequest,
     ) -> Result<StaffRecord, StoreError> {
-        // Until the commit, nobody else takes a number or changes a case.
+        // This lock keeps other sessions from taking a record number or changing a case until the commit.
         first.push(query("SELECT pg_advisory_xact_lock(hashtext('razz_staff_records'))"));
         let StaffRequest { kind, subject, reason, caller, id, hash, case_id } = request.clone();
         let insert = query_as(staff::insert(TIME)).bind(kind.name()).bind(subject).bind(reason);
@@ -42,7 +42,7 @@ impl StaffStore for PostgresStore {
             let (sql, number, subject, id) = query.select(TIME, staff::CASE_COLUMNS);
             query_as(sql).bind(number).bind(subject.to_owned()).bind(id.to_owned()).bind(i64::from(limit))
         };
-        // Without statistics, as after a restore, the planner would sort all rows for each page.
+        // Force index order. Without statistics, as after a restore, the planner would sort all rows for each page.
         self.pool.read_in_order(select).await?.into_iter().map(staff::record_of).collect()
     }
 

@@ -1,4 +1,4 @@
-//! The traits of a store: each method runs its statements and decodes their rows.
+//! Implements the main store traits for Postgres. Each method runs its statements and decodes the rows.
 
 use std::time::Duration;
 
@@ -26,7 +26,7 @@ use crate::store::{
     WalletLists, Writable,
 };
 
-/// How many months have partitions ahead of time.
+/// How many months ahead partitions are created.
 const MONTHS_AHEAD: i32 = 1;
 
 #[async_trait]
@@ -90,7 +90,7 @@ impl Store for PostgresStore {
         limit: u32,
     ) -> Result<Vec<Row<(Micros, TableId), ListedTable>>, StoreError> {
         let query = || lists::lobby(filter, before, limit);
-        // The few tables of a player are found by their ids, and then sorted.
+        // A player sits at few tables, so those are looked up by ID and then sorted. Other filters use index order.
         let rows =
             if filter.player.is_some() { self.pool.read(query).await? } else { self.pool.read_in_order(query).await? };
         Ok(rows.into_iter().map(lists::LobbyRow::row).collect())
@@ -136,7 +136,7 @@ impl Store for PostgresStore {
         match confirmed {
             Ok(start) if Epoch(start) == epoch => Ok(()),
             Ok(_) => Err(StoreError::Conflict),
-            // For example, the disk is full or the server is read-only.
+            // The server rejected the commit, for example because its disk is full or it is read-only.
             Err(Failure::NotDone(error)) => Err(error),
             Err(failure) => Err(Failure::Lost(failure.to_string()).of_commit()),
         }
@@ -179,7 +179,7 @@ impl Store for PostgresStore {
     async fn maintain(&self) -> Result<(), StoreError> {
         self.read_clock().await?;
         check_version(&self.pool).await?;
-        // A function without a result: the number is read beside it.
+        // The function returns `void`, so select a constant to have a row to decode.
         let sql = "SELECT 1::bigint FROM razz_make_months($1)";
         self.pool.write(sqlx::query_as::<_, (i64,)>(sql).bind(MONTHS_AHEAD)).await.map(|_| ())
     }
@@ -259,7 +259,7 @@ impl AuditReads for PostgresStore {
     }
 
     async fn total(&self) -> Result<Total, StoreError> {
-        // It reads all deposits and withdrawals.
+        // This is a slow read because it scans all deposits and withdrawals.
         self.office.lists.read_slowly(audit::total()).await?.pop().map_or(Ok(Total::default()), audit::total_of)
     }
 }

@@ -1,4 +1,5 @@
-//! The clocks of tournaments. They use the connections of the game, so that no slow list delays a heartbeat.
+//! Stores tournament clocks. These statements use the gameplay connections, so that a slow list cannot delay a
+//! heartbeat.
 
 use async_trait::async_trait;
 use sqlx::query::{Query, QueryAs};
@@ -39,7 +40,7 @@ impl ClockStore for PostgresStore {
 
     async fn beat_clocks(&self, now: Micros) -> Result<(), StoreError> {
         let beat = query_as::<_, ()>(BEAT).bind(now.0).bind(TournamentClock::MAX_GAP);
-        // Two dealers could lock the rows in different orders.
+        // Serialise heartbeats, because two dealers could otherwise lock the rows in different orders and deadlock.
         let in_turn = query("SELECT pg_advisory_xact_lock(hashtext('razz_tournament_clocks'))");
         self.pool.write_after(vec![in_turn], beat).await.map(drop)
     }

@@ -1,4 +1,4 @@
-//! Conversions between our types and those of the columns.
+//! Conversions between domain types and Postgres column types.
 
 use sqlx::types::Uuid;
 
@@ -7,7 +7,7 @@ use crate::ledger::Seq;
 use crate::record::{Hash, Sealed, Tip};
 use crate::store::StoreError;
 
-/// A record: its number, hash and bytes.
+/// A record's sequence number, hash and bytes.
 pub(super) type RecordRow = (i32, Vec<u8>, Vec<u8>);
 
 pub(super) fn sealed((seq, bytes_of_hash, bytes): RecordRow) -> Result<Sealed, StoreError> {
@@ -22,7 +22,7 @@ pub(super) const fn uuid(bytes: [u8; 16]) -> Uuid {
     Uuid::from_bytes(bytes)
 }
 
-/// No stored number is as large as `i32::MAX`, so this finds nothing for numbers that do not fit.
+/// Converts to `i32`, saturating. No stored number reaches `i32::MAX`, so a lookup of a larger number finds nothing.
 pub(super) fn to_i32(number: u64) -> i32 {
     i32::try_from(number).unwrap_or(i32::MAX)
 }

@@ -1,4 +1,4 @@
-//! Lists that cover several wallets. Each condition repeats the expression of its index.
+//! Lists that span several wallets. Each SQL condition repeats the expression of the index that it should use.
 
 use async_trait::async_trait;
 use sqlx::AssertSqlSafe;
@@ -12,7 +12,7 @@ use crate::store::{
     OwnerTransfers, StoreError, StoredTransfer, StoredWallet, TransferCursor, WalletFilter, WalletLists,
 };
 
-/// The wallets of player $1.
+/// An SQL condition that matches all wallets of player `$1`.
 const OF_OWNER: &str = "(player = $1 OR strpos(player, ' ') > 0 AND split_part(player, ' ', 1) = $1)";
 
 fn wallets(filter: &WalletFilter, after: Option<&PlayerId>, limit: u32) -> Rows<(String, i32, Vec<u8>, i64)> {
@@ -25,9 +25,9 @@ fn wallets(filter: &WalletFilter, after: Option<&PlayerId>, limit: u32) -> Rows<
         }
         WalletFilter::All => ("true", ""),
     };
-    // With OFFSET, the planner first finds the few wallets of a player, and does not search all wallets in their order.
+    // `OFFSET 0` makes the planner find the player's few wallets first, instead of scanning all wallets in key order.
     let fence = if matches!(filter, WalletFilter::Owner(_)) { "OFFSET 0" } else { "" };
-    // With ANY, the currency stays in the sort order. So the planner cannot walk the wallets of all currencies.
+    // `ANY` keeps the currency in the sort order, which stops the planner from scanning the wallets of all currencies.
     let is_named = matches!(filter, WalletFilter::Currency(currency) if !currency.is_default());
     let order = if is_named { "split_part(player, ' ', 2), player" } else { "player" };
     let sql = format!(
@@ -38,11 +38,11 @@ fn wallets(filter: &WalletFilter, after: Option<&PlayerId>, limit: u32) -> Rows<
     sqlx::query_as(AssertSqlSafe(sql)).bind(value.to_owned()).bind(after).bind(i64::from(limit))
 }
 
-/// Takes a page from each wallet, and merges them.
+/// Builds a query that reads a page of transfers from each of the owner's wallets and merges the pages.
 fn transfers(query: &OwnerTransfers, after: Option<&TransferCursor>, limit: u32) -> Rows<TransferRow> {
     let (follows, direction) = if query.oldest_first { (">", "ASC") } else { ("<", "DESC") };
     let moment = |parameter: u8| format!("timestamptz 'epoch' + ${parameter} * interval '1 microsecond'");
-    // A token cannot hold every damaged time, so the row of the cursor comes first.
+    // Prefer the time stored in the cursor's row, because a page token cannot represent every damaged timestamp.
     let stored = format!("SELECT stored_at FROM wallet_records WHERE player = $5 AND seq = $6 AND {OF_OWNER}");
     let (from, until, cursor) = (moment(2), moment(3), format!("coalesce(({stored}), {})", moment(4)));
     let order = format!("ORDER BY stored_at {direction}, player {direction}, seq {direction} LIMIT $7");

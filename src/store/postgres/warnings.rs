@@ -1,8 +1,8 @@
-//! What the server warns of during a commit. The driver does not return warnings, it only logs them.
+//! Captures the warnings that the server sends during a commit. sqlx only logs them, and does not return them.
 //!
-//! One of them matters: if somebody cancels a commit that waits for its standby, the server answers as if all were
-//! well. The commit is lost if the standby takes over now. The test
-//! `a_commit_that_no_standby_has_is_not_acknowledged` fails if a new driver logs that in another way.
+//! One warning matters: if a commit is cancelled while it waits for the standby, the server warns but reports success.
+//! That commit is lost if the standby then takes over. The test `a_commit_that_no_standby_has_is_not_acknowledged`
+//! fails if a new version of sqlx logs the warning differently.
 
 use std::cell::RefCell;
 use std::fmt::Debug;
@@ -16,19 +16,21 @@ use tracing::span::{Attributes, Id, Record};
 use tracing::subscriber::Interest;
 use tracing::{Dispatch, Event, Level, Metadata, Subscriber, dispatcher};
 
-/// Where the driver logs what a server says beside its answers.
+/// The log target under which sqlx reports the server's notices and warnings.
 const TARGET: &str = "sqlx::postgres::notice";
 
-/// The second one only has to exist. If a process has a single dispatcher, `tracing` asks only the thread's default
-/// whether a log line is wanted, and caches the answer. One warning outside [`with_warning`] would hide all later ones.
+/// Two dispatchers, of which the second is never used but must exist. If a process has only one, `tracing` asks only
+/// the thread's default whether a callsite is enabled, and caches the result. A single warning outside [`with_warning`]
+/// would then hide all later ones.
 static CATCHERS: LazyLock<[Dispatch; 2]> = LazyLock::new(|| [Dispatch::new(Catcher), Dispatch::new(Catcher)]);
 
 thread_local! {
-    /// What was caught while a future was polled.
+    /// The warning that was captured during the current poll.
     static CAUGHT: RefCell<Option<String>> = const { RefCell::new(None) };
 }
 
-/// Runs statements. Returns the last warning of the server too. Other log lines of the driver are lost meanwhile.
+/// Runs `work` and returns its result with the server's last warning, if any. Other log lines from sqlx are discarded
+/// meanwhile.
 pub(super) async fn with_warning<T>(
     work: impl Future<Output = Result<T, sqlx::Error>>,
 ) -> Result<(T, Option<String>), sqlx::Error> {
@@ -42,7 +44,7 @@ pub(super) async fn with_warning<T>(
     Ok((done, warning))
 }
 
-/// Takes what the driver would log.
+/// A `tracing` subscriber that captures the server warnings that sqlx logs.
 struct Catcher;
 
 impl Subscriber for Catcher {
@@ -75,7 +77,7 @@ impl Subscriber for Catcher {
     fn exit(&self, _: &Id) {}
 }
 
-/// Keeps the message of a log line.
+/// A field visitor that saves a log line's message in `CAUGHT`.
 struct Message;
 
 impl Visit for Message {

@@ -1,4 +1,4 @@
-//! The cursors and leases of webhooks. Each change is one statement, so no lock is held during a post.
+//! Stores the cursors and leases of webhooks. Each change is a single statement, so no lock is held during a delivery.
 
 use std::time::Duration;
 
@@ -13,7 +13,7 @@ use crate::store::StoreError;
 use crate::store::log::bigint;
 use crate::store::webhooks::{Correction, Holder, StoredWebhook, WebhookStore, webhook_of};
 
-/// A statement with the name of the webhook as `$1`, and the id of the holder as `$2`.
+/// Builds a query with the webhook's name bound to `$1` and the lease holder's ID bound to `$2`.
 fn query_of<T: for<'r> FromRow<'r, PgRow>>(holder: &Holder, sql: &'static str) -> Rows<T> {
     query_as(sql).bind(holder.webhook.clone()).bind(holder.id.to_vec())
 }

@@ -1,8 +1,8 @@
-//! The limit on the sessions that a dealer has on one server.
+//! Limits the number of sessions that a dealer has on one server.
 //!
-//! A session that waits for a standby, or for a disk, does not notice that its client has gone. So a connection that is
-//! dropped during a commit keeps its permit, until the server shows that the commit has ended. Such a session is never
-//! terminated: that would make a commit visible that no standby has.
+//! A session that is waiting for a standby or a disk does not notice that its client has disconnected. A connection
+//! that is dropped during a commit therefore keeps its permit until the server shows that the commit has ended. Such a
+//! session is never terminated, because that would expose a commit that no standby has.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -12,38 +12,38 @@ use tokio::sync::{Notify, OwnedSemaphorePermit, Semaphore, watch};
 
 use crate::world::Stopwatch;
 
-/// The writes of all dealers that are in progress on a server.
+/// A snapshot of the writes that all dealers have in progress on a server.
 #[derive(Clone, Copy)]
 pub(super) struct Activity {
-    /// Runs since the question was sent.
+    /// Measures the time since the activity query was sent.
     pub asked: Stopwatch,
-    /// The age of the oldest write. Zero if there is none.
+    /// The age of the oldest write, or zero if there is none.
     pub oldest_write: Duration,
-    /// The age of the oldest write that waits for a standby.
+    /// The age of the oldest write that is waiting for a standby.
     pub oldest_wait: Duration,
 }
 
 impl Activity {
-    /// Whether a write that was abandoned at this time can still be in progress.
+    /// Returns whether a write may still be in progress, given the time since it was `abandoned`.
     pub fn may_include(&self, abandoned: Stopwatch) -> bool {
         abandoned.elapsed() <= self.asked.elapsed() + self.oldest_write
     }
 }
 
-/// The permits for the sessions of the pool and of the writers.
+/// The session permits that the pool and the writers share.
 pub(super) struct Budget {
     permits: Arc<Semaphore>,
     abandoned: Mutex<Vec<(Stopwatch, OwnedSemaphorePermit)>>,
-    /// Whether commits wait for a standby for longer than a statement may take.
+    /// Whether commits have been waiting for a standby for longer than the statement timeout.
     stalled: watch::Sender<bool>,
     check_needed: Notify,
 }
 
-/// The permit of one session.
+/// A permit to keep one session open.
 pub(crate) struct Permit {
     budget: Arc<Budget>,
     held: Option<OwnedSemaphorePermit>,
-    /// If this is set when the permit is dropped, the session counts as abandoned.
+    /// Whether a commit is in progress. If the permit is dropped meanwhile, the session counts as abandoned.
     pub is_committing: bool,
 }
 
@@ -66,7 +66,7 @@ impl Budget {
         })
     }
 
-    /// Waits for a permit.
+    /// Waits until a permit is available.
     pub async fn acquire(self: &Arc<Budget>) -> Permit {
         // This cannot fail: the semaphore is never closed.
         let held = Arc::clone(&self.permits).acquire_owned().await.ok();
@@ -86,7 +86,7 @@ impl Budget {
         *self.stalled.borrow()
     }
 
-    /// Returns whether this is a change.
+    /// Records whether the server is stalled, and returns whether that state changed.
     pub fn set_stalled(&self, is_stalled: bool) -> bool {
         if is_stalled {
             self.check_needed.notify_one();
@@ -99,7 +99,7 @@ impl Budget {
         let _ = self.stalled.subscribe().wait_for(|stalled| !stalled).await;
     }
 
-    /// Waits until there is a reason to ask the server for its [`Activity`].
+    /// Waits until a session is abandoned or the server is stalled, which is when its [`Activity`] must be polled.
     pub async fn until_check_needed(&self) {
         while !self.has_abandoned() && !self.is_stalled() {
             self.check_needed.notified().await;

@@ -1,4 +1,4 @@
-//! The connection of a writer.
+//! Manages the dedicated connection of a batch writer.
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
@@ -9,22 +9,22 @@ use super::options::Workload;
 use super::servers::{Servers, Session};
 use crate::store::postgres::error::Failure;
 
-/// It is opened on demand, and dropped after an error.
+/// A writer's connection, which is opened on demand and dropped after an error.
 pub(crate) struct Connection {
     pub servers: Arc<Servers>,
     open: Option<Session>,
-    /// How many connections all writers have lost, and how many of these this writer knows of.
+    /// The number of connections that all writers have lost. `lost_seen` is the value that this writer last saw.
     lost: Arc<AtomicU64>,
     lost_seen: u64,
 }
 
 impl Connection {
-    /// A connection of one of several writers, which share the count of lost connections.
+    /// Creates a writer's connection without opening it. All writers share the `lost` counter.
     pub const fn new(servers: Arc<Servers>, lost: Arc<AtomicU64>) -> Connection {
         Connection { servers, open: None, lost, lost_seen: 0 }
     }
 
-    /// The open connection.
+    /// Returns the open session, connecting first if necessary.
     pub async fn get(&mut self) -> Result<&mut Session, Failure> {
         self.servers.ready_to_commit().await?;
         let limit = self.servers.settings.acquire_timeout;
@@ -38,8 +38,8 @@ impl Connection {
         let mut open = self.open.take().filter(|session| self.servers.is_in_use(session.server));
         let lost = self.lost.load(Ordering::Relaxed);
         if lost != self.lost_seen {
-            // What broke another connection may have broken this one. Find out before a commit depends on it, and in
-            // time for a new one.
+            // Whatever broke another writer's connection may have broken this one too. Ping it before a commit depends
+            // on it, and leave enough time to reconnect.
             self.lost_seen = lost;
             let limit = self.servers.settings.acquire_timeout / 2;
             if let Some(session) = &mut open
@@ -54,7 +54,7 @@ impl Connection {
         }
     }
 
-    /// Drops the connection if it is broken. Call this while nothing is in progress.
+    /// Pings the connection and drops it if it is broken. Call this only while no statement is in progress.
     pub async fn check(&mut self) {
         let Some(session) = &mut self.open else { return };
         let alive = tokio::time::timeout(self.servers.settings.acquire_timeout, session.conn.ping()).await;
@@ -65,7 +65,7 @@ impl Connection {
         }
     }
 
-    /// Drops a connection that was lost during a commit. The other writers check theirs.
+    /// Drops a connection that was lost during a commit, and makes the other writers check theirs.
     pub fn report_lost(&mut self) {
         if let Some(mut session) = self.open.take() {
             session.permit.is_committing = true;
@@ -73,12 +73,12 @@ impl Connection {
         self.lost.fetch_add(1, Ordering::Relaxed);
     }
 
-    /// Drops the connection, for a reason that does not concern the other writers.
+    /// Drops the connection without making the other writers check theirs.
     pub fn discard(&mut self) {
         self.open = None;
     }
 
-    /// Closes the connection.
+    /// Closes the connection gracefully.
     pub async fn close(&mut self) {
         if let Some(session) = self.open.take()
             && let Err(error) = session.conn.close().await

@@ -1,4 +1,4 @@
-//! Connections to the database: which server is the primary, the pool, and the connection of a writer.
+//! Database connections: primary selection, the connection pool, and the writers' connections.
 
 mod budget;
 pub(super) mod connection;

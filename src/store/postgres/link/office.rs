@@ -1,7 +1,7 @@
-//! The shares of the pool for all work beside the game.
+//! Divides the connection pool among the kinds of work other than gameplay.
 //!
-//! Such work can be slow, or wait for a lock. Each kind has a limit of its own, so that it does not stop the others.
-//! All kinds together leave a quarter of the connections to the game.
+//! Such work can be slow or wait for locks, so each kind has its own limit and cannot starve the others. Together they
+//! always leave a quarter of the connections for gameplay.
 
 use std::sync::Arc;
 
@@ -10,10 +10,10 @@ use tokio::sync::Semaphore;
 use super::pool::Pool;
 
 pub(crate) struct Office {
-    /// Lists, exports and audits.
+    /// The share for lists, exports and audits.
     pub lists: Arc<Pool>,
     pub reports: Arc<Pool>,
-    /// The signed log.
+    /// The share for the signed log.
     pub log: Arc<Pool>,
     pub webhooks: Arc<Pool>,
 }

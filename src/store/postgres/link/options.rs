@@ -1,4 +1,4 @@
-//! The settings of a session.
+//! The Postgres settings that sessions and transactions run with.
 
 use std::time::Duration;
 
@@ -6,13 +6,13 @@ use sqlx::postgres::PgConnectOptions;
 
 use crate::store::postgres::settings::PostgresSettings;
 
-/// The settings of each session. Every lookup is by key. Without statistics, the planner would otherwise read whole
-/// tables.
+/// The settings of every session. All lookups are by key, so sequential scans and hash and merge joins are disabled.
+/// Without statistics, the planner would otherwise read whole tables.
 const SESSION_SETTINGS: [(&str, &str); 8] = [
     ("default_transaction_isolation", "read committed"),
-    // An acknowledged command survives a crash, whatever the defaults of the role are.
+    // Makes acknowledged commands survive a crash, whatever the role's defaults are.
     ("synchronous_commit", "on"),
-    // It warns of a commit that no standby has confirmed.
+    // The server reports a commit that no standby has confirmed with a warning, which must reach the dealer.
     ("client_min_messages", "warning"),
     ("search_path", "public"),
     ("enable_seqscan", "off"),
@@ -21,16 +21,16 @@ const SESSION_SETTINGS: [(&str, &str); 8] = [
     ("jit", "off"),
 ];
 
-/// If a dealer stops in the middle of a transaction, the server ends its session after this time, in milliseconds.
-/// Others must not wait long for its locks.
+/// How many milliseconds a session may be idle in a transaction before the server ends it. This keeps a frozen dealer
+/// from holding its locks for long.
 const STALLED_MS: u16 = 1_000;
 
-/// What a session is for. This decides how its statements are planned.
+/// The purpose of a session, which determines how its statements are planned.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(crate) enum Workload {
-    /// Few large statements: plan them once.
+    /// A few large statements, each of which is planned only once.
     Writes,
-    /// Lookups by hand: plan them for the id that is asked for, so that they use the partition of one month.
+    /// Lookups that are planned for each hand ID, so that they read only one month's partition.
     Reads,
 }
 
@@ -43,7 +43,8 @@ impl Workload {
     }
 }
 
-/// Adds the settings of the session. A pooler does not keep them, so there each transaction has to set them.
+/// Adds the session settings to `options`. A pooler does not preserve them, so behind a pooler each transaction sets
+/// them instead.
 pub(super) fn with_settings(
     options: PgConnectOptions,
     settings: &PostgresSettings,
@@ -62,7 +63,7 @@ pub(super) fn with_settings(
     options.options(SESSION_SETTINGS).options(timeouts).options(plans)
 }
 
-/// Begins a transaction with the settings of a session.
+/// Returns the SQL that begins a transaction. Behind a pooler, it also applies the session settings.
 pub(crate) fn begin(settings: &PostgresSettings) -> String {
     if !settings.pooler {
         return "BEGIN".to_owned();
@@ -76,10 +77,11 @@ pub(crate) fn begin(settings: &PostgresSettings) -> String {
     std::iter::once(sql).chain(settings).collect()
 }
 
-/// See [`check_client`].
+/// How often the server checks that the client is still connected. See [`check_client`].
 pub(super) const CLIENT_CHECK_INTERVAL: Duration = Duration::from_millis(200);
 
-/// Makes the server end a statement when its connection is closed. On other systems, Postgres refuses this setting.
+/// Returns the SQL that makes the server abort a statement when its client disconnects. The setting is applied only on
+/// Linux, macOS and BSD, because Postgres rejects it elsewhere.
 pub(super) fn check_client(settings: &PostgresSettings) -> String {
     let (interval, is_local) = (CLIENT_CHECK_INTERVAL.as_millis(), settings.pooler);
     format!(
@@ -88,11 +90,12 @@ pub(super) fn check_client(settings: &PostgresSettings) -> String {
     )
 }
 
-/// How a read is run.
+/// The mode in which a read runs.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(super) enum Reading {
     Usual,
-    /// Without a sort. With old statistics, the planner would read and sort all rows for one page.
+    /// Disables sorting, to force index order. With stale statistics, the planner would read and sort all rows for one
+    /// page.
     InOrder,
     UnlessLocked,
     Slow,
@@ -103,13 +106,13 @@ impl Reading {
         if self == Reading::Slow { Duration::from_hours(1) } else { settings.statement_timeout }
     }
 
-    /// Begins its transaction. `None` if the settings of the session will do.
+    /// Returns the SQL that begins the read's transaction, or `None` if the session settings are sufficient.
     pub fn begin(self, settings: &PostgresSettings, checks_client: bool) -> Option<String> {
         let timeout = self.timeout(settings).as_millis();
         let own = match self {
             Reading::Usual if !settings.pooler => return None,
             Reading::Usual => String::new(),
-            // It locks no row, so the server need not be strict with a busy dealer.
+            // This read locks no rows, so a busy dealer can be given a longer idle timeout.
             Reading::InOrder => format!(
                 "SET LOCAL enable_sort = off; SET LOCAL enable_incremental_sort = off; \
                  SET LOCAL idle_in_transaction_session_timeout = {timeout}"

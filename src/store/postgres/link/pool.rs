@@ -1,4 +1,4 @@
-//! The connections for reads, and for the few commands that need a transaction of their own.
+//! The connection pool for reads, and for the few commands that need their own transaction.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -18,24 +18,26 @@ use crate::store::postgres::warnings::with_warning;
 use crate::telemetry::in_current_call;
 use crate::world::Stopwatch;
 
-/// A connection that was idle for longer is checked before a read. A firewall may have dropped it silently.
+/// A connection that has been idle for this long is pinged before a read, because a firewall may have dropped it
+/// silently.
 const IDLE: Duration = Duration::from_secs(5);
 
-/// How long a statement waits for its share of the pool.
+/// How long a statement waits for a permit from its share of the pool.
 const SHARE_TIMEOUT: Duration = Duration::from_secs(10);
 
-/// How long a read of a share goes on without its caller. Most end by then, and keep their connections.
+/// How long a read on a pool share continues after its caller has gone. Most reads finish by then, so their connections
+/// can be reused.
 const GRACE: Duration = Duration::from_millis(250);
 
-/// A statement with its values, and the rows that it gives.
+/// A query with bound parameters, whose rows are decoded as `T`.
 pub(crate) type Rows<T> = QueryAs<'static, Postgres, T, PgArguments>;
 
-/// What a row can be decoded into.
+/// A type that a row can be decoded into.
 pub(crate) trait Decoded: for<'r> FromRow<'r, PgRow> + Send + Unpin + 'static {}
 
 impl<T: for<'r> FromRow<'r, PgRow> + Send + Unpin + 'static> Decoded for T {}
 
-/// A statement without the type of its rows. So the code that runs it is compiled once, and not for each type.
+/// A query without a row type, so that the code that runs it is compiled once instead of once per type.
 pub(crate) type Statement = Query<'static, Postgres, PgArguments>;
 
 fn untyped<T: Decoded>(mut query: Rows<T>) -> Result<Statement, sqlx::Error> {
@@ -52,20 +54,20 @@ fn decoded<T: Decoded>(rows: Result<Vec<PgRow>, Failure>) -> Result<Vec<T>, Stor
     Ok(all)
 }
 
-/// A pool of connections. They are opened on demand.
+/// A pool of connections that are opened on demand.
 ///
-/// The pool of the driver is not used: it checks a connection after each use, and waits without limit for one that no
-/// longer answers.
+/// The sqlx pool is not used, because it pings a connection after each use and waits indefinitely if the connection has
+/// stopped responding.
 pub(crate) struct Pool {
     pub servers: Arc<Servers>,
-    /// Each with the time since its last use.
+    /// The idle sessions, each with the time since its last use.
     idle: Arc<Mutex<Vec<(Session, Stopwatch)>>>,
     permits: Arc<Semaphore>,
-    /// The further limits of a share. The whole pool has none.
+    /// The additional concurrency limits of a share. Empty for the whole pool.
     limits: Vec<Arc<Semaphore>>,
 }
 
-/// A connection in use. If it is dropped in the middle of its use, it is closed.
+/// A connection borrowed from the pool. Dropping it without giving it back closes it.
 pub(crate) struct Borrowed {
     pub session: Session,
     _permit: OwnedSemaphorePermit,
@@ -77,7 +79,8 @@ impl Pool {
         Pool { servers, idle: Arc::default(), permits, limits: Vec::new() }
     }
 
-    /// The same connections, for statements that also need a permit of each limit. Its reads end with their callers.
+    /// Creates a share of this pool: it uses the same connections, but each statement also needs a permit from each of
+    /// `limits`. A share's reads are cancelled soon after their callers have gone.
     pub fn share(&self, limits: Vec<Arc<Semaphore>>) -> Arc<Pool> {
         let Pool { servers, idle, permits, .. } = self;
         Arc::new(Pool { servers: Arc::clone(servers), idle: Arc::clone(idle), permits: Arc::clone(permits), limits })
@@ -87,7 +90,7 @@ impl Pool {
         let mut permits = Vec::new();
         for limit in &self.limits {
             let permit = timeout(SHARE_TIMEOUT, Arc::clone(limit).acquire_owned()).await;
-            // The semaphore is never closed.
+            // Acquiring can only time out, because the semaphore is never closed.
             permits.extend(permit.map_err(|_| Failure::NotDone(StoreError::Busy))?);
         }
         Ok(permits)
@@ -102,7 +105,7 @@ impl Pool {
         Ok(())
     }
 
-    /// Runs a read. If the connection is broken, this retries once with another one.
+    /// Runs a read, and retries once on another connection if the first one is broken.
     pub async fn read<T: Decoded>(
         self: &Arc<Pool>,
         query: impl Fn() -> Rows<T> + Send + Sync,
@@ -110,7 +113,7 @@ impl Pool {
         decoded(self.read_with_retry(&|| untyped(query()), Reading::Usual).await)
     }
 
-    /// As [`Pool::read`], for a page that an index has in the right order.
+    /// Like [`Pool::read`], but disables sorting. Use it for a page that an index returns in the right order.
     pub async fn read_in_order<T: Decoded>(
         self: &Arc<Pool>,
         query: impl Fn() -> Rows<T> + Send + Sync,
@@ -118,7 +121,8 @@ impl Pool {
         decoded(self.read_with_retry(&|| untyped(query()), Reading::InOrder).await)
     }
 
-    /// As [`Pool::read`], but `Busy` if it would wait for a lock. That is no outage: all else goes on.
+    /// Like [`Pool::read`], but returns `Busy` instead of waiting for a lock. A held lock is not an outage, because
+    /// other statements still work.
     pub async fn read_unless_locked<T: Decoded>(
         self: &Arc<Pool>,
         query: impl Fn() -> Rows<T> + Send + Sync,
@@ -138,13 +142,13 @@ impl Pool {
         if matches!(first, Err(Failure::Lost(_))) { self.try_read(query()?, how).await } else { first }
     }
 
-    /// Runs a read that may take an hour.
+    /// Runs a read with a timeout of one hour.
     pub async fn read_slowly<T: Decoded>(self: &Arc<Pool>, query: Rows<T>) -> Result<Vec<T>, StoreError> {
         decoded(async { self.try_read(untyped(query)?, Reading::Slow).await }.await)
     }
 
-    /// The read has its own task, so that it can finish if the caller stops waiting. Otherwise its connection would be
-    /// closed, and a new one costs the server more than a quick read.
+    /// Runs one attempt of a read in a separate task, so that it can finish if the caller stops waiting. Otherwise the
+    /// connection would be closed, and opening a new one costs the server more than a quick read.
     async fn try_read(self: &Arc<Pool>, query: Statement, how: Reading) -> Result<Vec<PgRow>, Failure> {
         let share = self.enter_share().await?;
         let (pool, borrowed) = (Arc::clone(self), self.borrow(false).await?);
@@ -159,19 +163,21 @@ impl Pool {
                 rows = pool.read_over(borrowed, query, how) => return rows,
                 () = abandoned, if !share.is_empty() => {}
             }
-            // The connection is closed now. Its session counts for the share until the server has noticed that.
+            // The connection is closed now. Keep the share's permits until the server has noticed and ended the
+            // session.
             sleep(CLIENT_CHECK_INTERVAL).await;
             Err(unreachable("the caller is gone"))
         };
         tokio::spawn(in_current_call(read)).await.unwrap_or_else(|error| Err(Failure::Lost(error.to_string())))
     }
 
-    /// Runs a write that adds no record, in a transaction of its own.
+    /// Runs a write that adds no record to the event log, in its own transaction.
     pub async fn write<T: Decoded>(&self, query: Rows<T>) -> Result<Vec<T>, StoreError> {
         self.write_after(Vec::new(), query).await
     }
 
-    /// The same, after other statements in that transaction. If one of them finds no row, nothing is written.
+    /// Runs the `first` statements and then `query`, in one transaction. If one of `first` matches no row, the
+    /// transaction is rolled back and no rows are returned.
     pub async fn write_after<T: Decoded>(&self, first: Vec<Statement>, query: Rows<T>) -> Result<Vec<T>, StoreError> {
         let _share = self.enter_share().await.map_err(Failure::of_read)?;
         let mut borrowed = self.borrow_checked().await.map_err(Failure::of_read)?;
@@ -194,7 +200,7 @@ impl Pool {
         done.map_err(Failure::of_commit)
     }
 
-    /// Runs a read on this connection, and gives it back.
+    /// Runs a read on a borrowed connection, and returns the connection to the pool.
     async fn read_over(&self, mut borrowed: Borrowed, query: Statement, how: Reading) -> Result<Vec<PgRow>, Failure> {
         let (settings, session, is_share) = (&self.servers.settings, &mut borrowed.session, !self.limits.is_empty());
         let answer = self.servers.with_timeout(session.server, how.timeout(settings), async {
@@ -212,7 +218,8 @@ impl Pool {
         answer
     }
 
-    /// A connection for a commit. It has just answered, so that its loss later means that the outcome is unknown.
+    /// Borrows a connection for a commit. It is pinged first, so that only a loss during the commit makes the outcome
+    /// unknown.
     pub async fn borrow_checked(&self) -> Result<Borrowed, Failure> {
         self.servers.ready_to_commit().await?;
         let mut borrowed = self.borrow(true).await?;
@@ -220,7 +227,7 @@ impl Pool {
         Ok(borrowed)
     }
 
-    /// Without the check, the connection may have broken while it was idle.
+    /// Borrows a connection. Unless `checked` is set, the connection may have broken while it was idle.
     async fn borrow(&self, checked: bool) -> Result<Borrowed, Failure> {
         let limit = self.servers.settings.acquire_timeout;
         if let Ok(found) = timeout(limit, self.take_or_connect(checked)).await {
@@ -242,25 +249,25 @@ impl Pool {
         Ok(Borrowed { session: self.servers.connect(Workload::Reads).await?, _permit: permit })
     }
 
-    /// Whether a connection answers, in time to open another one.
+    /// Returns whether the session responds to a ping soon enough to leave time for opening another connection.
     async fn answers(&self, session: &mut Session) -> bool {
         let limit = self.servers.settings.acquire_timeout / 2;
         matches!(timeout(limit, session.conn.ping()).await, Ok(Ok(())))
     }
 
-    /// A function of its own, so that no loop holds the lock.
+    /// Takes an idle session. This is a separate function so that a `while let` loop does not keep the lock.
     fn pop(&self) -> Option<(Session, Stopwatch)> {
         self.idle.lock().pop()
     }
 
-    /// Takes a connection back, if its last use leaves it usable.
+    /// Returns a connection to the pool if `outcome` shows that it is still usable, and drops it otherwise.
     pub fn give_back<T>(&self, mut borrowed: Borrowed, outcome: &Result<T, Failure>) {
         borrowed.session.permit.is_committing &= matches!(outcome, Err(Failure::Lost(_)));
         match outcome {
             Ok(_) if !self.permits.is_closed() => self.idle.lock().push((borrowed.session, Stopwatch::start())),
-            // What broke this connection has probably broken the others.
+            // Whatever broke this connection has probably broken the idle ones too.
             Err(Failure::Lost(_)) => self.drop_idle(),
-            // Its transaction has failed.
+            // Drop the connection, because its transaction has failed or the pool is closed.
             _ => {}
         }
     }
@@ -271,7 +278,7 @@ impl Pool {
 
     /// Closes all connections.
     pub async fn close(&self) {
-        // Reads whose callers are gone may still be in progress.
+        // Wait for reads that are still running after their callers have gone.
         let all = self.permits.acquire_many(self.servers.settings.connections.max(1));
         let _ = timeout(self.servers.settings.acquire_timeout, all).await;
         self.permits.close();

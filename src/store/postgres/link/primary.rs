@@ -1,4 +1,4 @@
-//! Which of several servers is the primary. This decides from their last answers, and does no I/O.
+//! Selects the primary among several servers from their latest probe results. This module does no I/O.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -7,18 +7,19 @@ use crate::store::StoreError;
 /// A server that accepts and confirms commits.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(super) struct Confirmed {
-    /// When it was started, in microseconds since 1970.
+    /// The server's start time, in microseconds since 1970.
     pub start: i64,
-    /// Its system identifier, which its standbys share. `pg_upgrade` and a move by logical replication or a dump give
-    /// a new one, and begin at timeline 1 again. So timelines compare only within one system.
+    /// The server's system identifier, which its standbys share. `pg_upgrade`, logical replication and restoring a dump
+    /// all produce a new identifier and restart at timeline 1, so timelines are comparable only within one system.
     pub system: i64,
-    /// This grows whenever a standby is promoted. So a former primary has a lower one than its successor.
+    /// The timeline ID. It increases whenever a standby is promoted, so a former primary has a lower one than its
+    /// successor.
     pub timeline: i64,
-    /// Whether its commits wait for a standby.
+    /// Whether the server's commits wait for a standby.
     pub is_synchronous: bool,
 }
 
-/// Why a server cannot be used.
+/// The reason why a server cannot be used.
 #[derive(Clone, PartialEq, Eq, Debug, thiserror::Error)]
 pub(super) enum Unfit {
     #[error("it is a standby, or read-only")]
@@ -30,7 +31,7 @@ pub(super) enum Unfit {
 }
 
 impl Unfit {
-    /// The text for a message that already says that the database is unreachable.
+    /// Describes the problem, for use in a message that already says that the database is unreachable.
     pub fn reason(&self) -> String {
         match self {
             Unfit::Failed(StoreError::Unreachable(why)) => why.clone(),
@@ -39,40 +40,40 @@ impl Unfit {
     }
 }
 
-/// The server in use, since its last start.
+/// Identifies the server in use. A restarted server counts as a different one.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
 pub(crate) struct Primary {
-    /// Its index in the list of URLs.
+    /// The server's index in the list of URLs.
     pub index: usize,
     pub start: i64,
 }
 
-/// What a server is to this dealer.
+/// A server's status from this dealer's point of view.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub(super) enum Status {
-    /// It is in use.
+    /// The server is the primary in use.
     Primary,
-    /// It was the primary before another one took over, and still confirms commits.
+    /// The server was the primary before a failover, and still confirms commits.
     Former,
-    /// It belongs to a system that the database has moved away from.
+    /// The server belongs to a cluster that the database has moved away from.
     Left,
-    /// It claims to be the primary, and so does another server.
+    /// The server claims to be the primary, but so does another one.
     Rival,
     Unfit(Unfit),
 }
 
-/// What is known of the servers.
+/// The dealer's knowledge of all servers.
 #[derive(Debug, Default)]
 pub(super) struct Cluster {
-    /// The last answer of each.
+    /// The latest probe result of each server.
     pub servers: Vec<Option<Result<Confirmed, Unfit>>>,
-    /// The status that was last logged for each.
+    /// The status that was last logged for each server.
     pub logged: Vec<Option<Status>>,
-    /// For each system, the newest timeline that any server has confirmed a commit on.
+    /// For each system identifier, the newest timeline on which any server has confirmed a commit.
     newest: BTreeMap<i64, i64>,
-    /// The systems that were ever in use.
+    /// The identifiers of all systems that this dealer has used.
     used: BTreeSet<i64>,
-    /// The index and the system of the server that was in use last.
+    /// The index and system identifier of the most recently used server.
     last: (usize, i64),
 }
 
@@ -81,7 +82,7 @@ impl Cluster {
         Cluster { servers: vec![None; count], logged: vec![None; count], ..Cluster::default() }
     }
 
-    /// The servers that accept commits.
+    /// Returns the servers that confirmed a commit in their latest probe.
     fn confirmed(&self) -> impl Iterator<Item = (Primary, Confirmed)> {
         self.servers.iter().enumerate().filter_map(|(index, answer)| match answer {
             Some(Ok(server)) => Some((Primary { index, start: server.start }, *server)),
@@ -89,8 +90,8 @@ impl Cluster {
         })
     }
 
-    /// The server to use from now on. A former primary is never used again, even if it is the only one that answers. If
-    /// several servers claim to be the primary, the one in use stays, and no other is chosen.
+    /// Selects the server to use. A former primary is never used again, even if it is the only one that responds. If
+    /// several servers claim to be the primary, the one in use is kept, and no new one is selected.
     pub fn choose(&mut self, in_use: Option<Primary>) -> Option<Primary> {
         for server in self.servers.iter().flatten().flatten() {
             let newest = self.newest.entry(server.system).or_default();
@@ -106,8 +107,8 @@ impl Cluster {
         Some(chosen)
     }
 
-    /// Why a server may lack commits. An earlier system at the address of the latest one is no accident: an operator
-    /// has taken an upgrade back.
+    /// Returns the reason why a server may be missing commits, if there is one. An earlier system at the address of the
+    /// most recently used server is accepted, because it means that an operator has rolled back an upgrade.
     fn outdated(&self, index: usize, server: &Confirmed) -> Option<Status> {
         if self.newest.get(&server.system).is_some_and(|newest| server.timeline < *newest) {
             return Some(Status::Former);
@@ -116,7 +117,7 @@ impl Cluster {
             .then_some(Status::Left)
     }
 
-    /// The status of a server. `None` if it has not answered yet.
+    /// Returns the status of a server, or `None` if it has not been probed yet.
     pub fn status(&self, index: usize, in_use: Option<Primary>) -> Option<Status> {
         self.servers[index].as_ref().map(|answer| match answer {
             Err(unfit) => Status::Unfit(unfit.clone()),
@@ -130,8 +131,8 @@ impl Cluster {
 mod tests {
     use super::{Cluster, Confirmed, Primary, Unfit};
 
-    /// The answers of two servers. A number is the timeline of a primary, 0 is a standby, and -1 is no answer. The
-    /// tens are its system.
+    /// Builds the probe results of two servers. -1 means no result, and 0 means a standby. Any other number is a
+    /// primary, with its system identifier in the tens digit and its timeline in the units digit.
     fn answers(timelines: [i64; 2]) -> Vec<Option<Result<Confirmed, Unfit>>> {
         let answer = |timeline| match timeline {
             -1 => None,
@@ -143,24 +144,24 @@ mod tests {
         timelines.into_iter().map(answer).collect()
     }
 
-    /// What the servers answer one after the other, and which one is used then.
+    /// Each case is a sequence of probe results, each paired with the index of the server that must then be selected.
     #[test]
     fn the_primary_is_the_server_with_the_newest_timeline() {
         let cases: [&[([i64; 2], Option<usize>)]; _] = [
             &[([1, 0], Some(0)), ([-1, 0], None), ([-1, 2], Some(1)), ([1, 2], Some(1))],
-            // The former primary is back, and the new one is not there.
+            // The former primary comes back while the new one is down.
             &[([1, 0], Some(0)), ([1, 2], Some(1)), ([1, -1], None), ([1, 2], Some(1))],
-            // It has become a standby, and is promoted again.
+            // The former primary becomes a standby, and is later promoted again.
             &[([1, 2], Some(1)), ([0, 2], Some(1)), ([0, -1], None), ([3, -1], Some(0)), ([3, 2], Some(0))],
-            // Nobody knows which is right.
+            // Both servers claim to be the primary on the same timeline.
             &[([1, 1], None), ([1, 0], Some(0)), ([1, 1], Some(0)), ([-1, 1], Some(1))],
             &[([-1, -1], None), ([0, 0], None)],
             &[([2, 1], Some(0))],
-            // An upgrade after a failover, and a failover after it.
+            // A failover, then a Postgres upgrade, then another failover.
             &[([0, 3], Some(1)), ([-1, -1], None), ([0, 11], Some(1)), ([12, 11], Some(0)), ([-1, 11], None)],
-            // A server of the old system comes back beside the new one, or in its place.
+            // A server of the old system comes back, first alongside the new one and then at its address.
             &[([3, 0], Some(0)), ([-1, 11], Some(1)), ([3, 11], Some(1)), ([3, -1], None), ([-1, 3], Some(1))],
-            // A higher timeline of another system says nothing.
+            // A higher timeline in a different system does not count as newer.
             &[([1, -1], Some(0)), ([1, 15], Some(0))],
             &[([1, 15], None)],
             &[([1, -1], Some(0)), ([1, 0], Some(0))],

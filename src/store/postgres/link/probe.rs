@@ -1,4 +1,4 @@
-//! Probes of one server, over a connection of their own.
+//! Probes the health of one server over a dedicated connection.
 
 use std::time::Duration;
 
@@ -18,13 +18,13 @@ pub(super) struct Probe<'a> {
     settings: &'a PostgresSettings,
     endpoint: &'a Endpoint,
     budget: &'a Budget,
-    /// How long it may take to connect.
+    /// The timeout for opening the connection.
     pub connect_timeout: Duration,
-    /// It is kept only while the server answers.
+    /// The probe's connection, which is kept only while the server responds.
     conn: Option<PgConnection>,
-    /// Runs since a commit of this probe got no answer.
+    /// The time since this probe's last commit, if that commit was not confirmed.
     unconfirmed: Option<Stopwatch>,
-    /// The system identifier, and the start of the server that it was read from.
+    /// The cached system identifier, and the server's start time when it was read.
     system: Option<(i64, i64)>,
 }
 
@@ -41,12 +41,13 @@ impl<'a> Probe<'a> {
         }
     }
 
-    /// Reads the state of the server, and checks that it confirms a commit.
+    /// Reads the server's state, and checks that it confirms a commit.
     pub async fn confirm(&mut self) -> Result<Confirmed, Unfit> {
         let activity = self.activity().await?;
         let mut conn = self.connection().await?;
         let (start, timeline, is_synchronous) = self.step(questions::state(&mut conn)).await?;
-        // Another commit would only add a session that waits, also with each restart of the dealer.
+        // Skip the test commit on a stalled server. Each probe, and each restart of the dealer, would add another
+        // waiting session.
         let is_stalled = activity.oldest_wait > self.settings.statement_timeout
             || self.unconfirmed.is_some_and(|since| activity.may_include(since));
         let Some(timeline) = timeline.filter(|_| !is_stalled) else {
@@ -65,7 +66,7 @@ impl<'a> Probe<'a> {
         Ok(Confirmed { start, system, timeline, is_synchronous })
     }
 
-    /// Reads the writes that are in progress, and releases the permits of abandoned sessions that have ended.
+    /// Queries the writes in progress, and releases the permits of abandoned sessions that have ended.
     pub async fn activity(&mut self) -> Result<Activity, Unfit> {
         let mut conn = self.connection().await?;
         let activity = self.step(questions::activity(&mut conn)).await?;
@@ -86,7 +87,7 @@ impl<'a> Probe<'a> {
         opened.map_err(|_| silent())?.map_err(Unfit::Failed)
     }
 
-    /// Runs a statement, with a timeout.
+    /// Runs a statement with a timeout.
     async fn step<T>(&self, answer: impl Future<Output = Result<T, sqlx::Error>>) -> Result<T, Unfit> {
         let answer = tokio::time::timeout(self.settings.acquire_timeout, answer).await;
         answer.map_err(|_| silent())?.map_err(|error| Unfit::Failed(no_connection(&error)))

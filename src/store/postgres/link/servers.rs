@@ -1,8 +1,8 @@
-//! Connections to the server that is the primary, also after a failover.
+//! Finds the primary server, connects to it, and follows failovers.
 //!
-//! With one server, there is nothing to find. With several, each is probed regularly, and a server is used only
-//! while it confirms commits. A former primary cannot do that: its commits wait for a standby that has left it. So a
-//! dealer that reaches only the former primary stops, instead of showing what is out of date.
+//! A single server is simply used. With several, each is probed regularly, and a server is used only while it confirms
+//! commits. A former primary cannot do that, because its commits wait for a standby that no longer follows it. A dealer
+//! that reaches only the former primary therefore stops serving instead of returning stale data.
 
 use std::pin::pin;
 use std::sync::Arc;
@@ -23,44 +23,43 @@ use crate::store::StoreError;
 use crate::store::postgres::error::Failure;
 use crate::store::postgres::settings::PostgresSettings;
 
-/// How much longer than the server's own timeout the driver waits. Only a connection that no longer answers takes
-/// longer.
+/// How much longer than the server's own timeout the dealer waits. Only an unresponsive connection takes longer.
 const MARGIN: Duration = Duration::from_secs(2);
 
 /// The time between two probes of a server.
 const PROBE_INTERVAL: Duration = Duration::from_secs(1);
 
-/// The time between two probes, or two attempts to connect, while there is no primary.
+/// The time between probes or connection attempts while there is no primary.
 const RETRY_INTERVAL: Duration = Duration::from_millis(100);
 
 /// The shortest time between two checks for abandoned sessions.
 const MIN_CHECK_INTERVAL: Duration = Duration::from_millis(5);
 
-/// How long the probe of a single server keeps a connection that it does not need.
+/// How long the probe keeps an unused connection open when there is only one server.
 const LINGER: Duration = Duration::from_secs(10);
 
 const STALLED: &str = "the database does not confirm commits: is its synchronous standby running?";
 
-/// The servers of a database.
+/// The configured database servers, and the one that is currently in use.
 pub(crate) struct Servers {
     pub settings: PostgresSettings,
     endpoints: Vec<Endpoint>,
-    /// For each server. Beside these sessions, a dealer has one for its probe and one for notifications.
+    /// The session budget of each server. The probe's session and the notification listener's session are not counted.
     budgets: Vec<Arc<Budget>>,
     cluster: Mutex<Cluster>,
     in_use: watch::Sender<Option<Primary>>,
     /// Wakes the probes when a connection to the server in use fails.
     probe_now: Notify,
-    /// Why the last attempt to connect to the server in use has failed.
+    /// The error of the last attempt to connect to the server in use, if that attempt failed.
     refusal: Mutex<Option<String>>,
 }
 
-/// A connection, and the server that it leads to.
+/// An open connection, with its server and its session permit.
 pub(crate) struct Session {
     pub conn: PgConnection,
     pub server: Primary,
     pub permit: Permit,
-    /// Whether [`super::options::check_client`] has run.
+    /// Whether [`super::options::check_client`] has run on this session.
     pub checks_client: bool,
 }
 
@@ -78,7 +77,7 @@ impl Servers {
         Ok(Servers { settings, endpoints, budgets, cluster, in_use, probe_now, refusal })
     }
 
-    /// How long the first connection may take. A server may have to wake up.
+    /// Returns the timeout for the first connection, which may be longer because a server may have to wake up.
     pub fn start_timeout(&self) -> Duration {
         self.endpoints[0].connect_timeout.unwrap_or_default().max(self.settings.acquire_timeout)
     }
@@ -87,7 +86,7 @@ impl Servers {
         Probe::new(&self.settings, &self.endpoints[index], &self.budgets[index])
     }
 
-    /// Probes all servers once, and chooses one.
+    /// Probes all servers once, and selects the primary.
     pub async fn find_primary(&self) -> Result<(), StoreError> {
         if !self.settings.needs_primary {
             return Ok(());
@@ -96,7 +95,7 @@ impl Servers {
             let mut probe = self.probe(index);
             probe.connect_timeout = self.start_timeout();
             match probe.confirm().await {
-                // A retry cannot help.
+                // A configuration error is permanent, so fail at once.
                 Err(Unfit::Failed(error @ StoreError::Unusable(_))) => return Err(error),
                 answer => self.cluster.lock().servers[index] = Some(answer),
             }
@@ -131,7 +130,7 @@ impl Servers {
         }
     }
 
-    /// A single server is probed only while commits have gone unanswered.
+    /// Monitors a lone server. It is probed only while it is stalled or has abandoned commits.
     async fn monitor_single(&self, mut probe: Probe<'_>) {
         loop {
             while tokio::time::timeout(LINGER, self.budgets[0].until_check_needed()).await.is_err() {
@@ -145,7 +144,8 @@ impl Servers {
         }
     }
 
-    /// Checks whether a single server is already stalled. Otherwise each new dealer would add sessions that wait.
+    /// Checks whether a lone server is already stalled. Otherwise each newly started dealer would add more waiting
+    /// sessions.
     pub async fn check_stalled(&self, session: &mut Session) -> Result<(), Failure> {
         if !self.settings.needs_primary {
             let activity = questions::activity(&mut session.conn);
@@ -163,9 +163,10 @@ impl Servers {
         }
     }
 
-    /// Waits a short time for a stalled server. Call it before a commit, which would take a session from the reads.
+    /// Waits briefly for a stalled server to recover, and fails if it does not. Call this before a commit, which would
+    /// otherwise tie up a session that reads need.
     pub async fn ready_to_commit(&self) -> Result<(), Failure> {
-        // Of several servers, one that is stalled is out of use.
+        // Only a lone server needs this check. With several servers, a stalled one is taken out of use.
         let budget = &self.budgets[0];
         if !budget.is_stalled() {
             return Ok(());
@@ -174,7 +175,7 @@ impl Servers {
         ready.map_err(|_| Failure::NotDone(StoreError::Unreachable(STALLED.to_owned())))
     }
 
-    /// A new connection to the primary. If there is none, or no permit is free, this waits.
+    /// Opens a connection to the primary. Waits while there is no primary or no free permit.
     pub async fn connect(&self, workload: Workload) -> Result<Session, Failure> {
         loop {
             let server = self.primary().await;
@@ -195,17 +196,18 @@ impl Servers {
                 }
                 Err(_) => {}
             }
-            // Perhaps it was restarted, or another one is about to take over.
+            // The server may have restarted, or a failover may be under way, so probe again now.
             self.probe_now.notify_waiters();
             tokio::time::sleep(RETRY_INTERVAL).await;
         }
     }
 
-    /// The error for a caller who has got no connection in time. It gives the cause, if one is known.
+    /// Builds the error for a caller that timed out waiting for a connection. It gives the cause if one is known, and
+    /// `otherwise` if not.
     pub fn no_connection_in_time(&self, otherwise: &str) -> Failure {
         let (in_use, refusal) = (*self.in_use.borrow(), self.refusal.lock().clone());
         Failure::NotDone(StoreError::Unreachable(match (in_use, refusal) {
-            // Clients see this error, and need not know the hosts.
+            // API clients see this error, so leave out the host names.
             (None, _) => self.why_no_primary(false),
             (_, Some(refusal)) => refusal,
             (Some(server), _) if self.budgets[server.index].is_stalled() => STALLED.to_owned(),
@@ -222,13 +224,13 @@ impl Servers {
         format!("no server is the primary{}", why.collect::<String>())
     }
 
-    /// Whether the server has not restarted since it was probed. After a crash, it may show commits that its standby
-    /// does not have yet.
+    /// Returns whether the server has been running since it was probed. After a crash, it may expose commits that its
+    /// standby does not have yet.
     async fn is_same_start(&self, server: Primary, conn: &mut PgConnection) -> bool {
         !self.settings.needs_primary || questions::start(conn).await.ok() == Some(server.start)
     }
 
-    /// The server in use. Waits until there is one.
+    /// Returns the server in use, waiting until there is one.
     pub async fn primary(&self) -> Primary {
         let mut in_use = self.in_use.subscribe();
         loop {
@@ -249,15 +251,15 @@ impl Servers {
         *self.in_use.borrow() == Some(server)
     }
 
-    /// Waits until this server is out of use.
+    /// Waits until `server` is no longer the one in use.
     pub async fn until_out_of_use(&self, server: Primary) {
         let mut in_use = self.in_use.subscribe();
         // This cannot fail: `self` holds the sender.
         let _ = in_use.wait_for(|now| *now != Some(server)).await;
     }
 
-    /// Runs statements for as long as the server may take, and a little longer. Gives up when another server takes
-    /// over.
+    /// Runs `work` with a timeout slightly longer than the server's `limit`. Also gives up as soon as `server` is no
+    /// longer the primary.
     pub async fn with_timeout<T>(
         &self,
         server: Primary,
@@ -274,7 +276,8 @@ impl Servers {
         }
     }
 
-    /// Finishes a commit. After a warning, the server must confirm an empty commit, which makes this one durable too.
+    /// Completes a commit. If the server sent a warning, it must also confirm an empty commit, which makes the original
+    /// commit durable too.
     pub async fn confirm_if_warned<T>(
         &self,
         session: &mut Session,
@@ -290,7 +293,7 @@ impl Servers {
         Ok(done)
     }
 
-    /// Chooses the server to use by what is known now, and logs what has changed.
+    /// Selects the server to use from the latest probe results, and logs any status changes.
     fn choose(&self) {
         let mut cluster = self.cluster.lock();
         let changed = self.in_use.send_if_modified(|in_use| {
@@ -340,8 +343,8 @@ impl Servers {
     }
 }
 
-/// The time until the next check for abandoned sessions. It is short while commits are fast, so that the permit of a
-/// lost connection soon comes back.
+/// Returns the delay before the next check for abandoned sessions. It is short while commits are fast, so that a lost
+/// connection's permit is released quickly.
 fn check_interval(activity: Option<Activity>) -> Duration {
     activity.map_or(RETRY_INTERVAL, |activity| activity.oldest_write.clamp(MIN_CHECK_INTERVAL, RETRY_INTERVAL))
 }

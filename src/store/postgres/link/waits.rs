@@ -1,4 +1,4 @@
-//! Waiting for other sessions.
+//! Waits for other sessions' transactions, and warns when a wait takes long.
 
 use std::collections::BTreeSet;
 use std::pin::pin;
@@ -11,13 +11,13 @@ use super::pool::Pool;
 use crate::store::StoreError;
 use crate::world::Stopwatch;
 
-/// After this time, the operator hears why a command waits.
+/// How long a command waits before it logs the reason for the wait.
 const NOTICE_AFTER: Duration = Duration::from_secs(2);
 
-/// The shortest and the longest time between two looks. Most transactions take some milliseconds.
+/// The minimum and maximum time between polls. Most transactions take a few milliseconds.
 const POLL_INTERVAL: (Duration, Duration) = (Duration::from_millis(2), Duration::from_millis(200));
 
-/// Logs a warning if the work takes long.
+/// Runs `work`, and logs `notice` as a warning if it takes longer than `NOTICE_AFTER`.
 pub(crate) async fn with_notice<T>(notice: &str, work: impl Future<Output = T>) -> T {
     let mut work = pin!(work);
     if let Ok(done) = timeout(NOTICE_AFTER, &mut work).await {
@@ -27,8 +27,8 @@ pub(crate) async fn with_notice<T>(notice: &str, work: impl Future<Output = T>) 
     work.await
 }
 
-/// Waits for the transactions that may be writing to a table now. A statement locks its table before it takes its
-/// snapshot, so all later ones see what was committed before this call.
+/// Waits for all transactions that may currently be writing to the SQL table `table`. A statement locks its table
+/// before it takes its snapshot, so all later writers see what was committed before this call.
 pub(crate) async fn for_writers_of(pool: &Arc<Pool>, table: &'static str) -> Result<(), StoreError> {
     let (waiting, mut pending, mut has_warned) = (Stopwatch::start(), writers(pool, table).await?, false);
     while let Some((_, who)) = pending.first() {

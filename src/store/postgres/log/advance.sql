@@ -1,5 +1,5 @@
--- Moves the head, and stores the subtrees that the new leaves have filled. It returns no row if the server ($1), the
--- size ($2) or the checkpoint ($3) is not what the dealer has read.
+-- Advances the head of the log, and stores the subtrees that the new leaves have completed. Returns no row if the
+-- server start time ($1), the size ($2) or the checkpoint ($3) has changed since the dealer read it.
 WITH moved AS (
     UPDATE tlog_head SET size = $4, root = $5, checkpoint = coalesce($6, checkpoint)
     WHERE one AND size = $2 AND checkpoint IS NOT DISTINCT FROM $3

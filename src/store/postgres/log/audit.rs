@@ -1,4 +1,4 @@
-//! What an audit reads of the log, the decks and the currencies.
+//! Implements `LogAudit`: audit queries for the signed log, the decks and the totals per currency.
 
 use std::collections::BTreeMap;
 use std::ops::Range;
@@ -18,7 +18,8 @@ use crate::store::{KnownLeaf, LogAudit, SealedDeck, StoreError, StoredLeaf, Tota
 const BY_KEY: &str = "SELECT n, leaf FROM tlog_leaves WHERE razz_leaf_key(leaf) >= $1 AND razz_leaf_key(leaf) < $2 \
                       ORDER BY razz_leaf_key(leaf) LIMIT $3";
 
-/// The queue has no index of keys, so this reads all of it. A leaf begins with its key, and so sorts like it.
+/// Like `BY_KEY`, but includes the queue, which is scanned in full because it has no index on keys. A leaf begins with
+/// its key, so sorting by leaf also sorts by key.
 const BY_KEY_WITH_QUEUE: &str = "(SELECT n, leaf FROM tlog_leaves \
                                      WHERE razz_leaf_key(leaf) >= $1 AND razz_leaf_key(leaf) < $2 \
                                      ORDER BY razz_leaf_key(leaf) LIMIT $3) \
@@ -56,7 +57,7 @@ impl LogAudit for PostgresStore {
     }
 
     async fn totals(&self) -> Result<BTreeMap<String, Total>, StoreError> {
-        // It reads all deposits and withdrawals.
+        // This is a slow read because it scans all deposits and withdrawals.
         let rows = self.office.lists.read_slowly(audit::totals()).await?;
         rows.into_iter().map(|row| Ok((row.0.clone(), audit::total_of(row)?))).collect()
     }

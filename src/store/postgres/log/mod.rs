@@ -1,4 +1,4 @@
-//! The signed log.
+//! Implements `LogStore`, the storage of the signed log, for Postgres.
 
 mod audit;
 
@@ -59,7 +59,7 @@ impl LogStore for PostgresStore {
     }
 
     async fn find(&self, subject: &Subject) -> Result<Vec<StoredLeaf>, StoreError> {
-        // `n + 0` keeps the planner from walking the whole log in the order of its primary key.
+        // `n + 0` keeps the planner from scanning the whole log in primary key order.
         let sql = "SELECT n, leaf FROM tlog_leaves WHERE razz_leaf_key(leaf) = $1 ORDER BY n + 0";
         leaves_of(self.office.log.read(|| query_as(sql).bind(subject.key())).await?)
     }

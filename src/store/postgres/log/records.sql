@@ -1,5 +1,6 @@
--- The records of the tables $1 and the wallets $2 with the numbers $3, each with the hash before it.
--- A damaged time, such as infinity, must not fail the statement. It is clamped to one that is still out of range.
+-- Returns the records of tables $1 and wallets $2 with sequence numbers $3, each with the hash of the previous record.
+-- A damaged timestamp, such as infinity, must not fail the statement, so it is clamped to a value that is still out of
+-- range.
 WITH asked AS (
     SELECT * FROM unnest($1::uuid[], $2::text[], $3::bigint[]) WITH ORDINALITY AS asked (table_id, player, seq, nth)
 )

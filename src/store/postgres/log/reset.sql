@@ -7,7 +7,7 @@ BEGIN
     ALTER TABLE tlog_leaves DISABLE TRIGGER USER;
     DELETE FROM tlog_hashes;
     UPDATE tlog_head SET size = 0, root = sha256('');
-    -- In two steps, because each row must have a free index at once.
+    -- Renumber the leaves in two steps, because uniqueness is checked as each row is updated.
     shift := (SELECT max(n) + 1 FROM tlog_leaves);
     UPDATE tlog_leaves SET n = shift + new_n
     FROM (SELECT n AS old_n, row_number() OVER (ORDER BY n) - 1 AS new_n FROM tlog_leaves) AS ranked

@@ -1,5 +1,5 @@
--- The triggers and unique keys that are missing or disabled. A restore makes them last, so one that has failed can lack
--- only these. Without them, a deposit is not credited, and two dealers can both take the same turn.
+-- Lists the triggers and unique keys that are missing or disabled. A restore creates them last, so a failed restore may
+-- lack nothing else. Without them, a deposit is not credited, and two dealers can both commit the same turn.
 WITH triggers (relation, names) AS (VALUES
     ('tables', 'final kept tlog moves_forward keeps_players keeps_currency'),
     ('table_records', 'final kept tlog'),

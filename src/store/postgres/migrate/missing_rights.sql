@@ -1,5 +1,5 @@
--- The statements that restore the rights which the migrations have set. `pg_restore --no-acl` loses them. A test
--- compares the result with a new database, so a migration that grants something must add it here.
+-- Returns the statements that restore the privileges set by the migrations, which `pg_restore --no-acl` loses. A test
+-- compares the result with a new database, so any grant in a new migration must be added here too.
 WITH on_tables (privilege, names) AS (VALUES
     ('SELECT', '_sqlx_migrations tables table_records hand_records hands hand_players wallets wallet_records deck_keys '
         'tlog_queue tlog_leaves tlog_hashes tlog_head webhooks report_cursor report_hands report_seats report_rake '

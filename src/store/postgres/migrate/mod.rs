@@ -1,4 +1,4 @@
-//! The schema. Its owner creates it and brings it up to date. Dealers only check it.
+//! Creates, migrates and checks the schema. Only its owner migrates it, and dealers only check it.
 
 pub(super) mod old_dealers;
 mod repair;
@@ -20,56 +20,56 @@ use repair::Repaired;
 
 static MIGRATIONS: LazyLock<Migrator> = LazyLock::new(|| {
     let mut migrator = migrations::postgres();
-    // Its lock belongs to a session, which a pooler does not keep.
+    // Disable the sqlx migration lock. It is tied to a session, which a pooler does not preserve.
     migrator.set_locking(false);
     migrator
 });
 
-/// Each step of `migrate` is one transaction, so that a pooler keeps it in one session. The driver names its
-/// statements, and the session may have those of an earlier client. The lock keeps other migrations out: its key is
-/// "razz" in ASCII.
+/// Begins one step of `migrate`. Each step is one transaction, so that a pooler keeps it in one session.
+/// `DEALLOCATE ALL` is needed because sqlx names its prepared statements, and the session may still have those of an
+/// earlier client. The advisory lock excludes other migrations, and its key is "razz" in ASCII.
 ///
-/// The functions of the schema look for its tables in `public`. By default, a role with a schema of its own name would
-/// create them there.
+/// The search path is set because the schema's functions expect the tables in `public`. By default, a role that has a
+/// schema with its own name would create the tables in that schema.
 const BEGIN: &str = "BEGIN ISOLATION LEVEL READ COMMITTED; DEALLOCATE ALL; SELECT pg_advisory_xact_lock(1918990970); \
                      SET LOCAL search_path = public";
 
-/// How often a migration tries to get its locks, and the pause in which dealers catch up.
+/// How many times a migration tries to take its locks. The pause between attempts lets dealers catch up.
 const LOCK_ATTEMPTS: u32 = 30;
 const LOCK_PAUSE: Duration = Duration::from_secs(1);
 
-/// What a migration did.
+/// The schema versions before and after a migration.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct Migrated {
-    /// The version of the schema before. 0 for none.
+    /// The schema version before the migration, or 0 if there was no schema.
     pub from: i64,
-    /// The version of the schema now.
+    /// The schema version after the migration.
     pub to: i64,
 }
 
-/// Brings the schema to the version that this build needs. The role in the URL will own it. A newer schema stays as
-/// it is. Dealers of the schema before can go on, until `migrate --finish`. It also restores the rights and sequences
-/// that a copy of a database has lost.
+/// Migrates the schema to the version that this build needs. The role in the URL will own it. A newer schema is left
+/// unchanged. Dealers built for the previous schema keep working until `migrate --finish`. This also restores any
+/// privileges and sequence positions that were lost when the database was copied.
 ///
 /// # Errors
-/// `NewerFormat` if this build is too old for the schema, `Unreachable` or `Unusable` if the database refuses.
-/// `Unusable` also if the schema is from before 0.1.0.
+/// `NewerFormat` if this build is too old for the schema. `Unreachable` or `Unusable` if the connection or a statement
+/// fails. `Unusable` if the schema predates 0.1.0.
 pub async fn migrate(settings: &PostgresSettings) -> Result<Migrated, StoreError> {
     upgrade(settings, false).await.map(|upgraded| upgraded.schema)
 }
 
-/// The state of an upgrade.
+/// The result of a schema upgrade.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Upgraded {
     pub schema: Migrated,
-    /// Whether older dealers are shut out, so that the rules and formats of this build are in force.
+    /// Whether older dealers are locked out, so that this build's rules and formats are in effect.
     pub is_finished: bool,
     pub repaired: Repaired,
 }
 
-/// As [`migrate`]. With `finish`, and in a new database, it also shuts out all dealers that are older than this build.
+/// Like [`migrate`], but also locks out all dealers older than this build if `finish` is set or the database is new.
 pub(crate) async fn upgrade(settings: &PostgresSettings, finish: bool) -> Result<Upgraded, StoreError> {
-    // Without timeouts: a migration may take long.
+    // Pooler mode sets no session timeouts, which suits a migration that may take a long time.
     let servers = Servers::new(PostgresSettings { pooler: true, ..settings.clone() })?;
     servers.find_primary().await?;
     let mut conn = servers.connect(Workload::Writes).await.map_err(Failure::of_read)?.conn;
@@ -82,11 +82,13 @@ pub(crate) async fn upgrade(settings: &PostgresSettings, finish: bool) -> Result
     Ok(Upgraded { schema: Migrated { from, ..upgraded.schema }, ..upgraded })
 }
 
-/// A migration that must lock a table gives up soon, because dealers wait behind it. So it is tried again.
+/// Runs a migration step, and retries while a table is locked. A migration waits only briefly for a lock, because
+/// dealers queue behind it.
 async fn step_when_unlocked(conn: &mut PgConnection, finish: bool) -> Result<Upgraded, StoreError> {
     for attempt in 1..=LOCK_ATTEMPTS {
         match step(conn, finish).await {
-            // A dropped transaction is rolled back, and its locks are released, only when the connection is used.
+            // Ping, because a dropped transaction is rolled back and releases its locks only when the connection is
+            // next used.
             Err(StoreError::Busy) => conn.ping().await.map_err(failed)?,
             done => return done,
         }
@@ -99,7 +101,8 @@ async fn step_when_unlocked(conn: &mut PgConnection, finish: bool) -> Result<Upg
     Err(StoreError::Unreachable(advice.to_owned()))
 }
 
-/// Runs the next migration, and commits it: the next one must not hold its locks. A new database gets all at once.
+/// Runs the next migration and commits it, so that its locks are released before the following one starts. A new
+/// database gets all migrations in one step.
 async fn step(conn: &mut PgConnection, finish: bool) -> Result<Upgraded, StoreError> {
     let begin = with_notice("waiting for another `migrate` of this database", conn.begin_with(BEGIN));
     let mut transaction = begin.await.map_err(failed)?;
@@ -126,7 +129,7 @@ fn failed(error: sqlx::Error) -> StoreError {
     }
 }
 
-/// The errors of `prerequisites.sql` say what to do.
+/// Converts an error from `prerequisites.sql`. Its own messages already contain advice, so they are used unchanged.
 fn missing_right(error: sqlx::Error) -> StoreError {
     match error.as_database_error().filter(|error| error.code().as_deref() == Some("RZ002")) {
         Some(error) => StoreError::Unusable(error.message().to_owned()),
@@ -156,7 +159,7 @@ async fn run_migrations(conn: &mut PgConnection) -> Result<Migrated, StoreError>
     Ok(Migrated { from, to })
 }
 
-/// Whether there is a table of migrations.
+/// Builds a query for whether the migrations table exists.
 fn has_versions() -> Rows<(bool,)> {
     sqlx::query_as("SELECT to_regclass('_sqlx_migrations') IS NOT NULL")
 }
@@ -165,12 +168,12 @@ fn checksums() -> Rows<(Vec<u8>,)> {
     sqlx::query_as(migrations::CHECKSUMS)
 }
 
-/// The version of the schema.
+/// Builds a query for the current schema version.
 fn version() -> Rows<(i64,)> {
     sqlx::query_as("SELECT coalesce(max(version), 0) FROM _sqlx_migrations WHERE success")
 }
 
-/// The oldest version of the schema whose dealers may use the present one.
+/// Builds a query for the oldest schema version whose dealers may still use this database.
 pub(super) fn oldest_dealer() -> Rows<(i64,)> {
     sqlx::query_as("SELECT razz_oldest_dealer()")
 }
@@ -181,7 +184,7 @@ fn check_newer(found: i64, oldest: i64) -> Result<(), StoreError> {
     if oldest > known { Err(StoreError::NewerFormat { found, known }) } else { Ok(()) }
 }
 
-/// Checks that this build may use the schema. It may change while the dealer serves.
+/// Checks that this build may use the schema, whose version can change while the dealer is running.
 pub(super) async fn check_version(pool: &Arc<Pool>) -> Result<(), StoreError> {
     let has_versions = pool.read(has_versions).await? == [(true,)];
     let found = if has_versions { pool.read(version).await?.pop().map_or(0, |(version,)| version) } else { 0 };
@@ -196,7 +199,7 @@ pub(super) async fn check_version(pool: &Arc<Pool>) -> Result<(), StoreError> {
     Ok(())
 }
 
-/// Checks that the schema can be used, and that the server keeps what it has committed.
+/// Checks at startup that the schema and the server version are usable, and warns about unsafe settings and roles.
 pub(super) async fn check_schema(pool: &Arc<Pool>) -> Result<(), StoreError> {
     if pool.read(has_versions).await? == [(true,)] {
         migrations::check_released(&pool.read(checksums).await?)?;

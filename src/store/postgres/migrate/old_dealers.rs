@@ -1,6 +1,6 @@
-//! Waits for the old dealers of a rolling upgrade to stop.
+//! Waits for the old dealers to stop during a rolling upgrade.
 //!
-//! Released dealers do not register their version. So the new ones are told apart by their `application_name`.
+//! Released dealers do not register their version, so new dealers are recognised by their `application_name`.
 
 use std::time::Duration;
 
@@ -12,8 +12,8 @@ use crate::store::postgres::link::options::Workload;
 use crate::store::postgres::link::servers::Servers;
 use crate::store::postgres::settings::PostgresSettings;
 
-/// Returns when no old dealer has been connected for `seconds`. A single check would miss a dealer that is
-/// reconnecting, or that shares the sessions of a pooler.
+/// Waits until no old dealer has been connected for `seconds`. A single check would miss a dealer that is reconnecting,
+/// or that shares a pooler's sessions.
 pub(crate) async fn wait_for_old_dealers(settings: &PostgresSettings, seconds: u32) -> Result<(), StoreError> {
     let failed = |error: sqlx::Error| Failure::from(error).of_read();
     let servers = Servers::new(PostgresSettings { pooler: true, ..settings.clone() })?;
@@ -21,7 +21,7 @@ pub(crate) async fn wait_for_old_dealers(settings: &PostgresSettings, seconds: u
     let mut conn = servers.connect(Workload::Writes).await.map_err(Failure::of_read)?.conn;
     let (mut remaining, mut reported) = (seconds, Vec::new());
     loop {
-        // A prepared statement would not work through a pooler.
+        // Use `raw_sql`, because a prepared statement would not work through a pooler.
         let rows = sqlx::raw_sql(include_str!("old_dealers.sql")).fetch_all(&mut conn).await.map_err(failed)?;
         let sessions: Vec<String> = rows.iter().map(|row| row.try_get(0)).collect::<Result<_, _>>().map_err(failed)?;
         if sessions.is_empty() {

@@ -1,5 +1,6 @@
--- The sessions that may belong to old dealers: those with the default name, or with another suffix than this session.
--- A role that only reads, such as an auditor's, cannot run a dealer. Every role can see these columns.
+-- Lists the sessions that may belong to old dealers: those with the default application name, or with a different
+-- suffix from this session. Read-only roles, such as auditors, are skipped because they cannot run a dealer. Every role
+-- can see these columns.
 SELECT DISTINCT format('%s (role %s)', application_name, usename)
 FROM pg_stat_activity
 WHERE datname = current_database() AND pid <> pg_backend_pid()

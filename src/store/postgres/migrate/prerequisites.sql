@@ -1,5 +1,6 @@
--- What migrations need: the right to create tables, and both roles. Roles belong to the whole server. So they may exist
--- already, and then no right to create them is needed. And a dump that is restored on another server lacks them.
+-- Checks that the current role may create tables, and creates the two roles that migrations need. Roles are
+-- server-wide, so they may already exist, in which case no privilege to create them is needed. For the same reason,
+-- they are missing after a dump is restored on another server.
 DO $$
 DECLARE
     roles   text[] := ARRAY['razz_dealer', 'razz_cashier'];
@@ -18,7 +19,7 @@ BEGIN
         BEGIN
             EXECUTE format('CREATE ROLE %I NOLOGIN', missing);
         EXCEPTION
-            -- A migration of another database was faster.
+            -- A concurrent migration of another database created the role first.
             WHEN duplicate_object OR unique_violation THEN NULL;
             WHEN insufficient_privilege THEN
                 RAISE EXCEPTION USING ERRCODE = 'RZ002', MESSAGE = format(

@@ -1,4 +1,4 @@
-//! Restores what a copy of a database can lack: its rights, and the positions of its sequences.
+//! Restores the privileges and sequence positions that can be lost when a database is copied.
 
 use sqlx::{AssertSqlSafe, PgConnection};
 
@@ -6,24 +6,24 @@ use super::failed;
 use crate::store::StoreError;
 use crate::store::postgres::link::pool::Rows;
 
-/// What was wrong with a database, and is right now.
+/// The parts of a database that `migrate` had to repair.
 #[derive(Clone, Copy, Debug, Default)]
 pub(crate) struct Repaired {
     pub rights: bool,
     pub sequences: bool,
 }
 
-/// The statements that would restore the rights. It fits only the schema of this build.
+/// Builds a query for the statements that would restore missing privileges. It is valid only for this build's schema.
 pub(super) fn missing_rights() -> Rows<(String,)> {
     sqlx::query_as(include_str!("missing_rights.sql"))
 }
 
-/// The triggers and keys that the schema of this build lacks.
+/// Builds a query for the triggers and unique keys of this build's schema that are missing or disabled.
 pub(super) fn missing_guards() -> Rows<(String,)> {
     sqlx::query_as(include_str!("missing_guards.sql"))
 }
 
-/// What to say about [`missing_guards`], if there are any.
+/// Formats the result of [`missing_guards`] as an error message. Returns `None` if nothing is missing.
 pub(super) fn incomplete(missing: &[(String,)]) -> Option<String> {
     let ((first,), count) = (missing.first()?, missing.len());
     Some(format!(
@@ -32,9 +32,9 @@ pub(super) fn incomplete(missing: &[(String,)]) -> Option<String> {
     ))
 }
 
-/// Changes nothing in a sound database.
+/// Restores missing privileges and sequence positions. An intact database is left unchanged.
 pub(super) async fn run(conn: &mut PgConnection) -> Result<Repaired, StoreError> {
-    // First, because the missing rights keep dealers out of such a database.
+    // Check this before restoring the privileges, because their absence keeps dealers out of an incomplete database.
     if let Some(why) = incomplete(&missing_guards().fetch_all(&mut *conn).await.map_err(failed)?) {
         return Err(StoreError::Unusable(why));
     }
@@ -42,7 +42,7 @@ pub(super) async fn run(conn: &mut PgConnection) -> Result<Repaired, StoreError>
     for (statement,) in &missing {
         sqlx::raw_sql(AssertSqlSafe(statement.as_str())).execute(&mut *conn).await.map_err(failed)?;
     }
-    // For another role than the owner, Postgres only warns.
+    // Check again, because Postgres only warns when a role other than the owner grants privileges.
     if let Some((statement,)) = missing_rights().fetch_all(&mut *conn).await.map_err(failed)?.first() {
         return Err(StoreError::Unusable(format!("it needs `{statement}`: run `migrate` as the owner of the schema")));
     }

@@ -1,5 +1,5 @@
--- What a dealer checks at its start: the version of the server, whether it keeps what it has committed, and what the
--- role may do.
+-- Returns the facts that a dealer checks at startup: the server version, whether commits are durable, and whether the
+-- role can write, owns the schema and is a cashier.
 SELECT current_setting('server_version_num')::bigint,
     current_setting('fsync') = 'on' AND current_setting('synchronous_commit') <> 'off',
     current_setting('transaction_read_only') = 'off' AND has_column_privilege('hand_records', 'bytes', 'INSERT'),

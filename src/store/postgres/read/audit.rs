@@ -1,4 +1,4 @@
-//! What an audit reads.
+//! The queries that audits run, and the decoding of their rows.
 
 use sqlx::types::Uuid;
 
@@ -11,7 +11,7 @@ use crate::store::{
     AuditedHand, HandColumns, RequestKey, Row, StoreError, StoredRecord, StoredWallet, TableColumns, Total,
 };
 
-/// A record of a table: its number, hash, bytes, time, actor and request id.
+/// A table record's sequence number, hash, bytes, timestamp, actor and request ID.
 pub(crate) type TableRecordRow = (i32, Vec<u8>, Vec<u8>, i64, String, String);
 
 pub(crate) fn table_records(table: TableId, after: Seq, limit: u32) -> Rows<TableRecordRow> {
@@ -31,10 +31,10 @@ pub(crate) fn hands_of(table: TableId, after: u64, limit: u32) -> Rows<(Uuid, i3
     sqlx::query_as(sql).bind(uuid(table.0)).bind(to_i32(after)).bind(i64::from(limit))
 }
 
-/// A record of a hand: the hand, and the record's number, hash and bytes.
+/// A hand's ID, and the sequence number, hash and bytes of one of its records.
 pub(crate) type HandRecordRow = (Uuid, i32, Vec<u8>, Vec<u8>);
 
-/// The range of ids comes as parameters, so that only the partitions of these hands are read.
+/// Builds a query for the records of `hands`. Their ID range is bound too, so that only their partitions are read.
 pub(crate) fn records_of_hands(hands: &[Uuid]) -> Rows<HandRecordRow> {
     let sql = "SELECT hand, seq, hash, bytes FROM unnest($1::uuid[]) AS asked (hand) JOIN hand_records USING (hand) \
                WHERE hand_records.hand BETWEEN $2 AND $3 ORDER BY hand, seq";
@@ -43,7 +43,7 @@ pub(crate) fn records_of_hands(hands: &[Uuid]) -> Rows<HandRecordRow> {
 }
 
 row! {
-    /// The records and the results of a hand, with an array for each column. All are NULL if there is none.
+    /// A hand's records and results, with one array per column. The arrays are NULL if there are no such rows.
     pub(crate) struct ContentRow {
         position: i64,
         seqs: Option<Vec<i32>>,
@@ -63,7 +63,7 @@ pub(crate) fn contents(hands: &[Uuid]) -> Rows<ContentRow> {
     sqlx::query_as(include_str!("sql/contents.sql")).bind(hands.to_vec()).bind(first).bind(last)
 }
 
-/// The decks of hands: the hand, the key, and the sealed deck.
+/// Builds a query for the decks of `hands`. Each row has the hand ID, the key ID and the sealed deck.
 pub(crate) fn decks_of(hands: &[Uuid]) -> Rows<(Uuid, Vec<u8>, Vec<u8>)> {
     let sql = "SELECT hand, key_id, sealed FROM unnest($1::uuid[]) AS asked (hand) JOIN hands USING (hand) \
                WHERE hands.hand BETWEEN $2 AND $3";
@@ -76,13 +76,13 @@ fn range(hands: &[Uuid]) -> (Uuid, Uuid) {
     (first.copied().unwrap_or_default(), last.copied().unwrap_or_default())
 }
 
-/// Joins hands and their contents.
+/// Combines each hand with its records and results.
 pub(crate) fn audited(hands: &[(Uuid, i32)], mut contents: Vec<ContentRow>) -> Result<Vec<AuditedHand>, StoreError> {
     contents.sort_unstable_by_key(|content| content.position);
     hands.iter().zip(contents).map(|(&(hand, number), content)| content.audited(hand, number)).collect()
 }
 
-/// The start of the year 2000, from which Postgres counts time, in microseconds since 1970.
+/// The Postgres epoch (the start of the year 2000), in microseconds since 1970.
 const POSTGRES_EPOCH: i64 = 946_684_800_000_000;
 
 impl ContentRow {
@@ -123,10 +123,11 @@ pub(crate) fn wallet_row((name, seq, hash, balance): (String, i32, Vec<u8>, i64)
     Row { key: name, row }
 }
 
-/// How many hands are looked at by one statement.
+/// How many hands one statement checks for orphaned rows.
 const STRAYS_PAGE: i64 = 10_000;
 
-/// What can belong to nothing, what it should belong to, and the statement that looks at the next hands.
+/// The checks for orphaned rows of hands. Each has the kind of row, the kind of its parent, and the query for one page
+/// of hands.
 pub(crate) const STRAYS: [(&str, &str, &str); 3] = [
     (
         "records",
@@ -148,7 +149,8 @@ pub(crate) const STRAYS: [(&str, &str, &str); 3] = [
     ),
 ];
 
-/// The same for tables and wallets, whose foreign keys the owner can turn off. Each statement names at most `$1`.
+/// The checks for orphaned records of tables and wallets, which can exist because the owner can disable foreign keys.
+/// Each query returns at most `$1` IDs.
 pub(crate) const STRAY_RECORDS: [(&str, &str, &str); 4] = [
     (
         "records of table",
@@ -171,19 +173,19 @@ pub(crate) const STRAY_RECORDS: [(&str, &str, &str); 4] = [
     ("transfers before record 1 of", "chain", "SELECT DISTINCT player FROM wallet_records WHERE seq < 1 LIMIT $1"),
 ];
 
-/// The next hands, and whether they have what they should belong to.
+/// Builds a query for the next page of hand IDs, each with whether its parent row exists.
 pub(crate) fn strays(sql: &'static str, after: Uuid) -> Rows<(Uuid, bool)> {
     sqlx::query_as(sql).bind(after).bind(STRAYS_PAGE)
 }
 
-/// A currency and its three sums.
+/// A currency, followed by its net deposits, its chips in wallets and its chips at tables.
 pub(crate) type TotalRow = (String, String, String, String);
 
 pub(crate) fn totals() -> Rows<TotalRow> {
     sqlx::query_as(include_str!("sql/totals.sql"))
 }
 
-/// The row of the default currency, if it has one.
+/// Builds a query for the totals of the default currency, which may return no row.
 pub(crate) fn total() -> Rows<TotalRow> {
     sqlx::query_as(concat!(include_str!("sql/totals.sql"), "HAVING currency = ''"))
 }

@@ -1,7 +1,8 @@
-//! Lists of hands.
+//! Queries that list and search hands.
 //!
-//! Each statement must read one index in its order, whatever the statistics say. With `column = value`, the planner may
-//! walk the primary key and filter it. `= ANY` keeps the column in the sort order, which only the right index has.
+//! Each statement must scan one particular index in order, whatever the statistics say. With `column = value`, the
+//! planner may scan the primary key and filter it. `= ANY` keeps the column in the sort order, which only the intended
+//! index provides.
 
 use std::ops::{Range, RangeInclusive};
 use std::sync::Arc;
@@ -24,14 +25,14 @@ use crate::store::postgres::link::waits;
 use crate::store::postgres::values::uuid;
 use crate::store::{HandEnd, HandQuery, StoreError};
 
-/// How far the first search reaches: about two months, in microseconds.
+/// How far back the first pass of a search reaches: about two months, in microseconds.
 const NEAR: i64 = 60 * 24 * 60 * 60 * 1_000_000;
 
-/// How long to wait for transactions that end hands. They take some milliseconds.
+/// How long to wait for transactions that end hands. They usually take a few milliseconds.
 const END_TIMEOUT: Duration = Duration::from_secs(10);
 
-/// Searches the latest months first, and then the rest. A statement is planned for every month that it may read, and
-/// with many years this takes longer than the search.
+/// Searches for hands in the most recent months first, and then in the rest. Postgres plans a statement for every
+/// partition that it may read, and with years of data that takes longer than the search itself.
 pub(crate) async fn search(
     pool: &Arc<Pool>,
     now: Option<Micros>,
@@ -49,18 +50,19 @@ pub(crate) async fn search(
             found.extend(hand_search::newest(pool, query, ids, missing).await?);
         }
     }
-    // A full page says nothing about older hands.
+    // A full page does not depend on older hands, so their partitions need no check.
     let oldest = found.last().copied().filter(|_| found.len() >= limit as usize);
     check_months(pool, (oldest.unwrap_or(first), end)).await?;
     Ok(found)
 }
 
-/// Fails if a partition for these ids is missing. A search would leave out its hands in silence.
+/// Fails if a partition in this ID range is missing, because a search would silently omit its hands.
 pub(crate) async fn check_months(pool: &Arc<Pool>, (first, end): (HandId, HandId)) -> Result<(), StoreError> {
     let sql = include_str!("sql/partial_months.sql");
     let partial: Vec<(String, bool)> = pool.read(|| query_as(sql).bind(uuid(first.0)).bind(uuid(end.0))).await?;
     let mut missing = partial.iter().find(|(_, has_tables)| *has_tables).map(|(month, _)| (month.clone(),));
-    // A month has no tables at all if they were dropped, or if no dealer ran then.
+    // A month with no partitions at all was either dropped or had no running dealer. A gap in the hand numbers shows
+    // that it was dropped.
     if missing.is_none() && !partial.is_empty() {
         let months: Vec<String> = partial.into_iter().map(|(month, _)| month).collect();
         missing = pool.read(|| query_as(include_str!("sql/dropped_month.sql")).bind(months.clone())).await?.pop();
@@ -69,17 +71,18 @@ pub(crate) async fn check_months(pool: &Arc<Pool>, (first, end): (HandId, HandId
     Err(StoreError::missing_month(&month))
 }
 
-/// Not the value of the sequence: in a copy by logical replication, that has begun again.
+/// Returns the number of the latest hand end. It is read from the rows, because the sequence restarts in a copy made by
+/// logical replication.
 pub(crate) async fn last_end(pool: &Arc<Pool>) -> Result<u64, StoreError> {
     let sql = "SELECT ended FROM hand_players WHERE ended > 0 ORDER BY ended DESC LIMIT 1";
     let last = pool.read_in_order(|| query_as::<_, (i64,)>(sql)).await?.pop();
-    // Earlier numbers may belong to transactions that are not committed yet.
+    // Lower numbers may belong to transactions that have not committed yet, so wait for them.
     let committed = tokio::time::timeout(END_TIMEOUT, waits::for_writers_of(pool, "hand_players"));
     committed.await.map_err(|_| StoreError::Busy)??;
     Ok(last.map_or(0, |(last,)| last.unsigned_abs()))
 }
 
-/// The first id of a partition: that of this hand, or a later one.
+/// Returns the first hand ID of the monthly partition that is `later` months after the one containing `hand`.
 fn month_of(hand: HandId, later: i32) -> Option<HandId> {
     let day = Offset::UTC.to_datetime(Timestamp::from_microsecond(hand.began_at().0).ok()?).date();
     let first = day.first_of_month().checked_add(later.months()).ok()?;
@@ -122,7 +125,7 @@ impl HandIndexes for Arc<Pool> {
     }
 
     async fn by_end(&self, numbers: &RangeInclusive<u64>, ids: &Range<HandId>, limit: u32) -> Found<HandEnd> {
-        // Only whole months are left out. Rows that a filter drops would not count towards the limit.
+        // Widen the ID range to whole months, because rows that a filter drops would not count towards the limit.
         let (first, end) = (month_of(ids.start, 0).unwrap_or(ids.start), month_of(ids.end, 1).unwrap_or(ids.end));
         let sql = "SELECT ended, hand FROM hand_players WHERE ended BETWEEN $1 AND $2 AND hand >= $3 AND hand < $4 \
                    ORDER BY ended LIMIT $5";

@@ -1,4 +1,4 @@
-//! The lobby, and the lists of transfers.
+//! Queries for the lobby and for lists of transfers.
 
 use sqlx::AssertSqlSafe;
 use sqlx::types::Uuid;
@@ -14,10 +14,10 @@ use crate::store::{
     ListedTable, LobbyFilter, RequestKey, Row, StoreError, StoredRecord, StoredTransfer, TransferQuery, TransfersOf,
 };
 
-/// The year 10000, in microseconds since 1970. Postgres refuses some later times.
+/// The start of the year 10000, in microseconds since 1970. Postgres rejects some later timestamps.
 const END_OF_TIME: i64 = 253_402_300_800_000_000;
 
-/// A time to compare with. Everything is stored between 1970 and the year 10000.
+/// Clamps a timestamp for use in a comparison. All stored times are between 1970 and the year 10000.
 pub(crate) fn time(at: Micros) -> i64 {
     at.0.clamp(0, END_OF_TIME)
 }
@@ -50,7 +50,7 @@ pub(crate) fn lobby(filter: &LobbyFilter, before: Option<(Micros, TableId)>, lim
 }
 
 impl LobbyRow {
-    /// When it was created, its id, and the table if it can be read.
+    /// Decodes the table, keyed by its creation time and ID. The key is available even if the table cannot be decoded.
     pub fn row(self) -> Row<(Micros, TableId), ListedTable> {
         let (created_at, id) = (Micros(self.created), TableId(self.id.into_bytes()));
         let last = last_record(self.id, self.seq, self.hash, self.bytes, self.previous);
@@ -60,7 +60,7 @@ impl LobbyRow {
 }
 
 row! {
-    /// A transfer: the columns of `sql/transfers.sql`.
+    /// The columns of `sql/transfers.sql`, which describe one transfer.
     pub(crate) struct TransferRow {
         player: String,
         seq: i32,
@@ -76,7 +76,8 @@ row! {
     }
 }
 
-/// The order stands in the text, because an index is read in one direction.
+/// Builds a query for a page of transfers. The sort order is part of the SQL text, because an index scan has a fixed
+/// direction.
 pub(crate) fn transfers(query: &TransferQuery, after: Option<Seq>, limit: u32) -> Rows<TransferRow> {
     let (player, table, position) = match &query.of {
         TransfersOf::Wallet { player, table } => (Some(player.as_str().to_owned()), *table, "seq"),

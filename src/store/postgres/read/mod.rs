@@ -1,11 +1,11 @@
-//! The statements that read, and what their rows mean.
+//! Read queries, and the decoding of their rows.
 
 pub(super) mod audit;
 pub(super) mod hand_lists;
 pub(super) mod lists;
 pub(super) mod state;
 
-/// Declares a struct that is read from the columns with the names of its fields.
+/// Declares a struct whose `FromRow` implementation reads each field from the column of the same name.
 macro_rules! row {
     ($(#[$doc:meta])* $vis:vis struct $name:ident { $($field:ident: $type:ty,)* }) => {
         $(#[$doc])*

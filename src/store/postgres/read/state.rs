@@ -1,4 +1,4 @@
-//! Reads of tables, hands and wallets: one statement each.
+//! Queries for the state of tables, hands and wallets. Each is a single statement.
 
 use std::time::Duration;
 
@@ -44,7 +44,7 @@ pub(crate) fn tables(after: Option<TableId>, limit: u32) -> Rows<TableRow> {
 }
 
 impl TableRow {
-    /// Its id, and the table if it can be read.
+    /// Decodes the table, keyed by its ID. The key is available even if the table cannot be decoded.
     pub fn row(self) -> Row<TableId, StoredTable> {
         Row { key: TableId(self.id.into_bytes()), row: self.stored() }
     }
@@ -67,7 +67,7 @@ impl TableRow {
     }
 }
 
-/// The last record of a table, and the tip before it.
+/// Decodes a table's last record, and returns it after the tip of the chain that precedes it.
 pub(super) fn last_record(
     table: Uuid,
     seq: i32,
@@ -82,7 +82,7 @@ pub(super) fn last_record(
     Ok((previous, record))
 }
 
-/// Where a table stands: its last record, its latest hand, and the last record of the hand that was asked for.
+/// A table's position: the epoch, its last record, its latest hand, and the last record of the requested hand.
 pub(crate) type PositionRow = (i64, i32, Vec<u8>, Option<Uuid>, bool, Option<i32>, Option<Vec<u8>>);
 
 pub(crate) fn position(table: TableId, latest: Option<HandId>) -> Rows<PositionRow> {
@@ -100,7 +100,8 @@ pub(crate) fn position_of(row: PositionRow) -> Result<Position, StoreError> {
     })
 }
 
-/// The columns of a [`PositionRow`] for one record, then its bytes if it is new, and its age in microseconds.
+/// The columns of a [`PositionRow`] for one hand record, followed by the record's bytes if it is new, and its age in
+/// microseconds.
 pub(crate) type ProgressRow =
     (i64, i32, Vec<u8>, Option<Uuid>, bool, Option<i32>, Option<Vec<u8>>, Option<Vec<u8>>, i64);
 
@@ -130,7 +131,7 @@ pub(crate) fn moved(seen: &[SeenTable]) -> Rows<(Uuid,)> {
         .bind(seen.iter().map(|one| to_i32(one.hand_seq.0)).collect::<Vec<_>>())
 }
 
-/// The records of a hand, each with its age in microseconds.
+/// Builds a query for a hand's records, each with its age in microseconds.
 pub(crate) fn hand(hand: HandId) -> Rows<(i32, Vec<u8>, Vec<u8>, i64)> {
     let sql = "SELECT seq, hash, bytes, \
         (extract(epoch FROM clock_timestamp() - least(greatest(stored_at, 'epoch'), '9999-01-01')) * 1e6)::bigint \
@@ -148,7 +149,7 @@ pub(crate) fn deck(hand: HandId) -> Rows<(Vec<u8>, Vec<u8>)> {
     sqlx::query_as("SELECT key_id, sealed FROM hands WHERE hand = $1").bind(uuid(hand.0))
 }
 
-/// The epoch, and the last record and the balance of the wallet if it exists.
+/// The epoch, followed by the wallet's last sequence number, hash and balance if the wallet exists.
 pub(crate) type WalletRow = (i64, Option<i32>, Option<Vec<u8>>, Option<i64>);
 
 pub(crate) fn wallet(player: &PlayerId) -> Rows<WalletRow> {
@@ -168,7 +169,7 @@ pub(crate) fn wallet_request(player: &PlayerId, actor: &str, id: &str) -> Rows<R
     sqlx::query_as(sql).bind(player.as_str().to_owned()).bind(actor.to_owned()).bind(id.to_owned())
 }
 
-/// An open hand: table, hand, number, last record, and the time since it was stored in microseconds.
+/// An open hand's table, ID and number, and the sequence number and age in microseconds of its last record.
 pub(crate) type OpenRow = (Uuid, Uuid, i32, Option<i32>, Option<i64>);
 
 pub(crate) fn open_hands(after: Option<TableId>, limit: u32) -> Rows<OpenRow> {
@@ -193,7 +194,8 @@ pub(crate) fn open_hand((table, hand, number, seq, age): OpenRow) -> Result<Open
     })
 }
 
-/// The time since something was stored. If the clock was set back since, nobody knows, and it counts as very long.
+/// Converts a record's age to a `Duration`. A negative age means that the clock was set back, so the real age is
+/// unknown and is treated as very long.
 pub(crate) fn duration(micros: i64) -> Duration {
     u64::try_from(micros).map_or(Duration::MAX, Duration::from_micros)
 }

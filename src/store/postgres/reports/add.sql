@@ -1,4 +1,5 @@
--- Each insert joins `moved`, so it waits for the row of the cursor, and adds nothing if another dealer was first.
+-- Advances the report cursor and adds a batch of rows. Each insert joins `moved`, so it waits for the lock on the
+-- cursor row, and adds nothing if another dealer advanced the cursor first.
 WITH moved AS (
     UPDATE report_cursor SET size = $3, root = $4, unreadable = unreadable + $5
     WHERE generation = $1 AND size = $2

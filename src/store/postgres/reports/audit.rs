@@ -1,4 +1,4 @@
-//! What an audit reads of the reports.
+//! Implements `ReportAudit`: the queries with which an audit reads the stored report rows.
 
 use async_trait::async_trait;
 use sqlx::query_as;

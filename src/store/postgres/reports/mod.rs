@@ -1,4 +1,4 @@
-//! The reports.
+//! Implements `ReportStore`, the storage of reports, for Postgres.
 
 mod audit;
 
@@ -62,7 +62,7 @@ impl ReportStore for PostgresStore {
         stretches: &[Stretch],
         period: &Range<Micros>,
     ) -> Result<Vec<HandRow>, StoreError> {
-        // `at + 0` keeps the planner from using the index by time.
+        // `at + 0` keeps the planner from using the time index.
         let sql = "SELECT n, at, table_id, table_seq, hand, number, facts \
                    FROM unnest($1, $2, $3) AS asked (id, low, high) \
                    JOIN report_hands ON table_id = id AND table_seq >= low AND table_seq < high \

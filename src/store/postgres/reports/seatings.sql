@@ -1,4 +1,4 @@
--- `+ 0` and `||` keep the planner on the primary key.
+-- `+ 0` and `||` keep the planner from using any index other than the primary key.
 SELECT bytes FROM unnest($1) AS asked (id), LATERAL (
     SELECT table_id, table_seq FROM report_seats
     WHERE currency = $2 AND player = id AND n < $3 AND kind = 0 AND at + 0 < $4

@@ -1,5 +1,5 @@
-//! Commits. Actions, new hands and ends of hands go through writers in batches, one statement each. All other commands
-//! have a transaction of their own.
+//! Commits commands. Writers batch actions, deals and hand ends, with one statement per batch. Every other command gets
+//! its own transaction.
 
 mod statements;
 pub(super) mod suspension;
@@ -27,12 +27,12 @@ struct Queues {
     ends: mpsc::Sender<Waiting>,
 }
 
-/// The writers and their queues.
+/// The batch writers and their queues.
 pub(super) struct Writers {
-    /// `None` once the store is closed. The writers stop when they have written what is in their queues.
+    /// The writers' queues, or `None` once the store is closed. The writers stop after draining their queues.
     queues: RwLock<Option<Queues>>,
     tasks: Mutex<Vec<JoinHandle<()>>>,
-    /// A commit has failed, and no trial write has succeeded since.
+    /// Whether a commit has failed because of an outage, and no trial write has succeeded since.
     has_failed: AtomicBool,
 }
 
@@ -53,11 +53,11 @@ impl Writers {
         Writers { queues: RwLock::new(Some(queues)), tasks: Mutex::new(tasks), has_failed: AtomicBool::default() }
     }
 
-    /// Commits a command in a batch, or in a transaction of its own on a connection of the pool.
+    /// Commits a command, either in a batch or in its own transaction on a pooled connection.
     pub async fn commit(&self, pool: &Pool, epoch: Epoch, commit: Commit) -> Outcome {
         let outcome = match self.queue(&commit)?.filter(|_| pool.servers.settings.batches) {
             Some(queue) => submit(&queue, epoch, commit).await,
-            // Boxed, or each action would need memory for it.
+            // Box this future, or its size would be added to the future of every action.
             None => Box::pin(transaction::run(pool, epoch, &commit)).await,
         };
         if outcome.as_ref().is_err_and(StoreError::is_outage) {
@@ -66,7 +66,7 @@ impl Writers {
         outcome
     }
 
-    /// See [`crate::store::Writable`].
+    /// Checks that the database accepts writes. See [`crate::store::Writable`].
     pub async fn check_writable(&self, pool: &Arc<Pool>) -> Result<(), StoreError> {
         if !self.has_failed.load(Ordering::Relaxed) {
             return trial::check_state(pool).await;
@@ -76,7 +76,7 @@ impl Writers {
         Ok(())
     }
 
-    /// The queue for a command. `None` if it cannot be part of a batch.
+    /// Returns the queue for a command, or `None` if the command cannot be batched.
     fn queue(&self, commit: &Commit) -> Result<Option<mpsc::Sender<Waiting>>, StoreError> {
         let queues = self.queues.read();
         let queues = queues.as_ref().ok_or_else(|| StoreError::Unreachable("the store is closed".to_owned()))?;
@@ -88,11 +88,11 @@ impl Writers {
         })
     }
 
-    /// Refuses further commands, and waits until those in the queues are written.
+    /// Rejects further commands, and waits until the queued ones are written.
     pub async fn close(&self) {
         self.queues.write().take();
         for task in self.tasks.lock().await.drain(..) {
-            // A writer that has panicked has no connection left.
+            // Ignore the result, because a writer that panicked has no connection left to close.
             let _ = task.await;
         }
     }

@@ -1,4 +1,4 @@
-//! The statements of a batch. Each takes arrays with one element for each command.
+//! The statements that write a batch. Their parameters are arrays with one element per command.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -11,10 +11,10 @@ use crate::record::Sealed;
 use crate::store::postgres::values::{to_i32, uuid};
 use crate::store::{Act, Commit, Deal, End, Epoch, StoreError};
 
-/// The hands in which something was done.
+/// The IDs of the hands whose commands a statement wrote.
 pub(super) type Done = BTreeSet<HandId>;
 
-/// One value of each command.
+/// Collects one value from each row, to be bound as an array parameter.
 fn column<'a, T, U>(rows: &'a [T], value: impl Fn(&'a T) -> U) -> Vec<U> {
     rows.iter().map(value).collect()
 }
@@ -23,7 +23,7 @@ fn number(record: &Sealed) -> i32 {
     to_i32(record.seq.0)
 }
 
-/// The hands among the rows.
+/// Runs `query` and collects the hand IDs that it returns.
 async fn hands(
     conn: &mut PgConnection,
     query: sqlx::query::QueryAs<'_, sqlx::Postgres, (Uuid,), sqlx::postgres::PgArguments>,
@@ -32,7 +32,7 @@ async fn hands(
     Ok(rows.into_iter().map(|(hand,)| HandId(hand.into_bytes())).collect())
 }
 
-/// Adds records to hands.
+/// Appends the record of each action to its hand.
 pub(super) async fn acts(
     conn: &mut PgConnection,
     all: &[(Epoch, &Commit)],
@@ -49,7 +49,7 @@ pub(super) async fn acts(
     hands(conn, query.persistent(prepared)).await
 }
 
-/// Begins hands.
+/// Writes the deals in the batch, each of which starts a hand.
 pub(super) async fn deals(
     conn: &mut PgConnection,
     all: &[(Epoch, &Commit)],
@@ -71,7 +71,7 @@ pub(super) async fn deals(
     hands(conn, query.persistent(prepared)).await
 }
 
-/// Ends hands.
+/// Writes the hand ends in the batch, and updates the chips at their tables.
 pub(super) async fn ends(
     conn: &mut PgConnection,
     all: &[(Epoch, &Commit)],
@@ -104,7 +104,7 @@ pub(super) async fn ends(
     hands(conn, query.persistent(prepared)).await
 }
 
-/// What each seat has won or lost.
+/// Returns each seat's net gain, which is negative for a loss.
 fn gains(results: &[PlayerResult]) -> PerSeat<i64> {
     let mut gains = PerSeat::default();
     for result in results {
@@ -113,18 +113,19 @@ fn gains(results: &[PlayerResult]) -> PerSeat<i64> {
     gains
 }
 
-/// A deal or an end that was not done.
+/// A deal or hand end that the batch statement did not write.
 struct Missed<'a> {
     epoch: Epoch,
     table: TableId,
     hand: HandId,
     seq: i32,
-    /// For a deal: the hash of the table, the number of the hand, and the key.
+    /// For a deal, the table's hash, the hand number and the deck's key ID.
     deal: Option<(&'a [u8], u64, &'a [u8])>,
 }
 
 impl<'a> Missed<'a> {
-    /// `None` for an action, because an action waits for nobody: it is done, or too late.
+    /// Describes a deal or hand end. Returns `None` for an action, which is never skipped because of a lock: it is
+    /// either written or too late.
     fn of(epoch: Epoch, commit: &'a Commit) -> Option<Missed<'a>> {
         if let Some(deal) = commit.as_deal() {
             let facts = (&deal.table_hash.0[..], deal.number, &deal.deck.key_id[..]);
@@ -135,7 +136,7 @@ impl<'a> Missed<'a> {
     }
 }
 
-/// Says for each hand why its deal or end was not done. `None`: another session has locked the table.
+/// Finds out why each deal or hand end was not written. `None` means that another session had locked the table.
 pub(super) async fn why_missed(
     conn: &mut PgConnection,
     missed: &[(Epoch, &Commit)],

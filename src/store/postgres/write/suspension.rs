@@ -1,5 +1,6 @@
-//! Orders a player's commits and their suspension, over all dealers. A commit shares a lock on the player, and a
-//! suspension takes it alone. So the commit either sees the suspension, or the suspension sees its seat.
+//! Serialises a player's commits with their suspension, across all dealers. A commit takes a shared lock on the player,
+//! and a suspension takes an exclusive one. So either the commit sees the suspension, or the suspension sees the
+//! player's new seat.
 
 use sqlx::{PgConnection, query, query_as};
 
@@ -10,12 +11,12 @@ use crate::store::suspension::{Guarded, STANDING, Verdict};
 const SHARE_PLAYER: &str = "SELECT pg_advisory_xact_lock_shared(hashtext('razz_player'), hashtext($1))";
 pub(crate) const LOCK_PLAYER: &str = "SELECT pg_advisory_xact_lock(hashtext('razz_player'), hashtext($1))";
 
-/// Says whether this commit may follow in the same transaction.
+/// Returns whether the player's suspension status allows this commit, which must follow in the same transaction.
 pub(super) async fn admit(conn: &mut PgConnection, commit: &Commit, prepared: bool) -> Result<bool, sqlx::Error> {
     let Some(guarded) = Guarded::of(commit) else { return Ok(true) };
     let player = guarded.player.as_str();
     query(SHARE_PLAYER).bind(player).persistent(prepared).execute(&mut *conn).await?;
-    // In a statement of its own: the one above has its snapshot from before it waited for the lock.
+    // This must be a separate statement, because the one above took its snapshot before it waited for the lock.
     let standing = query_as(STANDING).bind(player).bind(guarded.wallet.as_str()).persistent(prepared);
     let verdict = guarded.verdict(standing.fetch_all(&mut *conn).await?.pop());
     if verdict == Verdict::Moved {

@@ -1,5 +1,5 @@
-//! Commands that need a transaction of their own: changes to tables, transfers, and hands that end as they are dealt.
-//! They are few.
+//! Commits the few commands that need their own transaction: table changes, transfers, and hands that end as soon as
+//! they are dealt.
 
 use sqlx::{AssertSqlSafe, Connection as _, PgConnection};
 
@@ -14,10 +14,10 @@ use crate::store::postgres::warnings::with_warning;
 use crate::store::{Commit, Deal, Epoch, NewTransfer, StoreError, TableChange, guests_column};
 use crate::telemetry::{Batch, Step};
 
-/// How often a transaction is tried again, if another session was faster.
+/// The maximum number of attempts for a transaction that keeps losing races with other sessions.
 const ATTEMPTS: u32 = 8;
 
-/// Carries out one command in a transaction of its own.
+/// Commits one command in its own transaction, and retries if it loses a race.
 pub(super) async fn run(pool: &Pool, epoch: Epoch, commit: &Commit) -> Outcome {
     let mut step = Step::commit();
     for _ in 0..ATTEMPTS {
@@ -33,7 +33,7 @@ pub(super) async fn run(pool: &Pool, epoch: Epoch, commit: &Commit) -> Outcome {
     Err(StoreError::Conflict)
 }
 
-/// A conflict means that something has changed since the command was decided.
+/// Makes one attempt to commit. `Conflict` means that the stored state has changed since the command was decided.
 async fn attempt(pool: &Pool, epoch: Epoch, commit: &Commit) -> Result<Outcome, Failure> {
     let (servers, settings) = (&pool.servers, &pool.servers.settings);
     let mut borrowed = pool.borrow_checked().await?;
@@ -66,7 +66,7 @@ async fn attempt(pool: &Pool, epoch: Epoch, commit: &Commit) -> Result<Outcome, 
     done
 }
 
-/// A hand that nobody can act in is dealt and ended at once.
+/// Writes a deal, and also the hand's end if no player can act in it.
 async fn deal_and_end(conn: &mut PgConnection, epoch: Epoch, deal: &Deal, prepared: bool) -> Result<bool, sqlx::Error> {
     let begins = Commit::Deal(Box::new(deal.clone()));
     if statements::deals(conn, &[(epoch, &begins)], prepared).await?.is_empty() {
@@ -77,8 +77,8 @@ async fn deal_and_end(conn: &mut PgConnection, epoch: Epoch, deal: &Deal, prepar
     Ok(!statements::ends(conn, &[(epoch, &ends)], prepared).await?.is_empty())
 }
 
-/// A new table, or a change to one. Chips move while the player has the seat: after a player sits down, and before a
-/// player leaves.
+/// Creates or changes a table. Chips move only while the player holds the seat, so a buy-in is written after the change
+/// and a cash-out before it.
 async fn table(
     conn: &mut PgConnection,
     epoch: Epoch,
@@ -133,7 +133,7 @@ async fn table(
     }
 }
 
-/// A transfer. A trigger moves the chips.
+/// Inserts a transfer's wallet record. A trigger then moves the chips.
 async fn transfer(
     conn: &mut PgConnection,
     epoch: Epoch,

@@ -1,4 +1,4 @@
-//! Checks that the server takes writes.
+//! Checks that the server accepts writes.
 
 use std::sync::Arc;
 
@@ -10,25 +10,26 @@ use crate::store::postgres::link::options::begin;
 use crate::store::postgres::link::pool::Pool;
 use crate::store::writable::TRIAL_BYTES;
 
-/// A longer row would be compressed.
+/// The size of a trial row. Postgres would compress a larger one.
 const ROW_BYTES: i32 = 1_900;
 
-/// Fails if the server is read-only, or confirms no commits. This takes no lock.
+/// Fails if the server is read-only or does not confirm commits. The check takes no locks.
 pub(super) async fn check_state(pool: &Arc<Pool>) -> Result<(), StoreError> {
     pool.servers.ready_to_commit().await.map_err(Failure::of_read)?;
     let sql = "SELECT current_setting('transaction_read_only')::boolean";
     if pool.read(|| sqlx::query_as::<_, (bool,)>(sql)).await? == [(true,)] {
-        // A session keeps this setting from its start, so only a new one sees that it has changed.
+        // A session keeps this setting from when it started, so try a write. If that fails, the session is replaced by
+        // a new one that sees the current setting.
         return write(pool).await;
     }
     Ok(())
 }
 
-/// Adds records and rolls them back. They need room on the disk all the same. A session that fails is closed.
+/// Inserts trial records and rolls them back, which still needs disk space. The session is closed if this fails.
 pub(super) async fn write(pool: &Pool) -> Result<(), StoreError> {
     let mut borrowed = pool.borrow_checked().await.map_err(Failure::of_read)?;
     let (settings, session) = (&pool.servers.settings, &mut borrowed.session);
-    // A rollback waits for no standby.
+    // A rollback does not wait for a standby, so the session cannot be left waiting.
     session.permit.is_committing = false;
     let written = pool.servers.with_timeout(session.server, settings.statement_timeout, async {
         let mut transaction = session.conn.begin_with(AssertSqlSafe(begin(settings))).await?;
@@ -38,7 +39,7 @@ pub(super) async fn write(pool: &Pool) -> Result<(), StoreError> {
     });
     let written = written.await;
     if written.is_ok() {
-        // The other sessions may have begun while the role was read-only, and would stay so.
+        // Drop the idle sessions. They may have started while the role was read-only, and would stay read-only.
         pool.drop_idle();
     }
     pool.give_back(borrowed, &written);

@@ -1,4 +1,4 @@
-//! Group commit: the commands that wait while a batch is written share the next statement.
+//! Group commit: commands that arrive while a batch is being written share the next statement.
 
 use std::collections::{BTreeMap, VecDeque};
 use std::sync::Arc;
@@ -16,27 +16,28 @@ use crate::store::postgres::warnings::with_warning;
 use crate::store::{Commit, Epoch, StoreError};
 use crate::telemetry::Batch;
 
-/// How long a connection may be idle before it is checked. If it breaks while it is idle, no outcome is unknown.
+/// How long a connection may be idle before it is pinged. Finding a broken connection while it is idle avoids a commit
+/// with an unknown outcome.
 const IDLE: Duration = Duration::from_secs(1);
 
-/// The time between two attempts, if other sessions have locked the tables of all commands.
+/// The delay before a retry, when other sessions have locked the tables of all commands in a batch.
 const RETRY_INTERVAL: Duration = Duration::from_millis(1);
 
-/// What a writer writes. Actions have writers of their own, because they are many and cheap.
+/// The kind of command that a writer handles. Actions have their own writers, because they are frequent and cheap.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(super) enum Kind {
-    /// Actions.
+    /// Players' actions.
     Acts,
-    /// New hands.
+    /// Deals, which start new hands.
     Deals,
-    /// Ends of hands.
+    /// The ends of hands.
     Ends,
 }
 
-/// The outcome of each command. `None` if its table was locked by another session.
+/// The outcome of each command in a batch. `None` means that its table was locked by another session.
 type Outcomes = Vec<Option<Outcome>>;
 
-/// Writes what comes through the queue until the store is closed. Several writers can share a queue.
+/// Writes batches from the queue until the store is closed. Several writers can share a queue.
 pub(super) async fn run(kind: Kind, mut connection: Connection, queue: Arc<Mutex<mpsc::Receiver<Waiting>>>) {
     let mut waiting = VecDeque::new();
     loop {
@@ -50,7 +51,7 @@ pub(super) async fn run(kind: Kind, mut connection: Connection, queue: Arc<Mutex
                     continue;
                 }
             }
-            // Other tasks that are ready to run may add commands to this batch.
+            // Yield, so that other ready tasks can add commands to this batch.
             tokio::task::yield_now().await;
         }
         if let Ok(mut queue) = queue.try_lock() {
@@ -64,7 +65,7 @@ pub(super) async fn run(kind: Kind, mut connection: Connection, queue: Arc<Mutex
         let outcomes = write(kind, &mut connection, &batch).await;
         drop(measured);
         let all_locked = outcomes.iter().all(Option::is_none);
-        // In reverse order and to the front, so that commands keep their order.
+        // Requeue at the front in reverse order, so that retried commands keep their order.
         for (member, outcome) in batch.into_iter().zip(outcomes).rev() {
             match outcome {
                 Some(outcome) => member.answer(outcome),
@@ -78,7 +79,7 @@ pub(super) async fn run(kind: Kind, mut connection: Connection, queue: Arc<Mutex
     connection.close().await;
 }
 
-/// Writes a batch. If the database refuses it because of one command, the commands are written one by one.
+/// Writes a batch. If the database rejects it because of one command, the commands are written one by one.
 async fn write(kind: Kind, connection: &mut Connection, batch: &[Waiting]) -> Outcomes {
     let all: Vec<(Epoch, &Commit)> = batch.iter().map(|member| (member.epoch, &member.commit)).collect();
     match attempt(kind, connection, &all).await {
@@ -97,20 +98,21 @@ async fn write(kind: Kind, connection: &mut Connection, batch: &[Waiting]) -> Ou
     outcomes
 }
 
-/// What a failure means for each command of its batch.
+/// Converts a batch's failure to the outcome of each of its commands, and drops the connection if it is suspect. `None`
+/// means that the commands should be retried.
 fn outcome_of(connection: &mut Connection, failure: Failure) -> Option<Outcome> {
     match &failure {
         Failure::Refused(_) => {}
         Failure::Raced | Failure::Locked => return None,
-        // Something may be wrong with this session only. For example, it is read-only.
+        // Reconnect, because the problem may be specific to this session. For example, it may be read-only.
         Failure::NotDone(_) => connection.discard(),
         Failure::Lost(_) => connection.report_lost(),
     }
     Some(Err(failure.of_commit()))
 }
 
-/// Writes the commands with one statement. Those that were not done are looked at again, because another session may
-/// only have locked their table.
+/// Writes the commands with one statement. A second query finds out why any were skipped, because another session may
+/// merely have locked their table.
 async fn attempt(kind: Kind, connection: &mut Connection, all: &[(Epoch, &Commit)]) -> Result<Outcomes, Failure> {
     let servers = Arc::clone(&connection.servers);
     let settings = &servers.settings;
@@ -143,7 +145,7 @@ async fn attempt(kind: Kind, connection: &mut Connection, all: &[(Epoch, &Commit
         };
         servers.with_timeout(server, settings.statement_timeout, why).await
     };
-    // If this query fails, the commands that are done stay done. The others are retried.
+    // If the second query fails, the written commands are still committed, and the others are retried.
     if why.is_err() {
         connection.discard();
     }

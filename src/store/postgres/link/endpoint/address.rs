@@ -1,18 +1,18 @@
-//! Where a server is.
+//! Determines a server's host or Unix socket, and its port, from the connection parameters.
 
 use std::net::IpAddr;
 use std::path::Path;
 
 use crate::postgres_url::Parameters;
 
-/// The folders in which Debian and Postgres itself put the socket.
+/// The default socket directories of Debian and of upstream Postgres.
 const SOCKET_FOLDERS: [&str; 2] = ["/var/run/postgresql", "/tmp"];
 
 #[derive(Clone)]
 pub(super) struct Address {
-    /// What to connect to: a host, or the folder of a Unix socket. An abstract socket begins with a zero byte.
+    /// The host to connect to, or the directory of a Unix socket. An abstract socket's name begins with a zero byte.
     pub host: String,
-    /// The name in the certificate and in the password file. It differs if there is a `hostaddr`.
+    /// The host name to match in the certificate and the password file. It differs from `host` if `hostaddr` is set.
     pub name: String,
     pub port: u16,
 }

@@ -1,6 +1,6 @@
-//! Binds a login to the certificate of the server (`tls-server-end-point`, RFC 5929).
+//! Channel binding, which ties a login to the server's certificate (`tls-server-end-point`, RFC 5929).
 //!
-//! A man in the middle has another certificate, so the real server refuses a proof that is passed on.
+//! A man in the middle presents a different certificate, so the real server rejects any proof that it relays.
 
 use sha2::{Digest, Sha224, Sha256, Sha384, Sha512, Sha512_224, Sha512_256};
 use x509_cert::der::{AnyRef, Decode, Tagged};
@@ -13,11 +13,12 @@ const DSA: &str = "2.16.840.1.101.3.4.3";
 const HASH: &str = "2.16.840.1.101.3.4.2";
 const SHA1: &str = "1.3.14.3.2.26";
 
-/// MD5 with RSA, and SHA-1 with RSA, ECDSA and DSA, and alone. SHA-256 takes their place.
+/// The OIDs for which SHA-256 is used instead: MD5 with RSA, SHA-1 with RSA, ECDSA or DSA, and plain SHA-1.
 const WEAK: [&str; 5] =
     ["1.2.840.113549.1.1.4", "1.2.840.113549.1.1.5", "1.2.840.10045.4.1", "1.2.840.10040.4.3", SHA1];
 
-/// The hash of a certificate, by the function in its signature. `None` if that is unknown. Ed25519 has none.
+/// Hashes a certificate with the hash function of its signature. Returns `None` if that function is unknown, or if
+/// there is none, as with Ed25519.
 pub(super) fn hash(certificate: &[u8]) -> Option<Vec<u8>> {
     let algorithm = algorithm(certificate)?;
     let algorithm = if WEAK.contains(&algorithm.as_str()) { (HASH, "1") } else { algorithm.rsplit_once('.')? };
@@ -32,7 +33,8 @@ pub(super) fn hash(certificate: &[u8]) -> Option<Vec<u8>> {
     })
 }
 
-/// The identifier of the signature's algorithm. For RSA-PSS, that of the hash function in its parameters (RFC 4055).
+/// Returns the OID of the certificate's signature algorithm. For RSA-PSS, returns the OID of the hash function in its
+/// parameters (RFC 4055).
 fn algorithm(certificate: &[u8]) -> Option<String> {
     let fields = Vec::<AnyRef<'_>>::from_der(certificate).ok()?;
     let signature: AlgorithmIdentifierRef<'_> = fields.get(1)?.decode_as().ok()?;

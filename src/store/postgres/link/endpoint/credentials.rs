@@ -1,4 +1,4 @@
-//! The password and the files for TLS. As in libpq, each new connection looks for them again.
+//! Loads the password and locates the TLS files. As in libpq, this is repeated for each new connection.
 
 use std::path::PathBuf;
 
@@ -11,23 +11,24 @@ use super::tls::Tls;
 use super::tunnel::Tunnel;
 use crate::postgres_url::Parameters;
 
-/// Where the credentials for a server come from.
+/// The parameters from which a server's credentials are loaded.
 pub(super) struct Sources {
     pub address: Address,
     parameters: Parameters,
     role: String,
     database: String,
-    /// The file with the roots at the start. If it goes missing, no other authority takes its place.
+    /// The root certificate file found at startup. It is remembered so that no other CA is trusted if the file
+    /// disappears.
     root_file: Option<PathBuf>,
 }
 
-/// What one connection uses.
+/// The password and TLS setup for one connection.
 pub(super) struct Credentials {
     pub mode: PgSslMode,
-    /// For the driver. The tunnel has the exact bytes.
+    /// The password as UTF-8, for sqlx. The tunnel has the exact bytes.
     pub password: String,
     pub tunnel: Option<Tunnel>,
-    /// One for each password file that is ignored.
+    /// A warning for each password file that was ignored.
     pub warnings: Vec<String>,
 }
 
@@ -38,7 +39,7 @@ impl Sources {
         Sources { root_file: Tls::root_file(&parameters), address, parameters, role, database }
     }
 
-    /// Blocks while it reads files.
+    /// Loads the current credentials. This blocks, because it reads files.
     pub fn read(&self) -> Result<Credentials, String> {
         let Sources { address, parameters, role, .. } = self;
         let root_file = self.root_file.clone().or_else(|| Tls::root_file(parameters));

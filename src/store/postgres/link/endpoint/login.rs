@@ -1,4 +1,5 @@
-//! The login through a tunnel. It enforces `require_auth` and `channel_binding=require`, before a password is sent.
+//! Authenticates a tunnelled connection. Enforces `require_auth` and `channel_binding=require` before any password is
+//! sent.
 
 use std::io;
 
@@ -11,13 +12,13 @@ use super::tunnel::Stream;
 use super::{binding, saslprep};
 use crate::postgres_url::Parameters;
 
-/// The methods that `require_auth` can name.
+/// The authentication methods that `require_auth` accepts.
 const METHODS: [&str; 7] = ["none", "password", "md5", "scram-sha-256", "gss", "sspi", "oauth"];
 
-/// The longest message of a login.
+/// The maximum size of a message during login.
 const MAX_MESSAGE_BYTES: usize = 64 * 1024;
 
-/// The codes in the authentication messages of a server.
+/// The type codes of the server's authentication messages.
 const OK: u32 = 0;
 const CLEARTEXT: u32 = 3;
 const MD5: u32 = 5;
@@ -28,10 +29,10 @@ const SASL_FINAL: u32 = 12;
 const NEEDS_SCRAM: &str = "channel_binding=require needs TLS, and a server that asks for scram-sha-256";
 const NEEDS_HASH: &str = "channel_binding=require needs a certificate that is signed with RSA or ECDSA, and SHA-2";
 
-/// What the server must do to be trusted with a login.
+/// The login credentials, and the requirements that the server must meet before it receives them.
 pub(super) struct Login {
     allowed: Vec<&'static str>,
-    /// Whether the login must be bound to the certificate of the server.
+    /// Whether channel binding to the server's certificate is required.
     is_bound: bool,
     role: String,
     password: Vec<u8>,
@@ -50,17 +51,19 @@ impl Login {
         Ok(Login { allowed, is_bound: parameters.is("channel_binding", "require"), role: role.to_owned(), password })
     }
 
-    /// Whether the driver needs no help.
+    /// Returns whether sqlx can perform this login without a tunnel.
     pub fn suits_driver(&self) -> bool {
         self.allowed.len() == METHODS.len() && self.driver_answers()
     }
 
-    /// The driver answers the server if it can. Unlike `ScramSha256`, it takes any number of iterations.
+    /// Returns whether sqlx can respond to the server's challenges. sqlx is preferred because, unlike `ScramSha256`, it
+    /// accepts any iteration count.
     fn driver_answers(&self) -> bool {
         !self.is_bound && saslprep::suits_driver(&self.role, &self.password)
     }
 
-    /// Passes messages on, until the server has accepted or refused the login. The driver reports a refusal.
+    /// Relays messages between sqlx and the server until the login is accepted or rejected. A rejection is forwarded to
+    /// sqlx, which reports it.
     pub async fn relay(
         &self,
         driver: &mut dyn Stream,
@@ -165,7 +168,7 @@ fn unexpected() -> sqlx::Error {
     sqlx::Error::Protocol("an unexpected message during the login".to_owned())
 }
 
-/// Reads the length of a message, and then its body.
+/// Reads a message's length prefix and returns its body.
 async fn read_body(from: &mut dyn Stream) -> Result<Vec<u8>, sqlx::Error> {
     let length = (from.read_u32().await? as usize).checked_sub(4).filter(|length| *length <= MAX_MESSAGE_BYTES);
     let mut body = vec![0; length.ok_or_else(unexpected)?];
@@ -173,7 +176,7 @@ async fn read_body(from: &mut dyn Stream) -> Result<Vec<u8>, sqlx::Error> {
     Ok(body)
 }
 
-/// Writes a message. The first one of a connection has no kind.
+/// Writes a message. `kind` is empty for the startup message, which has no type byte.
 async fn write(to: &mut dyn Stream, kind: &[u8], body: &[u8]) -> io::Result<()> {
     let length = u32::try_from(body.len() + 4).map_err(io::Error::other)?;
     to.write_all(&[kind, &length.to_be_bytes(), body].concat()).await?;

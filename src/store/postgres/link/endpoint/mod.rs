@@ -1,4 +1,4 @@
-//! How to connect to one server, as libpq would with the same URL.
+//! Connects to one server in the same way as libpq would with the same URL.
 
 mod address;
 mod binding;
@@ -25,18 +25,18 @@ use crate::store::postgres::settings::PostgresSettings;
 use address::Address;
 use credentials::{Credentials, Sources};
 
-/// libpq raises a shorter `connect_timeout` to this.
+/// The minimum `connect_timeout`. libpq raises shorter values to this.
 const MIN_CONNECT_TIMEOUT: Duration = Duration::from_secs(2);
 
 pub(crate) struct Endpoint {
     sources: Arc<Sources>,
     reads: PgConnectOptions,
     writes: PgConnectOptions,
-    /// The last warnings about password files. Each is logged once.
+    /// The latest warnings about password files, stored so that each is logged only once.
     file_warnings: Mutex<Vec<String>>,
-    /// The limit of the URL for one attempt to connect.
+    /// The URL's timeout for one connection attempt.
     pub connect_timeout: Option<Duration>,
-    /// What is ignored.
+    /// Warnings about settings and password files that are ignored.
     pub warnings: Vec<String>,
 }
 
@@ -45,7 +45,7 @@ impl Endpoint {
         Endpoint::read(settings, url).map_err(StoreError::Unusable)
     }
 
-    /// Checks a URL, and the files that it needs for TLS, without a connection.
+    /// Validates a URL and the TLS files that it requires, without connecting.
     pub fn check(settings: &PostgresSettings, url: &str) -> Result<(), String> {
         Endpoint::read(settings, url)?.sources.read()?.tunnel.map_or(Ok(()), |tunnel| tunnel.check_files())
     }
@@ -64,7 +64,7 @@ impl Endpoint {
         Ok(Endpoint { sources, reads, writes, file_warnings: Mutex::new(file_warnings), connect_timeout, warnings })
     }
 
-    /// Host and port.
+    /// Returns the server's host and port, for use in messages.
     pub fn name(&self) -> String {
         self.sources.address.to_string()
     }
@@ -73,7 +73,8 @@ impl Endpoint {
         self.open(workload, |options| async move { PgConnection::connect_with(&options).await }).await
     }
 
-    /// Connects with a function of the driver. The options that it gets are good for one connection.
+    /// Opens a connection by calling `connect`, which wraps an sqlx function. The options passed to it are valid for
+    /// only one connection.
     pub async fn open<T, F: Future<Output = Result<T, sqlx::Error>>>(
         &self,
         workload: Workload,
@@ -85,7 +86,7 @@ impl Endpoint {
         opened.map_err(|error| no_connection(&error))
     }
 
-    /// `allow` tries again with TLS, and `prefer` without.
+    /// Connects with libpq's fallbacks: `sslmode=allow` retries with TLS, and `sslmode=prefer` retries without it.
     async fn open_with_fallback<T, F: Future<Output = Result<T, sqlx::Error>>>(
         &self,
         options: &PgConnectOptions,
@@ -136,12 +137,13 @@ impl Endpoint {
     }
 }
 
-/// Whether `pg_hba.conf` may be what keeps the connection out.
+/// Returns whether `pg_hba.conf` may have caused the server to reject the connection.
 fn is_not_admitted(error: &sqlx::Error) -> bool {
     error.as_database_error().is_some_and(|error| error.code().as_deref() == Some("28000"))
 }
 
-/// Whether another authority has signed the certificate. One that only rustls cannot use is no reason to drop TLS.
+/// Returns whether the certificate was signed by an untrusted CA. A certificate that only rustls cannot handle does not
+/// count, because that is no reason to drop TLS.
 fn is_untrusted(error: &sqlx::Error) -> bool {
     let sqlx::Error::Io(error) = error else { return false };
     matches!(
@@ -150,10 +152,10 @@ fn is_untrusted(error: &sqlx::Error) -> bool {
     )
 }
 
-/// All that the driver needs to know, except for the password and TLS.
+/// Builds the sqlx connection options, except for the password and TLS.
 fn driver_options(parameters: &Parameters, address: &Address) -> Result<PgConnectOptions, String> {
-    // Only a URL can give it `options` as they are. It reads PGOPTIONS itself. The empty password keeps it from reading
-    // the password file, whose malformed lines it would log.
+    // sqlx accepts `options` verbatim only through a URL, and reads `PGOPTIONS` itself. The empty password stops it
+    // from reading the password file, whose malformed lines it would log.
     let mut query = url::form_urlencoded::Serializer::new(String::new());
     let is_own = |options: &&str| std::env::var("PGOPTIONS").ok().as_deref() != Some(options);
     query.extend_pairs(parameters.get("options").filter(is_own).map(|options| ("options", options)));
@@ -174,7 +176,7 @@ mod tests {
         Endpoint::new(&PostgresSettings::new(url), url).expect("a URL")
     }
 
-    /// Planning a statement takes as long as carrying it out, so writers plan each statement only once.
+    /// Planning a write takes as long as executing it, so writers plan each statement only once.
     #[test]
     fn only_writers_keep_their_plans() {
         let endpoint = endpoint("postgres://razz@127.0.0.1/razz");

@@ -1,11 +1,11 @@
-//! The password file of libpq. Each line is `host:port:database:user:password`, and `*` matches anything.
+//! Reads libpq's password file. Each line is `host:port:database:user:password`, and `*` matches anything.
 
 use std::os::unix::fs::PermissionsExt;
 use std::path::Path;
 
 use crate::input;
 
-/// The password of the first line that matches. The error is a warning.
+/// Returns the password from the first matching line. An error is a warning that says why the file is ignored.
 pub(super) fn password(path: &Path, wanted: [&[&str]; 4]) -> Result<Option<Vec<u8>>, String> {
     let Ok(metadata) = path.metadata() else { return Ok(None) };
     let ignored = |why: &str| format!("the password file {} is ignored: {why}", path.display());

@@ -1,5 +1,5 @@
-//! Normalizes a password for SCRAM as Postgres does. Unlike RFC 4013, it checks the characters before the
-//! normalization, and takes a forbidden password as it is.
+//! Normalises a password for SCRAM in the same way as Postgres. Unlike RFC 4013, Postgres checks the characters before
+//! normalising, and uses a password with prohibited characters unchanged.
 
 use sha2::{Digest, Sha256};
 use stringprep::{saslprep, tables};
@@ -19,15 +19,16 @@ const FORBIDDEN: [fn(char) -> bool; 9] = [
     tables::unassigned_code_point,
 ];
 
-/// Whether the SCRAM of the driver can log in. It follows the RFC, also for the role, and does not escape a comma.
+/// Returns whether the SCRAM implementation in sqlx can log in with these credentials. It follows the RFC, applies it
+/// to the role name too, and does not escape commas.
 pub(super) fn suits_driver(role: &str, password: &[u8]) -> bool {
     let by_driver = str::from_utf8(password).ok().and_then(|password| saslprep(password).ok());
     by_driver.is_some_and(|by_driver| by_driver.as_bytes() == prepare(password))
         && saslprep(&format!("n={role}")).is_ok_and(|role| !role.contains(','))
 }
 
-/// The password for `ScramSha256`, which would normalize it by the RFC unless it has a zero byte. The key stays the
-/// same: HMAC hashes a long one, and pads a short one with zeros.
+/// Returns the password to pass to `ScramSha256`, which would normalise it by the RFC unless it contains a zero byte.
+/// The HMAC key is unchanged, because HMAC itself hashes a long key and pads a short one with zeros.
 pub(super) fn scram_key(password: &[u8]) -> Vec<u8> {
     let mut key = prepare(password);
     if key.len() > HMAC_BLOCK_BYTES {

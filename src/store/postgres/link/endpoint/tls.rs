@@ -1,4 +1,4 @@
-//! What the parameters demand of TLS, and the configuration that checks it as libpq does.
+//! Parses the TLS parameters, and builds a rustls configuration that enforces them as libpq does.
 
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
@@ -15,12 +15,12 @@ use crate::input;
 use crate::postgres_url::Parameters;
 use crate::trust::{self, Verifier};
 
-/// Who may have signed the certificate of the server.
+/// The CAs that are trusted to sign the server's certificate.
 #[derive(Clone)]
 enum Roots {
-    /// Anybody: the certificate is not checked.
+    /// Any issuer is accepted, because the certificate is not verified.
     Any,
-    /// A public authority. The driver has a list of them. A tunnel uses that of the system.
+    /// The public CAs. sqlx has a built-in list of them, and a tunnel uses the system's list.
     Public,
     System,
     File(PathBuf),
@@ -31,11 +31,11 @@ pub(super) struct Tls {
     pub mode: PgSslMode,
     roots: Roots,
     revoked: Option<PathBuf>,
-    /// The certificate of the client, and its key.
+    /// The paths of the client certificate and its key.
     identity: Option<(PathBuf, PathBuf)>,
     versions: Vec<&'static SupportedProtocolVersion>,
     has_sni: bool,
-    /// Whether the driver alone would check all that is demanded.
+    /// Whether sqlx can enforce all of these settings without a tunnel.
     pub suits_driver: bool,
 }
 
@@ -44,7 +44,7 @@ impl Tls {
         parameters.file("sslrootcert", ".postgresql/root.crt")
     }
 
-    /// As in libpq, a Unix socket never has TLS.
+    /// Parses the TLS parameters. As in libpq, a Unix socket never uses TLS.
     pub fn new(parameters: &Parameters, root_file: Option<PathBuf>, is_socket: bool) -> Result<Tls, String> {
         let is_system = parameters.is("sslrootcert", "system");
         let mode = parameters.get("sslmode").unwrap_or(if is_system { "verify-full" } else { "prefer" });
@@ -86,7 +86,7 @@ impl Tls {
         Ok(Tls { mode, roots, revoked, identity, versions, has_sni, suits_driver })
     }
 
-    /// Reads the files. Each connection does so, because certificates are renewed.
+    /// Builds the rustls configuration. The files are reread for each connection, to pick up renewed certificates.
     pub fn config(&self) -> Result<ClientConfig, String> {
         let provider = Arc::new(ring::default_provider());
         let roots = match &self.roots {
@@ -109,10 +109,10 @@ impl Tls {
     }
 }
 
-/// The certificate of the client. It may have version 1, because only the server has to read it.
+/// Loads the client certificate and its key. X.509 version 1 is allowed, because only the server has to parse it.
 fn identity(provider: &CryptoProvider, certificate: &Path, key: &Path) -> Result<Arc<SingleCertAndKey>, String> {
     let (chain, key): (Vec<CertificateDer<'static>>, _) = (read_all("sslcert", certificate)?, read("sslkey", key)?);
-    // A key in DER is binary, and must not be decoded.
+    // Decode a copy for PEM parsing. A DER key is binary, so it needs the original bytes.
     let pem = input::decode(key.clone()).unwrap_or_default();
     let key = PrivateKeyDer::from_pem_slice(&pem).ok().or_else(|| PrivateKeyDer::try_from(key).ok());
     let key = key.and_then(|key| provider.key_provider.load_private_key(key).ok());
@@ -124,7 +124,7 @@ fn identity(provider: &CryptoProvider, certificate: &Path, key: &Path) -> Result
     Ok(Arc::new(certified.into()))
 }
 
-/// Reads the file of a parameter. For the driver, the value may also be the PEM text itself.
+/// Reads the file that a parameter specifies. As in sqlx, the value may also be the PEM text itself.
 fn read(parameter: &str, path: &Path) -> Result<Vec<u8>, String> {
     let text = path.to_string_lossy();
     if text.contains("-----BEGIN") {

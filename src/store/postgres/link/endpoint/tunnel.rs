@@ -1,8 +1,8 @@
-//! A connection that this process makes itself, and lends to the driver over a private Unix socket.
+//! Opens a connection to the server directly, and exposes it to sqlx through a private Unix socket.
 //!
-//! The driver has no hook for its socket or for the check of a certificate. It always trusts the public authorities
-//! too, and it knows no keepalives and no channel binding. A tunnel is used only if the URL asks for one of these, or
-//! if the driver cannot use the password.
+//! sqlx has no hook for its socket or for certificate verification. It always trusts the public CAs too, and supports
+//! neither keepalives nor channel binding. A tunnel is used only if the URL needs one of these features, or if sqlx
+//! cannot use the password.
 
 use std::io;
 use std::path::PathBuf;
@@ -23,10 +23,10 @@ use super::tls::Tls;
 use crate::postgres_url::Parameters;
 use crate::world::World;
 
-/// The message that asks a server for TLS.
+/// The `SSLRequest` message, which asks the server to start TLS.
 const SSL_REQUEST: [u8; 8] = [0, 0, 0, 8, 0x04, 0xd2, 0x16, 0x2f];
 
-/// How long it may take to end TLS in an orderly way.
+/// The timeout for a graceful TLS shutdown.
 const CLOSE_TIMEOUT: Duration = Duration::from_secs(1);
 
 const SOCKET_OPTIONS: [&str; 5] =
@@ -36,7 +36,7 @@ pub(super) trait Stream: AsyncRead + AsyncWrite + Send + Unpin {}
 
 impl<T: AsyncRead + AsyncWrite + Send + Unpin> Stream for T {}
 
-/// What is needed to make tunnels to one server.
+/// The settings for opening tunnels to one server.
 pub(super) struct Tunnel {
     address: Address,
     tls: Tls,
@@ -46,7 +46,7 @@ pub(super) struct Tunnel {
 }
 
 impl Tunnel {
-    /// `None` if the driver can do all that the parameters ask for.
+    /// Creates a tunnel, or returns `None` if sqlx supports all of the parameters.
     pub fn if_needed(parameters: &Parameters, address: &Address, tls: Tls, login: Login) -> Option<Tunnel> {
         let has_options = !address.is_socket() && SOCKET_OPTIONS.iter().any(|name| parameters.positive(name).is_some());
         let has_two_names = address.name != address.host && !matches!(tls.mode, PgSslMode::Disable);
@@ -68,13 +68,13 @@ impl Tunnel {
         Some(Tunnel { address: address.clone(), tls, login, keepalive, user_timeout })
     }
 
-    /// Reads the files for TLS, if no connection can do without them.
+    /// Checks that the TLS files can be loaded, unless `sslmode` allows connecting without TLS.
     pub fn check_files(&self) -> Result<(), String> {
         let is_optional = matches!(self.tls.mode, PgSslMode::Disable | PgSslMode::Allow | PgSslMode::Prefer);
         if is_optional { Ok(()) } else { self.tls.config().map(drop) }
     }
 
-    /// Connects to the server, and lets a function of the driver log in over that connection.
+    /// Connects to the server, and calls `connect` to let sqlx log in over that connection.
     pub async fn open<T, F: Future<Output = Result<T, sqlx::Error>>>(
         &self,
         options: PgConnectOptions,
@@ -92,7 +92,7 @@ impl Tunnel {
         Ok(tokio::try_join!(opened, relayed)?.0)
     }
 
-    /// The connection to the server, and its certificate if it has TLS.
+    /// Connects to the server. Returns the stream, and the server's certificate if TLS is in use.
     async fn dial(&self, mode: PgSslMode) -> Result<(Box<dyn Stream>, Option<CertificateDer<'static>>), sqlx::Error> {
         let Address { host, name, port } = &self.address;
         if self.address.is_socket() {
@@ -106,7 +106,7 @@ impl Tunnel {
             return Ok((Box::new(tcp), None));
         }
         tcp.write_all(&SSL_REQUEST).await?;
-        // One byte only. Whatever follows must go through the handshake.
+        // Read exactly one byte, so that anything the server sends after it goes through the TLS handshake.
         match (tcp.read_u8().await?, mode) {
             (b'S', _) => {}
             (b'N', PgSslMode::Prefer) => return Ok((Box::new(tcp), None)),
@@ -131,16 +131,16 @@ impl Tunnel {
     }
 }
 
-/// A Unix socket that accepts one connection, from this process.
+/// A Unix socket that accepts a single connection, and only from this process.
 struct Entrance {
     listener: UnixListener,
-    /// The driver adds the name of the socket to this.
+    /// The socket's directory, to which sqlx appends the socket's file name.
     folder: PathBuf,
     _private: Option<TempDir>,
 }
 
 impl Entrance {
-    /// On Linux the socket has an abstract name, so it needs no writable file system.
+    /// Binds the socket. On Linux it has an abstract name, so no writable file system is needed.
     fn new(port: u16) -> io::Result<Entrance> {
         let private = if cfg!(target_os = "linux") { None } else { Some(tempfile::tempdir()?) };
         let random: [u8; 16] = World::system().random().map_err(io::Error::other)?;
@@ -153,7 +153,8 @@ impl Entrance {
     async fn accept(self) -> io::Result<UnixStream> {
         loop {
             let (stream, _) = self.listener.accept().await?;
-            // Any process can connect to an abstract name. It must not get a connection with our client certificate.
+            // Any process can connect to an abstract socket, but no other may use a connection that is authenticated
+            // with our client certificate.
             if stream.peer_cred()?.pid().map(i32::unsigned_abs) == Some(std::process::id()) {
                 return Ok(stream);
             }
@@ -161,7 +162,7 @@ impl Entrance {
     }
 }
 
-/// Copies both ways, until either side closes or fails. The other one then sees the end of its connection.
+/// Copies data in both directions until either side closes or fails, and then closes the other side.
 async fn relay(mut driver: UnixStream, server: Box<dyn Stream>) {
     let ((mut from_driver, mut to_driver), (mut from_server, mut to_server)) =
         (driver.split(), tokio::io::split(server));

@@ -1,5 +1,5 @@
--- The age in microseconds of the oldest write of any dealer that is still in progress, and of the oldest one that waits
--- for a standby.
+-- Returns the age in microseconds of the oldest write in progress by any dealer, and of the oldest write that is
+-- waiting for a standby.
 SELECT coalesce(max(age), 0), coalesce(max(age) FILTER (WHERE wait_event = 'SyncRep'), 0)
 FROM pg_stat_activity, LATERAL (SELECT (extract(epoch FROM clock_timestamp() - query_start) * 1000000)::bigint) _ (age)
 WHERE datname = current_database() AND usename = session_user

@@ -1,7 +1,7 @@
--- The records and results of the hands $1, whose ids are from $2 to $3. The range leaves out the other months.
+-- Returns the records and results of hands $1, whose IDs range from $2 to $3. The range excludes other partitions.
 --
--- One row for each hand takes the server half as long as one for each record. The arrays of an aggregate share one
--- order, and the reader sorts them. Times are sent as they are stored, because `extract` is slow.
+-- One row per hand takes the server half as long as one row per record. The arrays of a subquery all have the same
+-- order, and the caller sorts them. Timestamps are sent in binary form, because `extract` is slow.
 SELECT position, records.*, results.*
 FROM unnest($1::uuid[]) WITH ORDINALITY AS asked (hand, position),
 LATERAL (

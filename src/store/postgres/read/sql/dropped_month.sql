@@ -1,4 +1,5 @@
--- The first of the months $1 across which the numbers of a table's hands have a gap. Without one, nobody played then.
+-- Returns the first of the months $1 across which the hand numbers of some table have a gap. If there is no gap, no
+-- hands were played in that month.
 SELECT month FROM unnest($1::text[]) AS month, CAST(month || '-01' AS timestamp) AS began,
     razz_first_id(began AT TIME ZONE 'UTC') AS first
 WHERE EXISTS (

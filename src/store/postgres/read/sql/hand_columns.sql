@@ -1,5 +1,5 @@
--- The columns that an audit checks of the hands of table $1 after number $2 and id $3, at most $4. The sequence is read
--- after the snapshot was taken, so it includes each end that this sees.
+-- Returns the audited columns of the hands of table $1 after number $2 and ID $3, up to $4 rows. The sequence is read
+-- after the snapshot is taken, so its value covers every hand end that this statement sees.
 SELECT hand, number::bigint, min_ended, max_ended,
     CASE WHEN hand = (SELECT hand FROM tables WHERE id = $1)
         THEN (SELECT wake_after::bigint FROM tables WHERE id = $1) END AS wake_after,
@@ -13,7 +13,7 @@ FROM (
     ORDER BY number, hand LIMIT $4
 ) AS page,
 LATERAL (
-    -- With the bare column, the planner may search the index of all ends.
+    -- Adding 0 keeps the planner from scanning the index of all hand ends.
     SELECT min(ended + 0) AS min_ended, max(ended + 0) AS max_ended FROM hand_players WHERE hand = page.hand
 ) AS ends
 ORDER BY page.number, hand

@@ -1,5 +1,6 @@
--- The table and currency of the hands $1, which lie from $2 to $3, and their ends. With player $4, only the ends of
--- hands in which that player has a result. Each OFFSET keeps a lookup by hand from becoming a scan of another index.
+-- Returns the table, currency and end number of hands $1, whose IDs range from $2 to $3. If player $4 is given, the end
+-- number is returned only for hands in which that player has a result. Each OFFSET keeps a lookup by hand ID from
+-- becoming a scan of another index.
 SELECT asked.hand, table_id, coalesce((SELECT currency FROM tables WHERE id = table_id), ''), (
     SELECT ended FROM (
         SELECT player, ended FROM hand_players WHERE hand = asked.hand AND hand BETWEEN $2 AND $3 OFFSET 0

@@ -1,5 +1,5 @@
--- The tables where a dealer must deal the next hand, let a player go or act on a seat without chips, and for two
--- seconds none has done it. Only the next hand waits for `deal_after`.
+-- Lists the tables where a task is more than two seconds overdue: dealing the next hand, removing a leaving player, or
+-- handling a seat without chips. Only dealing waits for `deal_after`.
 SELECT id
 FROM tables
 CROSS JOIN LATERAL (

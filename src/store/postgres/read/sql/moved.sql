@@ -1,5 +1,5 @@
--- Which of these tables have moved on since somebody has seen them: they have another last record, another latest hand,
--- or this hand has a next record. The subquery returns a value, because with EXISTS the planner may read all records.
+-- Lists the given tables that have changed since the caller saw them: the last record or the latest hand differs, or
+-- the hand has a new record. The subquery returns a value, because with EXISTS the planner may read all records.
 SELECT id FROM unnest($1::uuid[], $2::integer[], $3::uuid[], $4::integer[]) AS seen (id, seq, hand, hand_seq)
 JOIN tables USING (id)
 WHERE tables.seq <> seen.seq OR tables.hand IS DISTINCT FROM seen.hand

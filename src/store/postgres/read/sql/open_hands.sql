@@ -1,4 +1,4 @@
--- The open hands, their last record, and how long ago that was stored.
+-- Lists the open hands, each with the sequence number and age of its last record.
 SELECT id, tables.hand, hands, last.seq,
     (extract(epoch FROM clock_timestamp() - least(greatest(last.stored_at, 'epoch'), '9999-01-01')) * 1e6)::bigint
 FROM tables

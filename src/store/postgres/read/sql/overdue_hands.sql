@@ -1,4 +1,4 @@
--- The open hands that have been idle for longer than `wake_after`.
+-- Lists the open hands that have been idle for longer than `wake_after`.
 SELECT id, tables.hand, hands, last.seq,
     (extract(epoch FROM clock_timestamp() - least(greatest(last.stored_at, 'epoch'), '9999-01-01')) * 1e6)::bigint
 FROM tables

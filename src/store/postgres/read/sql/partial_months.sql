@@ -1,5 +1,5 @@
--- The months with ids from $1 to before $2 that do not have all three partitions, and whether they have any such table.
--- It locks no month. The first release came in 2026.
+-- Lists the months in the hand ID range from $1 up to but excluding $2 that lack any of their three partitions, and
+-- whether any of those tables exists. No partition is locked. No month before the first release in 2026 is expected.
 WITH months AS MATERIALIZED (
     SELECT month, count(*) FILTER (WHERE is_table) > 0 AS has_tables
     FROM (

@@ -1,5 +1,5 @@
--- Where a table stands, and the last record of the hand that the caller takes for the latest one. The hand comes as a
--- parameter, so that only the partition of its month is read.
+-- Returns the position of a table, and the last record of the hand that the caller believes to be the latest. The hand
+-- is passed as a parameter, so that only its monthly partition is read.
 SELECT (SELECT (extract(epoch FROM pg_postmaster_start_time()) * 1000000)::bigint),
     tables.seq, tables.hash, tables.hand, hand_open, last.seq, last.hash
 FROM tables

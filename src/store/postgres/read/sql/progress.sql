@@ -1,5 +1,6 @@
--- Where a table stands, beside each record of a hand from the last one that the caller has seen. That one comes without
--- its bytes. There is no ORDER BY, because each call plans this statement, and the caller can sort for less.
+-- Returns the position of a table with each record of a hand, starting at the last record that the caller has seen,
+-- whose bytes are omitted. There is no ORDER BY, because each call is planned anew and sorting in the dealer is
+-- cheaper.
 SELECT (extract(epoch FROM pg_postmaster_start_time()) * 1000000)::bigint,
     tables.seq, tables.hash, tables.hand, hand_open, records.seq, records.hash,
     CASE WHEN records.seq > $3 THEN records.bytes END,

@@ -1,4 +1,4 @@
--- The columns of table $1 that an audit compares with its records.
+-- Returns the columns of table $1 that an audit compares with its records.
 SELECT seq::bigint, currency, small_bet, seat_count::bigint, closed, deal_after::bigint, leaving, frees_seats, guests,
     hand IS NULL AND (hand_open OR wake_after <> 0) AS lacks_hand,
     (least(greatest(extract(epoch FROM created_at), -1), 1e12) * 1000000)::bigint AS created_at,

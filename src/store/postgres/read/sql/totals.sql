@@ -1,6 +1,6 @@
--- The chips of each currency at one moment: those that came in less those that went out, those in wallets, and those at
--- tables. The key of a wallet has its currency after a space. Sums are sent as text, because they can be larger than
--- any integer of the driver.
+-- Sums the chips of each currency in one snapshot: deposits minus withdrawals, chips in wallets, and chips at tables.
+-- In a wallet key, the currency follows a space. Sums are sent as text, because they can exceed every integer type
+-- that sqlx supports.
 SELECT currency, sum(deposited)::text, sum(in_wallets)::text, sum(at_tables)::text
 FROM (
     SELECT split_part(player, ' ', 2) AS currency, sum(amount) AS deposited, 0 AS in_wallets, 0 AS at_tables

@@ -1,5 +1,5 @@
--- Transfers of wallet $1, at table $2, from time $3 on, before time $4. A condition that is NULL is dropped when the
--- statement is planned.
+-- Lists the transfers of wallet $1 at table $2, from time $3 up to but excluding time $4. The planner drops each
+-- condition whose parameter is NULL.
 SELECT player, seq, hash, bytes, (least(greatest(extract(epoch FROM stored_at), -1), 1e12) * 1000000)::bigint AS at,
     actor, request_id, amount, table_id, table_seq, seat
 FROM wallet_records

@@ -1,9 +1,9 @@
--- One more record for each of several hands. The arrays are sorted by hand, because every dealer must insert in the
--- same order: otherwise two of them could wait for each other. A record that does not come back was too late.
+-- Appends one record to each of several hands. The arrays are sorted by hand ID, because dealers that insert in
+-- different orders could deadlock. If a hand is not returned, its record was too late and was not inserted.
 INSERT INTO hand_records (hand, seq, hash, bytes)
 SELECT hand, seq, hash, bytes
 FROM unnest($1::bigint[], $2::uuid[], $3::integer[], $4::bytea[], $5::bytea[]) AS asked (epoch, hand, seq, hash, bytes)
--- After a restart, the server may have lost what the caller has seen.
+-- Check the epoch, because a restarted server may have lost state that the caller has seen.
 WHERE epoch = (SELECT (extract(epoch FROM pg_postmaster_start_time()) * 1000000)::bigint)
 ON CONFLICT DO NOTHING
 RETURNING hand

@@ -1,5 +1,5 @@
--- New hands at several tables. A table is passed over if another session has locked it, or if it is not as the dealer
--- has seen it.
+-- Starts new hands at several tables. A table is skipped if another session has locked it, or if it has changed since
+-- the dealer read it.
 WITH asked AS MATERIALIZED (
     SELECT * FROM unnest(
         $1::bigint[], $2::uuid[], $3::bytea[], $4::integer[], $5::uuid[], $6::bytea[], $7::bytea[], $8::bytea[],

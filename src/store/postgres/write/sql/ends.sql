@@ -1,9 +1,9 @@
--- The ends of several hands. The order matters: first lock the tables, then insert the last records in the order of
--- their hands, as actions do, then move the tables whose last record was inserted. Otherwise a hand could end without
--- its last record, or two dealers could wait for each other.
+-- Ends several hands. The order matters: first lock the tables, then insert the last records in hand ID order, as
+-- actions do, then update the tables whose last record was inserted. Otherwise a hand could end without its last
+-- record, or two dealers could deadlock.
 --
--- The chips are added to those of the row, and the condition is the open hand. So it does not matter if players have
--- brought more chips since the hand began.
+-- Gains are added to the stored stacks, and the only condition on the table is that the hand is still open. So it does
+-- not matter if players have added chips since the hand began.
 WITH asked AS MATERIALIZED (
     SELECT * FROM unnest(
         $1::bigint[], $2::uuid[], $3::uuid[], $4::integer[], $5::bytea[], $6::bytea[], $7::bigint[],

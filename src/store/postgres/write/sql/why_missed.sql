@@ -1,4 +1,4 @@
--- Why deals and ends were not done. A command comes again if its table was only locked by another session.
+-- Finds out why deals and hand ends were skipped. A command is retried if another session merely had its table locked.
 -- The subquery for the record returns a value, because with EXISTS the planner may read all records.
 SELECT asked.hand,
     epoch = (SELECT (extract(epoch FROM pg_postmaster_start_time()) * 1000000)::bigint) AND CASE
