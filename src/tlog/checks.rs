@@ -1,4 +1,4 @@
-//! What a dealer checks before it builds on the stored tree.
+//! The checks that a dealer runs before it extends the stored tree.
 
 use super::LogError;
 use super::signing::Signing;
@@ -6,15 +6,16 @@ use super::tiles::{Tiles, push_leaves, read_leaves};
 use crate::evidence::{Frontier, Head, Subtree};
 use crate::store::{LogStore, StoredLog};
 
-/// Who vouches for a head.
+/// The endings of the error message in `lost`, which say where the expected head came from.
 pub(super) const SEEN: &str = "this dealer has seen";
 const SIGNED: &str = "the stored checkpoint covers";
 const HASHED: &str = "its head covers";
 
-/// The stored tree, if it extends the dealer's own checkpoint, and the head that it knows unless that is larger.
+/// Loads the stored tree, and checks that it extends the dealer's own checkpoint and the head `known`, unless `known`
+/// is larger.
 ///
-/// The edge is read from the store each time. With one from memory, a new leaf that takes the index of an erased one
-/// would never be hashed. Of the older leaves, only the neighbours of a `suspect` are read.
+/// The tree's right edge is read from the store every time. With a cached edge, a new leaf that reused the index of a
+/// deleted one would never be hashed. Older leaves are not read, except for the neighbours of `suspect`.
 pub(super) async fn checked_tree(
     store: &dyn LogStore,
     stored: &StoredLog,
@@ -47,7 +48,8 @@ pub(super) async fn checked_tree(
     Ok(tree)
 }
 
-/// Computes the head and the stored subtrees from all leaves. A first signature must not rest on stale hashes.
+/// Recomputes the head and the stored subtrees from all leaves, and checks that they match. The first signature must
+/// not rely on stale hashes.
 pub(super) async fn check_all_leaves(store: &dyn LogStore, head: Head) -> Result<(), LogError> {
     let mut tree = Frontier::default();
     let mut subtrees = push_leaves(store, &mut tree, head.size).await?;

@@ -1,9 +1,9 @@
-//! What can go wrong with the log.
+//! The error type of the signed log.
 
 use crate::evidence::Subject;
 use crate::store::StoreError;
 
-/// Why the log cannot do what was asked.
+/// An error from an operation on the signed log.
 #[derive(Clone, PartialEq, Eq, Debug, thiserror::Error)]
 pub enum LogError {
     /// There is no checkpoint.
@@ -15,27 +15,27 @@ pub enum LogError {
     /// No checkpoint covers the leaf yet.
     #[error("the hand is not in the signed log yet: try again in a second. If this lasts, check that a dealer signs")]
     NotLoggedYet,
-    /// The log contradicts itself, its checkpoint, or what this process has seen of it.
+    /// The log contradicts itself, its checkpoint, or a state that this process saw earlier.
     #[error("the log has forked: {0}. The database was restored or changed")]
     Forked(String),
-    /// The records are not those that were logged.
+    /// The stored records differ from those that were logged.
     #[error("{0} does not match the log: its records or its leaf were changed. Run `razz-dealer reconcile`")]
     Differs(Subject),
-    /// Only the keys that have signed a log can continue it.
+    /// The log was signed with a different key. Only a key that has signed a log can extend it.
     #[error(
         "the log {0} was started with another key: give that key too, or start a new log with a key of another name"
     )]
     OtherKey(String),
-    /// The log does not begin with the leaves that a reader of the feed has got.
+    /// The log does not begin with the leaves that a feed reader has already received.
     #[error(
         "the log does not have the entries before this resume_token: it is from another log, or a restore has lost \
          them. Resume with an older token, skip the leaves that you know, and review those that do not come again"
     )]
     CursorUnknown,
-    /// The next entry of the feed has a record of this newer format.
+    /// The next feed entry contains a record in this format, which is too new for this dealer.
     #[error("the next entry has a record of format {0}, which this dealer is too old to read: resume at a newer one")]
     TooNew(u32),
-    /// A repaired log is another log.
+    /// The key's name has already signed this log. A repaired log counts as a different log, so it needs a new name.
     #[error("the log was signed with the name of this key, so it cannot be repaired under it: use a key of a new name")]
     NameTaken,
     /// The store failed.

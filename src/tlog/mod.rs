@@ -1,7 +1,7 @@
-//! The signed log: its turns, its proofs, the feed, and the watcher outside.
+//! The signed log: hashing and signing, proofs, the feed, and the external log watcher.
 //!
-//! Hash chains show that a record was changed. They do not show that the owner of the database has erased the newest
-//! one, or has hashed a changed stream again. A checkpoint that somebody keeps outside does.
+//! Hash chains reveal that a record was changed. They do not reveal that the database owner deleted the newest record,
+//! or rehashed a modified stream. A checkpoint saved outside the database detects both.
 
 mod checks;
 mod error;
@@ -29,49 +29,51 @@ use crate::evidence::{Checkpoint, Head, Signer, Verifier};
 use crate::store::{LogStore, Store, StoreError};
 use crate::world::Stopwatch;
 
-/// The log of a database, as one process works on it.
+/// One process's handle to a database's signed log.
 pub struct Log {
     store: Arc<dyn Store>,
-    /// They all have the same name.
+    /// The signing keys, which all have the same name.
     keys: Vec<Signer>,
-    /// The largest durable tree that this process has checked. The log must always extend it. Locked during a turn.
+    /// The largest durable tree that this process has verified. The log must always extend it. Locked during a turn.
     known: tokio::sync::Mutex<Head>,
-    /// A leaf that a reader could not prove. The next turn decides whether that is a fork, or was a failover.
+    /// The index of a leaf that a reader failed to prove. The next turn determines whether a fork or a failover was the
+    /// cause.
     suspect: Mutex<Option<u64>>,
     hashed: watch::Sender<Hashed>,
     signed_size: AtomicU64,
-    /// The start of the last turn that found or left the log complete.
+    /// The start time of the last turn after which the log was fully hashed, and signed if this process has a key.
     complete_at: Mutex<Stopwatch>,
-    /// The same, whether or not it was signed.
+    /// The start time of the last turn after which the log was fully hashed, whether or not it was signed.
     hashed_at: Mutex<Stopwatch>,
 }
 
-/// How far the feed may read.
+/// The hashed part of the log, which limits how far the feed may read.
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
 pub struct Hashed {
-    /// The largest head that this process has checked. No failover can lose its leaves.
+    /// The largest head that this process has verified. A failover cannot lose its leaves.
     pub head: Head,
-    /// Why the stored log contradicts it, if it does.
+    /// The reason why the stored log contradicts `head`, if the log has forked.
     pub fork: Option<String>,
 }
 
-/// The log as this process last saw it.
+/// The state of the log as last seen by this process.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct Status {
-    /// How many leaves are hashed.
+    /// The number of hashed leaves.
     pub size: u64,
-    /// How many the stored checkpoint covers.
+    /// The number of leaves that the stored checkpoint covers.
     pub signed_size: u64,
-    /// How long ago the log was complete, and signed if this process has a key.
+    /// The time since the log was last fully hashed, and signed if this process has a key.
     pub lag: Duration,
     /// Whether the log has forked.
     pub is_forked: bool,
-    /// How many keys this process has.
+    /// The number of signing keys that this process has.
     pub keys: usize,
 }
 
 impl Log {
-    /// The log of this store. Without keys it works unsigned. Several keys must have the same name, and all sign.
+    /// Creates a handle to the store's log. Without keys, the log is hashed but not signed. Multiple keys must share
+    /// one name, and each of them signs.
     pub fn new(store: Arc<dyn Store>, keys: Vec<Signer>) -> Log {
         Log {
             store,
@@ -85,17 +87,17 @@ impl Log {
         }
     }
 
-    /// The public parts of its keys.
+    /// Returns the verifier key of each signing key.
     pub fn verifiers(&self) -> impl Iterator<Item = &Verifier> {
         self.keys.iter().map(Signer::verifier)
     }
 
-    /// Follows the hashed head. It is the empty tree until the first turn.
+    /// Subscribes to changes of the hashed head, which is the empty tree until the first turn.
     pub fn subscribe(&self) -> watch::Receiver<Hashed> {
         self.hashed.subscribe()
     }
 
-    /// The state for metrics. It does not ask the store.
+    /// Returns the log's status for metrics, without querying the store.
     pub fn status(&self) -> Status {
         let hashed = self.hashed.borrow();
         Status {
@@ -107,21 +109,21 @@ impl Log {
         }
     }
 
-    /// The hashed head, and when it had all that was committed.
+    /// Returns the hashed head, and the last time at which it covered everything committed.
     pub(crate) fn dated_head(&self) -> (Head, Stopwatch) {
         let at = *self.hashed_at.lock();
         (self.hashed.borrow().head, at)
     }
 
-    /// The store, for readers of the feed that keep something in it.
+    /// Returns the underlying store, for feed consumers that save their state in it.
     pub(crate) fn store(&self) -> &dyn Store {
         &*self.store
     }
 
-    /// The part of the store that has the log.
+    /// Returns the store's interface to the log.
     ///
     /// # Errors
-    /// If it has none. Both of our stores do.
+    /// If the store does not support a log. Both built-in stores do.
     pub fn log_store(&self) -> Result<&dyn LogStore, StoreError> {
         log_store(&*self.store)
     }
@@ -130,14 +132,14 @@ impl Log {
         self.hashed.borrow().fork.clone().map(LogError::Forked)
     }
 
-    /// Has the next turn check this leaf, if a reader has failed on it with `Forked`.
+    /// Marks a leaf for verification in the next turn, if reading it failed with `Forked`.
     fn suspect_if_forked(&self, index: u64, error: &LogError) {
         if matches!(error, LogError::Forked(_)) {
             self.suspect.lock().get_or_insert(index);
         }
     }
 
-    /// Announces a stored head that has passed all checks.
+    /// Publishes a stored head that has passed all checks to subscribers.
     fn publish(&self, head: Head, checkpoint: Option<&str>) {
         let checkpoint = checkpoint.and_then(|note| note.parse::<Checkpoint>().ok());
         self.signed_size.store(checkpoint.map_or(0, |checkpoint| checkpoint.head().size), Ordering::Relaxed);

@@ -1,4 +1,4 @@
-//! What readers ask of the log: checkpoints, proofs, and the tree at an earlier size.
+//! Read access to the log: checkpoints, proofs, and the tree at an earlier size.
 
 use std::ops::Range;
 
@@ -12,17 +12,19 @@ use crate::store::StoredLog;
 pub struct Latest {
     /// The signed note.
     pub note: String,
-    /// What it says.
+    /// The parsed contents of the note.
     pub checkpoint: Checkpoint,
-    /// The proof that it extends the tree of the size that was asked for. Empty if that is not smaller.
+    /// The proof that the checkpoint extends the tree of the requested size. Empty unless that tree is smaller.
     pub consistency: Vec<TreeHash>,
 }
 
 impl Log {
-    /// The stored checkpoint, as it is. A watcher needs it most when it is wrong.
+    /// Returns the stored checkpoint, with a consistency proof from `old_size`. The checkpoint is not verified, because
+    /// a watcher especially needs to see one that is wrong.
     ///
     /// # Errors
-    /// `NotSigned` if there is none. `Forked` instead of a proof if this dealer knows of a fork, or lacks the hashes.
+    /// `NotSigned` if there is no checkpoint. `Forked` if a proof is requested, but this dealer knows of a fork or
+    /// lacks the hashes.
     pub async fn checkpoint(&self, old_size: u64) -> Result<Latest, LogError> {
         let store = self.log_store()?;
         let (note, checkpoint) = checkpoint_of(store.state().await?)?;
@@ -36,10 +38,12 @@ impl Log {
     /// Proves that the stored checkpoint covers this leaf, whose record must be committed.
     ///
     /// # Errors
-    /// `NotSigned`, `NotLoggedYet`, `Differs` if the log has another leaf or none, `Forked` if the proof is false.
+    /// `NotSigned` or `NotLoggedYet` if no checkpoint covers the leaf, `Differs` if the log has a different leaf or
+    /// none, and `Forked` if the proof does not verify.
     pub async fn prove(&self, leaf: &Leaf) -> Result<Inclusion, LogError> {
         let (store, bytes) = (self.log_store()?, leaf.encode());
-        // The queue is read first. So a leaf that is in neither place has not just moved: it is missing.
+        // Read the queue before the log. A leaf found in neither is then really missing, and has not just moved between
+        // them.
         let stored = store.state().await?;
         let has_queued = stored.has_queued;
         let (note, checkpoint) = checkpoint_of(stored)?;
@@ -63,7 +67,7 @@ impl Log {
         proved.await.inspect_err(|error| self.suspect_if_forked(index, error))
     }
 
-    /// The tree of the first `size` leaves. `None` if there are fewer.
+    /// Returns the tree of the first `size` leaves, or `None` if the log has fewer.
     ///
     /// # Errors
     /// `Forked` if leaves or hashes are missing.
@@ -73,16 +77,16 @@ impl Log {
         if size > stored.leaves {
             return Ok(None);
         }
-        // A failover can lose a head and keep its leaves.
+        // A failover can lose a head but keep its leaves, so hash any leaves beyond the stored head.
         let mut tree = Tiles::new(store, size.min(stored.head.size)).frontier().await?;
         push_leaves(store, &mut tree, size).await?;
         Ok(Some(tree))
     }
 
-    /// The leaves with these indexes.
+    /// Returns the leaves with these indexes.
     ///
     /// # Errors
-    /// `Forked` if one is missing.
+    /// `Forked` if a leaf is missing.
     pub async fn leaves(&self, indexes: Range<u64>) -> Result<Vec<Vec<u8>>, LogError> {
         read_leaves(self.log_store()?, indexes).await
     }

@@ -1,4 +1,4 @@
-//! When a process takes its turns: all the time, until the log is complete, or once to start it.
+//! Runs the log's turns: continuously, until the log has caught up, or to sign the first checkpoint.
 
 use std::time::Duration;
 
@@ -11,23 +11,23 @@ use crate::evidence::{Checkpoint, Head};
 use crate::store::{Advance, StoreError};
 use crate::world::Stopwatch;
 
-/// The pause between turns. A finished hand waits about this long for the feed.
+/// The interval between turns. A finished hand takes about this long to appear in the feed.
 const PAUSE: Duration = Duration::from_millis(250);
-/// The pause after a failure.
+/// The delay after a failed turn.
 const BACKOFF: Duration = Duration::from_secs(1);
-/// The pause of a caller who waits for another dealer's turn.
+/// The retry delay while waiting for another dealer to finish its turn.
 const RETRY: Duration = Duration::from_millis(20);
 
 impl Log {
-    /// Takes one turn, and updates [`Log::status`].
+    /// Runs one turn of appending, hashing and signing leaves, and updates [`Log::status`].
     ///
     /// # Errors
-    /// If the store fails, or the log has forked. Nothing is hashed then, but play goes on.
+    /// If the store fails or the log has forked. In that case nothing is hashed, but play continues.
     pub async fn turn(&self) -> Result<Progress, LogError> {
         Ok(self.observed_turn(Mandate::Continue).await?.progress)
     }
 
-    /// Takes turns for ever. It logs each problem when it begins and when it ends.
+    /// Advances the log forever. Each problem is logged once when it appears and once when it is resolved.
     pub async fn run(&self) {
         if self.store.log().is_none() {
             return std::future::pending().await;
@@ -44,10 +44,10 @@ impl Log {
         }
     }
 
-    /// Takes turns until all that is committed now is hashed, and signed if this dealer may sign.
+    /// Advances the log until everything committed so far is hashed, and signed if this dealer may sign.
     ///
     /// # Errors
-    /// As [`Log::turn`].
+    /// The same as for [`Log::turn`].
     pub async fn catch_up(&self) -> Result<(), LogError> {
         loop {
             match self.turn().await? {
@@ -58,14 +58,14 @@ impl Log {
         }
     }
 
-    /// Signs the first checkpoint with the name of this log's keys, and returns `true`. It covers the hashed leaves and
-    /// one more batch: later turns do the rest.
-    /// Returns `false` if the keys have signed the stored checkpoint already.
+    /// Signs the first checkpoint under the name of this log's keys, and returns `true`. The checkpoint covers the
+    /// hashed leaves plus one batch, and later turns cover the rest. Returns `false` if the keys have already signed
+    /// the stored checkpoint.
     ///
-    /// Call it only if the keys are new, or if a person asks for it: it signs whatever is in the database.
+    /// This signs whatever is in the database, so call it only if the keys are new or a person has requested it.
     ///
     /// # Errors
-    /// `NotSigned` without a key, `OtherKey` if another key has this name, and as [`Log::turn`].
+    /// `NotSigned` if there is no key, `OtherKey` if a different key has the same name, and any error of [`Log::turn`].
     pub async fn start(&self) -> Result<bool, LogError> {
         let mut is_new = false;
         loop {
@@ -74,7 +74,7 @@ impl Log {
                 Signing::NoKey => return Err(LogError::NotSigned),
                 Signing::OtherKey(origin) => return Err(LogError::OtherKey(origin)),
                 Signing::Own { .. } => return Ok(is_new),
-                // The next turn reads whether the checkpoint was stored.
+                // Loop again, so that the next turn confirms that the checkpoint was stored.
                 Signing::NotStarted => is_new = true,
             }
             if progress == Progress::Blocked {
@@ -83,8 +83,8 @@ impl Log {
         }
     }
 
-    /// Signs the empty tree, unless there is a leaf or a checkpoint. Unlike [`Log::start`], this is safe without a
-    /// person's decision: it vouches for no history, and of two concurrent callers, neither replaces the other's log.
+    /// Signs the empty tree, unless a leaf or a checkpoint exists. Unlike [`Log::start`], this is safe without a
+    /// person's approval, because it vouches for no history and concurrent callers cannot replace each other's log.
     pub(crate) async fn start_if_empty(&self) -> Result<(), StoreError> {
         let (store, head) = (self.log_store()?, Head::default());
         let stored = store.state().await?;
@@ -95,11 +95,12 @@ impl Log {
         Ok(())
     }
 
-    /// Discards the stored hashes, and closes gaps between leaves, so that [`Log::start`] can sign a damaged log as it
-    /// is. It needs the owner of the schema, and no dealer may run.
+    /// Discards the stored hashes and closes gaps between leaves, so that [`Log::start`] can sign a damaged log in its
+    /// current state. Requires the schema owner's privileges, and no dealer may be running.
     ///
     /// # Errors
-    /// `NameTaken` if the stored checkpoint has the name of this log's keys: one name must never sign two histories.
+    /// `NameTaken` if the stored checkpoint has the name of this log's keys, because one name must never sign two
+    /// histories.
     pub async fn reset(&self) -> Result<(), LogError> {
         let store = self.log_store()?;
         match Signing::of(store.state().await?.checkpoint.as_deref(), &self.keys) {
@@ -128,7 +129,7 @@ impl Log {
     }
 }
 
-/// What keeps a dealer from its work on the log.
+/// A problem that prevents a dealer from hashing or signing the log.
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum Problem {
     Fork,
@@ -139,7 +140,7 @@ enum Problem {
 fn report(turned: &Result<Turned, LogError>, reported: &mut Option<Problem>) {
     let problem = match turned {
         Ok(turned) => turned.signing.obstacle().map(|why| (Problem::Unsigned, why)),
-        // Other code reports an outage.
+        // Outages are reported elsewhere, so log only at debug level.
         Err(LogError::Store(error)) if error.is_outage() => return tracing::debug!(%error, "the log waits"),
         Err(error @ LogError::Store(_)) => Some((Problem::Store, error.to_string())),
         Err(error) => Some((Problem::Fork, error.to_string())),

@@ -1,24 +1,24 @@
-//! Whether a dealer may sign, by the stored checkpoint and its own keys.
+//! Decides whether a dealer may sign, based on the stored checkpoint and the dealer's keys.
 //!
-//! A dealer only continues a checkpoint that one of its keys has signed. Otherwise the owner of the database could
-//! rewrite the log, erase the checkpoint, and have the forgery signed.
+//! A dealer extends only a checkpoint signed by one of its own keys. Otherwise the database owner could rewrite the
+//! log, delete the checkpoint, and get the forgery signed.
 
 use super::LogError;
 use crate::evidence::{Checkpoint, Head, SignatureError, Signer};
 
-/// What the stored checkpoint is to a dealer.
+/// How the stored checkpoint relates to a dealer's keys.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub(super) enum Signing {
     /// The dealer has no key.
     NoKey,
-    /// There is no checkpoint with the name of its keys.
+    /// No checkpoint has the name of the dealer's keys.
     NotStarted,
-    /// The checkpoint has that name, but none of its keys has signed it.
+    /// The checkpoint has the name of the dealer's keys, but none of them signed it.
     OtherKey(String),
-    /// It has signed the checkpoint.
+    /// At least one of the dealer's keys signed the checkpoint.
     Own {
         head: Head,
-        /// With each of its keys.
+        /// Whether all of the dealer's keys signed the checkpoint.
         has_all_keys: bool,
     },
 }
@@ -46,12 +46,13 @@ impl Signing {
         })
     }
 
-    /// Whether the dealer must sign this head. A new key signs also while nobody plays, so the old one can be removed.
+    /// Returns whether the dealer must sign this head. A newly added key signs even an unchanged head, so that the old
+    /// key can be removed while the room is idle.
     pub fn is_due(&self, new: Head) -> bool {
         matches!(self, Signing::Own { head, has_all_keys } if *head != new || !has_all_keys)
     }
 
-    /// Why a dealer does not sign although it has a key.
+    /// Returns the reason why a dealer that has a key cannot sign, if there is one.
     pub fn obstacle(&self) -> Option<String> {
         match self {
             Signing::NoKey | Signing::Own { .. } => None,

@@ -1,4 +1,5 @@
-//! Reads the hashes of the stored tree. A tile has up to 256 neighbours of one level; those of level 0 are leaves.
+//! Reads the hashes of the stored tree in tiles. A tile holds up to 256 adjacent hashes of one level, and level 0 holds
+//! the leaves.
 
 use std::collections::BTreeMap;
 use std::collections::btree_map::Entry;
@@ -11,10 +12,10 @@ use crate::store::LogStore;
 
 const TILE_WIDTH: u64 = 1 << TILE_HEIGHT;
 
-/// The most leaves that one statement reads.
+/// The maximum number of leaves read by one statement.
 const PAGE: u64 = 10_000;
 
-/// The first `size` leaves of the stored tree, which must be hashed. Each tile is read once.
+/// A reader for the tree of the first `size` stored leaves, which must already be hashed. Each tile is read only once.
 pub(crate) struct Tiles<'a> {
     store: &'a dyn LogStore,
     size: u64,
@@ -46,7 +47,8 @@ impl<'a> Tiles<'a> {
         Ok(hashes)
     }
 
-    /// The hashes of the full subtrees of a range. Each follows from neighbours in one tile.
+    /// Returns the hashes of the full subtrees that make up a range. Each is computed from adjacent hashes in a single
+    /// tile.
     async fn subtrees(&mut self, range: Range<u64>) -> Result<Vec<TreeHash>, LogError> {
         let mut roots = Vec::new();
         for subtree in full_subtrees(range) {
@@ -78,7 +80,7 @@ impl<'a> Tiles<'a> {
     }
 }
 
-/// Grows the tree to `size` leaves. Returns the subtrees that they fill.
+/// Extends the tree to `size` leaves, and returns the subtrees that the new leaves complete.
 pub(super) async fn push_leaves(
     store: &dyn LogStore,
     tree: &mut Frontier,
@@ -92,7 +94,7 @@ pub(super) async fn push_leaves(
     Ok(filled)
 }
 
-/// The leaves with these indexes, without a gap.
+/// Reads the leaves with these indexes, and fails if any is missing.
 pub(super) async fn read_leaves(store: &dyn LogStore, indexes: Range<u64>) -> Result<Vec<Vec<u8>>, LogError> {
     let leaves = store.leaves(indexes.clone()).await?;
     match first_gap(indexes, leaves.iter().map(|leaf| leaf.index)) {
@@ -105,7 +107,7 @@ fn first_gap(mut expected: Range<u64>, mut found: impl Iterator<Item = u64>) -> 
     expected.find(|index| found.next() != Some(*index))
 }
 
-/// The root of a full subtree. The number of hashes is a power of two.
+/// Computes the root of a full subtree. The number of hashes must be a power of two.
 fn root(hashes: &[TreeHash]) -> TreeHash {
     if let [only] = hashes {
         return *only;

@@ -1,7 +1,7 @@
-//! A turn of the log: append the queued leaves, hash them, and sign the new head.
+//! One turn of the log, which appends the queued leaves, hashes them, and signs the new head.
 //!
-//! Every dealer takes turns, and there is no leader. The database gives each leaf its index, so all dealers compute the
-//! same tree. If two store a head at once, one of them drops its result.
+//! Every dealer runs turns, and there is no leader. The database assigns each leaf its index, so all dealers compute
+//! the same tree. If two dealers store a head concurrently, one of them discards its result.
 
 use super::checks::{SEEN, check_all_leaves, checked_tree, lost};
 use super::signing::Signing;
@@ -10,23 +10,23 @@ use super::{Log, LogError};
 use crate::evidence::{Checkpoint, Head};
 use crate::store::{Advance, LogStore, StoreError, StoredLog};
 
-/// The most leaves that a turn appends, and that it hashes.
+/// The maximum number of leaves that one turn appends or hashes.
 pub(super) const BATCH: u32 = 10_000;
 
-/// How far a turn got.
+/// The progress made by one turn of the log.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum Progress {
-    /// All that was committed before the turn is hashed, and signed if this dealer may sign.
+    /// Everything committed before the turn is hashed, and signed if this dealer may sign.
     Done,
-    /// A batch is done, and more leaves wait.
+    /// One batch was processed, and more leaves are waiting.
     Backlog,
-    /// Another dealer has stored a head first.
+    /// Another dealer stored a new head first.
     Overtaken,
     /// Another dealer is appending, or the database has failed over.
     Blocked,
 }
 
-/// What a turn did.
+/// The result of one turn.
 pub(super) struct Turned {
     pub progress: Progress,
     pub signing: Signing,
@@ -56,10 +56,11 @@ impl Log {
         }
         let signing = Signing::of(stored.checkpoint.as_deref(), &self.keys)?;
         let progress = match self.hash_and_sign(store, &stored, &signing, mandate, &mut known).await {
-            // A failover between two reads can look like a fork.
+            // A failover between two reads can look like a fork, so ignore the error if the epoch has changed.
             Err(LogError::Forked(_)) if store.state().await?.epoch != stored.epoch => Progress::Blocked,
             Err(LogError::Store(StoreError::Conflict)) => Progress::Blocked,
-            // An error of `append` comes last, so that a dealer who cannot write still follows the others.
+            // Return an error from `append` only now, so that a dealer that cannot write still follows the others'
+            // heads.
             Ok(Progress::Done) => queue?,
             other => other?,
         };
@@ -87,7 +88,8 @@ impl Log {
         }
         let mut subtrees = Vec::new();
         if known.size > tree.size() {
-            // The head is behind what this process has seen. That is no fork as long as the leaves are the same.
+            // The stored head is behind what this process has seen. That is not a fork as long as the leaves are
+            // unchanged.
             subtrees = push_leaves(store, &mut tree, known.size.min(stored.leaves)).await?;
             if tree.head() != *known {
                 return Err(lost(*known, SEEN));
@@ -104,8 +106,8 @@ impl Log {
         if head == stored.head && !signs {
             return Ok(Progress::Done);
         }
-        // No signature and no resume token may cover a leaf that a failover can lose. So first wait until the standby
-        // has all that was read, from the same server.
+        // A signature or resume token must never cover a leaf that a failover could lose. Wait until the standby has
+        // everything that was read, and check that it all came from the same server.
         self.store.confirm(stored.epoch).await?;
         *known = head;
         let checkpoint = if signs { Checkpoint::sign(head, &self.keys) } else { None };

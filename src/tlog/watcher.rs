@@ -1,83 +1,83 @@
-//! The decision of a watcher outside: whether the answer of a dealer continues the checkpoint that it has kept.
+//! The log watcher's core check: whether a dealer's checkpoint extends the one that the watcher has saved.
 
 use crate::evidence::{Checkpoint, Malformed, SignatureError, TreeHash, Verifier};
 
-/// What a dealer says when it is asked for its checkpoint, and for the proof from the kept one.
+/// A dealer's response to a request for its checkpoint and for a consistency proof from the saved one.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub enum Answer {
-    /// It has a checkpoint.
+    /// The dealer has a checkpoint.
     Signed {
         /// The signed note.
         note: String,
         /// The hashes of the consistency proof.
         proof: Vec<Vec<u8>>,
     },
-    /// It has none.
+    /// The dealer has no checkpoint.
     Unsigned,
-    /// Its own log is damaged, in this way.
+    /// The dealer reports that its log is damaged, for this reason.
     Forked(String),
 }
 
-/// An answer that is in order.
+/// The result of checking a valid response.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub enum Verdict {
-    /// The log has grown, or this is its first checkpoint. The watcher keeps it.
+    /// The log has grown, or this is its first checkpoint. The watcher should save the checkpoint.
     Grown(Checkpoint),
-    /// The tree is the kept one.
+    /// The tree is the same as in the saved checkpoint.
     Unchanged(Checkpoint),
     /// There has never been a checkpoint.
     NotStarted,
 }
 
-/// What is wrong with an answer.
+/// A problem that the watcher found in a dealer's response.
 #[derive(Clone, PartialEq, Eq, Debug, thiserror::Error)]
 pub enum Alarm {
-    /// The note is no checkpoint.
+    /// The note is not a valid checkpoint.
     #[error("the dealer's checkpoint cannot be read: {0}")]
     Unreadable(#[from] Malformed),
-    /// The checkpoint is of another log.
+    /// The checkpoint belongs to a different log.
     #[error("the origin of the log has changed: expected {expected}, but the dealer's checkpoint is of {found}")]
     OtherOrigin {
-        /// The origin of the kept checkpoint, or the name of the key.
+        /// The origin of the saved checkpoint, or the name of the key.
         expected: String,
-        /// The origin of the offered one.
+        /// The origin of the dealer's checkpoint.
         found: String,
     },
     /// No trusted key has signed the checkpoint.
     #[error("the dealer's checkpoint has a bad signature: {0}")]
     Signature(#[from] SignatureError),
-    /// Both checkpoints are signed, but the new one does not extend the kept one.
+    /// Both checkpoints are signed, but the new one does not extend the saved one.
     #[error("the log has forked: its {size} entries do not begin with the {kept} entries that were signed before")]
     Fork {
-        /// The size of the kept checkpoint.
+        /// The size of the saved checkpoint.
         kept: u64,
-        /// The size of the offered one.
+        /// The size of the dealer's checkpoint.
         size: u64,
     },
-    /// The checkpoint is smaller than the kept one.
+    /// The dealer's checkpoint is smaller than the saved one.
     #[error("the log has shrunk: it has {size} entries, but {kept} were signed before")]
     Shrunk {
-        /// The size of the kept checkpoint.
+        /// The size of the saved checkpoint.
         kept: u64,
-        /// The size of the offered one.
+        /// The size of the dealer's checkpoint.
         size: u64,
     },
-    /// The dealer has no checkpoint any more.
+    /// The dealer no longer has a checkpoint.
     #[error("the log has lost its checkpoint: {0} entries were signed before")]
     Erased(u64),
-    /// The dealer cannot make the proof.
+    /// The dealer cannot produce the consistency proof.
     #[error("the dealer cannot prove that the log has only grown. It says: {0}")]
     Unproved(String),
 }
 
 impl Alarm {
-    /// Whether a failover can cause it for a moment. It keeps all signed leaves, but can lose the latest checkpoint and
-    /// its hashes, until a dealer has taken a turn.
+    /// Returns whether a failover can cause this alarm temporarily. A failover preserves all signed leaves, but can
+    /// lose the latest checkpoint and its hashes until a dealer next advances the log.
     pub const fn may_be_transient(&self) -> bool {
         matches!(self, Alarm::Shrunk { .. } | Alarm::Erased(_) | Alarm::Unproved(_))
     }
 
-    /// Its kind, in one word.
+    /// Returns a one-word name for the kind of alarm.
     pub const fn name(&self) -> &'static str {
         match self {
             Alarm::Unreadable(_) => "unreadable",
@@ -91,10 +91,10 @@ impl Alarm {
     }
 }
 
-/// Judges an answer by the newest kept checkpoint and the trusted keys.
+/// Checks a dealer's response against the newest saved checkpoint and the trusted keys.
 ///
 /// # Errors
-/// If the answer does not show that the log has only grown.
+/// If the response does not prove that the log has only grown.
 pub fn judge(kept: Option<&Checkpoint>, keys: &[Verifier], answer: &Answer) -> Result<Verdict, Alarm> {
     let (note, proof) = match (answer, kept) {
         (Answer::Signed { note, proof }, _) => (note, proof),

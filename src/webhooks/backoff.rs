@@ -1,4 +1,4 @@
-//! How long to wait after a failed post.
+//! Computes the retry delay after a failed post.
 
 use std::time::Duration;
 
@@ -6,16 +6,18 @@ use jiff::fmt::rfc2822::DateTimeParser;
 
 const FIRST: Duration = Duration::from_millis(250);
 const LONGEST: Duration = Duration::from_mins(1);
-/// The limit for `Retry-After`. A pause outlives a restart, so a wrong header must not stop a webhook for days.
+/// The upper limit for `Retry-After`. The delay persists across restarts, so a bad header must not stop a webhook for
+/// days.
 pub(super) const LONGEST_ASKED: Duration = Duration::from_mins(10);
 
-/// The pause doubles with each earlier failure. `jitter` takes off up to a quarter. A receiver can only lengthen it.
+/// Returns the retry delay, which doubles with each earlier failure. `jitter` subtracts up to a quarter, and the
+/// receiver's `Retry-After` can only lengthen the delay.
 pub(super) fn pause(earlier_failures: u64, asked: Option<Duration>, jitter: u8) -> Duration {
     let full = (FIRST * (1_u32 << earlier_failures.min(16))).min(LONGEST);
     (full * (1024 - u32::from(jitter)) / 1024).max(asked.unwrap_or_default().min(LONGEST_ASKED))
 }
 
-/// Reads the header `Retry-After`: seconds, or a date.
+/// Parses a `Retry-After` header, which holds either a number of seconds or a date.
 pub(super) fn retry_after(header: &str, now_seconds: i64) -> Option<Duration> {
     let until_date =
         || u64::try_from(DateTimeParser::new().parse_timestamp(header).ok()?.as_second() - now_seconds).ok();

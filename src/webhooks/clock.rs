@@ -1,29 +1,30 @@
-//! Finds steps of the database's clock in the row of a webhook.
+//! Detects jumps of the database's clock from the times in a webhook's row.
 //!
-//! A running dealer compares each reading with the one before, on its monotonic clock. One that has just started can
-//! only tell that a time is impossible. After a small step back, it can therefore wait for up to ten minutes, and its
-//! lag can be off by the step. A step forward can end a backoff early, or let a second dealer post a duplicate.
+//! A running dealer compares each reading with the previous one, using its monotonic clock. A newly started dealer can
+//! only detect impossible times. After a small backward jump, it may therefore wait for up to ten minutes, and its lag
+//! can be off by the size of the jump. A forward jump can end a backoff early, or let a second dealer post a duplicate.
 
 use std::time::Duration;
 
 use super::backoff::{LONGEST_ASKED, pause};
 use crate::store::webhooks::{Correction, StoredWebhook};
 
-/// Twice the largest `--webhook-timeout-ms`. Another dealer can have a longer timeout than this one.
+/// The longest possible lease, which is twice the maximum `--webhook-timeout-ms`. Another dealer may have a longer
+/// timeout than this one.
 const LONGEST_LEASE: Duration = Duration::from_mins(4);
-/// A smaller step does no harm.
+/// Clock jumps smaller than this are harmless, and are ignored.
 const TOLERANCE: Duration = Duration::from_secs(1);
 
-/// The reading before this one.
+/// The previous reading of a webhook's row.
 #[derive(Clone, Copy)]
 pub(super) struct Earlier {
     pub row: StoredWebhook,
     pub ago: Duration,
-    /// How long both reads took. `ago` can be wrong by that much.
+    /// The combined duration of both reads, which bounds the error in `ago`.
     pub error: Duration,
 }
 
-/// What is wrong in `row`. `lease` is the one that this dealer takes.
+/// Computes the corrections that the times in `row` need after a clock jump. `lease` is this dealer's lease duration.
 pub(super) fn correction(row: &StoredWebhook, earlier: Option<Earlier>, lease: Duration) -> Correction {
     let (usual, longest) = match (row.has_holder, row.failures) {
         (true, _) => (lease, LONGEST_LEASE),
@@ -34,7 +35,7 @@ pub(super) fn correction(row: &StoredWebhook, earlier: Option<Earlier>, lease: D
     let wait = match earlier.filter(|earlier| attempt(&earlier.row) == attempt(row)) {
         Some(Earlier { row: old, ago, error }) => {
             let left = old.wait.saturating_sub(ago);
-            // A lease may have been renewed.
+            // Allow for a full lease, because its holder may have renewed it.
             let left = if row.has_holder { left.max(lease) } else { left };
             (row.wait > left + error + TOLERANCE).then_some(left)
         }
@@ -46,7 +47,7 @@ pub(super) fn correction(row: &StoredWebhook, earlier: Option<Earlier>, lease: D
 fn lag(row: &StoredWebhook, earlier: Option<Earlier>, usual_wait: Duration) -> Option<Duration> {
     let (found, is_in_future) = (row.behind_for?, row.ahead_by > TOLERANCE);
     let Some(Earlier { row: old, ago, error }) = earlier else {
-        // Both stored times are from before the step, so they still give the lag at the last attempt.
+        // Both stored times predate the jump, so their difference still gives the lag at the last attempt.
         return is_in_future.then(|| row.wait.saturating_sub(row.ahead_by + usual_wait));
     };
     let expected = old.behind_for.unwrap_or_default() + ago;

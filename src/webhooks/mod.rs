@@ -1,7 +1,7 @@
-//! Webhooks: readers of the feed that post it as JSON, at least once and in order.
+//! Webhooks, which read the feed and post it as JSON, in order and at least once.
 //!
-//! Each has a task of its own, which no command waits for. Its whole state is one row of the database, so any dealer
-//! can make the next attempt.
+//! Each webhook runs in a separate task, and commands never wait for it. All of its state is in one database row, so
+//! any dealer can make the next delivery attempt.
 
 mod backoff;
 mod clock;
@@ -26,7 +26,7 @@ use crate::world::{NoEntropy, World};
 use crate::{pb, telemetry};
 use sender::Sender;
 
-/// Turns entries and the cursor after them into the message that receivers may see.
+/// Converts entries, and the cursor after them, into the message that receivers may see.
 pub(crate) type Render = fn(Vec<Entry>, Head) -> pb::WatchLogResponse;
 
 /// The running webhooks of a process.
@@ -36,7 +36,7 @@ pub(crate) struct Webhooks {
 }
 
 impl Webhooks {
-    /// `start` applies to names that the database does not know yet.
+    /// Starts a task for each receiver. `start` applies only to webhook names that are not yet in the database.
     pub async fn start(
         receivers: Vec<Receiver>,
         start: Start,
@@ -59,7 +59,7 @@ impl Webhooks {
         Ok(Webhooks { tasks, stop })
     }
 
-    /// Gives running posts a moment to end, and releases the leases.
+    /// Gives in-flight posts a short time to finish, and then releases the leases.
     pub async fn stop(self) {
         drop(self.stop);
         self.tasks.join_all().await;

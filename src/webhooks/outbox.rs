@@ -1,4 +1,4 @@
-//! The next entries of a webhook, and how they are cut into posts.
+//! Buffers a webhook's upcoming entries, and groups them into posts.
 
 use std::sync::{Arc, LazyLock};
 
@@ -15,19 +15,19 @@ use crate::{pb, text};
 
 pub(super) const MAX_ENTRIES: usize = 100;
 
-/// The entries between two cursors.
+/// One webhook request, containing the entries between two cursors.
 pub(super) struct Post {
     pub from: Head,
     pub to: Head,
-    /// A `WatchLogResponse` in JSON.
+    /// A `WatchLogResponse`, encoded as JSON.
     pub body: String,
-    /// Whether the feed had no more entries.
+    /// Whether this post reaches the current end of the feed.
     pub is_last: bool,
 }
 
 impl Post {
-    /// The header `webhook-id`. All dealers compute the same one. It covers the roots and not only the indexes, because
-    /// a restore gives old indexes to new entries.
+    /// Returns the `webhook-id` header, which is the same on all dealers. It is derived from the tree roots rather than
+    /// just the indexes, because after a restore new entries can reuse old indexes.
     pub fn id(&self, webhook: &str) -> String {
         let hash = Sha256::digest([&self.from.root.0[..], &self.to.root.0[..], webhook.as_bytes()].concat());
         format!("msg_{}", hex::encode(&hash[..16]))
@@ -53,8 +53,8 @@ impl Outbox {
         Ok(Outbox { cursor, entries: Vec::new(), feed: Feed::open(log, Start::After(cursor)).await?, render })
     }
 
-    /// Drops the entries before the stored cursor. `None` if that is elsewhere: another dealer has posted, or the
-    /// database was restored.
+    /// Drops the entries before `cursor`. Returns `None` if the cursor is outside the cache, because another dealer has
+    /// posted or the database was restored.
     pub fn skip_to(mut self, cursor: Head) -> Option<Outbox> {
         if self.cursor != cursor {
             let last = self.entries.iter().position(|entry| entry.cursor == cursor)?;
@@ -64,7 +64,8 @@ impl Outbox {
         Some(self)
     }
 
-    /// The next post, or the retry that ends at `end`. `None` if this dealer does not have its entries yet.
+    /// Builds the next post, or the retry that ends at `end`. Returns `None` if this dealer does not have the entries
+    /// yet.
     pub async fn next_post(&mut self, end: Option<u64>, max_bytes: usize) -> anyhow::Result<Option<Post>> {
         self.fill().await?;
         let count = match end {
@@ -81,12 +82,12 @@ impl Outbox {
         }))
     }
 
-    /// Where a post of this size would end.
+    /// Returns the log index at which a post of at most `max_bytes` would end.
     pub fn end_within(&self, max_bytes: usize) -> u64 {
         self.cursor.size + fitting(self.entries.iter().map(|entry| entry.json.len()), max_bytes) as u64
     }
 
-    /// Reads more entries than a post can have, so that one is left over unless the feed is at its end.
+    /// Reads more entries than fit into one post, so that at least one is left over unless the feed has no more.
     async fn fill(&mut self) -> anyhow::Result<()> {
         while self.entries.len() <= MAX_ENTRIES {
             let page = match self.feed.read().await {
@@ -104,7 +105,7 @@ impl Outbox {
     }
 }
 
-/// How many entries of these lengths go into one post. The first one always does.
+/// Returns how many entries with these lengths fit into one post. The first entry is always included.
 fn fitting(lengths: impl Iterator<Item = usize>, max_bytes: usize) -> usize {
     let mut total = 0;
     let fits = |length: &usize| {
@@ -122,7 +123,8 @@ static ENTRY: LazyLock<Option<MessageDescriptor>> = LazyLock::new(|| {
 fn in_json(entry: &pb::LogEntry) -> Option<String> {
     let message = DynamicMessage::decode(ENTRY.clone()?, entry.encode_to_vec().as_slice()).ok()?;
     let json = serde_json::to_string(&message).ok()?;
-    // Protobuf leaves out a zero. A receiver that reads `index` would fail on the very first entry.
+    // Protobuf JSON omits zero values. Add `index` explicitly, or a receiver that reads it would fail on the first
+    // entry.
     let json = if entry.index == 0 { json.replacen('{', r#"{"index":"0","#, 1) } else { json };
     Some(text::for_json(&json).to_string())
 }

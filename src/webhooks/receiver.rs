@@ -1,4 +1,4 @@
-//! One attempt to post to a receiver.
+//! Sends a single signed post to a webhook's receiver.
 
 use std::path::{Path, PathBuf};
 use std::time::Duration;
@@ -14,7 +14,7 @@ use super::outbox::Post;
 use super::secrets::Secrets;
 use crate::https::{HttpsClient, HttpsError, Proxy};
 
-/// Where a webhook posts, and what it signs with. It has no `Debug`, because the URL can hold credentials.
+/// A webhook's URL and signing secrets. It does not implement `Debug`, because the URL can contain credentials.
 pub(crate) struct Receiver {
     pub(super) name: String,
     pub(super) timeout: Duration,
@@ -25,14 +25,15 @@ pub(crate) struct Receiver {
     is_file_broken: bool,
 }
 
-/// Why a post does not count. It never has the URL, or text from the receiver.
+/// The reason why a post failed. It never contains the URL or any text from the receiver.
 pub(super) struct Failure {
     pub error: HttpsError,
     pub retry_after: Option<Duration>,
 }
 
 impl Receiver {
-    /// Reads the secrets. It does not connect: a receiver that is down must not keep a dealer from starting.
+    /// Creates a receiver and loads its secrets. Does not connect, because a receiver that is down must not prevent the
+    /// dealer from starting.
     pub fn new(
         name: &str,
         url: &Url,
@@ -51,15 +52,16 @@ impl Receiver {
         })
     }
 
-    /// The part of the URL that may be logged.
+    /// Returns the origin of the URL, which is the only part that is safe to log.
     pub(super) fn origin(&self) -> String {
         self.url.origin().ascii_serialization()
     }
 
-    /// Keeps the old secrets if the file is broken: somebody may be writing it.
+    /// Reloads the secrets file. If the file is invalid, the old secrets stay in use, because it may be only partly
+    /// written.
     pub(super) async fn reload_secrets(&mut self) {
         let path = self.secret_file.clone();
-        // A pipe can be read only once.
+        // Do not reload a pipe, which can be read only once.
         let load = move || (path.is_file() || !path.exists()).then(|| Secrets::load(&path));
         let Ok(Some(loaded)) = tokio::task::spawn_blocking(load).await else { return };
         let was_broken = std::mem::replace(&mut self.is_file_broken, loaded.is_err());
@@ -91,10 +93,10 @@ impl Receiver {
     }
 }
 
-/// `user:password`, if the URL has one of them.
+/// Returns the URL's credentials as `user:password`, if it has a user name or a password.
 fn credentials(url: &Url) -> Option<String> {
     let encoded = format!("{}:{}", url.username(), url.password().unwrap_or_default());
-    // The decoder is for forms, where these two have a meaning. `Url` has escaped `=` already.
+    // Escape `+` and `&`, which are special to the form decoder. `Url` has already escaped `=`.
     let encoded = encoded.replace('+', "%2B").replace('&', "%26");
     form_urlencoded::parse(encoded.as_bytes()).next().map(|(text, _)| text.into_owned()).filter(|text| text != ":")
 }

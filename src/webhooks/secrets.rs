@@ -1,4 +1,5 @@
-//! The secrets of a webhook, and signatures as in Standard Webhooks 1.0. No message quotes the file.
+//! Loads a webhook's secrets, and signs posts according to Standard Webhooks 1.0. Error messages never quote the file's
+//! contents.
 
 use std::ops::RangeInclusive;
 use std::path::Path;
@@ -11,18 +12,18 @@ use zeroize::Zeroizing;
 
 use crate::input;
 
-/// The lengths that the standard allows.
+/// The secret lengths that Standard Webhooks allows, in bytes.
 const SECRET_BYTES: RangeInclusive<usize> = 24..=64;
-/// Each secret makes a header longer.
+/// The maximum number of secrets. Each one makes the signature header longer.
 const MAX_SECRETS: usize = 8;
 const EXPECTED: &str =
     "expected whsec_ and 24 to 64 bytes in base64, as from: echo \"whsec_$(openssl rand -base64 32)\"";
 
-/// At least one secret.
+/// A non-empty list of signing secrets.
 pub(super) struct Secrets(Vec<hmac::Key>);
 
 impl Secrets {
-    /// Reads a file with a secret on each line. Comments begin with `#`.
+    /// Reads a file with one secret per line. Lines that begin with `#` are comments.
     pub fn load(path: &Path) -> anyhow::Result<Secrets> {
         let load = || Secrets::parse(&Zeroizing::new(input::read_text(path)?));
         load().with_context(|| format!("secret file {}", path.display()))
@@ -40,7 +41,8 @@ impl Secrets {
         Ok(Secrets(keys))
     }
 
-    /// The header `webhook-signature`. A receiver needs only one of the secrets.
+    /// Returns the `webhook-signature` header, with one signature per secret. A receiver needs to know only one of the
+    /// secrets.
     pub fn sign(&self, id: &str, seconds: i64, body: &str) -> String {
         let signed = format!("{id}.{seconds}.{body}");
         let signature = |key| format!("v1,{}", STANDARD.encode(hmac::sign(key, signed.as_bytes())));

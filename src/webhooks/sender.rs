@@ -1,4 +1,4 @@
-//! The task of one webhook: read the row, claim a post, send it, and store the outcome.
+//! The delivery loop of one webhook, which reads its row, claims a post, sends it, and stores the outcome.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -20,9 +20,9 @@ use crate::tlog::{Log, LogError};
 use crate::world::panics::contain;
 use crate::world::{NoEntropy, Stopwatch, World};
 
-/// The longest pause between two reads of the row. Another dealer can release its lease at any time.
+/// The maximum interval between reads of the webhook's row, because another dealer can release its lease at any time.
 const POLL: Duration = Duration::from_secs(1);
-/// How long a running post may delay the end of the process. The release of the lease gets the same time.
+/// How long an in-flight post may delay shutdown. Releasing the lease has the same timeout.
 const GRACE: Duration = Duration::from_secs(1);
 
 const CURSOR_LOST: &str = "the log no longer has the entries that the receiver got. Give the webhook a new name: it \
@@ -44,10 +44,10 @@ pub(super) struct Sender {
     world: World,
     outbox: Option<Outbox>,
     limit: SizeLimit,
-    /// The last reading of the row, its end, and how long it took.
+    /// The last row that was read, the time when that read finished, and its duration.
     reading: Option<(StoredWebhook, Stopwatch, Duration)>,
     status: Arc<Mutex<Status>>,
-    /// The problem that was logged last.
+    /// The most recently logged problem.
     reported: Option<String>,
 }
 
@@ -69,11 +69,12 @@ impl Sender {
         Arc::clone(&self.status)
     }
 
-    /// Fixes "now" before the dealer takes its first call, so that a new webhook misses none of them.
+    /// Resolves `Start::Now` to a cursor before the dealer accepts its first call, so that a new webhook misses no
+    /// entries.
     pub async fn prepare(&self) {
         tracing::info!(webhook = self.receiver.name, receiver = self.receiver.origin(), "posting the feed");
         if matches!(self.start, Start::Now) {
-            // After a failure, the first step tries again and reports it.
+            // Errors are ignored here, because the first `step` retries and logs them.
             let _ = timeout(self.receiver.timeout, self.load()).await;
         }
     }
@@ -101,7 +102,7 @@ impl Sender {
             }
         }
         if let Ok(store) = self.store() {
-            // If this fails, the lease expires.
+            // If the release fails, the lease simply expires.
             let _ = timeout(GRACE, store.release(&self.holder)).await;
         }
     }
@@ -111,7 +112,7 @@ impl Sender {
         if !stored.wait.is_zero() {
             return Ok(Next::After(stored.wait));
         }
-        // After an error the outbox is dropped, so that no half-read page can leave a gap.
+        // Take the outbox out, so that an error drops it and a half-read page cannot leave a gap.
         let mut outbox = match self.outbox.take().and_then(|outbox| outbox.skip_to(stored.cursor)) {
             Some(outbox) => outbox,
             None => Outbox::open(Arc::clone(&self.log), stored.cursor, self.render).await?,
@@ -131,7 +132,7 @@ impl Sender {
         Ok(Next::Now)
     }
 
-    /// Reads the row, and creates it for a new name.
+    /// Reads the webhook's row, creating it if the name is new.
     async fn load(&self) -> anyhow::Result<StoredWebhook> {
         loop {
             if let Some(stored) = self.store()?.webhook(&self.holder).await? {
@@ -142,7 +143,7 @@ impl Sender {
         }
     }
 
-    /// Reads the row, and takes a step of the database's clock out of its times.
+    /// Reads the webhook's row, and corrects its times for any jump of the database's clock.
     async fn load_corrected(&mut self) -> anyhow::Result<StoredWebhook> {
         let began = Stopwatch::start();
         let found = self.load().await?;
@@ -160,7 +161,8 @@ impl Sender {
         Ok(stored)
     }
 
-    /// After damage or a repair of the log, the post to be repeated can have an end that no dealer will ever find.
+    /// Clears the stored end of a pending retry if no dealer can ever reach it. This can happen after the log is
+    /// damaged or repaired.
     async fn forget_impossible_end(&self, stored: &StoredWebhook) -> anyhow::Result<()> {
         let (Some(end), first) = (stored.post_end, stored.cursor.size) else { return Ok(()) };
         let last = self.log.log_store()?.state().await?.leaves.min(first + MAX_ENTRIES as u64);
@@ -171,8 +173,8 @@ impl Sender {
         Ok(())
     }
 
-    /// A post must end before its lease does, or two dealers would post at once. So the lease has one timeout for the
-    /// claim, and one for the post.
+    /// Acquires the lease for a post. The post must finish before the lease expires, or two dealers could post
+    /// concurrently. The lease therefore lasts two timeouts: one for the claim and one for the post.
     async fn claim(&self, post: &Post) -> anyhow::Result<bool> {
         let (limit, began) = (self.receiver.timeout, Stopwatch::start());
         let is_claimed = self.store()?.claim(&self.holder, post.from, post.to.size, limit * 2).await?;
@@ -195,7 +197,7 @@ impl Sender {
         }
     }
 
-    /// Stores when the next attempt is due, and how much of the post it has.
+    /// Stores the time of the next attempt, and splits the post if it was too large.
     async fn back_off(&mut self, post: &Post, failures: u64, failure: Failure) -> anyhow::Result<()> {
         let Failure { error, retry_after } = failure;
         let (webhook, index, bytes) = (self.receiver.name.as_str(), post.from.size, post.body.len());
@@ -216,11 +218,12 @@ impl Sender {
         Ok(self.store()?.back_off(&self.holder, pause).await?)
     }
 
-    /// Logs a problem on our side once, and lets the lag grow while it lasts.
+    /// Logs a sender-side problem once, and marks the webhook as stalled so that its lag grows until the problem is
+    /// resolved.
     fn report(&mut self, error: Option<&anyhow::Error>) {
         let problem = error.and_then(|error| match error.downcast_ref::<LogError>() {
             Some(LogError::CursorUnknown) => Some(CURSOR_LOST.to_owned()),
-            // The log reports it.
+            // The signed log already reports forks.
             Some(LogError::Forked(_)) => None,
             _ => Some(error.to_string()),
         });

@@ -1,16 +1,16 @@
-//! How large a post may be, by what the receiver did with earlier ones.
+//! Adapts the size limit of posts to the receiver's earlier responses.
 //!
-//! The parts of a split post have new ids. After a 413 that is harmless. But a post without an answer may have been
-//! booked, so it is always repeated as it is: a receiver may recognize duplicates by the id alone.
+//! The parts of a split post get new IDs, which is harmless after a 413 response. A post that got no response may have
+//! been processed, however, so it is always retried unchanged: a receiver may detect duplicates by ID alone.
 
 use hyper::StatusCode;
 
 use super::outbox::Post;
 use crate::https::HttpsError;
 
-/// For the entries of a post. Some web frameworks refuse bodies of more than 100 kB.
+/// The maximum total size of the entries in a post. Some web frameworks reject bodies larger than 100 kB.
 const MAX_BYTES: usize = 99_000;
-/// The limit doubles after so many full posts: the receiver may have been repaired.
+/// The size limit doubles after this many full posts, in case the receiver has been fixed.
 const POSTS_TO_GROW: u32 = 100;
 
 pub(super) struct SizeLimit {
@@ -34,7 +34,8 @@ impl SizeLimit {
         }
     }
 
-    /// Halves the limit if the post was refused for its size, and can be split. Returns whether it did.
+    /// Lowers the limit to half the post's size if the post was rejected as too large and can be split. Returns whether
+    /// it did.
     pub fn shrink(&mut self, post: &Post, error: &HttpsError) -> bool {
         if post.to.size - post.from.size == 1 || !is_too_large(error) {
             return false;

@@ -1,5 +1,5 @@
-//! What a dealer knows of a webhook, for metrics. Backlog and lag come from the shared row, so they are the same on a
-//! dealer that does not post, and after a restart.
+//! A webhook's status, for metrics. Backlog and lag come from the shared database row, so they are the same on every
+//! dealer, whether or not it posts, and they survive a restart.
 
 use crate::store::webhooks::StoredWebhook;
 use crate::telemetry::WebhookFigures;
@@ -8,11 +8,11 @@ use crate::world::Stopwatch;
 #[derive(Default)]
 pub(super) struct Status {
     pub name: String,
-    /// The row, and when it was read.
+    /// The webhook's row, and the time when it was read.
     pub stored: Option<(StoredWebhook, Stopwatch)>,
-    /// Since when the database or the feed fails. The row cannot show that.
+    /// When the database or the feed started failing. The row cannot record this.
     pub stalled: Option<Stopwatch>,
-    /// Since when the entry after the cursor is known. The row shows that only after a claim.
+    /// When the entry after the cursor was first seen. The row records this only after a claim.
     pub waiting: Option<Stopwatch>,
     pub accepted: u64,
     pub failed: u64,
@@ -25,7 +25,7 @@ impl Status {
         self.waiting = (stored.cursor.size < log_size).then(|| since.unwrap_or_else(Stopwatch::start));
     }
 
-    /// Does what the claim has done to the row, which is not read again until the post ends.
+    /// Applies a claim's effect to the cached row, which is not read again until the post finishes.
     pub fn set_claimed(&mut self) {
         if let Some((stored, _)) = &mut self.stored {
             stored.behind_for.get_or_insert_default();

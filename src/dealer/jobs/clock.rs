@@ -1,7 +1,7 @@
-//! Fires the timers of tables: acts for players whose time is up, settles hands and deals them.
+//! Fires table timers, which time out players, settle hands and deal new ones.
 //!
-//! The dealer that has changed a table last has a timer for it. If that dealer is gone, another one takes the table
-//! over. Whoever commits first wins, as with all commands.
+//! A table's timer is held by the dealer that last changed the table. If that dealer dies, another one takes over. As
+//! with any command, the first commit wins.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -17,15 +17,15 @@ use crate::ledger::TableId;
 use crate::record::Micros;
 use crate::store::StoreError;
 
-/// How many timers fire at one time, so that players are not delayed.
+/// The maximum number of timers that fire concurrently. The limit keeps timers from delaying players' requests.
 const MAX_CONCURRENT: usize = 64;
 
-/// When to check a table again where nothing is due, in microseconds. The takeover may find such a table again and
-/// again, for example because a player sits out and no hand can be dealt.
+/// The delay before rechecking a table at which nothing is due, in microseconds. The takeover job can find such a table
+/// repeatedly, for example when a player is sitting out and no hand can be dealt.
 pub(super) const RECHECK: i64 = 10_000_000;
 
 impl Dealer {
-    /// Does what is due at tables without a request, for as long as the dealer serves.
+    /// Runs the tables' scheduled tasks as they become due, for as long as the dealer is serving.
     pub async fn run_clock(self: Arc<Dealer>) {
         tokio::join!(self.fire_timers(), self.keep_following(), keep_beating(&self), keep_repairing(&self));
     }
@@ -34,7 +34,7 @@ impl Dealer {
         let (permits, timers) = (Arc::new(Semaphore::new(MAX_CONCURRENT)), &self.state.timers);
         // The semaphore is never closed.
         while let Ok(permit) = Arc::clone(&permits).acquire_owned().await {
-            // Tick for each table. Otherwise a long queue would look like a pause of the process.
+            // Tick once per table, so that a long queue of timers is not mistaken for a stalled process.
             let now = self.tick();
             if let Some((table, timer)) = timers.take_due(now) {
                 let dealer = Arc::clone(self);
@@ -45,12 +45,13 @@ impl Dealer {
                 continue;
             }
             let wait = timers.first().map_or(i64::MAX, |first| first.0.saturating_sub(now.0)).clamp(0, Outages::TICK);
-            // Sleep until the first timer, or until there is an earlier one.
+            // Sleep until the next timer is due, or until an earlier timer is set.
             let _ = tokio::time::timeout(Duration::from_micros(wait.unsigned_abs()), timers.wake.notified()).await;
         }
     }
 
-    /// Does once what is due now, and says at how many tables. For callers that drive the clock.
+    /// Fires the timers that are currently due, and returns the number of tables affected. Intended for callers that
+    /// drive the clock manually.
     pub async fn do_due(&self) -> usize {
         Box::pin(self.follow_hands()).await;
         let now = self.tick();
@@ -67,7 +68,7 @@ impl Dealer {
         now
     }
 
-    /// Does what is due at a table. After a failure, it schedules a retry.
+    /// Runs the tasks that are due at a table, and schedules a retry on failure.
     async fn fire(&self, table: TableId, timer: Timer) {
         let Err(error) = isolated(self.perform_duties(table, timer)).await else { return };
         self.state.record_if_outage(&error);
@@ -81,11 +82,11 @@ impl Dealer {
 
     async fn perform_duties(&self, table: TableId, timer: Timer) -> Result<(), DealerError> {
         let state = &self.state;
-        // Another dealer may know of a player who leaves, or has lost the connection.
+        // Check the store for changes, because a player may have left or disconnected through another dealer.
         let cached = state.snapshot(table).await?;
         let cursor = TablePlace::of(&cached);
-        // Whoever has moved the hand has its timer. A change of the table alone does not pass the timer on, because it
-        // may be older than the last action here.
+        // The timer belongs to the dealer that last advanced the hand. A change to the table alone does not transfer
+        // the timer, because that change may predate this dealer's last action.
         let is_same_hand = |timed: TablePlace| TablePlace { table: cursor.table, ..timed } == cursor;
         let is_ours = |timed| timed == cursor || (is_same_hand(timed) && cached.duty().is_some());
         if !timer.cursor.is_none_or(is_ours) {
@@ -97,14 +98,15 @@ impl Dealer {
         let is_locked = |error: &DealerError| matches!(error, DealerError::Store(StoreError::Busy));
         let mut failure = None;
         for duty in cached.duties() {
-            // Do not wait for a lock again for each seat. That would delay actions and time-outs. The hand still gets
-            // its turn, because the lock may be only on the wallet of a player who leaves.
+            // After one lock timeout, skip the remaining table changes: waiting again for each seat would delay actions
+            // and time-outs. The hand's task still runs, because the lock may only be on a leaving player's wallet.
             if failure.as_ref().is_some_and(is_locked) && matches!(duty.task, Task::Chore(_)) {
                 continue;
             }
             let now = state.now();
             if let Some(until) = cached.waits_until(duty, now) {
-                // What has failed is retried then, at the latest. If the table has changed meanwhile, it has a timer.
+                // Any failed task is retried at this time at the latest. If the table has changed in the meantime, it
+                // already has a timer.
                 let at = until.min(Micros(now.0.saturating_add(RECHECK)));
                 state.timers.set_if_none(table, at, failure.is_none().then_some(cursor));
                 continue;
@@ -115,7 +117,7 @@ impl Dealer {
                     state.timers.retry(table, now, timer, true);
                     return Ok(());
                 }
-                // A change to the table or to the script sets a new timer.
+                // No retry is needed, because any change to the table or the script sets a new timer.
                 Err(DealerError::ScriptMismatch(why)) => tracing::debug!(%table, "the deal waits: {why}"),
                 Err(error) if error.is_transient() && !is_locked(&error) => return Err(error),
                 Err(error) => failure = Some(error),

@@ -1,8 +1,12 @@
-//! An action reads nothing, and never conflicts with a change of its table. So the dealer that plays a hand does not
-//! learn that a player has sat out or left at another dealer, and its timer can be too late (R42).
+//! Polls open hands whose table this dealer has changed.
 //!
-//! The dealer that has made the change therefore follows the hand, and does what the change makes due. That ends with
-//! the hand, or with its own next record in the hand: after that, every other dealer has to load the table again.
+//! An action does not read the store, and never conflicts with a change to its table. The dealer running a hand
+//! therefore does not notice when a player sits out or leaves through another dealer, and its timer can fire too late
+//! (R42).
+//!
+//! To compensate, the dealer that made the change follows the hand and runs the tasks that the change makes due. It
+//! stops when the hand ends or when it writes a record of the hand itself, which forces every other dealer to reload
+//! the table.
 
 use std::time::Duration;
 
@@ -12,14 +16,15 @@ use crate::dealer::state::TablePlace;
 use crate::ledger::TableId;
 use crate::store::SeenTable;
 
-/// The pause between two polls. Notifications would be faster, but can get lost, and do not pass a pooler.
+/// The interval between polls. Notifications would be faster, but they can be lost and do not pass through a connection
+/// pooler.
 const INTERVAL: Duration = Duration::from_millis(100);
 
-/// How many tables one query asks about. A longer one would delay the players' commits.
+/// The maximum number of tables per query. A larger query would delay players' commits.
 const BATCH: usize = 50;
 
 impl Dealer {
-    /// Polls for as long as other dealers can write the store.
+    /// Polls the followed hands for as long as other dealers can write to the store.
     pub(super) async fn keep_following(&self) {
         while self.state.store.is_shared() {
             tokio::time::sleep(INTERVAL).await;
@@ -27,7 +32,7 @@ impl Dealer {
         }
     }
 
-    /// Sets the timers of the followed hands that have moved.
+    /// Updates the timers of followed hands that have advanced.
     pub(super) async fn follow_hands(&self) {
         let timers = &self.state.timers;
         let moved = self.moved_since(&timers.followed()).await;
@@ -36,7 +41,7 @@ impl Dealer {
             match isolated(self.state.snapshot(table)).await {
                 Ok(current) => timers.catch_up(seen, &current),
                 Err(error) if error.is_transient() => tracing::debug!(%table, %error, "a followed hand must wait"),
-                // The clock reports the error, and backs off.
+                // Leave the table to the clock job, which logs the error and backs off.
                 Err(_) => {
                     timers.unfollow(table);
                     timers.check_soon(table);
@@ -45,8 +50,9 @@ impl Dealer {
         }
     }
 
-    /// The dealer that follows a hand may be gone. The takeover finds players who leave in the store, but not those who
-    /// sit out. So this corrects the timers of tournament tables that have changed elsewhere.
+    /// Corrects the timers of tournament tables that were changed through another dealer, in case the dealer following
+    /// the hand has died. The takeover job's store query finds players who are leaving, but not players who are sitting
+    /// out.
     pub(super) async fn check_tournament_timers(&self) -> Result<(), DealerError> {
         let state = &self.state;
         if !state.store.is_shared() {
@@ -57,7 +63,7 @@ impl Dealer {
             state.cache.peek(*table).is_none_or(|cached| cached.table.state().settings.tournament.is_some())
         });
         for (table, _) in self.moved_since(&timed).await? {
-            // The clock reports a table that cannot be loaded.
+            // Load errors are ignored here, because the clock job logs them.
             if let Some(duty) = isolated(state.snapshot(table)).await.ok().and_then(|now| now.duty_of_follower()) {
                 state.timers.bring_forward(table, duty.at.max(state.now()));
             }
@@ -65,7 +71,7 @@ impl Dealer {
         Ok(())
     }
 
-    /// Those of the tables that are not at their cursor any more.
+    /// Returns the tables that have advanced past the given cursors.
     async fn moved_since(&self, tables: &[(TableId, TablePlace)]) -> Result<Vec<(TableId, TablePlace)>, DealerError> {
         let seen = |&(table, at): &(TableId, TablePlace)| SeenTable {
             table,

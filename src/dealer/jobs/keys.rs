@@ -1,5 +1,5 @@
-//! Checks at the start that the dealer has the keys of the stored decks. It serves without them: new hands need only
-//! the current key, and a lost key must not close the house for good.
+//! Checks at startup that the dealer has the keys for the stored decks. The dealer serves even if some are missing,
+//! because new hands need only the current key and a lost key must not shut the room down permanently.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -11,13 +11,13 @@ use crate::record::Micros;
 use crate::store::{HandQuery, Store, StoreError};
 
 const RETRY_INTERVAL: Duration = Duration::from_secs(10);
-/// How many decks are read at once.
+/// The number of decks read per page.
 const PAGE: u32 = 200;
-/// So many pages are read in a row, and as many again as samples. No index has the keys, and a house can have
-/// billions of decks. A key is in use for a period, so samples over time find it.
+/// The number of pages read consecutively, and also the number sampled after those. Deck keys are not indexed, and a
+/// room can have billions of decks. Each key is used for a continuous period, so sampling across time finds it.
 const PAGES: i64 = 50;
 
-/// Logs each missing key. Ends when that is done.
+/// Logs each missing deck key, retrying until the check succeeds.
 pub(super) async fn report_missing(dealer: Arc<Dealer>) {
     while let Err(error) = check(&dealer).await {
         tracing::warn!(%error, "cannot check which keys the stored decks need");
@@ -48,7 +48,7 @@ async fn check(dealer: &Dealer) -> Result<(), StoreError> {
     Ok(())
 }
 
-/// The keys of ended hands, and how many of their decks were seen.
+/// Returns the key IDs found among finished hands, each with the number of decks seen.
 async fn keys_of_ended_hands(store: &dyn Store) -> Result<BTreeMap<Vec<u8>, u64>, StoreError> {
     let (mut keys, mut after) = (BTreeMap::new(), None);
     let Some(newest) = store.hands(&HandQuery::everything(), None, 1).await?.pop() else { return Ok(keys) };
@@ -63,7 +63,8 @@ async fn keys_of_ended_hands(store: &dyn Store) -> Result<BTreeMap<Vec<u8>, u64>
     Ok(keys)
 }
 
-/// Where the next page begins, if `left` are left. Samples divide the time up to the newest hand evenly.
+/// Returns the cursor for the next page, given that `left` pages remain. The last `samples` pages are spread evenly
+/// over the time up to the newest hand.
 fn next_page(last: HandId, newest: HandId, left: i64, samples: i64) -> HandId {
     if !(1..=samples).contains(&left) {
         return last;

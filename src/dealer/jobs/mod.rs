@@ -1,5 +1,5 @@
-//! What the dealer does without a request. [`Dealer::run`] starts all of it, except `presence`, which follows the
-//! streams of players.
+//! The dealer's background jobs. [`Dealer::run`] starts all of them except `presence`, which is driven by the players'
+//! streams.
 
 mod clock;
 mod follow;
@@ -22,14 +22,15 @@ pub use takeover::{IdleHands, Round};
 use super::Dealer;
 
 impl Dealer {
-    /// Runs all background jobs until this future is dropped. The clock stops earlier, when `closing` ends: players
-    /// cannot connect any more then, so nobody may be timed out.
+    /// Runs all background jobs until this future is dropped. The clock job stops as soon as `closing` completes,
+    /// because players can no longer connect at that point and must not be timed out.
     ///
     /// # Panics
-    /// If a job panics, or if one ends that must not. A panic in the work for a single table is only an error there.
+    /// If a job panics, or if a job that should run forever returns. A panic while processing a single table is only
+    /// treated as an error for that table.
     pub(crate) async fn run(self: Arc<Dealer>, closing: impl Future<Output = ()> + Send + 'static) {
         let (clock, log) = (endless("clock", Arc::clone(&self).run_clock()), Arc::clone(&self.log));
-        // Boxed, because tokio's code for a task is compiled again for each type of future.
+        // The jobs are boxed because tokio's task code is compiled once for each future type.
         let jobs: [Pin<Box<dyn Future<Output = ()> + Send>>; _] = [
             Box::pin(async move {
                 tokio::select! {
@@ -49,13 +50,13 @@ impl Dealer {
         JoinSet::from_iter(jobs).join_all().await;
     }
 
-    /// Only the job of the reports. It never ends.
+    /// Runs only the job that updates the reports. Never returns.
     pub(crate) async fn update_reports(&self) {
         Box::pin(self.reports.clone().run()).await;
     }
 }
 
-/// Runs a job that must never end.
+/// Runs a job that should never return, and panics if it does.
 async fn endless(name: &str, job: impl Future<Output = ()>) {
     job.await;
     panic!("the job `{name}` has ended");

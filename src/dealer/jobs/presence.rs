@@ -1,8 +1,9 @@
-//! A player who watches their own table is connected. When their last stream breaks, they get `reconnect_time` (R38).
+//! Tracks whether players are connected. A player counts as connected while watching their own table, and gets
+//! `reconnect_time` when their last stream breaks (R38).
 //!
-//! A dealer knows only its own streams. If it reports a player who has moved to another dealer, that dealer sees the
-//! report in the player's stream and corrects it. Only a new stream corrects a report of the platform, because an old
-//! one may be dead without anybody knowing.
+//! A dealer knows only about its own streams. If it reports a disconnect for a player who has moved to another dealer,
+//! the other dealer sees the report in the player's stream and corrects it. A disconnect reported by the platform is
+//! corrected only by a new stream, because an existing stream may have died unnoticed.
 
 use std::collections::HashMap;
 use std::mem;
@@ -21,20 +22,21 @@ use crate::engine::{PlayerId, Seat, Settings, TableCommand, TableEvent};
 use crate::ledger::{Seq, TableId};
 use crate::record::{DEALER, TableRecord};
 
-/// A player who opens a new stream within this time stays connected. Streams end whenever a token expires.
+/// A player who opens a new stream within this period stays connected. Streams end routinely whenever a token expires.
 const GRACE: Duration = Duration::from_secs(1);
 
-/// How many reports run at a time. Thousands of streams can break at once, and must not use up the connection pool.
+/// The maximum number of connection changes recorded concurrently. Thousands of streams can break at once, and must not
+/// exhaust the connection pool.
 const MAX_REPORTS: usize = 2;
 
-/// How many times the dealer tries to record a change.
+/// The maximum number of attempts to record a connection change.
 const ATTEMPTS: u32 = 5;
-/// How many records are searched for the one that has disconnected a player.
+/// The maximum number of table records searched for a player's disconnect.
 const SEARCH: u32 = 100;
 
 type Key = (TableId, PlayerId);
 
-/// The streams of seated players at this dealer.
+/// Counts the streams that seated players have open at this dealer.
 pub(crate) struct PlayerStreams {
     by_player: Mutex<HashMap<Key, Streams>>,
     reports: Semaphore,
@@ -43,7 +45,7 @@ pub(crate) struct PlayerStreams {
 #[derive(Default)]
 struct Streams {
     count: usize,
-    /// One of them is reporting that the player is back. The others need not.
+    /// Whether one of the streams is already reporting the player's reconnection, so that the others can skip it.
     is_reporting: bool,
 }
 
@@ -52,7 +54,7 @@ impl PlayerStreams {
         PlayerStreams { by_player: Mutex::default(), reports: Semaphore::new(MAX_REPORTS) }
     }
 
-    /// Sets `is_reporting`, and returns whether it has changed.
+    /// Sets `is_reporting`, and returns whether the value changed.
     fn set_reporting(&self, key: &Key, value: bool) -> bool {
         self.by_player
             .lock()
@@ -69,20 +71,21 @@ impl PlayerStreams {
     }
 }
 
-/// Keeps a player connected until it is dropped. It belongs to one of their streams.
+/// A guard, owned by one of a player's streams, that keeps the player connected until it is dropped.
 pub struct Presence {
     dealer: Arc<Dealer>,
     key: Key,
-    /// A stream counts once it has shown the player in a seat. So spectators cost nothing.
+    /// Whether this stream is counted. Counting starts once the stream shows the player seated, so spectators cost
+    /// nothing.
     is_counted: bool,
-    /// The last record of the table at which the stream has shown the player as connected.
+    /// The latest table record at which this stream showed the player as connected.
     connected_at: Option<Seq>,
     is_closed_by_dealer: Arc<dyn Fn() -> bool + Send + Sync>,
 }
 
 impl Presence {
-    /// For a stream that a player has opened under their own identity. If the dealer itself closes the connection, the
-    /// player has not lost it.
+    /// Creates the guard for a stream that a player opened under their own identity. If the dealer itself closes the
+    /// connection, the player is not marked as disconnected.
     pub fn new(
         dealer: Arc<Dealer>,
         table: TableId,
@@ -98,7 +101,7 @@ impl Presence {
         }
     }
 
-    /// Call this for each message of the stream.
+    /// Updates the player's connection status from the table. Call this for every message on the stream.
     pub fn update(&mut self, table: &TableAnswer) {
         let mut occupants = table.state.seats.iter().filter_map(|(_, occupant)| occupant.as_ref());
         let Some(own) = occupants.find(|occupant| occupant.player == self.key.1) else { return };
@@ -113,7 +116,7 @@ impl Presence {
             tokio::spawn(async move {
                 dealer.report_connection(&key, since).await;
                 if !dealer.player_streams.set_reporting(&key, false) {
-                    // The last stream has ended meanwhile.
+                    // The player's last stream ended during the report, so report again.
                     dealer.report_connection(&key, None).await;
                 }
             });
@@ -123,7 +126,7 @@ impl Presence {
 
 impl Drop for Presence {
     fn drop(&mut self) {
-        // Without a runtime, the process is ending.
+        // If there is no runtime, the process is shutting down.
         let (true, Ok(runtime)) = (self.is_counted, Handle::try_current()) else { return };
         let (dealer, key) = (Arc::clone(&self.dealer), self.key.clone());
         let is_closed_by_dealer = Arc::clone(&self.is_closed_by_dealer);
@@ -137,9 +140,10 @@ impl Drop for Presence {
 }
 
 impl Dealer {
-    /// Records whether the player has a stream here. A report of the platform after the record `since` stays in force.
+    /// Records whether the player has a stream open at this dealer. Does not override a disconnect that the platform
+    /// reported after record `since`.
     async fn report_connection(&self, key: &Key, since: Option<Seq>) {
-        // One player of a table at a time. Otherwise a locked table would take all permits.
+        // Report one player per table at a time, so that a locked table cannot use up all the permits.
         let slot = self.state.cache.slot(key.0);
         let _reporting = slot.reporting.lock().await;
         for attempt in 1..=ATTEMPTS {
@@ -170,7 +174,7 @@ impl Dealer {
         Ok(())
     }
 
-    /// Whether the platform has reported this seat as disconnected after the record `since`.
+    /// Returns whether the platform reported this seat as disconnected after record `since`.
     async fn platform_has_reported(&self, table: TableId, seat: Seat, since: Option<Seq>) -> Result<bool, DealerError> {
         let Some(since) = since else { return Ok(false) };
         for stored in self.state.store.table_records(table, since, SEARCH).await? {

@@ -1,5 +1,5 @@
-//! Finds tables that no dealer has a timer for, because of a crash or a pause. Their overdue hands are settled. If they
-//! wait for a player, or for the next deal, this dealer takes over their clock.
+//! Finds tables for which no dealer has a timer, because a dealer crashed or stalled. Settles their overdue hands, and
+//! takes over the timer of tables that are waiting for a player or for the next deal.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -15,17 +15,17 @@ use crate::record::Micros;
 use crate::store::{OpenHand, wake_in_play_ms};
 use crate::telemetry;
 
-/// The time between two searches.
+/// The interval between searches.
 const INTERVAL: Duration = Duration::from_secs(2);
 
-/// How many hands or tables are read at once.
+/// The number of hands or tables read per page.
 const PAGE: u32 = 100;
 
-/// The backoff after a failed settlement, in microseconds. It doubles from the first to the second value.
+/// The initial backoff after a failed settlement, in microseconds. It doubles up to `MAX_BACKOFF`.
 const MIN_BACKOFF: i64 = 10_000_000;
 const MAX_BACKOFF: i64 = 3_600_000_000;
 
-/// Searches again and again. Never ends.
+/// Searches periodically for overdue hands and tables. Never returns.
 pub(super) async fn run(dealer: Arc<Dealer>) {
     let mut idle = IdleHands::default();
     loop {
@@ -45,7 +45,7 @@ pub(super) async fn run(dealer: Arc<Dealer>) {
     }
 }
 
-/// The idle hands that a dealer has checked, so that it does not load them again and again.
+/// The idle hands that a dealer has already checked, tracked to avoid reloading them in every search.
 #[derive(Debug, Default)]
 pub struct IdleHands(BTreeMap<TableId, Idle>);
 
@@ -53,14 +53,15 @@ pub struct IdleHands(BTreeMap<TableId, Idle>);
 struct Idle {
     hand: HandId,
     seq: Seq,
-    /// When to check again, and the present backoff. `None` if the hand waits for a player without a clock.
+    /// The time of the next check and the current backoff. `None` if the hand is waiting for a player with no time
+    /// limit.
     retry: Option<(i64, i64)>,
-    /// The round in which it was last seen.
+    /// The last search round in which the hand was seen.
     round: u64,
 }
 
 impl IdleHands {
-    /// Whether there is nothing to do for this hand now.
+    /// Marks the hand as seen in this round, and returns whether its check can be skipped for now.
     fn can_skip(&mut self, open: &OpenHand, now: i64, round: u64) -> bool {
         let same = |idle: &&mut Idle| idle.hand == open.hand && idle.seq == open.seq;
         let Some(idle) = self.0.get_mut(&open.table).filter(same) else { return false };
@@ -83,33 +84,34 @@ impl IdleHands {
 
 /// The result of checking an idle hand.
 enum Checked {
-    /// This call has settled it.
+    /// This call settled the hand.
     Settled,
-    /// Somebody else has ended it.
+    /// Another caller has already ended the hand.
     Over,
-    /// Nothing is due yet. Says when to check again. `None`: not before it has moved.
+    /// Nothing is due yet. Holds the time of the next check, or `None` to wait until the hand advances.
     NotDue(Option<Micros>),
 }
 
 /// The result of one search for hands that must be settled.
 #[derive(Debug, Default)]
 pub struct Round {
-    /// Hands that this dealer has settled.
+    /// The number of hands that this dealer settled.
     pub settled: u32,
-    /// Hands whose tables were busy.
+    /// The number of hands skipped because their tables were busy.
     pub busy: u32,
-    /// Hands that it could not settle, and why.
+    /// The hands that could not be settled, each with its error.
     pub failed: Vec<(TableId, u64, DealerError)>,
 }
 
 impl Round {
-    /// Counts a hand that was not settled, and returns whether the failure is permanent. An outage ends the round.
+    /// Counts a failed settlement, and returns whether the failure is permanent. Returns an outage as an error, which
+    /// ends the round.
     fn add_failure(&mut self, table: TableId, hand: u64, error: DealerError) -> Result<bool, DealerError> {
         if error.is_outage() {
             return Err(error);
         }
         if error.is_transient() {
-            // The next search finds the hand again.
+            // The next search will retry this hand.
             self.busy += 1;
             return Ok(false);
         }
@@ -119,8 +121,8 @@ impl Round {
 }
 
 impl Dealer {
-    /// Settles all hands that are played out and have waited too long. If several dealers do this at once, each hand is
-    /// still settled once. A hand that cannot be settled is retried with a backoff, which grows to an hour.
+    /// Settles all hands that are played out and overdue. Each hand is settled only once, even if several dealers run
+    /// this concurrently. A failed settlement is retried with a backoff of up to an hour.
     ///
     /// # Errors
     /// If the store fails.
@@ -152,7 +154,7 @@ impl Dealer {
         Ok(done)
     }
 
-    /// Settles these hands, if they are due.
+    /// Settles those of the given hands that are due.
     ///
     /// # Errors
     /// If the store fails.
@@ -167,15 +169,15 @@ impl Dealer {
         Ok(done)
     }
 
-    /// Takes over the clock of tables where a dealer must deal the next hand or let a player go, and none does it.
-    /// Also finishes the suspensions that a crash has interrupted.
+    /// Takes over the timers of tables where no dealer is handling a pending deal or a player's departure. Also
+    /// completes suspensions that were interrupted by a crash.
     ///
     /// # Errors
     /// If the store fails.
     pub async fn take_over_tables(&self) -> Result<(), DealerError> {
         match self.finish_suspensions(None).await {
             Err(error) if !error.is_outage() => tracing::warn!(%error, "a suspended player may still be dealt in"),
-            // The search below meets an outage too, and records it.
+            // An outage can be ignored here, because the search below hits it too and records it.
             _ => {}
         }
         let (state, mut after) = (&self.state, None);
@@ -193,7 +195,7 @@ impl Dealer {
         }
     }
 
-    /// Whether this dealer has the timer for the player to act. Then a long turn costs no read.
+    /// Returns whether this dealer already has the timer for the current turn, in which case a long turn needs no read.
     fn has_timer(&self, open: &OpenHand) -> bool {
         self.state.cache.peek(open.table).is_some_and(|cached| {
             let is_current =
@@ -202,7 +204,8 @@ impl Dealer {
         })
     }
 
-    /// The store reports a hand with pledges whenever it is idle for `cut_time`. After the cut, that is too soon.
+    /// Returns whether the store reported the hand as overdue too early. The store reports a hand with pledges whenever
+    /// it has been idle for `cut_time`, which is too soon once the deck has been cut.
     fn is_early(&self, open: &OpenHand) -> bool {
         self.state.cache.peek(open.table).is_some_and(|cached| {
             let cut = cached.latest().filter(|hand| hand.log.id == open.hand && hand.positions().is_some());
@@ -212,7 +215,7 @@ impl Dealer {
         })
     }
 
-    /// Settles a hand if it is due, or takes over its clock if it waits for a player.
+    /// Settles a hand if it is due, or takes over its timer if it is waiting for a player.
     async fn check_idle_hand(&self, table: TableId, hand: u64) -> Result<Checked, DealerError> {
         let cached = self.state.snapshot(table).await?;
         if cached.latest().is_some_and(|latest| !latest.is_played_out()) {
@@ -229,10 +232,10 @@ impl Dealer {
         Ok(Checked::Settled)
     }
 
-    /// Sets a timer for a turn that no dealer has ended in time. Returns when to check again.
+    /// Sets a timer for an overdue turn that no dealer has ended. Returns the time of the next check.
     fn take_over_clock(&self, cached: &CachedTable) -> Option<Micros> {
         let due = cached.duty()?.at.max(cached.latest()?.moved_at);
-        // Until then, the dealer that has the timer may still be there.
+        // Allow `MAX_LAG` of delay, because the dealer that holds the timer may still be alive.
         let lost = Micros(due.0.saturating_add(MAX_LAG));
         let now = self.state.now();
         if !cached.is_due(lost, now) {

@@ -1,4 +1,4 @@
-//! Turns a task that is due into a command, and executes it. The clock and the takeover both use this.
+//! Converts a due task into a command and executes it. Used by both the clock job and the takeover job.
 
 use crate::dealer::Dealer;
 use crate::dealer::command::{RequestContext, TableRequest, chore_request, execute};
@@ -8,15 +8,16 @@ use crate::telemetry::{self, Expiry};
 
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(super) enum Outcome {
-    /// This call did it. The commit has set the next timer.
+    /// This call performed the task, and its commit set the next timer.
     Done,
-    /// It is not due any more. A commit with an unknown outcome may have done it, so there may be no timer.
+    /// The task is no longer due. A commit with an unknown outcome may have performed it, so the table may lack a
+    /// timer.
     NotDue,
-    /// Somebody else has changed the table, and has the next timer.
+    /// Another caller changed the table, and is responsible for the next timer.
     Obsolete,
 }
 
-/// Performs a task. `queued` is how long its timer has waited behind others.
+/// Performs a task. `queued` is how long its timer waited behind other timers.
 pub(super) async fn perform(
     dealer: &Dealer,
     table: &CachedTable,
@@ -44,7 +45,7 @@ pub(super) async fn perform(
     }
 }
 
-/// The request for a task, under an id that no other task at this table or hand ever has.
+/// Builds the request for a task, with a request ID that is unique to that task within its table or hand.
 fn request(cached: &CachedTable, task: Task, restarts_clock: bool) -> Option<(RequestContext, TableRequest)> {
     Some(match task {
         Task::Chore(chore) => chore_request(cached, chore),
@@ -64,7 +65,7 @@ fn request(cached: &CachedTable, task: Task, restarts_clock: bool) -> Option<(Re
             } else {
                 TableRequest::TimeOut { hand, seq }
             };
-            // After a failover, another hand can have this number.
+            // Include the hand ID, because after a failover a different hand can have the same number.
             (RequestContext { hand: Some(latest.log.id), ..context }, request)
         }
     })

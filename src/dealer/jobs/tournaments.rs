@@ -1,6 +1,8 @@
-//! The heartbeats of tournament clocks, and the copies that an outage or a crash has left stale.
+//! Writes the heartbeats of tournament clocks, and repairs tables' copies of a clock that an outage or crash left
+//! stale.
 //!
-//! The heartbeats are a loop of their own. They wait for no permit and no table, so load does not look like an outage.
+//! Heartbeats run in a separate loop that never waits for a permit or a table, so heavy load is not mistaken for an
+//! outage.
 
 use std::time::Duration;
 
@@ -15,14 +17,14 @@ use crate::store::tournaments::StoredClock;
 
 const INTERVAL: Duration = Duration::from_secs(2);
 
-/// If another dealer's heartbeat is younger than this, none is written. In microseconds.
+/// No heartbeat is written if another dealer wrote one within this many microseconds.
 const FRESH: i64 = 500_000;
 
-/// Every so many rounds, a dealer checks whether each tournament still needs heartbeats.
+/// The number of rounds between checks of whether a tournament still needs heartbeats.
 const REVIEW_ROUNDS: usize = 15;
 
 impl Dealer {
-    /// One round of both loops below, for a simulation that schedules the jobs itself.
+    /// Runs one round of the heartbeat and repair loops. Intended for simulations that schedule the jobs themselves.
     #[doc(hidden)]
     pub async fn maintain_clocks(&self) -> Result<(), DealerError> {
         beat(&self.state).await?;
@@ -32,7 +34,8 @@ impl Dealer {
         Ok(())
     }
 
-    /// Waits until the active clocks are read. Before that, an answer could show a level that an outage has put off.
+    /// Loads the active tournament clocks, retrying until it succeeds. Without them, a response could show a level that
+    /// an outage has postponed.
     pub(crate) async fn load_clocks(&self) {
         while let Err(error) = self.state.read_active_clocks().await {
             tracing::warn!(%error, "cannot read the clocks of tournaments");
@@ -41,7 +44,7 @@ impl Dealer {
     }
 }
 
-/// Never ends.
+/// Periodically writes a heartbeat for the active tournament clocks. Never returns.
 pub(super) async fn keep_beating(dealer: &Dealer) {
     loop {
         if let Err(error) = beat(&dealer.state).await {
@@ -62,7 +65,7 @@ async fn beat(state: &State) -> Result<(), StoreError> {
     Ok(())
 }
 
-/// Never ends.
+/// Periodically repairs stale copies of tournament clocks. Never returns.
 pub(super) async fn keep_repairing(dealer: &Dealer) {
     dealer.load_clocks().await;
     for round in (0..REVIEW_ROUNDS).cycle() {

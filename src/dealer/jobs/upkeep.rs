@@ -1,4 +1,4 @@
-//! Jobs that change no table: maintenance and gauges.
+//! Background jobs that do not change any table: store maintenance and metrics gauges.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -12,7 +12,8 @@ use crate::tlog::Status;
 const MAINTENANCE_INTERVAL: Duration = Duration::from_secs(30);
 const GAUGE_INTERVAL: Duration = Duration::from_secs(15);
 
-/// Maintains the store, also at the start: after a long stop, there is no partition for this month.
+/// Runs store maintenance periodically. The first run is immediate, because after a long shutdown the current month has
+/// no partition.
 pub(super) async fn maintain_store(dealer: Arc<Dealer>) {
     loop {
         if let Err(error) = dealer.store().maintain().await {
@@ -22,7 +23,7 @@ pub(super) async fn maintain_store(dealer: Arc<Dealer>) {
     }
 }
 
-/// Measures the database, the cache and the log. Ends at once if metrics are off.
+/// Updates the gauges for the database, the cache and the log. Returns immediately if metrics are disabled.
 pub(super) async fn measure(dealer: Arc<Dealer>) {
     let weak = Arc::downgrade(&dealer);
     set_log_source(move || {
@@ -31,7 +32,7 @@ pub(super) async fn measure(dealer: Arc<Dealer>) {
         Some(LogGauges { size, signed_size, lag, is_forked, keys: keys as u64, report_lag: dealer.reports.lag() })
     });
     while has_metrics() {
-        // If the database does not answer, other code logs the error.
+        // Database errors are ignored here, because they are logged elsewhere.
         let in_play = dealer.store().in_play().await.ok();
         let cache = dealer.cache_size();
         set_gauges(Gauges {

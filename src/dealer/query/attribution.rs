@@ -1,7 +1,8 @@
-//! Works out who is responsible for an event.
+//! Determines who is responsible for an event.
 //!
-//! A record names the request that wrote it. But if staff remove a player during a hand, the fold and the cash-out are
-//! the dealer's own records. Their cause is the table record with which the player became away or began to leave.
+//! Each record identifies the request that wrote it. However, if staff remove a player during a hand, the dealer writes
+//! the fold and the cash-out itself. Those are attributed to the table record that marked the player as away or
+//! leaving.
 
 use std::collections::BTreeMap;
 
@@ -16,14 +17,15 @@ use crate::replay::time_out_in;
 use crate::store::{StoreError, StoredTransfer};
 use crate::tlog::feed::{Content, Entry};
 
-/// How many table records a search for a cause reads in each direction. `actor.proto` states this limit.
+/// The maximum number of table records that a search for a cause reads in each direction. `actor.proto` documents this
+/// limit.
 const SEARCH_LIMIT: usize = 2000;
 
-/// Who is responsible for an event.
+/// The party responsible for an event.
 pub(crate) enum Attribution {
     /// The dealer acted without a request.
     Dealer,
-    /// This request did it.
+    /// This request caused the event directly.
     Direct(Origin),
     /// The dealer acted because of this earlier request.
     Indirect(Origin),
@@ -34,13 +36,13 @@ pub(crate) enum Attribution {
 /// The actors of a hand history.
 #[derive(Default)]
 pub(crate) struct HandActors {
-    /// By the index of the event in the history.
+    /// The actor of each event, keyed by the event's index in the history.
     pub events: BTreeMap<usize, Attribution>,
     pub cuts: BTreeMap<Seat, Attribution>,
 }
 
 impl Attribution {
-    /// Who voided a hand, if this record of it is a void.
+    /// Returns who voided the hand, or `None` if `last` is not a record that voids it.
     pub(super) fn of_void(last: &Sealed) -> Option<Attribution> {
         let record = HandRecord::decode(&last.bytes).ok()?;
         is_voided(&record.events).then_some(Attribution::Direct(record.origin))
@@ -56,7 +58,8 @@ fn is_dealer(origin: &Origin) -> bool {
 }
 
 impl Dealer {
-    /// The actors of a hand whose records have been replayed without an error. The caller holds a permit.
+    /// Returns the actors of a hand. The records must already have replayed without error, and the caller must hold a
+    /// permit.
     pub(super) async fn hand_actors(&self, records: &[Sealed]) -> Result<HandActors, DealerError> {
         let mut reader = TableReader::new(&*self.state.store);
         let (mut hand, mut actors, mut start, mut index) = (Hand::default(), HandActors::default(), None, 0);
@@ -77,7 +80,8 @@ impl Dealer {
                 if let What::HandStarted(..) | What::Acted { .. } | What::HandSettled(_) | What::HandVoided(_) =
                     event.what
                 {
-                    // Only the first was requested. The rest, such as an opponent's muck, follows from the rules.
+                    // Only a record's first event was requested. The rest, such as an opponent's muck, follow from the
+                    // rules.
                     actors.events.insert(index, requester.take().unwrap_or(Attribution::Dealer));
                 }
                 index += 1;
@@ -86,7 +90,7 @@ impl Dealer {
         Ok(actors)
     }
 
-    /// The actor of each transfer.
+    /// Returns the actor of each transfer.
     pub(crate) async fn transfer_actors(&self, transfers: &[StoredTransfer]) -> Result<Vec<Attribution>, DealerError> {
         let (mut reader, mut actors) = (TableReader::new(&*self.state.store), Vec::new());
         let _permit = self.state.permits.list().await?;
@@ -96,7 +100,7 @@ impl Dealer {
         Ok(actors)
     }
 
-    /// The actor of each entry of the feed that has one. The caller holds a permit.
+    /// Returns the actor, if any, of each feed entry. The caller must hold a permit.
     pub(super) async fn entry_actors(&self, entries: &[Entry]) -> Result<Vec<Option<Attribution>>, StoreError> {
         let (mut reader, mut actors) = (TableReader::new(&*self.state.store), Vec::new());
         for entry in entries {
@@ -126,7 +130,7 @@ impl TableReader<'_> {
             TableEvent::SeatLeft { seat, cause: LeaveCause::Asked, .. } => {
                 self.cause(table, before, |state| state.seats[seat].as_ref().is_some_and(|it| it.leaving)).await
             }
-            // A player without chips would have lost the seat anyway.
+            // A player without chips would have lost the seat anyway, so only look for a cause if they had chips.
             TableEvent::SeatLeft { seat, cause: LeaveCause::Idle, chips, .. } if !chips.is_zero() => {
                 self.cause(table, before, |state| state.seats[seat].as_ref().is_some_and(|it| it.sitting_out)).await
             }
@@ -145,8 +149,8 @@ impl TableReader<'_> {
         self.change_actor(table, seq, &change).await
     }
 
-    /// Why the dealer acted for an absent player. A hand and its table are separate streams, so only their timestamps
-    /// say which table records came before the action.
+    /// Finds the request that caused the dealer to act for an absent player. A hand and its table are separate streams,
+    /// so only timestamps show which table records preceded the action.
     async fn absence_actor(
         &mut self,
         start: HandStart,
@@ -158,7 +162,8 @@ impl TableReader<'_> {
         for seq in (first..).take(SEARCH_LIMIT) {
             match self.get(start.table, seq).await? {
                 Some(record) if seq == first || record.origin.at <= at => {
-                    // Without missed turns, an absence that has ended is still the cause: the return raced the action.
+                    // If the player missed no turns, an absence that has already ended is still the cause, because
+                    // their return raced with the action.
                     let earlier = last_away.filter(|_| !has_missed_turns);
                     last_away = record.state.is_away(seat).then_some(seq).or(earlier);
                 }
@@ -173,7 +178,7 @@ impl TableReader<'_> {
         Ok(Attribution::CauseUnknown)
     }
 
-    /// Finds the request since which a condition has held without a break, up to the record `last`.
+    /// Searches backwards from record `last` for the request since which `holds` has been continuously true.
     async fn cause(
         &mut self,
         table: TableId,

@@ -1,23 +1,23 @@
-//! The keys that decks are encrypted with.
+//! Lists the keys used to encrypt decks.
 
 use crate::dealer::Dealer;
 use crate::dealer::error::DealerError;
 use crate::fairness::KeyId;
 
-/// A key that decks are encrypted with.
+/// A key used to encrypt decks.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct DeckKey {
-    /// Its id.
+    /// The ID of the key.
     pub id: Vec<u8>,
-    /// This dealer has it.
+    /// Whether this dealer has loaded the key.
     pub is_loaded: bool,
-    /// No new deck can be encrypted with it.
+    /// Whether the key is retired, so that no new deck can be encrypted with it.
     pub is_retired: bool,
 }
 
 impl Dealer {
-    /// The keys of this dealer, the current one first. Then those that only other dealers have, as far as open hands
-    /// need them or decks had them before.
+    /// Returns this dealer's keys, starting with the current one. They are followed by any keys that this dealer lacks,
+    /// but that open hands need or that earlier decks used.
     ///
     /// # Errors
     /// If the store cannot be read.

@@ -1,4 +1,4 @@
-//! What shows that a hand happened as it is told: its evidence, and its stored records.
+//! Queries for verifying a hand: its evidence and its stored records.
 
 use crate::dealer::Dealer;
 use crate::dealer::error::DealerError;
@@ -7,31 +7,31 @@ use crate::engine::Viewer;
 use crate::ledger::HandId;
 use crate::record::Sealed;
 
-/// A page ends before it has more bytes than this. So it fits into a message, whatever the owner has stored.
+/// The size limit of a page, in bytes. It keeps a page within one message, whatever the database owner has stored.
 const PAGE_BYTES: usize = 1 << 20;
 
 /// A page of the records of a hand.
 pub(crate) struct RecordPage {
-    /// In the order of their seq.
+    /// The records, in sequence order.
     pub records: Vec<Sealed>,
-    /// How many records lie before the next page. `None` after the last page.
+    /// The number of records that precede the next page, or `None` on the last page.
     pub next: Option<u64>,
 }
 
 impl Dealer {
-    /// The evidence of a hand that is over, for everybody or for one of its players.
+    /// Returns the evidence of a finished hand, either for the public or for one of its players.
     ///
     /// # Errors
-    /// If the hand is unknown or open, no checkpoint covers it, or its records are not those that were logged.
+    /// If the hand is unknown or open, no checkpoint covers it, or its records differ from those that were logged.
     pub(crate) async fn evidence(&self, hand: HandId, viewer: &Viewer) -> Result<HandEvidence, DealerError> {
         HandEvidence::of(&self.state, self.log(), hand, viewer).await
     }
 
-    /// The records of a hand as they are stored, after the first `skip` of them. Nothing is decoded or checked. Pages
-    /// count records, because the seqs of a damaged hand can be anything.
+    /// Returns a page of a hand's raw records, skipping the first `skip`. The records are neither decoded nor checked.
+    /// Pagination uses a record count, because a damaged hand can have arbitrary sequence numbers.
     ///
     /// # Errors
-    /// [`DealerError::HandUnknown`] if there are none at all.
+    /// [`DealerError::HandUnknown`] if the hand has no records.
     pub(crate) async fn hand_records(&self, hand: HandId, skip: u64, limit: u32) -> Result<RecordPage, DealerError> {
         let _permit = self.state.permits.list().await?;
         let stored = self.state.stored_hand(hand).await?.records;

@@ -1,5 +1,5 @@
-//! Exports: all hands that are over, in the order in which they ended. So open hands cost nothing, and no hand appears
-//! behind the cursor of an export.
+//! Exports finished hands in the order in which they ended. With this order, open hands cost nothing and a hand can
+//! never appear behind an export's cursor.
 
 use std::collections::{BTreeMap, VecDeque};
 use std::sync::Arc;
@@ -15,14 +15,14 @@ use crate::ledger::{HandId, TableId};
 use crate::record::{HandRecord, Sealed, Seq, Stream, TableRecord, Tip};
 use crate::store::{HandEnd, HandQuery, StoreError};
 
-/// How many hands are read at one time.
+/// The number of hands read per page.
 const PAGE: usize = 20;
 
-/// How many hands the first search finds, and any search at most. A search may have to read all hands of a player or a
-/// currency to find those that ended first. So each finds more than the one before, and there are few of them.
+/// The result limit of the first search, and the maximum limit of any search. A search may have to scan all hands of a
+/// player or currency to find those that ended first, so the limit grows each time to keep searches few.
 const SEARCH: (u32, u32) = (250, 32_000);
 
-/// How many tables are cached.
+/// The maximum number of cached tables.
 const TABLES: usize = 10_000;
 
 /// An export in progress.
@@ -32,15 +32,15 @@ pub struct Export {
     viewer: Viewer,
     /// The last hand that was exported.
     cursor: HandEnd,
-    /// The number of the last end that was looked at. Hands of a private table can lie between the cursor and it.
+    /// The end number of the last hand examined. This is ahead of `cursor` if hands of a private table were skipped.
     passed: u64,
-    /// The number of the last end that this export includes. `None` before the first page.
+    /// The highest end number that this export includes, or `None` before the first page.
     until: Option<u64>,
-    /// Hands that were found, and come next.
+    /// Hands that a search has found but that have not been exported yet.
     found: VecDeque<HandEnd>,
-    /// How many hands the next search finds. 0 if there are no more.
+    /// The result limit of the next search, or 0 if there are no more hands.
     search: u32,
-    /// A cache: each table as it was at its last exported hand.
+    /// A cache of each table's state as of its last exported hand.
     tables: BTreeMap<TableId, TableAtDeal>,
     needs_table: fn(&HandHistory) -> bool,
     has_actors: bool,
@@ -56,20 +56,20 @@ struct TableAtDeal {
     tournament: Option<Arc<Tournament>>,
 }
 
-/// A hand of an export.
+/// A hand in an export.
 pub(crate) struct ExportedHand {
     pub history: HandHistory,
     pub actors: HandActors,
-    /// How many seats its table had when it was dealt.
+    /// The number of seats at the table when the hand was dealt.
     pub seat_count: u8,
-    /// Who sat out then.
+    /// The seats that were sitting out when the hand was dealt.
     pub sitting_out: SeatSet,
-    /// Its level in a tournament, not counting breaks.
+    /// The hand's tournament level, not counting breaks.
     pub level: Option<u32>,
 }
 
 impl From<HandHistory> for ExportedHand {
-    /// A hand at a table with the most seats, and without breaks.
+    /// Converts a history without looking up its table, assuming the maximum number of seats and no tournament breaks.
     fn from(history: HandHistory) -> ExportedHand {
         let level = history.played.opening().level;
         let actors = HandActors::default();
@@ -77,44 +77,45 @@ impl From<HandHistory> for ExportedHand {
     }
 }
 
-/// Each hand, or why it cannot be read.
+/// A page of hands, each either exported or with the error that made it unreadable.
 type Batch = Vec<(HandEnd, Result<ExportedHand, DealerError>)>;
 
-/// Whether an error is about what is stored of one hand, so that other hands may be readable.
+/// Returns whether the error concerns only one hand's stored data, so that other hands may still be readable.
 const fn is_damage(error: &DealerError) -> bool {
     use DealerError::{Corrupt, DeckUnreadable, Store};
     matches!(error, Corrupt(_) | DeckUnreadable { .. } | Store(StoreError::Corrupt(_)))
 }
 
 impl Export {
-    /// Selects the hands whose table is looked up. That costs up to one read for each hand.
+    /// Sets the predicate that selects the hands whose table is looked up. A lookup costs up to one read per hand.
     pub(crate) fn with_tables(self, needs_table: fn(&HandHistory) -> bool) -> Export {
         Export { needs_table, ..self }
     }
 
-    /// Says whether the actors of each hand are wanted. A player's view never has them.
+    /// Sets whether to include each hand's actors. They are never included in a player's view.
     pub(crate) fn with_actors(self, are_wanted: bool) -> Export {
         Export { has_actors: are_wanted && self.viewer == Viewer::Public, ..self }
     }
 
-    /// The viewer.
+    /// The viewer that the hands are exported for.
     pub const fn viewer(&self) -> &Viewer {
         &self.viewer
     }
 
-    /// The currencies that were asked for.
+    /// The requested currencies.
     pub(crate) const fn currencies(&self) -> &Currencies {
         &self.query.currencies
     }
 
-    /// Where the next export can continue.
+    /// The cursor from which a later export can resume.
     pub const fn place(&self) -> HandEnd {
         self.cursor
     }
 }
 
 impl Dealer {
-    /// Begins an export, or continues one from its cursor. It includes all hands that are over at its first page.
+    /// Starts an export, or resumes one from the cursor `from`. The export covers all hands that have ended by the time
+    /// its first page is read.
     pub fn begin_export(&self, query: HandQuery, viewer: Viewer, from: HandEnd) -> Export {
         let (found, tables) = (VecDeque::new(), BTreeMap::new());
         Export {
@@ -132,26 +133,27 @@ impl Dealer {
         }
     }
 
-    /// The next hands of an export, as its viewer may see them. A page can be empty. `None` after the last one.
+    /// Returns the next page of an export, as its viewer may see it, or `None` after the last page. A page can be
+    /// empty.
     ///
-    /// An export ends early before a hand that its viewer has to wait for as a spectator. It leaves out the
-    /// hands that a private table hides from them.
+    /// The export ends early if it reaches a hand that the spectator delay still hides from the viewer. It skips hands
+    /// at private tables that the viewer may not see.
     ///
     /// # Errors
-    /// If the store fails, a hand cannot be read, or the record does not contain the cursor that the export began at.
+    /// If the store fails, a hand cannot be read, or the event log does not contain the export's starting cursor.
     pub async fn export_page(&self, export: &mut Export) -> Result<Option<Vec<HandHistory>>, DealerError> {
         let before = export.cursor;
         let hands = |batch: Batch| batch.into_iter().map(|(_, hand)| Ok(hand?.history)).collect();
         let page = self.export_batch(export).await.and_then(|batch| batch.map(hands).transpose());
         if page.is_err() {
-            // The cursor must not pass hands that the caller did not get.
+            // Roll back, so that the cursor does not skip hands that the caller never received.
             (export.cursor, export.found, export.is_over) = (before, VecDeque::new(), false);
             (export.passed, export.search) = (before.number, SEARCH.0);
         }
         page
     }
 
-    /// As [`Dealer::export_page`], but a hand that cannot be read does not stop the export.
+    /// Like [`Dealer::export_page`], but an unreadable hand does not stop the export.
     pub(crate) async fn export_batch(&self, export: &mut Export) -> Result<Option<Batch>, DealerError> {
         if export.is_over {
             return Ok(None);
@@ -190,13 +192,13 @@ impl Dealer {
         Ok(Some(hands))
     }
 
-    /// Whether the viewer is a stranger to the table of this hand.
+    /// Returns whether the hand was played at a private table that the viewer has no access to.
     async fn is_private(&self, hand: HandId, viewer: &Viewer) -> Result<bool, DealerError> {
         let table = self.state.load_hand(hand).await?.get().table;
         Ok(guests::check_table(&*self.state.snapshot(table).await?, viewer).is_err())
     }
 
-    /// A hand that has ended.
+    /// Builds the export of one finished hand from its records.
     async fn exported(
         &self,
         export: &mut Export,
@@ -230,9 +232,9 @@ impl Dealer {
         Ok(ExportedHand { history: HandHistory { table_name, ..history }, actors, seat_count, sitting_out, level })
     }
 
-    /// A table as it was at one of its records.
+    /// Loads the state of a table as of the record `tip`.
     async fn table_at(&self, table: TableId, tip: Tip) -> Result<TableAtDeal, DealerError> {
-        // The hash of the record before is needed to check this one.
+        // Also read the previous record, whose hash is needed to verify this one.
         let read = self.state.store.table_records(table, Seq(tip.seq.0.saturating_sub(2)), 2).await?;
         let mut records = read.iter().map(|stored| &stored.record);
         let before = records.clone().find(|record| record.seq.next() == tip.seq).map(Sealed::tip).unwrap_or_default();
@@ -249,7 +251,8 @@ impl Dealer {
         })
     }
 
-    /// After a failover, the database may have lost the last exported hand, and another one can have its number.
+    /// Checks that the cursor is still valid. After a failover, the database may have lost the last exported hand and
+    /// given its end number to another hand.
     async fn check_export_cursor(&self, cursor: HandEnd) -> Result<(), DealerError> {
         let began = cursor.hand.began_at();
         if cursor == HandEnd::default() {

@@ -1,4 +1,4 @@
-//! The feed as a stream for a caller: with permits for its reads, and with heartbeats.
+//! Streams the feed to a caller, acquiring a permit for each read and sending heartbeats.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -12,13 +12,13 @@ use crate::dealer::error::DealerError;
 use crate::evidence::Head;
 use crate::tlog::feed::{Content, Entry, Feed, Start};
 
-/// The longest time without a message.
+/// The maximum time between two messages.
 const HEARTBEAT: Duration = Duration::from_secs(15);
 
 /// A stream of the log's entries.
 ///
-/// Each read runs in a task of its own. The stream of a slow caller is not polled, and a read that stopped with it
-/// would keep its permit and its connection.
+/// Each read runs in a separate task. A slow caller's stream is not polled, so an inline read would stall while holding
+/// its permit and its connection.
 pub(crate) struct LogWatch {
     dealer: Arc<Dealer>,
     feed: Feed,
@@ -26,7 +26,7 @@ pub(crate) struct LogWatch {
 }
 
 impl Dealer {
-    /// Begins a stream of the log. It needs no deck keys.
+    /// Opens a stream of the log's entries. No deck keys are needed.
     pub(crate) async fn watch_log(self: Arc<Self>, start: Start) -> Result<LogWatch, DealerError> {
         to_the_end(async move {
             let permit = self.state.permits.list().await?;
@@ -39,13 +39,13 @@ impl Dealer {
 }
 
 impl LogWatch {
-    /// Continues after all entries that were returned.
+    /// Returns the cursor that resumes after all entries returned so far.
     pub fn cursor(&self) -> Head {
         self.feed.cursor()
     }
 
-    /// The next entries, or none as a heartbeat. The first call does not wait for any. The second list has the actor
-    /// of each entry, or is empty if they are not wanted.
+    /// Returns the next entries, or an empty list as a heartbeat. The first call does not wait for entries. The second
+    /// list holds each entry's actor, and is empty unless `with_actors` is set.
     pub async fn next(
         mut self,
         with_actors: bool,
@@ -65,7 +65,7 @@ impl LogWatch {
     }
 }
 
-/// An entry that cannot be read is damage, so the operator must hear of it.
+/// Logs an error if the entry is unreadable, because the operator needs to know about damaged data.
 fn report_fault(entry: &Entry) {
     if let Content::Unreadable { subject, fault } = &entry.content {
         let subject = subject.as_ref().map(tracing::field::display);

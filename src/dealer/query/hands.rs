@@ -1,4 +1,4 @@
-//! The present state of hands.
+//! Queries for the current state of hands.
 
 use std::time::Duration;
 
@@ -10,37 +10,37 @@ use crate::engine::{Seat, SeatSet, Viewer};
 use crate::ledger::{HandId, TableId};
 use crate::record::Micros;
 
-/// How many open hands are read at once.
+/// The number of open hands read per page.
 const PAGE: u32 = 100;
 
 /// An open hand.
 #[derive(Debug)]
 pub struct OpenHand {
-    /// Its table.
+    /// The ID of the hand's table.
     pub table: TableId,
-    /// Its id.
+    /// The ID of the hand.
     pub id: HandId,
-    /// Its number.
+    /// The hand's number at its table.
     pub hand: u64,
-    /// What it waits for, or what is wrong with its records.
+    /// The next step that the hand is waiting for, or the error from loading its records.
     pub waits: Result<Waits, DealerError>,
-    /// The settlement should open the deck, and this dealer does not have its key.
+    /// Whether settlement should open the deck, but this dealer lacks the deck's key.
     pub needs_key: bool,
 }
 
-/// What an open hand waits for.
+/// The next step that an open hand is waiting for.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum Waits {
-    /// For a player's action.
+    /// The hand is waiting for the player in this seat to act.
     Player(Seat),
-    /// For Settle, or until this time, when the dealer settles it.
+    /// The hand is waiting for a `Settle` call. At this time, the dealer settles it automatically.
     Settle(Micros),
-    /// For the cuts of these seats.
+    /// The hand is waiting for these seats to cut.
     Cuts(SeatSet),
 }
 
 impl Dealer {
-    /// The table of a hand, and the hand's number there.
+    /// Returns the ID of a hand's table, and the hand's number at that table.
     ///
     /// # Errors
     /// [`DealerError::HandUnknown`] if there is no such hand.
@@ -53,7 +53,7 @@ impl Dealer {
         Ok((stored.get().table, stored.get().number()))
     }
 
-    /// The present state of a hand, or how it ended.
+    /// Returns the current state of a hand, or its final state if it has ended.
     ///
     /// # Errors
     /// If there is no such hand.
@@ -63,7 +63,7 @@ impl Dealer {
         let stored = if cached.is_none() { Some(self.state.load_hand(hand).await?) } else { None };
         let stored = stored.as_ref().map(LoadedHand::get);
         if let Some(open) = stored.filter(|stored| stored.is_open()) {
-            // The clock of an open hand also depends on its table.
+            // Also load the table, because an open hand's clock depends on it.
             cached = Some(self.state.snapshot(open.table).await?);
         }
         let latest = cached.as_ref().and_then(|cached| cached.latest()).filter(|latest| latest.log.id == hand);
@@ -74,10 +74,10 @@ impl Dealer {
         show::hand(&self.state, self.state.replay_hand(hand, &part, Duration::ZERO)?.get(), viewer).await
     }
 
-    /// A page of open hands, in the order of their tables, and the table after which the next page begins.
+    /// Returns a page of open hands ordered by table, and the table after which the next page begins.
     ///
     /// # Errors
-    /// If the store fails. Damaged records of one table are reported in its [`OpenHand`].
+    /// If the store fails. If a table's records are damaged, the error is returned in its [`OpenHand`] instead.
     pub async fn open_hands(&self, after: Option<TableId>) -> Result<(Vec<OpenHand>, Option<TableId>), DealerError> {
         let page = self.state.store.open_hands(after, PAGE).await?;
         let next = page.last().map(|open| open.table);
@@ -99,7 +99,7 @@ impl Dealer {
     }
 }
 
-/// `None` if the hand has ended since.
+/// Returns what the hand is waiting for, or `None` if it has ended in the meantime.
 fn waits(hand: HandAt<'_>) -> Option<Waits> {
     let cuts = hand.cut_deadline().map(|_| Waits::Cuts(hand.missing_cuts()));
     hand.waits_for().map(Waits::Player).or(cuts).or_else(|| hand.settles_at().map(Waits::Settle))

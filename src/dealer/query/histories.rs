@@ -1,4 +1,4 @@
-//! Past hands: step by step, and in lists.
+//! Queries for hand histories and lists of hands.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -17,32 +17,32 @@ use crate::record::Sealed;
 use crate::replay::PlayedHand;
 use crate::store::{HandQuery, StoreError};
 
-/// A hand with all that happened in it.
+/// A hand with its full list of events.
 #[derive(Clone, Debug)]
 pub struct HandHistory {
-    /// The hand as it is now.
+    /// The current state of the hand.
     pub hand: HandAnswer,
-    /// What happened, in order.
+    /// The hand's events, in order.
     pub events: Vec<GameEvent>,
-    /// The cards in them that the viewer may see.
+    /// The cards in `events` that the viewer may see.
     pub known: KnownCards,
-    /// The hand without its down cards, to look up more.
+    /// The engine's state of the hand, for looking up further details. It contains no down cards.
     pub played: Hand,
-    /// The name of its table when it was dealt. Only exports look it up.
+    /// The table's name when the hand was dealt. Only exports fill this in.
     pub table_name: Arc<str>,
 }
 
-/// A line in a list of hands.
+/// An entry in a list of hands.
 #[derive(Clone, Debug)]
 pub struct ListedHand {
-    /// The hand as everybody may see it.
+    /// The public view of the hand.
     pub hand: HandAnswer,
-    /// How it went for each player, in seat order.
+    /// Each player's result, in seat order.
     pub results: Vec<PlayerResult>,
 }
 
 impl ListedHand {
-    /// The line of a hand that is over.
+    /// Creates the list entry for a finished hand.
     pub(crate) fn of(played: &PlayedHand) -> ListedHand {
         let PlayedHand { start, hand, log } = played;
         let answer = HandAnswer {
@@ -64,20 +64,20 @@ impl ListedHand {
 /// A page of a list of hands.
 #[derive(Clone, Debug)]
 pub struct HandPage {
-    /// Newest first.
+    /// The hands, newest first.
     pub hands: Vec<ListedHand>,
-    /// The next page begins after this hand. `None` after the last page.
+    /// The hand after which the next page begins, or `None` on the last page.
     pub next: Option<HandId>,
 }
 
-/// How many hands of a list are read at once. Between two batches, other calls go first.
+/// The number of hands read per batch when listing. Other calls get to run between batches.
 const BATCH: usize = 20;
 
 impl Dealer {
-    /// The hands that match, those that are still played included.
+    /// Returns a page of the hands that match `query`, including hands still in play.
     ///
-    /// A hand whose records are damaged is left out and logged, so that it does not hide the hands behind it.
-    /// [`Dealer::hand_history`] says what is wrong with it.
+    /// A hand with damaged records is logged and omitted, so that it does not block the rest of the list.
+    /// [`Dealer::hand_history`] returns the error for such a hand.
     ///
     /// # Errors
     /// If the store fails.
@@ -90,7 +90,8 @@ impl Dealer {
         Ok(self.hand_page(query, after, limit).await?.0)
     }
 
-    /// As [`Dealer::list_hands`], with the damaged hands that the page leaves out, and who voided each voided hand.
+    /// Like [`Dealer::list_hands`], but also returns the damaged hands that were omitted, and who voided each voided
+    /// hand.
     pub(crate) async fn hand_page(
         &self,
         query: &HandQuery,
@@ -109,7 +110,7 @@ impl Dealer {
                 let _permit = self.state.permits.list().await?;
                 self.records_of_each(ids).await?
             };
-            // Replaying takes a while, so other calls go first.
+            // Replaying is slow, so let other calls run first.
             yield_now().await;
             for (&id, records) in ids.iter().zip(read) {
                 let last = records.as_ref().ok().and_then(|records| records.last());
@@ -123,7 +124,8 @@ impl Dealer {
                 }
             }
         }
-        // An open hand is found by who sits at its table. Not all of them were dealt in.
+        // The store matches open hands by the players seated at the table, so drop hands that the player was not dealt
+        // into.
         hands.retain(|listed| {
             let is_in = |player: &PlayerId| listed.results.iter().any(|result| result.player == *player);
             query.player.as_ref().is_none_or(is_in)
@@ -131,14 +133,14 @@ impl Dealer {
         Ok((HandPage { hands, next }, damaged, voids))
     }
 
-    /// The records of each hand, or its damage.
+    /// Returns each hand's records, or an error for each hand that is damaged.
     pub(super) async fn records_of_each(
         &self,
         ids: &[HandId],
     ) -> Result<Vec<Result<Vec<Sealed>, DealerError>>, DealerError> {
         let store = &self.state.store;
         let mut all: Option<BTreeMap<_, _>> = match store.records_of(ids).await {
-            // One damaged row fails the read of all. Then each hand is read alone.
+            // One damaged row fails the whole read, so fall back to reading each hand separately.
             Err(StoreError::Corrupt(_)) => None,
             records => Some(records?.into_iter().collect()),
         };
@@ -162,16 +164,16 @@ impl Dealer {
         Ok(ListedHand { results: results(&hand), hand: HandAnswer::of(hand, &Viewer::Public, None) })
     }
 
-    /// A hand from its opening to its payment, as this viewer may see it.
+    /// Returns the history of a hand from start to settlement, as this viewer may see it.
     ///
     /// # Errors
     /// If there is no such hand, or it cannot be read.
     pub async fn hand_history(&self, id: HandId, viewer: &Viewer) -> Result<HandHistory, DealerError> {
         let _permit = self.state.permits.hand(id, self.state.store.now()).await?;
-        // Always from the records: the events and the hand must be of the same moment.
+        // Always use the stored records, so that the events and the hand state describe the same moment.
         let stored = self.state.stored_hand(id).await?;
         match self.history_of(id, &stored.records, stored.idle, viewer).await {
-            // A spectator gets the part that is released.
+            // A spectator gets only the part of the hand whose delay has passed.
             Err(DealerError::HandUnknown(_)) => {
                 let whole = self.state.replay_hand(id, &stored.records, stored.idle)?;
                 let part = delay::visible_part(&self.state, whole.get(), viewer).await?;
@@ -181,7 +183,7 @@ impl Dealer {
         }
     }
 
-    /// The public history of a hand, with its actors.
+    /// Returns the public history of a hand, together with its actors.
     pub(crate) async fn attributed_history(&self, id: HandId) -> Result<(HandHistory, HandActors), DealerError> {
         let _permit = self.state.permits.hand(id, self.state.store.now()).await?;
         let stored = self.state.stored_hand(id).await?;
@@ -189,7 +191,7 @@ impl Dealer {
         Ok((history, Box::pin(self.hand_actors(&stored.records)).await?))
     }
 
-    /// A hand from its records.
+    /// Builds a hand's history from its records.
     pub(super) async fn history_of(
         &self,
         id: HandId,

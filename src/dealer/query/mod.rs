@@ -1,4 +1,4 @@
-//! Requests that only read. None of them waits for a command.
+//! Read-only requests. They never wait for a command.
 
 mod attribution;
 mod deck_keys;

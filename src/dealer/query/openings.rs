@@ -1,7 +1,7 @@
-//! Who opened which deck, when and why.
+//! Lists deck openings: who opened which deck, when and why.
 //!
-//! No column says what kind a table's record is, so records are read backwards and decoded: those of one table by their
-//! seq, and those of all tables in the order of the log. One call reads only a limited part.
+//! No column holds the kind of a table record, so records are read backwards and decoded. A single table is searched by
+//! sequence number, and all tables in log order. Each call reads a limited number of records.
 
 use std::collections::BTreeSet;
 use std::ops::Range;
@@ -19,29 +19,29 @@ use crate::ledger::{HandId, Seq, TableId};
 use crate::record::{Origin, Sealed, TableRecord};
 use crate::replay::PlayedHand;
 
-/// How many records or leaves are read at once. Between two batches, other calls go first.
+/// The number of records or leaves read per batch. Other calls get to run between batches.
 const BATCH: u32 = 1000;
-/// How many batches one call reads at most.
+/// The maximum number of batches that one call reads.
 const MAX_BATCHES: u32 = 50;
-/// How many queued leaves are moved to the log at once.
+/// The number of queued leaves appended to the log per batch.
 const APPEND: u32 = 10_000;
-/// How often a call tries to empty the queue of the log, and the pause while another dealer does it.
+/// The maximum number of attempts to drain the log's queue, and the delay while another dealer is draining it.
 const APPEND_TRIES: (u32, Duration) = (100, Duration::from_millis(20));
 
-/// Which openings are listed.
+/// Selects the deck openings to list.
 #[derive(Clone, Copy, Debug, Default)]
 pub(crate) struct OpeningFilter {
     pub table: Option<TableId>,
     pub hand: Option<HandId>,
 }
 
-/// An opening of a deck, as its record tells it.
+/// A deck opening, as stored in a table record.
 pub(crate) struct DeckOpening {
     pub table: TableId,
-    /// Its record in the stream of the table.
+    /// The sequence number of the opening's record in the table's stream.
     pub seq: Seq,
     pub number: u64,
-    /// `None` if the hand is missing.
+    /// The ID of the hand, or `None` if the hand is missing.
     pub hand: Option<HandId>,
     pub auditor: Arc<str>,
     pub reason: Arc<str>,
@@ -49,33 +49,33 @@ pub(crate) struct DeckOpening {
     pub origin: Origin,
 }
 
-/// A page of openings. It can be empty although more follow.
+/// A page of deck openings. A page can be empty even if more pages follow.
 pub(crate) struct OpeningPage {
-    /// Newest first.
+    /// The openings, newest first.
     pub openings: Vec<DeckOpening>,
-    /// The next page has what lies before this cursor. `None` after the last page.
+    /// The cursor before which the next page starts, or `None` on the last page.
     pub next: Option<u64>,
     /// Whether decks can be opened quietly.
     pub allows_quiet: bool,
-    /// The tables with a record that cannot be read. It may have been an opening.
+    /// The tables with an unreadable record, which might have been an opening.
     pub damaged: BTreeSet<TableId>,
 }
 
-/// Where to look. A cursor is a seq of the table, or without one an index in the log.
+/// The range of records to search. Cursors are sequence numbers if `table` is set, and log indexes otherwise.
 struct Search {
     table: Option<TableId>,
     number: Option<u64>,
     cursors: Range<u64>,
 }
 
-/// A record of a table, with its cursor. `None` if it is missing.
+/// A table record with its cursor and table ID. The record is `None` if it is missing.
 type Found = (u64, TableId, Option<Sealed>);
 
 impl Dealer {
-    /// The openings before a cursor, newest first.
+    /// Returns a page of the deck openings before the cursor `before`, newest first.
     ///
     /// # Errors
-    /// If the table or hand of the filter is unknown, or the store fails.
+    /// If the filter's table or hand is unknown, or the store fails.
     pub(crate) async fn deck_openings(
         &self,
         filter: OpeningFilter,
@@ -120,7 +120,7 @@ impl Dealer {
         let store = &self.state.store;
         let (table, number, after) = match (filter.hand, filter.table) {
             (Some(id), _) => {
-                // Only the first record is decoded, so the openings of a damaged hand are found too.
+                // Decode only the first record, so that openings can be found even for a damaged hand.
                 let records = self.state.stored_hand(id).await?.records;
                 let first = records.first().ok_or(DealerError::HandUnknown(id))?;
                 let (begun, _) = PlayedHand::begin(id, first).map_err(|why| DealerError::bad_hand(id, &why))?;
@@ -140,7 +140,7 @@ impl Dealer {
         Ok(Search { table: Some(table), number, cursors: after.next().0..last.next().0 })
     }
 
-    /// Gives all committed records their place in the log, so that an opening is listed as soon as it is made.
+    /// Appends all queued leaves to the log, so that an opening is listed as soon as it is committed.
     async fn append_queued(&self) -> Result<(), DealerError> {
         let (log, (tries, pause)) = (self.log().log_store()?, APPEND_TRIES);
         for _ in 0..tries {
@@ -183,7 +183,7 @@ fn decoded(table: TableId, sealed: &Sealed) -> Option<TableRecord> {
     TableRecord::decode(&sealed.bytes).inspect_err(unread).ok()
 }
 
-/// The opening that a record holds, without the id of its hand.
+/// Extracts the deck opening from a record, if it has one. The hand ID is left unset.
 fn opening_in(table: TableId, seq: Seq, TableRecord { origin, event, .. }: TableRecord) -> Option<DeckOpening> {
     let TableEvent::DeckOpened { hand, auditor, reason, quiet } = event else { return None };
     Some(DeckOpening { table, seq, number: hand, hand: None, auditor, reason, quiet, origin })

@@ -14,20 +14,20 @@ use crate::replay::HandCards;
 /// The proofs of the cards that a viewer may see.
 #[derive(Clone, Debug)]
 pub struct CardProofs {
-    /// The hand.
+    /// The ID of the hand.
     pub hand: HandId,
     /// The commitment to the deck.
     pub bond: DeckBond,
-    /// The proofs by position. Cards of the seat in `sealed` must not be shown in clear.
+    /// The proofs, ordered by deck position. The cards of the seat in `sealed` must not be shown unencrypted.
     pub cards: Vec<CardProof>,
-    /// The viewer's seat and down cards, if they get them sealed to their own key.
+    /// The viewer's seat and encrypted down cards, if the viewer's cards are sealed to their card key.
     pub sealed: Option<(Seat, Vec<u8>)>,
-    /// What the records of the hand reveal to everybody.
+    /// The cards that the hand's records make public.
     pub public: HandCards,
 }
 
 impl Dealer {
-    /// The proofs of all cards of a hand that this viewer may see.
+    /// Returns proofs for all cards of a hand that this viewer may see.
     ///
     /// # Errors
     /// If there is no such hand, or its deck cannot be read.
@@ -44,7 +44,7 @@ impl Dealer {
         let released = part.map(|part| self.state.replay_hand(id, &part, Duration::ZERO)).transpose()?;
         let hand = released.as_ref().map_or(hand, LoadedHand::get);
         let mut records = self.state.stored_hand(id).await?.records;
-        // The hand may have moved on since it was checked.
+        // Ignore any records that were added after the visibility check.
         records.retain(|record| record.seq <= hand.log.tip.seq);
         let public = HandCards::of(id, &records).map_err(|why| DealerError::bad_hand(id, &why))?;
         let deck = self.state.deck_of(hand).await?;

@@ -1,4 +1,4 @@
-//! The reports for a caller: up to date, with permits for their reads, and in pages.
+//! Serves reports to callers: brings them up to date, acquires permits for their reads, and paginates them.
 
 use std::ops::Range;
 
@@ -14,28 +14,29 @@ use crate::reports::{Coverage, Grouping, PairReport, Period, RakeReport, Session
 use crate::store::reports::{Books, damaged};
 use crate::world::panics::catch;
 
-/// What every report is asked with.
+/// The parameters common to all reports.
 #[derive(Clone)]
 pub(crate) struct ReportQuery {
     pub currency: Currency,
     pub period: Period,
-    /// `None` for the first page.
+    /// The position of the requested page, or `None` for the first page.
     pub page: Option<ReportPage>,
     pub size: usize,
 }
 
-/// A later page. It counts the same entries as the first one, so each row that comes from them keeps its offset.
+/// The position of a page after the first. All pages cover the same log entries, so rows derived from those entries
+/// keep their offsets.
 #[derive(Clone, Copy)]
 pub(crate) struct ReportPage {
     pub coverage: Coverage,
     pub offset: usize,
-    /// The last row, if that was a table without hands. See [`ReportQuery::seek`].
+    /// The previous page's last row, if it was a table without hands. See [`ReportQuery::seek`].
     pub after: Option<TableId>,
 }
 
 impl ReportQuery {
-    /// Finds the start of the page by its key. Tables without hands come and go with their uncollected rake, so an
-    /// offset does not hold among them. They are the last rows, in the order of their ids.
+    /// Finds the start of the page by table ID. Tables without hands appear and disappear with their uncollected rake,
+    /// so their offsets are unstable. They are the last rows of the report, ordered by ID.
     pub fn seek(&mut self, report: &RakeReport) {
         if let Some(ReportPage { offset, after: Some(table), .. }) = &mut self.page {
             let after = table.to_string();
@@ -43,19 +44,19 @@ impl ReportQuery {
         }
     }
 
-    /// The rows of the page that is asked for.
+    /// Returns the rows of the requested page.
     pub fn page_of<'a, T>(&self, rows: &'a mut [T]) -> &'a mut [T] {
         let range = self.range(rows.len());
         &mut rows[range]
     }
 
-    /// Where that page is among so many rows.
+    /// Returns the index range of the requested page in a report with `rows` rows.
     pub fn range(&self, rows: usize) -> Range<usize> {
         let end = self.page_end().min(rows);
         self.page.map_or(0, |page| page.offset.min(end))..end
     }
 
-    /// The page after this one, if there is one with so many rows in all.
+    /// Returns the position of the next page, or `None` if a report with `rows` rows has no more pages.
     pub fn next_page(&self, rows: usize, coverage: Coverage) -> Option<ReportPage> {
         (self.page_end() < rows).then_some(ReportPage { coverage, offset: self.page_end(), after: None })
     }
@@ -74,7 +75,7 @@ impl Dealer {
         Ok((snapshot.rake(&query.currency, &query.period, by).await?, self.finish_report(snapshot).await?))
     }
 
-    /// Only the sessions of the page have their hands added up.
+    /// Returns a player's sessions. Hand totals are computed only for the sessions on the requested page.
     pub(crate) async fn sessions(&self, query: &ReportQuery, player: &PlayerId) -> Covered<Vec<Session>> {
         let snapshot = self.report_snapshot(query).await?;
         let _permit = self.state.permits.report().await?;
@@ -94,7 +95,8 @@ impl Dealer {
         let snapshot = self.report_snapshot(query).await?;
         let (mut scan, mut detector) = (snapshot.scan(&query.currency, &query.period), Detector::default());
         loop {
-            // A permit for each read lets others in between, and ends the search when its caller is gone.
+            // Acquiring a permit for each read lets other calls interleave, and stops the search if its caller has
+            // gone.
             let _permit = self.state.permits.report().await?;
             let Some(hands) = scan.next().await? else { break };
             for (row, facts) in &hands {
@@ -117,7 +119,7 @@ impl Dealer {
         Ok(self.reports.store()?.books(currency).await?)
     }
 
-    /// Waits until the reports count all that is committed. `false` if that fails, or takes minutes.
+    /// Waits until the reports include everything committed so far. Returns `false` if that fails or takes minutes.
     pub(crate) async fn count_reports(&self) -> bool {
         const ATTEMPTS: u32 = 100;
         for _ in 0..ATTEMPTS {
@@ -133,7 +135,8 @@ impl Dealer {
         Ok(self.reports.rebuild().await?)
     }
 
-    /// The next page may be asked of an older dealer, which refuses a token with a generation.
+    /// Finishes a snapshot and returns its coverage. The generation is omitted if the next page might be requested from
+    /// an older dealer, which would reject a token that has one.
     pub(super) async fn finish_report(&self, snapshot: Snapshot<'_>) -> Result<Coverage, DealerError> {
         let (coverage, is_known) = (snapshot.finish().await?, self.state.allows_report_generations().await?);
         Ok(Coverage { generation: coverage.generation.filter(|_| is_known), ..coverage })

@@ -1,4 +1,4 @@
-//! The results of all players, with their names.
+//! The report of all players' results, including their names.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -12,13 +12,13 @@ use crate::record::TableRecord;
 use crate::reports::Results;
 use crate::store::reports::Selection;
 
-/// Each name comes in a record of the whole table.
+/// The number of player names read per query. It is small because each name is in a record that holds the whole table.
 const NAMES_PER_READ: usize = 100;
 
 pub(crate) struct NamedResults {
     pub currency: Currency,
     pub results: Arc<Results>,
-    /// By id, for the players of the page.
+    /// The names of the players on this page, keyed by player ID.
     pub names: BTreeMap<String, String>,
 }
 
@@ -66,7 +66,7 @@ impl Dealer {
                         names.insert(player.to_string(), name.as_str().to_owned());
                     }
                     Ok(_) => {}
-                    // The figures do not depend on it.
+                    // A missing name does not affect the totals, so only log a warning.
                     Err(why) => tracing::warn!("the results lack a name, because its record cannot be read: {why}"),
                 }
             }

@@ -1,11 +1,12 @@
-//! Staff records.
+//! Queries for staff records.
 
 use crate::dealer::Dealer;
 use crate::dealer::error::DealerError;
 use crate::store::staff::{StaffQuery, StaffRecord};
 
 impl Dealer {
-    /// The records before a number, newest first, and the number for the next page. An empty subject matches all.
+    /// Returns the staff records before `number`, newest first, and the number to pass for the next page. An empty
+    /// `subject` matches all records.
     pub(crate) async fn staff_records(
         &self,
         subject: &str,
@@ -19,7 +20,8 @@ impl Dealer {
         Ok((records, next))
     }
 
-    /// The newest record of each open case of a player, newest first. Any other subject has none.
+    /// Returns the newest record of each of a player's open cases, newest first. A subject that is not a player has no
+    /// cases.
     pub(crate) async fn open_cases(&self, subject: &str) -> Result<Vec<StaffRecord>, DealerError> {
         if subject.is_empty() {
             return Ok(Vec::new());
@@ -28,7 +30,8 @@ impl Dealer {
         Ok(self.state.open_cases(subject).await?)
     }
 
-    /// All revocations and their ends from a number on, oldest first. This takes no permit: no crowd may delay it.
+    /// Returns all records that start or end a revocation, from number `from` onwards, oldest first. No permit is
+    /// acquired, because heavy load must not delay revocations.
     pub(crate) async fn revocations(&self, mut from: i64) -> Result<Vec<StaffRecord>, DealerError> {
         const PAGE: u32 = 2_000;
         let mut all = Vec::new();

@@ -1,4 +1,4 @@
-//! The history of a table outside its hands.
+//! Lists the changes to a table, excluding its hands.
 
 use std::sync::Arc;
 
@@ -12,14 +12,14 @@ use crate::record::TableRecord;
 pub(crate) struct ListedChange {
     pub seq: Seq,
     pub record: Arc<TableRecord>,
-    /// The record before it, if that can be read.
+    /// The previous record, if it is readable.
     pub previous: Option<Arc<TableRecord>>,
     pub actor: Attribution,
 }
 
 #[derive(Default)]
 pub(crate) struct ChangePage {
-    /// Newest first.
+    /// The changes, newest first.
     pub changes: Vec<ListedChange>,
     pub damaged: Vec<Seq>,
     /// The first record of the next page.

@@ -9,13 +9,13 @@ use crate::store::{Store, StoreError};
 
 /// How many neighbouring records are read at once.
 const BLOCK: u32 = 32;
-/// The cache is emptied when it has this many records.
+/// The cache is cleared when it reaches this many records.
 const CACHED: usize = 256;
 
 pub(super) struct TableReader<'a> {
     store: &'a dyn Store,
     cache: BTreeMap<(TableId, u64), Option<Arc<TableRecord>>>,
-    /// The last record of each table whose end a read has reached.
+    /// The last sequence number of each table that has been read to its end.
     ends: BTreeMap<TableId, u64>,
 }
 
@@ -27,7 +27,7 @@ impl<'a> TableReader<'a> {
     /// Returns `None` if the record is missing, cannot be decoded, or does not continue the hash chain.
     pub async fn get(&mut self, table: TableId, seq: u64) -> Result<Option<Arc<TableRecord>>, StoreError> {
         if !self.cache.contains_key(&(table, seq)) {
-            // One damaged row fails the whole block.
+            // One damaged row fails the whole block, so fall back to reading the single record.
             for (first, count) in [(seq - seq % u64::from(BLOCK), BLOCK), (seq, 1)] {
                 match self.load(table, first, count).await {
                     Ok(()) => break,
@@ -39,13 +39,14 @@ impl<'a> TableReader<'a> {
         Ok(self.cache.get(&(table, seq)).cloned().flatten())
     }
 
-    /// After [`TableReader::get`] has returned `None`: whether the record is not written yet, rather than damaged.
+    /// Returns whether the record has not been written yet, as opposed to being damaged. Call this after
+    /// [`TableReader::get`] returns `None`.
     pub fn ends_before(&self, table: TableId, seq: u64) -> bool {
         self.ends.get(&table).is_some_and(|last| *last < seq)
     }
 
     async fn load(&mut self, table: TableId, first: u64, count: u32) -> Result<(), StoreError> {
-        // The hash of the previous record is needed to check the first one.
+        // Also read the preceding record, whose hash is needed to verify the first one.
         let rows = self.store.table_records(table, Seq(first.saturating_sub(2)), count + 1).await?;
         if rows.len() <= count as usize {
             self.ends.extend(rows.last().map(|last| (table, last.record.seq.0)));

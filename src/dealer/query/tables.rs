@@ -1,4 +1,4 @@
-//! The present state of tables, and the lobby.
+//! Queries for the current state of tables, and for the lobby.
 
 use tokio::task::yield_now;
 
@@ -11,17 +11,17 @@ use crate::record::Micros;
 use crate::replay::PlayedTable;
 use crate::store::{ListedTable, LobbyFilter, Row};
 
-/// How many tables of a list are read at once. Between two batches, other calls go first.
+/// The number of tables read per batch when listing. Other calls get to run between batches.
 const BATCH: u32 = 25;
 
-/// After so many tournament tables with other stakes, a page ends early.
+/// A page ends early after skipping this many tables, such as tournament tables whose stakes do not match the filter.
 const MAX_SKIPPED: u32 = 2_000;
 
 impl Dealer {
-    /// The present state of a table, with its latest hand as this viewer may see it.
+    /// Returns the current state of a table, with its latest hand as this viewer may see it.
     ///
     /// # Errors
-    /// If it is unknown or cannot be read.
+    /// If the table is unknown or cannot be read.
     pub async fn table(&self, table: TableId, viewer: &Viewer) -> Result<TableAnswer, DealerError> {
         let _permit = self.state.permits.read().await?;
         let cached = self.state.snapshot(table).await?;
@@ -29,10 +29,10 @@ impl Dealer {
         show::table(&self.state, &cached, viewer).await
     }
 
-    /// A page of the lobby, newest table first.
+    /// Returns a page of the lobby, newest table first.
     ///
-    /// A table whose records are damaged is left out and logged, so that it does not hide the tables behind it.
-    /// [`Dealer::table`] says what is wrong with it.
+    /// A table with damaged records is logged and omitted, so that it does not block the rest of the list.
+    /// [`Dealer::table`] returns the error for such a table.
     ///
     /// # Errors
     /// If the store fails.
@@ -40,7 +40,8 @@ impl Dealer {
         Ok(self.lobby_page(filter, before, limit, self.time()).await?.0)
     }
 
-    /// As [`Dealer::lobby`] with the levels of `now`, and with the damaged tables that the page leaves out.
+    /// Like [`Dealer::lobby`], but uses the tournament levels at `now`, and also returns the damaged tables that were
+    /// omitted.
     pub(crate) async fn lobby_page(
         &self,
         filter: &LobbyFilter,
@@ -50,7 +51,8 @@ impl Dealer {
     ) -> Result<(Lobby, Vec<TableId>), DealerError> {
         let (mut lobby, mut damaged) = (Lobby { tables: Vec::new(), next: before }, Vec::new());
         let (mut left, mut skipped) = (limit, 0);
-        // The store has left out the private tables of others. But the record counts, not its copy in a column.
+        // The store already filters out other players' private tables using a column. Check again, because the record
+        // is authoritative.
         let is_visible = |table: &TableState| filter.viewer.as_ref().is_none_or(|player| table.admits(player));
         while left > 0 && skipped < MAX_SKIPPED {
             let batch = left.saturating_add(skipped).min(BATCH);
@@ -58,7 +60,7 @@ impl Dealer {
                 let _permit = self.state.permits.read().await?;
                 self.state.store.lobby(filter, lobby.next, batch).await?
             };
-            // Decoding takes a while, so other calls go first.
+            // Decoding is slow, so let other calls run first.
             yield_now().await;
             let is_last = rows.len() < batch as usize;
             for Row { key: (at, key), row } in rows {
@@ -95,21 +97,21 @@ impl Dealer {
     }
 }
 
-/// Whether the next hand of a table would have a small bet that the filter asks for.
+/// Returns whether the small bet of the table's next hand is within the filter's range.
 fn has_stakes(filter: &LobbyFilter, table: &TableState, now: Micros) -> bool {
     let of_level = table.settings.tournament.as_ref().and_then(|it| it.next_stakes(now));
     let bet = of_level.unwrap_or(table.settings.hand.stakes).small_bet();
     filter.min_small_bet.is_none_or(|least| bet >= least) && filter.max_small_bet.is_none_or(|most| bet <= most)
 }
 
-/// The sort key of a table in the lobby: when it was stored, and its id.
+/// The sort key of a table in the lobby: the time it was stored, and its ID.
 pub type Place = (Micros, TableId);
 
 /// A page of the lobby.
 #[derive(Clone, Debug)]
 pub struct Lobby {
-    /// Newest first.
+    /// The tables, newest first.
     pub tables: Vec<(TableId, TableState)>,
-    /// The next page begins after this key. `None` after the last page.
+    /// The key after which the next page begins, or `None` on the last page.
     pub next: Option<Place>,
 }

@@ -10,7 +10,7 @@ use crate::store::{
 };
 
 impl Dealer {
-    /// What the wallet with this key holds. A wallet that was never used is empty.
+    /// Returns the balance of the wallet with this key. A wallet that has never been used is empty.
     ///
     /// # Errors
     /// If the store fails.
@@ -19,7 +19,7 @@ impl Dealer {
         Ok(self.state.store.wallet(player).await?.1.into())
     }
 
-    /// A page of wallets, and the key after which the next page begins.
+    /// Returns a page of wallets, and the key after which the next page begins.
     pub(crate) async fn wallets(
         &self,
         filter: &WalletFilter,
@@ -32,7 +32,7 @@ impl Dealer {
         Ok((wallets.into_iter().map(WalletAnswer::from).collect(), next))
     }
 
-    /// A page of transfers.
+    /// Returns a page of the transfers that match `query`.
     ///
     /// # Errors
     /// If the store fails.
@@ -47,7 +47,7 @@ impl Dealer {
         Ok(TransferPage { next: last_of_full_page(&transfers, limit).map(|last| query.of.position(last)), transfers })
     }
 
-    /// A page of a player's transfers in all currencies, and the cursor after which the next page begins.
+    /// Returns a page of a player's transfers in all currencies, and the cursor after which the next page begins.
     pub(crate) async fn transfers_of_owner(
         &self,
         query: &OwnerTransfers,
@@ -60,8 +60,8 @@ impl Dealer {
         Ok((transfers, next))
     }
 
-    /// The currency of all transfers at a table. `None` if it has none. This does not load the table, so it also works
-    /// if that is damaged.
+    /// Returns the currency of a table's transfers, or `None` if there are none. This does not load the table, so it
+    /// works even if the table is damaged.
     pub(crate) async fn currency_of_transfers(&self, table: TableId) -> Result<Option<Currency>, DealerError> {
         let mut first = self.transfers(&TransferQuery::all(TransfersOf::Table(table)), None, 1).await?;
         Ok(first.transfers.pop().map(|first| first.transfer.currency))
@@ -80,8 +80,8 @@ fn last_of_full_page<T>(page: &[T], limit: u32) -> Option<&T> {
 /// A page of transfers.
 #[derive(Clone, Debug)]
 pub struct TransferPage {
-    /// In the order of the query.
+    /// The transfers, in the order that the query specifies.
     pub transfers: Vec<StoredTransfer>,
-    /// The next page begins after this record. `None` after the last page.
+    /// The record after which the next page begins, or `None` on the last page.
     pub next: Option<Seq>,
 }

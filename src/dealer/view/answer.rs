@@ -1,4 +1,4 @@
-//! What the dealer answers: a hand or a table as one viewer may see it.
+//! The dealer's response types, such as a hand or a table as one viewer may see it.
 
 use crate::dealer::state::{CachedTable, HandAt, State};
 use crate::dealer::turn::TurnClock;
@@ -14,34 +14,34 @@ use crate::store::StoredWallet;
 /// A hand as one viewer may see it.
 #[derive(Clone, Debug)]
 pub struct HandAnswer {
-    /// Its id.
+    /// The ID of the hand.
     pub id: HandId,
-    /// Its table.
+    /// The ID of the hand's table.
     pub table: TableId,
     /// The hand's last record.
     pub tip: Tip,
-    /// When it began.
+    /// When the hand began.
     pub began_at: Micros,
-    /// When it was settled or voided.
+    /// When the hand was settled or voided.
     pub ended_at: Option<Micros>,
-    /// When the dealer settles it, if it is played out and nobody does it before.
+    /// When the dealer will settle the hand automatically, if it is played out and no caller settles it first.
     pub settles_at: Option<Micros>,
-    /// The time of the player to act, if there is a clock.
+    /// The clock of the player to act, if the hand is timed.
     pub clock: Option<TurnClock>,
-    /// The hand.
+    /// The state of play that the viewer may see.
     pub view: View,
-    /// The viewer's seat and down cards, if they get them sealed to their own key.
+    /// The viewer's seat and encrypted down cards, if the viewer's cards are sealed to their card key.
     pub sealed: Option<(Seat, Vec<u8>)>,
-    /// Only while it waits for cuts.
+    /// The pending cuts. Set only while the hand is waiting for cuts.
     pub cut: Option<Box<CutWait>>,
 }
 
-/// The wait for the players' cuts.
+/// The state of a hand that is waiting for players to cut.
 #[derive(Clone, Debug)]
 pub struct CutWait {
     /// The hash of the hand's first record.
     pub opening: Hash,
-    /// When the dealer deals from the cuts that have come.
+    /// When the dealer stops waiting and deals with the cuts received so far.
     pub deadline: Micros,
     /// The seats that have not cut yet, with their pledges.
     pub awaited: Vec<(Seat, Pledge)>,
@@ -50,50 +50,50 @@ pub struct CutWait {
 /// A table as one viewer may see it.
 #[derive(Clone, Debug)]
 pub struct TableAnswer {
-    /// Its id.
+    /// The ID of the table.
     pub id: TableId,
-    /// Its last record, apart from quiet openings of decks.
+    /// The table's last record, ignoring quiet deck openings.
     pub tip: Tip,
-    /// Its settings and players.
+    /// The table's settings and players.
     pub state: TableState,
-    /// What each player has in front.
+    /// The chips in front of each player.
     pub chips: PerSeat<Chips>,
     /// The latest hand.
     pub hand: Option<HandAnswer>,
     /// The number of the next hand.
     pub next_hand: u64,
-    /// The level that holds now, at a tournament table.
+    /// The current level, if this is a tournament table.
     pub level: Option<CurrentLevel>,
-    /// The pledges that hold for the next hand.
+    /// The pledges that apply to the next hand.
     pub pledges: PerSeat<Option<Pledge>>,
 }
 
-/// What a change to a table has done.
+/// The result of a request to change a table.
 #[derive(Clone, Debug)]
 pub struct TableChanged {
-    /// The table now.
+    /// The current state of the table.
     pub table: TableAnswer,
-    /// What the request did, now or when it came first. `None` if there was nothing to do.
+    /// The event that the request caused, or originally caused if this is a retry. `None` if there was nothing to do.
     pub event: Option<TableEvent>,
 }
 
-/// A hand's whole deck, opened.
+/// A hand with its entire deck revealed.
 #[derive(Clone, Debug)]
 pub struct OpenedHand {
     /// The hand with all its cards.
     pub hand: HandAnswer,
     /// The commitment to the deck.
     pub bond: DeckBond,
-    /// The order.
+    /// The order of the cards.
     pub deck: Deck,
-    /// What the order was computed from.
+    /// The secret from which the order was derived.
     pub secret: DeckSecret,
     /// The order of dealing, if the deck was cut.
     pub positions: Option<Positions>,
 }
 
 impl HandAnswer {
-    /// Without a clock, and without sealed cards.
+    /// Builds the viewer's view of a hand, leaving `clock` and `sealed` unset.
     pub(crate) fn of(hand: HandAt<'_>, viewer: &Viewer, deck: Option<&Deck>) -> HandAnswer {
         HandAnswer {
             id: hand.log.id,
@@ -112,7 +112,7 @@ impl HandAnswer {
         }
     }
 
-    /// A hand before its first record: it has only its ids and its number.
+    /// Builds a placeholder for a hand before its first record, with only the hand ID, table ID and hand number set.
     pub(crate) fn unopened(hand: HandAt<'_>) -> HandAnswer {
         let view = View { number: hand.number(), ..View::of(&Hand::default(), &Viewer::Public, None) };
         let (id, table, tip, began_at) = (hand.log.id, hand.table, Tip::default(), Micros::default());
@@ -150,14 +150,14 @@ impl TableAnswer {
     }
 }
 
-/// A wallet.
+/// A wallet and its balance.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct WalletAnswer {
-    /// Its key. In the default currency, that is the id of its player.
+    /// The wallet's key. For the default currency, this is the player ID.
     pub player: PlayerId,
-    /// What it holds.
+    /// The balance, in chips.
     pub balance: i64,
-    /// Its last record.
+    /// The wallet's last record.
     pub tip: Tip,
 }
 

@@ -1,4 +1,4 @@
-//! Refuses a command whose answer its viewer may not see.
+//! Rejects a command if the viewer is not allowed to see its response.
 
 use super::{delay, guests};
 use crate::dealer::error::DealerError;
@@ -6,18 +6,19 @@ use crate::dealer::state::State;
 use crate::engine::Viewer;
 use crate::ledger::{HandId, TableId};
 
-/// Who is refused.
+/// Selects the viewers whose commands are rejected.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Refuse {
-    /// Strangers to a private table.
+    /// Rejects players who have no access to a private table.
     Strangers,
-    /// Also players who would have to wait for the answer, because of `spectator_delay`.
+    /// Rejects players without access, and also players for whom `spectator_delay` would hide the response.
     StrangersAndDelayed,
 }
 
-/// Checks a command to a table, or to one of its hands. It reads nothing if the cached table admits the viewer.
+/// Checks that the viewer may send a command to a table or to one of its hands. Does not read the store if the cached
+/// table admits the viewer.
 ///
-/// That can be stale. So check for strangers again after a refusal or a repeat: both bring the cache up to date.
+/// The cache can be stale, so check access again after a rejected command or a retry, both of which refresh it.
 pub(crate) async fn check_command(
     state: &State,
     table: TableId,
@@ -34,7 +35,7 @@ pub(crate) async fn check_command(
     if known.is_some_and(|known| !may_wait && !guests::is_stranger(&known, viewer)) {
         return Ok(());
     }
-    // Boxed because it is rare. Otherwise each command would need memory for it.
+    // Box this rare path, so that it does not enlarge the future of every command.
     Box::pin(async {
         let table = state.snapshot(table).await?;
         if may_wait && delay::hides_answer(state, &table, viewer).await? {

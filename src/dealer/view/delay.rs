@@ -1,6 +1,6 @@
-//! `spectator_delay`. There is one rule: **spectators see the records of a table's hands in their order, each when the
-//! delay of its hand has passed.** So they see a prefix of the record, and it only grows. A hand with a shorter delay
-//! waits for the hands before it, because its stacks say how they ended.
+//! Implements `spectator_delay`, following one rule: **spectators see the records of a table's hands in order, each
+//! once its hand's delay has passed.** They therefore see a prefix of the event log that only ever grows. A hand with a
+//! shorter delay waits for earlier hands, because its stacks reveal how those ended.
 //!
 //! Hands and chips are delayed. The list of players is not.
 
@@ -14,19 +14,19 @@ use crate::ledger::HandId;
 use crate::record::{HandRecord, Sealed, Seq, Tip};
 use crate::replay::PlayedHand;
 
-/// What spectators know of a table while a part of its record is hidden from them.
+/// The state of a table that spectators may see while its newest records are hidden from them.
 pub(super) struct VisiblePast {
-    /// What the players had in front.
+    /// The chips in front of each player.
     pub chips: PerSeat<Chips>,
-    /// The last hand, as far as it is released. `None` if there is none, or if it is missing.
+    /// The released part of the last visible hand, or `None` if there is no such hand or it is missing.
     pub last: Option<LoadedHand>,
-    /// How many hands were dealt until then.
+    /// The number of hands whose deal spectators have seen.
     pub hands: u64,
-    /// The record of the table that the first hidden hand began with.
+    /// The table record at which the first hidden hand began.
     began_with: Tip,
 }
 
-/// Whether this viewer neither sits here nor plays the latest hand.
+/// Returns whether the viewer is a spectator, meaning neither seated at the table nor dealt into its latest hand.
 pub(crate) fn is_spectator(cached: &CachedTable, viewer: &Viewer) -> bool {
     let table = &cached.table;
     match viewer {
@@ -36,18 +36,18 @@ pub(crate) fn is_spectator(cached: &CachedTable, viewer: &Viewer) -> bool {
     }
 }
 
-/// Whether the delay applies to the calls of this viewer. The platform itself waits only in streams, because it runs
-/// the table.
+/// Returns whether the delay applies to this viewer's calls. The platform runs the table, so only its streams are
+/// delayed.
 pub(crate) fn waits_in_calls(table: &CachedTable, viewer: &Viewer) -> bool {
     matches!(viewer, Viewer::Player(_)) && is_spectator(table, viewer)
 }
 
-/// The delay of a hand. Before the first hand, the settings of the table say it.
+/// Returns the spectator delay of `hand`, or the delay in the table's settings if there is no hand.
 pub(crate) fn delay_ms(table: &CachedTable, hand: Option<&HandAt<'_>>) -> u32 {
     hand.map_or(table.table.settings(), |hand| &hand.opening().settings).spectator_delay_ms
 }
 
-/// The records of a hand that spectators may see, if the hands before it are released. None comes after `last`.
+/// Returns the records of a hand, up to `last`, whose delay has passed. Assumes that all earlier hands are released.
 pub(crate) fn released(
     state: &State,
     id: HandId,
@@ -65,7 +65,7 @@ pub(crate) fn released(
     Ok(records)
 }
 
-/// The records of a hand that spectators may see. `None` if they may see all.
+/// Returns the records of a hand that spectators may see, or `None` if they may see the whole hand.
 pub(crate) async fn released_part(
     state: &State,
     table: &CachedTable,
@@ -82,10 +82,10 @@ pub(crate) async fn released_part(
     Ok(Some(records).filter(|records| records.last().is_none_or(|record| record.seq < last)))
 }
 
-/// The records of a hand that this viewer may see in a call. `None` if they may see all.
+/// Returns the records of a hand that this viewer may see in a call, or `None` if they may see the whole hand.
 ///
 /// # Errors
-/// [`DealerError::HandUnknown`] if they may see none, as a stranger to a private table too.
+/// [`DealerError::HandUnknown`] if the viewer may see no records, which includes having no access to a private table.
 pub(crate) async fn visible_part(
     state: &State,
     hand: HandAt<'_>,
@@ -104,18 +104,18 @@ pub(crate) async fn visible_part(
     if part.as_ref().is_some_and(Vec::is_empty) { Err(DealerError::HandUnknown(hand.log.id)) } else { Ok(part) }
 }
 
-/// Refuses a hand to a player who may not see all of it.
+/// Checks that the viewer may see the whole hand, and reports the hand as unknown otherwise.
 pub(crate) async fn check_hand(state: &State, hand: HandAt<'_>, viewer: &Viewer) -> Result<(), DealerError> {
     visible_part(state, hand, viewer).await?.map_or(Ok(()), |_| Err(DealerError::HandUnknown(hand.log.id)))
 }
 
-/// Whether this viewer would have to wait for the answer to a command to a hand.
+/// Returns whether the spectator delay would hide the response to a hand command from this viewer.
 pub(super) async fn hides_answer(state: &State, table: &CachedTable, viewer: &Viewer) -> Result<bool, DealerError> {
     let has_delay = delay_ms(table, table.latest().filter(|latest| latest.is_open()).as_ref()) > 0;
     Ok(waits_in_calls(table, viewer) && (has_delay || state.hidden(table).await?.is_some()))
 }
 
-/// The cursor before the first record that is hidden from spectators. `None` if there is none.
+/// Returns the cursor just before the first record that is hidden from spectators, or `None` if nothing is hidden.
 pub(crate) async fn first_hidden(state: &State, table: &CachedTable) -> Result<Option<TablePlace>, DealerError> {
     let Some(VisiblePast { last, hands, began_with, .. }) = visible_past(state, table).await? else { return Ok(None) };
     let is_latest = began_with.seq >= table.public_tip.seq;
@@ -124,7 +124,7 @@ pub(crate) async fn first_hidden(state: &State, table: &CachedTable) -> Result<O
     Ok(Some(TablePlace { table, hands, hand, hand_tip: tip.unwrap_or_default() }))
 }
 
-/// What spectators know of a table. `None` if nothing is hidden from them. It reads two hands at most.
+/// Returns the table state that spectators may see, or `None` if nothing is hidden from them. Reads at most two hands.
 pub(super) async fn visible_past(state: &State, table: &CachedTable) -> Result<Option<VisiblePast>, DealerError> {
     let Some(Hidden { hand: number, mut chips }) = state.hidden(table).await? else { return Ok(None) };
     let missing = || DealerError::HandArchived { table: table.id, hand: number };
@@ -148,7 +148,8 @@ pub(super) async fn visible_past(state: &State, table: &CachedTable) -> Result<O
     Ok(Some(VisiblePast { chips, last: Some(begun), hands: number, began_with }))
 }
 
-/// Gives the players of a hand what they have in it. They may have changed seats since.
+/// Sets each player's entry in `chips` to their stack in `hand`. Players are matched by ID, because they may have
+/// changed seats since.
 pub(super) fn set_stacks(chips: &mut PerSeat<Chips>, table: &CachedTable, hand: HandAt<'_>) {
     let in_play = hand.players().map(|(seat, player)| (seat, player.stack));
     for (seat, stack) in if hand.is_open() { in_play.collect() } else { hand.stacks() } {

@@ -1,4 +1,5 @@
-//! The evidence of a hand for one viewer: its records, their place in the signed log, and the viewer's hidden cards.
+//! Builds a hand's evidence for one viewer: the records, their inclusion proof in the signed log, and the viewer's
+//! hidden cards.
 
 use std::time::Duration;
 
@@ -18,13 +19,13 @@ pub(crate) struct HandEvidence {
     pub table: TableId,
     pub number: u64,
     evidence: Evidence,
-    /// Whether everybody may see all down cards.
+    /// Whether all down cards are public.
     is_open_to_all: bool,
     root: Root,
 }
 
 impl HandEvidence {
-    /// Collects it. Each check that can refuse it is made here.
+    /// Collects the evidence of a hand for a viewer. All checks that can reject the request happen here.
     pub(in crate::dealer) async fn of(
         state: &State,
         log: &Log,
@@ -39,7 +40,7 @@ impl HandEvidence {
         let (table, number) = (hand.table, hand.number());
         let subject = Subject::Hand { table, number, hand: id };
         if hand.is_open() {
-            // The hand is read again, because it may have ended since.
+            // If the hand is in the log, reload it before reporting a mismatch, because it may have just ended.
             let is_logged = !log.log_store()?.find(&subject).await?.is_empty();
             if is_logged && state.load_hand(id).await?.get().is_open() {
                 return Err(LogError::Differs(subject).into());
@@ -50,7 +51,7 @@ impl HandEvidence {
                 turn: None,
             });
         }
-        // The replay has computed this hash from the bytes, so the proof covers exactly the records of the file.
+        // The replay computed this hash from the record bytes, so the proof covers exactly the records in the file.
         let ended = log.prove(&Leaf { subject, hash: hand.log.tip.hash }).await?.to_string();
         let Hidden { cards, sealed_cards, sealed_paths } = hidden_cards(state, hand, viewer).await?;
         let player = if let Viewer::Player(player) = viewer { Some(player.clone()) } else { None };
@@ -69,19 +70,20 @@ impl HandEvidence {
         self.evidence.deck = Some(OpenedDeck { order: opened.deck.order().to_vec(), from });
     }
 
-    /// Whether it has cards that not everybody may see.
+    /// Returns whether the evidence contains cards that are not public.
     pub const fn is_confidential(&self) -> bool {
         let Evidence { cards, sealed_cards, deck, .. } = &self.evidence;
         !self.is_open_to_all && (!cards.is_empty() || sealed_cards.is_some() || deck.is_some())
     }
 
-    /// The text of the file.
+    /// Returns the contents of the evidence file.
     pub fn to_json(&self) -> String {
         self.evidence.to_json(self.root)
     }
 }
 
-/// Refuses a player who was not dealt in. Only the first record counts, so they learn nothing about the others.
+/// Rejects a player who was not dealt in. Only the first record is examined, so the error reveals nothing about later
+/// records.
 async fn check_viewer(state: &State, id: HandId, records: &[Sealed], viewer: &Viewer) -> Result<(), DealerError> {
     let first = records.get(..1).ok_or(DealerError::HandUnknown(id))?;
     let Viewer::Player(player) = viewer else { return Ok(()) };
@@ -94,12 +96,12 @@ async fn check_viewer(state: &State, id: HandId, records: &[Sealed], viewer: &Vi
     Err(DealerError::NotInHand)
 }
 
-/// The down cards that a viewer may see, and that were not shown.
+/// The down cards that a viewer may see but that were never shown publicly.
 #[derive(Default)]
 struct Hidden {
     cards: Vec<CardProof>,
     sealed_cards: Option<Vec<u8>>,
-    /// A path says nothing about its card.
+    /// The Merkle paths of the sealed cards. A path reveals nothing about its card.
     sealed_paths: Vec<[Node; PATH_NODES]>,
 }
 
@@ -116,7 +118,8 @@ async fn hidden_cards(state: &State, hand: HandAt<'_>, viewer: &Viewer) -> Resul
         return Ok(Hidden::default());
     }
     let deck = match state.deck_of(hand).await {
-        // Everybody sees down cards only where decks are opened. Then the settlement has the deck, if it had the key.
+        // Down cards are public only at tables that open their decks. There, the settlement record already contains the
+        // deck, provided that the settling dealer had the key.
         Err(DealerError::DeckUnreadable { .. }) if *viewer == Viewer::Public => return Ok(Hidden::default()),
         deck => deck?,
     };

@@ -1,7 +1,8 @@
-//! Private tables. **To a player who is no guest and has no seat, the table and its hands do not exist.** They get the
-//! error of an unknown id. Only the hands that they were dealt into stay theirs to read.
+//! Access checks for private tables. **For a player who is neither a guest nor seated, the table and its hands do not
+//! exist.** Such a player gets the same error as for an unknown ID, but can still read the hands that they were dealt
+//! into.
 //!
-//! The present list of guests counts, also for past hands.
+//! The current guest list applies, even to past hands.
 
 use crate::dealer::error::DealerError;
 use crate::dealer::state::{CachedTable, HandAt};
@@ -16,18 +17,20 @@ pub(crate) fn check_table(table: &CachedTable, viewer: &Viewer) -> Result<(), De
     if is_stranger(table, viewer) { Err(DealerError::TableUnknown(table.id)) } else { Ok(()) }
 }
 
-/// Whether the viewer may know of this hand, whoever the guests of its table are.
+/// Returns whether the viewer may see this hand regardless of the table's guest list.
 pub(crate) fn is_exempt(hand: HandAt<'_>, viewer: &Viewer) -> bool {
     !matches!(viewer, Viewer::Player(player) if hand.seat_of(player).is_none())
 }
 
-/// The error names the hand, because the id of the table is a secret too.
+/// Checks that the viewer has access to a hand. The error mentions only the hand, because the table's ID is also
+/// secret.
 pub(crate) fn check_hand(table: &CachedTable, hand: HandAt<'_>, viewer: &Viewer) -> Result<(), DealerError> {
     let is_hidden = is_stranger(table, viewer) && !is_exempt(hand, viewer);
     if is_hidden { Err(DealerError::HandUnknown(hand.log.id)) } else { Ok(()) }
 }
 
-/// Whether an error is a refusal that tells something of a table. A failure is not, and must keep its meaning.
+/// Returns whether the error is a rejection that reveals something about a table. Failures do not count, because they
+/// must be reported as they are.
 pub(crate) const fn tells_of_table(error: &DealerError) -> bool {
     use DealerError::{BalanceTooLow, ChipLimit, HandChanged, NotInHand, Rejected, RequestIdReused, Store};
     matches!(

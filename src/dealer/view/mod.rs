@@ -1,4 +1,5 @@
-//! What one viewer may see of a hand or a table, and when. Answers and updates get their cards only from here.
+//! Decides what each viewer may see of a hand or a table, and when. All cards in responses and updates come from this
+//! module.
 
 mod answer;
 pub(super) mod commands;

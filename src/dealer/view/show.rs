@@ -1,4 +1,5 @@
-//! Builds the answer for one viewer. The engine says which cards they may see, and the deck is loaded only for those.
+//! Builds the response for one viewer. The engine decides which cards the viewer may see, and the deck is loaded only
+//! if those cards require it.
 
 use zeroize::Zeroizing;
 
@@ -10,14 +11,14 @@ use crate::engine::{PerSeat, Seat, Sight, Viewer};
 use crate::fairness::{HandRef, SaltedDeck, hand_over};
 use crate::history::KnownCards;
 
-/// A hand as this viewer may see it. The caller must have checked the `spectator_delay`.
+/// Returns a hand as this viewer may see it. The caller must already have checked `spectator_delay`.
 pub(crate) async fn hand(state: &State, hand: HandAt<'_>, viewer: &Viewer) -> Result<HandAnswer, DealerError> {
     let needs_deck =
         hand.players().any(|(seat, _)| matches!(hand.sight(viewer, seat), Sight::Clear | Sight::Sealed(_)));
     let deck = match needs_deck.then_some(state.deck_of(hand)) {
         None => None,
         Some(deck) => match deck.await {
-            // Without its key, an opened deck cannot be shown. The table must stay usable all the same.
+            // An opened deck cannot be shown without its key. Omit the cards, so that the table remains usable.
             Err(DealerError::DeckUnreadable { .. }) if *viewer == Viewer::Public => None,
             deck => Some(deck?),
         },
@@ -30,12 +31,12 @@ pub(crate) async fn hand(state: &State, hand: HandAt<'_>, viewer: &Viewer) -> Re
     Ok(HandAnswer { clock, sealed, ..HandAnswer::of(hand, viewer, deck.as_ref().map(|salted| &salted.deck)) })
 }
 
-/// The down cards that the viewer may see. Call [`hand`] first: it loads the deck if it is needed.
+/// Returns the down cards that the viewer may see. Call [`hand`] first, which loads the deck if necessary.
 pub(crate) fn known_cards(hand: HandAt<'_>, viewer: &Viewer) -> KnownCards {
     KnownCards::of(&hand, viewer, hand.deck.get().map(|salted| &salted.deck))
 }
 
-/// The seat and the down cards of a viewer who gets them sealed to their own key.
+/// Returns the viewer's seat and their down cards sealed to their card key, or `None` if they have no sealed cards.
 pub(crate) fn sealed_cards(
     state: &State,
     hand: HandAt<'_>,
@@ -52,11 +53,11 @@ pub(crate) fn sealed_cards(
     let entropy = Zeroizing::new(state.world.random::<32>()?);
     let cards = deck.reveal(&player.down().collect::<Vec<_>>());
     let text = hand_over(&key, &entropy, HandRef(hand.log.id.0), seat, &cards);
-    // SetCardKey refuses a key that nothing can be sealed to.
+    // A failure here means corrupt data, because `SetCardKey` rejects keys that cannot be used for sealing.
     Ok(Some((seat, text.map_err(|why| DealerError::Corrupt(format!("seat {seat}: {why}")))?)))
 }
 
-/// A hand with its whole deck. Only for an auditor, after the record says that they have opened it.
+/// Returns a hand with its entire deck. Call this only for an auditor, and only after the opening has been recorded.
 pub(crate) async fn opened_hand(state: &State, table: &CachedTable, number: u64) -> Result<OpenedHand, DealerError> {
     let earlier;
     let hand = if let Some(latest) = table.latest().filter(|latest| latest.number() == number) {
@@ -75,13 +76,13 @@ pub(crate) async fn opened_hand(state: &State, table: &CachedTable, number: u64)
     })
 }
 
-/// A table as this viewer may see it: delayed for a player who is a spectator, live for all others.
+/// Returns a table as this viewer may see it: delayed for a player who is spectating, and live for everyone else.
 pub(crate) async fn table(state: &State, table: &CachedTable, viewer: &Viewer) -> Result<TableAnswer, DealerError> {
     if !delay::waits_in_calls(table, viewer) {
         return table_with(state, table, table.latest(), viewer).await;
     }
     let mut answer = Box::pin(delayed_table(state, table, viewer)).await?;
-    // Chips that are added during a hand count from its end. Otherwise they would vanish with each hidden action.
+    // Chips added during a hand are shown only after it ends. Otherwise they would disappear at each hidden action.
     let is_shown = |latest: &HandAt<'_>| answer.hand.as_ref().is_some_and(|shown| shown.tip == latest.log.tip);
     if let Some(open) = table.latest().filter(|latest| latest.is_open() && is_shown(latest))
         && delay::delay_ms(table, Some(&open)) > 0
@@ -91,9 +92,10 @@ pub(crate) async fn table(state: &State, table: &CachedTable, viewer: &Viewer) -
     Ok(answer)
 }
 
-/// A table as far as it is released to spectators.
+/// Returns the state of a table that has been released to spectators.
 ///
-/// With a delay it never has pledges. Each is for one hand, so its coming or going would give away a hidden deal.
+/// Pledges are omitted whenever there is a delay. Each pledge is for one hand, so seeing it appear or disappear would
+/// reveal a hidden deal.
 pub(crate) async fn delayed_table(
     state: &State,
     table: &CachedTable,
@@ -111,7 +113,7 @@ pub(crate) async fn delayed_table(
     Ok(TableAnswer { chips: past.chips, next_hand: past.hands + 1, pledges: PerSeat::default(), ..answer })
 }
 
-/// A table with this hand. The caller must have checked the `spectator_delay`.
+/// Returns a view of the table that contains the hand `shown`. The caller must already have checked `spectator_delay`.
 pub(crate) async fn table_with(
     state: &State,
     table: &CachedTable,

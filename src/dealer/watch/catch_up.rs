@@ -1,4 +1,4 @@
-//! Reads for watchers what other dealers have done at their tables.
+//! Reads other dealers' changes to watched tables from the store, and publishes them to watchers.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -11,17 +11,17 @@ use crate::dealer::error::{DealerError, isolated};
 use crate::ledger::TableId;
 use crate::store::SeenTable;
 
-/// How many tables one poll asks about. A longer query would delay the players' commits.
+/// The maximum number of tables per poll. A larger query would delay players' commits.
 const BATCH: usize = 50;
-/// The longest pause between two polls.
+/// The maximum delay between two polls.
 const PAUSE: Duration = Duration::from_millis(250);
-/// Each watched table is polled about this often, if other dealers cannot announce their commits.
+/// The approximate polling interval for each watched table when other dealers cannot announce their commits.
 const FAST_ROUND: Duration = Duration::from_millis(500);
-/// The same if they can. Then a poll only finds the few announcements that were lost.
+/// The polling interval when other dealers announce their commits. Polling then only covers the few lost announcements.
 const SLOW_ROUND: Duration = Duration::from_secs(5);
 
 impl Dealer {
-    /// Reads for watchers what other dealers have done. It must run for as long as the dealer serves.
+    /// Publishes other dealers' changes to this dealer's watchers. Must run for as long as the dealer is serving.
     pub async fn feed_watchers(self: Arc<Dealer>) {
         tokio::join!(self.start_catch_ups(), self.poll_watched());
     }
@@ -39,7 +39,7 @@ impl Dealer {
         }
     }
 
-    /// Asks the store which watched tables have moved on, one batch after the other.
+    /// Polls the store in batches for watched tables that have changed.
     async fn poll_watched(&self) {
         while self.state.store.is_shared() {
             let watched = self.hub.watched_tables();
@@ -68,7 +68,7 @@ impl Dealer {
         }
     }
 
-    /// Sends the changes of a table that are in the store and were not sent yet.
+    /// Publishes the table's stored changes that have not been sent yet.
     async fn catch_up(&self, table: TableId) {
         let Some(channel) = self.hub.channel(table) else { return };
         let _guard = channel.catching_up.lock().await;
@@ -78,7 +78,8 @@ impl Dealer {
             while let Some(change) = next_change(&self.state, sent, &goal).await? {
                 sent = change.to;
                 if !channel.send(change) {
-                    // A commit of this dealer was faster. Read again, in case something else is missing.
+                    // A local commit published this change first. Schedule another read in case more changes are
+                    // missing.
                     self.hub.schedule_catch_up(table);
                     return Ok(());
                 }

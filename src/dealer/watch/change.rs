@@ -1,4 +1,4 @@
-//! What happened at a table between two cursors, and what viewers see of it.
+//! A table's changes between two cursors, and the updates that viewers receive for them.
 
 use std::sync::{Arc, OnceLock};
 use std::time::Duration;
@@ -13,34 +13,34 @@ use crate::history::{GameEvent, KnownCards, of_hand, of_table_after};
 use crate::record::{HandRecord, Stream, TableRecord};
 use crate::store::Commit;
 
-/// An update says how much time the player to act has left, so it is shared only for this long, in microseconds.
+/// The maximum age of a shared update, in microseconds. It is short because an update includes the time left to act.
 const MAX_SHARED_AGE: i64 = 20_000;
 
-/// What has happened at a table, and the table after it.
+/// A batch of events at a table, and the resulting state of the table.
 #[derive(Clone, Debug)]
 pub struct TableUpdate {
-    /// The table.
+    /// The state of the table after the events.
     pub table: TableAnswer,
-    /// What has happened since the update before.
+    /// The events since the previous update.
     pub events: Vec<GameEvent>,
-    /// The down cards of the events that the viewer may see.
+    /// The down cards in `events` that the viewer may see.
     pub known: KnownCards,
-    /// Where to resume after a break.
+    /// The cursor from which to resume after a disconnect.
     pub place: TablePlace,
-    /// The update as a message. Many spectators get the same update, so the first of them keeps its message here.
+    /// The encoded message. Many spectators share one update, so the first to encode it caches the result here.
     pub message: OnceLock<Arc<[u8]>>,
 }
 
-/// What happened at a table between two cursors. It is about one hand at most.
+/// The events at a table between two cursors. A change covers at most one hand.
 pub(crate) struct Change {
     pub(super) from: TablePlace,
     pub(super) to: TablePlace,
-    /// The table after it. If the change was read from the store, the table may be ahead of it.
+    /// The table after the change. If the change was read from the store, this may be a later state.
     pub(super) table: Arc<CachedTable>,
     pub(super) events: Vec<GameEvent>,
-    /// The hand of the events, if it is not the latest one of `table`.
+    /// The hand that the events belong to, if it is not the latest hand of `table`.
     earlier: Option<Arc<LoadedHand>>,
-    /// The update for everybody who sees no more than a spectator, and when it was made.
+    /// The cached update for viewers who see only public information, and its creation time.
     shared: Mutex<Option<(Micros, Arc<TableUpdate>)>>,
 }
 
@@ -55,7 +55,7 @@ impl Change {
         Change { from, to, table, events, earlier: earlier.map(Arc::new), shared: Mutex::default() }
     }
 
-    /// What a commit does. `None` if its records cannot be decoded.
+    /// Builds the change for a commit. Returns `None` if the commit's records cannot be decoded.
     pub fn of_commit(before: &CachedTable, after: &Arc<CachedTable>, commit: &Commit) -> Option<Change> {
         let (from, to) = (TablePlace::public(before), TablePlace::public(after));
         let hand = if from.hands == to.hands { before.table.hand().clone() } else { Hand::default() };
@@ -64,17 +64,17 @@ impl Change {
         Some(Change::new(from, to, Arc::clone(after), None, events.ok()?))
     }
 
-    /// An empty change at the end of this one.
+    /// Returns an empty change positioned at the end of this one.
     pub(super) fn end(&self) -> Change {
         self.rest(self.to, Vec::new())
     }
 
-    /// The part of this change from a cursor on, with the events of that part.
+    /// Returns the remainder of this change starting at `from`. `events` must be the events of that remainder.
     pub(super) fn rest(&self, from: TablePlace, events: Vec<GameEvent>) -> Change {
         Change { earlier: self.earlier.clone(), ..Change::new(from, self.to, Arc::clone(&self.table), None, events) }
     }
 
-    /// The hand that its events are about. `None` before the first one.
+    /// Returns the hand that the events belong to, or `None` before the table's first hand.
     pub(super) fn hand(&self) -> Option<HandAt<'_>> {
         let latest = || self.table.latest().filter(|latest| self.to.hand == Some(latest.log.id));
         self.earlier.as_deref().map(LoadedHand::get).or_else(latest)
@@ -84,13 +84,13 @@ impl Change {
         delay::delay_ms(&self.table, self.hand().as_ref())
     }
 
-    /// How long its first event is still hidden from spectators.
+    /// Returns how much longer the first event is hidden from spectators.
     pub(super) fn time_to_first(&self, state: &State) -> Option<Duration> {
         let left = time_left(state.present(), self.events.first()?.at, self.delay_ms());
         Some(Duration::from_micros(left.unsigned_abs()))
     }
 
-    /// How long it is still hidden from spectators.
+    /// Returns the time until the whole change is released to spectators.
     pub(super) fn time_left(&self, state: &State) -> Duration {
         let (hand, delay_ms) = (self.hand(), self.delay_ms());
         if delay_ms == 0 {
@@ -101,7 +101,8 @@ impl Change {
         Duration::from_micros(left.unwrap_or(0).unsigned_abs())
     }
 
-    /// Whether this viewer sees exactly what [`Viewer::Public`] sees. A player who sees the table later does not.
+    /// Returns whether this viewer sees exactly what [`Viewer::Public`] sees. This is false for a player whose view is
+    /// delayed.
     pub(super) fn is_public_for(&self, viewer: &Viewer) -> bool {
         match viewer {
             Viewer::Public => true,
@@ -114,8 +115,8 @@ impl Change {
         }
     }
 
-    /// The change and the table after it, as this viewer may see them. `is_released` says that the viewer has taken a
-    /// seat since, and does not wait for this change.
+    /// Builds the update that this viewer may see. `is_released` means that the viewer has since taken a seat, so the
+    /// spectator delay does not apply to this change.
     pub(super) async fn update(
         &self,
         state: &State,
@@ -123,24 +124,25 @@ impl Change {
         is_released: bool,
     ) -> Result<TableUpdate, DealerError> {
         let viewer = if self.is_public_for(viewer) { &Viewer::Public } else { viewer };
-        // A public update is shared with other spectators.
+        // Ignore `is_released` for a public update, because it is shared with other spectators.
         let is_released = is_released && *viewer != Viewer::Public;
         let table = if delay::is_spectator(&self.table, viewer) && !is_released {
-            // The table can be ahead of its events. Then earlier hands may have to be read.
+            // The table can be ahead of the events. Earlier hands may then have to be read, which needs a permit.
             let _permit = if state.hides_nothing(&self.table) { None } else { Some(state.permits.read().await?) };
             show::delayed_table(state, &self.table, viewer).await?
         } else {
             show::table_with(state, &self.table, self.table.latest(), viewer).await?
         };
         if let Some(earlier) = &self.earlier {
-            // This loads its deck, if the viewer may see cards of it.
+            // Called only to load the hand's deck, in case the viewer may see some of its cards.
             show::hand(state, earlier.get(), viewer).await?;
         }
         let known = self.hand().map(|hand| show::known_cards(hand, viewer)).unwrap_or_default();
         Ok(TableUpdate { table, events: self.events.clone(), known, place: self.to, message: OnceLock::new() })
     }
 
-    /// The update for everybody who sees no more than a spectator. The first of them makes it for the others.
+    /// Returns the update for viewers who see only public information. The first caller builds it and caches it for the
+    /// rest.
     pub(super) async fn public_update(&self, state: &State) -> Result<Arc<TableUpdate>, DealerError> {
         let now = state.now();
         let is_fresh = |made: &Micros| (0..MAX_SHARED_AGE).contains(&now.0.saturating_sub(made.0));
@@ -153,7 +155,7 @@ impl Change {
     }
 }
 
-/// The events of a commit. `table` and `hand` are as they were before them.
+/// Decodes the events of a commit. `table` and `hand` are the states before the commit.
 fn decode(table: &TableState, mut hand: Hand, commit: &Commit) -> Result<Vec<GameEvent>, DealerError> {
     let (mut events, mut latest) = (Vec::new(), None);
     for (stream, sealed) in commit.records() {

@@ -1,4 +1,4 @@
-//! Finds where the stream of a private table ends for a player who had access only through their seat.
+//! Finds where a private table's stream must end for a player who left, and had access only because they were seated.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -10,11 +10,11 @@ use crate::ledger::{HandId, Seq};
 use crate::record::{HandRecord, Sealed, TableRecord, Tip};
 use crate::replay::PlayedTable;
 
-/// How many records of a table are read at once.
+/// The number of table records read per page.
 const PAGE: u32 = 100;
 
-/// The table just after the player left it. `None` unless they had access from the cursor until that moment, and lost
-/// it by leaving. The cursor comes from the caller, and may be forged.
+/// Returns the table as it was just after the player left. Returns `None` unless the player had access from the cursor
+/// until that moment, and lost it by leaving. The cursor is supplied by the caller and may be forged.
 pub(super) async fn table_at_departure(
     state: &State,
     now: &Arc<CachedTable>,
@@ -26,13 +26,13 @@ pub(super) async fn table_at_departure(
         return Ok(None);
     }
     let Some((tip, record)) = departure(state, now, player, from.table).await? else { return Ok(None) };
-    // The hand at the cursor is looked up too, because it must not have been dealt after the departure.
+    // Start one hand back, to also verify that the cursor's hand was not dealt after the departure.
     let hands = from.hands.saturating_sub(from.hand.is_some().into());
     let mut end = TablePlace { table: tip, hands, ..TablePlace::default() };
     loop {
         let _permit = state.permits.read().await?;
         match state.hand_after(now.id, &end, &present).await? {
-            // This cursor would replay hands from before its own record.
+            // Reject a cursor that would replay hands dealt before its own table record.
             Some((_, start)) if end.hands >= from.hands && start.table_tip.seq < from.table.seq => return Ok(None),
             Some((id, start)) if start.table_tip.seq < tip.seq => (end.hands, end.hand) = (end.hands + 1, Some(id)),
             _ => break,
@@ -46,14 +46,15 @@ pub(super) async fn table_at_departure(
     if end == present {
         return Ok(Some(Arc::clone(now)));
     }
-    // Without a hand, nothing confirms the cursor's number of hands.
+    // Reject the cursor if no hand confirms its hand count.
     if end.hands < from.hands || (end.hand.is_none() && end.hands > 0) {
         return Ok(None);
     }
     Ok(Some(Arc::new(state.past_table(now, (tip, record), end.hands, latest).await?)))
 }
 
-/// The first record after the cursor that does not admit the player, if it is the one that frees their seat.
+/// Finds the first record after `tip` at which the player loses access. Returns it only if it records the player
+/// leaving their seat.
 async fn departure(
     state: &State,
     now: &CachedTable,
@@ -78,7 +79,7 @@ async fn departure(
     Ok(None)
 }
 
-/// A hand as it stood when the player left. If they were dealt in, it had ended by then.
+/// Loads a hand as it was when the player left. If the player was dealt in, the hand had already ended.
 async fn hand_until(state: &State, id: HandId, player: &PlayerId, left_at: Micros) -> Result<LoadedHand, DealerError> {
     let _permit = state.permits.read().await?;
     let mut records = state.stored_hand(id).await?.records;

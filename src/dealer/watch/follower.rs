@@ -1,4 +1,4 @@
-//! Follows a table for one watcher: every change, once and in order, and not before its delay has passed.
+//! Follows a table for one watcher, delivering each change exactly once, in order, and only after its delay has passed.
 
 use std::collections::VecDeque;
 use std::sync::Arc;
@@ -19,23 +19,25 @@ use crate::engine::Viewer;
 use crate::ledger::{HandId, TableId};
 use crate::world::Stopwatch;
 
-/// How long a stream is silent at most. Proxies close idle connections.
+/// The maximum time between two messages on a stream. Heartbeats stop proxies from closing idle connections.
 const HEARTBEAT: Duration = Duration::from_secs(15);
 
-/// How many changes are kept until the first of them can be shown. The rest is read from the store later.
+/// The maximum number of changes buffered while the first one is delayed. Further changes are read from the store
+/// later.
 const MAX_PENDING: usize = 250;
 
-/// A long change is shown in parts, at most one in this time. Each part costs reads.
+/// The minimum interval between the parts of a long change that is delivered piecemeal. Each split requires store
+/// reads.
 const SPLIT_INTERVAL: Duration = Duration::from_secs(1);
 
-/// What a stream is about. That decides what its viewer gets as a stranger to a private table.
+/// The subject of a stream, which determines the result for a viewer who has no access to a private table.
 #[derive(Clone, Copy)]
 enum Subject {
     Table,
     Hand(HandId),
-    /// A hand that the viewer may see, whoever the guests are.
+    /// A hand that the viewer may see regardless of the guest list.
     OwnHand,
-    /// A private table that the viewer has left. The stream ends at its goal, which is the moment of leaving.
+    /// A private table that the viewer has left. The stream ends at `goal`, which is the moment they left.
     LeftTable,
 }
 
@@ -52,25 +54,25 @@ impl Subject {
 pub(super) struct Follower {
     pub state: Arc<State>,
     pub viewer: Viewer,
-    /// The viewer has taken a seat since the last change, so it is not hidden from them.
+    /// Whether the viewer has taken a seat since the last change, which exempts that change from the delay.
     pub is_released: bool,
-    /// The end of the last change that has arrived.
+    /// The end of the last change received.
     pub cursor: TablePlace,
     table: TableId,
     subject: Subject,
     receiver: Receiver<Arc<Change>>,
-    /// Changes up to this snapshot are read from the store.
+    /// The snapshot up to which changes must be read from the store.
     goal: Option<Arc<CachedTable>>,
-    /// Changes that have arrived. Those for spectators may have to wait.
+    /// Changes received but not yet delivered. For a spectator, they may be waiting for the delay to pass.
     pending: VecDeque<Arc<Change>>,
-    /// How long spectators wait from the start, for hidden hands that lie before the first change.
+    /// The start and length of a spectator's initial wait for hidden hands that precede the first change.
     hold: (Stopwatch, Duration),
     last_split: Option<Stopwatch>,
 }
 
 impl Follower {
-    /// Follows a table from now on, for a stream of it or of this hand. Also returns the snapshot that it starts at.
-    /// Call [`Follower::check_access`] before showing anything of that snapshot.
+    /// Starts following a table from its current state, for a stream of the table or of `hand`. Also returns the
+    /// starting snapshot. Call [`Follower::check_access`] before showing any part of that snapshot.
     pub async fn start(
         state: &Arc<State>,
         hub: &Hub,
@@ -81,7 +83,7 @@ impl Follower {
         let _permit = state.permits.read().await?;
         let before = state.snapshot(table).await?;
         let receiver = hub.subscribe(table, TablePlace::public(&before));
-        // Read again: what happened before the subscription is in here, all the rest comes through the channel.
+        // Take a second snapshot. It covers everything before the subscription, and the channel delivers the rest.
         let now = state.snapshot(table).await?;
         let subject = match hand {
             None => Subject::Table,
@@ -104,14 +106,14 @@ impl Follower {
         Ok((follower, now))
     }
 
-    /// Starts at another cursor. What lies between it and the snapshot is read from the store.
+    /// Moves the follower to `cursor`. Changes between that cursor and the snapshot `now` are read from the store.
     pub fn seek(&mut self, cursor: TablePlace, now: &Arc<CachedTable>) {
         self.cursor = cursor;
         self.goal = (cursor != TablePlace::public(now)).then(|| Arc::clone(now));
     }
 
-    /// Refuses a stranger to a private table. If the viewer has become one by leaving their seat, the stream is cut off
-    /// there instead, and the table of that moment is returned in place of `newest`.
+    /// Checks that the viewer has access to the table, and returns `newest`. If the viewer lost access by leaving their
+    /// seat, ends the stream at that point instead of failing, and returns the table as it was then.
     pub async fn check_access(&mut self, newest: Arc<CachedTable>) -> Result<Arc<CachedTable>, DealerError> {
         let Err(refusal) = self.subject.check(&newest, &self.viewer) else { return Ok(newest) };
         let (Subject::Table, Viewer::Player(player)) = (self.subject, &self.viewer) else { return Err(refusal) };
@@ -119,18 +121,19 @@ impl Follower {
         let last = Box::pin(table_at_departure(&self.state, &newest, player, sent)).await?.ok_or(refusal)?;
         let end = TablePlace::public(&last);
         if !end.covers(&sent) {
-            // An action at another dealer can have a later time than the departure, and still be sent before it.
+            // An action committed by another dealer may already have been sent, even though its timestamp is later than
+            // the departure.
             sent.hand_tip = end.hand_tip;
         }
-        // Pending changes can carry a later table, so they are read again.
+        // Pending changes can hold a later table state, so discard them and read them again.
         self.pending.clear();
         self.seek(sent, &last);
         self.subject = Subject::LeftTable;
         Ok(last)
     }
 
-    /// Shows a spectator nothing until all hands before this one are released. A stream can start anywhere, but the
-    /// stacks in a hand say how the hands before it ended.
+    /// Holds back a spectator's stream until all hands before `hand` are released. A stream can start anywhere, and the
+    /// stacks in a hand reveal how earlier hands ended.
     pub async fn hold_until_hand(&mut self, now: &CachedTable, hand: u64) -> Result<(), DealerError> {
         if is_spectator(now, &self.viewer) && !self.state.hides_nothing(now) {
             let _permit = self.state.permits.read().await?;
@@ -140,21 +143,23 @@ impl Follower {
         Ok(())
     }
 
-    /// Starts with an empty change. It shows this table, or an earlier hand of it.
+    /// Queues an empty first change that shows `table`, or the hand `earlier` if one is given.
     pub fn begin_with(&mut self, table: Arc<CachedTable>, earlier: Option<LoadedHand>) {
         self.pending.push_back(Arc::new(Change::new(self.cursor, self.cursor, table, earlier, Vec::new())));
     }
 
-    /// Waits for the next change. `None` if it is time for a heartbeat.
+    /// Waits for the next change. Returns `None` when a heartbeat is due.
     ///
     /// # Errors
-    /// [`DealerError::TooSlow`] if too many changes wait, [`DealerError::Closed`] if the watcher must begin again.
+    /// [`DealerError::TooSlow`] if the watcher falls too far behind, or [`DealerError::Closed`] if it must restart the
+    /// stream.
     pub async fn next(&mut self) -> Result<Option<Arc<Change>>, DealerError> {
         let silent = Stopwatch::start();
         loop {
-            // A viewer who has a seat by now does not wait. If the queue is full, only the goal shows that.
+            // Use the newest known state, because a viewer who has since taken a seat is not delayed. If the queue is
+            // full, only `goal` has that state.
             let newest = self.goal.as_ref().or(self.pending.back().map(|last| &last.table));
-            // The stream of a removed guest ends at once, also if changes still wait for their delay.
+            // End a removed guest's stream immediately, even if delayed changes are still pending.
             if let Some(closed) = newest.filter(|newest| self.subject.check(newest, &self.viewer).is_err()).cloned() {
                 self.check_access(closed).await?;
                 continue;
@@ -163,7 +168,7 @@ impl Follower {
             if has_left && newest.is_none() {
                 return Err(DealerError::TableUnknown(self.table));
             }
-            // A viewer who has left had a seat until the last of the remaining changes.
+            // A viewer who has left was seated up to the last remaining change, so no delay applies.
             let is_seated = has_left || newest.is_some_and(|newest| !is_spectator(newest, &self.viewer));
             let held =
                 if self.hold.1.is_zero() { self.hold.1 } else { self.hold.1.saturating_sub(self.hold.0.elapsed()) };
@@ -175,7 +180,7 @@ impl Follower {
                 return Ok(self.pending.pop_front());
             }
             if self.goal.is_some() && self.pending.len() < MAX_PENDING {
-                // Boxed because it is rare. Otherwise each waiting watcher would need memory for it.
+                // Box this rare path, so that it does not enlarge the future of every waiting watcher.
                 Box::pin(self.read_missed()).await?;
                 continue;
             }
@@ -194,7 +199,7 @@ impl Follower {
             let Ok(received) = tokio::time::timeout(timeout, self.receiver.recv()).await else { continue };
             match received {
                 Ok(change) if change.from == self.cursor && self.pending.len() < MAX_PENDING => self.push(change),
-                // It was read from the store before.
+                // Skip a change that was already read from the store.
                 Ok(change) if self.cursor.covers(&change.to) => {}
                 Ok(_) => self.goal = Some(Box::pin(self.state.snapshot(self.table)).await?),
                 Err(RecvError::Lagged(_)) => return Err(DealerError::TooSlow),
@@ -203,7 +208,8 @@ impl Follower {
         }
     }
 
-    /// How long it takes until a part of the first change can be shown. `None` if all of it follows soon after.
+    /// Returns the time until part of the first pending change can be shown, or `None` if the whole change is released
+    /// soon afterwards.
     fn time_to_split(&self, time_to_all: Duration, held: Duration) -> Option<Duration> {
         let time_to_first = self.pending.front()?.time_to_first(&self.state)?.max(held);
         let pause = self.last_split.map_or(Duration::ZERO, |last| SPLIT_INTERVAL.saturating_sub(last.elapsed()));
@@ -224,7 +230,7 @@ impl Follower {
         Ok(())
     }
 
-    /// Reads one more change from the store, if some are missing.
+    /// Reads the next missed change from the store, if there is one.
     async fn read_missed(&mut self) -> Result<(), DealerError> {
         let Some(goal) = &self.goal else { return Ok(()) };
         let next = {

@@ -1,4 +1,4 @@
-//! One broadcast channel for each table that somebody watches.
+//! Maintains one broadcast channel for each watched table.
 
 use std::collections::{BTreeSet, HashMap};
 use std::sync::Arc;
@@ -10,15 +10,15 @@ use super::change::Change;
 use crate::dealer::state::TablePlace;
 use crate::ledger::{Seq, TableId};
 
-/// How many changes wait for a slow watcher.
+/// The maximum number of changes buffered for a slow watcher.
 const CAPACITY: usize = 256;
 
-/// The changes of one table, without gaps.
+/// Broadcasts the changes of one table, without gaps.
 pub(super) struct Channel {
     sender: broadcast::Sender<Arc<Change>>,
-    /// Where the last change has ended.
+    /// The cursor at the end of the last change sent.
     cursor: Mutex<TablePlace>,
-    /// The last record of the table at the last catch-up read. Only quiet records can put it after the cursor.
+    /// The table's last record as of the latest catch-up read. This is ahead of `cursor` only because of quiet records.
     pub caught_up: Mutex<Seq>,
     /// Held during a catch-up read.
     pub catching_up: tokio::sync::Mutex<()>,
@@ -29,16 +29,16 @@ impl Channel {
         *self.cursor.lock()
     }
 
-    /// Sends a change if it begins where the last one has ended, and returns whether it did.
+    /// Sends a change if it starts where the previous one ended. Returns whether the change was accepted.
     pub fn send(&self, change: Change) -> bool {
         let mut cursor = self.cursor.lock();
         if *cursor != change.from {
             return false;
         }
         *cursor = change.to;
-        // A quiet record does not move the cursor. Even an empty message would give it away.
+        // Send nothing for a quiet record, which does not move the cursor. Even an empty message would reveal it.
         if change.from != change.to {
-            // There may be no receivers.
+            // Sending fails only if there are no receivers, which is harmless.
             let _ = self.sender.send(Arc::new(change));
         }
         true
@@ -62,7 +62,7 @@ impl Hub {
         self.channel(table).is_some()
     }
 
-    /// Sends what a commit has done. If the change is not known, or leaves a gap, it is read from the store instead.
+    /// Broadcasts a commit's change. If the change is `None` or would leave a gap, schedules a catch-up read instead.
     pub fn publish(&self, table: TableId, change: Option<Change>) {
         let Some(channel) = self.channel(table) else { return };
         if !change.is_some_and(|change| channel.send(change)) {
@@ -70,7 +70,7 @@ impl Hub {
         }
     }
 
-    /// Schedules a catch-up read for this table, if somebody watches it.
+    /// Schedules a catch-up read for a table, if it has watchers.
     pub fn schedule_catch_up(&self, table: TableId) {
         if self.is_watched(table) {
             self.stale.lock().insert(table);
@@ -78,13 +78,13 @@ impl Hub {
         }
     }
 
-    /// Waits until catch-up reads are scheduled, and returns their tables. Safe to cancel.
+    /// Waits until catch-up reads are scheduled, and returns their tables. This method is cancel safe.
     pub(super) async fn take_stale(&self) -> Vec<TableId> {
         self.on_stale.notified().await;
         std::mem::take(&mut *self.stale.lock()).into_iter().collect()
     }
 
-    /// The changes of a table from now on.
+    /// Subscribes to a table's future changes.
     pub(super) fn subscribe(&self, table: TableId, now: TablePlace) -> broadcast::Receiver<Arc<Change>> {
         let new = || {
             let sender = broadcast::Sender::new(CAPACITY);
@@ -92,18 +92,18 @@ impl Hub {
             Arc::new(Channel { sender, cursor, caught_up, catching_up: tokio::sync::Mutex::default() })
         };
         let mut channels = self.channels.lock();
-        // Now and then, drop the channels without watchers. Their tables may never be asked for again.
+        // Occasionally drop channels without watchers, because their tables may never be looked up again.
         if channels.len().is_power_of_two() {
             channels.retain(|_, channel| channel.has_watchers());
         }
         let receiver = channels.entry(table).or_insert_with(new).sender.subscribe();
         drop(channels);
-        // The channel may be behind the watcher's snapshot.
+        // Catch up, because the channel may be behind the watcher's snapshot.
         self.schedule_catch_up(table);
         receiver
     }
 
-    /// The channel of a table, if somebody watches it.
+    /// Returns a table's channel, or `None` if the table has no watchers.
     pub(super) fn channel(&self, table: TableId) -> Option<Arc<Channel>> {
         let mut channels = self.channels.lock();
         let channel = channels.get(&table)?;

@@ -1,4 +1,4 @@
-//! Rebuilds changes from the store: for watchers who resume, and for what other dealers have done.
+//! Rebuilds changes from the store, for watchers that resume a stream and for commits made by other dealers.
 
 use std::sync::Arc;
 
@@ -9,10 +9,11 @@ use crate::dealer::view::delay;
 use crate::history::GameEvent;
 use crate::record::Tip;
 
-/// The next change after a cursor, on the way to a later snapshot of the table. `None` if the cursor is there.
+/// Reads the next change between the cursor `from` and the later snapshot `goal`. Returns `None` if the cursor has
+/// reached `goal`.
 ///
 /// # Errors
-/// [`DealerError::PlaceUnknown`] if the record does not lead to this cursor.
+/// [`DealerError::PlaceUnknown`] if the cursor is not part of the table's history.
 pub(super) async fn next_change(
     state: &State,
     from: TablePlace,
@@ -22,11 +23,11 @@ pub(super) async fn next_change(
     if from == end {
         return Ok(None);
     }
-    // After a failover, the store may have lost what somebody has seen.
+    // After a failover, the store may have lost records that a watcher has already seen.
     if from.covers(&end) || !end.covers(&from) {
         return Err(DealerError::PlaceUnknown);
     }
-    // First the rest of the hand at the cursor, and all records of the table that the next hand builds on.
+    // First, return the rest of the cursor's hand, with all table records up to the start of the next hand.
     let next = state.hand_after(table, &from, &end).await?;
     let until = next.map_or(end.table.seq, |(_, start)| start.table_tip.seq);
     let (tip, table_events) = state.table_events(table, from.table, until, |_| true).await?;
@@ -37,7 +38,7 @@ pub(super) async fn next_change(
         let earlier = earlier.filter(|_| from.hand != end.hand);
         return Ok(Some(Change::new(from, to, Arc::clone(goal), earlier, merged(hand_events, table_events))));
     }
-    // Then the next hand, with what happened at the table meanwhile.
+    // Otherwise, return the next hand, with the table events that happened during it.
     let Some((hand, _)) = next else { return Err(DealerError::PlaceUnknown) };
     let tail = state.hand_tail(hand, Tip::default(), &end).await?;
     let to = TablePlace { hands: from.hands + 1, hand: Some(hand), hand_tip: tail.tip, ..from };
@@ -49,9 +50,10 @@ pub(super) async fn next_change(
     Ok(Some(Change::new(from, to, Arc::clone(goal), earlier, events)))
 }
 
-/// Splits a change into the part whose delay has passed, and the rest. `None` if one of them would be empty.
+/// Splits a change into the part whose delay has passed and the remainder. Returns `None` if either would be empty.
 ///
-/// A change from the store can span a whole hand. Spectators would see nothing until its last record is released.
+/// A change read from the store can span a whole hand. Without a split, spectators would see nothing until its last
+/// record is released.
 pub(super) async fn split_released(state: &State, whole: &Change) -> Result<Option<[Change; 2]>, DealerError> {
     let (from, table, delay_ms) = (whole.from, &whole.table, whole.delay_ms());
     let is_released = |at| time_left(state.present(), at, delay_ms) == 0;
@@ -74,7 +76,7 @@ pub(super) async fn split_released(state: &State, whole: &Change) -> Result<Opti
     Ok(Some([Change::new(from, split, Arc::clone(table), hand, merged(hand_events, table_events)), rest]))
 }
 
-/// The events of a hand and of its table, each in their order, by time.
+/// Merges a hand's events with its table's events by timestamp, preserving the order within each list.
 fn merged(hand: Vec<GameEvent>, table: Vec<GameEvent>) -> Vec<GameEvent> {
     let mut all = Vec::with_capacity(hand.len() + table.len());
     let (mut hand, mut table) = (hand.into_iter().peekable(), table.into_iter().peekable());

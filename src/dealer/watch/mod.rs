@@ -1,5 +1,6 @@
 //! Live updates. The `hub` broadcasts each `change` of a table to its followers. This dealer's commits publish their
-//! changes, and `catch_up` reads those of other dealers. A `follower` puts them in order, and `streams` shows them.
+//! changes directly, and `catch_up` reads other dealers' changes from the store. A `follower` orders the changes, and
+//! `streams` turns them into updates for a viewer.
 
 mod catch_up;
 mod change;

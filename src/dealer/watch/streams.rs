@@ -1,4 +1,4 @@
-//! Streams of what happens at a table or in a hand, as one viewer may see it.
+//! Streams of live updates for a table or a hand, as one viewer may see them.
 
 use std::mem;
 use std::sync::Arc;
@@ -15,46 +15,47 @@ use crate::history::{GameEvent, KnownCards};
 use crate::ledger::{HandId, TableId};
 use crate::record::Tip;
 
-/// What has happened in a hand, and the hand after it.
+/// A batch of events in a hand, and the resulting state of the hand.
 #[derive(Clone, Debug)]
 pub struct HandUpdate {
-    /// The hand.
+    /// The state of the hand after the events.
     pub hand: HandAnswer,
-    /// What has happened since the update before.
+    /// The events since the previous update.
     pub events: Vec<GameEvent>,
     /// The down cards that the viewer may see.
     pub known: KnownCards,
 }
 
-/// A stream of a table.
+/// A stream of updates for a table.
 pub struct TableWatch {
     follower: Follower,
-    /// The end of the last change, for heartbeats. Keeping the whole change would also keep its update in memory.
+    /// An empty change at the end of the last one, used for heartbeats. Storing the whole change would keep its update
+    /// in memory.
     last: Change,
     /// Whether the stream begins with a heartbeat, because its first change is still hidden.
     shows_start: bool,
 }
 
-/// A stream of a hand.
+/// A stream of updates for a hand.
 pub struct HandWatch {
     follower: Follower,
     hand: HandId,
     /// The last record that was sent.
     sent: Tip,
     last: Option<Arc<Change>>,
-    /// What heartbeats show until the first change is released.
+    /// The state that heartbeats show until the first change is released.
     waiting: Option<Box<HandAnswer>>,
-    /// Whether the stream begins with such a heartbeat.
+    /// Whether the stream begins with a heartbeat that shows `waiting`.
     shows_start: bool,
     is_over: bool,
 }
 
 impl Dealer {
-    /// Watches a table from now on, or from the cursor of an earlier update. For spectators with a delay, it
-    /// begins before the first record that is still hidden from them.
+    /// Starts watching a table from its current state, or from the cursor of an earlier update. For a delayed
+    /// spectator, the stream starts just before the first record that is still hidden.
     ///
     /// # Errors
-    /// If there is no such table, or its record does not lead to this cursor.
+    /// If there is no such table, or the cursor is not part of its history.
     pub async fn watch_table(
         self: &Arc<Dealer>,
         table: TableId,
@@ -76,7 +77,8 @@ impl Dealer {
             follower.begin_with(Arc::clone(&now), None);
         }
         if let Some(from) = from {
-            // The cursor can come from anybody. If it lies inside a hand, the rest of that hand waits for its own time.
+            // The cursor is untrusted, so wait until all earlier hands are released. If it points into a hand, the rest
+            // of that hand is subject to its own delay.
             let is_open = now.latest().is_some_and(|latest| latest.number() == from.hands && latest.is_open());
             Box::pin(follower.hold_until_hand(&now, from.hands + u64::from(!is_open))).await?;
         }
@@ -84,10 +86,11 @@ impl Dealer {
         Ok(TableWatch { follower, last, shows_start: hidden.is_some() })
     }
 
-    /// Watches a hand from now on, or from the last record of an earlier update, until it is settled or voided.
+    /// Watches a hand until it is settled or voided, starting from its current state or from the last record of an
+    /// earlier update.
     ///
     /// # Errors
-    /// If there is no such hand, or it does not have this record.
+    /// If there is no such hand, or it does not contain the record `from`.
     pub async fn watch_hand(
         self: &Arc<Dealer>,
         hand: HandId,
@@ -106,7 +109,7 @@ impl Dealer {
         follower.seek(TablePlace { hands: number, hand: Some(hand), hand_tip: sent, ..follower.cursor }, &now);
         Box::pin(follower.hold_until_hand(&now, number)).await?;
         if sent == tip {
-            // The table also knows the clock of its latest hand.
+            // Prefer the table's copy of the latest hand, which also has the clock.
             let is_latest = now.latest().is_some_and(|latest| latest.log.tip == tip);
             follower.begin_with(now, (!is_latest).then_some(loaded));
         }
@@ -114,7 +117,7 @@ impl Dealer {
         Ok(HandWatch { follower, hand, sent, last: None, waiting: waiting.map(Box::new), shows_start, is_over: false })
     }
 
-    /// The part of a hand that is released, up to the cursor. `None` if this viewer may see all of it.
+    /// Returns the released part of a hand, up to the cursor `from`, or `None` if this viewer may see the whole hand.
     async fn while_hidden(
         &self,
         table: &CachedTable,
@@ -137,15 +140,15 @@ impl Dealer {
 }
 
 impl TableWatch {
-    /// Waits for the next update. If nothing happens for a while, the table comes again without events.
+    /// Waits for the next update. If the table is idle for a while, returns its state without events as a heartbeat.
     ///
     /// # Errors
-    /// If the stream cannot go on.
+    /// If the stream cannot continue.
     pub async fn next(&mut self) -> Result<Arc<TableUpdate>, DealerError> {
         let next = if mem::take(&mut self.shows_start) { None } else { self.follower.next().await? };
         let Follower { state, viewer, is_released, .. } = &self.follower;
         let change = next.as_deref().unwrap_or(&self.last);
-        // An empty change belongs to this watcher alone.
+        // An empty change is specific to this watcher, so its update is not shared.
         let update = if change.from != change.to && change.is_public_for(viewer) {
             change.public_update(state).await?
         } else {
@@ -157,11 +160,11 @@ impl TableWatch {
 }
 
 impl HandWatch {
-    /// Waits for the next update. If nothing happens for a while, the last one comes again without events. `None` after
-    /// the end of the hand.
+    /// Waits for the next update. If the hand is idle for a while, returns the last state without events as a
+    /// heartbeat. Returns `None` after the hand has ended.
     ///
     /// # Errors
-    /// If the stream cannot go on.
+    /// If the stream cannot continue.
     pub async fn next(&mut self) -> Result<Option<HandUpdate>, DealerError> {
         while !self.is_over {
             let next = if mem::take(&mut self.shows_start) { None } else { self.follower.next().await? };

@@ -1,7 +1,7 @@
-//! Checks records against their leaf, and decodes them. Hashes are computed from the bytes: whoever can change a record
-//! can change its stored hash too.
+//! Checks records against their leaf, and decodes them. Hashes are recomputed from the bytes, because anyone who can
+//! change a record can also change its stored hash.
 //!
-//! The hash is checked before the format. Otherwise a changed record could claim a newer format, and stop the feed.
+//! The hash is checked before the format. Otherwise a changed record could stop the feed by claiming a newer format.
 
 use crate::engine::Event;
 use crate::evidence::Subject;
@@ -11,9 +11,9 @@ use crate::record::{
 };
 use crate::replay::{PlayedHand, Wrong};
 
-/// What the records of a leaf say.
+/// The decoded contents of a leaf's records.
 pub(crate) enum Content {
-    /// A hand that is over, with its events and the origin of its last record.
+    /// A finished hand, with its events and the origin of its last record.
     Hand(Box<PlayedHand>, Vec<Event>, Origin),
     Table {
         table: TableId,
@@ -23,10 +23,10 @@ pub(crate) enum Content {
     Transfer {
         seq: Seq,
         record: Box<WalletRecord>,
-        /// No hash covers this time.
+        /// When the record was stored. No hash covers this timestamp.
         stored_at: Micros,
     },
-    /// A malformed leaf has no subject.
+    /// A leaf whose records cannot be read. `subject` is `None` if the leaf itself is malformed.
     Unreadable {
         subject: Option<Subject>,
         fault: Fault,
@@ -35,7 +35,7 @@ pub(crate) enum Content {
     Unknown,
 }
 
-/// Why the records of a leaf cannot be read.
+/// The reason why a leaf's records cannot be read.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, thiserror::Error)]
 pub(crate) enum Fault {
     #[error("its records are missing")]
@@ -46,10 +46,10 @@ pub(crate) enum Fault {
     Invalid,
 }
 
-/// Why a leaf has no content.
+/// The reason why a leaf's content could not be decoded.
 pub(super) enum Failure {
     Fault(Fault),
-    /// Its records have this newer format.
+    /// The records use this format, which is too new for this dealer.
     TooNew(u32),
 }
 
@@ -71,7 +71,7 @@ impl From<Wrong> for Failure {
     }
 }
 
-/// The hand whose last record has the hash `last`. Records that were added after that one are ignored.
+/// Verifies and replays the hand whose last record has the hash `last`. Any records added after that one are ignored.
 pub(super) fn hand(table: TableId, number: u64, id: HandId, last: Hash, stored: &[Sealed]) -> Result<Content, Failure> {
     if stored.is_empty() {
         return Err(Fault::Missing.into());
@@ -99,7 +99,7 @@ pub(super) fn hand(table: TableId, number: u64, id: HandId, last: Hash, stored: 
     Ok(Content::Hand(Box::new(played), events, origin))
 }
 
-/// A record of a table or a wallet whose hash was checked.
+/// Decodes a table or wallet record whose hash has already been verified.
 pub(super) fn record(stream: &Stream, record: &Sealed, stored_at: Micros) -> Result<Content, Failure> {
     let Sealed { seq, ref bytes, .. } = *record;
     if let Stream::Table(table) = *stream {
@@ -116,7 +116,8 @@ pub(super) fn record(stream: &Stream, record: &Sealed, stored_at: Micros) -> Res
     Ok(Content::Transfer { seq, record, stored_at })
 }
 
-/// Each time that an entry shows must pass this, or it would stop the readers that convert it.
+/// Checks that timestamps are in range. This must cover every timestamp in an entry, because an out-of-range value
+/// would stop the readers that convert it.
 fn check_times(times: impl IntoIterator<Item = Micros>, fault: Fault) -> Result<(), Fault> {
     if times.into_iter().all(Micros::is_in_range) { Ok(()) } else { Err(fault) }
 }

@@ -1,7 +1,8 @@
-//! The feed: the entries of the log in their order, each with what its records say.
+//! The feed: the log's entries in order, each with the decoded contents of its records.
 //!
-//! A cursor is the [`Head`] of the tree up to there. It stays valid for as long as the log has those leaves, at any
-//! dealer. Nothing is handed out unchecked: a leaf must be in the hashed head, and a record must match its leaf.
+//! A cursor is the [`Head`] of the tree up to that position. It is valid at any dealer for as long as the log has those
+//! leaves. Every entry is verified before it is returned: its leaf must be covered by the hashed head, and its records
+//! must match the leaf.
 
 mod check;
 mod records;
@@ -19,18 +20,18 @@ use super::{Hashed, Log, LogError};
 use crate::evidence::tree::TILE_HEIGHT;
 use crate::evidence::{Frontier, Head};
 
-/// The most entries of a page. Their records are read at once, and SQLite runs no command meanwhile.
+/// The maximum number of entries per page. Their records are read together, which blocks commands on SQLite.
 pub(crate) const PAGE: usize = 32;
 
 /// Leaves are read and proved up to the end of a tile, because the proof is cheapest there.
 const TILE: u64 = 1 << TILE_HEIGHT;
 
-/// Where a feed begins.
+/// The position at which a feed starts.
 #[derive(Clone, Copy, Debug)]
 pub(crate) enum Start {
-    /// After the leaves of this tree. The empty tree is before the first entry.
+    /// Starts after the leaves of this tree. The empty tree starts at the first entry.
     After(Head),
-    /// After all that is committed now.
+    /// Starts after everything that is currently committed.
     Now,
 }
 
@@ -38,33 +39,34 @@ pub(crate) enum Start {
 pub(crate) struct Entry {
     /// The bytes that the tree hashes.
     pub leaf: Vec<u8>,
-    /// Continues after this entry.
+    /// The cursor that resumes after this entry.
     pub cursor: Head,
     pub content: Content,
 }
 
 impl Entry {
-    /// Its position in the log, from 0.
+    /// Returns the entry's zero-based position in the log.
     pub const fn index(&self) -> u64 {
         self.cursor.size - 1
     }
 }
 
-/// A reader of the log. Between two reads it holds no connection, and at most one tile of leaves.
+/// A reader of the log. Between reads, it holds no connection and at most one tile of leaves.
 pub(crate) struct Feed {
     log: Arc<Log>,
     hashed: watch::Receiver<Hashed>,
-    /// The leaves that were handed out.
+    /// The tree of the leaves returned so far.
     tree: Frontier,
-    /// The next leaves. The hashed head is proved to have them.
+    /// The next leaves to return, already proved to be covered by the hashed head.
     proved: VecDeque<Vec<u8>>,
 }
 
 impl Feed {
-    /// A cursor from another dealer can be ahead of the head that this one has seen. It is valid, and the feed waits.
+    /// Opens the feed at `start`. A cursor from another dealer can be ahead of this dealer's head. Such a cursor is
+    /// valid, and the feed waits for the head to catch up.
     ///
     /// # Errors
-    /// `CursorUnknown` if the log does not have the leaves of the cursor.
+    /// `CursorUnknown` if the log does not have the cursor's leaves.
     pub async fn open(log: Arc<Log>, start: Start) -> Result<Feed, LogError> {
         let hashed = log.subscribe();
         let cursor = match start {
@@ -74,11 +76,11 @@ impl Feed {
         Ok(Feed { tree: tree_of(&log, cursor).await?, log, hashed, proved: VecDeque::new() })
     }
 
-    /// Checks that a reader can get from the first entry to the end. It proves all leaves, and reads no records: a
-    /// damaged record stops no reader.
+    /// Checks that the feed can be read from the first entry to the end. Proves all leaves but reads no records,
+    /// because a damaged record does not stop a reader.
     ///
     /// # Errors
-    /// `Forked`, also for an old leaf that no turn would read again.
+    /// `Forked` if a leaf cannot be proved, including an old leaf that no turn would read again.
     pub async fn check(log: &Arc<Log>) -> Result<(), LogError> {
         log.catch_up().await?;
         let end = log.status().size;
@@ -92,23 +94,24 @@ impl Feed {
         Ok(())
     }
 
-    /// Continues after all entries that were handed out.
+    /// Returns the cursor that resumes after all entries returned so far.
     pub fn cursor(&self) -> Head {
         self.tree.head()
     }
 
-    /// Waits until [`Feed::read`] has entries or an error. It does not use the store, and is safe to cancel.
+    /// Waits until [`Feed::read`] would return entries or an error. Does not access the store, and is cancel safe.
     pub async fn ready(&mut self) {
         let size = self.tree.size();
-        // The sender lives as long as `self.log`.
+        // This cannot fail, because the sender lives as long as `self.log`.
         let _ = self.hashed.wait_for(|hashed| hashed.head.size > size || hashed.fork.is_some()).await;
     }
 
-    /// The next page. It is empty at the hashed head. After an error, the cursor has not moved.
+    /// Reads the next page, which is empty once the feed has reached the hashed head. An error leaves the cursor
+    /// unchanged.
     ///
     /// # Errors
-    /// After a fork, `CursorUnknown` if entries that were handed out are lost, and otherwise `Forked`. `TooNew` if the
-    /// next entry needs a newer version.
+    /// After a fork, `CursorUnknown` if entries that were already returned are lost, and `Forked` otherwise. `TooNew`
+    /// if the next entry needs a newer dealer version.
     pub async fn read(&mut self) -> Result<Vec<Entry>, LogError> {
         if let Err(error) = self.prove_leaves().await {
             self.log.suspect_if_forked(self.tree.size(), &error);
@@ -126,7 +129,8 @@ impl Feed {
         Ok(entries.collect())
     }
 
-    /// Reads more leaves if none is left. A turn checks only the stored subtrees, so a changed leaf shows here.
+    /// Reads and proves more leaves if none are buffered. A turn checks only the stored subtrees, so this is where a
+    /// changed leaf is detected.
     async fn prove_leaves(&mut self) -> Result<(), LogError> {
         let Hashed { head, fork } = self.hashed.borrow().clone();
         if let Some(why) = fork {
@@ -150,7 +154,7 @@ impl Feed {
     }
 }
 
-/// The tree that a cursor names, if the stored log begins with it.
+/// Returns the tree that a cursor identifies, or `CursorUnknown` if the stored log does not begin with that tree.
 async fn tree_of(log: &Log, cursor: Head) -> Result<Frontier, LogError> {
     log.tree_at(cursor.size).await?.filter(|tree| tree.head() == cursor).ok_or(LogError::CursorUnknown)
 }

@@ -1,4 +1,4 @@
-//! Reads the records of a page of leaves: one statement for its hands, and one for all else.
+//! Reads the records for a page of leaves, using one statement for hands and one for everything else.
 
 use std::collections::BTreeMap;
 use std::slice;
@@ -10,17 +10,17 @@ use crate::record::{Hash, Sealed, Stream, chain};
 use crate::store::{LinkedRecord, Store, StoreError};
 use crate::tlog::{LogError, log_store};
 
-/// The stored records of some leaves.
+/// The stored records for a set of leaves.
 #[derive(Default)]
 struct Rows {
     hands: BTreeMap<HandId, Vec<Sealed>>,
     others: BTreeMap<Subject, LinkedRecord>,
 }
 
-/// The content of each leaf, up to the first one that is too new.
+/// Returns the content of each leaf, stopping before the first leaf whose record format is too new.
 ///
 /// # Errors
-/// `TooNew` if that is the first leaf of the page.
+/// `TooNew` if the first leaf of the page has such a format.
 pub(crate) async fn contents(store: &dyn Store, leaves: &[Vec<u8>]) -> Result<Vec<Content>, LogError> {
     let leaves: Vec<_> = leaves.iter().map(|leaf| Leaf::decode(leaf)).collect();
     let subjects: Vec<Subject> = leaves.iter().flatten().map(|leaf| leaf.subject.clone()).collect();
@@ -41,7 +41,7 @@ pub(crate) async fn contents(store: &dyn Store, leaves: &[Vec<u8>]) -> Result<Ve
     Ok(contents)
 }
 
-/// `None` if a row is so damaged that the store cannot return it.
+/// Reads the records of these subjects. Returns `None` if a row is too damaged for the store to return.
 async fn read(store: &dyn Store, subjects: &[Subject]) -> Result<Option<Rows>, StoreError> {
     let (mut hands, mut others) = (Vec::new(), Vec::new());
     for subject in subjects {
@@ -67,7 +67,8 @@ async fn read(store: &dyn Store, subjects: &[Subject]) -> Result<Option<Rows>, S
     }
 }
 
-/// The content of one leaf. Without the rows of its page, its own are read alone, so that damage stays in one entry.
+/// Returns the content of one leaf. If `page` could not be read, reads the leaf's rows separately, so that a damaged
+/// row affects only one entry.
 async fn content(store: &dyn Store, leaf: &Leaf, page: Option<&Rows>) -> Result<Result<Content, Failure>, StoreError> {
     let alone = if page.is_none() { read(store, slice::from_ref(&leaf.subject)).await? } else { None };
     let Some(rows) = page.or(alone.as_ref()) else { return Ok(Err(Fault::Changed.into())) };
@@ -82,12 +83,12 @@ async fn content(store: &dyn Store, leaf: &Leaf, page: Option<&Rows>) -> Result<
         return Ok(Err(Fault::Missing.into()));
     };
     let follows = |previous: Hash| chain(previous, &stream, record.seq, &record.bytes) == leaf.hash;
-    // If the record before was erased or hashed again, its leaf still has its true hash.
+    // If the previous record was deleted or rehashed, fall back to the original hash in its leaf.
     let matches = follows(*previous) || logged_before(store, &leaf.subject).await?.into_iter().any(follows);
     Ok(if matches { check::record(&stream, record, *stored_at) } else { Err(Fault::Changed.into()) })
 }
 
-/// The hashes that the log has for the record before this one.
+/// Returns the hashes that the log holds for the record preceding `subject`.
 async fn logged_before(store: &dyn Store, subject: &Subject) -> Result<Vec<Hash>, StoreError> {
     let mut before = subject.clone();
     if let Subject::Table { seq, .. } | Subject::Wallet { seq, .. } = &mut before {
