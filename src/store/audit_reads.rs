@@ -1,4 +1,4 @@
-//! What an audit reads beside what everybody reads. Others may write at the same time.
+//! The additional reads that an audit needs. Dealers may write concurrently.
 
 use async_trait::async_trait;
 
@@ -7,95 +7,95 @@ use crate::engine::PlayerId;
 use crate::ledger::{HandId, PlayerResult, TableId, Transfer};
 use crate::record::{Micros, Sealed, Seq, Tip};
 
-/// A record, and what is stored beside its bytes.
+/// A record with the metadata that is stored next to it.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct StoredRecord {
-    /// The record.
+    /// The record's sequence number, hash and bytes.
     pub record: Sealed,
-    /// When it was stored, by the clock of the database.
+    /// When the record was stored, by the database's clock.
     pub stored_at: Micros,
-    /// The request. `None` for records of hands, where it stands in the bytes only.
+    /// The key of the request that created the record. `None` for hand records, which have it only in their bytes.
     pub request: Option<RequestKey>,
 }
 
-/// A transfer: a record of a wallet, and the copy beside it by which the database moves the chips.
+/// A wallet record with the copy of its transfer that the database uses to move the chips.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct StoredTransfer {
-    /// The record of the wallet.
+    /// The wallet record.
     pub stored: StoredRecord,
-    /// The copy.
+    /// The transfer, as copied into the row's columns.
     pub transfer: Transfer,
 }
 
-/// A wallet.
+/// The stored state of a wallet.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct StoredWallet {
-    /// The player.
+    /// The wallet's key.
     pub player: PlayerId,
-    /// The last record.
+    /// The tip of the wallet's stream.
     pub tip: Tip,
-    /// What it holds, in minor units.
+    /// The balance, in minor units.
     pub balance: i64,
 }
 
-/// A hand with all that is stored of it.
+/// A hand with its stored records and results.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct AuditedHand {
-    /// The hand.
+    /// The ID of the hand.
     pub id: HandId,
-    /// Its number at the table.
+    /// The hand's number at its table.
     pub number: u64,
-    /// Its records.
+    /// The hand's records.
     pub records: Vec<StoredRecord>,
-    /// The results of its players, in seat order. Empty while it is open.
+    /// The players' results, in seat order. Empty while the hand is open.
     pub results: Vec<PlayerResult>,
 }
 
-/// One row of a page. If it cannot be read, the other rows of the page can.
+/// One row of a page. Each row is decoded separately, so a damaged row does not fail the whole page.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct Row<K, T> {
-    /// Its key. The next page begins after the last one.
+    /// The row's key. The next page begins after the last row's key.
     pub key: K,
-    /// The row. `Corrupt` if what is stored cannot be true.
+    /// The decoded row, or `Corrupt` if the stored data is invalid.
     pub row: Result<T, StoreError>,
 }
 
-/// Something stored that belongs to nothing.
+/// Orphaned data, whose hand, table or wallet does not exist.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct Stray {
-    /// What it is, as in `records of hand 0198...`.
+    /// A description of the data, such as `records of hand 0198...`.
     pub what: String,
-    /// What it should belong to, as in `hand`.
+    /// The kind of the missing parent, such as `hand`.
     pub missing: &'static str,
 }
 
-/// All chips of one currency, in minor units. `deposited` must be the sum of the others.
+/// The chip totals of one currency, in minor units. `deposited` must equal the sum of the other fields.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
 pub struct Total {
-    /// Deposits less withdrawals.
+    /// Deposits minus withdrawals.
     pub deposited: i128,
-    /// In wallets.
+    /// The chips in wallets.
     pub in_wallets: i128,
-    /// At tables.
+    /// The chips at tables.
     pub at_tables: i128,
 }
 
-/// What an audit reads.
+/// The reads that an audit needs.
 #[async_trait]
 pub trait AuditReads: Send + Sync + 'static {
-    /// The records of a table, in order.
+    /// Lists the records of a table, in order.
     async fn table_records(&self, table: TableId, after: Seq, limit: u32) -> Result<Vec<StoredRecord>, StoreError>;
 
-    /// The hands of a table with a number above `after`, in the order of their numbers. The records are read before the
-    /// results, or at the same moment.
+    /// Lists a table's hands with a number above `after`, ordered by number. The records are read before the results,
+    /// or from the same snapshot.
     async fn hands_of(&self, table: TableId, after: u64, limit: u32) -> Result<Vec<AuditedHand>, StoreError>;
 
-    /// The wallets in the order of their keys.
+    /// Lists all wallets, ordered by key.
     async fn wallets(&self, after: Option<&str>, limit: u32) -> Result<Vec<Row<String, StoredWallet>>, StoreError>;
 
-    /// What belongs to no hand, table or wallet, at most `limit` of each kind.
+    /// Finds data that belongs to no hand, table or wallet, and returns at most `limit` items of each kind.
     async fn strays(&self, limit: u32) -> Result<Vec<Stray>, StoreError>;
 
-    /// All chips of the default currency, at one moment.
+    /// Sums all chips in the default currency, from one snapshot.
     async fn total(&self) -> Result<Total, StoreError>;
 }

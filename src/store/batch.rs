@@ -1,4 +1,4 @@
-//! Group commit: commands that wait while a transaction is written share the next one. There is no timer.
+//! Group commit: commands that arrive while a transaction is being written share the next one. There is no timer.
 
 use std::collections::{BTreeSet, VecDeque};
 use std::time::Duration;
@@ -11,42 +11,42 @@ use crate::ledger::{HandId, TableId};
 use crate::telemetry::Step;
 use crate::world::Stopwatch;
 
-/// The most commands in one transaction.
+/// The maximum number of commands in one transaction.
 const MAX_BATCH: usize = 256;
 
-/// The longest record, as in the schema: four times what the longest request can fill.
+/// The maximum size of a record, matching the schema. It is four times what the largest request can produce.
 const MAX_RECORD_BYTES: usize = 256 * 1024;
 
-/// How many commands can wait for the next transaction. Others wait until they can join the queue.
+/// The number of commands that can be queued for the next transaction. Further callers wait for a free slot.
 pub(super) const QUEUE: usize = 1_024;
 
-/// How long a command can wait for its transaction. Its record says when it was decided, and must not be stored much
-/// later.
+/// How long a command may wait for its transaction. The record holds the time of the decision, so it must not be stored
+/// much later.
 const PATIENCE: Duration = Duration::from_secs(2);
 
-/// How a commit has ended.
+/// The result of a commit.
 pub(super) type Outcome = Result<(), StoreError>;
 
-/// A command, and the caller who waits for its outcome.
+/// A queued command, with the channel on which its caller awaits the result.
 pub(super) struct Waiting {
     pub epoch: Epoch,
     pub commit: Commit,
-    /// Runs since it was decided.
+    /// Measures the time since the command was decided.
     since: Stopwatch,
     answer: oneshot::Sender<Outcome>,
-    /// The span of the caller.
+    /// The caller's tracing span.
     pub step: Step,
 }
 
 impl Waiting {
-    /// Tells the caller the outcome. If the caller has stopped waiting, the outcome is in the store.
+    /// Sends the result to the caller. A caller that has stopped waiting can learn the result from the store.
     pub fn answer(self, outcome: Outcome) {
         drop(self.step);
         let _ = self.answer.send(outcome);
     }
 }
 
-/// What a command changes first. Two commands with the same subject never share a transaction.
+/// The stream that a command primarily changes. Two commands with the same subject never share a transaction.
 #[derive(PartialEq, Eq, PartialOrd, Ord)]
 enum Subject {
     Hand(HandId),
@@ -64,7 +64,7 @@ fn subject(commit: &Commit) -> Subject {
     }
 }
 
-/// Adds the commands that are in the queue now, up to the size of a batch.
+/// Moves commands from `queue` to `waiting` without blocking, until a batch is full.
 pub(super) fn fill(waiting: &mut VecDeque<Waiting>, queue: &mut mpsc::Receiver<Waiting>) {
     while waiting.len() < MAX_BATCH
         && let Ok(next) = queue.try_recv()
@@ -73,9 +73,9 @@ pub(super) fn fill(waiting: &mut VecDeque<Waiting>, queue: &mut mpsc::Receiver<W
     }
 }
 
-/// Takes the oldest command of each subject. The others stay, in their order. Commands whose callers have stopped
-/// waiting are dropped, because their callers may already have read the store. Those that have waited too long are
-/// refused.
+/// Builds the next batch from the oldest command of each subject, and leaves the rest queued in order. Drops commands
+/// whose callers have stopped waiting, because those callers may already have read the store. Fails commands that have
+/// waited too long with `Busy`.
 pub(super) fn next_batch(waiting: &mut VecDeque<Waiting>) -> Vec<Waiting> {
     let mut subjects = BTreeSet::new();
     let mut batch = Vec::with_capacity(waiting.len());
@@ -96,11 +96,11 @@ pub(super) async fn submit(queue: &mpsc::Sender<Waiting>, epoch: Epoch, commit: 
     let (answer, outcome) = oneshot::channel();
     let waiting = Waiting { epoch, commit, since: Stopwatch::start(), answer, step: Step::commit() };
     queue.send(waiting).await.map_err(|_| StoreError::Unreachable("the store is closed".to_owned()))?;
-    // A writer that has stopped cannot say what became of the command.
+    // If the writer has stopped, there is no way to know whether the command was committed.
     outcome.await.unwrap_or(Err(StoreError::OutcomeUnknown))
 }
 
-/// Refuses a command that no database could store.
+/// Rejects a command that neither database could store.
 pub(super) fn check(commit: &Commit) -> Outcome {
     for (stream, record) in commit.records() {
         if record.bytes.len() > MAX_RECORD_BYTES {
@@ -130,7 +130,7 @@ mod tests {
     use crate::telemetry::Step;
     use crate::world::Stopwatch;
 
-    /// An action in the hand with this number. Its name is in its bytes.
+    /// Creates a queued action in hand `hand`, with `name` as the bytes of its record.
     fn waiting(name: &str, hand: u8) -> (Waiting, oneshot::Receiver<Outcome>) {
         let record = Sealed { seq: Seq(1), hash: Hash([0; 32]), bytes: name.into() };
         let (answer, outcome) = oneshot::channel();

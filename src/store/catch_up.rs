@@ -5,19 +5,19 @@ use async_trait::async_trait;
 use super::{Position, StoreError, StoredHand};
 use crate::ledger::{HandId, Seq, TableId};
 
-/// Where a table stands, and what one of its hands has gained.
+/// A table's position, and the records that were added to one of its hands.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct Progress {
-    /// Its `hand` may be the default tip if the hand has fewer records than the caller has seen.
+    /// The table's position. Its `hand` may be the default tip if the hand has fewer records than the caller has seen.
     pub position: Position,
     /// The records that the caller has not seen, and the age of the last one.
     pub added: StoredHand,
 }
 
-/// A store that several dealers share.
+/// Incremental reads from a store that several dealers share.
 #[async_trait]
 pub trait CatchUp: Send + Sync {
-    /// Reads the position of a table and the records of `hand` after `seen`, both from one snapshot. `None` if there is
-    /// no such table.
+    /// Reads the position of a table and the records of `hand` after `seen`, both from one snapshot. Returns `None` if
+    /// the table does not exist.
     async fn progress(&self, table: TableId, hand: HandId, seen: Seq) -> Result<Option<Progress>, StoreError>;
 }

@@ -1,4 +1,4 @@
-//! The effects of commands, as they are committed.
+//! The effects of commands, in the form in which the store commits them.
 
 use std::sync::Arc;
 
@@ -9,17 +9,17 @@ use crate::engine::{Currency, Opening, PerSeat, PlayerId, Settings};
 use crate::ledger::{HandId, PlayerResult, TableId, Transfer};
 use crate::record::{Hash, Sealed, Stream};
 
-/// A turn that is longer than this can be looked at before its end, in milliseconds.
+/// The turn length, in milliseconds, above which a dealer may check a hand before the turn ends.
 const LONG_TURN_MS: u32 = 60_000;
 
 /// The whole effect of a command.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub enum Commit {
-    /// An action: one more record of a hand.
+    /// An action, which appends one record to a hand.
     Act(Act),
     /// A new hand.
     Deal(Box<Deal>),
-    /// The end of a hand: settled or voided.
+    /// The settlement or voiding of a hand.
     End(Box<End>),
     /// A new table, or a change to one. If chips are bought in or cashed out, this includes the transfer.
     Table(Box<TableChange>),
@@ -27,46 +27,47 @@ pub enum Commit {
     Transfer(Box<NewTransfer>),
 }
 
-/// One more record of a hand. It is refused if the hand has a record with this number.
+/// Appends a record to a hand. Rejected if the hand already has a record with this sequence number.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct Act {
-    /// The hand.
+    /// The ID of the hand.
     pub hand: HandId,
-    /// The record.
+    /// The record to append.
     pub record: Sealed,
 }
 
-/// A new hand. It is refused if the table has changed, has an open hand, or has had another number of hands.
+/// Starts a new hand. Rejected if the table has changed or has an open hand, or if `number` is not its next hand
+/// number.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct Deal {
-    /// The table.
+    /// The ID of the table.
     pub table: TableId,
-    /// The hash of the table's last record: the hand begins with its settings and players.
+    /// The hash of the table's last record, whose settings and players the hand starts with.
     pub table_hash: Hash,
-    /// The number of the hand.
+    /// The hand's number at its table.
     pub number: u64,
-    /// The new hand.
+    /// The ID of the new hand.
     pub hand: HandId,
-    /// Its first record.
+    /// The hand's first record.
     pub record: Sealed,
-    /// Its deck.
+    /// The hand's encrypted deck.
     pub deck: SealedDeck,
-    /// If the hand has been idle for so long, a dealer must look at it. In milliseconds, 0 for never.
+    /// The idle time after which a dealer must check the hand, in milliseconds. 0 means never.
     pub wake_after_ms: u32,
     /// The end of the hand, if nobody can act in it and it is settled at once.
     pub end: Option<End>,
 }
 
-/// After this time without a move, something may have been left undone in a hand. Turns within the time to act are not
-/// looked at. Long turns are, so that a hand that is played out is settled soon.
+/// Returns the idle time after which a hand may have overdue work. A normal turn is not checked before its time runs
+/// out. A long turn is, so that a played-out hand is settled promptly.
 ///
-/// An audit expects this value of all stored hands, also those of earlier releases.
+/// The audit expects this value for every stored hand, including those written by earlier releases.
 pub(crate) fn wake_after_ms(opening: &Opening) -> u32 {
     let in_play = wake_in_play_ms(&opening.settings);
     if opening.cut_time_ms > 0 { in_play.min(opening.cut_time_ms) } else { in_play }
 }
 
-/// The same, once the hand waits for no cuts.
+/// Like `wake_after_ms`, but for a hand that is not waiting for cuts.
 pub(crate) fn wake_in_play_ms(settings: &Settings) -> u32 {
     let (clock, settle_after) = (settings.clock, settings.settle_after_ms);
     if !clock.is_on() {
@@ -76,33 +77,33 @@ pub(crate) fn wake_in_play_ms(settings: &Settings) -> u32 {
     if settle_after == 0 { turn } else { turn.min(settle_after.max(LONG_TURN_MS)) }
 }
 
-/// The end of a hand. It is refused if the hand is over or has a record with this number. Changes to the table since
-/// the hand began do not matter.
+/// Ends a hand. Rejected if the hand has already ended or has a record with this sequence number. Changes to the table
+/// since the hand began do not cause a conflict.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct End {
-    /// The table.
+    /// The ID of the table.
     pub table: TableId,
-    /// The hand.
+    /// The ID of the hand.
     pub hand: HandId,
-    /// Its last record.
+    /// The hand's last record.
     pub record: Sealed,
-    /// What each player has won or lost.
+    /// Each player's winnings or losses.
     pub results: Vec<PlayerResult>,
 }
 
-/// A new table, or a change to one. It is refused if the table has changed, or another hand was dealt or ended. A new
-/// table is refused if its id is taken, and does not depend on the epoch.
+/// Creates or changes a table. A change is rejected if the table has changed, or a hand was dealt or ended, since it
+/// was read. A new table is rejected if its ID is taken, and does not depend on the epoch.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct TableChange {
-    /// The table.
+    /// The ID of the table.
     pub table: TableId,
     /// The hash of the table's last record. Zeros for a new table.
     pub previous: Hash,
-    /// The latest hand that the change was decided on.
+    /// The table's latest hand at the time when the change was decided.
     pub latest: Option<LatestHand>,
-    /// The record.
+    /// The new table record.
     pub record: Sealed,
-    /// The request.
+    /// The key of the request that caused the change.
     pub request: RequestKey,
     /// The players after the change.
     pub players: PerSeat<Option<PlayerId>>,
@@ -112,49 +113,49 @@ pub struct TableChange {
     pub seat_count: u8,
     /// Whether the table is closed after the change.
     pub closed: bool,
-    /// The pause after which a dealer deals the next hand without a request, in milliseconds. 0: it does not.
+    /// The delay before a dealer deals the next hand automatically, in milliseconds. `None` disables automatic deals.
     pub deal_after_ms: Option<u32>,
-    /// Whether the dealer must let somebody go: after the hand, or when their `sit_out_limit` ends.
+    /// Whether the dealer must remove a player, either after the hand or when their `sit_out_limit` expires.
     pub leaving: bool,
-    /// The chips that moved.
+    /// The transfer that is part of the change, if any.
     pub transfer: Option<NewTransfer>,
     /// The currency of the table. It never changes.
     pub currency: Currency,
-    /// Whether the dealer must do something about a player whom a hand leaves without chips.
+    /// Whether the dealer must act on a seat that has no chips left after a hand.
     pub frees_seats: bool,
-    /// Who is invited after the change, if the table is private.
+    /// The guests after the change, if the table is private.
     pub guests: Option<Arc<[PlayerId]>>,
 }
 
-/// The column `guests` of a table. No id has a space.
+/// Encodes a table's `guests` column as a space-separated list. Player IDs never contain a space.
 pub(crate) fn guests_column(guests: &[PlayerId]) -> String {
     guests.iter().map(PlayerId::as_str).collect::<Vec<_>>().join(" ")
 }
 
-/// A transfer. It is refused if the wallet has changed.
+/// A transfer to store. Rejected if the wallet has changed since it was read.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct NewTransfer {
     /// The hash of the wallet's last record. Zeros for a new wallet.
     pub previous: Hash,
-    /// The record.
+    /// The new wallet record.
     pub record: Sealed,
-    /// What it says.
+    /// The transfer that `record` encodes.
     pub transfer: Transfer,
-    /// The request.
+    /// The key of the request that caused the transfer.
     pub request: RequestKey,
 }
 
-/// Identifies a request. The same caller may use the same id at another table, hand or wallet.
+/// Identifies a request. A caller may reuse an ID for a different table, hand or wallet.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
 pub struct RequestKey {
-    /// Who made the request.
+    /// The caller who made the request.
     pub actor: String,
-    /// The caller's id.
+    /// The request ID that the caller chose.
     pub id: String,
 }
 
 impl Commit {
-    /// Its records, each with its stream.
+    /// Returns the commit's records, each with its stream.
     pub fn records(&self) -> Vec<(Stream, &Sealed)> {
         let transfer = |transfer: &NewTransfer| Stream::Wallet(transfer.transfer.wallet());
         match self {
@@ -172,12 +173,12 @@ impl Commit {
         }
     }
 
-    /// The action, if it is one.
+    /// Returns the action, if this is a `Commit::Act`.
     pub const fn as_act(&self) -> Option<&Act> {
         if let Commit::Act(act) = self { Some(act) } else { None }
     }
 
-    /// The hand that it begins, continues or ends.
+    /// Returns the hand that this commit starts, continues or ends.
     pub fn hand(&self) -> Option<HandId> {
         match self {
             Commit::Act(act) => Some(act.hand),
@@ -187,17 +188,17 @@ impl Commit {
         }
     }
 
-    /// Whether its hand is one of these.
+    /// Whether this commit belongs to one of `hands`.
     pub fn is_among(&self, hands: &BTreeSet<HandId>) -> bool {
         self.hand().is_some_and(|hand| hands.contains(&hand))
     }
 
-    /// The deal, if it is one.
+    /// Returns the deal, if this is a `Commit::Deal`.
     pub fn as_deal(&self) -> Option<&Deal> {
         if let Commit::Deal(deal) = self { Some(deal) } else { None }
     }
 
-    /// The end of a hand, if it is one.
+    /// Returns the end of the hand, if this is a `Commit::End`.
     pub fn as_end(&self) -> Option<&End> {
         if let Commit::End(end) = self { Some(end) } else { None }
     }

@@ -1,4 +1,4 @@
-//! Sealed decks, and the keys that they are sealed with.
+//! Encrypted decks, and the rotation of the keys that encrypt them.
 
 use std::collections::BTreeMap;
 
@@ -7,47 +7,47 @@ use async_trait::async_trait;
 use super::StoreError;
 use crate::ledger::{HandId, TableId};
 
-/// A deck as it is stored: encrypted with a key that is not in the database.
+/// A stored deck, encrypted with a key that is not in the database.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct SealedDeck {
-    /// The key that opens it.
+    /// The ID of the key that decrypts the deck.
     pub key_id: Vec<u8>,
     /// Nonce and ciphertext.
     pub sealed: Vec<u8>,
 }
 
-/// A sealed deck, and the hand that it belongs to.
+/// An encrypted deck, and the hand that it belongs to.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct StoredDeck {
-    /// The hand.
+    /// The ID of the hand.
     pub hand: HandId,
-    /// Its table.
+    /// The ID of the hand's table.
     pub table: TableId,
-    /// Its number at the table.
+    /// The hand's number at its table.
     pub number: u64,
-    /// The hand is open: it cannot be played without the deck.
+    /// Whether the hand is open, and therefore still needs the deck.
     pub in_use: bool,
-    /// The deck.
+    /// The encrypted deck.
     pub deck: SealedDeck,
 }
 
-/// What the key commands need. Only the owner of the schema may change anything here.
+/// The operations behind the `keys` commands. Only the owner of the schema may use those that write.
 #[async_trait]
 pub trait DeckKeys: Send + Sync + 'static {
-    /// The decks in the order of their hands.
+    /// Lists the decks, ordered by hand ID.
     async fn decks(&self, after: Option<HandId>, limit: u32) -> Result<Vec<StoredDeck>, StoreError>;
 
-    /// Replaces the deck of a hand by the same deck, sealed with another key. `Conflict` if somebody else did so since
-    /// the deck was read.
+    /// Replaces a hand's deck with the same deck encrypted under another key. Fails with `Conflict` if the deck has
+    /// been replaced since `old` was read.
     async fn reseal_deck(&self, hand: HandId, old: &SealedDeck, new: &SealedDeck) -> Result<(), StoreError>;
 
-    /// The keys that open hands need, and how many hands need each.
+    /// Returns the IDs of the keys that open hands need, with the number of hands for each.
     async fn keys_in_use(&self) -> Result<Vec<(Vec<u8>, u64)>, StoreError>;
 
-    /// The keys that decks were sealed with before, and whether each is retired.
+    /// Returns the IDs of the keys that previously encrypted decks, and whether each is retired.
     async fn old_keys(&self) -> Result<BTreeMap<Vec<u8>, bool>, StoreError>;
 
-    /// Retires a key: no new deck can be sealed with it. `KeyNeeded` if a deck is sealed with it, `KeyUnknown` if none
-    /// ever was. Hands are dealt while this searches.
+    /// Retires a key, so that no new deck can be encrypted with it. Fails with `KeyNeeded` if a deck still uses the
+    /// key, and with `KeyUnknown` if none ever did. Dealing continues during the search for such decks.
     async fn retire_key(&self, key_id: &[u8]) -> Result<(), StoreError>;
 }

@@ -1,67 +1,67 @@
-//! Why a store did not do what was asked.
+//! The errors that a store returns.
 
-/// Nothing was stored, unless the error says otherwise.
+/// An error from a store. Nothing was stored, unless the variant says otherwise.
 #[derive(Clone, PartialEq, Eq, Debug, thiserror::Error)]
 pub enum StoreError {
-    /// Somebody else was faster, or the server was restarted. Load again and decide again.
+    /// Another command committed first, or the server was restarted. Reload and decide again.
     #[error("another command was faster")]
     Conflict,
-    /// The command has waited too long for others, or for a session that had locked its table. Try again later.
+    /// The command waited too long for other commands, or for a session that had locked its table. Retry later.
     #[error("the database is too busy")]
     Busy,
-    /// The request id was used before.
+    /// The request ID has already been used.
     #[error("there is already a record with this request id")]
     DuplicateRequest,
-    /// A wallet does not hold enough.
+    /// A wallet does not have enough chips.
     #[error("the wallet does not have enough chips")]
     BalanceTooLow,
     /// A wallet or a table would hold more than [`crate::engine::Chips::MAX`].
     #[error("a wallet or a table would have too many chips")]
     ChipLimit,
-    /// The database role of this dealer may not bring chips in or take them out.
+    /// This dealer's database role may not deposit or withdraw chips.
     #[error("this dealer cannot deposit or withdraw chips: its database role is not a member of razz_cashier")]
     NotCashier,
-    /// The deck is sealed with a key that is retired.
+    /// The deck is encrypted with a retired key.
     #[error("the key for new decks is retired: put the new key first in --key-file")]
     KeyRetired,
-    /// The key cannot be retired, because decks are still sealed with it.
+    /// The key cannot be retired, because decks are still encrypted with it.
     #[error("some decks still need this key: run `razz-dealer keys rewrap` first")]
     KeyNeeded,
-    /// The key cannot be retired, because no deck was ever sealed with it.
+    /// The key cannot be retired, because no deck was ever encrypted with it.
     #[error("no deck has ever had this key")]
     KeyUnknown,
-    /// The database cannot be used as it is set up. An operator must fix this.
+    /// The database cannot be used in its current configuration. An operator must fix it.
     #[error("the database cannot be used: {0}")]
     Unusable(String),
     /// The database cannot be reached.
     #[error("the database is unreachable: {0}")]
     Unreachable(String),
-    /// The connection was lost during the commit. It may have happened or not.
+    /// The connection was lost during the commit, which may or may not have succeeded.
     #[error("the connection to the database was lost during the commit: repeat the call with the same request_id")]
     OutcomeUnknown,
-    /// What is stored cannot be true.
+    /// The stored data is invalid or inconsistent.
     #[error("the stored data is damaged: {0}")]
     Corrupt(String),
-    /// Another process uses the database file.
+    /// Another process is using the database file.
     #[error("another process is using it")]
     Held,
     /// The schema is not the one that this version needs.
     #[error("the schema has version {found}, but {needed} is needed: run `razz-dealer migrate` as its owner")]
     NotMigrated {
-        /// The version found. 0 for none.
+        /// The database's schema version, or 0 if it has no schema.
         found: i64,
-        /// The version needed.
+        /// The required schema version.
         needed: i64,
     },
     /// The database was written by a newer version.
     #[error("the database has format {found}; this version knows formats up to {known}")]
     NewerFormat {
-        /// The format found.
+        /// The database's format.
         found: i64,
-        /// The newest one that this version knows.
+        /// The newest format that this version supports.
         known: i64,
     },
-    /// A suspension forbids it.
+    /// The command is forbidden because the player is suspended.
     #[error("the player is suspended: staff must reinstate them first")]
     Suspended,
 }
@@ -70,17 +70,18 @@ pub enum StoreError {
 const MISSING_MONTH: (&str, &str) = ("a partition of ", " is missing: attach or restore it");
 
 impl StoreError {
-    /// A monthly partition was detached or dropped. A variant of its own would break callers who match on this type.
+    /// Returns the error for a monthly partition that was detached or dropped. It reuses `Corrupt`, because a new
+    /// variant would break callers that match on this type.
     pub(crate) fn missing_month(month: &str) -> StoreError {
         StoreError::Corrupt([MISSING_MONTH.0, month, MISSING_MONTH.1].concat())
     }
 
-    /// The month, if this is the message of [`StoreError::missing_month`] or of an error that wraps it.
+    /// Extracts the month from the message of [`StoreError::missing_month`], or of an error that wraps it.
     pub(crate) fn missing_month_in(message: &str) -> Option<&str> {
         Some(message.split_once(MISSING_MONTH.0)?.1.split_once(MISSING_MONTH.1)?.0)
     }
 
-    /// Whether the store itself fails, whatever is asked of it.
+    /// Whether the store as a whole is failing, regardless of the request.
     pub const fn is_outage(&self) -> bool {
         use StoreError::{Held, NotMigrated, OutcomeUnknown, Unreachable, Unusable};
         matches!(self, Unreachable(_) | Held | NotMigrated { .. } | OutcomeUnknown | Unusable(_))

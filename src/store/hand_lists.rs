@@ -1,4 +1,4 @@
-//! Lists of hands: in the order in which they began, which their ids have, and in the order in which they have ended.
+//! Lists of hands, ordered either by start time (which is the order of their IDs) or by when they ended.
 
 use async_trait::async_trait;
 
@@ -7,35 +7,34 @@ use crate::engine::{Currencies, Currency, PlayerId};
 use crate::ledger::{HandId, TableId};
 use crate::record::{Micros, Sealed};
 
-/// Which hands to list. A hand must match everything that is set.
+/// A filter for listing hands. A hand must match every field that is set.
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
 pub struct HandQuery {
-    /// Only hands of this player.
+    /// If set, matches only this player's hands.
     pub player: Option<PlayerId>,
-    /// Only hands of this table.
+    /// If set, matches only this table's hands.
     pub table: Option<TableId>,
-    /// Only hands that began at this time or later. Times are exact to the millisecond.
+    /// If set, matches only hands that began at or after this time. Times have millisecond precision.
     pub from: Option<Micros>,
-    /// Only hands that began before this time.
+    /// If set, matches only hands that began before this time.
     pub until: Option<Micros>,
-    /// Only hands in these currencies. With `table`, the default stands for the currency of that table.
+    /// The currencies to match. If `table` is set, the default currency means that table's currency.
     pub currencies: Currencies,
 }
 
 impl HandQuery {
-    /// All hands, in all currencies.
+    /// Returns a query that matches all hands in all currencies.
     pub(crate) fn everything() -> HandQuery {
         HandQuery { currencies: Currencies::All, ..HandQuery::default() }
     }
 
-    /// The currency that a hand must have. `None` if any will do.
+    /// Returns the currency that a hand must have, or `None` if any currency matches.
     #[doc(hidden)]
     pub fn currency(&self) -> Option<&Currency> {
         self.currencies.only().filter(|currency| self.table.is_none() || !currency.is_default())
     }
 
-    /// The ids that can match: the first one, and the one to stop before. The list goes on with older hands than
-    /// `before`.
+    /// Returns the half-open range of hand IDs that can match. If `before` is set, the range covers only older hands.
     pub fn ids(&self, before: Option<HandId>) -> (HandId, HandId) {
         let first = self.from.map_or(HandId([0; 16]), HandId::first_at);
         let end = self.until.map_or(HandId([u8::MAX; 16]), HandId::first_at);
@@ -43,39 +42,39 @@ impl HandQuery {
     }
 }
 
-/// The end of a hand. The ends of all hands of a database are numbered from 1, with gaps.
+/// The end of a hand. Ends are numbered from 1 across the whole database, with gaps.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
 pub struct HandEnd {
-    /// Its number.
+    /// The number of this end.
     pub number: u64,
-    /// The hand.
+    /// The ID of the hand.
     pub hand: HandId,
 }
 
-/// The records of a hand, in order.
+/// A hand's ID and its records, in order.
 pub type RecordsOf = (HandId, Vec<Sealed>);
 
-/// What lists of hands need.
+/// The reads for listing and exporting hands.
 #[async_trait]
 pub trait HandLists: Send + Sync + 'static {
-    /// The hands that match, those that are still played included, the newest first. The next page begins after the
-    /// last one. No hand is skipped or repeated.
+    /// Lists the matching hands, including open ones, newest first. The next page begins after the last hand. No hand
+    /// is skipped or repeated.
     ///
-    /// Of the hands that are still played, a player gets those of the tables where they sit. The records say whether
+    /// A player filter matches the open hand of every table where the player sits. Check the records to see whether
     /// they were dealt in.
     async fn hands(&self, query: &HandQuery, after: Option<HandId>, limit: u32) -> Result<Vec<HandId>, StoreError>;
 
-    /// The number of the latest end. No end with this number or a smaller one will appear later.
+    /// Returns the number of the latest end. No end with this number or a lower one will appear later.
     async fn last_end(&self) -> Result<u64, StoreError>;
 
-    /// The ends of the hands that match, in their order, after one number and up to another.
+    /// Lists the ends of the matching hands in order, from after `after` up to and including `until`.
     async fn ends(&self, query: &HandQuery, after: u64, until: u64, limit: u32) -> Result<Vec<HandEnd>, StoreError>;
 
-    /// The records of these hands, in the order of their ids. A hand without records is left out.
+    /// Loads the records of `hands`, ordered by hand ID. Hands without records are omitted.
     async fn records_of(&self, hands: &[HandId]) -> Result<Vec<RecordsOf>, StoreError>;
 }
 
-/// Puts the records of each hand together. They come in the order of the hands.
+/// Groups records by hand. The input must be sorted by hand.
 pub(super) fn by_hand(records: impl Iterator<Item = (HandId, Sealed)>) -> Vec<RecordsOf> {
     let mut hands: Vec<RecordsOf> = Vec::new();
     for (hand, record) in records {

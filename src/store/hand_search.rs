@@ -1,12 +1,13 @@
-//! Finds a page of hands without reading all hands that do not match.
+//! Finds a page of hands without scanning all the hands that do not match.
 //!
-//! No index covers every filter: a hand has its currency only through its table, and exports go by the ends of hands.
-//! Which index is the shortest way depends on the data. So a search walks all that apply, in turns, until one of them
-//! completes the page. It costs a few times the shortest way, and each statement reads a limited number of rows.
+//! No index covers every filter: a hand's currency is stored only on its table, and exports are ordered by when hands
+//! ended. The best index depends on the data, so a search alternates between all applicable indexes until one of them
+//! completes the page. This costs a few times as much as the best index alone, and each statement reads a bounded
+//! number of rows.
 //!
-//! More indexes would add writes to every hand. Without them, the costs are as follows, and
-//! `tests/service/store/search/costs.rs` counts the reads:
-//! - A page in a rare currency grows with the page size and with the number of tables in that currency.
+//! More indexes would add writes to every hand. Without them, the costs are as follows
+//! (`tests/service/store/search/costs.rs` counts the reads):
+//! - The cost of a page in a rare currency grows with the page size and the number of tables in that currency.
 //! - An export reads about as many hands as it writes. When it resumes, it reads the hands that have ended since, or
 //!   those that match its filter, whichever are fewer.
 //! - Two filters that each match many hands, but few together, cost as much as the more selective one.
@@ -20,48 +21,49 @@ use super::{HandEnd, HandQuery, StoreError};
 use crate::engine::{Currency, Micros, PlayerId};
 use crate::ledger::{HandId, TableId};
 
-/// The most rows of a step. Steps begin with the size of the page, and double.
+/// The maximum number of rows in one step. The step size starts at the page size and doubles each round.
 const MAX_STEP: u32 = 4_096;
-/// The most tables of a step. In Postgres, each costs a lookup in every month.
+/// The maximum number of tables in one step. In Postgres, each table costs a lookup in every monthly partition.
 const MAX_TABLES: u32 = 256;
-/// The most results of a hand.
+/// The maximum number of results per hand.
 const SEATS: u32 = 8;
 
-/// When a table was created, and its id.
+/// A table's creation time and ID.
 pub(super) type TableKey = (Micros, TableId);
 
-/// What a filter asks about a hand.
+/// The attributes of a hand that filters test.
 pub(super) struct Facts {
     pub hand: HandId,
     pub table: Option<TableId>,
-    /// A hand that has lost its table has the default currency, so that it is not hidden.
+    /// The table's currency. A hand whose table is missing gets the default currency, so that lists still show it.
     pub currency: String,
-    /// The number of its end. `None` if it is open, or the player that was asked for has no result in it.
+    /// The number of the hand's end. `None` if the hand is open, or the requested player has no result in it.
     pub ended: Option<i64>,
 }
 
-/// The indexes of a store. Each method reads about as many rows as it returns.
+/// The index scans that a search uses. Each method reads about as many rows as it returns.
 #[async_trait]
 pub(super) trait HandIndexes: Sync {
-    /// Hands, newest first: all, or those in which the player has a result.
+    /// Lists hands newest first. If `player` is set, lists only the hands in which that player has a result.
     async fn by_time(&self, player: Option<&PlayerId>, ids: &Range<HandId>, limit: u32) -> Found<HandId>;
 
-    /// The newest hands from `first` on at each table, before the id beside it. The limit is for each table.
+    /// Lists each table's newest hands, from `first` up to but excluding the ID paired with the table. `limit` applies
+    /// per table.
     async fn at_tables(&self, tables: &[(TableId, HandId)], first: HandId, limit: u32) -> Found<(TableId, HandId)>;
 
-    /// The end of each result, in order. It may leave out hands with other ids.
+    /// Lists ends in order, with one row per player result. Hands outside `ids` may be omitted.
     async fn by_end(&self, numbers: &RangeInclusive<u64>, ids: &Range<HandId>, limit: u32) -> Found<HandEnd>;
 
-    /// The tables of a currency, newest first.
+    /// Lists the tables in a currency, newest first.
     async fn tables_in(&self, currency: &Currency, before: Option<TableKey>, limit: u32) -> Found<TableKey>;
 
-    /// The table of each transfer of a wallet, by falling id.
+    /// Lists the table of each of a wallet's transfers, by descending table ID.
     async fn tables_of(&self, wallet: &PlayerId, before: Option<TableId>, limit: u32) -> Found<TableId>;
 
-    /// The open hands at the tables where a player sits.
+    /// Lists the open hands at the tables where a player sits.
     async fn open_hands_of(&self, player: &PlayerId) -> Found<HandId>;
 
-    /// The facts of these hands, which are sorted.
+    /// Loads the filter attributes of `hands`, which must be sorted.
     async fn facts(&self, hands: &[HandId], player: Option<&PlayerId>) -> Found<Facts>;
 }
 
@@ -76,7 +78,7 @@ pub(super) async fn newest(
 ) -> Found<HandId> {
     let mut search = Search::new(store, query, ids, Page::Newest(BTreeSet::new()), limit);
     if let Some(player) = &query.player {
-        // Before the results, so that a hand which ends meanwhile is not missed.
+        // Read the open hands before the results, so that a hand that ends in between is not missed.
         search.examine(store.open_hands_of(player).await?, None).await?;
     }
     Ok(search.run().await?.into_iter().map(|end| end.hand).collect())
@@ -93,9 +95,10 @@ pub(super) async fn ended(store: &dyn HandIndexes, query: &HandQuery, numbers: [
 enum Page {
     Newest(BTreeSet<HandId>),
     Ended {
-        /// The ends that are not examined yet, and can still get onto the page.
+        /// The range of ends that have not been examined and could still be on the page.
         numbers: RangeInclusive<u64>,
-        /// In a damaged database, hands share a number. A page has all of them, because the next begins after it.
+        /// The matches by end number. In a damaged database, several hands can share a number. The page must include
+        /// all of them, because the next page begins after that number.
         found: BTreeMap<u64, BTreeSet<HandId>>,
     },
 }
@@ -105,9 +108,10 @@ struct Search<'a> {
     query: &'a HandQuery,
     limit: u32,
     page: Page,
-    /// The hands that are not examined yet, and can still get onto the page. Every walk narrows this for the others.
+    /// The range of hand IDs that have not been examined and could still be on the page. Each index scan narrows it for
+    /// the others.
     ids: Range<HandId>,
-    /// The tables that may have more matches, each with the oldest hand that was examined there.
+    /// The tables that may have more matches, each with the oldest hand examined there.
     tables: Vec<(TableId, HandId)>,
     last_table: Option<TableKey>,
     has_all_tables: bool,
@@ -151,7 +155,8 @@ impl<'a> Search<'a> {
     async fn step_by_end(&mut self, step: u32) -> Result<(), StoreError> {
         let Page::Ended { numbers, .. } = &self.page else { return Ok(()) };
         let mut limit = (step + 1) * SEATS;
-        // The rows may stop among those of one number. So the walk goes on at that number, which must be a later one.
+        // The limit may cut off the rows of the last end number, so the scan resumes at that number. If it is also the
+        // first number, raise the limit to make progress.
         let (mut ends, next) = loop {
             let ends = self.store.by_end(numbers, &self.ids, limit).await?;
             match ends.get(limit as usize - 1).map(|last| last.number) {
@@ -160,7 +165,8 @@ impl<'a> Search<'a> {
             }
         };
         ends.dedup();
-        // Small tables have fewer results. Hands beyond the step are not worth their facts yet.
+        // Hands at small tables have fewer results, so the rows can cover more than `step` hands. Leave the surplus for
+        // the next step.
         let next = ends.get(step as usize).map(|end| end.number).filter(|next| next > numbers.start()).or(next);
         let hands = ends.iter().filter(|end| next.is_none_or(|next| end.number < next)).map(|end| end.hand);
         self.examine(hands.collect(), self.query.player.as_ref()).await?;
@@ -204,7 +210,7 @@ impl<'a> Search<'a> {
         let Some(currency) = self.query.currency() else { return Ok(()) };
         let mut keys = match &self.query.player {
             None => self.store.tables_in(currency, self.last_table, limit).await?,
-            // Whoever has played at a table has bought in there.
+            // A player must buy in before playing, so their wallet's transfers cover all their tables.
             Some(player) => {
                 let (wallet, before) = (player.wallet_key(currency), self.last_table.map(|(_, id)| id));
                 self.store.tables_of(&wallet, before, limit).await?.into_iter().map(|id| (Micros(0), id)).collect()
@@ -216,7 +222,7 @@ impl<'a> Search<'a> {
         Ok(())
     }
 
-    /// Adds the hands that match, and in which `player` has a result.
+    /// Adds the matching hands to the page. If `player` is set, a hand must also have a result for that player.
     async fn examine(&mut self, mut hands: Vec<HandId>, player: Option<&PlayerId>) -> Result<(), StoreError> {
         hands.retain(|hand| self.ids.contains(hand));
         if hands.is_empty() {
@@ -234,7 +240,8 @@ impl<'a> Search<'a> {
         Ok(())
     }
 
-    /// Once the page is full, only better matches than its last one are searched for.
+    /// Adds a match to the page. Once the page is full, narrows the search to hands that would sort before its last
+    /// entry.
     fn add(&mut self, facts: &Facts) {
         let limit = self.limit as usize;
         match &mut self.page {

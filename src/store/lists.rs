@@ -1,64 +1,64 @@
-//! What lists of tables and of transfers can be asked for.
+//! Filters and rows for listing tables and transfers.
 
 use super::StoredTransfer;
 use crate::engine::{Chips, Currencies, PlayerId};
 use crate::ledger::TableId;
 use crate::record::{Micros, Sealed, Seq, Tip};
 
-/// Which tables to list. A table must match everything that is set.
+/// A filter for listing tables. A table must match every field that is set.
 ///
-/// The stakes of a tournament change with time alone. So a store cannot compare them, and leaves that to the dealer.
+/// A tournament's stakes change with time, without a write, so the store leaves it to the dealer to filter by them.
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
 pub struct LobbyFilter {
-    /// Only tables with fewer players than seats.
+    /// If true, matches only tables with a free seat.
     pub free_seat: bool,
-    /// Only tables with at least this small bet.
+    /// If set, matches only tables with at least this small bet.
     pub min_small_bet: Option<Chips>,
-    /// Only tables with at most this small bet.
+    /// If set, matches only tables with at most this small bet.
     pub max_small_bet: Option<Chips>,
-    /// Only tables where this player sits.
+    /// If set, matches only tables where this player sits.
     pub player: Option<PlayerId>,
-    /// Closed tables too.
+    /// Whether to include closed tables.
     pub closed: bool,
-    /// Only tables in these currencies.
+    /// The currencies to match.
     pub currencies: Currencies,
-    /// Of the private tables, only those where this player is a guest or sits. The dealer could filter them too, but
-    /// then a page token could name one.
+    /// If set, hides private tables unless this player is a guest or sits there. The store applies this filter rather
+    /// than the dealer, so that a page token cannot reveal a hidden table.
     pub viewer: Option<PlayerId>,
 }
 
-/// A table of the lobby. Its last record holds the settings and the players.
+/// A table in the lobby. Its last record holds the settings and the players.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct ListedTable {
-    /// When it was created, by the clock of the database.
+    /// When the table was created, by the database's clock.
     pub created_at: Micros,
-    /// The end of its stream before `record`.
+    /// The tip of the table's stream before `record`.
     pub previous: Tip,
-    /// Its last record.
+    /// The table's last record.
     pub record: Sealed,
 }
 
-/// Whose transfers to list.
+/// The wallet or table whose transfers to list.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub enum TransfersOf {
-    /// Those of a wallet. The cursor is the number of the wallet's record.
+    /// The transfers of a wallet. The cursor is the sequence number of the wallet record.
     Wallet {
-        /// Whose wallet.
+        /// The wallet's key.
         player: PlayerId,
-        /// Only those to and from this table.
+        /// If set, matches only transfers to and from this table.
         table: Option<TableId>,
     },
-    /// Those to and from a table. The cursor is the number of the table's record.
+    /// The transfers to and from a table. The cursor is the sequence number of the table record.
     Table(TableId),
 }
 
 impl TransfersOf {
-    /// All transfers of a wallet.
+    /// Selects all transfers of a wallet.
     pub const fn wallet(player: PlayerId) -> TransfersOf {
         TransfersOf::Wallet { player, table: None }
     }
 
-    /// Where one of these transfers stands. The next page begins after it.
+    /// Returns the cursor of `transfer` in this list. The next page begins after it.
     pub fn position(&self, transfer: &StoredTransfer) -> Seq {
         match self {
             TransfersOf::Wallet { .. } => transfer.stored.record.seq,
@@ -67,21 +67,21 @@ impl TransfersOf {
     }
 }
 
-/// Which transfers to list, and in which order. The times are those at which the database stored them.
+/// The filter and order for listing transfers. Times refer to when the database stored a transfer.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct TransferQuery {
-    /// Whose.
+    /// The wallet or table whose transfers to list.
     pub of: TransfersOf,
-    /// Only from this time on.
+    /// If set, matches only transfers stored at or after this time.
     pub from: Option<Micros>,
-    /// Only before this time.
+    /// If set, matches only transfers stored before this time.
     pub until: Option<Micros>,
-    /// Oldest first. Otherwise newest first.
+    /// Whether to list the oldest transfers first instead of the newest.
     pub oldest_first: bool,
 }
 
 impl TransferQuery {
-    /// All of them, oldest first.
+    /// Returns a query for all transfers of a wallet or table, oldest first.
     pub const fn all(of: TransfersOf) -> TransferQuery {
         TransferQuery { of, from: None, until: None, oldest_first: true }
     }

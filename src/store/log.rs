@@ -1,4 +1,4 @@
-//! What the signed log stores. The database makes the leaves, in the transactions that store their records.
+//! Storage for the signed log. The database creates each leaf in the transaction that stores its record.
 
 use std::ops::Range;
 
@@ -10,34 +10,34 @@ use super::{Epoch, LogAudit, StoreError};
 use crate::evidence::{Head, Subject, Subtree, TreeHash};
 use crate::record::{Hash, Micros, Sealed};
 
-/// The state of the log at one moment.
+/// A snapshot of the log's state.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct StoredLog {
-    /// Where it was read.
+    /// The epoch in which the state was read.
     pub epoch: Epoch,
-    /// The leaves that are hashed.
+    /// The size and root of the tree of hashed leaves.
     pub head: Head,
-    /// The latest checkpoint. It can be of a smaller tree than `head`.
+    /// The latest checkpoint. It may cover a smaller tree than `head`.
     pub checkpoint: Option<String>,
-    /// How many leaves there are, hashed or not: one more than the highest index.
+    /// The number of leaves, hashed or not, computed as the highest index plus one.
     pub leaves: u64,
-    /// Whether leaves wait in the queue.
+    /// Whether any leaves are waiting in the queue.
     pub has_queued: bool,
 }
 
 impl StoredLog {
-    /// Whether nothing was logged or signed.
+    /// Whether nothing has been logged or signed yet.
     pub(crate) const fn is_empty(&self) -> bool {
         self.checkpoint.is_none() && self.head.size == 0 && self.leaves == 0 && !self.has_queued
     }
 }
 
-/// A leaf as it is stored.
+/// A stored leaf of the signed log.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct StoredLeaf {
-    /// Its position in the log, from 0.
+    /// The leaf's zero-based index in the log.
     pub index: u64,
-    /// See [`crate::evidence::Leaf`].
+    /// The encoded [`crate::evidence::Leaf`].
     pub bytes: Vec<u8>,
 }
 
@@ -46,68 +46,70 @@ pub struct StoredLeaf {
 pub struct Advance {
     /// The new head.
     pub head: Head,
-    /// Its checkpoint. With `None`, the stored one stays.
+    /// The checkpoint for the new head. `None` keeps the stored checkpoint.
     pub checkpoint: Option<String>,
-    /// The subtrees that the new leaves have filled.
+    /// The subtrees that the new leaves complete.
     pub subtrees: Vec<Subtree>,
 }
 
-/// A record, and the hash before it. So its own hash can be computed from its bytes.
+/// A record with the previous record's hash, so that its hash can be recomputed from its bytes.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct LinkedRecord {
-    /// Zeros if there is no record before it, or if that has no valid hash.
+    /// The previous record's hash, or zeros if there is no previous record or its hash is invalid.
     pub previous: Hash,
-    /// The record.
+    /// The record's sequence number, hash and bytes.
     pub record: Sealed,
-    /// When it was stored.
+    /// When the record was stored.
     pub stored_at: Micros,
 }
 
-/// The log of a database. Reads return the rows that are there: the owner may have erased some.
+/// Access to a database's signed log. Reads return only the rows that exist, and the owner may have deleted some.
 #[async_trait]
 pub trait LogStore: Send + Sync {
-    /// The state of the log.
+    /// Reads the current state of the log.
     async fn state(&self) -> Result<StoredLog, StoreError>;
 
-    /// Moves up to `limit` leaves from the queue to the end of the log, and returns how many. It moves none while
-    /// another dealer does the same.
+    /// Moves up to `limit` leaves from the queue to the end of the log, and returns the number moved. Moves nothing
+    /// while another dealer is appending.
     async fn append(&self, limit: u32) -> Result<u64, StoreError>;
 
-    /// Stores a new head, if the epoch, the head and the checkpoint are still those of `from`. Returns whether it did.
+    /// Stores a new head if the epoch, head and checkpoint still match `from`. Returns whether the head was stored.
     async fn advance(&self, from: &StoredLog, to: &Advance) -> Result<bool, StoreError>;
 
-    /// Makes all leaves unhashed, and numbers them without gaps. The checkpoint stays. Only the owner may.
+    /// Discards the tree's hashes and renumbers the leaves without gaps, but keeps the checkpoint. Only the owner may
+    /// call this.
     async fn reset(&self) -> Result<(), StoreError>;
 
-    /// The leaves with these indexes, in order.
+    /// Reads the leaves in `indexes`, in order.
     async fn leaves(&self, indexes: Range<u64>) -> Result<Vec<StoredLeaf>, StoreError>;
 
-    /// The stored subtrees of a level with these indexes, in order.
+    /// Reads the stored subtrees in `indexes` at one level, in order.
     async fn subtrees(&self, level: u32, indexes: Range<u64>) -> Result<Vec<Subtree>, StoreError>;
 
-    /// The leaves with the [`Subject::key`] of this subject, in order. An honest log has at most one.
+    /// Finds the leaves with the [`Subject::key`] of `subject`, in order. An intact log has at most one.
     async fn find(&self, subject: &Subject) -> Result<Vec<StoredLeaf>, StoreError>;
 
-    /// For each subject, its record of a table or wallet. `None` if it is missing, and for a hand.
+    /// Loads the table or wallet record of each subject. An entry is `None` if the record is missing or the subject is
+    /// a hand.
     async fn records(&self, subjects: &[Subject]) -> Result<Vec<Option<LinkedRecord>>, StoreError>;
 
-    /// The older accessor of [`super::Parts::log_audit`].
+    /// Legacy accessor for [`super::Parts::log_audit`].
     fn audit(&self) -> Option<&dyn LogAudit> {
         None
     }
 
-    /// The older accessor of [`super::Parts::reports`].
+    /// Legacy accessor for [`super::Parts::reports`].
     fn reports(&self) -> Option<&dyn ReportStore> {
         None
     }
 
-    /// The older accessor of [`super::Parts::webhooks`].
+    /// Legacy accessor for [`super::Parts::webhooks`].
     fn webhooks(&self) -> Option<&dyn WebhookStore> {
         None
     }
 }
 
-/// The row of the head: size, root, checkpoint, number of leaves, whether some are queued, and the epoch.
+/// The columns of the log's state: size, root, checkpoint, leaf count, whether leaves are queued, and epoch.
 pub(super) type StateRow = (i64, Vec<u8>, Option<String>, i64, bool, i64);
 
 pub(super) fn state_of(row: Option<StateRow>) -> Result<StoredLog, StoreError> {
@@ -126,7 +128,8 @@ pub(super) fn subtrees_of(level: u32, rows: Vec<(i64, Vec<u8>)>) -> Result<Vec<S
     rows.into_iter().map(subtree).collect()
 }
 
-/// A record: the position of its subject in the request, its seq, hash and bytes, the hash before it, and its time.
+/// The columns of a linked record: the index of its subject in the request, sequence number, hash, bytes, previous hash
+/// and time stored.
 pub(super) type LinkedRow = (i64, i64, Vec<u8>, Vec<u8>, Option<Vec<u8>>, i64);
 
 pub(super) fn records_of(count: usize, rows: Vec<LinkedRow>) -> Result<Vec<Option<LinkedRecord>>, StoreError> {
@@ -141,7 +144,8 @@ pub(super) fn records_of(count: usize, rows: Vec<LinkedRow>) -> Result<Vec<Optio
     Ok(records)
 }
 
-/// A number for a query. No stored one is as large as `i64::MAX`, so a larger one finds nothing either.
+/// Converts a number to a query parameter, saturating at `i64::MAX`. No stored number is that large, so the result is
+/// unaffected.
 pub(super) fn bigint(number: u64) -> i64 {
     i64::try_from(number).unwrap_or(i64::MAX)
 }

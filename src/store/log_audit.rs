@@ -1,4 +1,4 @@
-//! What an audit reads to check the log, the decks, the currencies, and the columns beside the records.
+//! The reads that an audit uses to check the log, the decks, the currencies, and the columns copied from records.
 
 use std::collections::BTreeMap;
 use std::ops::Range;
@@ -13,21 +13,21 @@ use crate::ledger::{HandId, TableId};
 /// A leaf in the log or in its queue.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct KnownLeaf {
-    /// Its position in the log. `None` while it is in the queue.
+    /// The leaf's index in the log, or `None` while it is queued.
     pub index: Option<u64>,
-    /// See [`crate::evidence::Leaf`].
+    /// The encoded [`crate::evidence::Leaf`].
     pub bytes: Vec<u8>,
 }
 
-/// The columns of a table's row by which the database guards it, the lobby lists it, and dealers find their work. Those
-/// without a comment are the fields of [`super::TableChange`].
+/// The columns of a table's row that the database's constraints, the lobby and the dealers' background jobs rely on.
+/// Fields without a comment match those of [`super::TableChange`].
 #[derive(Clone, PartialEq, Eq, Debug)]
 #[expect(clippy::struct_excessive_bools, reason = "they are columns")]
 #[doc(hidden)]
 pub struct TableColumns {
-    /// The number of the record that they are copied from.
+    /// The sequence number of the record that the columns were copied from.
     pub seq: i64,
-    /// As it is stored, so it may not be a valid name.
+    /// The raw stored currency, which may not be a valid name.
     pub currency: String,
     pub small_bet: i64,
     pub seat_count: i64,
@@ -36,37 +36,37 @@ pub struct TableColumns {
     pub leaving: bool,
     pub frees_seats: bool,
     pub guests: Option<String>,
-    /// `hand_open` or `wake_after` is set, but `hand` is not.
+    /// Whether `hand_open` or `wake_after` is set although `hand` is not.
     pub lacks_hand: bool,
-    /// In microseconds since 1970.
+    /// When the table was created, in microseconds since 1970.
     pub created_at: i64,
     /// When record 1 was stored.
     pub first_stored_at: Option<i64>,
-    /// The lowest number of its records.
+    /// The lowest sequence number among the table's records.
     pub first_seq: Option<i64>,
-    /// The record that changed the bank last. Only SQLite has it.
+    /// The sequence number of the last record that changed the bank. Only SQLite stores this.
     pub bank_seq: Option<i64>,
-    /// The last record with a transfer, if there is a `bank_seq`.
+    /// The sequence number of the last record with a transfer. Set only if there is a `bank_seq`.
     pub transfer_seq: Option<i64>,
 }
 
-/// The columns by which an export and a dealer's timer find a hand.
+/// The columns that exports and dealers' timers use to find a hand.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 #[doc(hidden)]
 pub struct HandColumns {
     pub hand: Uuid,
     pub number: i64,
-    /// See [`super::Deal::wake_after_ms`]. Postgres keeps it only for the latest hand of a table.
+    /// See [`super::Deal::wake_after_ms`]. Postgres stores this only for the latest hand of a table.
     pub wake_after: Option<i64>,
-    /// The lowest `ended` of its results. `None` while it is open.
+    /// The lowest `ended` among the hand's results, or `None` while the hand is open.
     pub min_ended: Option<i64>,
-    /// The highest one.
+    /// The highest `ended` among the hand's results.
     pub max_ended: Option<i64>,
-    /// The last number that was given out. `None` if the store has no counter of ends, or this role may not read it.
+    /// The last end number assigned. `None` if the store has no counter for ends, or this role may not read it.
     pub last_end: Option<i64>,
 }
 
-/// Reads a struct from the columns with the names of its fields, in either store.
+/// Implements `FromRow` for both databases, reading each field from the column of the same name.
 macro_rules! from_row {
     ($name:ident: $($field:ident)+) => {
         impl<'r, R: Row> FromRow<'r, R> for $name
@@ -90,14 +90,14 @@ from_row! {
 }
 from_row! { HandColumns: hand number wake_after min_ended max_ended last_end }
 
-/// The reads of an audit that has a log to check.
+/// The reads that an audit needs when the database has a signed log.
 #[async_trait]
 pub trait LogAudit: Send + Sync {
-    /// The first leaves with these indexes, in order. A gap of any length costs nothing.
+    /// Reads the first `limit` leaves in `indexes`, in order. Gaps of any length add no cost.
     async fn first_leaves(&self, indexes: Range<u64>, limit: u32) -> Result<Vec<StoredLeaf>, StoreError>;
 
-    /// The first leaves with these keys, in the order of their keys. With the queue, both are read at one moment, so a
-    /// leaf that moves to the log comes exactly once.
+    /// Reads the first `limit` leaves in `keys`, ordered by key. If `with_queue` is set, the log and the queue are read
+    /// from one snapshot, so a leaf that moves between them is returned exactly once.
     async fn leaves_by_key(
         &self,
         keys: Range<Vec<u8>>,
@@ -105,19 +105,19 @@ pub trait LogAudit: Send + Sync {
         limit: u32,
     ) -> Result<Vec<KnownLeaf>, StoreError>;
 
-    /// The leaves in the queue after this id, each with its id.
+    /// Lists the queued leaves with an ID above `after`, each with its ID.
     async fn queued(&self, after: i64, limit: u32) -> Result<Vec<(i64, Vec<u8>)>, StoreError>;
 
-    /// The decks of these hands, in any order.
+    /// Loads the decks of `hands`, in no particular order.
     async fn decks_of(&self, hands: &[HandId]) -> Result<Vec<(HandId, SealedDeck)>, StoreError>;
 
-    /// The chips of each currency, at one moment. The names are as they are stored.
+    /// Sums the chips of each currency, from one snapshot. The keys are the raw stored currency names.
     async fn totals(&self) -> Result<BTreeMap<String, Total>, StoreError>;
 
-    /// `None` if there is no such table.
+    /// Reads the audited columns of a table, or returns `None` if the table does not exist.
     async fn table_columns(&self, table: TableId) -> Result<Option<TableColumns>, StoreError>;
 
-    /// The hands of a table after this number and id, in that order.
+    /// Lists the audited columns of a table's hands, ordered by number and ID, starting after `after`.
     async fn hand_columns(
         &self,
         table: TableId,
@@ -125,11 +125,13 @@ pub trait LogAudit: Send + Sync {
         limit: u32,
     ) -> Result<Vec<HandColumns>, StoreError>;
 
-    /// The numbers of ends from `first` on, in order, each with its hand. The limit counts results, and not hands.
+    /// Lists the end numbers from `first` onwards, in order, each with its hand. `limit` counts player results, not
+    /// hands.
     async fn ends_from(&self, first: i64, limit: u32) -> Result<Vec<(i64, Uuid)>, StoreError>;
 }
 
-/// For [`LogAudit::ends_from`]. With the limit outside, Postgres would read all later results for each page.
+/// The query for [`LogAudit::ends_from`]. The limit is in the subquery, because Postgres would otherwise read all later
+/// results for each page.
 pub(super) const ENDS_FROM: &str = "SELECT DISTINCT ended, hand FROM ( \
                                         SELECT ended, hand FROM hand_players WHERE ended >= $1 ORDER BY ended LIMIT $2 \
                                     ) AS page ORDER BY ended, hand";

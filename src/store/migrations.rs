@@ -1,5 +1,5 @@
-//! The migrations of both stores, compiled into the binary. Add new ones at the end, and never edit a released one:
-//! each database keeps the checksums of those that it has run.
+//! The migrations of both stores, compiled into the binary. Add new ones at the end. Never edit a released migration,
+//! because each database stores the checksums of those that it has run.
 
 use sqlx::migrate::{Migration, MigrationType, Migrator};
 use sqlx::{AssertSqlSafe, SqlSafeStr, SqlStr};
@@ -45,15 +45,15 @@ const SQLITE: &[(i64, &str, &str)] = &[
     (20, "cases", include_str!("../../migrations/sqlite/0020_cases.sql")),
 ];
 
-/// Lines that begin like this are not run. They need CREATEROLE even if the role exists, so `migrate` creates the
-/// missing roles itself. The checksum stays that of the whole file.
+/// Migration lines with this prefix are skipped. They need CREATEROLE even if the role exists, so `migrate` creates
+/// missing roles itself. The checksum still covers the whole file.
 const CREATES_ROLE: &str = "DO $$ BEGIN CREATE ROLE ";
 
-/// The first migration of commit `603530c`, for Postgres and for SQLite: the first 8 bytes of its checksum.
+/// The first 8 bytes of the checksum of the first migration in commit `603530c`, for Postgres and for SQLite.
 const FIRST_OF_603530C: [&str; 2] = ["d6acef1df2cea6de", "d16f4fb36a7541cb"];
 
-/// The other schemas from before 0.1.0, which `603530c` does not read. Each is listed by its first migration, or by its
-/// last one if it has the same first one as `603530c`.
+/// Checksum prefixes of the other schemas from before 0.1.0, which `603530c` cannot read. Each schema is identified by
+/// its first migration, or by its last if the first is the same as in `603530c`.
 const OTHER_UNRELEASED: &str = "\
     05669079165ae3e8 ef343b2816b406a1 6630dc26993e840f 9f79ea3015e96815 09f1684200012f00 496919486172c406 \
     c0c7bdd354d71965 43761603ebf61ff3 ce74e2ecf0c84074 33c7d86699e96b22 998d5925e37fb5cf 23efd0c6029bdad5 \
@@ -62,7 +62,7 @@ const OTHER_UNRELEASED: &str = "\
     05cf663633f84040 502dcf35b5a7d44f 8420cbfd7bec2048 e37f7492e5bcd8b2 f3da06fa76d1c9b0 c9b0eaab35196b25 \
     f79470e696a61406 ae45aaf46eeeb42d f7a1f10a021d5f92 271a48da08608f63 46ce9025449a51cf b0e68cb9130d61d8";
 
-/// Selects what [`check_released`] takes.
+/// Selects the checksums to pass to [`check_released`].
 pub(super) const CHECKSUMS: &str = "SELECT checksum FROM _sqlx_migrations ORDER BY version";
 
 pub(super) fn postgres() -> Migrator {
@@ -73,12 +73,12 @@ pub(super) fn sqlite() -> Migrator {
     migrator(SQLITE)
 }
 
-/// The version of the last migration.
+/// Returns the version of the last migration.
 pub(super) fn newest(migrator: &Migrator) -> i64 {
     migrator.iter().map(|migration| migration.version).max().unwrap_or_default()
 }
 
-/// Refuses a database from before 0.1.0. Its version number cannot tell, because that release counts from 1 again.
+/// Rejects a database from before 0.1.0. The check uses checksums, because 0.1.0 restarted the version numbers at 1.
 pub(super) fn check_released(checksums: &[(Vec<u8>,)]) -> Result<(), StoreError> {
     let prefix = |row: Option<&(Vec<u8>,)>| hex::encode(row.and_then(|(sum,)| sum.get(..8)).unwrap_or_default());
     let (first, last) = (prefix(checksums.first()), prefix(checksums.last()));

@@ -1,7 +1,7 @@
-//! The store: records, chips and sealed decks. SQL lives in this module alone, and a transaction never leaves it.
+//! Storage for records, chips and encrypted decks. All SQL is in this module, and no transaction is exposed outside it.
 //!
-//! There are three kinds of streams, see [`crate::record::Stream`]. A [`Commit`] is the whole effect of a command: all
-//! of it is stored, or nothing. Whoever is late gets [`StoreError::Conflict`], loads again and decides again.
+//! There are three kinds of streams; see [`crate::record::Stream`]. A [`Commit`] is the whole effect of a command, and
+//! is stored atomically. A caller that loses a race gets [`StoreError::Conflict`], and must reload and decide again.
 
 mod audit_reads;
 mod batch;
@@ -63,58 +63,58 @@ pub use parts::Parts;
 pub use wallet_lists::{OwnerTransfers, TransferCursor, WalletFilter, WalletLists};
 pub(crate) use writable::Writable;
 
-/// The start of the database server that something was read from. After a restart or a failover, the server may have
-/// lost its last commits. So what was read from another start is not trusted: a commit that is based on it is refused.
+/// Identifies one run of the database server. After a restart or a failover, the server may have lost its last commits,
+/// so a commit that is based on data from another epoch is rejected.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
 pub struct Epoch(pub i64);
 
-/// A table as it is stored.
+/// The stored state of a table.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct StoredTable {
-    /// The table.
+    /// The ID of the table.
     pub id: TableId,
-    /// Where it was read.
+    /// The epoch in which the table was read.
     pub epoch: Epoch,
-    /// The end of its stream before `record`.
+    /// The tip of the table's stream before `record`.
     pub previous: Tip,
-    /// Its last record, which holds the settings and the players.
+    /// The table's last record, which holds the settings and the players.
     pub record: Sealed,
-    /// The players again, as the database compares them when chips move.
+    /// A copy of the players in `record`, which the database checks when chips move.
     pub players: PerSeat<Option<PlayerId>>,
-    /// Its chips.
+    /// The chips at the table.
     pub chips: TableChips,
-    /// The chips that were bought in, less those that were taken away. They must be at the table.
+    /// The chips bought in, minus those taken off the table. Must equal the total of `chips`.
     pub bank: i64,
-    /// How many hands were dealt.
+    /// The number of hands dealt.
     pub hands: u64,
     /// The latest hand.
     pub latest: Option<LatestHand>,
-    /// The hash of the last record of the latest hand that has ended. Zeros before that.
+    /// The hash of the last record of the latest finished hand, or zeros if no hand has ended.
     pub last_hand: Hash,
 }
 
 /// The latest hand of a table.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct LatestHand {
-    /// The hand.
+    /// The ID of the hand.
     pub id: HandId,
-    /// It is neither settled nor voided.
+    /// Whether the hand is neither settled nor voided.
     pub is_open: bool,
 }
 
 /// The records of a hand.
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
 pub struct StoredHand {
-    /// All of them, in order. Empty if there is no such hand.
+    /// The hand's records, in order. Empty if the hand does not exist.
     pub records: Vec<Sealed>,
-    /// How long ago the last one was stored.
+    /// The time since the last record was stored.
     pub idle: Duration,
 }
 
-/// Where a table stands: enough to know whether a cached one is up to date.
+/// The tips of a table and its latest hand, which show whether a cached table is up to date.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct Position {
-    /// Where it was read.
+    /// The epoch in which the position was read.
     pub epoch: Epoch,
     /// The last record of the table.
     pub table: Tip,
@@ -124,82 +124,83 @@ pub struct Position {
     pub hand: Tip,
 }
 
-/// How far somebody has seen a table.
+/// The last position of a table that the caller has seen.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct SeenTable {
-    /// The table.
+    /// The ID of the table.
     pub table: TableId,
-    /// Its last record.
+    /// The sequence number of the table's last record.
     pub seq: Seq,
-    /// Its latest hand.
+    /// The ID of the table's latest hand.
     pub hand: Option<HandId>,
-    /// The last record of that hand.
+    /// The sequence number of the latest hand's last record.
     pub hand_seq: Seq,
 }
 
 impl SeenTable {
-    /// Whether the table has moved on since.
+    /// Whether the table has changed since the caller saw it.
     fn is_behind(&self, now: &Position) -> bool {
         let hand = now.latest.map(|latest| latest.id);
         (self.seq, self.hand, self.hand_seq) != (now.table.seq, hand, now.hand.seq)
     }
 }
 
-/// An open hand, and how long it has not moved.
+/// An open hand and its idle time.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct OpenHand {
-    /// Its table.
+    /// The ID of the hand's table.
     pub table: TableId,
-    /// The hand.
+    /// The ID of the hand.
     pub hand: HandId,
-    /// Its number at the table.
+    /// The hand's number at its table.
     pub number: u64,
-    /// Its last record.
+    /// The sequence number of the hand's last record.
     pub seq: Seq,
-    /// How long ago that was stored. If the clock was set back since, this is a very long time.
+    /// The time since the last record was stored. Very large if the clock has been set back since then.
     pub idle: Duration,
 }
 
-/// All open hands of a database.
+/// Totals over all open hands in a database.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
 pub struct InPlay {
-    /// How many.
+    /// The number of open hands.
     pub hands: u64,
-    /// The chips of the players at their tables, in minor units. Only the default currency counts.
+    /// The players' chips at tables with an open hand, in minor units. Only the default currency counts.
     pub chips: u64,
 }
 
-/// A database. What an answer says is committed.
+/// The dealer's database. Its methods return only committed data.
 #[async_trait]
 pub trait Store: AuditReads + DeckKeys + HandLists {
-    /// Whether other processes may write at the same time. Then a cached table can be out of date.
+    /// Whether other processes may write concurrently, in which case a cached table can be stale.
     fn is_shared(&self) -> bool;
 
-    /// The time of the database, if it has a clock of its own. All dealers of the database then agree on the time.
+    /// Returns the database's time, if it has its own clock. All dealers that share the database then agree on the
+    /// time.
     fn now(&self) -> Option<Micros>;
 
-    /// A table. `None` if there is none.
+    /// Loads a table, or returns `None` if it does not exist.
     async fn table(&self, table: TableId) -> Result<Option<StoredTable>, StoreError>;
 
-    /// Where a table stands. `latest` is the hand that the caller takes for the latest one.
+    /// Reads a table's current position. `latest` is the hand that the caller believes to be the latest.
     async fn position(&self, table: TableId, latest: Option<HandId>) -> Result<Option<Position>, StoreError>;
 
-    /// The records of a hand.
+    /// Loads the records of a hand.
     async fn hand(&self, hand: HandId) -> Result<StoredHand, StoreError>;
 
-    /// The hand with this number at a table.
+    /// Looks up the ID of a hand by its table and number.
     async fn hand_id(&self, table: TableId, number: u64) -> Result<Option<HandId>, StoreError>;
 
-    /// The wallet with this key, and where it was read. A wallet that was never used is empty.
+    /// Loads the wallet with this key, and returns it with the current epoch. A wallet that was never used is empty.
     async fn wallet(&self, player: &PlayerId) -> Result<(Epoch, StoredWallet), StoreError>;
 
-    /// The record that a request to a table has led to. Requests to a hand are found in the records of the hand.
+    /// Finds the table record that a request created. For a request to a hand, search the hand's records instead.
     async fn table_request(&self, table: TableId, key: &RequestKey) -> Result<Option<Sealed>, StoreError>;
 
-    /// The record that a deposit or a withdrawal has led to.
+    /// Finds the wallet record that a deposit or withdrawal request created.
     async fn wallet_request(&self, player: &PlayerId, key: &RequestKey) -> Result<Option<Sealed>, StoreError>;
 
-    /// The transfers after a position of the stream, in the order that is asked for. `None` is the first page. No
+    /// Lists the transfers after a stream position, in the requested order. Pass `None` for the first page. No
     /// committed transfer is skipped or repeated.
     async fn transfers(
         &self,
@@ -208,8 +209,8 @@ pub trait Store: AuditReads + DeckKeys + HandLists {
         limit: u32,
     ) -> Result<Vec<StoredTransfer>, StoreError>;
 
-    /// The tables that match, the newest first. The next page begins after the key of the last row: when that table was
-    /// created, and its id.
+    /// Lists the matching tables, newest first. The next page begins after the last row's key, which is the table's
+    /// creation time and ID.
     async fn lobby(
         &self,
         filter: &LobbyFilter,
@@ -217,51 +218,52 @@ pub trait Store: AuditReads + DeckKeys + HandLists {
         limit: u32,
     ) -> Result<Vec<Row<(Micros, TableId), ListedTable>>, StoreError>;
 
-    /// The tables in the order of their ids.
+    /// Lists all tables, ordered by ID.
     async fn tables(&self, after: Option<TableId>, limit: u32) -> Result<Vec<Row<TableId, StoredTable>>, StoreError>;
 
-    /// The open hands in the order of their tables.
+    /// Lists the open hands, ordered by table ID.
     async fn open_hands(&self, after: Option<TableId>, limit: u32) -> Result<Vec<OpenHand>, StoreError>;
 
-    /// The open hands that have been idle for longer than their `wake_after_ms`, in the order of their tables. They may
-    /// still wait for a player.
+    /// Lists the open hands that have been idle for longer than their `wake_after_ms`, ordered by table ID. Such a hand
+    /// may still be waiting for a player.
     async fn overdue_hands(&self, after: Option<TableId>, limit: u32) -> Result<Vec<OpenHand>, StoreError>;
 
-    /// The tables where a dealer must deal the next hand, let a player go or act on a seat without chips, and for two
-    /// seconds none has done it. In the order of their ids.
+    /// Lists the tables that have waited over two seconds for a dealer to deal the next hand, remove a leaving player
+    /// or handle a seat without chips. The tables are ordered by ID.
     async fn idle_tables(&self, after: Option<TableId>, limit: u32) -> Result<Vec<TableId>, StoreError>;
 
-    /// How many hands are open, and the chips at their tables.
+    /// Counts the open hands and the chips at their tables.
     async fn in_play(&self) -> Result<InPlay, StoreError>;
 
-    /// The sealed deck of a hand.
+    /// Loads the encrypted deck of a hand.
     async fn deck(&self, hand: HandId) -> Result<Option<SealedDeck>, StoreError>;
 
-    /// Commits a command that was decided on what was read at `epoch`. It is durable when this returns. Other commands
-    /// may share its transaction, but cannot make it fail. A command whose caller stops waiting may still be committed.
+    /// Durably commits a command that was decided on data read at `epoch`. Other commands may share its transaction,
+    /// but cannot make it fail. The command may still be committed if the caller stops waiting.
     async fn commit(&self, epoch: Epoch, commit: Commit) -> Result<(), StoreError>;
 
-    /// Makes sure that what was read at `epoch` is durable. It always is, unless somebody has cancelled a commit that
-    /// waited for its standby, or the server has just been restarted. To answer a repeated request is to acknowledge
-    /// it, so this comes before the answer.
+    /// Ensures that the data read at `epoch` is durable. It always is, unless a commit was cancelled while it waited
+    /// for the standby, or the server has just restarted. Call this before responding to a retry, because the response
+    /// acknowledges the original commit.
     async fn confirm(&self, _epoch: Epoch) -> Result<(), StoreError> {
         Ok(())
     }
 
-    /// Tells other dealers soon that a table has moved on. This can get lost: it only saves them time.
+    /// Notifies other dealers, asynchronously, that a table has changed. The notification only reduces latency, and may
+    /// be lost.
     fn announce(&self, _table: TableId) {}
 
-    /// Waits for tables that other dealers have announced. If the caller stops waiting, none is lost.
+    /// Waits for other dealers to announce changed tables. Cancelling the wait loses no announcement.
     async fn announced(&self) -> Vec<TableId> {
         std::future::pending().await
     }
 
-    /// Whether the announcements of other dealers arrive at present.
+    /// Whether this store is currently receiving other dealers' announcements.
     fn gets_announcements(&self) -> bool {
         false
     }
 
-    /// Which of these tables have moved on.
+    /// Returns the tables in `seen` that have changed since the caller saw them.
     async fn moved(&self, seen: &[SeenTable]) -> Result<Vec<TableId>, StoreError> {
         let mut moved = Vec::new();
         for one in seen {
@@ -272,20 +274,20 @@ pub trait Store: AuditReads + DeckKeys + HandLists {
         Ok(moved)
     }
 
-    /// The schema version of the oldest dealers that may use this database. Nothing may be written that they would not
-    /// understand. `migrate --finish` raises it.
+    /// Returns the schema version of the oldest dealers that may use this database. Do not write anything that those
+    /// dealers cannot read. `migrate --finish` raises the version.
     #[doc(hidden)]
     async fn oldest_dealer(&self) -> Result<i64, StoreError> {
         Ok(if self.is_shared() { 1 } else { i64::MAX })
     }
 
-    /// The signed log of this database, if it has one.
+    /// Returns the database's signed log, if it has one.
     #[doc(hidden)]
     fn log(&self) -> Option<&dyn LogStore> {
         None
     }
 
-    /// All else that this database keeps. The default serves a store that only has the older accessors.
+    /// Returns the store's optional parts. The default supports stores that implement only the legacy accessors.
     #[doc(hidden)]
     fn parts(&self) -> Parts<'_> {
         Parts {
@@ -297,13 +299,13 @@ pub trait Store: AuditReads + DeckKeys + HandLists {
         }
     }
 
-    /// The older accessor of [`Parts::wallet_lists`].
+    /// Legacy accessor for [`Parts::wallet_lists`].
     #[doc(hidden)]
     fn wallet_lists(&self) -> Option<&dyn WalletLists> {
         None
     }
 
-    /// Does what must be done now and then, such as creating the partitions of the next month.
+    /// Runs periodic maintenance, such as creating next month's partitions.
     async fn maintain(&self) -> Result<(), StoreError> {
         Ok(())
     }

@@ -1,4 +1,4 @@
-//! A store may keep the hands of each month apart. Then a whole month can be missing.
+//! Detects missing months in a store that partitions its hands by month.
 
 use async_trait::async_trait;
 
@@ -6,22 +6,22 @@ use super::{Store, StoreError, StoredHand};
 use crate::ledger::HandId;
 use crate::record::Micros;
 
-/// The ids of all months.
+/// The range of all hand IDs, which covers every month.
 pub(crate) const ALL_HANDS: (HandId, HandId) = (HandId([0; 16]), HandId([u8::MAX; 16]));
 
 #[async_trait]
 pub(crate) trait Months: Send + Sync {
-    /// Fails with the name of a missing month that has ids from the first to before the second.
+    /// Fails with the month's name if a partition that overlaps the half-open range `ids` is missing.
     async fn check(&self, ids: (HandId, HandId)) -> Result<(), StoreError>;
 }
 
-/// [`Months::check`], if the store has months.
+/// Calls [`Months::check`] if the store has monthly partitions.
 pub(crate) async fn check(store: &dyn Store, ids: (HandId, HandId)) -> Result<(), StoreError> {
     let Some(months) = store.parts().months else { return Ok(()) };
     months.check(ids).await
 }
 
-/// A hand that somebody asks for. It fails if the month is missing, because "no such hand" could then be false.
+/// Loads a requested hand. Fails if the hand's month is missing, because "no such hand" could then be false.
 pub(crate) async fn find_hand(store: &dyn Store, id: HandId) -> Result<Option<StoredHand>, StoreError> {
     let stored = store.hand(id).await?;
     if !stored.records.is_empty() {
@@ -30,9 +30,9 @@ pub(crate) async fn find_hand(store: &dyn Store, id: HandId) -> Result<Option<St
     check_hand(store, id).await.map(|()| None)
 }
 
-/// Fails if the hand is old, and its month is missing.
+/// Fails if the hand is over a day old and its month is missing.
 pub(crate) async fn check_hand(store: &dyn Store, id: HandId) -> Result<(), StoreError> {
-    // Requests for newer hands hold a permit of the game, so a wrong id must stay cheap.
+    // Skip recent IDs: requests for them hold a read permit that live play needs, so an unknown ID must stay cheap.
     if store.now().is_some_and(|now| id.is_old(now)) {
         check(store, (id, HandId::first_at(Micros(id.began_at().0 + 1_000)))).await?;
     }

@@ -8,18 +8,18 @@ use super::tournaments::ClockStore;
 use super::webhooks::WebhookStore;
 use super::{CatchUp, LogAudit, WalletLists};
 
-/// One small trait for each kind of stored thing, besides the records and the signed log. A new kind gets a field here,
-/// and no method in `Store`: then a wrapper of a store cannot lose it.
+/// The optional parts of a store, with one small trait for each kind of data besides records and the signed log. Add a
+/// new kind as a field here, not as a method of `Store`, so that a wrapper cannot forget to forward it.
 #[derive(Clone, Copy, Default)]
 #[non_exhaustive]
 pub struct Parts<'a> {
-    /// What an audit reads of the signed log. Without it, the audit does not check the log.
+    /// The audit's reads of the signed log. If `None`, the audit does not check the log.
     pub log_audit: Option<&'a dyn LogAudit>,
     /// The reports that are derived from the feed.
     pub reports: Option<&'a dyn ReportStore>,
-    /// What an audit reads of the reports.
+    /// The audit's reads of the reports.
     pub(crate) report_audit: Option<&'a dyn ReportAudit>,
-    /// How far each webhook has read the feed.
+    /// Each webhook's position in the feed.
     pub webhooks: Option<&'a dyn WebhookStore>,
     /// The lists that cover several wallets.
     pub wallet_lists: Option<&'a dyn WalletLists>,
@@ -27,14 +27,14 @@ pub struct Parts<'a> {
     pub staff: Option<&'a dyn StaffStore>,
     /// The clocks of tournaments.
     pub clocks: Option<&'a dyn ClockStore>,
-    /// The newest records of an open hand. Without it, a dealer loads a stale table completely.
+    /// Reads the newest records of an open hand. If `None`, a dealer reloads a stale table in full.
     pub catch_up: Option<&'a dyn CatchUp>,
     /// The monthly partitions. Only Postgres has them.
     pub(crate) months: Option<&'a dyn Months>,
 }
 
 impl<'a> Parts<'a> {
-    /// Both of our stores use this, so neither can lack a common part.
+    /// Returns the parts that SQLite and Postgres have in common. Both stores call this, so neither can omit one.
     pub(super) fn all(
         store: &'a (impl LogAudit + ReportStore + ReportAudit + WebhookStore + WalletLists + StaffStore + ClockStore),
     ) -> Parts<'a> {

@@ -1,4 +1,4 @@
-//! The records of suspensions, revocations and pauses. Both stores run the statements here.
+//! Staff records of suspensions, revocations and pauses, and the SQL that both stores use for them.
 
 use async_trait::async_trait;
 use sha2::{Digest, Sha256};
@@ -8,7 +8,7 @@ use super::StoreError;
 use crate::engine::PlayerId;
 use crate::record::Micros;
 
-/// What a member of staff has asked for.
+/// The action that a member of staff requested.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum StaffKind {
     Suspend,
@@ -22,7 +22,7 @@ pub enum StaffKind {
 }
 
 impl StaffKind {
-    /// As it is stored.
+    /// Returns the name under which this kind is stored.
     pub const fn name(self) -> &'static str {
         match self {
             StaffKind::Suspend => "suspend",
@@ -49,29 +49,30 @@ impl StaffKind {
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct StaffRequest {
     pub kind: StaffKind,
-    /// A player, the name of a caller, or a table.
+    /// The player, caller name or table that the request applies to.
     pub subject: String,
     pub reason: String,
     pub caller: String,
-    /// Unique for its subject.
+    /// The request ID, which is unique per subject.
     pub id: String,
     pub hash: Vec<u8>,
-    /// Empty for the shared case of a player, and for revocations and pauses.
+    /// The ID of the case. Empty for a player's shared case, and for revocations and pauses.
     pub case_id: String,
 }
 
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct StaffRecord {
-    /// From 1, without gaps, in the order of the commits.
+    /// The record's number. Numbers start at 1 and follow commit order, without gaps.
     pub number: i64,
     pub at: Micros,
     pub request: StaffRequest,
-    /// What applies to the subject afterwards: the kind of the request, or that of a stricter open case.
+    /// The kind in effect for the subject after this record: that of the request, or of a stricter open case.
     pub standing: StaffKind,
 }
 
 impl StaffRecord {
-    /// The SHA-256 of all stored columns, each with its length before it. State files of audits depend on this format.
+    /// Returns the SHA-256 of all stored columns, each prefixed with its length. Audit state files depend on this
+    /// format.
     pub fn digest(&self) -> [u8; 32] {
         let StaffRecord { number, at, request, standing } = self;
         let StaffRequest { kind, subject, reason, caller, id, hash, case_id } = request;
@@ -86,37 +87,38 @@ impl StaffRecord {
     }
 }
 
-/// Which records to read.
+/// A query for staff records.
 #[derive(Clone, Copy)]
 pub enum StaffQuery<'a> {
-    /// Those before a number, newest first. An empty subject matches all.
+    /// The records before `number`, newest first. An empty subject matches every record.
     Before { number: i64, subject: &'a str },
-    /// Revocations and their ends from this number on, oldest first.
+    /// Revocations and restorations from this number onwards, oldest first.
     Revocations(i64),
-    /// All from this number on, oldest first. This query also works on an SQLite file of an older schema.
+    /// All records from this number onwards, oldest first. This query also works on an SQLite file with an older
+    /// schema.
     From(i64),
     /// The newest record of each of a player's cases, open or ended, newest first.
     Cases(&'a str),
-    /// The one with the subject and id of this request.
+    /// The record with the same subject and ID as this request.
     Request(&'a StaffRequest),
 }
 
 /// A suspended player who may still have to leave a seat or sit out.
 pub struct Pending {
-    /// Random.
+    /// A random ID for this row.
     pub id: String,
     pub player: PlayerId,
 }
 
 #[async_trait]
 pub trait StaffStore: Send + Sync {
-    /// Adds a record, and for a suspension a [`Pending`] row. After that, no commit succeeds that the suspension
-    /// forbids. `DuplicateRequest` if the id was used before.
+    /// Adds a record, plus a [`Pending`] row if it is a suspension. From then on, commits that the suspension forbids
+    /// fail. Returns `DuplicateRequest` if the request ID has already been used.
     async fn add_staff_record(&self, request: &StaffRequest) -> Result<StaffRecord, StoreError>;
 
     async fn staff_records(&self, query: StaffQuery<'_>, limit: u32) -> Result<Vec<StaffRecord>, StoreError>;
 
-    /// Those of one player, or all.
+    /// Lists the pending suspensions of one player, or of all players if `player` is `None`.
     async fn pending_suspensions(&self, player: Option<&PlayerId>) -> Result<Vec<Pending>, StoreError>;
 
     async fn remove_pending(&self, id: &str) -> Result<(), StoreError>;
@@ -137,12 +139,13 @@ pub(super) const CASE_COLUMNS: &str = "case_id, case_kind";
 const NEWEST_OF_CASES: &str = "number IN (SELECT max(number) FROM staff_records \
     WHERE subject = $2 AND kind IN ('suspend', 'freeze', 'reinstate') GROUP BY case_id)";
 
-/// The time, [`COLUMNS`] and [`CASE_COLUMNS`].
+/// A row with the time stored, followed by [`COLUMNS`] and [`CASE_COLUMNS`].
 pub(super) type StaffRow = (i64, i64, String, String, String, String, String, Vec<u8>, String, Option<String>);
 
-/// Takes the fields of a request in their order. `time` is the store's expression for `stored_at` in microseconds.
+/// Builds the statement that inserts a staff record. Its parameters are the fields of `StaffRequest`, in order. `time`
+/// is the store's expression for `stored_at` in microseconds.
 ///
-/// Inserts run one at a time, so this one sees all other cases of the player. `min` prefers `freeze` to `suspend`.
+/// Inserts run one at a time, so each sees all of the player's other cases. `min` picks `freeze` over `suspend`.
 pub(super) fn insert(time: &str) -> AssertSqlSafe<String> {
     AssertSqlSafe(format!(
         "INSERT INTO staff_records ({COLUMNS}, {CASE_COLUMNS}) \
@@ -158,7 +161,8 @@ pub(super) fn insert(time: &str) -> AssertSqlSafe<String> {
 }
 
 impl<'a> StaffQuery<'a> {
-    /// The statement, and its first three values. The fourth is the limit. `cases` selects the [`CASE_COLUMNS`].
+    /// Returns the statement and its first three parameters. The fourth is the limit. `cases` is the SQL that selects
+    /// the [`CASE_COLUMNS`].
     pub(super) fn select(self, time: &str, cases: &str) -> (AssertSqlSafe<String>, i64, &'a str, &'a str) {
         let newest_of_cases = format!("{NEWEST_OF_CASES} ORDER BY number DESC");
         let (clause, number, subject, id) = match self {

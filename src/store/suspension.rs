@@ -1,5 +1,5 @@
-//! Which commits a suspension forbids. Each store checks this in the transaction of the commit: a check before it
-//! could lose a race with the suspension.
+//! Decides which commits a suspension forbids. Each store checks this inside the commit's transaction, because an
+//! earlier check could race with the suspension.
 
 use super::Commit;
 use super::staff::StaffKind;
@@ -7,7 +7,7 @@ use crate::engine::{Chips, PlayerId, TableEvent};
 use crate::ledger::TransferKind;
 use crate::record::TableRecord;
 
-/// Selects the [`Standing`] of the player `$1` with the wallet `$2`. No row if they were never suspended.
+/// Selects the [`Standing`] of player `$1` with wallet `$2`. Returns no row if the player was never suspended.
 pub(super) const STANDING: &str = "\
     SELECT kind, ( \
         SELECT (SELECT bytes FROM table_records WHERE table_id = last.table_id AND seq = last.table_seq) \
@@ -17,10 +17,11 @@ pub(super) const STANDING: &str = "\
     FROM staff_records WHERE subject = $1 AND kind IN ('suspend', 'freeze', 'reinstate') \
     ORDER BY number DESC LIMIT 1";
 
-/// The player's newest `kind`, and the table record of the wallet's latest transfer that is no deposit.
+/// The `kind` of the player's newest staff record, and the table record (if any) of the wallet's latest transfer other
+/// than a deposit.
 pub type Standing = (String, Option<Vec<u8>>);
 
-/// A commit that depends on whether its player is suspended.
+/// A commit that may be forbidden if its player is suspended.
 pub struct Guarded {
     pub player: PlayerId,
     pub wallet: PlayerId,
@@ -36,7 +37,7 @@ enum Purpose {
 #[derive(PartialEq, Eq)]
 pub enum Verdict {
     Allowed,
-    /// A suspended player is moved in a tournament, and must sit out again.
+    /// The commit moves a suspended player within a tournament. It is allowed, but the player must be sat out again.
     Moved,
     Forbidden,
 }
@@ -69,7 +70,7 @@ impl Guarded {
         let Some((kind, last)) = standing else { return Verdict::Allowed };
         match (StaffKind::named(&kind), &self.purpose) {
             (Some(StaffKind::Reinstate), _) | (Some(StaffKind::Suspend), Purpose::Withdrawal) => Verdict::Allowed,
-            // A move brings no new chips into play. To refuse it would stop the whole tournament.
+            // A move brings no new chips into play, and rejecting it would stall the whole tournament.
             (_, Purpose::TournamentSeat(chips)) if last.as_deref().and_then(left_tournament_with) >= Some(*chips) => {
                 Verdict::Moved
             }

@@ -1,4 +1,4 @@
-//! The clocks of tournaments. Both stores run the statements here.
+//! Tournament clocks, and the SQL that both stores use for them.
 
 use async_trait::async_trait;
 use sqlx::AssertSqlSafe;
@@ -11,10 +11,10 @@ use crate::engine::{Currency, Micros, Stops, TournamentClock, TournamentKey};
 pub struct StoredClock {
     pub key: TournamentKey,
     pub clock: TournamentClock,
-    /// Whether all tables have this version.
+    /// Whether every table has copied this version of the clock.
     pub is_copied: bool,
-    /// The time of a shared database at the read. After it was set, two dealers disagree about it for a while. Their
-    /// own readings would then make an outage of each other's heartbeats.
+    /// A shared database's time when the row was read. After the database's clock is adjusted, dealers' estimates of it
+    /// differ for a while, so using those could make another dealer's heartbeat look like an outage.
     pub read_at: Option<Micros>,
 }
 
@@ -28,32 +28,35 @@ pub struct ClockChange<'a> {
 
 #[async_trait]
 pub trait ClockStore: Send + Sync {
-    /// The clock with this key. Without a key: all that have heartbeats, or that some table may still have to copy.
+    /// Loads the clock with this key. Without a key, loads every clock that has heartbeats or that a table may still
+    /// have to copy.
     async fn clocks(&self, key: Option<&TournamentKey>) -> Result<Vec<StoredClock>, StoreError>;
 
-    /// False if the clock has changed since it was read.
+    /// Applies `change`, or returns `false` if the clock has changed since it was read.
     async fn change_clock(&self, change: ClockChange<'_>) -> Result<bool, StoreError>;
 
-    /// The same with a staff record, in one transaction. Fails with `Conflict` or `DuplicateRequest`.
+    /// Applies `change` and adds a staff record, in one transaction. Can fail with `Conflict` or `DuplicateRequest`.
     async fn change_clock_for(
         &self,
         change: ClockChange<'_>,
         request: &StaffRequest,
     ) -> Result<StaffRecord, StoreError>;
 
-    /// The heartbeat of all running clocks that have had no outage. It is one write, however many there are.
+    /// Records a heartbeat on every running clock that has had no outage, in a single write.
     async fn beat_clocks(&self, now: Micros) -> Result<(), StoreError>;
 
     async fn mark_copied(&self, key: &TournamentKey, version: u32) -> Result<(), StoreError>;
 }
 
-/// Takes the time, and [`TournamentClock::MAX_GAP`]. The first condition is that of the index.
+/// Records a heartbeat. The parameters are the time and [`TournamentClock::MAX_GAP`]. The first condition matches that
+/// of the partial index.
 pub(super) const BEAT: &str = "UPDATE tournament_clocks SET alive_at = $1 \
     WHERE (alive_at IS NOT NULL OR copied < version) AND pause_time IS NULL AND alive_at BETWEEN $1 - $2 AND $1";
 pub(super) const MARK_COPIED: &str = "UPDATE tournament_clocks SET copied = $3 \
     WHERE currency = $1 AND start_time = $2 AND version = $3 AND copied < $3";
 
-/// Takes the currency, and [`ClockChange::numbers`]. It changes and returns one row, or none.
+/// Compares and swaps a clock. The parameters are the currency and [`ClockChange::numbers`]. Returns one row on
+/// success, and none otherwise.
 pub(super) const SWAP: &str = "INSERT INTO tournament_clocks AS stored \
     (currency, start_time, version, pause_time, paused_for, alive_at) VALUES ($1, $2, $3, $4, $5, $6) \
     ON CONFLICT (currency, start_time) DO UPDATE SET version = $3, pause_time = $4, paused_for = $5, alive_at = $6 \
@@ -77,7 +80,8 @@ impl ClockChange<'_> {
 
 pub(super) type ClockRow = (String, i64, i64, Option<i64>, i64, Option<i64>, i64, Option<i64>);
 
-/// Takes the fields of the key, if there is one. `now` is the store's expression for [`StoredClock::read_at`].
+/// Builds the query for clocks. If `has_key` is set, its parameters are the key's fields. `now` is the store's
+/// expression for [`StoredClock::read_at`].
 pub(super) fn select(has_key: bool, now: &str) -> AssertSqlSafe<String> {
     let clause = if has_key { "currency = $1 AND start_time = $2" } else { "alive_at IS NOT NULL OR copied < version" };
     AssertSqlSafe(format!(
@@ -86,7 +90,8 @@ pub(super) fn select(has_key: bool, now: &str) -> AssertSqlSafe<String> {
     ))
 }
 
-/// A list leaves out a damaged clock, so that it stops no other tournament. Each deal of its own reports it.
+/// Decodes clock rows. A list omits a damaged clock, so that other tournaments keep running. Each deal in the affected
+/// tournament reports the damage.
 pub(super) fn clocks_of(rows: Vec<ClockRow>, has_key: bool) -> Result<Vec<StoredClock>, StoreError> {
     rows.into_iter().map(clock_of).filter(|clock| has_key || clock.is_ok()).collect()
 }

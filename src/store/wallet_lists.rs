@@ -6,55 +6,55 @@ use super::{StoreError, StoredTransfer, StoredWallet};
 use crate::engine::{Currency, PlayerId};
 use crate::record::{Micros, Seq};
 
-/// Which wallets to list.
+/// A filter for listing wallets.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub enum WalletFilter {
-    /// The one with this key.
+    /// The wallet with this key.
     Key(PlayerId),
-    /// Those of a player, in all currencies.
+    /// A player's wallets in all currencies.
     Owner(PlayerId),
-    /// Those in one currency.
+    /// All wallets in one currency.
     Currency(Currency),
-    /// All of them.
+    /// All wallets.
     All,
 }
 
-/// The transfers of a player in all currencies, in the order of their [`TransferCursor`].
+/// A query for a player's transfers in all currencies, ordered by [`TransferCursor`].
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct OwnerTransfers {
-    /// Whose wallets.
+    /// The player who owns the wallets.
     pub owner: PlayerId,
-    /// Only from this time on.
+    /// If set, matches only transfers stored at or after this time.
     pub from: Option<Micros>,
-    /// Only before this time.
+    /// If set, matches only transfers stored before this time.
     pub until: Option<Micros>,
-    /// Oldest first. Otherwise newest first.
+    /// Whether to list the oldest transfers first instead of the newest.
     pub oldest_first: bool,
 }
 
-/// Where a transfer stands among those of several wallets. Wallets share no counter, so the time comes first.
+/// A transfer's position in a list that spans wallets. Wallets share no counter, so the list is sorted by time first.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct TransferCursor {
-    /// When the database stored it.
+    /// When the database stored the transfer.
     pub stored_at: Micros,
-    /// The key of its wallet.
+    /// The key of the transfer's wallet.
     pub wallet: PlayerId,
-    /// Its number there.
+    /// The transfer's sequence number in its wallet.
     pub seq: Seq,
 }
 
 impl TransferCursor {
-    /// The cursor of this transfer.
+    /// Returns the cursor of a transfer.
     pub fn of(StoredTransfer { stored, transfer }: &StoredTransfer) -> TransferCursor {
         TransferCursor { stored_at: stored.stored_at, wallet: transfer.wallet(), seq: stored.record.seq }
     }
 }
 
-/// What lists of wallets need.
+/// The reads for lists that span several wallets.
 #[async_trait]
 pub trait WalletLists: Send + Sync {
-    /// The wallets that match, in the order in which the database sorts their keys. The next page begins after the key
-    /// of the last one.
+    /// Lists the matching wallets by key, in the database's sort order. The next page begins after the last wallet's
+    /// key.
     async fn list_wallets(
         &self,
         filter: &WalletFilter,
@@ -62,7 +62,7 @@ pub trait WalletLists: Send + Sync {
         limit: u32,
     ) -> Result<Vec<StoredWallet>, StoreError>;
 
-    /// The transfers that match. The next page begins after the last one.
+    /// Lists the matching transfers. The next page begins after the last transfer.
     async fn transfers_of_owner(
         &self,
         query: &OwnerTransfers,

@@ -1,4 +1,5 @@
-//! How far each webhook has come, and which dealer may post next. Times are on the database's clock.
+//! Each webhook's position in the feed, and the lease that decides which dealer delivers next. Times use the database's
+//! clock.
 
 use std::time::Duration;
 
@@ -7,73 +8,74 @@ use async_trait::async_trait;
 use super::StoreError;
 use crate::evidence::{Head, TreeHash};
 
-/// One process that posts to one webhook.
+/// Identifies a process that delivers to one webhook, and can hold its lease.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct Holder {
     /// The name of the webhook.
     pub webhook: String,
-    /// Random, and new at each start.
+    /// A random ID, generated each time the process starts.
     pub id: [u8; 16],
 }
 
-/// The state of a webhook at one moment.
+/// A snapshot of a webhook's state.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct StoredWebhook {
-    /// The entries that the receiver has accepted.
+    /// The head of the log up to which the receiver has accepted entries.
     pub cursor: Head,
-    /// The index after the last entry of a post that was tried, and not accepted yet.
+    /// The exclusive end index of a delivery that was attempted but has not been accepted yet.
     pub post_end: Option<u64>,
-    /// How often that post has failed.
+    /// The number of times that the current delivery has failed.
     pub failures: u64,
-    /// The rest of the backoff, or of another holder's lease.
+    /// The time left in the backoff, or in another holder's lease.
     pub wait: Duration,
-    /// For how long entries have been waiting without a break.
+    /// How long the webhook has continuously had undelivered entries.
     pub behind_for: Option<Duration>,
-    /// How far the start of that time is in the future. Zero, unless the clock was set back.
+    /// How far in the future the start of `behind_for` is. Zero unless the clock was set back.
     pub ahead_by: Duration,
-    /// Whether somebody has the lease, or had it until it expired.
+    /// Whether the lease has a holder, even if it has expired.
     pub has_holder: bool,
 }
 
-/// What the times of a webhook should be after a step of the clock. `None` changes nothing.
+/// Corrected times for a webhook after the clock has jumped. A field that is `None` is left unchanged.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
 pub struct Correction {
-    /// It can only become shorter.
+    /// The new remaining wait. A correction can only shorten the wait.
     pub wait: Option<Duration>,
     /// See [`StoredWebhook::behind_for`].
     pub behind_for: Option<Duration>,
 }
 
-/// The webhooks of a database. A holder who has lost the lease to another one changes nothing.
+/// Storage for webhook cursors and leases. Writes by a holder that has lost the lease to another have no effect.
 #[async_trait]
 pub trait WebhookStore: Send + Sync {
-    /// `None` if the name is new.
+    /// Loads a webhook's state, or returns `None` if it is not registered.
     async fn webhook(&self, holder: &Holder) -> Result<Option<StoredWebhook>, StoreError>;
 
-    /// Adds a webhook, unless it exists.
+    /// Adds a webhook, unless it already exists.
     async fn register(&self, name: &str, cursor: Head) -> Result<(), StoreError>;
 
-    /// Takes or renews the lease, and fixes the entries of the next post. Returns `false` if the holder must wait, the
-    /// cursor is not `from`, or another end is fixed.
+    /// Acquires or renews the lease, and pins the end of the next delivery. Returns `false` if the holder must wait,
+    /// the cursor is not `from`, or a different end is already pinned.
     async fn claim(&self, holder: &Holder, from: Head, end: u64, lease: Duration) -> Result<bool, StoreError>;
 
-    /// Moves the cursor to the end of the claimed post. The holder keeps the lease.
+    /// Advances the cursor to the end of the claimed delivery. The holder keeps the lease.
     async fn acknowledge(&self, holder: &Holder, to: Head, is_caught_up: bool) -> Result<(), StoreError>;
 
-    /// Counts a failure, and gives up the lease: after the pause, a dealer with a better network may try.
+    /// Counts a failure and releases the lease, so that a dealer with better connectivity can try after `pause`.
     async fn back_off(&self, holder: &Holder, pause: Duration) -> Result<(), StoreError>;
 
-    /// Gives up the lease.
+    /// Releases the lease.
     async fn release(&self, holder: &Holder) -> Result<(), StoreError>;
 
-    /// Gives the post that ends at `old` another end, or none. Does nothing during another holder's lease.
+    /// Changes the end of the pending delivery from `old` to `new`, or clears it. Does nothing during another holder's
+    /// lease.
     async fn move_end(&self, holder: &Holder, old: u64, new: Option<u64>) -> Result<(), StoreError>;
 
-    /// Corrects the times, unless a post has ended since `seen` was read.
+    /// Corrects the webhook's times, unless a delivery attempt has finished since `seen` was read.
     async fn correct(&self, name: &str, seen: &StoredWebhook, to: Correction) -> Result<(), StoreError>;
 }
 
-/// Thirty years. A damaged time can be infinitely far away.
+/// The cap on stored durations, about thirty years. A damaged timestamp can be infinite.
 const MAX_SECONDS: f64 = 1e9;
 
 /// The fields of [`StoredWebhook`], with durations in seconds.

@@ -1,16 +1,16 @@
-//! Whether a store takes writes. A database on a full or read-only disk still answers every read.
+//! Checks that a store accepts writes. Reads cannot show this, because they still succeed on a full or read-only disk.
 
 use async_trait::async_trait;
 
 use super::StoreError;
 
-/// How much a trial write adds. It is more than a usual commit, so that the last free bytes do not count as room.
+/// The size of a trial write. It is larger than a typical commit, so that an almost full disk fails the check.
 pub(super) const TRIAL_BYTES: i32 = 256 * 1024;
 
-/// What the health check needs.
+/// The write probe that the health check uses.
 #[async_trait]
 pub(crate) trait Writable: Send + Sync {
-    /// Checks that the database is not read-only, which is cheap. After a failed commit, it also makes a trial write
-    /// each time, until one succeeds. That changes no data.
+    /// Checks cheaply that the database is not read-only. After a failed commit, each call also attempts a trial write,
+    /// until one succeeds. A trial write changes no data.
     async fn check_writable(&self) -> Result<(), StoreError>;
 }

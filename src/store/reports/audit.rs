@@ -1,4 +1,4 @@
-//! What an audit reads of the reports: every row as it is stored, including values that no dealer writes.
+//! Reads raw report rows for an audit, including values that no dealer would write.
 
 use async_trait::async_trait;
 
@@ -7,13 +7,13 @@ use crate::engine::{Currency, PlayerId};
 use crate::store::StoreError;
 use crate::store::log::bigint;
 
-/// Pages of rows, in the order of their primary keys.
+/// Reads pages of report rows, ordered by primary key.
 #[async_trait]
 pub(crate) trait ReportAudit: Send + Sync {
-    /// Also returns how many entries of the log these sums count.
+    /// Reads a page of sums, and the number of log entries that they cover.
     async fn stored_sums(&self, after: &SumId, limit: u32) -> Result<(u64, Vec<StoredSum>), StoreError>;
 
-    /// Only the rows with an index below `size`.
+    /// Reads a page of hand rows with a log index below `size`.
     async fn stored_hands(
         &self,
         after: Option<&StoredHand>,
@@ -21,7 +21,7 @@ pub(crate) trait ReportAudit: Send + Sync {
         limit: u32,
     ) -> Result<Vec<StoredHand>, StoreError>;
 
-    /// Only the rows with an index below `size`.
+    /// Reads a page of seat rows with a log index below `size`.
     async fn stored_seats(
         &self,
         after: Option<&StoredSeat>,
@@ -30,12 +30,12 @@ pub(crate) trait ReportAudit: Send + Sync {
     ) -> Result<Vec<StoredSeat>, StoreError>;
 }
 
-/// The primary key of `report_rake`. It sorts as in the database.
+/// The primary key of `report_rake`. Its ordering matches the database's.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub(crate) struct SumId {
     pub currency: String,
     pub kind: i64,
-    /// SQLite can store any number here, and a report would then leave the row out.
+    /// An integer rather than a `bool`, because SQLite can store any number here, and reports would then skip the row.
     pub is_day: i64,
     pub start: i64,
     pub name: String,
@@ -64,11 +64,11 @@ pub(crate) struct StoredSeat {
     pub player: String,
     pub index: i64,
     pub at: i64,
-    /// `table_id`, `table_seq`, `kind` and `chips`.
+    /// The columns `table_id`, `table_seq`, `kind` and `chips`.
     rest: (Vec<u8>, i64, i64, i64),
 }
 
-/// The row without a currency has the size of the cursor, from the same snapshot as the sums.
+/// Selects a page of sums, plus a row with a NULL currency that holds the cursor's size from the same snapshot.
 pub(in crate::store) const SUMS: &str = "\
     SELECT NULL, size, 0, 0, '', 0, 0 FROM report_cursor UNION ALL SELECT * FROM ( \
         SELECT currency, kind, CAST(CAST(is_day AS integer) AS bigint) AS day, start, name, rake, hands \
@@ -95,13 +95,13 @@ pub(in crate::store) fn sums(rows: Vec<SumColumns>) -> (u64, Vec<StoredSum>) {
             None => size = kind.unsigned_abs(),
         }
     }
-    // A union need not keep the order of its parts.
+    // A `UNION` need not preserve the order of its parts.
     sums.sort_by(|one, other| one.id.cmp(&other.id));
     (size, sums)
 }
 
 impl SumId {
-    /// Sorts before every row that a report can read.
+    /// A key that sorts before every row that a report can read.
     pub const FIRST: SumId =
         SumId { currency: String::new(), kind: i64::MIN, is_day: 0, start: 0, name: String::new() };
 }
@@ -119,7 +119,7 @@ impl From<SumKey> for SumId {
 }
 
 impl StoredHand {
-    /// The row that a dealer stores.
+    /// Returns the row that a dealer would store for this hand.
     pub fn of(currency: &Currency, row: &HandRow) -> StoredHand {
         let ((index, at, table, seq), currency) = (stamp_columns(row.stamp), currency.as_str().to_owned());
         StoredHand::new((currency, index, at, table, seq, row.hand.0.to_vec(), bigint(row.number), row.facts.clone()))
@@ -129,20 +129,20 @@ impl StoredHand {
         StoredHand { currency, index, at, table, table_seq, hand, number, facts }
     }
 
-    /// `None` if no dealer could have stored it.
+    /// Decodes the row, or returns `None` if no dealer could have stored it.
     pub fn decode(&self) -> Option<(Currency, HandRow)> {
         let StoredHand { currency, index, at, table, table_seq, hand, number, facts } = self.clone();
         Currency::new(&currency).zip(rows::hands(vec![(index, at, table, table_seq, hand, number, facts)]).ok()?.pop())
     }
 
-    /// The first key of the page after this row.
+    /// Returns the key at which the page after `row` starts.
     pub fn next_key(row: Option<&StoredHand>) -> i64 {
         row.map_or(i64::MIN, |row| row.index + 1)
     }
 }
 
 impl StoredSeat {
-    /// The row that a dealer stores.
+    /// Returns the row that a dealer would store for this seat change.
     pub fn of(currency: &Currency, player: &PlayerId, row: &SeatRow) -> StoredSeat {
         let ((index, at, table, seq), currency) = (stamp_columns(row.stamp), currency.as_str().to_owned());
         StoredSeat::new((currency, player.as_str().to_owned(), index, at, table, seq, row.change as i64, row.chips))
@@ -152,7 +152,7 @@ impl StoredSeat {
         StoredSeat { currency, player, index, at, rest: (table, table_seq, kind, chips) }
     }
 
-    /// The first key of the page after this row.
+    /// Returns the key at which the page after `row` starts.
     pub fn next_key(row: Option<&StoredSeat>) -> (&str, &str, i64) {
         row.map_or(("", "", i64::MIN), |row| (&row.currency, &row.player, row.index + 1))
     }

@@ -1,4 +1,4 @@
-//! What the reports store. Migration 11 explains the tables.
+//! Storage for reports. Migration 11 documents the tables.
 
 pub(crate) mod audit;
 pub(super) mod rows;
@@ -15,53 +15,53 @@ use crate::evidence::Head;
 use crate::ledger::{HandId, Seq, TableId};
 pub use slice::{Selection, Slice};
 
-/// How far the reports have read the log.
+/// The position in the log up to which the reports are complete.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct Cursor {
-    /// The version of the stored contents.
+    /// The format version of the stored reports.
     pub version: i64,
-    /// How often the reports were discarded.
+    /// The number of times that the reports have been discarded.
     pub generation: i64,
-    /// The entries that are counted.
+    /// The head of the log up to which entries have been counted.
     pub head: Head,
-    /// How many of them could not be read.
+    /// The number of counted entries that could not be read.
     pub unreadable: u64,
 }
 
-/// Where and when something happened.
+/// The time, table and log index of a report row.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct Stamp {
-    /// The index of its entry in the log.
+    /// The index of the row's entry in the log.
     pub index: u64,
-    /// The time in its record.
+    /// The timestamp of the entry's record.
     pub at: Micros,
-    /// Its table.
+    /// The ID of the table.
     pub table: TableId,
-    /// Its record of the table. For a hand, the latest one at the deal.
+    /// The sequence number of the table record. For a hand, this is the table's latest record when it was dealt.
     pub table_seq: Seq,
 }
 
 /// A settled hand.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct HandRow {
-    /// Its settlement.
+    /// When and where the hand was settled.
     pub stamp: Stamp,
-    /// Its id.
+    /// The ID of the hand.
     pub hand: HandId,
-    /// Its number at the table.
+    /// The hand's number at its table.
     pub number: u64,
-    /// The store does not look into these bytes.
+    /// The hand's encoded facts, which are opaque to the store.
     pub facts: Vec<u8>,
 }
 
-/// What a player did at a seat.
+/// The kind of change to a player's seat.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum SeatChange {
-    /// Sat down.
+    /// The player took the seat.
     Taken = 0,
-    /// Added chips.
+    /// The player added chips.
     ChipsAdded = 1,
-    /// Left.
+    /// The player left the seat.
     Left = 2,
 }
 
@@ -72,49 +72,49 @@ impl SeatChange {
     }
 }
 
-/// A change of a player's seat.
+/// A change to a player's seat.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct SeatRow {
-    /// Its record.
+    /// When and where the change was recorded.
     pub stamp: Stamp,
-    /// What happened.
+    /// The kind of change.
     pub change: SeatChange,
-    /// The chips that came or went.
+    /// The chips brought to or taken from the seat.
     pub chips: i64,
 }
 
-/// Whose rake a sum is.
+/// The scope over which rake is summed.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
 pub enum Scope {
-    /// Everybody's.
+    /// The whole room.
     Room = 0,
-    /// A table's.
+    /// One table.
     Table = 1,
-    /// A player's.
+    /// One player.
     Player = 2,
 }
 
 /// The key of a stored sum.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Debug)]
 pub struct SumKey {
-    /// Its currency.
+    /// The currency of the sum.
     pub currency: Currency,
-    /// What `name` is.
+    /// Whether `name` identifies a table, a player or the room.
     pub scope: Scope,
-    /// Whether it covers a day. Otherwise it covers a quarter of an hour.
+    /// Whether the sum covers a day rather than a quarter-hour.
     pub is_day: bool,
-    /// When that begins.
+    /// The start of the day or quarter-hour.
     pub start: Micros,
-    /// The id of the table or player. Empty for the room.
+    /// The ID of the table or player. Empty for the room.
     pub name: String,
 }
 
-/// The rake of some hands.
+/// The total rake of a set of hands.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug, Default)]
 pub struct Sum {
-    /// In chips.
+    /// The rake, in chips.
     pub rake: i128,
-    /// How many hands.
+    /// The number of hands.
     pub hands: i64,
 }
 
@@ -128,73 +128,73 @@ impl std::ops::AddAssign for Sum {
 /// The rake of a period.
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
 pub struct Sums {
-    /// How many entries of the log they count.
+    /// The number of log entries that the sums cover.
     pub size: u64,
-    /// The sums of the room, by their start.
+    /// The room's sums, keyed by start time.
     pub by_time: BTreeMap<Micros, Sum>,
-    /// The sums of tables or of players, by id.
+    /// The sums per table or per player, keyed by ID.
     pub by_name: BTreeMap<String, Sum>,
 }
 
-/// What some entries of the log add to the reports.
+/// The rows and sums that a run of log entries adds to the reports.
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
 pub struct Batch {
-    /// New rows.
+    /// The new hand rows.
     pub hands: Vec<(Currency, HandRow)>,
-    /// New rows.
+    /// The new seat rows.
     pub seats: Vec<(Currency, PlayerId, SeatRow)>,
-    /// What to add to each sum.
+    /// The amount to add to each sum.
     pub sums: BTreeMap<SumKey, Sum>,
-    /// How many of the entries could not be read.
+    /// The number of entries that could not be read.
     pub unreadable: u64,
 }
 
-/// The hands that a table dealt while one of these records was its latest.
+/// A table and a range of its records. It selects the hands dealt while one of those records was the latest.
 pub type Stretch = (TableId, Range<Seq>);
 
-/// The chips of one currency at one moment.
+/// A snapshot of the chip totals of one currency.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct Books {
-    /// All that came in.
+    /// The sum of all deposits.
     pub deposits: i128,
-    /// All that went out.
+    /// The sum of all withdrawals.
     pub withdrawals: i128,
-    /// In the wallets of players.
+    /// The chips in players' wallets.
     pub in_wallets: i128,
-    /// In the wallet of the house.
+    /// The chips in the house's wallet.
     pub in_house_wallet: i128,
-    /// At seats and in pots.
+    /// The chips at seats and in pots.
     pub at_seats: i128,
-    /// The rake at tables.
+    /// The rake that is still at tables.
     pub uncollected_rake: i128,
 }
 
 impl Books {
-    /// The chips that are missing. 0 unless the database is damaged (promise 2).
+    /// Returns the number of missing chips, which is 0 unless the database is damaged (promise 2).
     pub const fn difference(&self) -> i128 {
         let held = self.in_wallets + self.in_house_wallet + self.at_seats + self.uncollected_rake;
         self.deposits - self.withdrawals - held
     }
 }
 
-/// The reports of a database.
+/// Reads and updates a database's reports.
 #[async_trait]
 pub trait ReportStore: Send + Sync {
-    /// The stored cursor.
+    /// Reads the stored cursor.
     async fn report_cursor(&self) -> Result<Cursor, StoreError>;
 
-    /// Adds a batch and moves the cursor in one transaction, if the cursor is still `from`. Returns whether it did. So
-    /// each entry counts once, however many dealers try.
+    /// Adds a batch and advances the cursor in one transaction, and returns `true`. If the cursor is not at `from`,
+    /// returns `false` instead, so each entry counts once however many dealers try.
     async fn add_batch(&self, from: &Cursor, to: Head, batch: &Batch) -> Result<bool, StoreError>;
 
-    /// Discards everything, unless this generation is gone already.
+    /// Discards all reports, unless `generation` has already been discarded.
     async fn clear_reports(&self, generation: i64, version: i64) -> Result<(), StoreError>;
 
-    /// The sums of the room and of a scope: the quarters of an hour between the first two bounds, then the days up to
-    /// the third, then the quarters up to the last.
+    /// Reads the sums for the room and for `scope`. Uses quarter-hour sums between the first two bounds, daily sums up
+    /// to the third, and quarter-hour sums again up to the last.
     async fn sums(&self, currency: &Currency, scope: Scope, bounds: [Micros; 4]) -> Result<Sums, StoreError>;
 
-    /// The hands in the order of time and index, from `first` on and before `end`.
+    /// Lists the hands from `first` up to but excluding `end`, ordered by time and log index.
     async fn hands_by_time(
         &self,
         currency: &Currency,
@@ -203,35 +203,35 @@ pub trait ReportStore: Send + Sync {
         limit: u32,
     ) -> Result<Vec<HandRow>, StoreError>;
 
-    /// The hands with these indexes.
+    /// Lists the hands whose log index is in `indexes`.
     async fn hands_by_index(&self, currency: &Currency, indexes: Range<u64>) -> Result<Vec<HandRow>, StoreError>;
 
-    /// The hands of these stretches that were settled in a period.
+    /// Lists the hands in `stretches` that were settled during `period`.
     async fn hands_by_stretch(&self, stretches: &[Stretch], period: &Range<Micros>)
     -> Result<Vec<HandRow>, StoreError>;
 
-    /// All changes of a player's seats, in the order of the log.
+    /// Lists all changes to a player's seats, in log order.
     async fn seat_changes(&self, currency: &Currency, player: &PlayerId) -> Result<Vec<SeatRow>, StoreError>;
 
-    /// Some thousand hands and changes of seats. `first` is [`Selection::first`], or the `next` of the slice before.
+    /// Reads a few thousand hands and seat changes. `first` is [`Selection::first`], or the previous slice's `next`.
     async fn slice(&self, selection: &Selection, first: i64) -> Result<Slice, StoreError>;
 
-    /// The record of the table in which each of these players last sat down, before the end of the selection.
+    /// Loads, for each player, the table record in which they last took a seat before the end of the selection.
     async fn seatings(&self, selection: &Selection, players: &[&str]) -> Result<Vec<Vec<u8>>, StoreError>;
 
-    /// The tables that hold rake now, and how much.
+    /// Lists the tables that have uncollected rake, with the amounts.
     async fn uncollected(&self, currency: &Currency) -> Result<Vec<(TableId, i64)>, StoreError>;
 
-    /// The books, from the wallets and tables themselves.
+    /// Computes the books directly from the wallets and tables.
     async fn books(&self, currency: &Currency) -> Result<Books, StoreError>;
 }
 
-/// A sum as a 64-bit number. One that does not fit becomes the nearest one.
+/// Converts a sum to `i64`, saturating if it is out of range.
 pub(crate) fn saturate(sum: i128) -> i64 {
     i64::try_from(sum).unwrap_or(if sum < 0 { i64::MIN } else { i64::MAX })
 }
 
-/// The error for a row that no dealer writes.
+/// Returns the error for a report row that no dealer could have written.
 pub(crate) fn damaged() -> StoreError {
     StoreError::Corrupt("a row of the reports cannot be read: run `razz-dealer report rebuild`".to_owned())
 }

@@ -1,4 +1,4 @@
-//! The statements that both stores share, and their rows.
+//! The report queries that both stores share, and the decoding of their rows.
 
 use super::{Books, Cursor, HandRow, SeatChange, SeatRow, Stamp, Sum, Sums};
 use crate::engine::Micros;
@@ -9,12 +9,12 @@ use crate::store::StoreError;
 pub const CURSOR: &str = "SELECT version, generation, size, root, unreadable FROM report_cursor";
 pub const SUMS: &str = include_str!("sums.sql");
 pub const UNCOLLECTED: &str = "SELECT id, rake FROM tables WHERE currency = $1 AND rake > 0";
-/// The subquery hides the limit from Postgres. Without statistics it expects fewer rows than that, and would sort the
-/// whole period for each read.
+/// Selects a page of hands by time. The subquery hides the limit from Postgres, which without statistics would expect
+/// fewer rows than the limit, and sort the whole period on each read.
 pub const HANDS_BY_TIME: &str = "SELECT n, at, table_id, table_seq, hand, number, facts FROM report_hands \
                                  WHERE currency = $1 AND (at, n) >= ($2, $3) AND at < $4 \
                                  ORDER BY at, n LIMIT (SELECT $5)";
-/// `|| ''` keeps the planner from using the index by currency.
+/// Selects hands by log index. `|| ''` stops the planner from using the currency index.
 pub const HANDS_BY_INDEX: &str = "SELECT n, at, table_id, table_seq, hand, number, facts FROM report_hands \
                                   WHERE currency || '' = $1 AND n >= $2 AND n < $3";
 pub const SEATS: &str = "SELECT n, at, table_id, table_seq, kind, chips FROM report_seats \
@@ -27,7 +27,7 @@ type SeatColumns = (i64, i64, Vec<u8>, i64, i64, i64);
 pub fn cursor(mut rows: Vec<CursorColumns>) -> Result<Cursor, StoreError> {
     let missing = || StoreError::Corrupt("the row of report_cursor is missing".to_owned());
     let (version, generation, size, root, unreadable) = rows.pop().ok_or_else(missing)?;
-    // The empty log has no stored root. A damaged root matches no log, so the reports are built again.
+    // The empty log has no stored root. A damaged root matches no log, which causes the reports to be rebuilt.
     let root = root.try_into().map_or(Head::default().root, TreeHash);
     let head = Head { size: size.unsigned_abs(), root };
     Ok(Cursor { version, generation, head, unreadable: unreadable.unsigned_abs() })
@@ -73,7 +73,8 @@ pub fn books(rows: &[(String, i64, i64)]) -> Books {
     }
 }
 
-/// A sum can pass 2^63. So statements divide each amount by 10^9, and add up quotients and remainders apart.
+/// Recombines a split sum. A sum can exceed 2^63, so the queries divide each amount by 10^9 and sum the quotients and
+/// remainders separately.
 fn whole(quotients: i64, remainders: i64) -> i128 {
     i128::from(quotients) * 1_000_000_000 + i128::from(remainders)
 }

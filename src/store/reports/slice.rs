@@ -1,7 +1,8 @@
-//! Reads all hands and seats of a period or a table, in slices.
+//! Reads all hands and seat changes of a period or a table, in slices.
 //!
-//! A row costs more in the driver than in the database, so a slice arrives as one row of joined columns. It is a range
-//! of a key: the time, or at one table the number of its record. Rows with the same key stay together.
+//! A row costs more in the driver than in the database, so each slice arrives as one row of concatenated columns. A
+//! slice covers a key range. The key is the time or, for a single table, the sequence number of the table record. Rows
+//! with the same key are always in the same slice.
 
 use std::ops::Range;
 
@@ -12,24 +13,24 @@ use crate::engine::{Currency, Micros};
 use crate::ledger::{HandId, TableId};
 use crate::store::StoreError;
 
-/// About the most hands in a slice, and the most changes of seats.
+/// The approximate maximum number of hands in a slice. The same limit applies to seat changes.
 const ROWS: u32 = 4_000;
 
-/// Which hands and changes of seats to read.
+/// A filter for the hands and seat changes to read.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct Selection {
     pub(crate) currency: Currency,
-    /// It must have that currency.
+    /// If set, selects only this table, which must use `currency`.
     pub(crate) table: Option<TableId>,
     pub(crate) period: Range<Micros>,
-    /// Only the first so many entries of the log.
+    /// Only log entries with an index below this are selected.
     pub(crate) entries: u64,
-    /// Whether to read the places of rows and the ids of hands.
+    /// Whether to also read each row's time, log index and table, and each hand's ID.
     pub(crate) has_places: bool,
 }
 
 impl Selection {
-    /// Where the first slice begins.
+    /// Returns the key at which the first slice starts.
     pub const fn first(&self) -> i64 {
         if self.table.is_some() { 0 } else { self.period.start.0 }
     }
@@ -42,7 +43,8 @@ impl Selection {
         self.table.map(|table| table.0.to_vec())
     }
 
-    /// The key, and a condition whose parameters are the currency, the table, the first key and the end.
+    /// Returns the key column and the range condition. The parameters are the currency, the table, the first key and
+    /// the end.
     const fn range(&self) -> (&'static str, &'static str) {
         match self.table {
             Some(_) => ("table_seq", "table_id = $2 AND table_seq >= $3 AND table_seq < $4"),
@@ -50,7 +52,8 @@ impl Selection {
         }
     }
 
-    /// Finds where the next slice begins, or NULL. The subquery hides the offset, as in `rows::HANDS_BY_TIME`.
+    /// Builds the query for the next slice's first key, which is NULL if there is none. The subquery hides the offset
+    /// from the planner, as in `rows::HANDS_BY_TIME`.
     pub(in crate::store) fn next_sql(&self) -> AssertSqlSafe<String> {
         let (key, range) = self.range();
         let [hands, seats] = ["report_hands", "report_seats"].map(|rows| {
@@ -59,19 +62,19 @@ impl Selection {
         AssertSqlSafe(format!("SELECT min(edge) + 1 FROM ({hands} UNION ALL {seats}) AS edges"))
     }
 
-    /// `bytes` is the store's name of that type.
+    /// Builds the query for one slice. `bytes` is the database's name for its binary type.
     pub(in crate::store) fn slice_sql(&self, bytes: &str) -> AssertSqlSafe<String> {
         AssertSqlSafe(format!(include_str!("slice.sql"), bytes = bytes, range = self.range().1))
     }
 }
 
-/// Values with spaces between them.
+/// A column of space-separated values.
 type Words = Option<String>;
 type Columns = (Vec<u8>, Words, Vec<u8>, Words, Vec<u8>, Words, Words, Words, Vec<u8>);
-/// The time of a row with the index of its entry, and its table.
+/// A row's time and log index, and its table.
 type Place = ([i64; 2], TableId);
 
-/// Hands and changes of seats, in no order. Each method returns them in the same one.
+/// A set of hands and seat changes. Their order is unspecified, but is the same in every accessor.
 pub struct Slice {
     facts: Vec<u8>,
     lengths: Words,
@@ -82,7 +85,7 @@ pub struct Slice {
     changes: Words,
     seat_places: Words,
     seat_tables: Vec<u8>,
-    /// Where the next slice begins. `None` after the last one.
+    /// The key at which the next slice starts, or `None` if this is the last slice.
     pub(crate) next: Option<i64>,
 }
 
@@ -93,14 +96,14 @@ impl Slice {
         Ok(Slice { facts, lengths, hands, hand_places, hand_tables, players, changes, seat_places, seat_tables, next })
     }
 
-    /// The encoded facts of each hand.
+    /// Returns the encoded facts of each hand.
     pub(crate) fn facts(&self) -> Result<Vec<&[u8]>, StoreError> {
         let mut rest = &self.facts[..];
         let facts = words(self.lengths.as_deref()).map(|length| rest.split_off(..length.parse::<usize>().ok()?));
         facts.collect::<Option<_>>().ok_or_else(damaged)
     }
 
-    /// Empty unless the selection has places.
+    /// Returns each hand's time, log index, table and ID. Empty unless the selection sets `has_places`.
     pub(crate) fn hand_places(&self) -> Result<Vec<(Place, HandId)>, StoreError> {
         let places = places(self.hand_places.as_deref(), &self.hand_tables)?;
         if self.hands.len() != places.len() * size_of::<HandId>() {
@@ -109,7 +112,7 @@ impl Slice {
         Ok(places.into_iter().zip(self.hands.as_chunks().0.iter().copied().map(HandId)).collect())
     }
 
-    /// Who did what, with how many chips.
+    /// Returns the player, kind and chip amount of each seat change.
     pub(crate) fn seats(&self) -> Result<Vec<(&str, SeatChange, i64)>, StoreError> {
         let (players, changes) = (words(self.players.as_deref()), pairs(self.changes.as_deref())?);
         if players.clone().count() != changes.len() {
@@ -118,7 +121,7 @@ impl Slice {
         players.zip(changes).map(|(player, [kind, chips])| Ok((player, SeatChange::of_kind(kind)?, chips))).collect()
     }
 
-    /// Empty unless the selection has places.
+    /// Returns each seat change's time, log index and table. Empty unless the selection sets `has_places`.
     pub(crate) fn seat_places(&self) -> Result<Vec<Place>, StoreError> {
         places(self.seat_places.as_deref(), &self.seat_tables)
     }

@@ -1,5 +1,5 @@
--- A slice as one row. All aggregates of a SELECT see its rows in the same order. `+ 0` keeps the planner from using
--- another index.
+-- Returns a slice as one row. All aggregates in a SELECT see its rows in the same order. `+ 0` stops the planner from
+-- using another index.
 SELECT * FROM (
     SELECT CAST(coalesce(string_agg(facts, ''), '') AS {bytes}) AS facts,
         string_agg(CAST(length(facts) AS text), ' ') AS lengths,

@@ -1,4 +1,4 @@
--- The row without a name has the size of the cursor, from the same snapshot as the sums.
+-- Selects the rake sums, plus a row with a NULL name that holds the size of the cursor from the same snapshot.
 SELECT NULL, size, 0, 0, 0 FROM report_cursor
 UNION ALL
 SELECT name, CASE kind WHEN 0 THEN start ELSE 0 END,

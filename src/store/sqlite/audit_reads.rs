@@ -1,4 +1,4 @@
-//! What an audit reads.
+//! The SQLite implementation of `AuditReads`.
 
 use async_trait::async_trait;
 use sqlx::sqlite::SqliteRow;
@@ -51,7 +51,8 @@ impl AuditReads for SqliteStore {
     }
 }
 
-/// Reads in one transaction. Otherwise a hand that another process ends meanwhile would have results, but no end.
+/// Reads a page of hands in one transaction. Otherwise a hand that another process ends between the queries would have
+/// results but no final record.
 async fn hands_of(
     conn: &mut SqliteConnection,
     table: TableId,

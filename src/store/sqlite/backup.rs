@@ -1,4 +1,5 @@
-//! Copies a database while a dealer writes it. The schema stays as it is, so this reads only what every schema has.
+//! Backs up a database while a dealer writes to it. The copy is not migrated, so this module reads only what every
+//! schema version has.
 
 use std::path::Path;
 
@@ -9,17 +10,17 @@ use super::error::meaning;
 use super::file::{self, Schema};
 use crate::store::StoreError;
 
-/// What a copy contains.
+/// A summary of a backup's contents.
 pub(crate) struct Copied {
     pub schema: Schema,
-    /// The ids of the keys that encrypt decks, each with its number of decks.
+    /// The IDs of the keys that encrypt decks, each with its number of decks.
     pub deck_keys: Vec<(Vec<u8>, u64)>,
     /// The latest checkpoint, if the log is signed.
     pub checkpoint: Option<String>,
 }
 
-/// Writes all that is committed into the empty file `to`, and checks its pages, indexes and constraints. The caller
-/// syncs it.
+/// Copies all committed data into the empty file `to`, and checks the copy's pages, indexes and constraints. The caller
+/// must sync the file.
 pub(crate) async fn copy(from: &Path, to: &Path) -> Result<Copied, StoreError> {
     file::check_existing(from)?;
     let (mut source, _, _copy) = Connection::open_reader(from).await?;
@@ -32,7 +33,7 @@ pub(crate) async fn copy(from: &Path, to: &Path) -> Result<Copied, StoreError> {
     copied
 }
 
-/// Starts again if a dealer has come to a database that had none.
+/// Writes the copy, and starts over if a dealer opened the database while it was being read without locks.
 async fn write(source: &mut Connection, to: &Path) -> Result<(), StoreError> {
     loop {
         let written = write_once(source, to).await;
@@ -43,12 +44,13 @@ async fn write(source: &mut Connection, to: &Path) -> Result<(), StoreError> {
     }
 }
 
-/// This is one read transaction. So it sees one moment, and commits neither wait for it nor make it start again.
+/// Writes the copy in one read transaction. It is a consistent snapshot, and commits neither wait for it nor restart
+/// it.
 async fn write_once(source: &mut Connection, to: &Path) -> Result<(), StoreError> {
     let to = file::absolute(to)?;
     let to = to.to_str().ok_or_else(|| StoreError::Unusable("the path of its copy is not UTF-8".to_owned()))?;
     let conn = source.get().await?;
-    // The setting would also forbid writing the copy.
+    // `query_only` would also forbid writing the copy.
     query("PRAGMA query_only = OFF").execute(&mut *conn).await.map_err(meaning)?;
     query("VACUUM INTO ?").bind(to).execute(conn).await.map(drop).map_err(meaning)
 }

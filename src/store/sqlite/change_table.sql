@@ -1,4 +1,4 @@
--- Moves a table to its next record, or creates it with its first one. The record is stored already.
+-- Advances a table to its next record, or creates it from its first. The record must already be stored.
 INSERT INTO tables (
     id, seq, hash, small_bet, seat_count, closed, deal_after, leaving, currency, frees_seats, guests,
     player1, player2, player3, player4, player5, player6, player7, player8, created_at

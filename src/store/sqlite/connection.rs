@@ -1,4 +1,4 @@
-//! A connection to the database file: the one that writes, or one that only reads.
+//! Opens, reopens and closes the writing and read-only connections to the database file.
 
 use std::path::{Path, PathBuf};
 use std::time::Duration;
@@ -15,38 +15,38 @@ use crate::record::Micros;
 use crate::store::StoreError;
 use crate::world::World;
 
-/// How long the writer waits for a lock of `SQLite`. All commands wait with it.
+/// How long the writer waits for an SQLite lock. All commands are blocked during the wait.
 const WRITER_PATIENCE: Duration = Duration::from_millis(250);
-/// A reader waits only while another process recovers the file, or closes it.
+/// How long a reader waits for an SQLite lock. It has to wait only while another process recovers or closes the file.
 const READER_PATIENCE: Duration = Duration::from_secs(2);
 
-/// Twice the size at which the write-ahead log normally starts again.
+/// Twice the size at which the write-ahead log normally restarts.
 const LONG_WAL_BYTES: u64 = 128 << 20;
 
-// These settings read the file, so they can fail. As options, sqlx would then close the connection in the background,
-// and a command could end before its `-wal` and `-shm` files are deleted.
+// These pragmas read the file, so they can fail. If they were connect options, sqlx would then close the connection in
+// the background, and a command could exit before its `-wal` and `-shm` files are deleted.
 //
-// With `FULL`, a commit is on the disk before it is acknowledged. Whoever closes the file last makes a checkpoint, so
-// readers need it too.
+// With `FULL`, a commit is on disk before it is acknowledged. Readers need it too, because the last connection to close
+// the file runs a checkpoint.
 const WRITER_SETTINGS: &str = "PRAGMA journal_mode = WAL; PRAGMA synchronous = FULL; PRAGMA cache_size = -65536";
 const READER_SETTINGS: &str = "PRAGMA synchronous = FULL; PRAGMA cache_size = -16384";
 
-/// A connection. After an outage it is closed, and opened again when it is next used.
+/// An SQLite connection that is closed after an outage, and reopened on its next use.
 pub(super) struct Connection {
     options: SqliteConnectOptions,
     identity: Option<(u64, u64)>,
     open: Option<SqliteConnection>,
-    /// The writer has it, also during an outage.
+    /// The writer's lock, which is held even during an outage. `None` for readers.
     lock: Option<WriterLock>,
-    /// The file belongs to somebody else, and must stay as it is.
+    /// Whether the file belongs to another process, and must not be modified.
     is_guest: bool,
-    /// The files as they were at the opening, if the connection takes no locks.
+    /// The state of the files when the connection was opened. Set only if the connection takes no locks.
     stamp: Option<Box<Stamp>>,
     wal: PathBuf,
-    /// The size of the write-ahead log at the last look, in units of [`LONG_WAL_BYTES`].
+    /// The size of the write-ahead log at the last check, in units of [`LONG_WAL_BYTES`].
     wal_units: u64,
     is_closed: bool,
-    /// The clock of a simulation.
+    /// The simulated clock, if any.
     clock: Option<World>,
 }
 
@@ -56,35 +56,37 @@ fn options(path: &Path) -> SqliteConnectOptions {
         // On macOS, a plain fsync does not reach the disk.
         .pragma("fullfsync", "ON")
         .pragma("checkpoint_fullfsync", "ON")
-        // What is sorted, and what a savepoint may have to restore, is kept in memory.
+        // Keep temporary data for sorting and for savepoint rollback in memory.
         .pragma("temp_store", "MEMORY")
         .busy_timeout(WRITER_PATIENCE)
         .disable_statement_logging()
 }
 
-/// Not `read_only`: such a connection cannot remove the `-wal` and `-shm` files when it is the last one.
+/// Returns the options for a reader. Uses `query_only`, because a `read_only` connection cannot remove the `-wal` and
+/// `-shm` files when it is the last to close.
 fn reader_options(path: &Path) -> SqliteConnectOptions {
     options(path).pragma("query_only", "ON").busy_timeout(READER_PATIENCE)
 }
 
-/// Refuses a file that is open under another name: a hard link, a mount of the file alone, or its name before a move.
-/// That name has its own lock and write-ahead log. Whoever shares ours has made the `-shm` file.
+/// Rejects a file that is open under another name, such as a hard link, a single-file mount or its name before a move.
+/// That name has a separate lock and write-ahead log. A process that uses the same name would have created the `-shm`
+/// file.
 async fn check_no_alias(path: &Path) -> Result<(), StoreError> {
     if file::may_be_open(path) {
         return Ok(());
     }
-    // `synchronous` reads the file, and so takes the lock.
+    // Setting `synchronous` reads the file, which acquires the exclusive lock.
     match options(path).locking_mode(SqliteLockingMode::Exclusive).synchronous(SqliteSynchronous::Full).connect().await
     {
         Ok(alone) => alone.close().await.map_err(meaning),
         Err(error) if is_busy(&error) && !file::may_be_open(path) => Err(StoreError::Held),
-        // The real connection reports any other error.
+        // Ignore other errors, because the real connection will report them.
         Err(_) => Ok(()),
     }
 }
 
-/// Begins a transaction that writes. One that reads first would not wait for the write lock, which even a reader
-/// takes for a moment now and then.
+/// Begins a write transaction with `BEGIN IMMEDIATE`. A transaction that reads first would fail instead of waiting for
+/// the write lock, which even readers occasionally hold for a moment.
 pub(super) async fn begin_write(conn: &mut SqliteConnection) -> Result<Transaction<'_, Sqlite>, sqlx::Error> {
     conn.begin_with("BEGIN IMMEDIATE").await
 }
@@ -106,11 +108,11 @@ impl Connection {
         }
     }
 
-    /// Opens the database as its only writer. If there is none, it is created for its owner only. Its schema is brought
-    /// up to date.
+    /// Opens the database as its only writer, and migrates its schema. A missing file is created with owner-only
+    /// permissions.
     ///
-    /// The first release has no [`WriterLock`], but needs the exclusive lock of `SQLite`. Each open connection has the
-    /// shared one, so whichever comes second is refused.
+    /// The first release does not use [`WriterLock`], but needs SQLite's exclusive lock. Every open connection holds
+    /// the shared lock, so whichever process starts second is rejected.
     pub async fn open_writer(path: &Path) -> Result<Connection, StoreError> {
         let path = file::create(path)?;
         file::check_not_protected(&path)?;
@@ -118,11 +120,11 @@ impl Connection {
         check_no_alias(&path).await?;
         let options = options(&path)
             .foreign_keys(true)
-            // A batch changes hundreds of pages, most of them again and again. So they are copied from the log to the
-            // database every 64 MiB, not every 4.
+            // A batch changes hundreds of pages, most of them repeatedly, so checkpoint every 64 MiB instead of the
+            // default 4.
             .pragma("wal_autocheckpoint", "16384")
             .pragma("journal_size_limit", LONG_WAL_BYTES.to_string())
-            // There is a statement for each number of rows, and to prepare one takes longer than to run it.
+            // Each batch size needs a different statement, and preparing one takes longer than running it.
             .statement_cache_capacity(512);
         let mut connection = Connection::new(options, Some(lock));
         if let Err(error) = file::migrate(connection.get().await?).await {
@@ -132,8 +134,8 @@ impl Connection {
         Ok(connection)
     }
 
-    /// Opens an existing database for reading, whether it has a writer or not. If it cannot be read as it is, a copy is
-    /// opened. Keep that until all connections are open.
+    /// Opens an existing database for reading, with or without a running writer. If it cannot be read in place, opens a
+    /// temporary copy. Keep the returned copy until all connections are open.
     pub async fn open_reader(path: &Path) -> Result<(Connection, Schema, Option<PrivateCopy>), StoreError> {
         let path = file::absolute(path)?;
         loop {
@@ -157,7 +159,7 @@ impl Connection {
         }
     }
 
-    /// The same, but an older schema is brought up to date in a copy.
+    /// Like `open_reader`, but migrates an older schema in a temporary copy.
     pub async fn open_current_reader(path: &Path) -> Result<(Connection, Option<PrivateCopy>), StoreError> {
         loop {
             let (mut connection, schema, mut copy) = Connection::open_reader(path).await?;
@@ -180,7 +182,7 @@ impl Connection {
         }
     }
 
-    /// Another connection to the same file, which only reads. It is opened when it is first used.
+    /// Returns a read-only connection to the same file, which is opened on first use.
     pub fn reader(&self) -> Connection {
         Connection {
             identity: self.identity,
@@ -196,7 +198,7 @@ impl Connection {
         Ok(())
     }
 
-    /// The time for new rows. `None` outside a simulation: then the database reads its own clock.
+    /// Returns the simulated time for new rows, or `None` if the database should use its own clock.
     pub fn simulated_time(&self) -> Option<Micros> {
         self.clock.as_ref().map(|clock| Micros(clock.now()))
     }
@@ -209,7 +211,7 @@ impl Connection {
         self.options.get_filename()
     }
 
-    /// The connection. It is opened again if it was lost.
+    /// Returns the underlying connection, reopening it if necessary.
     pub async fn get(&mut self) -> Result<&mut SqliteConnection, StoreError> {
         if self.is_closed {
             return Err(StoreError::Unreachable(format!("{} is closed", self.path().display())));
@@ -221,8 +223,8 @@ impl Connection {
         Ok(self.open.insert(open))
     }
 
-    /// Whether a dealer has come since the file was opened without locks. The last read must then be repeated, whatever
-    /// its result was.
+    /// Whether a dealer has touched the file since it was opened without locks. If so, the last read must be retried,
+    /// whatever its result.
     pub fn is_outdated(&self) -> bool {
         self.stamp.as_deref().is_some_and(Stamp::has_changed)
     }
@@ -245,41 +247,44 @@ impl Connection {
         let mut open = options.connect().await.map_err(refused)?;
         let settings = if self.is_writer() { WRITER_SETTINGS } else { READER_SETTINGS };
         if let Err(error) = sqlx::raw_sql(settings).execute(&mut open).await {
-            // The first error is the one to report.
+            // Ignore a failure to close, and report the original error.
             let _ = open.close().await;
             return Err(refused(error));
         }
-        // Not earlier: an overlay file system copies a file when it is first opened for writing.
+        // Read the identity only after connecting, because an overlay file system copies a file when it is first opened
+        // for writing.
         self.identity = self.identity.or_else(|| file::identity(self.path()));
         Ok(open)
     }
 
-    /// Fails if the path leads to another file than at the start. Commits would then go to a file that nobody finds.
-    /// Takes the writer's lock again if somebody has deleted it.
+    /// Fails if the file has been deleted or replaced since it was opened, because commits would then go to a file that
+    /// cannot be found again. Reacquires the writer's lock if the lock file was deleted.
     pub async fn check_file(&mut self) -> Result<(), StoreError> {
         if self.identity.is_some() && file::identity(self.path()) != self.identity {
             let path = self.path().display();
             return Err(StoreError::Unusable(format!("{path} was deleted or replaced while the dealer was running")));
         }
         if self.lock.as_ref().is_some_and(|lock| !lock.is_in_place()) {
-            // Without a connection, nothing is written until the lock is back.
+            // Disconnect, so that nothing is written until the lock is reacquired.
             self.disconnect().await;
             self.lock = Some(WriterLock::take(self.options.get_filename()).await?);
         }
         Ok(())
     }
 
-    /// Whether it is time for [`Connection::empty_wal`]. The log starts again only at a moment without readers, and
-    /// busy readers leave none. This is true once for each [`LONG_WAL_BYTES`], so a reader that stays costs few waits.
+    /// Whether it is time to call [`Connection::empty_wal`]. The log restarts only when no reader is active, which busy
+    /// readers can prevent. Returns `true` once per [`LONG_WAL_BYTES`] of growth, so a long-running reader causes few
+    /// waits.
     pub fn wal_has_grown(&mut self) -> bool {
         let units = std::fs::metadata(&self.wal).map_or(0, |wal| wal.len().saturating_sub(1) / LONG_WAL_BYTES);
         std::mem::replace(&mut self.wal_units, units) < units
     }
 
-    /// Moves the write-ahead log into the database, if this is the writer and the reads in progress end in time.
+    /// Checkpoints and truncates the write-ahead log, provided that this is the writer and running reads finish in
+    /// time.
     pub async fn empty_wal(&mut self) {
         let (Some(open), Some(_)) = (&mut self.open, &self.lock) else { return };
-        // If it fails, nothing is lost: the log is a part of the database.
+        // A failed checkpoint loses nothing, because the write-ahead log is part of the database.
         match sqlx::query_scalar::<_, bool>("PRAGMA wal_checkpoint(TRUNCATE)").fetch_one(open).await {
             Ok(false) => {}
             Ok(true) => tracing::warn!("the write-ahead log cannot be emptied while a long read is in progress"),
@@ -287,7 +292,7 @@ impl Connection {
         }
     }
 
-    /// The rows of one statement.
+    /// Runs one statement and returns its rows. Disconnects if the error is an outage.
     pub async fn rows<R>(&mut self, query: QueryAs<'_, Sqlite, R, SqliteArguments>) -> Result<Vec<R>, StoreError>
     where
         R: for<'r> FromRow<'r, SqliteRow> + Send + Unpin,
@@ -320,11 +325,11 @@ impl Connection {
         }
     }
 
-    /// Closes the connection after an outage.
+    /// Closes the connection after an outage. The next use reopens it.
     pub async fn disconnect(&mut self) {
         let Some(mut open) = self.open.take() else { return };
         if self.is_writer() {
-            // On a full disk, this may let the next commit reuse the room of the write-ahead log.
+            // On a full disk, a checkpoint may let the next commit reuse the write-ahead log's space.
             let _ = sqlx::query("PRAGMA wal_checkpoint(PASSIVE)").execute(&mut open).await;
         }
         if let Err(error) = open.close().await {
@@ -332,7 +337,7 @@ impl Connection {
         }
     }
 
-    /// Closes the file for good.
+    /// Closes the connection permanently, and releases the writer's lock.
     pub async fn close(&mut self) {
         self.is_closed = true;
         self.empty_wal().await;

@@ -1,4 +1,4 @@
-//! Sealed decks and their keys.
+//! The SQLite implementation of `DeckKeys`.
 
 use std::collections::BTreeMap;
 

@@ -1,5 +1,5 @@
--- Ends the open hands ?1, a JSON array of UUIDs. Their last records and their results are stored already. The seats of
--- each table get what their players won, and lose what they put in.
+-- Ends the open hands ?1, a JSON array of UUIDs. Their last records and results must already be stored. Each seat
+-- gains the chips that its player won, and loses those that they put in.
 WITH ended AS (
     SELECT hand, sum(rake) AS rake,
         sum((won - put_in) * (seat = 1)) AS gain1, sum((won - put_in) * (seat = 2)) AS gain2,

@@ -1,8 +1,8 @@
-//! What the errors of `SQLite` mean.
+//! Converts SQLite errors to `StoreError`.
 
 use crate::store::StoreError;
 
-/// `SQLite`'s primary result codes. They are the low byte of what it reports.
+/// SQLite's result codes. A primary code is the low byte of the extended code.
 mod code {
     pub const BUSY: i64 = 5;
     pub const READ_ONLY: i64 = 8;
@@ -10,13 +10,13 @@ mod code {
     pub const FULL: i64 = 13;
     pub const CONSTRAINT: i64 = 19;
     pub const NOT_A_DATABASE: i64 = 26;
-    /// Extended codes.
+    /// This code and those below it are extended codes.
     pub const WRITE_FAILED: i64 = 778;
     pub const LOCK_FAILED: i64 = 3850;
     pub const SHM_WRITE_FAILED: i64 = 4874;
 }
 
-/// The constraints and triggers that a correct command can meet, by the words that the schema refuses it with.
+/// The constraint and trigger violations that a valid command can cause, keyed by SQLite's error message.
 const REFUSALS: [(&str, StoreError); 4] = [
     ("CHECK constraint failed: balance_too_low", StoreError::BalanceTooLow),
     ("CHECK constraint failed: chip_limit", StoreError::ChipLimit),
@@ -24,7 +24,7 @@ const REFUSALS: [(&str, StoreError); 4] = [
     ("UNIQUE constraint failed: staff_records.subject, staff_records.request_id", StoreError::DuplicateRequest),
 ];
 
-/// The meaning of an error.
+/// Converts an sqlx error to a `StoreError`.
 #[expect(clippy::needless_pass_by_value, reason = "what `map_err` takes")]
 pub(super) fn meaning(error: sqlx::Error) -> StoreError {
     if let Some(cause) = refused_write(&error) {
@@ -45,8 +45,8 @@ pub(super) fn meaning(error: sqlx::Error) -> StoreError {
     }
 }
 
-/// Why the disk has not taken a write, if that is the error. A commit that fails so has not happened: its last frame is
-/// not in the log. A failed sync is different.
+/// Returns the cause if the disk rejected a write. A commit that fails this way has not happened, because its last
+/// frame is not in the write-ahead log. The same is not true of a failed sync.
 pub(super) fn refused_write(error: &sqlx::Error) -> Option<&'static str> {
     match (primary_code(error)?, extended_code(error)?) {
         (code::FULL, _) => Some("the disk is full"),
@@ -59,7 +59,7 @@ pub(super) fn refused_write(error: &sqlx::Error) -> Option<&'static str> {
     }
 }
 
-/// Whether another process has the lock of the file.
+/// Whether the error means that another process has locked the file.
 pub(super) fn is_busy(error: &sqlx::Error) -> bool {
     primary_code(error) == Some(code::BUSY)
 }

@@ -1,4 +1,4 @@
-//! The database file: how it is created, recognized and brought up to date.
+//! Creates, identifies and migrates the database file.
 
 use std::fs::{File, OpenOptions};
 use std::io::{self, Read};
@@ -16,45 +16,45 @@ use crate::store::{StoreError, migrations};
 
 static MIGRATIONS: LazyLock<Migrator> = LazyLock::new(migrations::sqlite);
 
-/// "Razz". The first migration writes it into the header of the file.
+/// "Razz" in ASCII. The first migration writes it into the file's header.
 const APPLICATION_ID: i64 = 0x5261_7A7A;
 
-/// Where the header has it.
+/// The byte range of the application ID in the header.
 const APPLICATION_ID_AT: std::ops::Range<usize> = 68..72;
 
-/// The size of a page in a new file.
+/// The page size of a new file.
 const PAGE_BYTES: u64 = 4096;
-/// Every possible size of a page is a multiple of this.
+/// Every valid page size is a multiple of this.
 const MIN_PAGE_BYTES: u64 = 512;
 
-/// The write-ahead log.
+/// The suffix of the write-ahead log.
 pub(super) const WAL: &str = "-wal";
-/// Its index, which all connections share.
+/// The suffix of the write-ahead log's index, which all connections share.
 pub(super) const SHM: &str = "-shm";
-/// The writer's lock.
+/// The suffix of the writer's lock file.
 pub(super) const LOCK: &str = "-lock";
-/// The rollback journal of a file that has no write-ahead log yet.
+/// The suffix of the rollback journal, which is used until the file has a write-ahead log.
 pub(crate) const JOURNAL: &str = "-journal";
-/// How the names of the files that come and go beside a database end.
+/// The suffixes of all auxiliary files that can appear next to a database.
 pub(crate) const SUFFIXES: [&str; 4] = [WAL, SHM, LOCK, JOURNAL];
 
-/// Later schemas add nothing that a reader needs, so it runs no migration from this one on.
+/// The oldest schema that readers can use without migrating. Later schemas add nothing that they need.
 const READABLE_SCHEMA: i64 = 11;
 
-/// A schema that this version knows.
+/// The age of a supported schema.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(crate) enum Schema {
-    /// It can be read as it is.
+    /// The schema can be read without a migration.
     Current,
     Older,
 }
 
-/// `SQLite` takes some relative paths for something else than a file.
+/// Makes a path absolute, because SQLite treats some relative paths as special names rather than files.
 pub(super) fn absolute(path: &Path) -> Result<PathBuf, StoreError> {
     std::path::absolute(path).map_err(|error| unreachable(path, &error))
 }
 
-/// Creates the file with rights for its owner only, if it does not exist. Returns its absolute path.
+/// Creates the file with owner-only permissions if it does not exist. Returns its absolute path.
 pub(super) fn create(path: &Path) -> Result<PathBuf, StoreError> {
     let path = absolute(path)?;
     check_whole(&path)?;
@@ -64,7 +64,8 @@ pub(super) fn create(path: &Path) -> Result<PathBuf, StoreError> {
     }
 }
 
-/// The file with one of the [`SUFFIXES`]. It is beside the target of a symbolic link.
+/// Returns the path of the auxiliary file with one of the [`SUFFIXES`]. If `path` is a symbolic link, the file is next
+/// to its target.
 pub(crate) fn beside(path: &Path, suffix: &str) -> PathBuf {
     let mut name = path.canonicalize().unwrap_or_else(|_| path.to_owned()).into_os_string();
     name.push(suffix);
@@ -75,12 +76,12 @@ fn has_log(path: &Path) -> bool {
     std::fs::metadata(beside(path, WAL)).is_ok_and(|log| log.len() > 0)
 }
 
-/// Whether somebody has the file open under this name, or has crashed with it.
+/// Whether a process has the file open under this name, or crashed while it did.
 pub(super) fn may_be_open(path: &Path) -> bool {
     beside(path, SHM).exists()
 }
 
-/// Refuses a write-protected database. SQLite would open it for reading, and leave files beside it.
+/// Rejects a write-protected database. SQLite would open it read-only, and leave auxiliary files behind.
 pub(super) fn check_not_protected(path: &Path) -> Result<(), StoreError> {
     let files = ["", WAL, SHM].map(|suffix| beside(path, suffix));
     let is_protected = |path: &&Path| {
@@ -90,13 +91,13 @@ pub(super) fn check_not_protected(path: &Path) -> Result<(), StoreError> {
     protected.map_or(Ok(()), |path| Err(read_only(path)))
 }
 
-/// The error for a file or folder that must be written.
+/// Returns the error for a read-only file or folder that must be writable.
 pub(crate) fn read_only(path: &Path) -> StoreError {
     let path = path.display();
     StoreError::Unreachable(format!("{path} is read-only, but this command writes: allow that, or use a writable copy"))
 }
 
-/// Refuses a file that is no whole database of this service, before `SQLite` can change it.
+/// Rejects a file that is not a complete database of this service, before SQLite can modify it.
 pub(super) fn check_existing(path: &Path) -> Result<(), StoreError> {
     if is_blank(path) {
         return Err(StoreError::Corrupt("it is not a database of this service: it is empty".to_owned()));
@@ -107,18 +108,19 @@ pub(super) fn check_existing(path: &Path) -> Result<(), StoreError> {
     check_whole(path)
 }
 
-/// Whether the file exists, but cannot hold a single table. A new database is one page and its log, so this is also
-/// what a copy without the log can look like.
+/// Whether the file exists but is too small to hold any table. A new database consists of one page and its write-ahead
+/// log, so a copy without the log can also look blank.
 pub(crate) fn is_blank(path: &Path) -> bool {
     let is_blank = |bytes| bytes < PAGE_BYTES || (bytes == PAGE_BYTES && !has_log(path));
     std::fs::metadata(path).is_ok_and(|file| file.is_file() && is_blank(file.len()))
 }
 
-/// Refuses damage that `SQLite` would hide. It deletes the log of an empty file, and fills a partial page with zeros.
+/// Rejects truncation that SQLite would hide by deleting an empty file's write-ahead log or padding a partial page with
+/// zeros.
 fn check_whole(path: &Path) -> Result<(), StoreError> {
     let bytes = std::fs::metadata(path).map_or(0, |file| file.len());
     let what = if has_log(path) {
-        // A checkpoint on a full disk can leave a partial page. The log then has the whole one.
+        // A checkpoint on a full disk can leave a partial page, but the write-ahead log then has the complete page.
         (bytes < PAGE_BYTES).then_some("the file is missing or empty, but its -wal file is not")
     } else {
         (!bytes.is_multiple_of(MIN_PAGE_BYTES) && is_ours(path)?).then_some("the end of the file is cut off")
@@ -126,15 +128,15 @@ fn check_whole(path: &Path) -> Result<(), StoreError> {
     what.map_or(Ok(()), |what| Err(StoreError::Corrupt(format!("{what}; restore the database from a backup"))))
 }
 
-/// What tells the file from another one at the same path.
+/// Returns the device and inode numbers, which distinguish the file from a replacement at the same path.
 pub(super) fn identity(path: &Path) -> Option<(u64, u64)> {
     std::fs::metadata(path).ok().map(|file| (file.dev(), file.ino()))
 }
 
-/// Whether the file can be a database of this service. [`schema`] has the last word.
+/// Whether the file could be a database of this service. [`schema`] does the definitive check.
 fn is_ours(path: &Path) -> Result<bool, StoreError> {
-    // The header may stand in the write-ahead log only. And a file that may be open must not be read here: closing any
-    // descriptor of it ends all locks that SQLite has on it in this process.
+    // The header may exist only in the write-ahead log. Also, never read a file that may be open, because closing any
+    // descriptor releases all of this process's SQLite locks on it.
     if path.exists() && (has_log(path) || may_be_open(path)) {
         return Ok(true);
     }
@@ -145,7 +147,7 @@ fn is_ours(path: &Path) -> Result<bool, StoreError> {
     Ok(id.map(i64::from) == Some(APPLICATION_ID))
 }
 
-/// Recognizes the schema, and writes nothing.
+/// Validates and classifies the schema, without writing anything.
 pub(super) async fn schema(conn: &mut SqliteConnection) -> Result<Schema, StoreError> {
     let sql = "SELECT application_id, EXISTS ( \
                    SELECT 1 FROM sqlite_schema WHERE type = 'table' AND name <> '_sqlx_migrations' \

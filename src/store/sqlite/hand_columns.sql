@@ -1,4 +1,4 @@
--- The columns that an audit checks of the hands of table ?1 after number ?2 and id ?3, at most ?4.
+-- Selects the audited columns of the hands at table ?1 after number ?2 and ID ?3, up to ?4 rows.
 SELECT hand, number, wake_after, NULL AS last_end,
     (SELECT min(+ended) FROM hand_players WHERE hand = hands.hand) AS min_ended,
     (SELECT max(+ended) FROM hand_players WHERE hand = hands.hand) AS max_ended

@@ -1,4 +1,4 @@
-//! Lists of hands.
+//! The SQLite queries for listing and searching hands.
 
 use std::ops::{Range, RangeInclusive};
 
@@ -14,7 +14,7 @@ use crate::store::hand_lists::by_hand;
 use crate::store::hand_search::{self, Facts, Found, HandIndexes, TableKey};
 use crate::store::{HandEnd, HandLists, HandQuery, RecordsOf, StoreError};
 
-/// The only list that a statement of SQLite can take is a text in JSON.
+/// Encodes hand IDs as a JSON array, which is the only way to bind a list in SQLite.
 fn json_list(hands: &[HandId]) -> String {
     hands.iter().map(|hand| hex::encode(hand.0)).collect::<Value>().to_string()
 }
@@ -81,7 +81,7 @@ impl HandIndexes for SqliteStore {
     async fn tables_of(&self, wallet: &PlayerId, before: Option<TableId>, limit: u32) -> Found<TableId> {
         let sql = "SELECT table_id FROM wallet_records WHERE player = ? AND table_id < ? \
                    ORDER BY table_id DESC LIMIT ?";
-        // One more byte sorts after every id.
+        // A 17-byte value sorts after every 16-byte ID.
         let before = before.map_or_else(|| vec![u8::MAX; 17], |id| id.0.to_vec());
         let rows = self.read_list(query_as(sql).bind(wallet).bind(before).bind(limit)).await?;
         Ok(rows.into_iter().map(|(table,)| table).collect())

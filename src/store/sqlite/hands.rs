@@ -1,4 +1,5 @@
-//! Writes actions, deals and endings: a few statements for all of them, because a statement costs more than its rows.
+//! Writes actions, deals and hand ends. A whole batch shares a few statements, because a statement costs more than its
+//! rows.
 
 use std::collections::BTreeSet;
 
@@ -11,7 +12,7 @@ use crate::record::{Hash, Micros, Sealed};
 use crate::store::batch::Outcome;
 use crate::store::{Commit, Deal, End, StoreError};
 
-/// Writes the commands whose conditions hold. An error means that the statements must be rolled back.
+/// Writes the commands whose preconditions hold. On error, the caller must roll back.
 pub(super) async fn write(
     conn: &mut SqliteConnection,
     commits: &[&Commit],
@@ -23,7 +24,7 @@ pub(super) async fn write(
             Commit::Act(act) => records.push((act.hand, &act.record)),
             Commit::Deal(deal) => deals.push(&**deal),
             Commit::End(end) => ends.push(&**end),
-            // These are written alone.
+            // Table changes and transfers are written separately.
             Commit::Table(_) | Commit::Transfer(_) => {}
         }
     }
@@ -33,7 +34,7 @@ pub(super) async fn write(
 
     records.extend(deals.iter().map(|deal| (deal.hand, &deal.record)));
     records.extend(ends.iter().map(|end| (end.hand, &end.record)));
-    // The hash of a record covers its hand and its number.
+    // A hash identifies a stored record, because it covers the record's hand and sequence number.
     let stored = insert_records(conn, &records, at).await?;
     let is_stored = |record: &Sealed| stored.contains(&record.hash.0);
 
@@ -52,7 +53,7 @@ pub(super) async fn write(
     Ok(commits.iter().map(|commit| if is_written(commit) { Ok(()) } else { Err(StoreError::Conflict) }).collect())
 }
 
-/// Begins the hands whose tables stand where the deals expect them. Returns those hands.
+/// Inserts a hand for each deal whose table is still in the expected state. Returns the IDs of the inserted hands.
 async fn begin(conn: &mut SqliteConnection, deals: &[&Deal]) -> Result<BTreeSet<HandId>, StoreError> {
     if deals.is_empty() {
         return Ok(BTreeSet::new());
@@ -79,7 +80,7 @@ async fn begin(conn: &mut SqliteConnection, deals: &[&Deal]) -> Result<BTreeSet<
     Ok(hands.into_iter().collect())
 }
 
-/// Stores the records whose numbers are still free. Returns their hashes.
+/// Inserts the records whose sequence numbers are still unused. Returns their hashes.
 async fn insert_records(
     conn: &mut SqliteConnection,
     records: &[(HandId, &Sealed)],
@@ -103,7 +104,7 @@ async fn insert_records(
     Ok(hashes.into_iter().map(|hash| hash.0).collect())
 }
 
-/// Ends hands whose last records are stored. It is a conflict if one of them was not open.
+/// Ends hands whose last records are already stored. Fails with `Conflict` if any of them was not open.
 async fn finish(conn: &mut SqliteConnection, ends: &[&End]) -> Result<(), StoreError> {
     if ends.is_empty() {
         return Ok(());

@@ -1,5 +1,5 @@
--- The tables where a dealer must deal the next hand, let a player go or act on a seat without chips, and for two
--- seconds none has done it. Only the next hand waits for `deal_after`.
+-- Selects the tables that have waited over two seconds for a dealer to deal the next hand, remove a leaving player or
+-- handle a seat without chips. The `deal_after` delay applies only to dealing.
 SELECT id
 FROM (
     SELECT *, leaving OR frees_seats AND NOT hand_open AND (

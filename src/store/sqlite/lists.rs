@@ -1,5 +1,5 @@
-//! The lobby, and the lists of transfers. `SQLite` chooses an index by the text of a statement, not by its values. So
-//! the text has only the conditions that are asked for.
+//! Builds the queries for the lobby and for lists of transfers. SQLite chooses an index from a statement's text, not
+//! its parameters, so each statement contains only the requested conditions.
 
 use sqlx::query::QueryAs;
 use sqlx::sqlite::SqliteArguments;
@@ -14,7 +14,7 @@ type Rows<T> = QueryAs<'static, Sqlite, T, SqliteArguments>;
 
 const LOBBY: &str = concat!(include_str!("tables.sql"), include_str!("lobby.sql"));
 
-/// The last time that `SQLite` can store.
+/// The latest time that SQLite can store.
 const END_OF_TIME: Micros = Micros(i64::MAX);
 
 pub(super) fn lobby(
@@ -23,8 +23,8 @@ pub(super) fn lobby(
     limit: u32,
 ) -> Rows<Row<(Micros, TableId), ListedTable>> {
     let open = if filter.closed { "" } else { "AND NOT tables.closed" };
-    // Whoever sits at a table has bought in there. The range has the keys of all wallets of the player. Open
-    // tables are few, and a player may have been at many more.
+    // A seated player has bought in, so their transfers narrow the search. The range covers all their wallet keys. This
+    // helps only if closed tables are included: open tables are few, and a player may have visited many more.
     let bought_in = "AND tables.id IN (SELECT table_id FROM wallet_records \
                      WHERE player >= ?6 AND player < ?6 || '!' AND table_id IS NOT NULL)";
     let bought_in = if filter.player.is_some() && filter.closed { bought_in } else { "" };
@@ -59,7 +59,7 @@ pub(super) fn transfers(query: &TransferQuery, after: Option<Seq>, limit: u32) -
     };
     let (follows, order, start) = if query.oldest_first { (">", "ASC", 0) } else { ("<", "DESC", u64::MAX) };
     let in_time = if query.from.is_some() || query.until.is_some() {
-        // An index has the positions for these times. Without them, all transfers before and after would be read too.
+        // Use the time index to bound the positions. Otherwise all earlier and later transfers would be read too.
         let times = "stored_at >= ?4 AND stored_at < ?5";
         let of_times = format!("FROM wallet_records WHERE {whose} AND {times}");
         let (first, last) =

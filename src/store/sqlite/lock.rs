@@ -1,8 +1,8 @@
-//! The lock that admits one writing process. The locks of `SQLite` last only for a transaction, but a dealer trusts its
+//! The lock that allows only one process to write. SQLite's locks last only for a transaction, but a dealer trusts its
 //! caches for as long as it runs.
 //!
-//! It is a `flock`, so it ends with its process. It has a file of its own: on macOS and NFS, a `flock` of the database
-//! would collide with the `fcntl` locks of `SQLite`.
+//! The lock is a `flock`, so it is released when its process exits. It uses a separate file, because on macOS and NFS a
+//! `flock` on the database would conflict with SQLite's `fcntl` locks.
 
 use std::fs::{self, File, OpenOptions, TryLockError};
 use std::io;
@@ -13,24 +13,24 @@ use std::time::Duration;
 use super::file;
 use crate::store::StoreError;
 
-/// A process that is about to end gets a quarter of a second.
+/// The number of attempts to acquire the lock. They give an exiting process a quarter of a second to release it.
 const ATTEMPTS: u32 = 10;
 const PAUSE: Duration = Duration::from_millis(25);
 
-/// Whether a process has the right to write this database. It creates no file.
+/// Whether a process holds the writer's lock on this database. Does not create the lock file.
 pub(crate) fn has_writer(database: &Path) -> bool {
     let file = File::open(file::beside(database, file::LOCK));
     file.is_ok_and(|file| matches!(file.try_lock_shared(), Err(TryLockError::WouldBlock)))
 }
 
-/// The right to write a database.
+/// The exclusive right to write to a database.
 pub(super) struct WriterLock {
     path: PathBuf,
     file: File,
 }
 
 impl WriterLock {
-    /// Fails with `Held` if the database has a writer.
+    /// Acquires the lock, or fails with `Held` if the database already has a writer.
     pub async fn take(database: &Path) -> Result<WriterLock, StoreError> {
         let path = file::beside(database, file::LOCK);
         for _ in 0..ATTEMPTS {
@@ -46,7 +46,8 @@ impl WriterLock {
         let like = fs::metadata(database)?;
         let file = match OpenOptions::new().write(true).create_new(true).mode(like.mode() & 0o660).open(path) {
             Ok(file) => {
-                // What a killed command of root leaves must not lock the owner out. For others this may fail.
+                // Give the file to the database's owner, so that a lock file left by a killed root process does not
+                // lock them out. This may fail for users other than root.
                 let _ = fchown(&file, Some(like.uid()), Some(like.gid()));
                 file
             }
@@ -57,21 +58,21 @@ impl WriterLock {
             },
         };
         match file.try_lock() {
-            // The last holder may have deleted the file since it was opened here.
+            // The previous holder may have deleted the file since we opened it.
             Ok(()) => Ok(Some(WriterLock { path: path.to_owned(), file }).filter(WriterLock::is_in_place)),
             Err(TryLockError::WouldBlock) => Ok(None),
             Err(TryLockError::Error(error)) => Err(error),
         }
     }
 
-    /// Whether others find the locked file under its name.
+    /// Whether the lock's path still refers to the locked file.
     pub fn is_in_place(&self) -> bool {
         self.file.metadata().is_ok_and(|own| file::identity(&self.path) == Some((own.dev(), own.ino())))
     }
 }
 
 impl Drop for WriterLock {
-    /// Deletes the file while it is still locked. One that stays does no harm.
+    /// Deletes the lock file while it is still locked. A leftover file is harmless.
     fn drop(&mut self) {
         if self.is_in_place() {
             let _ = fs::remove_file(&self.path);

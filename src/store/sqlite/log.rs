@@ -1,4 +1,4 @@
-//! The signed log. Triggers append its leaves at once, so there is no queue.
+//! The signed log in SQLite. Triggers append leaves immediately, so there is no queue.
 
 use std::ops::Range;
 
@@ -53,7 +53,7 @@ impl LogStore for SqliteStore {
     }
 
     async fn find(&self, subject: &Subject) -> Result<Vec<StoredLeaf>, StoreError> {
-        // The expression is that of the index `tlog_keys`.
+        // The expression must match that of the index `tlog_keys`.
         let sql = "SELECT n, leaf FROM tlog_leaves \
                    WHERE substr(leaf, 1, 10 + unicode(CAST(substr(leaf, 2, 1) AS TEXT))) = ? ORDER BY n";
         leaves_of(self.connection.lock().await.rows(query_as(sql).bind(subject.key())).await?)
@@ -82,7 +82,7 @@ impl LogStore for SqliteStore {
     }
 }
 
-/// `SQLite` cannot switch a trigger off, so the guards of the log are dropped and created again.
+/// Resets the log. SQLite cannot disable a trigger, so the triggers that protect the log are dropped and recreated.
 async fn reset(conn: &mut SqliteConnection) -> Result<(), sqlx::Error> {
     let mut transaction = begin_write(conn).await?;
     let sql = "SELECT group_concat(format('DROP TRIGGER \"%w\";', name), ''), group_concat(sql || ';', '') \

@@ -1,4 +1,4 @@
-//! What an audit reads of the log, the decks and the currencies. There is no queue.
+//! The SQLite implementation of `LogAudit`. SQLite has no queue of leaves.
 
 use std::collections::BTreeMap;
 use std::ops::Range;
@@ -15,7 +15,7 @@ use crate::store::log::{bigint, leaves_of};
 use crate::store::log_audit::{ENDS_FROM, HandColumns, TableColumns, known_leaves};
 use crate::store::{KnownLeaf, LogAudit, SealedDeck, StoreError, StoredLeaf, Total};
 
-/// The key is the expression of the index `tlog_keys`.
+/// Selects leaves by key. The key expression must match that of the index `tlog_keys`.
 const BY_KEY: &str = "SELECT n, leaf FROM ( \
                           SELECT n, leaf, substr(leaf, 1, 10 + unicode(CAST(substr(leaf, 2, 1) AS TEXT))) AS key \
                           FROM tlog_leaves \

@@ -1,5 +1,5 @@
--- The records of tables and wallets, each with the hash before it. ?1 is a JSON array with an entry for each: the id
--- of the table in hexadecimal, the player in hexadecimal, and the number. A time of another type becomes -1.
+-- Selects table and wallet records, each with the previous hash. ?1 is a JSON array with one entry per record: the
+-- table ID in hex, the wallet key in hex, and the sequence number. A time that is not an integer is returned as -1.
 WITH asked AS MATERIALIZED (
     SELECT key, unhex(value ->> 0) AS table_id, CAST(unhex(value ->> 1) AS TEXT) AS player, value ->> 2 AS seq
     FROM json_each(?1)

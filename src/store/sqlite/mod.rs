@@ -1,8 +1,9 @@
-//! The store in one `SQLite` file. One process writes it, and any number read it. It needs no other software.
+//! A store in a single SQLite file, which needs no other software. One process writes to it, and any number may read
+//! it.
 //!
-//! One connection writes, and does the short reads of commands. Whoever uses it has it alone, so a read never sees a
-//! batch that is not committed. Lists and slow reads have connections of their own. A commit is on the disk before it
-//! is acknowledged, and before any other connection sees it.
+//! One connection does all writes, and the short reads that commands need. It is used exclusively, so a read never sees
+//! an uncommitted batch. Lists and slow reads have separate connections. A commit is on disk before it is acknowledged,
+//! and before any other connection sees it.
 
 mod audit_reads;
 mod backup;
@@ -55,47 +56,48 @@ pub(crate) use lock::has_writer;
 use rows::{EPOCH, idle};
 use types::integer;
 
-/// After so many steps of its virtual machine, `SQLite` checks that a slow read is still wanted.
+/// The number of SQLite virtual machine steps between checks for whether a slow read has been cancelled.
 const STEPS_PER_CHECK: i32 = 100_000;
 
 /// A store in an `SQLite` file.
 pub struct SqliteStore {
     connection: Arc<Mutex<Connection>>,
-    /// For lists and the feed. It is open from the start, and so keeps the `-shm` file and the shared lock while the
-    /// writer reconnects. On a full disk, that file could not be made again.
+    /// The connection for lists and the feed. It is opened at startup, so that it keeps the `-shm` file and the shared
+    /// lock while the writer reconnects. On a full disk, that file could not be recreated.
     lists: Mutex<Connection>,
-    /// For slow reads.
+    /// The connection for slow reads, such as reports and audits.
     aside: Mutex<Connection>,
     is_writer: bool,
     queue: mpsc::Sender<Waiting>,
-    /// A write has failed, and no trial write has succeeded since.
+    /// Whether a write has failed and no trial write has succeeded since.
     has_failed: AtomicBool,
 }
 
 impl SqliteStore {
-    /// Opens the database at this path. If there is none, it is created. Must be called within a runtime.
+    /// Opens the database at `path`, creating it if it does not exist. Must be called within a Tokio runtime.
     ///
     /// # Errors
-    /// `Held` if another process writes it, `NewerFormat` if a newer version wrote it, `Unusable` if it is from before
-    /// 0.1.0, `Corrupt` if it is no database of this service, `Unreachable` if it cannot be read or created.
+    /// Returns `Held` if another process is writing to the file, `NewerFormat` if a newer version wrote it, `Unusable`
+    /// if it predates 0.1.0, `Corrupt` if it is not a database of this service, and `Unreachable` if it cannot be read
+    /// or created.
     pub async fn open(path: &Path) -> Result<SqliteStore, StoreError> {
         SqliteStore::over(Box::pin(Connection::open_writer(path)).await?).await
     }
 
-    /// Opens an existing database. Any other file is left as it is.
+    /// Opens an existing database. A file that is not a database of this service is left unchanged.
     ///
     /// # Errors
-    /// As [`SqliteStore::open`]. An empty file is `Corrupt` too.
+    /// The same as [`SqliteStore::open`], and `Corrupt` if the file is empty.
     pub async fn open_existing(path: &Path) -> Result<SqliteStore, StoreError> {
         file::check_existing(path)?;
         SqliteStore::open(path).await
     }
 
-    /// Opens an existing database for reading. It may be write-protected, and is left as it is. A dealer can run, start
-    /// and stop meanwhile.
+    /// Opens an existing database for reading, without changing it. The file may be write-protected. A dealer can run,
+    /// start and stop while it is open.
     ///
     /// # Errors
-    /// As [`SqliteStore::open_existing`], but `Held` only beside a dealer of an older version.
+    /// The same as [`SqliteStore::open_existing`], except that `Held` occurs only if an older dealer is using the file.
     #[doc(hidden)]
     pub async fn open_reader(path: &Path) -> Result<SqliteStore, StoreError> {
         file::check_existing(path)?;
@@ -103,8 +105,8 @@ impl SqliteStore {
         SqliteStore::over(connection).await
     }
 
-    /// For a temporary database only: records get their time from this clock, and commits do not wait for the disk.
-    /// Idle times are still measured against the real time, so run no jobs while the clock shows another.
+    /// Timestamps records with `clock`, and stops commits from waiting for the disk. Use this only on a temporary
+    /// database. Idle times are still measured against real time, so do not run jobs while `clock` differs from it.
     pub(crate) async fn simulate(&self, clock: World) -> Result<(), StoreError> {
         self.connection.lock().await.simulate(clock).await
     }
@@ -112,7 +114,7 @@ impl SqliteStore {
     async fn over(connection: Connection) -> Result<SqliteStore, StoreError> {
         let (mut lists, mut aside) = (Mutex::new(connection.reader()), Mutex::new(connection.reader()));
         lists.get_mut().get().await?;
-        // A temporary database is deleted as soon as it is open.
+        // Connect now, because a temporary database is deleted as soon as it has been opened.
         aside.get_mut().get().await?;
         let is_writer = connection.is_writer();
         let connection = Arc::new(Mutex::new(connection));
@@ -121,7 +123,7 @@ impl SqliteStore {
         Ok(SqliteStore { connection, lists, aside, is_writer, queue, has_failed: AtomicBool::default() })
     }
 
-    /// Reads a part of a long list. Commands do not wait for it.
+    /// Reads one page of a list, without blocking commands.
     async fn read_list<R>(&self, query: QueryAs<'_, Sqlite, R, SqliteArguments>) -> Result<Vec<R>, StoreError>
     where
         R: for<'r> FromRow<'r, SqliteRow> + Send + Unpin,
@@ -129,18 +131,19 @@ impl SqliteStore {
         self.lists.lock().await.rows(query).await
     }
 
-    /// Runs a slow read, which ends with its caller. Neither commands nor lists wait for it. The caller must not hold
-    /// `connection`.
+    /// Runs a slow read without blocking commands or lists. Dropping the future cancels the read. The caller must not
+    /// hold the lock on `connection`.
     async fn read_aside<R>(&self, query: QueryAs<'_, Sqlite, R, SqliteArguments>) -> Result<Vec<R>, StoreError>
     where
         R: for<'r> FromRow<'r, SqliteRow> + Send + Unpin,
     {
         let mut aside = self.aside.lock().await;
-        // The writer does not wait as long as these reads take, so its only chance is between two of them.
+        // Empty the write-ahead log between slow reads, because the writer would time out waiting for one to finish.
         if aside.wal_has_grown() {
             self.connection.lock().await.empty_wal().await;
         }
-        // The driver's thread would go on after this future is dropped, and keep the next read waiting.
+        // Interrupt the query if this future is dropped. Otherwise the driver's thread would keep running it, and delay
+        // the next read.
         let caller = Arc::new(());
         let is_wanted = Arc::downgrade(&caller);
         let handle = aside.get().await?.lock_handle().await;
@@ -155,7 +158,7 @@ impl Store for SqliteStore {
         !self.is_writer
     }
 
-    /// A file is upgraded whole, and older dealers refuse it then.
+    /// Returns `i64::MAX`, because a file is upgraded all at once, and older dealers then refuse to open it.
     async fn oldest_dealer(&self) -> Result<i64, StoreError> {
         Ok(i64::MAX)
     }
@@ -289,7 +292,7 @@ impl Store for SqliteStore {
     }
 
     async fn close(&self) {
-        // The writer is the last, so that no read keeps it from emptying the write-ahead log.
+        // Close the writer last, so that no read prevents it from emptying the write-ahead log.
         for connection in [&self.aside, &self.lists, &*self.connection] {
             connection.lock().await.close().await;
         }

@@ -1,4 +1,4 @@
--- The open hands at tables after ?1, at most ?2, and how many microseconds ago each of them moved.
+-- Selects the open hands at tables after ?1, up to ?2 rows, each with its idle time in microseconds.
 SELECT tables.id, tables.hand, tables.hands, last.seq,
     CAST(CAST(unixepoch('subsec') * 1000000 AS INTEGER) - last.stored_at AS INTEGER)
 FROM tables

@@ -1,5 +1,4 @@
--- As open_hands.sql, but only the hands that have been idle for longer than their table allows a played-out hand to
--- wait.
+-- Like open_hands.sql, but selects only the hands that have been idle for longer than their `wake_after`.
 SELECT tables.id, tables.hand, tables.hands, last.seq,
     CAST(CAST(unixepoch('subsec') * 1000000 AS INTEGER) - last.stored_at AS INTEGER) AS idle
 FROM tables

@@ -1,4 +1,4 @@
--- Where table ?1 stands: its last record, and the last record of its latest hand.
+-- Selects the position of table ?1: its last record, and the last record of its latest hand.
 SELECT tables.seq, tables.hash, tables.hand, tables.hand_open, last.seq AS hand_seq, last.hash AS hand_hash
 FROM tables
 LEFT JOIN hand_records AS last

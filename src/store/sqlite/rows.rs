@@ -1,4 +1,4 @@
-//! Reads rows by the names of their columns.
+//! Decodes SQLite rows by column name.
 
 use std::time::Duration;
 
@@ -15,10 +15,11 @@ use crate::store::{
 
 type Read<T> = Result<T, sqlx::Error>;
 
-/// `SQLite` runs within this process, so it does not restart without it.
+/// The epoch is constant, because SQLite runs inside this process and cannot restart separately.
 pub(super) const EPOCH: Epoch = Epoch(0);
 
-/// The time since something was stored. If the clock was set back since, nobody knows, and it counts as very long.
+/// Converts a row's age to a `Duration`. A negative age means that the clock was set back, and counts as
+/// `Duration::MAX`.
 pub(super) fn idle(micros: i64) -> Duration {
     u64::try_from(micros).map_or(Duration::MAX, Duration::from_micros)
 }
@@ -81,7 +82,7 @@ impl FromRow<'_, SqliteRow> for SealedDeck {
     }
 }
 
-/// The latest hand of a table.
+/// Decodes the latest hand from a table's row.
 fn latest(row: &SqliteRow) -> Read<Option<LatestHand>> {
     let (hand, is_open) = (row.try_get::<Option<_>, _>("hand")?, row.try_get("hand_open")?);
     Ok(hand.map(|id| LatestHand { id, is_open }))
@@ -98,9 +99,9 @@ impl FromRow<'_, SqliteRow> for Position {
     }
 }
 
-/// The last record of a table, and the tip before it.
+/// Decodes a table's last record, and the tip before it.
 fn last_record(row: &SqliteRow) -> Read<(Tip, Sealed)> {
-    // Without the check, SQLx would take NULL for an empty record.
+    // Check for NULL explicitly, because sqlx would decode it as an empty record.
     let bytes: Option<Vec<u8>> = row.try_get("bytes")?;
     let bytes = bytes.ok_or_else(|| damaged("the last record of the table is missing"))?;
     let record = Sealed { seq: row.try_get("seq")?, hash: row.try_get("hash")?, bytes };
@@ -162,7 +163,7 @@ impl FromRow<'_, SqliteRow> for Row<String, StoredWallet> {
     }
 }
 
-/// One row of a page. If it is damaged, the others can still be read.
+/// Decodes one row of a page into a separate `Result`, so that a damaged row does not fail the others.
 fn readable<T: for<'r> FromRow<'r, SqliteRow>>(row: &SqliteRow) -> Result<T, StoreError> {
     T::from_row(row).map_err(super::error::meaning)
 }

@@ -1,4 +1,4 @@
-//! Staff records. The file has one writer, so no commit can race a suspension.
+//! Staff records in SQLite. The file has one writer, so no commit can race with a suspension.
 
 use async_trait::async_trait;
 use sqlx::query::Query;
@@ -18,7 +18,7 @@ const TIME: &str = "stored_at";
 /// The first schema with staff records.
 const SCHEMA_OF_TABLE: i64 = 17;
 
-/// Checks that this commit may follow in the same transaction.
+/// Rejects `commit` if a suspension forbids it. Call this in the transaction that writes the commit.
 pub(super) async fn admit(conn: &mut SqliteConnection, commit: &Commit) -> Result<(), StoreError> {
     let Some(guarded) = Guarded::of(commit) else { return Ok(()) };
     let standing = query_as(STANDING).bind(&guarded.player).bind(&guarded.wallet);
@@ -30,8 +30,8 @@ pub(super) async fn admit(conn: &mut SqliteConnection, commit: &Commit) -> Resul
 }
 
 impl SqliteStore {
-    /// Adds a record after other statements, in one transaction. A duplicate request undoes them.
-    /// `Conflict` if one of them finds no row.
+    /// Runs the statements in `first` and then adds a staff record, in one transaction. A duplicate request rolls them
+    /// back. Fails with `Conflict` if any of them affects no row.
     pub(super) async fn add_staff_record_after(
         &self,
         first: Vec<Query<'static, Sqlite, SqliteArguments>>,

@@ -1,4 +1,5 @@
-//! Finds rows that belong to no hand, table or wallet. The service never leaves any, so somebody has changed the file.
+//! Finds rows that belong to no hand, table or wallet. The service never leaves such rows, so they indicate an outside
+//! change to the file.
 
 use sqlx::query_as;
 
@@ -6,12 +7,13 @@ use super::SqliteStore;
 use crate::ledger::{HandId, TableId};
 use crate::store::{StoreError, Stray};
 
-/// There are many hands. They are searched in steps of this many records, so that others can use the connection in
-/// between.
+/// Selects the hand at which the next step ends. Hands are searched 20,000 records at a time, so that other callers can
+/// use the connection in between.
 const NEXT_STEP: &str =
     "SELECT hand FROM hand_records WHERE hand > coalesce(?1, x'') ORDER BY hand LIMIT 1 OFFSET 20000";
 
-/// What is searched for, what it lacks, and the hands after `?1` and up to `?2` that have it, at most `?3`.
+/// The searches for orphaned hand data, as (description, missing parent, query). Each query selects at most `?3` hands
+/// after `?1` and up to `?2`.
 const OF_HANDS: [(&str, &str, &str); 3] = [
     (
         "records",
@@ -36,7 +38,7 @@ const OF_HANDS: [(&str, &str, &str); 3] = [
     ),
 ];
 
-/// The tables that have records but do not exist, at most `?1`.
+/// The searches for tables that have records or transfers but do not exist. Each query returns at most `?1` IDs.
 const OF_TABLES: [(&str, &str); 2] = [
     (
         "records",
@@ -50,7 +52,7 @@ const OF_TABLES: [(&str, &str); 2] = [
     ),
 ];
 
-/// The keys with transfers that no wallet leads to, at most `?1`.
+/// The searches for wallet keys with transfers that no wallet's chain reaches. Each query returns at most `?1` keys.
 const OF_WALLETS: [(&str, &str, &str); 2] = [
     (
         "transfers",
@@ -61,7 +63,7 @@ const OF_WALLETS: [(&str, &str, &str); 2] = [
     ("transfers before record 1", "chain", "SELECT DISTINCT player FROM wallet_records WHERE seq < 1 LIMIT ?1"),
 ];
 
-/// Finds them all, at most `limit` of each kind.
+/// Finds orphaned rows, at most `limit` of each kind.
 pub(super) async fn find(store: &SqliteStore, limit: u32) -> Result<Vec<Stray>, StoreError> {
     let mut strays = Vec::new();
     for (what, missing, sql) in OF_HANDS {

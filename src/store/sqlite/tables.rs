@@ -1,4 +1,4 @@
-//! Writes changes to tables, and transfers. They are rare, so each has statements of its own.
+//! Writes table changes and transfers. They are rare, so each is written with separate statements.
 
 use sqlx::{SqliteConnection, query_as, query_scalar};
 
@@ -21,7 +21,8 @@ pub(super) async fn change(
     let query = query.bind(&change.request.actor).bind(&change.request.id);
     let query = query.bind(change.record.hash).bind(&change.record.bytes[..]).bind(at);
     query.execute(&mut *conn).await.map_err(meaning)?;
-    // The seat of a transfer must have its player: so chips leave before the player does, and come after.
+    // A transfer requires its player to be in the seat, so write a cash-out before updating the table, and a buy-in
+    // after.
     let (leaving, coming) = match &change.transfer {
         Some(transfer) if transfer.transfer.kind.is_gain() => (Some(transfer), None),
         other => (None, other.as_ref()),
@@ -44,7 +45,7 @@ pub(super) async fn change(
     Ok(())
 }
 
-/// Whether the table still stands where the change expects it.
+/// Fails if the request is a duplicate, or if the table is not in the state that the change expects.
 async fn check_table(conn: &mut SqliteConnection, change: &TableChange) -> Result<(), StoreError> {
     let sql = "SELECT EXISTS (SELECT 1 FROM table_records WHERE table_id = ? AND actor = ? AND request_id = ?)";
     let query = query_scalar(sql).bind(change.table).bind(&change.request.actor).bind(&change.request.id);

@@ -1,4 +1,4 @@
--- Tables with their last records. If a record is missing, its columns are NULL.
+-- Selects tables with their last records. If a record is missing, its columns are NULL.
 SELECT tables.*, last.bytes, previous.hash AS previous_hash
 FROM tables
 LEFT JOIN table_records AS last

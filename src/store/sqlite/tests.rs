@@ -1,4 +1,4 @@
-//! Tests that need the store's own connections.
+//! Tests that need access to the store's private connections.
 
 use std::time::Duration;
 
@@ -83,7 +83,7 @@ async fn after_a_failed_commit_the_store_goes_on() {
     act(&store, 2, 10).await.expect("the hook lets it pass");
     FAILS.store(true, Ordering::Relaxed);
     assert_eq!(act(&store, 3, 10).await, Err(StoreError::OutcomeUnknown));
-    // The hook belonged to the old connection.
+    // The store has reconnected, which removed the hook.
     assert_eq!(records(&store).await, 2, "nothing was committed");
     act(&store, 3, 10).await.expect("a new attempt");
     assert_eq!(records(&store).await, 3);
@@ -99,7 +99,7 @@ async fn after_a_full_disk_the_store_goes_on() {
     }
     let full = act(&store, 2, 200_000).await;
     assert!(matches!(full, Err(StoreError::Unreachable(_))), "{full:?}");
-    // The limit belonged to the old connection.
+    // The store has reconnected, which removed the page limit.
     assert_eq!(records(&store).await, 1, "nothing was committed");
     act(&store, 2, 200_000).await.expect("there is room again");
     assert_eq!(records(&store).await, 2);

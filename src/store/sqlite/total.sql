@@ -1,6 +1,6 @@
--- The chips of each currency at one moment: those that came in less those that went out, those in wallets, and those at
--- tables. SQLite refuses a sum above 2^63. So each of the three has two columns: the sum of the quotients of a division
--- by 10^9, and the sum of the remainders. The key of a wallet has its currency after a space.
+-- Sums the chips of each currency from one snapshot: deposits minus withdrawals, chips in wallets, and chips at tables.
+-- SQLite rejects a sum above 2^63, so each amount is divided by 10^9, and the quotients and remainders are summed in
+-- separate columns. In a wallet key, the currency follows a space.
 SELECT sum(deposited / 1000000000), sum(deposited % 1000000000),
     sum(in_wallets / 1000000000), sum(in_wallets % 1000000000),
     sum(at_tables / 1000000000), sum(at_tables % 1000000000),

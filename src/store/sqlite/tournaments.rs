@@ -1,4 +1,4 @@
-//! The clocks of tournaments. They use the connection of commands, so that no slow list delays a heartbeat.
+//! Tournament clocks in SQLite. They use the writer's connection, so that a slow list cannot delay a heartbeat.
 
 use async_trait::async_trait;
 use sqlx::query::{Query, QueryAs};

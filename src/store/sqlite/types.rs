@@ -1,4 +1,4 @@
-//! How ids, numbers and amounts are stored. With this, queries take and return the types of the other modules.
+//! SQLite encodings for IDs, numbers and amounts, so that queries can bind and return the domain types directly.
 
 use sqlx::encode::IsNull;
 use sqlx::error::BoxDynError;
@@ -9,7 +9,7 @@ use crate::engine::{Chips, PlayerId};
 use crate::ledger::{HandId, TableId};
 use crate::record::{Hash, Micros, Seq};
 
-/// Stores `$type` like `$stored`.
+/// Implements the sqlx traits that store `$type` as `$stored`.
 macro_rules! stored {
     ($($type:ident as $stored:ty: $write:expr, $read:expr;)+) => {$(
         impl Type<Sqlite> for $type {
@@ -49,7 +49,8 @@ stored! {
     Seq as i64: |seq| integer(seq.0), |seq| u64::try_from(seq).ok().map(Seq);
 }
 
-/// The number as `SQLite` has it. No stored number is above `i64::MAX`, so a search from there finds nothing.
+/// Converts a number to an SQLite integer, saturating at `i64::MAX`. No stored number is larger, so a search above it
+/// finds nothing.
 pub(super) fn integer(number: u64) -> i64 {
     i64::try_from(number).unwrap_or(i64::MAX)
 }

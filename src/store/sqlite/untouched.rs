@@ -1,7 +1,7 @@
-//! Reads a database that has no dealer, and changes nothing in its folder.
+//! Reads a database that no dealer has open, without changing anything in its folder.
 //!
-//! An ordinary connection creates the `-wal` and `-shm` files, also if it is read-only. The last one to close moves the
-//! write-ahead log into the database.
+//! An ordinary connection creates the `-wal` and `-shm` files, even if it is read-only. The last connection to close
+//! also moves the write-ahead log into the database.
 
 use std::fs::{self, File};
 use std::io::{self, Read};
@@ -17,17 +17,17 @@ use super::file::{self, JOURNAL, SHM, WAL};
 use super::lock::has_writer;
 use crate::store::StoreError;
 
-/// A write-ahead log of this size has no commit.
+/// The size of the write-ahead log's header. A log of this size contains no commits.
 const WAL_HEADER_BYTES: u64 = 32;
 
-/// This byte of the header is 2 if the database uses a write-ahead log.
+/// The offset of the header byte that is 2 if the database uses a write-ahead log.
 const WRITE_VERSION_AT: usize = 18;
 
-/// A dealer that starts or stops gets two seconds.
+/// The number of attempts, which give a starting or stopping dealer two seconds to finish.
 const ATTEMPTS: u32 = 80;
 const PAUSE: Duration = Duration::from_millis(25);
 
-/// The sizes and times of the files of a database.
+/// The sizes and modification times of a database's files.
 pub(super) struct Stamp([(PathBuf, Option<(u64, SystemTime)>); 4]);
 
 fn size_and_time(path: &Path) -> Option<(u64, SystemTime)> {
@@ -43,7 +43,8 @@ impl Stamp {
         }))
     }
 
-    /// The database comes last: a dealer that stops changes it before it deletes the others.
+    /// Whether any of the files has changed. The main file is checked last, because a stopping dealer modifies it
+    /// before deleting the others.
     pub fn has_changed(&self) -> bool {
         self.0.iter().rev().any(|(path, found)| size_and_time(path) != *found)
     }
@@ -51,11 +52,11 @@ impl Stamp {
 
 /// The state in which a reader finds a database.
 enum Found {
-    /// A dealer has it open.
+    /// A dealer has the database open.
     InUse,
-    /// All commits are in the file itself.
+    /// All commits are in the main file.
     Stopped(Box<Stamp>),
-    /// Some are in the write-ahead log.
+    /// Some commits are only in the write-ahead log.
     Killed,
     /// SQLite must write before it can read: the `-shm` file is missing, or a journal must be rolled back.
     NeedsRecovery,
@@ -72,13 +73,14 @@ fn find(path: &Path) -> Found {
     }
 }
 
-/// How to connect now. With a stamp, SQLite takes no lock and ignores the write-ahead log. A read then counts only if
-/// the stamp has not changed at its end.
+/// Returns the connect options for the database's current state. If a `Stamp` is also returned, SQLite takes no locks
+/// and ignores the write-ahead log, so a read is valid only if the files are still unchanged afterwards.
 pub(super) fn options(usual: &SqliteConnectOptions) -> (SqliteConnectOptions, Option<Box<Stamp>>) {
     let (path, options) = (usual.get_filename(), usual.clone());
     match (find(path), path.to_str()) {
         (Found::Stopped(stamp), _) => (options.read_only(true).immutable(true), Some(stamp)),
-        // SQLite builds the index of the log in memory. It takes locks, and notices a dealer that starts.
+        // With `readonly_shm`, SQLite builds the log's index in memory. It still takes locks, and notices if a dealer
+        // starts.
         (Found::Killed, Some(path)) => {
             let path = path.replace('%', "%25").replace('?', "%3f").replace('#', "%23");
             (options.read_only(true).filename(format!("file://{path}?readonly_shm=1")), None)
@@ -87,16 +89,17 @@ pub(super) fn options(usual: &SqliteConnectOptions) -> (SqliteConnectOptions, Op
     }
 }
 
-/// Whether only a [`PrivateCopy`] can be read without a change.
+/// Whether reading would modify the database, so that a [`PrivateCopy`] must be read instead.
 pub(super) fn needs_copy(path: &Path) -> bool {
     matches!(find(path), Found::NeedsRecovery)
 }
 
-/// Refuses a file whose latest commits a reader would miss. The first release shares no index of its log. And a hard
-/// link, a mount of the file alone, or its name before a move has a log of its own.
+/// Rejects a file whose latest commits a reader would miss. That happens if the writer is the first release, which does
+/// not share its log index, or if it uses a separate log through a hard link, a single-file mount or the file's name
+/// before a move.
 pub(super) async fn check_no_hidden_writer(path: &Path) -> Result<(), StoreError> {
     for _ in 0..ATTEMPTS {
-        // An error means that the file system has no locks, or the connection reports it.
+        // Ignore errors: either the file system has no locks, or connecting will report the problem.
         if file::may_be_open(path) || !is_locked(path).unwrap_or(false) {
             return Ok(());
         }
@@ -113,11 +116,11 @@ fn is_locked(path: &Path) -> io::Result<bool> {
     Ok(fcntl_getlk(&file, &Flock::from(wanted))?.is_some())
 }
 
-/// A copy in the temporary folder, which may be recovered and migrated. It is deleted when this is dropped.
+/// A temporary copy of a database, which can safely be recovered and migrated. It is deleted on drop.
 pub(super) struct PrivateCopy(TempDir);
 
 impl PrivateCopy {
-    /// `None` if the database has changed meanwhile. This process must not have it open.
+    /// Copies the database, or returns `None` if it changed during the copy. This process must not have it open.
     pub async fn of(path: &Path) -> Result<Option<PrivateCopy>, StoreError> {
         let failed = |error: io::Error| {
             StoreError::Unreachable(format!(
@@ -130,7 +133,7 @@ impl PrivateCopy {
         let folder = tempfile::Builder::new().prefix("razz-dealer-").permissions(private).tempdir();
         let (copy, stamp) = (PrivateCopy(folder.map_err(failed)?), Stamp::of(path));
         let (from, to) = (path.to_owned(), copy.path());
-        // In a thread, so that a signal can drop the folder.
+        // Copy on a blocking thread, so that a signal can still cancel this future and delete the folder.
         let copied = tokio::task::spawn_blocking(move || copy_files(&from, &to)).await;
         copied.unwrap_or_else(|error| Err(error.into())).map_err(failed)?;
         Ok((!stamp.has_changed()).then_some(copy))
@@ -141,7 +144,7 @@ impl PrivateCopy {
     }
 }
 
-/// `fs::copy` would copy the write protection too.
+/// Copies the database's files. Avoids `fs::copy`, which would also copy read-only permissions.
 fn copy_files(from: &Path, to: &Path) -> io::Result<()> {
     for suffix in ["", WAL, JOURNAL] {
         match File::open(file::beside(from, suffix)) {

@@ -1,4 +1,5 @@
-//! Lists that cover several wallets. `SQLite` chooses an index by the text of a statement.
+//! Lists that cover several wallets. Each filter has separate SQL, because SQLite chooses an index from a statement's
+//! text.
 
 use async_trait::async_trait;
 use sqlx::{AssertSqlSafe, query_as};
@@ -9,7 +10,8 @@ use crate::store::{
     OwnerTransfers, StoreError, StoredTransfer, StoredWallet, TransferCursor, WalletFilter, WalletLists,
 };
 
-/// The keys of the wallets of player ?1. A space sorts right before `!`, which is the lowest character of an id.
+/// Matches the wallet keys of player `?1`. A space sorts just before `!`, which is the lowest character allowed in an
+/// ID.
 const OF_OWNER: &str = "player >= ?1 AND player < ?1 || '!'";
 
 #[async_trait]
@@ -42,7 +44,7 @@ impl WalletLists for SqliteStore {
     ) -> Result<Vec<StoredTransfer>, StoreError> {
         let (follows, direction) = if query.oldest_first { (">", "ASC") } else { ("<", "DESC") };
         let order = format!("ORDER BY stored_at {direction}, player {direction}, seq {direction}");
-        // Takes a page from the index of each wallet, and merges them.
+        // Read a page from each wallet's index, and merge the pages.
         let sql = format!(
             "SELECT page.* FROM (SELECT player AS key FROM wallets WHERE {OF_OWNER}) \
              CROSS JOIN wallet_records AS page WHERE page.rowid IN ( \
@@ -52,7 +54,7 @@ impl WalletLists for SqliteStore {
                  {order} LIMIT ?7 \
              ) {order} LIMIT ?7"
         );
-        // Without a period, a damaged time is listed too.
+        // Default to the full range, so that a transfer with a damaged time is listed too.
         let first = query.from.map_or(i64::MIN, |from| from.0);
         let last = query.until.map_or(i64::MAX, |until| until.0.saturating_sub(1));
         let (first, last) = match after.map(|after| after.stored_at.0) {

@@ -1,4 +1,4 @@
-//! The cursors of webhooks. Only one dealer can write the file, so it needs no lease.
+//! Webhook cursors in SQLite. Only one dealer can write to the file, so no lease is needed.
 
 use std::time::Duration;
 

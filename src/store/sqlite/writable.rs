@@ -1,4 +1,4 @@
-//! Checks that the file takes writes.
+//! Checks that the database file accepts writes.
 
 use std::sync::atomic::Ordering;
 
@@ -19,7 +19,7 @@ impl Writable for SqliteStore {
         let checked = try_write(connection.get().await?, self.has_failed.load(Ordering::Relaxed)).await;
         self.has_failed.store(checked.is_err(), Ordering::Relaxed);
         if checked.is_err() {
-            // A file that was read-only when it was opened stays so for its connection.
+            // Reconnect, because a connection that was opened while the file was read-only stays read-only.
             connection.disconnect().await;
         }
         checked.map_err(meaning)
@@ -32,7 +32,7 @@ async fn try_write(conn: &mut SqliteConnection, needs_room: bool) -> Result<(), 
         sqlx::query("DELETE FROM old_keys WHERE false").execute(&mut *transaction).await?;
         return transaction.rollback().await;
     }
-    // Only a commit reaches the disk. The pages of the table are free again afterwards.
+    // Commit the trial write, because only a commit reaches the disk. Dropping the table frees its pages again.
     sqlx::query("CREATE TABLE trial_write (bytes BLOB)").execute(&mut *transaction).await?;
     sqlx::query("INSERT INTO trial_write VALUES (zeroblob(?))").bind(TRIAL_BYTES).execute(&mut *transaction).await?;
     sqlx::query("DROP TABLE trial_write").execute(&mut *transaction).await?;

@@ -1,4 +1,5 @@
-//! Group commit: commands that arrive while a transaction is written share the next one.
+//! The task that writes commits to SQLite. Commands that arrive while a transaction is being written share the next
+//! one.
 
 use std::collections::VecDeque;
 use std::sync::Arc;
@@ -14,7 +15,7 @@ use crate::store::batch::{Outcome, Waiting, fill, next_batch};
 use crate::store::{Commit, StoreError};
 use crate::telemetry::Batch;
 
-/// Writes all commands of the queue, until nobody can send any more.
+/// Writes queued commands in batches, until all senders have been dropped.
 pub(super) async fn run(connection: Arc<Mutex<Connection>>, mut queue: mpsc::Receiver<Waiting>) {
     let mut waiting = VecDeque::new();
     loop {
@@ -22,7 +23,7 @@ pub(super) async fn run(connection: Arc<Mutex<Connection>>, mut queue: mpsc::Rec
             let Some(next) = queue.recv().await else { return };
             waiting.push_back(next);
         }
-        // The callers of the last batch may have new commands for this one.
+        // Yield, so that the previous batch's callers can add their next commands to this batch.
         tokio::task::yield_now().await;
         let mut connection = connection.lock().await;
         fill(&mut waiting, &mut queue);
@@ -45,12 +46,12 @@ pub(super) async fn run(connection: Arc<Mutex<Connection>>, mut queue: mpsc::Rec
     }
 }
 
-/// Commands of hands are frequent, so they share their statements.
+/// Whether a commit belongs to a hand. Such commits are frequent, so they share statements.
 const fn is_of_hand(commit: &Commit) -> bool {
     matches!(commit, Commit::Act(_) | Commit::Deal(_) | Commit::End(_))
 }
 
-/// Writes a batch in one transaction. The commands of hands come first. An error means that nothing was written.
+/// Writes a batch in one transaction. Hand commits must come first in `commits`. On error, nothing was written.
 async fn write_batch(connection: &mut Connection, commits: &[&Commit]) -> Result<Vec<Outcome>, StoreError> {
     let at = connection.simulated_time();
     let mut transaction = begin_write(connection.get().await?).await.map_err(meaning)?;
@@ -73,7 +74,7 @@ async fn write_batch(connection: &mut Connection, commits: &[&Commit]) -> Result
     Ok(outcomes)
 }
 
-/// Writes commands together. If the database refuses one of them, each is written alone.
+/// Writes commands together in one savepoint. If the database rejects any of them, retries each separately.
 async fn write(
     conn: &mut SqliteConnection,
     commits: &[&Commit],

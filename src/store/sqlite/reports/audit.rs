@@ -1,4 +1,4 @@
-//! What an audit reads of the reports.
+//! The SQLite implementation of `ReportAudit`.
 
 use async_trait::async_trait;
 use sqlx::query_as;

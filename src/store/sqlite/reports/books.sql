@@ -1,4 +1,4 @@
--- The books of currency $1.
+-- Computes the books of currency $1.
 SELECT name, CAST(sum(chips / 1000000000) AS bigint), CAST(sum(chips % 1000000000) AS bigint)
 FROM (
     SELECT CASE WHEN amount > 0 THEN 'deposits' ELSE 'withdrawals' END AS name, abs(amount) AS chips

@@ -1,4 +1,4 @@
-//! The reports. They are read on a connection of their own, so no command waits for one.
+//! Reports in SQLite. They are read on a separate connection, so they never block a command.
 
 mod audit;
 
@@ -132,7 +132,7 @@ impl ReportStore for SqliteStore {
     }
 }
 
-/// Statements, each with its rows as JSON.
+/// The insert statements for a batch, each with its rows as JSON.
 type Inserts = [(&'static str, String); 3];
 
 fn inserts(batch: &Batch) -> Inserts {

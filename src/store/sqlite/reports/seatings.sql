@@ -1,4 +1,4 @@
--- `+` keeps the planner on the primary key.
+-- Selects the table record in which each player last took a seat. The unary `+` makes the planner use the primary key.
 SELECT bytes FROM json_each($1) AS asked CROSS JOIN table_records
 WHERE (table_id, seq) = (
     SELECT table_id, table_seq FROM report_seats
