@@ -1,4 +1,4 @@
-// Carries out calls, lists and streams. `client.ts` gives them names and types.
+// Runs calls, lists and streams. `client.ts` adds the typed methods.
 
 import { type DescMethodStreaming, type DescMethodUnary, isMessage, type Message } from "@bufbuild/protobuf";
 import { Code } from "@connectrpc/connect";
@@ -11,30 +11,30 @@ import { Routes } from "./routing.js";
 import { Scope } from "./scope.js";
 
 export interface ClientOptions {
-  /** A token, or a function that gives a fresh one. It is called again when the dealer refuses the last. */
+  /** A token, or a function that returns one. The function is called again if the dealer rejects its token. */
   token?: Token;
-  /** The time for a call, with all its attempts. Default: 30 seconds. */
+  /** The time limit for each call in milliseconds, including retries. Default: 30 seconds. */
   timeoutMs?: number;
-  /** After so long without a message, a stream resumes on a new connection. Default: 45 seconds. */
+  /** A stream resumes on a new connection after this many milliseconds without a message. Default: 45 seconds. */
   silenceMs?: number;
-  /** Gets each error that is retried. It can throw to end the call. */
+  /** Called with the error before each retry. Throw from it to abort the call. */
   onRetry?: (error: RazzError) => void;
 }
 
 export interface CallOptions {
-  /** Replaces that of the client. */
+  /** The time limit for this call in milliseconds. Overrides the client's `timeoutMs`. */
   timeoutMs?: number;
-  /** Ends the call with the code `Canceled`. */
+  /** Abort this signal to cancel the call, which then fails with the code `Canceled`. */
   signal?: AbortSignal;
 }
 
-/** Any message, with the fields that the library looks for. */
+/** Any message, with the optional fields that the library uses. */
 type Fields = Message & { requestId?: string; resumeToken?: string; pageToken?: string; nextPageToken?: string };
 
-/** Gives a command a `requestId` unless it has one. That of `GetEvidence` is in a nested message. */
+/** Returns a command's `requestId`, generating one if it is empty. `GetEvidence` has it in a nested message. */
 function identify(request: Fields): string | undefined {
   if (request.requestId === "") {
-    // Pages without HTTPS have no `randomUUID`.
+    // Avoid `crypto.randomUUID`, which is missing on pages served without HTTPS.
     const bytes = crypto.getRandomValues(new Uint8Array(16));
     request.requestId = Array.from(bytes, (byte) => byte.toString(16).padStart(2, "0")).join("");
   }
@@ -47,7 +47,7 @@ export function milliseconds(name: string, value: number): number {
   throw new RangeError(`${name} must be above 0 and at most 86400000, not ${value}`);
 }
 
-/** Gives the last part of an export only with its status. Resuming after that part would hide a `DataLoss`. */
+/** Holds back an export's last chunk until the status arrives. Resuming after that chunk would hide a `DataLoss`. */
 async function* heldBack(parts: AsyncIterable<Fields>): AsyncGenerator<Fields> {
   let held: Fields[] = [];
   try {
@@ -62,7 +62,7 @@ async function* heldBack(parts: AsyncIterable<Fields>): AsyncGenerator<Fields> {
   yield* held;
 }
 
-/** Its methods change the requests that they get. */
+/** Runs calls, lists and streams with retries. Its methods modify the requests passed to them. */
 export class Caller {
   private readonly link: Link;
   private readonly timeoutMs: number;
@@ -110,7 +110,7 @@ export class Caller {
   }
 
   async *items(method: DescMethodUnary, list: string, request: Fields, options?: CallOptions): AsyncGenerator<unknown> {
-    // An empty page is not the end.
+    // Continue until there is no page token, because an empty page is not necessarily the last.
     do {
       const page = await this.call(method, request, options);
       request.pageToken = page.nextPageToken;
@@ -132,11 +132,11 @@ export class Caller {
           const messages = this.read(method, request, scope);
           for await (const message of name === "ExportHands" ? heldBack(messages) : messages) {
             [backoff, deadline] = [this.backoff(), Infinity];
-            // The address is right, so wait for the dealer through any outage.
+            // A message proves that the address is correct, so keep retrying through an outage of any length.
             if (name.startsWith("Watch")) patienceMs = Infinity;
             const check = isMessage(message, ReconcileResponseSchema) ? message : undefined;
             if (request.resumeToken !== undefined) request.resumeToken = message.resumeToken || request.resumeToken;
-            // Only progress may come twice.
+            // Restarting would deliver this message twice, which is acceptable only for progress updates.
             else if (!check || check.findings.length || check.currencyTotals.length) canRepeat = false;
             yield message;
             if (check?.summary) return;
@@ -146,7 +146,8 @@ export class Caller {
         } catch (error) {
           if (!(error instanceof RazzError)) throw error;
           let delayMs = canRepeat ? backoff.after(error) : undefined;
-          // Each message of these has the whole state. The feed or an export would deliver everything twice.
+          // Only these two streams can restart without a token, because each message carries the full state. The feed
+          // or an export would deliver everything twice.
           const canStartOver = ["WatchTable", "WatchHand"].includes(name) && request.resumeToken;
           if (error.reason === "RESUME_TOKEN_INVALID" && canStartOver) [request.resumeToken, delayMs] = ["", 0];
           deadline = Math.min(deadline, performance.now() + patienceMs);
@@ -158,15 +159,15 @@ export class Caller {
     }
   }
 
-  /** Waits between two streams as between two attempts. */
+  /** Waits before a failed stream is reopened, with the same cancellation and `onRetry` handling as a retry. */
   pauseBetween(error: RazzError, delayMs: number | undefined, options: CallOptions): Promise<void> {
     const scope = this.scope(options);
     return this.pause(error, delayMs, Infinity, scope).finally(() => scope.end());
   }
 
-  /** One attempt of a call. */
+  /** Sends a unary call once, without retrying. */
   private async send(method: DescMethodUnary, request: Fields, scope: Scope, deadline: number): Promise<Fields> {
-    // To a transport, 0 means no deadline.
+    // Pass at least 1 ms, because the transport treats 0 as no deadline.
     const leftMs = () => Math.max(1, Math.ceil(deadline - performance.now()));
     const late = () => Promise.reject(failure(Code.DeadlineExceeded, "the answer did not come in time"));
     const { transport, headers, signal, fail, end } = await this.link.attempt(scope, leftMs());
@@ -183,9 +184,9 @@ export class Caller {
     }
   }
 
-  /** One attempt of a stream. Only its waits count as silence, not the time that the reader takes. */
+  /** Opens the stream once and yields its messages. Time spent in the reader does not count as silence. */
   private async *read(method: DescMethodStreaming, request: Fields, scope: Scope): AsyncGenerator<Fields> {
-    // A stream that cannot resume has no heartbeat either.
+    // Only resumable streams have a heartbeat, so the silence limit applies only to them.
     const limitMs = request.resumeToken === undefined ? Infinity : this.silenceMs;
     const late = () => Promise.reject(failure(Code.Unavailable, `the stream was silent for ${limitMs} ms`));
     const { transport, headers, signal, fail, end } = await this.link.attempt(scope, this.timeoutMs);
@@ -206,7 +207,7 @@ export class Caller {
     }
   }
 
-  /** Waits for the next attempt, or throws the error if there is none. */
+  /** Waits `delayMs` before a retry, or throws `error` if the call cannot be retried. */
   private async pause(error: RazzError, delayMs: number | undefined, deadline: number, scope: Scope): Promise<void> {
     if (scope.isCancelled || delayMs === undefined || performance.now() + delayMs >= deadline) throw error;
     this.options.onRetry?.(error);

@@ -18,11 +18,13 @@ type ItemField<Page> = Page extends { $typeName: keyof ItemFields } ? ItemFields
 type Item<Page> = Extract<Page[ItemField<Page> & keyof Page], unknown[]>[number];
 type IfList<N extends Name> = Answer<N> extends { nextPageToken: string } ? N : never;
 
-/** All calls of a dealer. */
+/** A client for a dealer, with a typed method for each call of the API. */
 export type Client = { readonly [N in keyof Methods]: Method<N, Result<N>> } & {
-  /** The items of all pages: `for await (const hand of client.each.listHands())`. */
+  /** Iterates over the items of all pages of a list, as in `for await (const hand of client.each.listHands())`. */
   readonly each: { readonly [N in keyof Methods as IfList<N>]: Method<N, Items<Item<Answer<N>>>> };
-  /** Cuts the deck of each hand for a player, and resolves when the table closes. The player may sit down later. */
+  /**
+   * Cuts the deck of every hand for a player, and resolves when the table closes. The player need not be seated yet.
+   */
   cutDecks(request: CutDecksRequest, options?: CutDecksOptions): Promise<void>;
   /** Cancels all calls and streams, and closes the connections. */
   close(): void;
@@ -36,7 +38,8 @@ export function makeClient(connect: Connect, clientOptions: ClientOptions, openF
   const each: Untyped = {};
   for (const method of Object.values<DescMethod>(methods)) {
     const { input, output, localName } = method;
-    // A value that cannot be encoded fails here. In the transport, it would look like an error to retry.
+    // Encode the request here, so that a bad value fails immediately. In the transport, the failure would look
+    // retryable.
     const copy = (request = {}, options: CallOptions = {}) => {
       checkMessage(localName, input, request);
       checkCallOptions(input, options);

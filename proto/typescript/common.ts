@@ -1,4 +1,4 @@
-// What both entry points export.
+// The exports shared by the Node and browser entry points.
 
 export { fromJson, fromJsonString, type JsonValue } from "@bufbuild/protobuf";
 export { timestampDate, timestampFromDate } from "@bufbuild/protobuf/wkt";

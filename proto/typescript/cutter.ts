@@ -1,4 +1,4 @@
-// The steps of "A cutting program" in docs/audit/cut-format.md. It has no I/O and no clock.
+// The state machine for "A cutting program" in docs/audit/cut-format.md. It does no I/O and reads no clock.
 
 import { create } from "@bufbuild/protobuf";
 import { Code } from "@connectrpc/connect";
@@ -14,7 +14,7 @@ const MAX_NOT_SHOWN = 10_000;
 
 export type Fresh = { cut: Uint8Array; pledge: Uint8Array };
 export type Call = { request: CutRequest; receipt: Receipt } | { request: PledgeCutRequest; receipt?: undefined };
-/** What to do, in this order. The call must not begin before the receipts are saved. */
+/** The effects of one message, in the order to apply them. The receipts must be saved before the call starts. */
 type Step = { receipts: Receipt[]; notCounted?: Line; error?: RazzError; call?: Call; isLast?: boolean };
 
 const hex = (bytes?: Uint8Array) => Array.from(bytes ?? [], (byte) => byte.toString(16).padStart(2, "0")).join("");
@@ -25,20 +25,21 @@ function canHeal({ code, reason }: RazzError): boolean {
 }
 
 export class Cutter {
-  // What the file has: the ids and seats of each number, the numbers with a cut, and the openings of each id.
+  // An index of the saved receipts: the hand IDs and seats for each hand number, the hand numbers that were cut, and
+  // the openings for each hand ID.
   private readonly noted = new Map<number, Set<string>>();
   private readonly cutNumbers = new Set<number>();
   private readonly openings = new Map<string | undefined, Map<string, Receipt>>();
-  /** A range of hands that are not counted waits until there is a line whose number and seat it can repeat. */
+  /** The latest line. A range of uncounted hands repeats its hand number and seat, so must wait until it is set. */
   private lastLine?: Receipt;
   private range?: [number, number];
-  /** The cut of each pledge, oldest first. */
+  /** The unused cuts by pledge, oldest first. */
   private readonly unused = new Map<string, Uint8Array>();
   private sentPledge?: string;
-  /** The `PledgeCut` for each number in this stay. */
+  /** The `PledgeCut` call for each hand number since the player sat down. */
   private readonly pledges = new Map<number, Call>();
   private unanswered?: Call;
-  // As in the message before. Seat 0 is none.
+  // The state as of the previous message. Seat 0 means that the player is not seated.
   private seat = 0;
   private latest = 0;
   private isSittingOut = false;
@@ -65,18 +66,18 @@ export class Cutter {
     }
   }
 
-  /** The milliseconds until a new watch, after one has given up. Undefined if there must be none. */
+  /** Returns the milliseconds to wait before reopening a failed stream, or `undefined` to give up. */
   delayAfter(error: RazzError): number | undefined {
     return this.hasWatched && canHeal(error) ? REWATCH_MS : undefined;
   }
 
-  /** Throws an error that cannot heal. */
+  /** Throws `error` if it is permanent, or else marks an unanswered pledge for a retry. */
   onFailure(call: Call, error: RazzError): void {
     if (!canHeal(error)) throw error;
     if (!call.receipt && (error.outcomeUnknown || TRANSIENT.includes(error.code))) this.unanswered = call;
   }
 
-  /** `fresh` is a new random cut, in case this step needs one. */
+  /** Returns the effects of a message. `fresh` must be a new random cut, in case one is needed. */
   onMessage({ table = create(TableSchema), events }: WatchTableResponse, fresh: Fresh): Step {
     const before = this.hasWatched ? this.latest : undefined;
     this.hasWatched = true;
@@ -99,11 +100,11 @@ export class Cutter {
 
     const player = table.players.find(isOurs);
     const seat = player && isCount(player.seat, 8) ? player.seat : 0;
-    // One message can have both the end of a stay and the start of the next.
+    // A single message can cover the player both leaving and sitting down again.
     const hasArrived = events.some((event) => event.type === GameEventType.SEAT_TAKEN && isOurs(event));
     if (seat !== this.seat || hasArrived) this.pledges.clear();
     this.seat = seat;
-    // A tournament also deals in the players who sit out.
+    // Sitting out counts only at cash tables, because a tournament deals in every player.
     this.isSittingOut = Boolean(seat && player?.sittingOut && !table.level && !table.settings?.tournament);
     if (seat && !this.unused.has(hex(player?.cutPledge))) step.call ??= this.pledge(table, fresh);
     return { ...step, isLast: table.status === TableStatus.CLOSED };
@@ -156,7 +157,7 @@ export class Cutter {
   private otherOpening({ handId, cut }: Hand): Receipt[] {
     const [known, opening] = [this.openings.get(handId), hex(cut?.opening)];
     if (!known || !opening || known.has(opening)) return [];
-    // The seat is that of the cut, because the second opening may leave the player out.
+    // Use the seat from the cut's receipt, because the second opening may omit the player.
     const [first] = known.values();
     return [{ ...this.receipt(first.hand_number, first.seat, handId), other_opening: opening }];
   }
@@ -174,7 +175,7 @@ export class Cutter {
     return this.pledges.get(number);
   }
 
-  /** Adds an unused cut, and returns its pledge. */
+  /** Stores an unused cut, and returns its pledge. */
   private keep({ cut, pledge }: Fresh): Uint8Array {
     const [oldest] = this.unused.set(hex(pledge), cut).keys();
     if (this.unused.size > MAX_UNUSED) this.unused.delete(oldest);

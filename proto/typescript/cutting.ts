@@ -1,4 +1,4 @@
-// Carries out the steps of `cutter.ts`.
+// Implements `cutDecks` by running the state machine in `cutter.ts`.
 
 import { create } from "@bufbuild/protobuf";
 import type { Caller } from "./calls.js";
@@ -8,23 +8,28 @@ import { methods, WatchTableRequestSchema, type WatchTableResponse } from "./gen
 import { checkFields } from "./input.js";
 import { parse, type Receipt, type ReceiptStore } from "./receipts.js";
 
-/** No hand waits longer for a cut. */
+/** The timeout for `Cut` and `PledgeCut`. No hand waits longer than this for a cut. */
 const CALL_MS = 10_000;
 
 export interface CutDecksRequest {
   tableId: string;
   playerId: string;
-  /** A store, or in Node the path of a file to append to. `razz-dealer verify --receipts` reads its text. */
+  /**
+   * Where to append the receipts: a store or, in Node, a file path. Check them with `razz-dealer verify --receipts`.
+   */
   receipts: string | ReceiptStore;
 }
 
-/** The functions run one at a time. They can be async, and no cut waits for them. They can throw to end the call. */
+/**
+ * Options for `cutDecks`. The callbacks may be async, run one at a time, and never delay a cut. Throw from a callback
+ * to abort the call.
+ */
 export interface CutDecksOptions {
-  /** Gets each receipt when it is saved. */
+  /** Called with each receipt once it is saved. */
   onReceipt?: (receipt: Receipt) => unknown;
-  /** Gets each receipt without a cut, and that of each failed `Cut` with its error. */
+  /** Called with each receipt that has no cut, and with the receipt and error of each failed `Cut` call. */
   onMiss?: (receipt: Receipt, error?: RazzError) => unknown;
-  /** Ends the call with the code `Canceled`. */
+  /** Abort this signal to cancel the call, which then fails with the code `Canceled`. */
   signal?: AbortSignal;
 }
 
@@ -39,10 +44,10 @@ async function draw(): Promise<Fresh> {
 /** One run of `cutDecks`. */
 class Cutting {
   private readonly ending = new AbortController();
-  /** The watch goes on while a call hangs. */
+  /** The calls in flight. They run in the background, so that a hanging call does not block the stream. */
   private readonly calls = new Set<Promise<unknown>>();
   private reports: Promise<unknown> = Promise.resolve();
-  /** The first is the cause of the others. */
+  /** The errors so far. Only the first is thrown, because it caused the others. */
   private readonly errors: unknown[] = [];
 
   constructor(
@@ -134,7 +139,7 @@ export async function cutDecks(
   const text = await store.read();
   if (typeof text !== "string") throw new TypeError('cutDecks.receipts: expected read() to give a string, or ""');
   cutter.remember(parse(typeof receipts === "string" ? receipts : "receipts", text));
-  // Also without text, so that a file that cannot be written fails before the first pledge.
+  // Append even an empty string, so that an unwritable file fails before the first pledge.
   await store.append(text === "" || text.endsWith("\n") ? "" : "\n");
   return new Cutting(caller, cutter, options).run(store);
 }

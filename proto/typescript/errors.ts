@@ -1,4 +1,4 @@
-// The error of a call, with its details unpacked.
+// The error type for failed calls, with the gRPC error details decoded.
 
 import { Code, ConnectError } from "@connectrpc/connect";
 import { type ErrorReason, type Turn, TurnSchema } from "./gen/api.js";
@@ -6,23 +6,23 @@ import { BadRequestSchema, ErrorInfoSchema, RetryInfoSchema } from "./gen/google
 
 export type Reason = Exclude<keyof typeof ErrorReason, "UNSPECIFIED">;
 
-/** A call was refused, was cancelled, or ran out of time. */
+/** The error of a call that was rejected, was cancelled or timed out. */
 export class RazzError extends Error {
   override readonly name = "RazzError";
   readonly code: Code;
-  /** Absent if the error is not from the dealer. A newer dealer may have more reasons. */
+  /** The dealer's error reason, unless the error has another source. A newer dealer may send unlisted reasons. */
   readonly reason?: Reason;
-  /** The values that belong to the reason, such as `balance`. */
+  /** Details specific to the reason, such as `balance`. */
   readonly metadata: Record<string, string>;
-  /** Each wrong field, and what would be right. */
+  /** The invalid request fields, each with a description of what is expected. */
   readonly violations: { field: string; description: string }[];
-  /** How long the dealer asks you to wait. */
+  /** How many milliseconds the dealer asks you to wait before retrying. */
   readonly retryAfterMs?: number;
-  /** What `act` would accept. */
+  /** The current turn, with the actions that `act` would accept. */
   readonly turn?: Turn;
-  /** Pass it when you repeat the command. */
+  /** The command's idempotency key. Pass it when you retry, so that the command runs at most once. */
   requestId?: string;
-  /** One of the attempts may have carried out the command. */
+  /** Whether the command may have taken effect despite this error. */
   outcomeUnknown = false;
 
   constructor(cause: ConnectError) {
@@ -38,7 +38,7 @@ export class RazzError extends Error {
   }
 }
 
-/** An error of the library itself. */
+/** Creates an error that originates in this library. */
 export function failure(code: Code, message: string): RazzError {
   return new RazzError(new ConnectError(message, code));
 }

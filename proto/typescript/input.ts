@@ -1,9 +1,9 @@
-// Checks what plain JavaScript passes. Protobuf would drop an unknown field and convert a wrong value, without a word.
-// A deposit whose `request_id` is dropped can be booked twice.
+// Validates arguments from plain JavaScript. Protobuf would silently drop unknown fields and coerce values of the wrong
+// type. For example, a deposit could be booked twice if its `request_id` were dropped.
 
 import { type DescField, type DescMessage, type DescOneof, ScalarType } from "@bufbuild/protobuf";
 
-/** Errors name the type and never the value, which may be a token. */
+/** Returns the type of `value` for an error message. Errors never include the value, which may be a token. */
 function typeOf(value: unknown): string {
   return Object.prototype.toString.call(value).slice("[object ".length, -1);
 }
@@ -40,7 +40,7 @@ export function checkCallOptions(request: DescMessage, options: unknown): void {
   checkNames("options", Object.keys(options), ["timeoutMs", "signal"]);
 }
 
-/** A field that is `undefined` or `null` is absent. */
+/** Checks `value` against a message's schema. A field that is `undefined` or `null` counts as unset. */
 export function checkMessage(path: string, { typeName, members }: DescMessage, value: unknown): void {
   const names = members.map(({ localName }) => localName);
   const isTime = typeName === "google.protobuf.Timestamp";

@@ -1,4 +1,4 @@
-// Converts messages to the JSON of the dealer's JSON calls. `JSON.stringify` alone throws on a `bigint`.
+// Converts messages to the format of the dealer's JSON calls. Plain `JSON.stringify` throws on a `bigint`.
 //
 // Messages have no `toJSON` method, because it would change the output of programs that pass their own replacer.
 
@@ -15,7 +15,10 @@ function allTypes(): Registry {
   return createRegistry(...files);
 }
 
-/** Any message as a JSON value, including its zero values. 64-bit integers become strings, and enums their names. */
+/**
+ * Converts any API message to a JSON value, including fields with zero values. 64-bit integers become strings, and enum
+ * values become their names.
+ */
 export function toJson(message: Message): JsonValue {
   registry ??= allTypes();
   const schema = isMessage(message) && registry.getMessage(message.$typeName);
@@ -23,7 +26,7 @@ export function toJson(message: Message): JsonValue {
   return encode(schema, message, { alwaysEmitImplicit: true });
 }
 
-/** The text of `toJson(message)`. */
+/** Converts any API message to a JSON string, in the same format as `toJson`. */
 export function toJsonString(message: Message): string {
   return JSON.stringify(toJson(message));
 }

@@ -1,10 +1,10 @@
-// What each attempt needs: a connection and a token.
+// Manages the connections and the token that calls use.
 
 import { Code, ConnectError, type Transport } from "@connectrpc/connect";
 import { failure, RazzError } from "./errors.js";
 import type { Scope } from "./scope.js";
 
-/** The dealer allows this many streams on a connection. */
+/** The dealer's limit on concurrent streams per connection. */
 const CALLS_PER_CONNECTION = 100;
 
 export type Token = string | (() => string | Promise<string>);
@@ -16,7 +16,7 @@ interface Attempt {
   transport: Transport;
   headers: Metadata;
   signal: AbortSignal;
-  /** Unpacks an error. If the connection or the token has caused it, that is not lent again. */
+  /** Converts `cause` to a `RazzError`, and stops using the connection or token if it is to blame. */
   fail(cause: unknown): RazzError;
   end(): void;
 }
@@ -37,7 +37,7 @@ async function authorize(source?: Token): Promise<Metadata> {
 
 export class Link {
   private readonly connections = new Set<Connection>();
-  /** A promise, so that concurrent calls ask for one token together. */
+  /** The token's header, cached as a promise so that concurrent calls share one token fetch. */
   private headers?: Promise<Metadata>;
 
   constructor(
@@ -45,7 +45,7 @@ export class Link {
     private readonly token?: Token,
   ) {}
 
-  /** Lends a connection and a token. */
+  /** Acquires a connection and a token for one attempt of a call. */
   async attempt(scope: Scope, limitMs: number): Promise<Attempt> {
     let pending: Promise<Metadata> | undefined;
     const forgetToken = () => {

@@ -1,4 +1,4 @@
-// The entry point for Node: gRPC.
+// The entry point for Node, which uses gRPC.
 //
 // With bundler resolution, TypeScript cannot tell Node from a browser, so both get these types.
 
@@ -14,16 +14,16 @@ import { Session } from "./session.js";
 export * from "./common.js";
 export { type Sandbox, SandboxError, type SandboxOptions } from "./sandbox.js";
 
-// biome-ignore lint/suspicious/noTsIgnore: The error exists only in some projects of users.
-/** @ts-ignore A project for browsers lacks this module. Only a doc comment is kept in the declarations. */
+// biome-ignore lint/suspicious/noTsIgnore: The error occurs only in some users' projects.
+/** @ts-ignore Browser projects lack this module. This is a doc comment so that the declaration files keep it. */
 type SecureContextOptions = import("node:tls").SecureContextOptions;
 
 export interface NodeOptions extends ClientOptions {
-  /** For your own CA (`ca`), or a client certificate (`cert` and `key`). */
+  /** TLS options, to trust your own CA (`ca`) or to present a client certificate (`cert` and `key`). */
   tls?: SecureContextOptions;
 }
 
-/** The address is HOST:PORT, or https://HOST:PORT for TLS. The client connects at its first call. */
+/** Creates a client, which connects at its first call. `address` is HOST:PORT, or https://HOST:PORT for TLS. */
 export function createClient(address = "127.0.0.1:50051", options: NodeOptions = {}): Client {
   checkClientOptions(options, "tls");
   const url = baseUrl(address);
@@ -35,7 +35,7 @@ export function createClient(address = "127.0.0.1:50051", options: NodeOptions =
   return makeClient(connect, options, receiptFile);
 }
 
-/** Starts a throwaway dealer for a test, with the command in RAZZ_DEALER or `razz-dealer` on the PATH. */
+/** Starts a temporary dealer for a test. Runs the command in `RAZZ_DEALER`, or else `razz-dealer` from the PATH. */
 export function startSandbox(options: SandboxOptions = {}): Promise<Sandbox> {
   return runSandbox(options, (address) => createClient(address, { token: options.token }));
 }

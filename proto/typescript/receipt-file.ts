@@ -1,10 +1,10 @@
-// The store of receipts in Node.
+// A file-backed `ReceiptStore` for Node.
 
 import { open, readFile, realpath, stat } from "node:fs/promises";
 import { dirname, resolve } from "node:path";
 import type { ReceiptStore } from "./receipts.js";
 
-/** Verifiers read no more. */
+/** The largest receipts file that verifiers read. */
 const MAX_BYTES = 256 * 1024 * 1024;
 
 // The byte order marks of UTF-16.
@@ -17,7 +17,7 @@ function decode(path: string, bytes: Buffer): string {
   return (mark === BIG_ENDIAN ? bytes.swap16() : bytes).toString("utf16le");
 }
 
-/** Encodes text like the file that has these first two bytes. */
+/** Encodes `text` in the file's encoding, which is detected from its first two bytes, `start`. */
 function encode(start: Buffer, text: string): Buffer {
   const mark = start.toString("hex");
   if (mark === BIG_ENDIAN) return Buffer.from(text, "utf16le").swap16();
@@ -33,13 +33,14 @@ async function read(path: string): Promise<string> {
   throw new Error(`${path}: expected a regular file of at most 256 MiB. Name a new file for the receipts`);
 }
 
-/** It is one write, so the lines of several programs do not mix. */
+/** Appends `text` and syncs it to disk. Uses a single write, so that concurrent programs do not interleave. */
 async function append(path: string, text: string): Promise<void> {
   const file = await open(path, "a+");
   try {
     const [{ size }, { buffer: start }] = [await file.stat(), await file.read(Buffer.alloc(2), 0, 2, 0)];
     const [newline, last] = [encode(start, "\n"), encode(start, "\n")];
-    // Another program on this file can have crashed since the last append, even within a UTF-16 code unit.
+    // Terminate a torn last line. Another program that shares this file may have crashed since the last append, even in
+    // the middle of a UTF-16 code unit.
     if (size > 0 && text !== "\n") await file.read(last, 0, last.length, size - last.length);
     const padding = Buffer.alloc(size % newline.length);
     const isEnded = padding.length === 0 && last.equals(newline);
@@ -48,7 +49,7 @@ async function append(path: string, text: string): Promise<void> {
       throw new Error(`${path}: only a part of a receipt was written. The disk may be full`);
     }
     await file.sync();
-    // Windows cannot sync a folder.
+    // Sync the directory of a new file, except on Windows, which cannot sync directories.
     if (size > 0 || process.platform === "win32") return;
     const folder = await open(dirname(await realpath(path)));
     await folder.sync().finally(() => folder.close());

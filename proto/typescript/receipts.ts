@@ -1,31 +1,32 @@
-// Receipts, as docs/audit/cut-format.md specifies them.
+// Parses and validates receipts, as specified in docs/audit/cut-format.md.
 
-/** What a cutting program has seen of one hand, with the names of its line in the file. It holds no secret. */
+/** What the cutting program saw of one hand. It contains no secrets. The field names match the receipts file. */
 export interface Receipt {
   readonly table_id: string;
   readonly hand_number: number;
-  /** Absent if the hand was not shown. */
+  /** The ID of the hand. Absent if the program was not shown the hand. */
   readonly hand_id?: string;
   readonly player_id: string;
   readonly seat: number;
-  /** Absent if the program did not cut. So is `pledge`. */
+  /** The hash of the hand's first record. Both `opening` and `pledge` are absent if the program did not cut. */
   readonly opening?: string;
   readonly pledge?: string;
-  /** A second opening of a hand that the program has cut. No honest dealer shows one. */
+  /** A different opening that the dealer showed for a hand after the cut. An honest dealer never does this. */
   readonly other_opening?: string;
 }
 
 /**
- * A line of the file. It can have a range of hands in which the house showed the player as not playing. Its number is
- * then that of an earlier line, so that a verifier that does not know ranges counts no extra hand.
+ * A line of the receipts file: a receipt, or a range of hands in which the house showed the player as not playing. A
+ * range copies its hand number from an earlier line, so that a verifier without support for ranges does not count an
+ * extra hand.
  */
 export type Line = Receipt & { readonly not_counted_from?: number; readonly not_counted_to?: number };
 
-/** Keeps the text of a file of receipts. */
+/** Storage for the text of a receipts file. */
 export interface ReceiptStore {
-  /** All text so far. It is called once, at the start. */
+  /** Returns all text stored so far. Called once, when `cutDecks` starts. */
   read(): string | Promise<string>;
-  /** Adds text at the end. It must finish only when the text is saved, and throw if it cannot save it. */
+  /** Appends `text`. Must not return or resolve until the text is saved, and must throw if saving fails. */
   append(text: string): void | Promise<void>;
 }
 
@@ -50,7 +51,7 @@ function hasValidRange({ hand_id, not_counted_from: first, not_counted_to: last 
   return isCount(last, 2 ** 31 - 1) && isCount(first, last) && !hand_id;
 }
 
-/** Skips torn lines and ranges. `name` is for the error. */
+/** Yields the receipts in `text`, skipping torn lines and ranges. `name` identifies the file in errors. */
 export function* parse(name: string, text: string): Generator<Receipt> {
   for (const [index, padded] of text.split("\n").entries()) {
     const line = /[^ \t\r\ufeff](.*[^ \t\r\ufeff])?/s.exec(padded)?.[0];

@@ -1,4 +1,4 @@
-// Which errors are retried, and when: the table of docs/api/libraries.md#errors-and-retries.
+// Decides which errors to retry and when, following docs/api/libraries.md#errors-and-retries.
 
 import { Code } from "@connectrpc/connect";
 import type { RazzError } from "./errors.js";
@@ -7,22 +7,22 @@ const FIRST_DELAY_MS = 50;
 const MAX_DELAY_MS = 2000;
 export const TRANSIENT = [Code.Unavailable, Code.DeadlineExceeded, Code.ResourceExhausted];
 
-/** The delays in one series of failures. */
+/** Exponential backoff for one series of consecutive failures. */
 export class Backoff {
   private hasRenewed = false;
   private delayMs = FIRST_DELAY_MS;
 
   constructor(private readonly canRenewToken: boolean) {}
 
-  /** The milliseconds until the next attempt. Undefined if there must be none. */
+  /** Returns the milliseconds to wait before retrying, or `undefined` to give up. */
   after(error: RazzError): number | undefined {
     const { hasRenewed: hadRenewed, delayMs } = this;
     this.hasRenewed = error.code === Code.Unauthenticated;
-    // If a fresh token is refused too, a third one will not help.
+    // Renew the token only once: if the new one is rejected too, a third will not help.
     if (this.hasRenewed) return this.canRenewToken && !hadRenewed ? 0 : undefined;
     if (error.reason && !TRANSIENT.includes(error.code)) return undefined;
     this.delayMs = Math.min(delayMs * 2, MAX_DELAY_MS);
-    // The jitter spreads the clients of a dealer that restarts.
+    // Add jitter, so that clients do not all retry together after a dealer restarts.
     return Math.max(delayMs, error.retryAfterMs ?? 0) * (1 + Math.random() / 4);
   }
 }

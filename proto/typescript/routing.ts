@@ -1,4 +1,4 @@
-// The header `razz-table`, with which a load balancer sends all calls for a table to one dealer.
+// Sets the `razz-table` header, which lets a load balancer route all calls for a table to the same dealer.
 
 import { isMessage, type Message } from "@bufbuild/protobuf";
 import { WatchTableResponseSchema } from "./gen/api.js";
@@ -8,9 +8,9 @@ const UUID = /^[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}$/;
 
 type Ids = Message & { tableId?: string; handId?: string; filter?: { tableId?: string } };
 
-/** Remembers the tables of the most recently used hands, for requests that name only a hand. */
+/** Maps recently used hands to their tables, to route requests that specify only a hand. */
 export class Routes {
-  /** The least recently used hand comes first. */
+  /** Table IDs by hand ID, least recently used first. */
   private readonly tables = new Map<string, string>();
 
   headers(request: Ids): Record<string, string> {
@@ -18,7 +18,7 @@ export class Routes {
     const remembered = this.tables.get(handId);
     this.remember(handId, remembered);
     const tableId = (request.tableId || request.filter?.tableId || remembered || "").toLowerCase();
-    // A malformed id may be illegal in a header. Without the header, the dealer says what is wrong with the id.
+    // Omit the header for a malformed ID, which may be illegal in a header. The dealer then reports the invalid ID.
     return UUID.test(tableId) ? { "razz-table": tableId } : {};
   }
 

@@ -11,39 +11,39 @@ import { checkFields } from "./input.js";
 import type { Token } from "./link.js";
 
 const POLL_MS = 10;
-/** How long the process gets after its stdin closes, and again after SIGTERM. */
+/** How long the process has to exit after its stdin closes, and again after SIGTERM. */
 const STOP_MS = 5000;
 const TAIL_BYTES = 8192;
 const INSTALL = "Install a current razz-dealer on the PATH, or set RAZZ_DEALER to its path.";
-/** A test may install fake timers later. */
+/** Capture the real timers, because a test may install fake ones later. */
 const { setTimeout, clearTimeout } = globalThis;
 
 export interface SandboxOptions {
   /** Arguments for `razz-dealer sandbox`, such as `["--token-keys=tokens.json"]`. */
   args?: string[];
-  /** The token of `client`. */
+  /** The token that `client` sends. */
   token?: Token;
-  /** The time that the start may take. Default: 60 seconds. */
+  /** How many milliseconds to wait for the sandbox to start. Default: 60 seconds. */
   timeoutMs?: number;
 }
 
-/** A throwaway dealer with a client. It also stops when this program exits or dies. */
+/** A temporary dealer for tests, with a client. The dealer also stops if this program exits or dies. */
 export interface Sandbox {
   readonly address: string;
   readonly verifierKey: string;
-  /** Present with `--console`. */
+  /** The URL of the console, if `args` includes `--console`. */
   readonly consoleUrl?: string;
   readonly client: Client;
   /** Closes the client, and waits until the sandbox has exited. */
   close(): Promise<void>;
 }
 
-/** The sandbox could not be started. */
+/** The error for a sandbox that could not be started. */
 export class SandboxError extends Error {
   override readonly name = "SandboxError";
 }
 
-/** Output goes to such files, because a pipe would fill up while a test blocks the event loop. */
+/** Opens an unnamed file for the process's output. A pipe would fill up while a test blocks the event loop. */
 function unnamedFile(): number {
   const path = join(tmpdir(), `razz-output-${randomUUID()}`);
   const file = openSync(path, "wx+", 0o600);
@@ -73,7 +73,7 @@ async function launch(args: string[], stdout: number, stderr: number): Promise<C
   return new Promise<ChildProcess>((resolve, reject) => {
     const child = spawn(command, ["sandbox", "--until-stdin-closes", ...args], {
       stdio: ["pipe", stdout, stderr],
-      // Signals go to the whole group, so that they reach the children of a wrapper script.
+      // Start a new process group, so that signals also reach the children of a wrapper script.
       detached: true,
     });
     child.once("spawn", () => resolve(child)).on("error", reject);

@@ -3,14 +3,14 @@
 import { Code } from "@connectrpc/connect";
 import { failure } from "./errors.js";
 
-/** The life of one call or stream. It waits for one thing at a time. */
+/** The cancellation scope of one call or stream. It supports only one `wait` at a time. */
 export class Scope {
   isCancelled: boolean;
-  /** Ends the present attempt, also while nobody reads from it. */
+  /** Aborts the current attempt, even while nothing is reading from it. */
   onCancel?: () => void;
   private interrupt?: () => void;
 
-  /** The scope is a member of `open` until it ends. */
+  /** Adds the new scope to `open`, where it stays until it ends. */
   constructor(
     private readonly open: Set<Scope>,
     private readonly signal?: AbortSignal,
@@ -32,7 +32,7 @@ export class Scope {
     this.open.delete(this);
   }
 
-  /** Starts some work, and waits for it. If that takes too long, `late` gives the result. */
+  /** Calls `work` and awaits its result. After `limitMs`, settles with the result of `late` instead. */
   async wait<T>(work: () => Promise<T>, limitMs: number, late: () => Promise<T>): Promise<T> {
     let timer: ReturnType<typeof setTimeout> | undefined;
     try {

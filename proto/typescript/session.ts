@@ -1,12 +1,12 @@
-// An HTTP/2 connection for the transport of Node.
+// An HTTP/2 connection for the Node transport.
 //
-// The `Http2SessionManager` of Connect stops listening to a session when it is aborted. If that session has just
-// failed, its error then ends the whole process.
+// This replaces Connect's `Http2SessionManager`, which removes its listeners from a session when it is aborted. If the
+// session has just failed, the unhandled error then crashes the process.
 
 import { type ClientHttp2Session, type ClientHttp2Stream, connect, type OutgoingHttpHeaders } from "node:http2";
 import type { SecureContextOptions } from "node:tls";
 
-/** Pings find a dead connection while a call still has time for a retry. */
+/** The ping interval, short enough to detect a dead connection while a call still has time to retry. */
 const PING_MS = 10_000;
 
 export class Session {
@@ -22,21 +22,21 @@ export class Session {
   }
 
   async request(method: string, path: string, headers: OutgoingHttpHeaders): Promise<ClientHttp2Stream> {
-    // After a GOAWAY, the old session ends by itself with its last stream.
+    // After a GOAWAY, the old session needs no cleanup: it closes automatically when its last stream ends.
     if (!this.session || this.session.closed || this.session.destroyed) this.session = this.open();
     const stream = this.session.request({ ...headers, ":method": method, ":path": path });
-    // An idle connection does not keep the process alive.
+    // Reference the session only while it has streams, so that an idle connection does not keep the process alive.
     this.streams += 1;
     this.session.ref();
     stream.once("close", () => {
       this.streams -= 1;
       if (this.streams === 0) this.session?.unref();
     });
-    // The transport listens only while its call is open.
+    // Ignore late errors, because the transport listens for them only while its call is open.
     return stream.on("error", () => {});
   }
 
-  /** The transport calls this. The pings do not depend on it. */
+  /** Required by the transport. Does nothing, because pings are sent regardless of received data. */
   notifyResponseByteRead(): void {}
 
   close(): void {
@@ -54,7 +54,7 @@ export class Session {
         isAnswered = true;
       });
     }, PING_MS).unref();
-    // Its streams get each error too.
+    // Ignore session errors, because the session's streams receive them too.
     return session.on("error", () => {}).once("close", () => clearInterval(pings));
   }
 }

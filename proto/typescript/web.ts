@@ -1,4 +1,4 @@
-// The entry point for browsers: gRPC-Web.
+// The entry point for browsers, which uses gRPC-Web.
 
 import { createGrpcWebTransport } from "@connectrpc/connect-web";
 import type { ClientOptions } from "./calls.js";
@@ -8,7 +8,10 @@ import { baseUrl } from "./link.js";
 
 export * from "./common.js";
 
-/** The address is HOST:PORT, or https://HOST:PORT for TLS. The dealer needs the page's `--grpc-web-origin`. */
+/**
+ * Creates a client. `address` is HOST:PORT, or https://HOST:PORT for TLS. The dealer must allow the page's origin with
+ * `--grpc-web-origin`.
+ */
 export function createClient(address = "127.0.0.1:50051", options: ClientOptions = {}): Client {
   checkClientOptions(options);
   const transport = createGrpcWebTransport({ baseUrl: baseUrl(address) });

@@ -1,4 +1,4 @@
-//! Where a service can be reached.
+//! The address of a dealer, with the TLS settings and token for connecting to it.
 
 use std::fmt;
 use std::net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr};
@@ -13,10 +13,10 @@ use super::bearer::Bearer;
 use super::health::AnyCertificate;
 use crate::trust::Verifier;
 
-/// The time between two pings while a call is open, and how long an answer may take.
+/// The interval between keep-alive pings while a call is open, and the timeout for each ping.
 const PING: Duration = Duration::from_secs(10);
 
-/// The address of a service, as in `localhost:50051`. A name is looked up when the connection is made.
+/// The address of a dealer, such as `localhost:50051`. A host name is resolved when the client connects.
 #[derive(Clone, Debug)]
 pub struct Address {
     pub(super) host: String,
@@ -25,17 +25,17 @@ pub struct Address {
     token_file: Option<PathBuf>,
 }
 
-/// The files for TLS, as PEM.
+/// The PEM-encoded certificates and key for a TLS connection.
 #[derive(Clone, Default)]
 pub struct Tls {
-    /// The authorities to trust. The default is those of this system.
+    /// The certificate authorities to trust. `None` means the system's authorities.
     pub ca: Option<Vec<u8>>,
-    /// The certificate of the client, and its key.
+    /// The client certificate and its private key.
     pub identity: Option<(Vec<u8>, Vec<u8>)>,
 }
 
 impl Tls {
-    /// Only the client's own part of the settings.
+    /// Returns a TLS configuration with only the client certificate, if there is one.
     fn own(&self) -> ClientTlsConfig {
         let config = ClientTlsConfig::new();
         match &self.identity {
@@ -46,7 +46,7 @@ impl Tls {
 }
 
 impl Address {
-    /// Calls to this address will have the token in this file, if there is one.
+    /// Sets the file that contains the bearer token for calls to this address. With `None`, calls have no token.
     #[must_use]
     pub fn with_token(self, file: Option<PathBuf>) -> Address {
         Address { token_file: file, ..self }
@@ -62,44 +62,44 @@ impl Address {
 
     pub(super) fn new(host: String, has_tls: bool) -> Address {
         let scheme = if has_tls { "https" } else { "http" };
-        // An address always makes a URI.
+        // A validated address is always a valid URI, so the fallback is never used.
         let endpoint = Channel::from_shared(format!("{scheme}://{host}"));
         let endpoint = endpoint.unwrap_or_else(|_| Channel::from_static("http://invalid."));
-        // A stream may have nothing to say for long. The pings show whether the service is still there.
+        // A stream can be idle for a long time, so send pings to detect a dead connection.
         let endpoint = endpoint.tcp_nodelay(true).http2_keep_alive_interval(PING).keep_alive_timeout(PING);
         Address { host, has_tls, endpoint, token_file: None }
     }
 
-    /// Whether the address begins with `https://`. It then needs [`Address::over`].
+    /// Returns whether the address begins with `https://`. Such an address needs [`Address::over`] before connecting.
     pub const fn has_tls(&self) -> bool {
         self.has_tls
     }
 
-    /// The same address over TLS.
+    /// Returns a copy of this address that connects over TLS.
     ///
     /// # Errors
-    /// If a certificate or key cannot be read, or this system trusts no authority.
+    /// Fails if a certificate or key is invalid, or if the system has no trusted certificate authorities.
     pub fn over(&self, tls: &Tls) -> Result<Address, Error> {
         let (endpoint, own) = (self.to_https(), tls.own());
         let endpoint = match &tls.ca {
             Some(ca) => endpoint.tls_config(own.ca_certificate(Certificate::from_pem(ca))),
             None => match Verifier::as_curl() {
                 Ok(verifier) => endpoint.tls_config_with_verifier(own, Arc::new(verifier)),
-                // This finds no authority either. Only tonic can make its error.
+                // Only tonic can construct its error type, so let it fail to find the system's authorities too.
                 Err(_) => endpoint.tls_config(own.with_native_roots()),
             },
         };
         Ok(Address { endpoint: endpoint?, has_tls: true, ..self.clone() })
     }
 
-    /// The same address over TLS with any server certificate, and therefore without a token.
+    /// Returns a copy of this address that uses TLS and accepts any server certificate. It therefore sends no token.
     pub(crate) fn over_unverified(&self, tls: &Tls) -> Result<Address, Error> {
         let endpoint = self.to_https().tls_config_with_verifier(tls.own(), Arc::new(AnyCertificate))?;
         Ok(Address { endpoint, ..Address::new(self.host.clone(), true) })
     }
 
-    /// The address of a listener that this process holds. Nobody else can answer there, so its certificate is not
-    /// checked: it has other names.
+    /// Returns the address of a TLS listener in this process. The certificate is not verified, because it is issued for
+    /// other names and no other process can answer on that socket.
     pub(crate) fn of_own_tls_listener(listener: SocketAddr) -> Result<Address, Error> {
         let (address, config) = (Address::from(listener), ClientTlsConfig::new().domain_name("localhost"));
         let endpoint = address.to_https().tls_config_with_verifier(config, Arc::new(AnyCertificate))?;
@@ -112,7 +112,7 @@ impl Address {
 }
 
 impl From<SocketAddr> for Address {
-    /// A service can listen on all addresses of a machine, as in `0.0.0.0:50051`. Then it can be called on this one.
+    /// Converts a listening address. A wildcard address such as `0.0.0.0:50051` becomes the loopback address.
     fn from(mut addr: SocketAddr) -> Address {
         match addr.ip() {
             IpAddr::V4(Ipv4Addr::UNSPECIFIED) => addr.set_ip(Ipv4Addr::LOCALHOST.into()),

@@ -1,4 +1,4 @@
-//! The token that says who we are.
+//! Adds the caller's bearer token to each request.
 
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
@@ -11,18 +11,19 @@ use tonic::{Request, Status};
 
 use crate::input;
 
-/// How often the file is read again.
+/// How often the token file is reread.
 const INTERVAL: Duration = Duration::from_secs(2);
 
-/// Adds a token to each call, if there is one.
+/// An interceptor that adds a bearer token to each call, if one is configured.
 #[derive(Clone, Debug)]
 pub struct Bearer(Option<Arc<RwLock<Header>>>);
 
-/// The header with the token, or why there is none.
+/// The value of the `authorization` header, or an error message if the token could not be loaded.
 type Header = Result<MetadataValue<Ascii>, String>;
 
 impl Bearer {
-    /// Takes the token from this file. It is read again when it changes. Must be called within a runtime.
+    /// Reads the token from `file`, and rereads it periodically to pick up changes. Must be called within a Tokio
+    /// runtime.
     pub(super) fn new(file: Option<PathBuf>) -> Bearer {
         let header = file.map(|file| {
             let header = Arc::new(RwLock::new(read(&file)));
@@ -30,7 +31,7 @@ impl Bearer {
             tokio::spawn(async move {
                 loop {
                     tokio::time::sleep(INTERVAL).await;
-                    // Nobody uses the client any more.
+                    // Stop once every client that uses this token has been dropped.
                     let Some(header) = weak.upgrade() else { return };
                     *header.write() = read(&file);
                 }
@@ -40,7 +41,7 @@ impl Bearer {
         Bearer(header)
     }
 
-    /// Always sends this token.
+    /// Creates an interceptor with a fixed token.
     pub(super) fn fixed(token: Option<&str>) -> Result<Bearer, Status> {
         let header = token.map(to_header).transpose().map_err(Status::unauthenticated)?;
         Ok(Bearer(header.map(|header| Arc::new(RwLock::new(Ok(header))))))
@@ -59,7 +60,7 @@ impl Interceptor for Bearer {
 
 fn read(file: &Path) -> Header {
     let text = input::read_text(file).map_err(|error| format!("token file {}: {error}", file.display()))?;
-    // A key that is named by mistake must not leave this machine.
+    // Never send a secret key whose file was passed as the token file by mistake.
     if ["razz-dealer-key ", "PRIVATE+KEY+", "whsec_"].iter().any(|prefix| text.trim_start().starts_with(prefix)) {
         return Err(format!(
             "token file {}: it has a secret key, which was not sent; expected a token",

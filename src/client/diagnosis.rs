@@ -1,7 +1,8 @@
-//! Finds out why a service cannot be called.
+//! Diagnoses why calls to a dealer fail.
 //!
-//! The error of a failed call rarely tells: a wrong protocol and a refused client certificate both look like a closed
-//! connection. So this module probes the same address again. A token is sent only in the way that the user chose.
+//! The error of a failed call rarely shows the cause: a wrong protocol and a rejected client certificate both look like
+//! a closed connection. This module therefore probes the same address again. A token is only ever sent over the kind of
+//! connection that the user configured.
 
 use std::error::Error;
 use std::io::{self, ErrorKind};
@@ -22,12 +23,12 @@ use super::health::AnyCertificate;
 use super::{Address, Client, Failed, Tls, reason};
 use crate::pb;
 
-/// The time limit for all probes together.
+/// The total time limit for all probes.
 const TIMEOUT: Duration = Duration::from_secs(5);
-/// Postgres answers this `SSLRequest` with one letter.
+/// The Postgres `SSLRequest` message, to which a Postgres server responds with a single letter.
 const POSTGRES_REQUEST: [u8; 8] = [0, 0, 0, 8, 4, 210, 22, 47];
 
-/// Why a service cannot be called.
+/// The reason that calls to a dealer fail.
 #[derive(Debug)]
 pub(crate) enum Diagnosis {
     UnknownHost,
@@ -41,18 +42,18 @@ pub(crate) enum Diagnosis {
     ClientCertificateRefused,
     WebServer,
     Postgres,
-    /// Something accepts connections, but no probe identifies it.
+    /// A server accepts connections, but no probe could identify it.
     NoGrpc,
 }
 
 impl Diagnosis {
-    /// Whether a restart or an outage can cause it too.
+    /// Returns whether a restart or an outage could also cause this diagnosis.
     pub const fn may_be_outage(&self) -> bool {
         matches!(self, Self::UnknownHost | Self::NotListening | Self::Unreachable(_) | Self::NoGrpc)
     }
 }
 
-/// The failed call or connection that this error stands for, if any.
+/// Converts `error` to a `Failed` if it is a failed call or connection attempt.
 pub(crate) fn failure_in(error: &(dyn Error + 'static)) -> Option<Failed> {
     if error.is::<tonic::transport::Error>() {
         return Some(Failed::new("NO_ANSWER", true, &error.to_string()));
@@ -60,8 +61,8 @@ pub(crate) fn failure_in(error: &(dyn Error + 'static)) -> Option<Failed> {
     error.downcast_ref::<Status>().cloned().map(Failed::from).or_else(|| error.downcast_ref().cloned())
 }
 
-/// Makes a call, and returns why it fails, with its error. `None` if the service answers, or if the probes time out.
-/// `tls` has the files that `address` was made with.
+/// Makes a test call, and returns a diagnosis together with the call's error. Returns `None` if the dealer responds or
+/// the probes time out. `tls` must be the settings that `address` was created with.
 pub(crate) async fn diagnose(address: &Address, tls: &Tls) -> Option<(Diagnosis, anyhow::Error)> {
     let probes = async {
         let error = call(address.clone()).await.err()?;
@@ -88,7 +89,7 @@ async fn probe(address: &Address, tls: &Tls, error: &anyhow::Error) -> Option<Di
     let name = ServerName::try_from(name.to_owned()).ok()?;
     let is_web = match connector(tls)?.connect(name, TcpStream::connect(host).await.ok()?).await {
         Ok(_) if !address.has_tls() => return Some(Diagnosis::NeedsTls),
-        // With TLS 1.3, a client learns only at its first read that its certificate was refused.
+        // With TLS 1.3, a client learns that its certificate was rejected only at its first read.
         Ok(stream) => is_web_server(stream, host).await,
         Err(error) if alert(&error).is_some() => Err(error),
         Err(_) if call(Address::new(host.to_owned(), false)).await.is_ok() => {
@@ -106,7 +107,7 @@ async fn probe(address: &Address, tls: &Tls, error: &anyhow::Error) -> Option<Di
     })
 }
 
-/// Succeeds if a dealer or its proxy answers, even with a refusal.
+/// Calls `GetServerInfo`, and succeeds if a dealer or its proxy responds, even with an error.
 async fn call(address: Address) -> anyhow::Result<()> {
     let mut client = Client::connect(address).await?;
     let Err(status) = client.server.get_server_info(pb::GetServerInfoRequest {}).await else { return Ok(()) };
@@ -115,16 +116,16 @@ async fn call(address: Address) -> anyhow::Result<()> {
     if is_from_proxy || is_grpc || !reason(&status).is_empty() { Ok(()) } else { Err(status.into()) }
 }
 
-/// Fails only if no connection can be made.
+/// Returns whether `host` is a Postgres server. Fails only if the connection cannot be established.
 async fn is_postgres(host: &str) -> io::Result<bool> {
     let (mut stream, mut reply) = (TcpStream::connect(host).await?, [0; 2]);
-    // Without the shutdown, another server might wait for more.
+    // Shut down the write side, or a server other than Postgres might keep waiting for more input.
     let is_sent = stream.write_all(&POSTGRES_REQUEST).await.is_ok() && stream.shutdown().await.is_ok();
     Ok(is_sent && stream.read(&mut reply).await.is_ok() && matches!(reply, [b'S' | b'N', 0 | 0x15]))
 }
 
 async fn is_web_server(mut stream: impl AsyncRead + AsyncWrite + Unpin, host: &str) -> io::Result<bool> {
-    // A TLS alert can still be read after a failed write.
+    // Ignore a write error, because the read below can still return a TLS alert.
     _ = stream.write_all(format!("GET / HTTP/1.1\r\nHost: {host}\r\nConnection: close\r\n\r\n").as_bytes()).await;
     let mut line = [0; "HTTP/1.1 200".len()];
     stream.read_exact(&mut line).await?;
@@ -133,7 +134,7 @@ async fn is_web_server(mut stream: impl AsyncRead + AsyncWrite + Unpin, host: &s
     Ok(line.starts_with(b"HTTP/1.") && !may_be_dealer)
 }
 
-/// Accepts any server, so no secret may be sent through it.
+/// Creates a TLS connector that accepts any server certificate. Never send a secret through it.
 fn connector(tls: &Tls) -> Option<TlsConnector> {
     let config = ClientConfig::builder_with_provider(Arc::new(ring::default_provider()));
     let config = config.with_safe_default_protocol_versions().ok()?;
@@ -148,7 +149,7 @@ fn connector(tls: &Tls) -> Option<TlsConnector> {
     Some(Arc::new(config).into())
 }
 
-/// `io::Error::source` skips the error that it wraps.
+/// Extracts a TLS error, also from inside an `io::Error`, whose `source` skips the wrapped error.
 fn tls_error<'a>(error: &'a (dyn Error + 'static)) -> Option<&'a TlsError> {
     error.downcast_ref().or_else(|| tls_error(error.downcast_ref::<io::Error>()?.get_ref()?))
 }

@@ -1,13 +1,13 @@
-//! Why a call failed: the caller's fault or the service's.
+//! Classifies a failed call as a rejected request or a server failure.
 
 use tonic::{Code, Status};
 
-/// Why a call failed.
+/// The error of a failed call.
 #[derive(Debug)]
 pub enum CallError {
-    /// The service refuses the request, for this reason.
+    /// The dealer rejected the request, with this message.
     Refused(String),
-    /// The service itself fails.
+    /// The call failed for a reason other than an invalid request.
     Failed(anyhow::Error),
 }
 

@@ -1,4 +1,4 @@
-//! Follows a table by `WatchTable`, across lost connections and restarts of the service.
+//! Follows a table with `WatchTable`, and resumes after lost connections and dealer restarts.
 
 use std::time::Duration;
 
@@ -11,13 +11,13 @@ use tonic_prost::ProstCodec;
 use super::{Client, Failed};
 use crate::pb;
 
-/// The pause before the first attempt to continue. Each pause is twice as long as the one before, up to the longest.
+/// The delay before the first attempt to resume. It doubles after each failure, up to `LONGEST_PAUSE`.
 const FIRST_PAUSE: Duration = Duration::from_millis(100);
 const LONGEST_PAUSE: Duration = Duration::from_secs(2);
 
 const WATCH_TABLE: &str = "/razz.dealer.v1.WatchService/WatchTable";
 
-/// A `WatchTableResponse`, or some of its fields.
+/// A `WatchTableResponse`, or a message with a subset of its fields.
 trait Update: Message + Default + 'static {
     fn resume_token(&self) -> &str;
 }
@@ -37,7 +37,7 @@ pub struct EventTimes {
     resume_token: String,
 }
 
-/// The time of a `GameEvent`.
+/// A `GameEvent` with only its time decoded.
 #[derive(Message)]
 struct EventTime {
     #[prost(message, tag = "3")]
@@ -45,7 +45,7 @@ struct EventTime {
 }
 
 impl EventTimes {
-    /// The time of the first event, in microseconds since 1970. `None` if there are no events.
+    /// Returns the time of the first event in microseconds since the Unix epoch, or `None` if there are no events.
     pub fn first(&self) -> Option<i64> {
         let time = self.events.first()?.time?;
         Some(time.seconds.saturating_mul(1_000_000).saturating_add(i64::from(time.nanos / 1000)))
@@ -58,12 +58,11 @@ impl Update for EventTimes {
     }
 }
 
-/// Follows a table as this player sees it, or as everybody sees it if the name is empty. Must be called within a
-/// runtime. To stop it, drop the receiver.
+/// Streams a table's updates as `as_player` sees them, or the public view if `as_player` is empty. Must be called
+/// within a Tokio runtime. Drop the receiver to stop.
 ///
-/// A failure with [`Failed::again`] is a break, however many attempts it takes to end it. The next message continues
-/// where the last one ended, so no event is missing and none comes twice. After any other failure nothing comes any
-/// more.
+/// An error with [`Failed::again`] reports an interruption, and is sent only once however many retries follow. The
+/// stream then resumes where it stopped, without gaps or duplicates. Any other error ends the stream.
 pub fn follow(
     client: &Client,
     table_id: &str,
@@ -72,7 +71,7 @@ pub fn follow(
     spawn(client, table_id, as_player)
 }
 
-/// As [`follow`], but it decodes only the times of the events.
+/// Like [`follow`], but decodes only the times of the events.
 pub fn follow_times(client: &Client, table_id: &str) -> mpsc::Receiver<Result<EventTimes, Failed>> {
     spawn(client, table_id, "")
 }
@@ -90,7 +89,7 @@ fn spawn<T: Update>(client: &Client, table_id: &str, as_player: &str) -> mpsc::R
         loop {
             let before = request.resume_token.clone();
             let failed = tokio::select! {
-                // Else a quiet table would keep the stream open.
+                // Stop as soon as the receiver is dropped. Otherwise an idle table would keep the stream open.
                 () = sender.closed() => return,
                 failed = watch(&mut client, &mut request, &sender) => failed,
             };
@@ -98,9 +97,9 @@ fn spawn<T: Update>(client: &Client, table_id: &str, as_player: &str) -> mpsc::R
                 (pause, is_broken) = (FIRST_PAUSE, false);
             }
             let is_final = !failed.again;
-            // A break is told once, however many attempts it takes to end it.
+            // Report an interruption only once, however many retries follow.
             if is_final || !is_broken {
-                // If nobody listens any more, the next attempt notices it.
+                // If the receiver has been dropped, the next iteration returns.
                 let _ = sender.send(Err(failed)).await;
             }
             if is_final {
@@ -120,7 +119,7 @@ async fn open<T: Update>(client: &mut Client, request: pb::WatchTableRequest) ->
     Ok(client.raw.server_streaming(Request::new(request), path, ProstCodec::default()).await?.into_inner())
 }
 
-/// Passes messages on until the stream ends, and returns why. The request then asks for what comes next.
+/// Forwards messages until the stream ends, and returns the reason. Keeps the resume token in `request` up to date.
 async fn watch<T: Update>(
     client: &mut Client,
     request: &mut pb::WatchTableRequest,
@@ -134,13 +133,13 @@ async fn watch<T: Update>(
         match stream.message().await {
             Ok(Some(update)) => {
                 update.resume_token().clone_into(&mut request.resume_token);
-                // If nobody receives it, the caller of this function ends.
+                // If the receiver has been dropped, the task in `spawn` cancels this future.
                 let _ = sender.send(Ok(update)).await;
             }
             Ok(None) => return Failed::new("NO_ANSWER", true, "the service has ended the stream"),
             Err(status) => {
                 let failed = Failed::from(status);
-                // When a token expires, the stream ends. The next call has the new one, if there is one.
+                // The stream ends when its token expires. Retry, because the token may have been renewed.
                 return Failed { again: failed.again || failed.reason == "NOT_AUTHENTICATED", ..failed };
             }
         }

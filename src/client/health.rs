@@ -1,4 +1,4 @@
-//! Whether a service takes calls, as `grpc.health.v1` tells.
+//! Checks a dealer's health with `grpc.health.v1`.
 
 use anyhow::ensure;
 use tokio_rustls::rustls::client::danger::{HandshakeSignatureValid, ServerCertVerified, ServerCertVerifier};
@@ -12,19 +12,19 @@ use tonic_health::pb::health_client::HealthClient;
 use super::{Address, Tls};
 use crate::pb::dealer_service_server::SERVICE_NAME;
 
-/// What is asked about a service.
+/// The kind of health check.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum Health {
-    /// Whether the process works. If not, it should be restarted.
+    /// Checks that the process is working. A process that fails this check should be restarted.
     Live,
-    /// Whether it can be called. For that, its database must answer too.
+    /// Checks that the dealer can serve calls, which requires its database to respond.
     Ready,
 }
 
-/// Asks a service for its health. Over TLS, it can have any certificate: it is told no secrets.
+/// Checks a dealer's health. Over TLS, any server certificate is accepted, because the check sends no secrets.
 ///
 /// # Errors
-/// Where it does not say that it serves, or does not answer.
+/// Fails if the dealer does not respond, or reports any status other than `SERVING`.
 pub async fn check_health(address: &Address, tls: Option<&Tls>, health: Health) -> anyhow::Result<()> {
     let endpoint = match tls {
         Some(tls) => address.over_unverified(tls)?.endpoint,
@@ -41,7 +41,8 @@ pub async fn check_health(address: &Address, tls: Option<&Tls>, health: Health) 
     Ok(())
 }
 
-/// Accepts every certificate. A dealer is asked at an address such as 127.0.0.1, which is not in its certificate.
+/// A verifier that accepts every certificate, for calling a dealer at an address that its certificate does not list,
+/// such as 127.0.0.1.
 #[derive(Debug)]
 pub(super) struct AnyCertificate;
 

@@ -1,4 +1,4 @@
-//! A gRPC client of the service, for our own commands and tests.
+//! A gRPC client for the dealer, used by the command line, the console and the tests.
 
 mod address;
 mod bearer;
@@ -44,56 +44,57 @@ use crate::pb::table_service_client::TableServiceClient;
 use crate::pb::wallet_service_client::WalletServiceClient;
 use crate::pb::watch_service_client::WatchServiceClient;
 
-/// How long a lazy client waits for a connection.
+/// The connect timeout of lazily connected clients.
 const CONNECT: Duration = Duration::from_secs(2);
 
-/// The limit for a message with all events of a hand. With uncapped raises, it can pass the usual 4 MiB.
+/// The size limit for a message with all events of a hand. With uncapped raises, it can exceed the default 4 MiB.
 const MAX_HISTORY_BYTES: usize = 1 << 30;
 
-/// A connection, and the token for its calls.
+/// A channel that adds the bearer token to each call.
 type Connection = InterceptedService<Channel, Bearer>;
 
-/// All services over one connection.
+/// A client for all of the dealer's services, sharing one connection.
 #[derive(Clone, Debug)]
 pub struct Client {
-    /// Hands.
+    /// Deals, plays and settles hands.
     pub dealer: DealerServiceClient<Connection>,
-    /// Tables and seats.
+    /// Manages tables and seats.
     pub tables: TableServiceClient<Connection>,
-    /// Wallets and transfers.
+    /// Manages wallets and transfers.
     pub wallets: WalletServiceClient<Connection>,
-    /// Proofs of cards, and card keys.
+    /// Fetches card proofs and sets card keys.
     pub fairness: FairnessServiceClient<Connection>,
-    /// Past hands.
+    /// Reads the histories of past hands.
     pub histories: HistoryServiceClient<Connection>,
-    /// Whole decks, and reconciliation.
+    /// Opens decks and runs reconciliations.
     pub audits: AuditServiceClient<Connection>,
-    /// Checkpoints, the feed, and evidence.
+    /// Reads checkpoints, the feed and evidence.
     pub log: LogServiceClient<Connection>,
-    /// Rake, sessions, pairs of players, and the books.
+    /// Reports on rake, sessions, pairs of players and the books.
     pub reports: ReportServiceClient<Connection>,
-    /// Who we are, and the keys of decks.
+    /// Reports the caller's identity, and gives access to the deck keys' status.
     pub server: ServerServiceClient<Connection>,
-    /// What happens at tables and in hands, as it happens.
+    /// Streams live updates of tables and hands.
     pub watch: WatchServiceClient<Connection>,
-    /// Suspensions, revocations, pauses, and their records.
+    /// Manages suspensions, revocations and pauses, and lists their staff records.
     pub staff: StaffServiceClient<Connection>,
-    /// For calls whose answers are decoded only in part.
+    /// An untyped client, for calls whose responses are only partly decoded.
     raw: Grpc<Connection>,
 }
 
 impl Client {
-    /// Connects to a service at once.
+    /// Connects to a dealer immediately.
     ///
     /// # Errors
-    /// If nobody answers.
+    /// Fails if the connection cannot be established.
     pub async fn connect(addr: impl Into<Address>) -> Result<Client, tonic::transport::Error> {
         let addr = addr.into();
         let channel = addr.endpoint.clone().connect().await?;
         Ok(over(InterceptedService::new(channel, addr.bearer())))
     }
 
-    /// A client that connects at its first call, and again after a lost connection. Must be called within a runtime.
+    /// Creates a client that connects at its first call, and reconnects after a lost connection. Must be called within
+    /// a Tokio runtime.
     pub fn lazy(addr: impl Into<Address>) -> Client {
         let addr = addr.into();
         let channel = addr.endpoint.clone().connect_timeout(CONNECT).connect_lazy();
@@ -118,22 +119,23 @@ fn over(channel: Connection) -> Client {
     }
 }
 
-/// The reason in a status: a name of `razz.dealer.v1.ErrorReason` without its prefix. Empty if there is none.
+/// Returns the status's `razz.dealer.v1.ErrorReason` name without its prefix, or an empty string if it has none.
 pub fn reason(status: &Status) -> String {
     status.get_details_error_info().map(|info| info.reason).unwrap_or_default()
 }
 
-/// What a service has answered, if this error comes from one.
+/// Returns the status message if `error` is a gRPC status.
 pub fn answer_in(error: &(dyn Error + 'static)) -> Option<String> {
     error.downcast_ref::<Status>().map(|status| status.message().to_owned())
 }
 
-/// A value from the metadata of a status.
+/// Returns the value of `name` in the status's `ErrorInfo` metadata.
 pub fn fact(status: &Status, name: &str) -> Option<String> {
     status.get_details_error_info()?.metadata.get(name).cloned()
 }
 
-/// Whether an error means that the service cannot be reached, was lost during a call, or is too busy.
+/// Returns whether `error` means that the dealer is unreachable or overloaded, or that the connection was lost during a
+/// call.
 pub fn is_unavailable(error: &(dyn Error + 'static)) -> bool {
     let status = error.downcast_ref::<Status>();
     error.is::<tonic::transport::Error>()
@@ -141,7 +143,8 @@ pub fn is_unavailable(error: &(dyn Error + 'static)) -> bool {
         || error.downcast_ref::<Failed>().is_some_and(|failed| failed.again)
 }
 
-/// Replaces the text of a transport error during a call. An answer of the service has no source, and stays as it is.
+/// Replaces a transport error during a call with a readable message. A status sent by the dealer has no source error,
+/// and is returned unchanged.
 pub(crate) fn explain_loss(status: Status, address: &Address) -> Status {
     if status.source().is_none() || !is_unavailable(&status) {
         return status;

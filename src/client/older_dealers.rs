@@ -1,9 +1,9 @@
-//! Recovers from a message what older dealers do not send as data. The texts are those of released versions, so they
-//! must not follow a change in today's wording.
+//! Parses error messages for the details that older dealers do not send as metadata. The phrases here are those of
+//! released versions, so they must not change when the current messages are reworded.
 
 use std::collections::BTreeMap;
 
-/// A reason, a part of the message, and the cause that they stand for.
+/// Maps an error reason and a substring of its message to the `cause` metadata value.
 const CAUSES: &[(&str, &str, &str)] = &[
     ("NOT_ALLOWED", "the id of another player", "OTHER_PLAYER"),
     ("NOT_ALLOWED", "hands that you were dealt into", "NOT_OWN_HAND"),
@@ -18,7 +18,7 @@ const CAUSES: &[(&str, &str, &str)] = &[
     ("OVERLOADED", "another reconciliation", "RECONCILE_RUNNING"),
 ];
 
-/// A part of a field violation's description, and its reason.
+/// Maps a substring of a field violation's description to the violation's reason.
 const FIELD_REASONS: &[(&str, &str)] = &[
     ("those of tournament.levels", "TOURNAMENT_STAKES"),
     ("{none: true} at a tournament", "TOURNAMENT_RAKE"),

@@ -1,4 +1,4 @@
-//! Connections to one dealer that many callers share, each with a token of their own.
+//! A pool of connections to one dealer, shared by callers who each have their own token.
 
 use std::error::Error;
 use std::num::NonZeroUsize;
@@ -17,40 +17,45 @@ use tonic::{Code, Status};
 use super::{Address, Bearer, CONNECT, Client, over};
 use crate::pb;
 
-/// A connection counts for its first caller. Even if that is always the same player, this is within their limit of 48.
+/// The maximum number of shared connections. The dealer counts each connection against its first caller, so this stays
+/// below the limit of 48 per player.
 const MAX_SHARED: usize = 32;
-/// Another connection opens when each has this many leases, because a connection runs only a few lists at a time.
+/// The number of leases on every connection at which the pool opens another, because a connection runs only a few list
+/// calls concurrently.
 const BUSY: usize = 16;
-/// A connection carries 100 streams. The rest is for dropped streams that the dealer still counts.
+/// The maximum number of leases per connection. It is below the limit of 100 streams, to leave room for dropped streams
+/// that the dealer still counts.
 const MAX_LEASES: usize = 90;
-/// How many unknown tokens are checked at a time. More wait.
+/// The maximum number of unknown tokens that are checked concurrently. Further checks wait.
 const MAX_CHECKS: usize = 16;
 const CHECK_TIMEOUT: Duration = Duration::from_secs(10);
 const KNOWN_TOKENS: NonZeroUsize = NonZeroUsize::new(10_000).expect("it is not 0");
 
-/// It connects when needed, and again after a lost connection.
+/// A connection pool that connects on demand, and reconnects after a lost connection.
 pub(crate) struct Pool {
     endpoint: Endpoint,
-    /// Each further reference to one of these is a lease.
+    /// The shared connections. Each additional `Arc` reference to a connection counts as one lease.
     shared: Mutex<Vec<Arc<Channel>>>,
-    /// The dealer slows down a connection that sends bad tokens. So unknown tokens have one of their own.
+    /// A separate connection for unknown tokens, because the dealer throttles a connection that sends invalid tokens.
     for_unknown: OnceLock<Arc<Channel>>,
     checks: Arc<Semaphore>,
-    /// Digests of the tokens that the dealer accepted last time. This selects a connection, and grants nothing.
+    /// Digests of the tokens that the dealer accepted at their last check. They only select the connection, and grant
+    /// no access.
     known: Mutex<LruCache<[u8; 32], ()>>,
 }
 
-/// Room for one call or stream at a time, until it is dropped.
+/// A slot on a pooled connection for one call or stream at a time. Dropping the lease frees the slot.
 pub(crate) struct Lease {
     pub client: Client,
     _channel: Arc<Channel>,
 }
 
 impl Pool {
-    /// The most connections that a pool uses.
+    /// The maximum number of connections that a pool opens.
     pub const MAX_CONNECTIONS: usize = MAX_SHARED + 1;
 
-    /// The address must have no client certificate: every caller would get its rights. Its token file is ignored.
+    /// Creates a pool. `address` must not have a client certificate, because every caller would get its permissions.
+    /// The address's token file is ignored.
     pub fn new(address: Address) -> Pool {
         Pool {
             endpoint: address.endpoint.connect_timeout(CONNECT),
@@ -61,7 +66,7 @@ impl Pool {
         }
     }
 
-    /// A client for a token that has passed [`Pool::identify`]. Fails if the pool is full.
+    /// Leases a client for a token that has passed [`Pool::identify`]. Fails if the pool is full.
     pub fn lease(&self, token: Option<&str>) -> Result<Lease, Status> {
         Lease::new(self.least_used()?, token)
     }
@@ -76,7 +81,8 @@ impl Pool {
         free.cloned().ok_or_else(|| Status::resource_exhausted("too many pages are open: try again later"))
     }
 
-    /// Asks the dealer who has this token. The answer is never cached, so a token ends here when it ends there.
+    /// Asks the dealer to identify the token's holder. The response is never cached, so a token stops working here as
+    /// soon as the dealer rejects it.
     pub async fn identify(&self, token: Option<&str>) -> Result<pb::GetServerInfoResponse, Status> {
         let digest: [u8; 32] = Sha256::digest(token.unwrap_or_default()).into();
         let is_known = self.known.lock().contains(&digest);
@@ -87,7 +93,8 @@ impl Pool {
             (Arc::clone(channel), Arc::clone(&self.checks).acquire_owned().await.ok())
         };
         let lease = Lease::new(channel, token)?;
-        // The call goes on if its caller leaves: the dealer closes a connection that cancels many calls at once.
+        // Spawn the call so that it completes even if this future is dropped. The dealer closes a connection that
+        // cancels many calls in a burst.
         let call = tokio::spawn(async move {
             let _permit = permit;
             timeout(CHECK_TIMEOUT, Box::pin(lease.server_info())).await
@@ -113,7 +120,7 @@ impl Lease {
     async fn server_info(mut self) -> Result<pb::GetServerInfoResponse, Status> {
         let request = pb::GetServerInfoRequest::default;
         let answer = match self.client.server.get_server_info(request()).await {
-            // A call fails if its connection has just closed because of its age. The next call opens a new one.
+            // Retry once on a new connection, since the old one may have just reached its maximum age.
             Err(lost) if lost.source().is_some() => self.client.server.get_server_info(request()).await,
             answer => answer,
         };

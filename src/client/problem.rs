@@ -1,4 +1,4 @@
-//! A failed call, with the details that a person needs.
+//! Decodes a failed call into the details needed to explain it to a user.
 
 use std::collections::BTreeMap;
 use std::error::Error;
@@ -9,41 +9,41 @@ use tonic_types::{FieldViolation, StatusExt};
 
 use super::older_dealers;
 
-/// What the caller can do about a problem.
+/// The category of a problem, which determines what the caller can do about it.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(crate) enum ProblemKind {
-    /// Get another token.
+    /// The caller needs a different token.
     NotAuthenticated,
-    /// Nothing, with this role.
+    /// The caller's role does not permit the request.
     NotAllowed,
-    /// Ask for something that exists.
+    /// The requested resource does not exist.
     NotFound,
-    /// Change the request. Nothing was done.
+    /// The request was rejected and had no effect. It must be changed before it is sent again.
     Refused,
-    /// Repeat the request later. A command may have been carried out.
+    /// The call failed and can be retried later. A command may have taken effect.
     Failed,
 }
 
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub(crate) struct Problem {
     pub kind: ProblemKind,
-    /// A name of `ErrorReason`, or empty.
+    /// The name of an `ErrorReason`, or empty if the status has none.
     pub reason: String,
-    /// For display only. Decide by `reason` and `metadata`.
+    /// The error message, for display only. Base decisions on `reason` and `metadata`.
     pub message: String,
     /// The metadata of the `ErrorInfo`.
     pub metadata: BTreeMap<String, String>,
     pub fields: Vec<WrongField>,
-    /// When a retry can succeed.
+    /// How long to wait before retrying.
     pub retry_after: Option<Duration>,
 }
 
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub(crate) struct WrongField {
     pub path: String,
-    /// What would be right.
+    /// A description of the expected value.
     pub description: String,
-    /// Empty for most violations.
+    /// The machine-readable reason for the violation. Empty for most violations.
     pub reason: String,
 }
 
@@ -67,7 +67,7 @@ impl Problem {
         }
     }
 
-    /// A value of the metadata.
+    /// Returns the metadata value for `key`.
     pub fn fact(&self, key: &str) -> Option<&str> {
         self.metadata.get(key).map(String::as_str)
     }
@@ -76,7 +76,8 @@ impl Problem {
 impl From<Status> for Problem {
     fn from(status: Status) -> Problem {
         let kind = match status.code() {
-            // An answer of the service has no source. The connection may only have reached its age.
+            // Only transport errors have a source. Retry soon, since the connection may just have reached its maximum
+            // age.
             _ if status.source().is_some() => {
                 let lost = Problem::new(ProblemKind::Failed, "the dealer cannot be reached");
                 return Problem { retry_after: Some(Duration::from_millis(100)), ..lost };
@@ -93,7 +94,7 @@ impl From<Status> for Problem {
         let wrong = status.get_details_bad_request().map(|bad| bad.field_violations).unwrap_or_default();
         let (reason, sent) =
             status.get_details_error_info().map(|info| (info.reason, info.metadata)).unwrap_or_default();
-        // Whatever the dealer sent replaces what was read from its message.
+        // Metadata that the dealer sent overrides values parsed from its message.
         let mut metadata = older_dealers::metadata(&reason, status.message());
         metadata.extend(sent);
         Problem {

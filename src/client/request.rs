@@ -1,4 +1,4 @@
-//! Requests that can be sent again, each with a deadline.
+//! Requests that are safe to retry, each sent with a deadline.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -9,26 +9,26 @@ use tonic_types::StatusExt;
 use super::{Client, reason};
 use crate::pb;
 
-/// A call that can be repeated. If it changes something, it has a `request_id`.
+/// A request that is safe to retry. Every request that changes state has a `request_id`.
 #[derive(Clone, PartialEq, Debug)]
 pub enum Request {
-    /// Makes a table. The caller must choose its id.
+    /// Creates a table. The caller must choose the table's ID.
     CreateTable(pb::CreateTableRequest),
-    /// Puts chips into a wallet.
+    /// Deposits chips into a wallet.
     Deposit(pb::DepositRequest),
     /// Seats a player.
     TakeSeat(pb::TakeSeatRequest),
-    /// Moves chips to a seat.
+    /// Moves chips from a player's wallet to their seat.
     AddChips(pb::AddChipsRequest),
     /// Frees a seat.
     LeaveSeat(pb::LeaveSeatRequest),
-    /// Ends a break of a player.
+    /// Deals a player in again after they sat out.
     SitIn(pb::SitInRequest),
-    /// Opens a hand.
+    /// Deals a hand.
     Deal(pb::DealRequest),
-    /// Acts for a player.
+    /// Performs a player's action.
     Act(pb::ActRequest),
-    /// Pays a hand.
+    /// Settles a hand and pays its winners.
     Settle(pb::SettleRequest),
     /// Reads a hand.
     GetHand(pb::GetHandRequest),
@@ -36,38 +36,38 @@ pub enum Request {
     GetTable(pb::GetTableRequest),
 }
 
-/// What the service answered.
+/// The response to a successful request.
 #[derive(Clone, PartialEq, Debug)]
 pub struct Done {
-    /// The seq of the hand, the table or the wallet after the call.
+    /// The sequence number of the hand, table or wallet after the call.
     pub seq: i32,
-    /// The hand, if the call is about one.
+    /// The hand, if the response contains one.
     pub hand: Option<pb::Hand>,
 }
 
-/// A call that was refused, or got no answer.
+/// The error of a call that was rejected or got no response.
 #[derive(Clone, PartialEq, Eq, Debug, thiserror::Error)]
 #[error("{reason}: {message}")]
 pub struct Failed {
-    /// A name of `razz.dealer.v1.ErrorReason` without its prefix. If the status has none: `NO_ANSWER`,
-    /// `DEADLINE_EXCEEDED`, or the name of the gRPC code.
+    /// The name of a `razz.dealer.v1.ErrorReason` without its prefix. If the status has no reason, this is `NO_ANSWER`,
+    /// `DEADLINE_EXCEEDED` or the name of the gRPC code.
     pub reason: String,
-    /// Whether the same request may succeed later, here or at another dealer. It is carried out once, however often it
+    /// Whether a retry may succeed, at this dealer or another. The request takes effect at most once, however often it
     /// is sent.
     pub again: bool,
-    /// The message of the service or of the transport.
+    /// The error message from the dealer or the transport.
     pub message: String,
-    /// The facts of the refusal by their names, such as `balance`. `error_reason.proto` lists them.
+    /// The error's metadata, such as `balance`. `error_reason.proto` lists the keys for each reason.
     pub facts: BTreeMap<String, String>,
 }
 
 impl Request {
-    /// Sends it, and waits at most this long for the answer.
+    /// Sends the request, and waits at most `within` for the response.
     ///
     /// # Errors
-    /// If it was refused, or no answer came.
+    /// Fails if the request is rejected, or no response arrives in time.
     pub async fn send(&self, client: &mut Client, within: Duration) -> Result<Done, Failed> {
-        // The service also gets the deadline. This one holds even if the connection is dead.
+        // The dealer gets the deadline too, but this local timeout also fires if the connection is dead.
         match tokio::time::timeout(within, self.call(client, within)).await {
             Ok(answer) => answer?.ok_or_else(|| Failed::new("INTERNAL", false, "the answer is empty")),
             Err(_) => Err(Failed::new(OVERDUE, true, &format!("no answer within {within:?}"))),
@@ -102,7 +102,7 @@ impl Request {
         Ok(seq.map(|seq| Done { seq, hand }))
     }
 
-    /// Its `request_id`. Empty for a call that changes nothing.
+    /// Returns the `request_id`, or an empty string for a read-only request.
     pub fn id(&self) -> &str {
         match self {
             Request::CreateTable(asked) => &asked.request_id,
@@ -118,7 +118,7 @@ impl Request {
         }
     }
 
-    /// What the request names: a hand, a table or a player. Its `request_id` counts there.
+    /// Returns the ID of the hand, table or player that the request targets, which is the scope of its `request_id`.
     pub fn scope(&self) -> &str {
         match self {
             Request::Deposit(asked) => &asked.player_id,
@@ -149,7 +149,7 @@ impl Failed {
         Failed { reason: reason.to_owned(), again, message: message.to_owned(), facts: BTreeMap::new() }
     }
 
-    /// A number among the facts.
+    /// Returns the metadata value for `fact`, parsed as an integer.
     pub fn number(&self, fact: &str) -> Option<i64> {
         self.facts.get(fact)?.parse().ok()
     }
@@ -160,13 +160,13 @@ impl From<Status> for Failed {
         let failed = |reason: &str, again| Failed::new(reason, again, status.message());
         match (reason(&status), status.code()) {
             (_, Code::DeadlineExceeded) => failed(OVERDUE, true),
-            // This came from the service itself.
+            // A status with a reason comes from the dealer itself.
             (reason, code) if !reason.is_empty() => {
                 let facts = status.get_details_error_info().map(|info| info.metadata.into_iter().collect());
                 let again = matches!(code, Code::Unavailable | Code::ResourceExhausted);
                 Failed { facts: facts.unwrap_or_default(), ..failed(&reason, again) }
             }
-            // This is how tonic reports a lost connection and its own timeout.
+            // tonic reports lost connections and its own timeouts with these codes.
             (_, Code::Unavailable | Code::Unknown | Code::Internal | Code::Cancelled) => failed("NO_ANSWER", true),
             (_, code) => failed(&format!("{code:?}"), false),
         }

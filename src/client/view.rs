@@ -1,4 +1,4 @@
-//! Turns a received hand back into the engine's view, for simulated players.
+//! Converts a hand from the API back into the engine's `View`, for simulated players.
 
 use crate::engine::pots::Pot;
 use crate::engine::{
@@ -7,13 +7,13 @@ use crate::engine::{
 };
 use crate::pb::{self, Coded, read_stakes};
 
-/// The view in a message. `None` if the message is invalid.
+/// Converts a `Hand` message to the engine's view, or returns `None` if the message is invalid.
 ///
-/// A message does not say in which order hands were shown. The view has them in seat order.
+/// The message does not record the order in which hands were shown, so the view lists them in seat order.
 pub fn view_of(hand: &pb::Hand) -> Option<View> {
     let seats: Vec<SeatView> = hand.players.iter().map(seat_view).collect::<Option<_>>()?;
     let shown = seats.iter().filter(|seat| seat.showing == Showing::Shown).map(|seat| seat.seat);
-    // A hand has no street until its deck is cut.
+    // A hand has no street until its deck is cut, so default to third street.
     let has_no_cards = !seats.is_empty() && seats.iter().all(|seat| seat.down_count == 0);
     let street = Street::of_code(hand.street).or(has_no_cards.then_some(Street::Third))?;
     Some(View {
@@ -52,7 +52,7 @@ fn status(hand: &pb::Hand) -> Option<Status> {
     }
 }
 
-/// The first two cards and the seventh are down cards.
+/// Returns whether the card at this index is dealt face down, as the first two and the seventh are.
 fn is_down(place: usize) -> bool {
     !(2..6).contains(&place)
 }
@@ -106,7 +106,7 @@ fn legal(turn: &pb::Turn) -> Option<Legal> {
     Some(Legal::of(seat(turn.seat), offers.into_iter()))
 }
 
-/// The last side pot is awarded first.
+/// Returns the awards in the order that they were made, from the last side pot to the main pot.
 fn awards(pots: &[pb::Pot]) -> Option<Vec<Award>> {
     let share = |winner: &pb::PotWinner| Some((seat(winner.seat)?, Chips::new(winner.amount)?));
     let award = |(place, pot): (usize, &pb::Pot)| {

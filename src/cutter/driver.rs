@@ -1,4 +1,4 @@
-//! Follows a table for a [`Cutter`], and carries out its effects.
+//! Watches a table for a [`Cutter`], and applies its effects.
 
 use std::time::Duration;
 
@@ -14,17 +14,18 @@ use crate::ledger::TableId;
 use crate::pb;
 use crate::world::World;
 
-/// A stream is lost after three missing heartbeats.
+/// How long a stream may be silent before it counts as lost. This equals three heartbeat intervals.
 const SILENCE: Duration = Duration::from_secs(45);
-/// After these refusals, a stream can only begin anew. That loses no hand: a resumed one also shows only the latest.
+/// The error reasons after which a stream must restart without its resume token. Restarting loses no hand, because a
+/// resumed stream also shows only the latest one.
 const CANNOT_RESUME: [&str; 2] = ["RESUME_TOKEN_INVALID", "HAND_ARCHIVED"];
-/// How long one attempt of a call may take.
+/// The timeout for each attempt of a call.
 const ATTEMPT: Duration = Duration::from_secs(2);
-/// The pause before the first retry. Each pause is twice as long as the one before, up to the longest.
+/// The delay before the first retry. It doubles after each failure, up to `LONGEST_PAUSE`.
 const FIRST_PAUSE: Duration = Duration::from_millis(25);
 const LONGEST_PAUSE: Duration = Duration::from_secs(1);
 
-/// Cuts until the table is closed. `save` must sync its lines to disk, and `tell` must not block.
+/// Cuts decks until the table closes. `save` must sync its lines to disk, and `tell` must not block.
 pub(crate) async fn drive(
     client: Client,
     mut cutter: Cutter,
@@ -34,7 +35,7 @@ pub(crate) async fn drive(
     let (world, table_id, player_id) = (World::system(), cutter.table.to_string(), cutter.player.as_str().to_owned());
     let watch = || follow(&client, &table_id, &player_id);
     let (mut updates, mut has_token, mut is_connected) = (watch(), false, true);
-    // Calls run beside the stream, so one that hangs hides no hand.
+    // Calls run concurrently with the stream, so that a hanging call cannot cause a missed hand.
     let mut calls: JoinSet<Option<Notice>> = JoinSet::new();
     loop {
         let news = tokio::select! {
@@ -82,18 +83,20 @@ pub(crate) async fn drive(
     }
 }
 
-/// Cuts for these players until the tasks are dropped. They keep no receipts.
+/// Spawns tasks that cut for `players` until the returned set is dropped. The tasks save no receipts.
 pub(crate) fn cut_for_bots(client: &Client, table: TableId, players: Vec<PlayerId>) -> JoinSet<Result<()>> {
     players.into_iter().map(|player| drive(client.clone(), Cutter::new(table, player), |_| Ok(()), drop)).collect()
 }
 
-/// Sends the same request until it is answered, and returns a refusal. `ids` name the table, player and request.
+/// Retries a call until the dealer responds, and returns a notice if the call is rejected. `ids` holds the table,
+/// player and request IDs.
 async fn send(mut client: Client, call: Call, ids: [String; 3]) -> Option<Notice> {
     let mut pause = FIRST_PAUSE;
     let reason = loop {
         match timeout(ATTEMPT, Box::pin(attempt(&mut client, &call, ids.clone()))).await {
             Ok(Ok(())) => return None,
-            // An expired token may be replaced soon. The message is left out: it could repeat the cut.
+            // Retry on an expired token, which may be renewed soon. For other rejections, keep only the reason, because
+            // the message could contain the cut.
             Ok(Err(failed)) if !failed.again && failed.reason != "NOT_AUTHENTICATED" => break failed.reason,
             _ => sleep(pause).await,
         }

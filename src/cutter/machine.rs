@@ -1,4 +1,5 @@
-//! The five steps for each message. Randomness is an argument, and the effects are values.
+//! The cutting program's state machine, which runs five steps for each message. It receives randomness as an argument,
+//! and returns its effects as values.
 
 use std::collections::{BTreeSet, VecDeque};
 use std::ops::RangeInclusive;
@@ -13,15 +14,15 @@ use crate::ledger::{HandId, TableId};
 use crate::pb;
 
 const MAX_UNUSED: usize = 8;
-/// The most lines without a hand that one message can cause.
+/// The maximum number of receipts that one message can produce for hands that were not shown.
 pub(super) const MAX_NOT_SHOWN: usize = 10_000;
 
-/// What to do after a message, in this order.
+/// The effects of one message. The caller must apply them in the order of the fields.
 #[derive(Default)]
 pub struct Effects {
-    /// Receipts, each with its LF. They must be on disk before the call leaves.
+    /// The receipts to append, each ending in LF. They must be on disk before `call` is sent.
     pub lines: String,
-    /// It makes any earlier call needless.
+    /// The call to send, which supersedes any call still in flight.
     pub call: Option<Call>,
     pub notices: Vec<Notice>,
     pub end: Option<End>,
@@ -38,42 +39,42 @@ pub enum End {
     TooManyNotShown,
 }
 
-/// Cuts for one player at one table.
+/// The state machine that cuts decks for one player at one table.
 pub struct Cutter {
     pub(super) table: TableId,
     pub(super) player: PlayerId,
     saved: Saved,
-    /// Oldest first.
+    /// The pledged cuts that have not been sent yet, oldest first.
     unused: VecDeque<(Pledge, Cut)>,
     /// The pledge of the latest cut that was sent.
     sent: Option<Pledge>,
-    /// The latest hand number of the message before.
+    /// The latest hand number as of the previous message.
     latest: u64,
     has_watched: bool,
-    /// The first and last hand that is not counted, until the file has a line whose number can be repeated.
+    /// The pending range of uncounted hands. It is written once the file has a line whose hand number it can repeat.
     not_counted: Option<(u64, u64)>,
     stay: Stay,
-    /// Why nothing can be cut, as the player was last told.
+    /// The last reported reason why the player cannot cut, if it still applies.
     obstacle: Option<Notice>,
 }
 
-/// What is forgotten when the player leaves their seat.
+/// The state that is reset when the player leaves their seat.
 #[derive(Default)]
 struct Stay {
     seat: Option<Seat>,
-    /// Only at a cash table.
+    /// Whether the player is sitting out. Always false at a tournament table.
     is_sitting_out: bool,
     /// The hand numbers for which `PledgeCut` was called.
     pledged: BTreeSet<u64>,
-    /// The table has not shown the latest of these pledges yet.
+    /// Whether the latest `PledgeCut` has yet to appear in the table's state.
     is_unconfirmed: bool,
     last_cut: Option<u64>,
-    /// The hand of the latest warning about another pledge.
+    /// The hand number of the latest `OtherPledge` warning.
     warned: Option<u64>,
 }
 
 impl Cutter {
-    /// A program with an empty file.
+    /// Creates a cutter with no saved receipts.
     pub fn new(table: TableId, player: PlayerId) -> Cutter {
         let (saved, stay) = (Saved::default(), Stay::default());
         Cutter {
@@ -90,10 +91,10 @@ impl Cutter {
         }
     }
 
-    /// Reads the text of the file.
+    /// Loads this player's receipts for this table from the text of a receipts file.
     ///
     /// # Errors
-    /// Names the first line that is neither a receipt nor torn.
+    /// Reports the first line that is neither a receipt nor torn.
     pub fn remember(&mut self, file: &str) -> Result<(), String> {
         let mut receipts = Receipts::default();
         receipts.add_file(file)?;
@@ -103,7 +104,7 @@ impl Cutter {
         Ok(())
     }
 
-    /// Takes the steps for one message. `fresh` must be new random bytes each time.
+    /// Runs the five steps for one message, and returns their effects. `fresh` must be newly generated random bytes.
     pub fn see(&mut self, message: &pb::WatchTableResponse, fresh: Cut) -> Effects {
         let mut effects = Effects::default();
         let Some(table) = &message.table else { return effects };
@@ -119,7 +120,7 @@ impl Cutter {
         }
         let own = table.players.iter().find(|seated| seated.player_id == self.player.as_str());
         let seat = own.and_then(|own| shown::seat(own.seat));
-        // One message can cover both leaving and coming back.
+        // A single message can cover the player both leaving and sitting down again.
         let mut own_events = message.events.iter().filter(|event| event.player_id == self.player.as_str());
         if seat != self.stay.seat || own_events.any(|event| event.r#type() == pb::GameEventType::SeatLeft) {
             self.stay = Stay { seat, ..Stay::default() };
@@ -141,7 +142,8 @@ impl Cutter {
             effects.notices.extend(obstacle.clone());
             self.obstacle = obstacle;
         }
-        // That call has the next pledge. So `fresh` is never needed twice.
+        // Do not pledge while our `Cut` call is pending, because it carries the next pledge. This also ensures that
+        // `fresh` is used at most once.
         let awaited = hand.and_then(|hand| hand.awaited);
         let is_cutting = self.sent.as_ref().is_some_and(|sent| awaited == Some(&sent.bytes()[..]));
         if let Some(own) = own.filter(|_| self.obstacle.is_none() && !is_cutting) {
@@ -150,7 +152,7 @@ impl Cutter {
         effects
     }
 
-    /// Step 1.
+    /// Saves a receipt for each hand that was not shown while the player was seated (step 1).
     fn note_not_shown(&mut self, since: RangeInclusive<u64>, hand: Option<&Shown<'_>>, effects: &mut Effects) {
         let Some(seat) = self.stay.seat else { return };
         let without_player = hand.filter(|hand| hand.seat.is_none() && since.contains(&hand.number));
@@ -172,7 +174,7 @@ impl Cutter {
         }
     }
 
-    /// Step 2.
+    /// Saves a receipt and returns the `Cut` call, if the hand awaits one of our unused cuts (step 2).
     fn cut(&mut self, hand: &Shown<'_>, fresh: Cut, effects: &mut Effects) -> Option<Call> {
         let (number, seat, opening) = (hand.number, hand.seat?, hand.opening?);
         let index = self.find_unused(hand.awaited?).filter(|_| !self.saved.cut_numbers.contains(&number))?;
@@ -183,7 +185,8 @@ impl Cutter {
         Some(Call::Cut { hand: hand.id, number, cut, next_pledge: self.keep(fresh) })
     }
 
-    /// Step 3. After a cut, it finds nothing new.
+    /// Saves a receipt for a hand that was not cut, or for a second opening (step 3). Does nothing directly after a
+    /// cut.
     fn note(&mut self, hand: &Shown<'_>, effects: &mut Effects) {
         let Shown { id, number, .. } = *hand;
         if let Some(seat) = hand.seat.filter(|seat| !self.saved.hands.contains(&(number, id, *seat))) {
@@ -202,7 +205,8 @@ impl Cutter {
         }
     }
 
-    /// Step 4. `sat_out_in` is the player's seat, if the message before had them sitting out.
+    /// Saves the range of new hands that have no receipt (step 4). `sat_out_in` is the player's seat if the previous
+    /// message showed them sitting out.
     fn note_not_counted(
         &mut self,
         since: RangeInclusive<u64>,
@@ -229,7 +233,7 @@ impl Cutter {
         }
     }
 
-    /// Step 5. `held` is the pledge that the table shows for the hand `next`.
+    /// Pledges a new cut if one is needed (step 5). `held` is the pledge that the table shows for hand number `next`.
     fn pledge(&mut self, next: u64, held: &[u8], fresh: Cut, effects: &mut Effects) {
         if self.find_unused(held).is_some() {
             effects.notices.extend(std::mem::take(&mut self.stay.is_unconfirmed).then_some(Notice::Ready(next)));

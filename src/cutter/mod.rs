@@ -1,6 +1,6 @@
-//! A player's cutting program, as `docs/audit/cut-format.md` specifies it. `razz-dealer cut` and the bots use it.
+//! A player's cutting program, as specified in `docs/audit/cut-format.md`. `razz-dealer cut` and the bots use it.
 //!
-//! `machine` decides, and does no I/O. `driver` watches the table and carries out the effects.
+//! `machine` is a state machine without I/O. `driver` watches the table and applies the machine's effects.
 
 mod driver;
 mod machine;

@@ -1,30 +1,30 @@
-//! What a cutting program tells its player. No notice has a card or a cut.
+//! The notices that a cutting program shows to its player. A notice never contains a card or a cut.
 
-/// One line for the player. Numbers are those of hands.
+/// A one-line message for the player. All numbers are hand numbers.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub enum Notice {
     NoCutTime,
     NoSeat,
-    /// The table shows the pledge of a `PledgeCut`.
+    /// The table has confirmed the pledge from a `PledgeCut` call.
     Ready(u64),
     Cutting(u64),
     NotDealtIn(u64),
-    /// The first and the last of these hands.
+    /// The first and last of a run of hands that the house did not show.
     NotShown(u64, u64),
     /// The first and the last hand that passed while the player was sitting out.
     NotCounted(u64, u64),
-    /// The hand does not wait for the player.
+    /// The hand is not waiting for the player's cut.
     NotAwaited(u64),
-    /// The hand waits for a cut that this program does not have.
+    /// The hand is waiting for a cut that this program does not have.
     UnknownCut(u64),
-    /// Another hand or seat, under a number that was cut.
+    /// The house shows a different hand or seat under a hand number that was already cut.
     Replaced(u64),
     SecondOpening(u64),
-    /// The table lacks the next pledge that came with the cut of this hand.
+    /// The table does not have the next pledge, which was sent with the cut for this hand.
     PledgeMissing(u64),
     /// The table has a pledge whose cut this program does not have.
     OtherPledge(u64),
-    /// With the reason of the refusal.
+    /// The house rejected the cut for this hand, with this error reason.
     CutRefused(u64, String),
     PledgeRefused(String),
     Disconnected(String),
@@ -37,7 +37,7 @@ impl Notice {
         !matches!(self, NoCutTime | NoSeat | Ready(_) | Cutting(_) | NotDealtIn(_) | NotCounted(..) | Connected)
     }
 
-    /// A warning can have text from the house, which is not escaped yet.
+    /// Returns the text of the notice. A warning may contain text from the house, which the caller must escape.
     pub(crate) fn in_words(&self) -> String {
         const OTHER: &str = "from an earlier run, another device or the house";
         match self {

@@ -10,12 +10,12 @@ use crate::ledger::HandId;
 pub(super) struct Saved {
     pub numbers: BTreeSet<u64>,
     pub hands: BTreeSet<(u64, HandId, Seat)>,
-    /// Also the second ones.
+    /// Every opening in the receipts, including second openings.
     pub openings: BTreeSet<(HandId, [u8; 32])>,
     pub cut_numbers: BTreeSet<u64>,
-    /// The number and the seat of each cut.
+    /// The hand number and seat of each hand that was cut.
     pub cuts: BTreeMap<HandId, (u64, Seat)>,
-    /// The number and the seat of the line that was added last.
+    /// The hand number and seat of the most recently added line.
     pub last: Option<(u64, Seat)>,
 }
 

@@ -1,4 +1,4 @@
-//! Reads what the house shows. Nothing in it is trusted.
+//! Validates the table and hand data that the house sends, none of which is trusted.
 
 use uuid::Uuid;
 
@@ -7,15 +7,15 @@ use crate::ledger::HandId;
 use crate::pb;
 use crate::record::Hash;
 
-/// A hand that fits a receipt.
+/// A hand shown by the house, whose fields are all valid for a receipt.
 pub(super) struct Shown<'a> {
     pub id: HandId,
     pub number: u64,
     /// The player's seat, if they are dealt in.
     pub seat: Option<Seat>,
-    /// Only while the hand waits for cuts.
+    /// The hash of the hand's first record. Set only while the hand is waiting for cuts.
     pub opening: Option<Hash>,
-    /// The pledge of the player's seat, while the hand waits for its cut.
+    /// The pledge of the player's seat. Set only while the hand is waiting for that seat's cut.
     pub awaited: Option<&'a [u8]>,
 }
 
@@ -35,7 +35,7 @@ impl<'a> Shown<'a> {
     }
 }
 
-/// A hand's number. 0 for none.
+/// Converts a hand number from a message. A negative number becomes 0, which means no hand.
 pub(super) fn number(shown: i32) -> u64 {
     shown.try_into().unwrap_or(0)
 }
@@ -44,7 +44,7 @@ pub(super) fn seat(shown: i32) -> Option<Seat> {
     Seat::new(shown.try_into().ok()?)
 }
 
-/// A tournament also deals in the players who sit out (R42).
+/// Returns whether this is a cash table. A tournament table differs in dealing in players who sit out (R42).
 pub(super) fn is_cash(table: &pb::Table) -> bool {
     table.level.is_none() && table.settings.as_ref().is_none_or(|settings| settings.tournament.is_none())
 }

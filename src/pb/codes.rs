@@ -1,19 +1,19 @@
-//! The numbers of enum values in messages. Zero, `UNSPECIFIED`, is not a value.
+//! Converts between the engine's enums and protobuf enum numbers. Zero (`UNSPECIFIED`) maps to no engine value.
 
 use crate::engine::{Action, FirstToShow, HeadsUpCap, LosingHands, MuckedHands, OddChip, Preset, Street, SuitOrder};
 use crate::pb as proto;
 
-/// An enum of the engine whose values have numbers in the API.
+/// An engine enum that has a protobuf counterpart in the API.
 pub trait Coded: Sized {
-    /// The number of a value.
+    /// Returns the protobuf number of this value.
     fn code(self) -> i32;
 
-    /// The value with this number. `None` if there is none.
+    /// Returns the value with this protobuf number, or `None` if there is none.
     fn of_code(code: i32) -> Option<Self>;
 }
 
-/// Implements the trait `Coded` in scope for enums, each with its name in the module `proto` in scope. Both directions
-/// come from one list, so they cannot disagree.
+/// Implements `Coded` for each `EngineEnum = ProtoEnum` pair. The trait `Coded` and a module `proto` with the protobuf
+/// enums must be in scope. Both directions are generated from one list, so they cannot disagree.
 macro_rules! coded {
     ($($name:ident = $message:ident { $($value:ident),+ $(,)? })+) => {$(
         impl Coded for $name {

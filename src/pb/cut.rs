@@ -1,21 +1,23 @@
-//! What messages say about the players' cut.
+//! Helper methods that read the state of the players' cut from API messages.
 
 use super::{Hand, HandPlayer, OpenDeckResponse};
 
 impl Hand {
-    /// Whether it waits for the cut of this seat.
+    /// Returns whether the hand is waiting for this seat's cut.
     pub(crate) fn awaits_cut_of(&self, seat: i32) -> bool {
         self.cut.iter().flat_map(|cut| &cut.awaited).any(|awaited| awaited.seat == seat)
     }
 
-    /// False while it waits for cuts, and if it was voided then.
+    /// Returns whether cards have been dealt. False while the hand waits for cuts, or if it was voided during that
+    /// wait.
     pub(crate) fn has_cards(&self) -> bool {
         self.players.iter().any(|player| !player.cards.is_empty())
     }
 }
 
 impl OpenDeckResponse {
-    /// Each player with the positions of their cards, in the order dealt (R47). `None` if the deck was not cut.
+    /// Returns each player with the deck positions of their cards, in the order dealt (R47), or `None` if the deck was
+    /// not cut.
     pub(crate) fn cut_positions(&self) -> Option<Vec<(&HandPlayer, Vec<i32>)>> {
         let (players, all) = (&self.hand.as_ref()?.players, &self.commitment.as_ref()?.positions);
         let each = players.iter().enumerate().map(|(index, player)| {

@@ -1,4 +1,4 @@
-//! The Rust types of the API `razz.dealer.v1`, generated from `proto/`. The proto files have the documentation.
+//! The Rust types of the `razz.dealer.v1` API, generated from `proto/`. See the proto files for their documentation.
 
 #![allow(missing_docs, clippy::all, clippy::pedantic, reason = "generated: the protos are what is read and linted")]
 
@@ -13,7 +13,7 @@ pub(crate) use settings::{micros, timestamp};
 
 tonic::include_proto!("razz.dealer.v1");
 
-/// The types of `razz.record.v1`: what is stored.
+/// The types of `razz.record.v1`, the format of stored records.
 pub mod record {
     tonic::include_proto!("razz.record.v1");
 }
@@ -21,5 +21,5 @@ pub mod record {
 /// The compiled proto files of the API, for server reflection.
 pub const FILE_DESCRIPTOR_SET: &[u8] = include_bytes!(concat!(env!("OUT_DIR"), "/razz_descriptor.bin"));
 
-/// The same for `SandboxService`. It is separate so that `serve` does not list it.
+/// The compiled proto files of `SandboxService`. They are separate so that `serve` does not list that service.
 pub(crate) const SANDBOX_DESCRIPTOR_SET: &[u8] = include_bytes!(concat!(env!("OUT_DIR"), "/sandbox_descriptor.bin"));

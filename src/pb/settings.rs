@@ -1,10 +1,10 @@
-//! Stakes and settings as messages.
+//! Converts stakes and settings between the engine's types and API messages.
 
 use super::{Coded, Guests, Hand, HouseRules, Level, Rake, RakeCap, Stakes, TableSettings, Tournament};
 use crate::engine::{self, Chips, Micros};
 
 impl TableSettings {
-    /// The number by which people know the level at this position of the schedule: breaks do not count.
+    /// Converts a position in the tournament schedule to the level number that players see, which skips breaks.
     pub(crate) fn level_of_play(&self, number: i32) -> i32 {
         let levels = self.tournament.iter().flat_map(|tournament| &tournament.levels);
         number - levels.zip(0..number).map(|(level, _)| i32::from(level.stakes.is_none())).sum::<i32>()
@@ -12,8 +12,9 @@ impl TableSettings {
 }
 
 impl Hand {
-    /// As in `level 2`. A hand has only its position in the schedule. If the table's schedule is unknown, or has other
-    /// stakes there by now, the text gives that position and says so.
+    /// Describes the hand's tournament level, as in `level 2`. A hand stores only its position in the schedule. If the
+    /// schedule is unknown or has different stakes at that position, the text gives the position and says that it
+    /// counts breaks.
     pub(crate) fn level_in_words(&self, settings: &TableSettings) -> String {
         let position = self.tournament_level;
         let levels = settings.tournament.iter().flat_map(|tournament| &tournament.levels);
@@ -25,7 +26,7 @@ impl Hand {
     }
 }
 
-/// Stakes as a message.
+/// Converts stakes to an API message.
 pub const fn stakes(stakes: &engine::Stakes) -> Stakes {
     Stakes {
         small_bet: stakes.small_bet().units(),
@@ -34,7 +35,7 @@ pub const fn stakes(stakes: &engine::Stakes) -> Stakes {
     }
 }
 
-/// Settings as a message. Every field that means something is set.
+/// Converts table settings to an API message, with every applicable field set.
 pub fn table_settings(settings: &engine::TableSettings) -> TableSettings {
     TableSettings {
         display_name: settings.display_name.to_string(),
@@ -79,13 +80,13 @@ fn tournament(tournament: &engine::Tournament) -> Tournament {
     }
 }
 
-/// A time as a message.
+/// Converts a time to a protobuf `Timestamp`.
 pub(crate) fn timestamp(Micros(at): Micros) -> prost_types::Timestamp {
     let nanos = i32::try_from(at.rem_euclid(1_000_000) * 1000).unwrap_or_default();
     prost_types::Timestamp { seconds: at.div_euclid(1_000_000), nanos }
 }
 
-/// So many microseconds, not below 0, as a message.
+/// Converts a non-negative number of microseconds to a protobuf `Duration`.
 pub(crate) fn micros(length: i64) -> prost_types::Duration {
     let prost_types::Timestamp { seconds, nanos } = timestamp(Micros(length));
     prost_types::Duration { seconds, nanos }
@@ -96,12 +97,12 @@ fn exactly(millis: u32) -> prost_types::Duration {
     prost_types::Duration { seconds: i64::from(millis / 1000), nanos }
 }
 
-/// Absent for 0.
+/// Converts milliseconds to a protobuf `Duration`, or returns `None` for 0.
 fn duration(millis: u32) -> Option<prost_types::Duration> {
     (millis > 0).then(|| exactly(millis))
 }
 
-/// House rules as a message.
+/// Converts house rules to an API message.
 pub fn house_rules(rules: &engine::HouseRules) -> HouseRules {
     HouseRules {
         preset: rules.preset.code(),
@@ -131,7 +132,7 @@ fn rake(rake: Option<&engine::Rake>) -> Rake {
     }
 }
 
-/// The stakes of an answer, where every field is set. `None` if the message is invalid.
+/// Converts the stakes in a response, which has every field set. Returns `None` if the message is invalid.
 pub fn read_stakes(stakes: &Stakes) -> Option<engine::Stakes> {
     let (ante, bring_in) = (Chips::new(stakes.ante?)?, Chips::new(stakes.bring_in)?);
     engine::Stakes::new(ante, bring_in, Chips::new(stakes.small_bet)?).ok()

@@ -1,4 +1,4 @@
-"""Clients with tokens, deadlines, safe retries, paging, and streams that resume."""
+"""Clients for razz-dealer that handle tokens, deadlines, safe retries, pagination and resuming streams."""
 
 from .async_calls import AsyncStream
 from .async_methods import AsyncClient

@@ -1,4 +1,4 @@
-"""Carries out calls, lists and streams with asyncio. The generated `async_methods.py` gives them names and types."""
+"""Runs calls, lists and streams with asyncio. The generated `async_methods.py` adds the typed methods."""
 
 import asyncio
 from collections.abc import AsyncGenerator, AsyncIterator, Awaitable, Callable
@@ -24,7 +24,10 @@ C = TypeVar("C", bound="AsyncCaller")
 
 
 class AsyncStream(AsyncIterator[M]):
-    """The messages of a stream. It begins at the first read. Leaving an `async with` block closes it."""
+    """An async iterator over a stream's messages.
+
+    The stream opens at the first read, and closes when you leave its `async with` block.
+    """
 
     def __init__(self, messages: AsyncGenerator[M, None], scope: Scope) -> None:
         self._messages, self._scope = messages, scope
@@ -33,7 +36,7 @@ class AsyncStream(AsyncIterator[M]):
     async def __anext__(self) -> M:
         if self._is_reading:
             raise RuntimeError("another task reads this stream: give each task a stream of its own")
-        # The generator has ended, and half an export would look complete.
+        # An interrupted generator just stops, so raise an error. Otherwise a partial export would look complete.
         if self._was_interrupted:
             raise cancelled()
         self._is_reading = True
@@ -46,13 +49,13 @@ class AsyncStream(AsyncIterator[M]):
             self._is_reading = False
 
     def cancel(self) -> None:
-        """Any task may call this. The reader gets a `RazzError` with the code CANCELLED."""
+        """Cancels the stream from any task. The reader gets a `RazzError` with the code CANCELLED."""
         self._scope.cancel()
 
     async def aclose(self) -> None:
-        """Ends the stream, as leaving an `async with` block does. Other tasks than its reader call `cancel`."""
+        """Closes the stream, like leaving its `async with` block. From any task but the reader, use `cancel`."""
         self.cancel()
-        # That returns the connection. A task that is reading returns it itself.
+        # Closing the generator releases the connection. If a task is reading, that task releases it instead.
         if not self._is_reading:
             await self._messages.aclose()
 
@@ -74,16 +77,16 @@ class AsyncCaller:
         silence: float = 45,
         on_retry: Callable[[RazzError], object] = log_retry,
     ) -> None:
-        """Connects at the first call, and then belongs to that event loop.
+        """Creates a client, which connects at its first call and is then bound to that call's event loop.
 
-        address: HOST:PORT, or https://HOST:PORT for TLS.
-        token: A token, or a function that gives a fresh one. It is called again when the dealer refuses the last.
-        tls: For your own CA, or a client certificate.
-        timeout: The seconds for a call, with all its attempts.
-        silence: After so many seconds without a message, a stream resumes on a new connection.
-        on_retry: Gets each error that is retried. It can raise an exception to end the call.
+        address: The dealer's HOST:PORT, or https://HOST:PORT for TLS.
+        token: A token, or a function that returns one. The function is called again if the dealer rejects its token.
+        tls: TLS credentials, to trust your own CA or to present a client certificate.
+        timeout: The time limit for each call in seconds, including retries.
+        silence: The number of seconds without a message after which a stream resumes on a new connection.
+        on_retry: Called with the error before each retry. Raise an exception in it to abort the call.
 
-        Both functions can be async. They run in the event loop, so they must not block.
+        `token` and `on_retry` may be async functions. They run in the event loop, so they must not block.
         """
         self._link = Link(address, tls, grpc.aio.insecure_channel, grpc.aio.secure_channel)
         self._options = Options(timeout, silence, callable(token))
@@ -134,7 +137,7 @@ class AsyncCaller:
             await lease.channel.close(None)
 
     async def _pause(self, error: RazzError, delay: float | None, scope: Scope) -> None:
-        """Waits for the next attempt, or raises the error if there is none."""
+        """Waits `delay` seconds before a retry, or raises `error` if `delay` is None."""
         scope.check()
         if delay is None:
             raise error
@@ -156,7 +159,7 @@ class AsyncCaller:
                     await self._pause(error, state.delay_after(error, monotonic()), scope)
 
     async def _send(self, path: str, request: Message, response: type[M], deadline: float, scope: Scope) -> M:
-        """One attempt of a call."""
+        """Sends a unary call once, without retrying."""
         lease = await self._acquire(scope, deadline - monotonic())
         try:
             send: Any = lease.channel.unary_unary(path, type(request).SerializeToString, response.FromString)
@@ -177,7 +180,7 @@ class AsyncCaller:
             yield page
 
     def _items(self, items: AsyncGenerator[M, None]) -> AsyncIterator[M]:
-        """A bare generator ends at a failed read, and half a list would then look complete."""
+        """Wraps `items` so that reads after a failure raise too. Otherwise a partial list would look complete."""
         return AsyncStream(items, self._scope())
 
     def _stream(self, path: str, request: Message, response: type[M], timeout: float | None) -> AsyncStream[M]:
@@ -205,7 +208,7 @@ class AsyncCaller:
     async def _read(
         self, state: StreamState, response: type[M], token_limit: float, scope: Scope
     ) -> AsyncGenerator[M, None]:
-        """One attempt of a stream. Only its waits count as silence, not the time that the reader takes."""
+        """Opens the stream once and yields its messages. Time spent in the reader does not count as silence."""
         lease, request = await self._acquire(scope, token_limit), state.request
         try:
             send: Any = lease.channel.unary_stream(state.path, type(request).SerializeToString, response.FromString)
@@ -217,14 +220,14 @@ class AsyncCaller:
                     return
                 yield self._received(message)
         except (grpc.RpcError, RazzError) as cause:
-            # The connection of a cancelled stream is still good.
+            # Raise a cancellation before `fail` can retire the connection, which is still usable.
             scope.check()
             raise self._link.fail(lease, cause) from None
         finally:
             await self._release(lease, scope)
 
     def _received(self, message: M | None) -> M:
-        # For bytes that are no message, grpc.aio gives None and no error.
+        # `grpc.aio` returns None instead of raising when it cannot decode a message.
         if message is None:
             raise RazzError(grpc.StatusCode.INTERNAL, "the answer could not be decoded")
         self._routes.learn(message)

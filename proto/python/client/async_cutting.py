@@ -1,4 +1,4 @@
-"""Carries out the steps of `cutter.py` with asyncio."""
+"""Implements `cut_decks` with asyncio, by running the state machine in `cutter.py`."""
 
 import asyncio
 from collections.abc import AsyncGenerator
@@ -28,14 +28,14 @@ class AsyncCuttingCaller(AsyncCaller):
         on_receipt: OnReceipt | None = None,
         on_miss: OnMiss | None = None,
     ) -> None:
-        """Cuts the deck of each hand for a player, and returns when the table closes. The player may sit down later.
+        """Cuts the deck of every hand for a player until the table closes. The player need not be seated yet.
 
-        receipts: The file to append to. `razz-dealer verify --receipts` reads it.
-        on_receipt: Gets each receipt when it is on disk.
-        on_miss: Gets each receipt without a cut, and that of each failed `Cut` with its error.
+        receipts: The file to append receipts to. Check it with `razz-dealer verify --receipts`.
+        on_receipt: Called with each receipt once it is on disk.
+        on_miss: Called with each receipt that has no cut, and with the receipt and error of each failed `Cut` call.
 
-        Both functions can be async, and must not block. They run in the calling task, while other tasks cut. They can
-        raise an exception to end the call.
+        The callbacks may be async, and must not block. They run in the calling task, while other tasks do the cutting.
+        Raise an exception in a callback to abort the call.
         """
         reports: asyncio.Queue[Report] = asyncio.Queue()
         reporter = Reporter(reports.put_nowait, on_receipt, on_miss)
@@ -63,9 +63,9 @@ class AsyncCuttingCaller(AsyncCaller):
             except Exception as error:
                 reporter.put(error)
 
-        # The watch goes on while a call hangs.
+        # Each call runs in a separate task, so that a hanging call does not block the stream.
         senders: set[asyncio.Task[None]] = set()
-        # In the loop's own executor, a receipt would wait behind the work of others.
+        # Use a dedicated thread, because in the loop's default executor a receipt could queue behind unrelated work.
         disk = ThreadPoolExecutor(1)
         in_thread = partial(asyncio.get_running_loop().run_in_executor, disk)
         try:

@@ -1,4 +1,4 @@
-"""Carries out calls, lists and streams, and blocks. The generated `methods.py` gives them names and types."""
+"""Runs blocking calls, lists and streams. The generated `methods.py` adds the typed methods."""
 
 from collections.abc import Callable, Generator, Iterator
 from contextlib import closing, contextmanager, suppress
@@ -20,7 +20,7 @@ C = TypeVar("C", bound="Caller")
 
 
 class Cancellation(Event):
-    """Ends a stream, whether it waits for a message or for its next attempt."""
+    """An event that cancels a stream, whether the stream is waiting for a message or for a retry."""
 
     call: grpc.RpcContext | None = None
 
@@ -31,7 +31,10 @@ class Cancellation(Event):
 
 
 class Stream(Iterator[M]):
-    """The messages of a stream. It begins at the first read. Leaving a `with` block closes it."""
+    """An iterator over a stream's messages.
+
+    The stream opens at the first read, and closes when you leave its `with` block.
+    """
 
     def __init__(self, messages: Generator[M, None, None], cancellation: Cancellation) -> None:
         self._messages, self._cancellation = messages, cancellation
@@ -40,7 +43,7 @@ class Stream(Iterator[M]):
         return next(self._messages)
 
     def cancel(self) -> None:
-        """Any thread may call this. The reader gets a `RazzError` with the code CANCELLED."""
+        """Cancels the stream from any thread. The reader gets a `RazzError` with the code CANCELLED."""
         self._cancellation.set()
 
     def __enter__(self) -> "Stream[M]":
@@ -48,7 +51,8 @@ class Stream(Iterator[M]):
 
     def __exit__(self, *_: object) -> None:
         self.cancel()
-        # That returns the connection. It is refused while another thread reads, which then returns it.
+        # Closing the generator releases the connection. If another thread is reading, `close` raises ValueError and
+        # that thread releases the connection instead.
         with suppress(ValueError):
             self._messages.close()
 
@@ -64,14 +68,14 @@ class Caller:
         silence: float = 45,
         on_retry: Callable[[RazzError], object] = log_retry,
     ) -> None:
-        """Connects at the first call.
+        """Creates a client, which connects at its first call.
 
-        address: HOST:PORT, or https://HOST:PORT for TLS.
-        token: A token, or a function that gives a fresh one. It is called again when the dealer refuses the last.
-        tls: For your own CA, or a client certificate.
-        timeout: The seconds for a call, with all its attempts.
-        silence: After so many seconds without a message, a stream resumes on a new connection.
-        on_retry: Gets each error that is retried. It can raise an exception to end the call.
+        address: The dealer's HOST:PORT, or https://HOST:PORT for TLS.
+        token: A token, or a function that returns one. The function is called again if the dealer rejects its token.
+        tls: TLS credentials, to trust your own CA or to present a client certificate.
+        timeout: The time limit for each call in seconds, including retries.
+        silence: The number of seconds without a message after which a stream resumes on a new connection.
+        on_retry: Called with the error before each retry. Raise an exception in it to abort the call.
         """
         self._link = Link(address, tls, grpc.insecure_channel, grpc.secure_channel)
         self._options = Options(timeout, silence, callable(token))
@@ -104,7 +108,7 @@ class Caller:
         except (grpc.RpcError, RazzError) as cause:
             raise self._link.fail(lease, cause) from None
         except ValueError:
-            # That is how gRPC refuses a channel that another thread has just closed.
+            # gRPC raises ValueError if another thread has just closed the channel.
             if self._link.closed.is_set():
                 raise cancelled() from None
             raise
@@ -113,7 +117,7 @@ class Caller:
                 lease.channel.close()
 
     def _pause(self, error: RazzError, delay: float | None, stop: Event) -> None:
-        """Waits for the next attempt, or raises the error if there is none."""
+        """Waits `delay` seconds before a retry, or raises `error` if `delay` is None."""
         if stop.is_set() or self._link.closed.is_set():
             raise cancelled() from None
         if delay is None:
@@ -125,7 +129,7 @@ class Caller:
     def _call(
         self, path: str, request: Message, response: type[M], timeout: float | None, stop: Event | None = None
     ) -> M:
-        """After `stop`, there is no further attempt."""
+        """Sends a unary call with retries. Setting `stop` prevents any further retry."""
         state = self._options.start_call(request, timeout, monotonic())
         with state.reporting_outcome():
             while True:
@@ -163,7 +167,7 @@ class Caller:
                 self._pause(error, state.delay_after(error, monotonic()), stop)
 
     def _read(self, state: StreamState, response: type[M], stop: Cancellation) -> Generator[M, None, None]:
-        """One attempt of a stream."""
+        """Opens the stream once and yields its messages, without retrying."""
         with self._attempt(state.request) as (channel, headers):
             send = channel.unary_stream(state.path, type(state.request).SerializeToString, response.FromString)
             call = stop.call = send(state.request, metadata=headers)
@@ -178,12 +182,15 @@ class Caller:
                     raise
             finally:
                 call.cancel()
-        # Outside the attempt, because the connection is still good.
+        # Raise outside `_attempt`, so that the connection is not retired: it is still usable.
         raise cancelled()
 
 
 def receive(call: Any, silence: float | None) -> Any:
-    """The next message, or None at the end. Only this wait counts as silence, not the time that the reader takes."""
+    """Returns the next message, or None at the end of the stream.
+
+    Only this wait counts towards `silence`. The time that the reader spends between messages does not.
+    """
     if silence is None:
         return next(call, None)
     timer, began = Timer(silence, call.cancel), monotonic()

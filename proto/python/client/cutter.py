@@ -1,4 +1,7 @@
-"""The steps of "A cutting program" in docs/audit/cut-format.md. It has no I/O and no clock, so both clients use it."""
+"""The state machine for "A cutting program" in docs/audit/cut-format.md.
+
+It does no I/O and reads no clock, so the blocking and the async client share it.
+"""
 
 from collections.abc import Iterable
 from dataclasses import dataclass, field, replace
@@ -18,7 +21,7 @@ from .receipts import PLAYER_ID, UUID, NotCounted, Receipt, is_count, is_valid, 
 from .retry import TRANSIENT
 
 WATCH = "/razz.dealer.v1.WatchService/WatchTable"
-# No hand waits longer for a cut.
+# The timeout for `Cut` and `PledgeCut`. No hand waits longer than this for a cut.
 CALL_SECONDS = 10
 REWATCH_SECONDS = 1
 MAX_UNUSED = 8
@@ -30,13 +33,13 @@ class Call:
     path: str
     request: Message = field(repr=False)
     response: type[Message]
-    # That of a `Cut`.
+    # The receipt of a `Cut` call, or None for `PledgeCut`.
     receipt: Receipt | None = None
 
 
 @dataclass
 class Step:
-    """What to do, in this order. The call must not begin before the receipts are on disk."""
+    """The effects of one message, in the order to apply them. The receipts must be on disk before the call starts."""
 
     receipts: list[Receipt]
     error: RazzError | None = None
@@ -61,20 +64,22 @@ class Cutter:
         if not matches(PLAYER_ID, player_id):
             raise ValueError("player_id: expected 1 to 64 printable ASCII characters without spaces")
         self._table_id, self._player_id = table_id, player_id
-        # What the file has: the ids and seats of each number, the numbers with a cut, and the openings of each id.
+        # An index of the saved receipts: the hand IDs and seats for each hand number, the hand numbers that were cut,
+        # and the openings for each hand ID.
         self._noted: dict[int, set[tuple[str | None, int]]] = {}
         self._cut_numbers: set[int] = set()
         self._openings: dict[str | None, dict[str, Receipt]] = {}
-        # The number and seat of the latest line. A range of hands that are not counted waits until there is one.
+        # The hand number and seat of the file's latest line. A range of uncounted hands must repeat them, so it stays
+        # in `_range` until such a line exists.
         self._last_line: tuple[int, int] | None = None
         self._range: tuple[int, int] | None = None
-        # The cut of each pledge, oldest first.
+        # The unused cuts by pledge, oldest first.
         self._unused: dict[bytes, bytes] = {}
         self._sent_pledge: bytes | None = None
-        # The `PledgeCut` for each number in this stay.
+        # The `PledgeCut` call for each hand number since the player sat down.
         self._pledges: dict[int, Call] = {}
         self._unanswered: Call | None = None
-        # As in the message before. Seat 0 is none.
+        # The state as of the previous message. Seat 0 means that the player is not seated.
         self._seat = self._latest = 0
         self._is_sitting_out = self._has_watched = False
 
@@ -93,18 +98,18 @@ class Cutter:
         return WatchTableRequest(table_id=self._table_id, as_player=self._player_id)
 
     def delay_after(self, error: RazzError) -> float | None:
-        """The seconds until a new watch, after one has given up. None if there must be none."""
+        """Returns the seconds to wait before reopening a failed stream, or None to give up."""
         return REWATCH_SECONDS if self._has_watched and can_heal(error) else None
 
     def on_failure(self, call: Call, error: RazzError) -> None:
-        """Raises an error that cannot heal. Any thread may call this."""
+        """Raises `error` if it is permanent, or else marks an unanswered pledge for a retry. Thread-safe."""
         if not can_heal(error):
             raise error
         if not call.receipt and (error.outcome_unknown or error.code in TRANSIENT):
             self._unanswered = call
 
     def on_message(self, message: WatchTableResponse, fresh: bytes) -> Step:
-        """`fresh` is 32 new random bytes, in case this step needs a new cut."""
+        """Returns the effects of a message. `fresh` must be 32 new random bytes, in case a new cut is needed."""
         table, hand = message.table, message.table.hand
         before = self._latest if self._has_watched else None
         self._has_watched = True
@@ -177,19 +182,19 @@ class Cutter:
         known, opening = self._openings.get(hand.hand_id), hand.cut.opening.hex()
         if not known or not opening or opening in known:
             return []
-        # The seat is that of the cut, because the second opening may leave the player out.
+        # Use the seat from the cut's receipt, because the second opening may omit the player.
         return [replace(next(iter(known.values())), opening=None, pledge=None, other_opening=opening)]
 
     def _follow_seat(self, message: WatchTableResponse) -> bytes | None:
         """Returns the pledge that the table shows for the player."""
         player = next((player for player in message.table.players if player.player_id == self._player_id), None)
         seat = player.seat if player and is_count(player.seat, 8) else 0
-        # One message can have both the end of a stay and the start of the next.
+        # A single message can cover the player both leaving and sitting down again.
         arrivals = (event.player_id for event in message.events if event.type == GAME_EVENT_TYPE_SEAT_TAKEN)
         if seat != self._seat or self._player_id in arrivals:
             self._pledges.clear()
         self._seat = seat
-        # A tournament also deals in the players who sit out.
+        # Sitting out counts only at cash tables, because a tournament deals in every player.
         is_tournament = message.table.HasField("level") or message.table.settings.HasField("tournament")
         self._is_sitting_out = bool(seat and player and player.sitting_out and not is_tournament)
         return player.cut_pledge if player else None
@@ -209,7 +214,7 @@ class Cutter:
         return self._pledges[number]
 
     def _keep(self, cut: bytes) -> bytes:
-        """Adds an unused cut, and returns its pledge."""
+        """Stores an unused cut, and returns its pledge."""
         pledge = sha256(b"razz.pledge.v1" + cut).digest()
         self._unused[pledge] = cut
         if len(self._unused) > MAX_UNUSED:

@@ -1,4 +1,4 @@
-"""Carries out the steps of `cutter.py` with threads."""
+"""Implements `cut_decks` with threads, by running the state machine in `cutter.py`."""
 
 from collections.abc import Callable, Generator
 from concurrent.futures import ThreadPoolExecutor
@@ -16,19 +16,19 @@ from .cutter import CALL_SECONDS, WATCH, Call, Cutter
 from .errors import RazzError
 from .receipts import Receipt, append, read
 
-# The dealer allows a player so many at once, by default.
+# The dealer's default limit on a player's concurrent calls.
 MAX_CALLS = 16
-# A thread cannot wait for both a queue and an event.
+# How often to poll the `stop` event, since a thread cannot wait on a queue and an event together.
 POLL_SECONDS = 0.05
 
 OnReceipt = Callable[[Receipt], object]
 OnMiss = Callable[[Receipt, RazzError | None], object]
-# A callback to run, an error to raise, or the end.
+# A callback to run, an error to raise, or None when cutting has finished.
 Report = Callable[[], object] | BaseException | None
 
 
 class Reporter:
-    """Queues the callbacks, so that a slow one delays no cut."""
+    """Queues the user's callbacks, so that a slow callback never delays a cut."""
 
     def __init__(self, put: Callable[[Report], None], on_receipt: OnReceipt | None, on_miss: OnMiss | None) -> None:
         self.put, self._on_receipt, self._on_miss = put, on_receipt, on_miss
@@ -56,14 +56,15 @@ class CuttingCaller(Caller):
         on_miss: OnMiss | None = None,
         stop: Event | None = None,
     ) -> None:
-        """Cuts the deck of each hand for a player, and returns when the table closes. The player may sit down later.
+        """Cuts the deck of every hand for a player until the table closes. The player need not be seated yet.
 
-        receipts: The file to append to. `razz-dealer verify --receipts` reads it.
-        on_receipt: Gets each receipt when it is on disk.
-        on_miss: Gets each receipt without a cut, and that of each failed `Cut` with its error.
-        stop: Set it to end the call with the code CANCELLED, as `close` does.
+        receipts: The file to append receipts to. Check it with `razz-dealer verify --receipts`.
+        on_receipt: Called with each receipt once it is on disk.
+        on_miss: Called with each receipt that has no cut, and with the receipt and error of each failed `Cut` call.
+        stop: Set this event to cancel the call. As with `close`, it then raises a `RazzError` with the code CANCELLED.
 
-        Both functions run in the calling thread, while other threads cut. They can raise an exception to end the call.
+        The callbacks run in the calling thread, while other threads do the cutting. Raise an exception in a callback to
+        abort the call.
         """
         cutter, path, ending = Cutter(table_id, player_id), Path(receipts).absolute(), Cancellation()
         cutter.remember(read(path))
@@ -100,7 +101,7 @@ class CuttingCaller(Caller):
             except BaseException as error:
                 reporter.put(error)
 
-        # The watch goes on while a call hangs.
+        # Calls run in a thread pool, so that a hanging call does not block the stream.
         senders = ThreadPoolExecutor(MAX_CALLS)
         try:
             with closing(self._watch_for(cutter, ending)) as messages:

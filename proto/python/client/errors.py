@@ -1,4 +1,4 @@
-"""The error of a call, with its details unpacked."""
+"""The error type for failed calls, with the gRPC error details decoded."""
 
 from contextlib import suppress
 from dataclasses import dataclass, field
@@ -14,24 +14,24 @@ from .reasons import Reason
 
 @dataclass(eq=False)
 class RazzError(Exception):
-    """A call was refused, was cancelled, or ran out of time."""
+    """The error of a call that was rejected, was cancelled or timed out."""
 
     code: grpc.StatusCode
     message: str
     reason: Reason | None = None
-    """None if the error is not from the dealer. A newer dealer may have more reasons."""
+    """The dealer's error reason, or None if the error has another source. A newer dealer may send unlisted reasons."""
     metadata: dict[str, str] = field(default_factory=dict)
-    """The values that belong to the reason, such as `balance`."""
+    """Details specific to the reason, such as `balance`."""
     violations: list[tuple[str, str]] = field(default_factory=list)
-    """Each wrong field, and what would be right."""
+    """The invalid request fields, each with a description of what is expected."""
     retry_after: float | None = None
-    """How many seconds the dealer asks you to wait."""
+    """How many seconds the dealer asks you to wait before retrying."""
     turn: Turn | None = None
-    """What `act` would accept."""
+    """The current turn, with the actions that `act` would accept."""
     request_id: str | None = None
-    """Pass it when you repeat the command."""
+    """The command's idempotency key. Pass it when you retry, so that the command runs at most once."""
     outcome_unknown: bool = False
-    """One of the attempts may have carried out the command."""
+    """Whether the command may have taken effect despite this error."""
 
     def __str__(self) -> str:
         request = f" (request_id {self.request_id})" if self.request_id else ""
@@ -41,9 +41,9 @@ class RazzError(Exception):
 def unpack(cause: grpc.RpcError) -> RazzError:
     error = RazzError(cause.code(), cause.details() or "")
     status = status_pb2.Status()
-    # The metadata of grpc.aio looks like a mapping to `dict`, but iterates over pairs.
+    # Use `iter`, because `dict` would treat the metadata of `grpc.aio` as a mapping, although it yields pairs.
     trailers = dict(iter(cast("list[tuple[str, bytes]] | None", cause.trailing_metadata()) or ()))
-    # A proxy may send anything.
+    # Ignore malformed details, which a proxy might send.
     with suppress(DecodeError):
         status.ParseFromString(trailers.get("grpc-status-details-bin", b""))
     for detail in status.details:

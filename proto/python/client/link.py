@@ -1,4 +1,4 @@
-"""What each attempt needs: a connection and a token."""
+"""Manages the connections and the token that calls use."""
 
 import re
 from collections.abc import Callable
@@ -11,14 +11,14 @@ import grpc
 from .errors import RazzError, cancelled, unpack
 from .proxy import channel_options
 
-# The dealer allows this many streams on a connection.
+# The dealer's limit on concurrent streams per connection.
 CALLS_PER_CONNECTION = 100
 OPTIONS = (
-    # Otherwise all channels to one address share a connection.
+    # Without this option, all channels to the same address would share one connection.
     ("grpc.use_local_subchannel_pool", 1),
-    # The history of a long hand can pass the default of 4 MiB.
+    # The history of a long hand can exceed the default limit of 4 MiB.
     ("grpc.max_receive_message_length", -1),
-    # Pings find a dead connection while a call still has time for a retry.
+    # Pings detect a dead connection early enough for a call to retry before its deadline.
     ("grpc.keepalive_time_ms", 10_000),
     ("grpc.keepalive_timeout_ms", 10_000),
     ("grpc.http2.ping_timeout_ms", 10_000),
@@ -38,7 +38,7 @@ class Connection(Generic[Channel]):
 
 @dataclass
 class Lease(Generic[Channel]):
-    """What one attempt has borrowed."""
+    """The connection and headers that one attempt of a call uses."""
 
     connection: Connection[Channel]
     headers: Headers
@@ -49,7 +49,10 @@ class Lease(Generic[Channel]):
 
 
 class Link(Generic[Channel]):
-    """It never waits, so both clients use it. They fetch the token and close the channels."""
+    """A connection pool that also caches the token.
+
+    It never blocks, so the blocking and the async client share it. They fetch the token and close the channels.
+    """
 
     def __init__(
         self,
@@ -68,7 +71,7 @@ class Link(Generic[Channel]):
         self._insecure_channel, self._secure_channel = insecure_channel, secure_channel
         self.headers: Headers = ()
         self._connections: list[Connection[Channel]] = []
-        # Reentrant, because the garbage collector can end an abandoned stream at any point.
+        # The lock is reentrant because the garbage collector can close an abandoned stream at any point.
         self._lock = RLock()
         self.closed = Event()
 
@@ -97,7 +100,7 @@ class Link(Generic[Channel]):
             return Lease(connection, headers)
 
     def fail(self, lease: Lease[Channel], cause: grpc.RpcError | RazzError) -> RazzError:
-        """Unpacks an error. If the connection or the token has caused it, that is not lent again."""
+        """Converts `cause` to a `RazzError`, and stops using the connection or token if it is to blame."""
         error = cause if isinstance(cause, RazzError) else unpack(cause)
         if error.code == grpc.StatusCode.UNAUTHENTICATED and self.headers is lease.headers:
             self.headers = ()
@@ -106,7 +109,7 @@ class Link(Generic[Channel]):
         return error
 
     def release(self, lease: Lease[Channel]) -> bool:
-        """Returns whether the channel must be closed now."""
+        """Ends a lease, and returns whether the caller must close its channel."""
         connection = lease.connection
         with self._lock:
             connection.calls -= 1
@@ -116,7 +119,7 @@ class Link(Generic[Channel]):
             return True
 
     def close(self) -> list[Channel]:
-        """Lends nothing more, and returns the channels to close."""
+        """Rejects further leases, and returns the channels for the caller to close."""
         with self._lock:
             self.closed.set()
             return [connection.channel for connection in list(self._connections)]

@@ -1,4 +1,4 @@
-"""The options that both clients have."""
+"""The options shared by the blocking and the async client."""
 
 import logging
 

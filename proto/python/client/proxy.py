@@ -1,4 +1,4 @@
-"""Bypasses HTTP proxies for this machine. gRPC would ask the proxy, whose loopback is another machine's."""
+"""Bypasses HTTP proxies for loopback addresses, which a proxy would take to mean its own machine."""
 
 import re
 import socket
@@ -9,13 +9,13 @@ SCHEME = re.compile(r"^(dns|ipv4|ipv6):(//[^/]*/|/)?(?!\d+$)")
 
 
 def channel_options(target: str) -> list[tuple[str, int]]:
-    """Options for a gRPC channel of your own, so that it connects to loopback without a proxy."""
+    """Returns options for your own gRPC channel that bypass the HTTP proxy if `target` is a loopback address."""
     is_direct = target.startswith("unix-abstract:") or all(map(is_local, SCHEME.sub("", target).split(",")))
     return [("grpc.enable_http_proxy", 0)] if is_direct else []
 
 
 def is_local(address: str) -> bool:
-    """Names are not resolved: behind a proxy, often only the proxy can resolve them."""
+    """Returns whether `address` is this machine. Does no DNS lookup, since often only the proxy can resolve names."""
     parts = re.fullmatch(r"(\[.*\]|[^:]*):\w+", address)
     host = (parts[1] if parts else address).strip("[]").removesuffix(".").lower()
     try:

@@ -1,4 +1,4 @@
-"""The file of receipts, as docs/audit/cut-format.md specifies it."""
+"""Reads and writes the receipts file, as specified in docs/audit/cut-format.md."""
 
 import json
 import os
@@ -10,7 +10,7 @@ from pathlib import Path
 
 UUID = "[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}"
 PLAYER_ID = "[!-~]{1,64}"
-# Verifiers read no more.
+# The largest receipts file that verifiers read.
 MAX_BYTES = 256 * 1024 * 1024
 UTF_16 = {b"\xff\xfe": "utf-16-le", b"\xfe\xff": "utf-16-be"}
 
@@ -25,28 +25,28 @@ def is_count(value: object, most: int) -> bool:
 
 @dataclass(frozen=True, kw_only=True)
 class Receipt:
-    """What a cutting program has seen of one hand. It holds no secret."""
+    """A record of what the cutting program saw of one hand. It contains no secrets."""
 
     table_id: str
     hand_number: int
     hand_id: str | None = None
-    """None if the hand was not shown."""
+    """The ID of the hand, or None if the program was not shown the hand."""
     player_id: str
     seat: int
     opening: str | None = None
-    """None if the program did not cut. So is `pledge`."""
+    """The hash of the hand's first record. Both `opening` and `pledge` are None if the program did not cut."""
     pledge: str | None = None
     other_opening: str | None = None
-    """A second opening of a hand that the program has cut. No honest dealer shows one."""
+    """A different opening that the dealer showed for a hand after the cut. An honest dealer never does this."""
 
 
 @dataclass(frozen=True, kw_only=True)
 class NotCounted:
-    """A range of hands in which the house showed the player as not playing. Callbacks do not get these lines."""
+    """A range of hands in which the house showed the player as not playing. It is not passed to callbacks."""
 
     table_id: str
     hand_number: int
-    """That of an earlier line, so that a verifier that does not know ranges counts no extra hand."""
+    """Copied from an earlier line, so that a verifier without support for ranges does not count an extra hand."""
     player_id: str
     seat: int
     not_counted_from: int
@@ -90,7 +90,7 @@ def to_line(receipt: Receipt | NotCounted) -> str:
 
 
 def read(path: Path) -> Iterator[Receipt]:
-    """Skips torn lines and ranges. A missing file has no receipts."""
+    """Yields the receipts in a file, skipping torn lines and ranges. A missing file counts as empty."""
     try:
         status = path.stat()
     except FileNotFoundError:
@@ -104,7 +104,7 @@ def read(path: Path) -> Iterator[Receipt]:
     with path.open(encoding=encoding, errors="replace", newline="\n") as file:
         for number, line in enumerate((line.strip(" \t\r\n\ufeff") for line in file), 1):
             try:
-                # `int` refuses NaN and Infinity, which are not JSON.
+                # `parse_constant=int` rejects NaN and Infinity, which are not valid JSON.
                 receipt = from_json(json.loads(line, parse_constant=int))
             except (ValueError, RecursionError):
                 if line[:1] in ("", "{", "\0") and line.count('"table_id"') < 2:
@@ -117,21 +117,22 @@ def read(path: Path) -> Iterator[Receipt]:
 
 
 def append(path: Path, receipts: Iterable[Receipt | NotCounted]) -> None:
-    """Returns when they are on disk. It is one write, so the lines of several programs do not mix."""
+    """Appends lines and syncs them to disk. Uses a single write, so that concurrent programs do not interleave."""
     with path.open("a+b", buffering=0) as file:
         file.seek(0)
         encoding = UTF_16.get(file.read(2), "utf-8")
         data, newline = "".join(map(to_line, receipts)).encode(encoding), "\n".encode(encoding)
         size = file.seek(0, os.SEEK_END)
         file.seek(max(size - len(newline), 0))
-        # Another program on this file can have crashed since the last append, even within a UTF-16 code unit.
+        # Terminate a torn last line. Another program that shares this file may have crashed since the last append, even
+        # in the middle of a UTF-16 code unit.
         padding = bytes(size % len(newline))
         if size and (padding or file.read(len(newline)) != newline):
             data = padding + newline + data
         if file.write(data) != len(data):
             raise OSError(f"{path}: only a part of a receipt was written. The disk may be full")
         os.fsync(file.fileno())
-    # Windows cannot open a folder.
+    # Sync the directory of a new file, except on Windows, which cannot open directories.
     if not size and os.name != "nt":
         folder = os.open(path.resolve().parent, os.O_RDONLY)
         try:

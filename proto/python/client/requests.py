@@ -1,4 +1,4 @@
-"""Makes the request of a call from its arguments."""
+"""Builds request messages from a method's arguments."""
 
 from collections.abc import MutableSequence
 from datetime import datetime, timedelta
@@ -13,7 +13,7 @@ M = TypeVar("M", bound=Message)
 
 
 def build(kind: type[M], request: M | None, /, **fields: Any) -> M:
-    """A message that the library may change: a copy of `request`, in which `fields` are replaced."""
+    """Returns a copy of `request` with `fields` replaced. The library may modify the copy."""
     message = kind()
     if request is not None:
         message.CopyFrom(request)
@@ -21,7 +21,7 @@ def build(kind: type[M], request: M | None, /, **fields: Any) -> M:
         if value is None:
             continue
         message.ClearField(name)
-        # The errors of protobuf do not name the field.
+        # Add the field's name to protobuf's errors, which omit it.
         try:
             message.MergeFrom(kind(**{name: convert_time(value)}))
         except (TypeError, AttributeError) as error:
@@ -33,7 +33,7 @@ def build(kind: type[M], request: M | None, /, **fields: Any) -> M:
 
 
 def convert_time(value: object) -> object:
-    """The constructors of older versions of protobuf do not do this."""
+    """Converts a `datetime` or `timedelta` to a message, which constructors in older protobuf versions do not do."""
     if isinstance(value, datetime):
         timestamp = Timestamp()
         timestamp.FromDatetime(value)
@@ -50,7 +50,7 @@ def type_name(value: object) -> str:
 
 
 def identify(request: Any) -> str | None:
-    """Gives a command a `request_id` unless it has one. That of `GetEvidence` is in a nested message."""
+    """Returns a command's `request_id`, generating one if it is empty. `GetEvidence` has it in a nested message."""
     if hasattr(request, "request_id"):
         request.request_id = request.request_id or str(uuid4())
         return str(request.request_id)

@@ -1,4 +1,4 @@
-"""Which errors are retried, and when: the table of docs/api/libraries.md#errors-and-retries."""
+"""Decides which errors to retry and when, following docs/api/libraries.md#errors-and-retries."""
 
 import random
 
@@ -12,7 +12,7 @@ TRANSIENT = (StatusCode.UNAVAILABLE, StatusCode.DEADLINE_EXCEEDED, StatusCode.RE
 
 
 class Backoff:
-    """The delays in one series of failures."""
+    """Exponential backoff for one series of consecutive failures."""
 
     def __init__(self, can_renew_token: bool) -> None:
         self._can_renew_token = can_renew_token
@@ -20,13 +20,13 @@ class Backoff:
         self._delay = FIRST_DELAY
 
     def after(self, error: RazzError) -> float | None:
-        """The seconds until the next attempt. None if there must be none."""
+        """Returns the seconds to wait before retrying, or None to give up."""
         had_renewed, self._has_renewed = self._has_renewed, error.code == StatusCode.UNAUTHENTICATED
         if self._has_renewed:
-            # If a fresh token is refused too, a third one will not help.
+            # Renew the token only once: if the new one is rejected too, a third will not help.
             return 0 if self._can_renew_token and not had_renewed else None
         if error.reason and error.code not in TRANSIENT:
             return None
         delay, self._delay = self._delay, min(self._delay * 2, MAX_DELAY)
-        # The jitter spreads the clients of a dealer that restarts.
+        # Add jitter, so that clients do not all retry together after a dealer restarts.
         return max(delay, error.retry_after or 0) * random.uniform(1, 1.25)

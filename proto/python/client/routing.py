@@ -1,4 +1,4 @@
-"""The header `razz-table`, with which a load balancer sends all calls for a table to one dealer."""
+"""Sets the `razz-table` header, which lets a load balancer route all calls for a table to the same dealer."""
 
 import re
 from collections import OrderedDict
@@ -17,7 +17,7 @@ UUID = re.compile(r"[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}")
 
 
 class Routes:
-    """Remembers the tables of the most recently used hands, for requests that name only a hand."""
+    """Maps recently used hands to their tables, to route requests that specify only a hand."""
 
     def __init__(self) -> None:
         self._tables: OrderedDict[str, str] = OrderedDict()
@@ -30,7 +30,7 @@ class Routes:
             if not table_id and hand_id in self._tables:
                 self._tables.move_to_end(hand_id)
                 table_id = self._tables[hand_id]
-        # A malformed id may be illegal in a header. Without the header, the dealer says what is wrong with the id.
+        # Omit the header for a malformed ID, which may be illegal in a header. The dealer then reports the invalid ID.
         return (("razz-table", table_id.lower()),) if UUID.fullmatch(table_id.lower()) else ()
 
     def learn(self, response: Message) -> None:
@@ -44,7 +44,7 @@ class Routes:
 
 
 def hands_in(message: Any) -> Iterator[tuple[str, str]]:
-    """The id of each hand in a message, with the id of its table."""
+    """Yields the hand ID and table ID of each hand in a message."""
     if isinstance(message, WatchTableResponse):
         yield message.events_hand_id, message.table.table_id
     if has_both_ids(message.DESCRIPTOR):

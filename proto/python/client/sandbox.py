@@ -15,24 +15,24 @@ from .methods import Client
 from .options import seconds
 
 POLL_SECONDS = 0.01
-# How long the process gets after its stdin closes, and again after SIGTERM.
+# How long the process has to exit after its stdin closes, and again after SIGTERM.
 STOP_SECONDS = 5
 TAIL_BYTES = 8192
 INSTALL = "Install a current razz-dealer on the PATH, or set RAZZ_DEALER to its path."
 
 
 class SandboxError(RuntimeError):
-    """The sandbox could not be started."""
+    """The error for a sandbox that could not be started."""
 
 
 def tail(file: IO[bytes]) -> str:
-    # A seek would also move the position at which the process writes.
+    # Use `pread`, because a seek would also move the child process's write position.
     start = max(0, os.fstat(file.fileno()).st_size - TAIL_BYTES)
     return os.pread(file.fileno(), TAIL_BYTES, start).decode(errors="replace")
 
 
 class Process:
-    """Its output goes to unnamed files, because a pipe would block it once full."""
+    """A sandbox process. Its output goes to unnamed temporary files, because a full pipe would block it."""
 
     def __init__(self, options: tuple[str, ...], timeout: float) -> None:
         if os.name != "posix":
@@ -48,7 +48,7 @@ class Process:
                     stdin=subprocess.PIPE,
                     stdout=self._stdout,
                     stderr=self._stderr,
-                    # Signals go to the whole group, so that they reach the children of a wrapper script.
+                    # Start a new process group, so that signals also reach the children of a wrapper script.
                     start_new_session=True,
                 )
             except OSError as error:
@@ -56,7 +56,7 @@ class Process:
             self._files = files.pop_all()
 
     def poll(self) -> tuple[str, str, str | None] | None:
-        """The address, the verifier key and the console's URL, or None while the sandbox is starting."""
+        """Returns the address, verifier key and console URL, or None while the sandbox is still starting."""
         if (status := self._child.poll()) is not None:
             if "unrecognized subcommand 'sandbox'" in tail(self._stderr):
                 raise SandboxError(f"{self._command} is too old: it has no sandbox command. {INSTALL}")
@@ -91,7 +91,10 @@ class Process:
 
 
 class Sandbox:
-    """A throwaway dealer with a client: `with razz.Sandbox() as sandbox`. It also stops when this program dies."""
+    """A temporary dealer for tests, with a client.
+
+    Use it as `with razz.Sandbox() as sandbox`. The dealer also stops if this program dies.
+    """
 
     address: str
     verifier_key: str
@@ -102,8 +105,8 @@ class Sandbox:
         """Starts the command in RAZZ_DEALER, or `razz-dealer` on the PATH, and waits until it is ready.
 
         options: Arguments for `razz-dealer sandbox`, such as "--token-keys=tokens.json".
-        token: The token of `client`.
-        timeout: The seconds that the start may take.
+        token: The token that `client` sends.
+        timeout: How many seconds to wait for the sandbox to start.
         """
         self._process = Process(options, timeout)
         try:
@@ -130,7 +133,7 @@ class Sandbox:
 
 
 class AsyncSandbox:
-    """`Sandbox` for asyncio. It runs inside `async with razz.AsyncSandbox() as sandbox`."""
+    """The asyncio version of `Sandbox`. Use it as `async with razz.AsyncSandbox() as sandbox`."""
 
     address: str
     verifier_key: str
@@ -164,5 +167,5 @@ class AsyncSandbox:
     async def _stop(self) -> None:
         process, self._process = self._process, None
         if process:
-            # The thread finishes even if this task is cancelled.
+            # Shield the thread, so that the process is stopped even if this task is cancelled.
             await asyncio.shield(asyncio.get_running_loop().run_in_executor(None, process.stop))

@@ -10,11 +10,11 @@ T = TypeVar("T")
 
 
 class Scope:
-    """The life of one call or stream. It waits for one thing at a time."""
+    """The cancellation scope of one call or stream. It supports only one `wait` at a time."""
 
     def __init__(self, is_cancelled: bool) -> None:
         self.is_cancelled = is_cancelled
-        # That of the present attempt. It must end also while nobody reads from it.
+        # The gRPC call of the current attempt, kept so that it can be cancelled even while no task is reading it.
         self.call: Any = None
         self._work: asyncio.Future[Any] | None = None
 
@@ -36,12 +36,12 @@ class Scope:
     async def wait(
         self, start: Callable[[], Awaitable[T]], limit: float | None = None, late: Callable[[], RazzError] = cancelled
     ) -> T:
-        """Starts some work, and waits for it. After `limit` seconds, it raises the error of `late`."""
+        """Calls `start` and awaits its result. After `limit` seconds, raises the error that `late` returns."""
         self.check()
-        # gRPC raises CancelledError for a cancelled call too. A task of its own keeps that from the caller's task.
+        # Use a separate task, so that the CancelledError of a cancelled gRPC call does not reach the caller's task.
         work = asyncio.ensure_future(start())
         self._work = work
-        # Otherwise asyncio logs the error of abandoned work.
+        # Retrieve the exception of an abandoned task, so that asyncio does not log it.
         work.add_done_callback(lambda ended: ended.cancelled() or ended.exception())
         try:
             done, _ = await asyncio.wait([work], timeout=limit)

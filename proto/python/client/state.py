@@ -1,4 +1,7 @@
-"""What a call, a list or a stream does next. It has no I/O and no clock, so both clients use it."""
+"""The retry, pagination and resume logic of calls and streams.
+
+It does no I/O and reads no clock, so the blocking and the async client share it.
+"""
 
 import logging
 import math
@@ -19,7 +22,7 @@ def within(delay: float | None, seconds_left: float) -> float | None:
 
 
 class CallState:
-    """The attempts of one call. It gives the request its id."""
+    """The retry state of one call. Its constructor also generates a missing `request_id`."""
 
     def __init__(self, request: Message, deadline: float, can_renew_token: bool) -> None:
         self.deadline = deadline
@@ -27,14 +30,14 @@ class CallState:
         self._request_id, self._is_unknown = identify(request), False
 
     def delay_after(self, error: RazzError, now: float) -> float | None:
-        """The seconds until the next attempt. None if there must be none."""
+        """Returns the seconds to wait before retrying, or None to give up."""
         error.request_id = self._request_id
         self._is_unknown |= error.reason in (None, "OUTCOME_UNKNOWN", "INTERNAL")
         return within(self._backoff.after(error), self.deadline - now)
 
     @contextmanager
     def reporting_outcome(self) -> Iterator[None]:
-        """Adds to the final error what its reader needs to repeat the command."""
+        """Sets `request_id` and `outcome_unknown` on the final error, so that the caller can retry safely."""
         try:
             yield
         except RazzError as error:
@@ -44,7 +47,7 @@ class CallState:
 
 
 def turn_page(request: Any, page: Any) -> bool:
-    """Makes the request ask for the next page, if there is one. A short or empty page is not the end."""
+    """Points `request` at the next page, and returns whether there is one. A short or empty page is not the end."""
     for field in ("damaged_hand_ids", "damaged_table_ids"):
         if ids := getattr(page, field, None):
             logging.getLogger("razz").warning("a list is not complete: %s has %s", field, ", ".join(ids))
@@ -53,13 +56,13 @@ def turn_page(request: Any, page: Any) -> bool:
 
 
 class StreamState:
-    """The attempts of one stream. Each `on_` method returns the messages that the reader gets now."""
+    """The retry state of one stream. Each `on_` method returns the messages that are ready for the reader."""
 
     def __init__(self, path: str, request: Any, patience: float, silence: float, can_renew_token: bool) -> None:
         self.path, self.request = path, request
         self.is_complete = False
         self._can_resume = hasattr(request, "resume_token")
-        # A stream that cannot resume has no heartbeat either.
+        # Only resumable streams have a heartbeat, so the silence limit applies only to them.
         self.silence = silence if self._can_resume else None
         self._name = path.rpartition("/")[2]
         self._patience, self._can_renew_token = patience, can_renew_token
@@ -70,13 +73,13 @@ class StreamState:
     def on_message(self, message: Any) -> list[Any]:
         if self._name != "ExportHands":
             return [self._deliver(message)]
-        # The last part comes only with the status. Resuming after that part would hide a DATA_LOSS.
+        # Hold back the last chunk until the status arrives, because resuming after that chunk would hide a DATA_LOSS.
         ready = self._release()
         self._held = [message]
         return ready
 
     def on_end(self) -> list[Any]:
-        """The status was OK. For a stream that must go on, this raises an error to retry."""
+        """Handles a stream that ended with the status OK. Raises a retryable error if it should have continued."""
         if self._name in ("WatchTable", "WatchLog", "Reconcile"):
             raise RazzError(StatusCode.UNAVAILABLE, "the stream ended early")
         self.is_complete = True
@@ -88,9 +91,10 @@ class StreamState:
         return self._release()
 
     def delay_after(self, error: RazzError, now: float) -> float | None:
-        """The seconds until the next attempt. None if there must be none."""
+        """Returns the seconds to wait before retrying, or None to give up."""
         delay = self._backoff.after(error) if self._can_repeat else None
-        # Each message of these has the whole state. The feed or an export would deliver everything twice.
+        # Only these two streams can restart without a token, because each message carries the full state. The feed or
+        # an export would deliver everything twice.
         can_start_over = self._name in ("WatchTable", "WatchHand") and self.request.resume_token
         if error.reason == "RESUME_TOKEN_INVALID" and can_start_over:
             self.request.resume_token, delay = "", 0
@@ -104,12 +108,12 @@ class StreamState:
     def _deliver(self, message: Any) -> Any:
         self._backoff, self._deadline = Backoff(self._can_renew_token), math.inf
         if self._name.startswith("Watch"):
-            # The address is right, so wait for the dealer through any outage.
+            # A message proves that the address is correct, so keep retrying through an outage of any length.
             self._patience = math.inf
         if self._can_resume:
             self.request.resume_token = message.resume_token or self.request.resume_token
         elif self._name != "Reconcile" or message.findings or message.currency_totals:
-            # Only progress may come twice.
+            # Restarting would deliver this message twice, which is acceptable only for progress updates.
             self._can_repeat = False
         self.is_complete |= self._name == "Reconcile" and message.HasField("summary")
         return message

@@ -1,4 +1,4 @@
-"""The parts that any director of a tournament needs. See docs/api/tournaments.md#the-director."""
+"""Building blocks for a tournament director. See docs/api/tournaments.md#the-director."""
 
 from . import bots
 from .connection import Dealer, add_access_options, connect, expecting

@@ -1,4 +1,4 @@
-"""Plays for everybody at the tables of one currency, at random. `director.py --demo` uses it."""
+"""Bots that play random actions for every player at the tables of one currency, for `director.py --demo`."""
 
 import random
 import threading
@@ -7,14 +7,14 @@ from contextlib import suppress
 import razz.dealer.v1 as razz
 
 NAMES = ["Jürgen", "Big C", "さくら", "Ann", "Ann", *(f"Bot {number}" for number in range(6, 21))]
-# The display name for each player id.
+# The display name for each player ID.
 PLAYERS = {f"bot-{number}": name for number, name in enumerate(NAMES, 1)}
 
 
 def play_hand(dealer: razz.Client, table: razz.Table) -> None:
     for player in table.players:
         if player.sitting_out and not player.leaving:
-            # A suspended player cannot come back, and the others still play.
+            # `sit_in` fails for a suspended player, which must not stop the others from playing.
             with suppress(razz.RazzError):
                 dealer.sit_in(table_id=table.table_id, player_id=player.player_id)
     hand = table.hand
@@ -26,14 +26,14 @@ def play_hand(dealer: razz.Client, table: razz.Table) -> None:
 
 def play(dealer: razz.Client, currency: str, stop: threading.Event) -> None:
     while not stop.wait(0.05):
-        # The dealer can be away, or the hand can have changed. The next round reads the tables again.
+        # Ignore errors from an unreachable dealer or a changed hand. The next iteration reads the tables again.
         with suppress(razz.RazzError):
             for summary in dealer.each.list_tables(currency=currency):
                 play_hand(dealer, dealer.get_table(table_id=summary.table_id).table)
 
 
 def start(dealer: razz.Client, currency: str) -> threading.Event:
-    """The bots play until the event is set, or the program ends."""
+    """Starts the bots in a background thread. They play until the returned event is set or the program exits."""
     stop = threading.Event()
     threading.Thread(target=play, args=(dealer, currency, stop), daemon=True).start()
     return stop

@@ -1,4 +1,4 @@
-"""A director's connection to the dealer, which outlasts any outage."""
+"""A director's connection to the dealer, which retries through outages of any length."""
 
 import argparse
 import re
@@ -32,7 +32,7 @@ def is_transient(error: RazzError) -> bool:
 
 @contextmanager
 def expecting(*reasons: Reason) -> Iterator[None]:
-    """A refusal for one of these reasons only ends the block."""
+    """Suppresses a `RazzError` that has one of these reasons, like `contextlib.suppress`."""
     try:
         yield
     except RazzError as error:
@@ -42,7 +42,7 @@ def expecting(*reasons: Reason) -> Iterator[None]:
 
 @contextmanager
 def one_attempt(*expected: Reason) -> Iterator[None]:
-    """For a loop that looks again before it retries. It goes on after a transient error, and after these reasons."""
+    """Suppresses transient errors and the `expected` reasons, for a loop that rereads the state before it retries."""
     try:
         yield
     except RazzError as error:
@@ -57,12 +57,15 @@ def renew_token_only(error: RazzError) -> None:
 
 
 class Dealer(Client):
-    """It retries a call until the dealer answers, and says so on stderr. A call with a `timeout` gets one attempt."""
+    """A client that retries each call until the dealer responds, and reports the retries on stderr.
+
+    A call with an explicit `timeout` is attempted only once.
+    """
 
     def __init__(
         self, address: str, *, token: Callable[[], str] | None = None, tls: grpc.ChannelCredentials | None = None
     ) -> None:
-        """The address can also be a target of gRPC, such as `ipv4:10.0.0.1:50051,10.0.0.2:50051`."""
+        """Creates a client. `address` may also be a gRPC target, such as `ipv4:10.0.0.1:50051,10.0.0.2:50051`."""
         is_url = re.match("https?://", address)
         url = address if is_url else "https://localhost" if tls else "http://localhost"
         super().__init__(url, token=token, tls=tls, timeout=10, on_retry=renew_token_only)
@@ -75,7 +78,7 @@ class Dealer(Client):
         delay = FIRST_DELAY
         while True:
             try:
-                # The request keeps its id, so nothing is done twice.
+                # Every attempt sends the same `request_id`, so the command runs at most once.
                 return super()._call(path, request, response, timeout, stop)
             except RazzError as error:
                 if timeout or not self._can_retry(error):
@@ -90,7 +93,8 @@ class Dealer(Client):
         return is_transient(error) and not self._link.closed.is_set()
 
     def feed(self, token: str = "") -> Iterator[WatchLogResponse]:
-        """The feed after the token, without gaps or repeats. Without a token it begins now."""
+        """Yields the feed after a resume token, without gaps or duplicates. Without a token, starts with new entries.
+        """
         while True:
             try:
                 with self.watch_log(resume_token=token, from_now=True) as stream:
@@ -104,9 +108,12 @@ class Dealer(Client):
 
 
 class TournamentDealer(Dealer):
-    """If staff have used an idempotency key, it tries KEY~2, KEY~3 and so on. A restart arrives at the same key."""
+    """A `Dealer` that falls back to KEY~2, KEY~3 and so on if staff have already used an idempotency key.
 
-    # The references of the tournament's own payments begin with this.
+    The sequence is deterministic, so a restarted director ends up with the same key.
+    """
+
+    # The prefix of the `reference` of every payment that the tournament itself makes.
     reference_prefix: str
 
     def _call(self, path: str, request: Any, response: type[M], timeout: float | None, stop: Event | None = None) -> M:
@@ -125,7 +132,10 @@ class TournamentDealer(Dealer):
             request.request_id = f"{key}~{next(numbers)}"
 
     def _is_paid(self, request: DepositRequest | WithdrawRequest, error: RazzError) -> bool:
-        """Whether the payment that has the key has the same amount. Raises the error if it is one of our own."""
+        """Returns whether the payment that already uses this key has the same amount.
+
+        Raises `error` if that payment is the tournament's own.
+        """
         for transfer in self.each.list_transfers(player_id=request.player_id, currency=request.currency):
             is_foreign = not transfer.table_id and not transfer.reference.startswith(self.reference_prefix)
             if is_foreign and transfer.request_id == request.request_id:
@@ -134,7 +144,7 @@ class TournamentDealer(Dealer):
 
 
 def add_access_options(parser: argparse.ArgumentParser) -> None:
-    """The address and the options that `connect` reads."""
+    """Adds the address argument and the access options that `connect` reads."""
     parser.add_argument("address", help="the dealer, as in 127.0.0.1:50051, or https://HOST:PORT for TLS")
     group = parser.add_argument_group("access")
     group.add_argument("--token-file", type=Path, metavar="FILE", help="a token with the roles platform and cashier")
@@ -144,10 +154,13 @@ def add_access_options(parser: argparse.ArgumentParser) -> None:
 
 
 def connect(args: argparse.Namespace, *, tournament: str = "") -> Dealer:
-    """The token's file is read again when the dealer refuses the token, so it can be renewed during a tournament.
+    """Creates a `Dealer` from the arguments that `add_access_options` defines.
 
-    tournament: With its name, a call gets another idempotency key if staff have used its own. The references of its
-        payments must begin with "NAME: ". A payment that a cashier has already made returns an empty response.
+    The token file is read again whenever the dealer rejects the token, so you can renew it during a tournament.
+
+    tournament: The tournament's name. If set, a call switches to another idempotency key when staff have already used
+        its key, and a payment that a cashier has already made returns an empty response. The references of the
+        tournament's payments must begin with "NAME: ".
     """
     if bool(args.certificate) != bool(args.certificate_key):
         raise ValueError("Give --certificate and --certificate-key together")

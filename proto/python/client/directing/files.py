@@ -1,4 +1,4 @@
-"""The files of a director."""
+"""Reads and writes a director's files."""
 
 import json
 import os
@@ -9,7 +9,7 @@ from ..text_files import read_text
 
 
 def save(path: Path, content: object) -> None:
-    """Writes JSON. After a crash, the file has all of the old content or all of the new."""
+    """Writes `content` as JSON atomically, so that a crash leaves either the old file or the new one."""
     draft = path.with_name(f"{path.name}.tmp")
     with draft.open("w") as file:
         json.dump(content, file)
@@ -22,7 +22,7 @@ def save(path: Path, content: object) -> None:
 
 
 def read_players(path: Path) -> dict[str, str]:
-    """The display name for each id. Each line has an id, and optionally a name."""
+    """Reads a players file, and returns the display names by ID. Each line has an ID and an optional name."""
     players = {}
     for number, line in enumerate(read_text(path).splitlines(), 1):
         if not line.strip():

@@ -1,7 +1,7 @@
-"""Deals one hand at a time at each table of a tournament, while its clock stands still.
+"""Hand-for-hand play: deals one hand at a time at each table of a tournament, with its clock paused.
 
-A tournament has one pause, which the director shares with staff. The staff records tell whose it is. Each step looks
-at the dealer first, and does only what is missing. So it can be repeated after a crash.
+A tournament has a single pause state, which the director shares with staff. The staff records show who paused it. Each
+step reads the dealer's state first and does only what is still missing, so it is safe to rerun after a crash.
 """
 
 import time
@@ -14,14 +14,14 @@ from google.protobuf.field_mask_pb2 import FieldMask
 
 from .connection import Dealer, one_attempt
 
-# Our request ids begin with this. All other pauses are those of staff.
+# The prefix of this module's request IDs. A pause with any other request ID was requested by staff.
 OURS = "hand-for-hand-"
 PAUSED, RESUMED = razz.STAFF_RECORD_KIND_TOURNAMENT_PAUSED, razz.STAFF_RECORD_KIND_TOURNAMENT_RESUMED
 OPEN = (razz.HAND_STATUS_PLAYING, razz.HAND_STATUS_PLAYED_OUT)
 
 
 class Pauses:
-    """Follows the staff records of a tournament's tables."""
+    """Tracks a tournament's pauses and resumptions through the staff records of its tables."""
 
     def __init__(self, dealer: Dealer, table_ids: Iterable[str]) -> None:
         self._dealer, self._table_ids = dealer, set(table_ids)
@@ -31,7 +31,7 @@ class Pauses:
             self._note(dealer.each.list_staff_records(subject=table_id))
 
     def refresh(self) -> None:
-        """One list has the records of all tables, as of one moment."""
+        """Reads the new staff records. A single list covers all tables, so it is a consistent snapshot."""
         newest_first = self._dealer.each.list_staff_records()
         if new := list(takewhile(lambda record: record.number > self._read_up_to, newest_first)):
             self._read_up_to = new[0].number
@@ -48,31 +48,37 @@ class Pauses:
 
 
 class HandForHand:
-    """It can begin and end once in a tournament."""
+    """Runs hand-for-hand play, which can begin and end only once per tournament."""
 
     def __init__(self, dealer: Dealer, table_ids: Iterable[str], deal_after: Duration, stops_clock: bool) -> None:
-        """Changes nothing yet.
+        """Prepares hand-for-hand play. Nothing changes at the dealer until `begin`.
 
-        table_ids: All tables of the tournament. Staff can also pause it at a closed one.
-        stops_clock: False for dealers that cannot pause yet. The levels then keep running.
+        table_ids: All of the tournament's tables, including closed ones, since staff can pause it through any table.
+        stops_clock: Whether to pause the clock. Pass False if the dealers cannot pause yet; the levels keep running.
         """
         self.dealer, self.deal_after = dealer, deal_after
         self._pauses = Pauses(dealer, table_ids) if stops_clock else None
 
     def begin(self, table_ids: Iterable[str]) -> tuple[dict[str, int], dict[str, int]]:
-        """Stops the deals. Returns the number of each table's last hand, and those of them that are still open."""
-        # A pause would not be enough, because staff can end it.
+        """Turns off automatic deals.
+
+        Returns two dicts of hand numbers by table ID: each table's last hand, and the subset that is still open.
+        """
+        # Clear `deal_after` instead of relying on a pause, because staff can end a pause.
         tables = [self._set_deal_after(table_id, None, "begin") for table_id in table_ids]
         last = {table.table_id: table.next_hand_number - 1 for table in tables}
         return last, {table.table_id: last[table.table_id] for table in tables if table.hand.status in OPEN}
 
     def deal(self, hand_numbers: Mapping[str, int]) -> dict[str, int]:
-        """Deals these hands, after any break or pause by staff. Returns those of the tables that had enough players."""
+        """Deals the given hand at each table, after waiting out any break or staff pause.
+
+        Returns the entries of `hand_numbers` whose tables had enough players.
+        """
         time.sleep(self.deal_after.ToMilliseconds() / 1000)
         return {table_id: number for table_id, number in hand_numbers.items() if self._deal(table_id, number)}
 
     def end(self, table_ids: Iterable[str]) -> None:
-        """The tables deal by themselves again. A pause by staff goes on."""
+        """Turns automatic deals back on and resumes the clock, unless staff have paused it."""
         for table_id in table_ids:
             self._set_clock(table_id, stopped=False)
             self._set_deal_after(table_id, self.deal_after, "end")
@@ -85,7 +91,7 @@ class HandForHand:
         while (table := self.dealer.get_table(table_id=table_id).table).next_hand_number <= number:
             if len(table.players) < 2:
                 return False
-            # A break would never end if its clock stood still.
+            # Let the clock run during a break, which would otherwise never end.
             has_stakes = table.level.HasField("stakes")
             staff_have_paused = self._set_clock(table_id, stopped=has_stakes)
             if staff_have_paused or not has_stakes:
@@ -97,9 +103,9 @@ class HandForHand:
         return True
 
     def _set_clock(self, table_id: str, *, stopped: bool) -> bool:
-        """The clock stands still if we or staff want that. Returns whether staff do.
+        """Pauses the clock if `stopped` or staff require it, and otherwise resumes it. Returns whether staff paused it.
 
-        It looks again after each change. So if staff pause just before we resume, their pause is restored.
+        Rereads the staff records after each change, so a staff pause that lands just before our resume is restored.
         """
         while self._pauses:
             self._pauses.refresh()

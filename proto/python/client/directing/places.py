@@ -1,4 +1,4 @@
-"""Ranks the players of a tournament, and shares out the prizes. It makes no calls."""
+"""Ranks the players of a tournament and divides the prizes, without calling the dealer."""
 
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field
@@ -9,9 +9,10 @@ from ...log_entry_pb2 import TableChange
 
 @dataclass
 class Hand:
-    """A hand in which players went out."""
+    """A hand in which players were eliminated."""
 
-    # How many rounds had ended, the time, and the table. The hands of a round have only its number, and so tie.
+    # The sort key: completed hand-for-hand rounds, time and table ID. The hands of a round have only the round's number
+    # as their key, so they tie.
     order: tuple[int, int, str]
     starting_stacks: dict[str, int] = field(default_factory=dict)
 
@@ -27,17 +28,17 @@ class Places:
         hand.starting_stacks[change.player_id] = change.starting_stack
 
     def end_round(self, hand_numbers: Mapping[str, int]) -> None:
-        """These tables have played these hands hand-for-hand. Add all eliminations up to them first."""
+        """Records these hands as one hand-for-hand round. First add all eliminations up to and including them."""
         self._rounds += 1
         for key in hand_numbers.items():
             if key in self._hands:
                 self._hands[key].order = (self._rounds, 0, "")
 
     def ranking(self, players: Iterable[str]) -> list[list[str]]:
-        """The winner first. Each list has the players who tie, in the given order.
+        """Returns the players from first place to last. Tied players share a list, in the order of `players`.
 
-        In one hand, the larger starting stack ranks higher (R44). In a round, the best of each table tie, then the
-        second best, and so on.
+        Among players eliminated in one hand, the larger starting stack ranks higher (R44). In a hand-for-hand round,
+        the best-ranked eliminated players of all tables tie, then the second best, and so on.
         """
         ranks = dict.fromkeys(players, (self._rounds + 1, 0, "", 0))
         for hand in self._hands.values():
@@ -49,14 +50,14 @@ class Places:
 
 
 def split(amount: int, shares: Sequence[int]) -> list[int]:
-    """Parts that add up to the amount. The odd chips go one each to the first parts."""
+    """Splits `amount` in proportion to `shares`. The odd chips go to the first parts, one each."""
     parts = [amount * share // sum(shares) for share in shares]
     odd = amount - sum(parts)
     return [part + (index < odd) for index, part in enumerate(parts)]
 
 
 def prizes(ranking: list[list[str]], pool: int, shares: Sequence[int]) -> Iterator[tuple[int, str, int]]:
-    """The place, id and prize of each player. Players who tie share the prizes of the places that they cover."""
+    """Yields each player's place, ID and prize. Tied players split the prizes of the places that they cover."""
     by_place = split(pool, shares[: sum(map(len, ranking))])
     ahead = 0
     for tied in ranking:

@@ -1,4 +1,4 @@
-"""Suspensions and the clock, at dealers that may not have them yet."""
+"""Helpers for suspensions and the tournament clock that tolerate dealers without these features."""
 
 from collections.abc import Iterable
 
@@ -17,10 +17,10 @@ def is_suspended(dealer: Dealer, player_id: str) -> bool:
 
 
 def stop_in_outages(dealer: Dealer, table_ids: Iterable[str]) -> bool:
-    """Sets `stops_in_outage`. Returns False if the dealers cannot stop a clock yet.
+    """Enables `stops_in_outage` at the tables. Returns False if the dealers do not support it yet.
 
-    An older dealer refuses this update. It would ignore the setting in CreateTable, and a repeat of that call would
-    then fail at a newer one.
+    This uses `UpdateTable` because an older dealer rejects the setting there. In `CreateTable` it would ignore the
+    setting, and a retry of that call would then fail at a newer dealer.
     """
     settings = razz.TableSettings(tournament=razz.Tournament(stops_in_outage=True))
     mask = FieldMask(paths=["tournament.stops_in_outage"])

@@ -1,4 +1,4 @@
-"""What the players of a tournament pay for, and the options that set it."""
+"""A tournament's fee, stacks, levels and prizes, and the command-line options that set them."""
 
 import argparse
 from dataclasses import asdict, dataclass, fields
@@ -9,22 +9,22 @@ MAX_CHIPS = 10**15
 @dataclass(frozen=True)
 class Terms:
     fee: int
-    """In the default currency."""
+    """The entry fee for each player, in the default currency."""
     chips: int
     """The starting stack, in the currency of the tournament."""
     levels: list[int | None]
     """The small bet of each level. None is a break."""
     prizes: list[int]
-    """Percent of the fees, from the first place down."""
+    """The prize for each place as a percentage of all fees, starting with first place."""
     seats: int
-    """At each table."""
+    """The number of seats at each table."""
 
     def __str__(self) -> str:
         levels, prizes = ",".join(str(bet or "break") for bet in self.levels), ",".join(map(str, self.prizes))
         return f"--fee {self.fee} --chips {self.chips} --levels {levels} --prizes {prizes} --seats {self.seats}"
 
     def add_options(self, parser: argparse.ArgumentParser) -> None:
-        """With these terms as their defaults."""
+        """Adds the command-line options for the terms, with this object's values as the defaults."""
         group = parser.add_argument_group("terms", f"Default: {self}")
         group.add_argument("--fee", type=whole, help="what each player pays, in the default currency")
         group.add_argument("--chips", type=whole, help="the starting stack")
@@ -38,7 +38,7 @@ class Terms:
         return Terms(*(getattr(args, field.name) for field in fields(Terms)))
 
     def check_totals(self, players: int) -> None:
-        """All chips, and all fees, must fit into one wallet."""
+        """Raises ValueError if the total chips or the total fees would not fit in one wallet."""
         if max(self.fee, self.chips) * players > MAX_CHIPS:
             raise ValueError(f"With {players} players, --fee and --chips can be at most {MAX_CHIPS // players}")
 
@@ -50,7 +50,7 @@ def whole(text: str, least: int = 1, most: int = 10**12) -> int:
 
 
 def small_bets(text: str) -> list[int | None]:
-    # A level needs an ante, which is a fifth of the bet.
+    # The minimum is 5 because every level needs an ante, which is a fifth of the small bet.
     bets = [None if word.strip() == "break" else whole(word, least=5) for word in text.split(",")]
     if len(bets) > 200 or bets[-1] is None:
         raise argparse.ArgumentTypeError("give 1 to 200 levels, and end with a small bet, as in 40,break,80")
