@@ -16,7 +16,7 @@ use crate::world::panics::contain;
 #[derive(Debug, thiserror::Error)]
 pub enum DealerError {
     /// The request ID was already used for a different request.
-    #[error("this request_id was used before for another request; use a new one")]
+    #[error("this request_id was already used for a different request: use a new one")]
     RequestIdReused,
     /// The table does not exist.
     #[error("there is no table {0}")]
@@ -28,7 +28,7 @@ pub enum DealerError {
     #[error("there is no hand {0}")]
     HandUnknown(HandId),
     /// The hand has changed since the caller last saw it.
-    #[error("expected_seq is {expected}, but the hand is at seq {latest}: look at it and decide again")]
+    #[error("expected_seq is {expected}, but the hand is at seq {latest}: read the current hand and decide again")]
     HandChanged {
         /// The `expected_seq` of the request.
         expected: u64,
@@ -75,7 +75,7 @@ pub enum DealerError {
         hand: u64,
     },
     /// The position in a watcher's resume token is not in the event log.
-    #[error("the record does not contain the place of this resume_token: begin again without one")]
+    #[error("this resume_token does not match any position in the history: start again without a resume_token")]
     PlaceUnknown,
     /// A watcher reads too slowly.
     #[error("the stream was read too slowly: watch again with its last resume_token")]
@@ -95,7 +95,7 @@ pub enum DealerError {
         limit: u32,
     },
     /// The command was committed, but its result could not be read.
-    #[error("the command was carried out, but its result cannot be read: {0}; repeat it with the same request_id")]
+    #[error("the command was carried out, but its result cannot be read: {0}; retry with the same request_id")]
     AnswerUnread(Box<DealerError>),
     /// The operating system provided no random numbers, so no hand can be dealt.
     #[error("the operating system provides no random numbers, so no hand can be dealt: try again later")]
@@ -118,7 +118,7 @@ pub enum DealerError {
     #[error("internal error in the engine: {0}")]
     Broken(Impossible),
     /// The request needs a feature that older dealers would mishandle, and they may still be using the database.
-    #[error("{0} needs all dealers to be new: when the older ones are gone, run `razz-dealer migrate --finish`")]
+    #[error("{0} needs all dealers to be upgraded: stop the older ones, then run `razz-dealer migrate --finish`")]
     UpgradeNotFinished(&'static str),
     /// The signed log cannot serve the request.
     #[error(transparent)]
@@ -127,10 +127,10 @@ pub enum DealerError {
     #[error(transparent)]
     Store(StoreError),
     /// The player does not exist.
-    #[error("there is no player {0}: nobody with this id has a wallet. Upper and lower case differ")]
+    #[error("there is no player {0}: no wallet belongs to this ID (IDs are case-sensitive)")]
     PlayerUnknown(PlayerId),
     /// A cash table has no clock to pause.
-    #[error("table {0} is a cash table, and has no tournament clock: deal_after starts and stops its deals")]
+    #[error("table {0} is a cash table and has no tournament clock: use deal_after to start or stop dealing")]
     NotATournament(TableId),
     /// The request needs the `platform` role. A table manager's rights are not enough.
     #[error("only a platform may {0}")]
@@ -220,7 +220,7 @@ pub(super) fn isolated<T>(
     work: impl Future<Output = Result<T, DealerError>>,
 ) -> impl Future<Output = Result<T, DealerError>> {
     let panicked =
-        || Err(DealerError::Corrupt("the dealer has panicked on them, perhaps by its own defect".to_owned()));
+        || Err(DealerError::Corrupt("the dealer panicked while processing them, which may be a bug".to_owned()));
     contain(work).map(move |result| result.unwrap_or_else(panicked))
 }
 

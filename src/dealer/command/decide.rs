@@ -38,7 +38,7 @@ pub(super) async fn decide(
         TableRequest::TimeOut { .. } | TableRequest::RestartClock { .. } | TableRequest::EndCut { .. }
     );
     if is_clock && !is_own {
-        let fields = vec![("actor".to_owned(), "the dealer, which alone runs the clock".to_owned())];
+        let fields = vec![("actor".to_owned(), "the dealer, because only the dealer runs the clock".to_owned())];
         return Err(DealerError::Invalid(InvalidFields { fields }));
     }
     let decided = effect_of(state, cached, context, request, arrived).await?;

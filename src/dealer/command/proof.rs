@@ -60,7 +60,7 @@ fn keyless<T>(read: Result<T, DealerError>) -> Result<Option<T>, DealerError> {
     match read {
         Ok(read) => Ok(Some(read)),
         Err(error @ DealerError::DeckUnreadable { .. }) => {
-            tracing::warn!(%error, "a hand ends without a proof of its cards");
+            tracing::warn!(%error, "ending a hand without a proof of its cards, because its deck cannot be read");
             Ok(None)
         }
         Err(error) => Err(error),

@@ -20,7 +20,7 @@ pub(super) enum Scope<'a> {
 }
 
 /// A request that was already executed.
-#[must_use = "confirm it before you answer"]
+#[must_use = "confirm that the original record is durable before responding"]
 pub(super) struct Repeat {
     event: Option<TableEvent>,
 }

@@ -15,10 +15,10 @@ pub(crate) enum Rights {
 impl Rights {
     // The values of `DealerError::PlatformOnly` that map to a specific `cause` in the API.
     pub(crate) const SHORTEN_CLOCK: &str =
-        "add a clock, or shorten time_to_act, time_bank or reconnect_time, while anybody is seated";
+        "add a clock, or shorten time_to_act, time_bank or reconnect_time, while any player is seated";
     pub(crate) const SHOW_MORE_CARDS: &str =
-        "change to rules that show losing or mucked hands to more people, while anybody is seated";
-    pub(crate) const MAKE_LEAVER_PLAY: &str = "make this player play on: they already leave after the hand";
+        "change to rules that show losing or mucked hands to more people, while any player is seated";
+    pub(crate) const MAKE_LEAVER_PLAY: &str = "keep this player in play: they are already leaving after the hand";
 
     /// Checks that these rights allow `event`, given the state that it was decided on. If that state is stale, the
     /// commit fails.

@@ -12,7 +12,7 @@ impl Dealer {
     pub(crate) async fn script_hand(&self, table: TableId, hand: u64, script: Script) -> Result<(), DealerError> {
         let state = &*self.state;
         let Some(scripts) = &state.scripts else {
-            return Err(DealerError::ScriptMismatch("only a sandbox deals scripts".to_owned()));
+            return Err(DealerError::ScriptMismatch("only a sandbox can deal scripted hands".to_owned()));
         };
         let (_permit, slot) = (state.permits.command()?, state.cache.slot(table));
         // A concurrent deal holds the same lock, so it either uses this script or makes this call fail.

@@ -87,7 +87,7 @@ async fn check_ids(
     }
     let exists = request.case_id.is_empty() || cases.iter().any(|case| case.request.case_id == request.case_id);
     if request.kind == StaffKind::Reinstate && !exists {
-        let expected = "a case in which this player was suspended: their staff records have the ids";
+        let expected = "the ID of a case in which this player was suspended (see their staff records)";
         return Err(DealerError::Invalid(InvalidFields { fields: vec![("case_id".to_owned(), expected.to_owned())] }));
     }
     Ok(())

@@ -281,8 +281,8 @@ mod tests {
         slot.publish_loaded(Arc::clone(&by_command), generation);
         slot.publish_loaded(loaded(), generation);
         slot.invalidate(&by_command);
-        assert!(slot.latest().is_none(), "the commit may have happened");
+        assert!(slot.latest().is_none(), "the snapshot must be dropped, because the commit may have succeeded");
         slot.publish_loaded(loaded(), generation);
-        assert!(slot.latest().is_none(), "this load began before the commit ended");
+        assert!(slot.latest().is_none(), "a load that began before the invalidation must not be cached");
     }
 }

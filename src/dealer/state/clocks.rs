@@ -31,7 +31,10 @@ impl ActiveClocks {
 
 impl State {
     pub fn clock_store(&self) -> Result<&dyn ClockStore, StoreError> {
-        self.store.parts().clocks.ok_or_else(|| StoreError::Unusable("this store keeps no tournament clocks".into()))
+        self.store
+            .parts()
+            .clocks
+            .ok_or_else(|| StoreError::Unusable("this store does not support tournament clocks".into()))
     }
 
     pub async fn read_active_clocks(&self) -> Result<(), StoreError> {

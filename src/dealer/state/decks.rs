@@ -101,7 +101,7 @@ impl State {
         }
         let is_scripted = hand.opening().bond.origin == DeckOrigin::Scripted;
         if matches!(secret, DeckSecret::Script { .. }) != is_scripted {
-            return Err(unreadable(number, "it was not made as the record says"));
+            return Err(unreadable(number, "its origin (shuffled or scripted) does not match the record"));
         }
         Ok((secret, deck))
     }

@@ -124,7 +124,7 @@ impl State {
             };
             let why = match self.restore(&stored, &hand).await {
                 Ok(Some(cached)) => return Ok(cached),
-                Ok(None) => format!("the latest hand of table {table} is over, and the table says that it is open"),
+                Ok(None) => format!("the latest hand of table {table} has ended, but the table marks it as open"),
                 Err(DealerError::Corrupt(why)) => why,
                 Err(error) => return Err(error),
             };
@@ -141,13 +141,13 @@ impl State {
         let record = record.map_err(|why| DealerError::bad_table(table, &why))?;
         let players = record.state.seats.iter().map(|(_, occupant)| occupant.as_ref().map(|it| &it.player));
         if !players.eq(stored.players.iter().map(|(_, player)| player.as_ref())) {
-            return Err(damaged("its players are not those of its last record"));
+            return Err(damaged("its stored players do not match its last record"));
         }
         let (hand, latest) = match stored.latest {
             Some(latest) if !hand.records.is_empty() => {
                 let LoadedHand { hand, cached, .. } = self.replay_hand(latest.id, &hand.records, hand.idle)?;
                 if hand.is_open() != latest.is_open {
-                    return if latest.is_open { Ok(None) } else { Err(damaged("its latest hand has lost its end")) };
+                    return if latest.is_open { Ok(None) } else { Err(damaged("its latest hand has no final record")) };
                 }
                 (hand, Some(cached))
             }
@@ -175,7 +175,9 @@ impl State {
         let id = self.store.hand_id(table, number).await?.ok_or(DealerError::HandArchived { table, hand: number })?;
         let loaded = self.load_hand(id).await?;
         if (loaded.table, loaded.hand.number()) != (table, number) {
-            return Err(DealerError::Corrupt(format!("hand {id}: it is not hand {number} of table {table}")));
+            return Err(DealerError::Corrupt(format!(
+                "hand {id} is listed as hand {number} of table {table}, but its records disagree"
+            )));
         }
         Ok(loaded)
     }

@@ -80,7 +80,10 @@ impl State {
     }
 
     pub fn staff(&self) -> Result<&dyn StaffStore, StoreError> {
-        self.store.parts().staff.ok_or_else(|| StoreError::Unusable("this store keeps no staff records".to_owned()))
+        self.store
+            .parts()
+            .staff
+            .ok_or_else(|| StoreError::Unusable("this store does not support staff records".to_owned()))
     }
 
     /// Returns the newest record of each of a player's open cases, newest first.

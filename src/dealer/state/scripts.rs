@@ -33,7 +33,7 @@ impl Scripts {
         }
         let mut scripts = self.0.lock();
         if scripts.len() >= MAX_SCRIPTS && !scripts.contains_key(&(cached.id, hand)) {
-            let expected = format!("at most {MAX_SCRIPTS} scripted hands ahead: deal some, or close their tables");
+            let expected = format!("at most {MAX_SCRIPTS} pending scripted hands: deal some, or close their tables");
             return Err(invalid("hand_number", expected));
         }
         scripts.insert((cached.id, hand), script);
@@ -95,9 +95,9 @@ mod tests {
         let script = Script { seats: SeatSet::EMPTY, deck };
         let accepts = |id, hand| scripts.set(&table(id, 0, false), hand, script.clone()).is_ok();
         assert!((1..).take(MAX_SCRIPTS).all(|hand| accepts(1, hand)));
-        assert!(accepts(1, 1) && !accepts(2, 1), "only a replacement fits");
+        assert!(accepts(1, 1) && !accepts(2, 1), "at the limit, only a replacement is accepted");
         scripts.prune(&table(1, 1, false));
-        assert!(accepts(2, 1) && !accepts(2, 2), "a deal makes room for one");
+        assert!(accepts(2, 1) && !accepts(2, 2), "a deal makes room for one more script");
         scripts.prune(&table(1, 1, true));
         assert_eq!(scripts.0.lock().len(), 1);
     }
