@@ -1,21 +1,21 @@
-//! Who owns which chips. Chips move between wallets, seats and the outside by a [`Transfer`], and between seats only
-//! when a hand is settled (promise 2).
+//! Tracks who owns which chips. Chips move into and out of a wallet only in a [`Transfer`], and between seats only when
+//! a hand is settled (promise 2 in `docs/guarantees.md`).
 
 use std::fmt;
 use std::sync::Arc;
 
 use crate::engine::{Chips, Currency, Hand, Micros, Outcome, PlayerId, Seat, TableEvent};
 
-/// The id of a table: a UUID, chosen by the caller.
+/// The ID of a table: a UUID chosen by the caller.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct TableId(pub [u8; 16]);
 
-/// The id of a hand: a UUID of version 7, made when the hand begins. So hands sort by time.
+/// The ID of a hand: a version 7 UUID generated when the hand begins, so that hands sort by time.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Default)]
 pub struct HandId(pub [u8; 16]);
 
 impl HandId {
-    /// The lowest id of a hand that begins in this millisecond.
+    /// Returns the lowest possible ID of a hand that begins in the same millisecond as `at`.
     pub fn first_at(at: Micros) -> HandId {
         let millis = u64::try_from(at.0 / 1000).unwrap_or(0).to_be_bytes();
         let mut id = [0; 16];
@@ -23,21 +23,22 @@ impl HandId {
         HandId(id)
     }
 
-    /// Whether the hand began over a day ago. Its month may then be on a slow disk, or locked for maintenance.
+    /// Whether the hand began more than a day ago. Its monthly partition may then be on a slow disk, or locked for
+    /// maintenance.
     pub(crate) fn is_old(self, now: Micros) -> bool {
         now.0.saturating_sub(self.began_at().0) > 24 * 60 * 60 * 1_000_000
     }
 
-    /// When the hand began, exact to the millisecond.
+    /// Returns the time at which the hand began, with millisecond precision.
     pub fn began_at(self) -> Micros {
         let mut millis = [0; 8];
         millis[2..].copy_from_slice(&self.0[..6]);
-        // 48 bits of milliseconds always fit.
+        // A 48-bit count of milliseconds cannot overflow when converted to microseconds.
         Micros(i64::from_be_bytes(millis) * 1000)
     }
 }
 
-/// Both ids are shown as UUIDs.
+/// Implements `Display` and `Debug` for ID types, formatting them as UUIDs.
 macro_rules! shown_as_uuid {
     ($($id:ident)+) => {$(
         impl fmt::Display for $id {
@@ -56,66 +57,67 @@ macro_rules! shown_as_uuid {
 
 shown_as_uuid! { TableId HandId }
 
-/// The number of a record in its stream: from 1, without gaps.
+/// The sequence number of a record in its stream. Numbers start at 1 and have no gaps.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Default)]
 pub struct Seq(pub u64);
 
 impl Seq {
-    /// The next number.
+    /// Returns the next sequence number.
     #[must_use]
     pub const fn next(self) -> Seq {
         Seq(self.0 + 1)
     }
 }
 
-/// The player id of the house. Its wallet takes the rake.
+/// The player ID of the house, whose wallet receives the rake.
 pub const HOUSE: &str = "house";
 
-/// Chips that move into a wallet or out of it.
+/// A movement of chips into or out of a wallet.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct Transfer {
-    /// Whose wallet.
+    /// The owner of the wallet.
     pub player: PlayerId,
-    /// How many, at least 1.
+    /// The number of chips moved, at least 1.
     pub chips: Chips,
-    /// Where they come from or go to.
+    /// The source or destination of the chips.
     pub kind: TransferKind,
-    /// The currency of the wallet, and of the table on the other side.
+    /// The currency of the wallet, and of the table if one is involved.
     pub currency: Currency,
-    /// What a deposit or withdrawal is for, in the caller's words.
+    /// The caller's free-text reference for a deposit or withdrawal.
     pub reference: Option<Arc<str>>,
 }
 
-/// The other side of a transfer. `seq` is the record of the table that is made together with the transfer.
+/// The source or destination of a transfer's chips. `seq` identifies the table record that is committed together with
+/// the transfer.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum TransferKind {
-    /// From outside.
+    /// Chips enter the wallet from outside the room.
     Deposit,
-    /// To the outside.
+    /// Chips leave the wallet and the room.
     Withdrawal,
-    /// To a seat.
+    /// Chips move from the wallet to a seat.
     BuyIn {
-        /// The table.
+        /// The ID of the table.
         table: TableId,
-        /// Its record.
+        /// The sequence number of the matching table record.
         seq: Seq,
-        /// The seat.
+        /// The seat that receives the chips.
         seat: Seat,
     },
-    /// From a seat.
+    /// Chips move from a seat to the wallet.
     CashOut {
-        /// The table.
+        /// The ID of the table.
         table: TableId,
-        /// Its record.
+        /// The sequence number of the matching table record.
         seq: Seq,
-        /// The seat.
+        /// The seat that the chips come from.
         seat: Seat,
     },
-    /// From the rake of a table to the wallet of the house.
+    /// A table's rake moves to the house's wallet.
     Rake {
-        /// The table.
+        /// The ID of the table.
         table: TableId,
-        /// Its record.
+        /// The sequence number of the matching table record.
         seq: Seq,
     },
 }
@@ -126,7 +128,7 @@ impl TransferKind {
         matches!(self, TransferKind::Deposit | TransferKind::CashOut { .. } | TransferKind::Rake { .. })
     }
 
-    /// The table on the other side, and its record.
+    /// Returns the table involved in the transfer, if any, and the sequence number of its matching record.
     pub const fn table(&self) -> Option<(TableId, Seq)> {
         match *self {
             TransferKind::Deposit | TransferKind::Withdrawal => None,
@@ -136,7 +138,7 @@ impl TransferKind {
         }
     }
 
-    /// The seat on the other side.
+    /// Returns the seat involved in a buy-in or cash-out.
     pub const fn seat(&self) -> Option<Seat> {
         match *self {
             TransferKind::BuyIn { seat, .. } | TransferKind::CashOut { seat, .. } => Some(seat),
@@ -146,24 +148,24 @@ impl TransferKind {
 }
 
 impl Transfer {
-    /// A transfer of the wallet with this key, without a reference.
+    /// Creates a transfer, without a reference, for the wallet identified by `key`.
     #[doc(hidden)]
     pub fn of_wallet(key: &PlayerId, chips: Chips, kind: TransferKind) -> Transfer {
         Transfer { player: key.owner(), chips, kind, currency: key.currency(), reference: None }
     }
 
-    /// The key of the wallet.
+    /// Returns the key of the wallet that the transfer changes.
     #[doc(hidden)]
     pub fn wallet(&self) -> PlayerId {
         self.player.wallet_key(&self.currency)
     }
 
-    /// What the wallet gains, in minor units. Below zero if it loses chips.
+    /// Returns the change in the wallet's balance, which is negative if chips leave the wallet.
     pub const fn gain(&self) -> i64 {
         if self.kind.is_gain() { self.chips.units() } else { -self.chips.units() }
     }
 
-    /// What the wallet holds after the transfer. `None` if it holds too little, or would hold more than [`Chips::MAX`].
+    /// Returns the wallet's balance after the transfer, or `None` if it would be negative or exceed [`Chips::MAX`].
     pub const fn balance_after(&self, before: Chips) -> Option<Chips> {
         Chips::new(before.units() + self.gain())
     }
@@ -184,12 +186,13 @@ impl fmt::Display for Transfer {
     }
 }
 
-/// What an event of a table in the default currency moves into a wallet or out of it. `seq` is the record of the event.
+/// Returns the transfer, if any, that `event` causes at a table in the default currency. `seq` is the sequence number
+/// of the event's record.
 pub fn transfer_of(table: TableId, seq: Seq, event: &TableEvent) -> Option<Transfer> {
     transfer_in(&Currency::default(), table, seq, event)
 }
 
-/// As [`transfer_of`], at a table in this currency.
+/// Like [`transfer_of`], but for a table in `currency`.
 #[doc(hidden)]
 pub fn transfer_in(currency: &Currency, table: TableId, seq: Seq, event: &TableEvent) -> Option<Transfer> {
     let (player, chips, kind) = match event {
@@ -218,30 +221,29 @@ pub fn transfer_in(currency: &Currency, table: TableId, seq: Seq, event: &TableE
     (!chips.is_zero()).then(|| Transfer { player, chips, kind, currency: currency.clone(), reference: None })
 }
 
-/// What a hand meant for one player. Over all players of a hand, `won + rake - put_in` adds up to zero.
+/// One player's result in a hand. Summed over all players of the hand, `won + rake - put_in` is zero.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct PlayerResult {
-    /// The player.
+    /// The ID of the player.
     pub player: PlayerId,
     /// The player's seat.
     pub seat: Seat,
-    /// What the player put in. Chips that nobody called are not included.
+    /// The chips that the player put into the pots, excluding uncalled chips.
     pub put_in: Chips,
-    /// What the player got out of the pots.
+    /// The chips that the player won from the pots.
     pub won: Chips,
-    /// The player's part of the rake (R37).
+    /// The player's share of the rake (R37).
     pub rake: Chips,
 }
 
 impl PlayerResult {
-    /// How the stack of the player changed, in minor units.
+    /// Returns the net change in the player's stack.
     pub const fn gain(&self) -> i64 {
         self.won.units() - self.put_in.units()
     }
 }
 
-/// What a hand that is over meant for each of its players, in seat order. In a voided hand, nobody won or lost
-/// anything.
+/// Returns each player's result in a finished hand, in seat order. All amounts are zero if the hand was voided.
 pub fn results(hand: &Hand) -> Vec<PlayerResult> {
     let voided = matches!(hand.outcome(), Some(Outcome::Voided(_)));
     let rake = hand.rake_parts();

@@ -1,4 +1,4 @@
-//! Pots (R34 to R37): the main pot and side pots, the rake on them, and how a pot is split.
+//! Builds the main pot and side pots, allocates the rake, and splits each pot between its winners (R34 to R37).
 
 use std::cmp::Reverse;
 
@@ -8,19 +8,19 @@ use super::values::chips::Chips;
 use super::values::low::Low;
 use super::values::seat::{PerSeat, Seat, SeatSet};
 
-/// A pot.
+/// The main pot or a side pot.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct Pot {
-    /// All chips in it, those of folded players included.
+    /// The total in the pot, including the chips of folded players.
     pub amount: Chips,
-    /// The live players who can win it.
+    /// The live players who can win the pot.
     pub seats: SeatSet,
 }
 
-/// What each player has put into each pot: the main pot first, then the side pots (R34).
+/// Returns each player's contribution to each pot, starting with the main pot (R34).
 ///
-/// Each different amount that a *live* player put in closes a pot. The chips of folded players go to the pots that they
-/// reached. Chips that nobody matched must have been returned before (R21).
+/// Each distinct amount that a *live* player put in closes a pot. The chips of folded players stay in the pots that
+/// they reached. Uncalled chips must already have been returned (R21).
 pub fn parts(put_in: &PerSeat<Chips>, live: SeatSet) -> Vec<PerSeat<Chips>> {
     let mut parts: Vec<PerSeat<Chips>> = Vec::with_capacity(2);
     let mut floor = Chips::ZERO;
@@ -29,7 +29,7 @@ pub fn parts(put_in: &PerSeat<Chips>, live: SeatSet) -> Vec<PerSeat<Chips>> {
         floor = ceiling;
     }
     if let Some(last) = parts.last_mut() {
-        // What folded players put in beyond the highest live player.
+        // Folded players may have put in more than any live player. Add that excess to the last pot.
         for (seat, part) in last.iter_mut() {
             *part += put_in[seat].less(floor);
         }
@@ -37,7 +37,7 @@ pub fn parts(put_in: &PerSeat<Chips>, live: SeatSet) -> Vec<PerSeat<Chips>> {
     parts
 }
 
-/// The main pot first, then the side pots (R34).
+/// Builds the pots from the players' contributions: the main pot first, then the side pots (R34).
 pub fn layers(put_in: &PerSeat<Chips>, live: SeatSet) -> Vec<Pot> {
     let pot = |parts: PerSeat<Chips>| Pot {
         amount: parts.iter().map(|(_, &part)| part).sum(),
@@ -46,7 +46,7 @@ pub fn layers(put_in: &PerSeat<Chips>, live: SeatSet) -> Vec<Pot> {
     parts(put_in, live).into_iter().map(pot).collect()
 }
 
-/// What the player with the highest amount put in beyond the second highest. Nobody matched it, so it goes back (R21).
+/// Returns the seat with the highest wager and the uncalled part of that wager, which must be given back (R21).
 pub fn unmatched(wagers: &PerSeat<Chips>) -> Option<(Seat, Chips)> {
     let (seat, &highest) = wagers.iter().max_by_key(|&(_, &amount)| amount)?;
     let matched = wagers.iter().filter(|&(other, _)| other != seat).map(|(_, &amount)| amount).max()?;
@@ -54,13 +54,13 @@ pub fn unmatched(wagers: &PerSeat<Chips>) -> Option<(Seat, Chips)> {
     (!excess.is_zero()).then_some((seat, excess))
 }
 
-/// Each pot's share of the rake: in proportion to its size, rounded down. The units left over are taken one each, from
-/// the main pot up (R37).
+/// Divides the rake between the pots in proportion to their size, rounding down. Leftover chips are taken one per pot,
+/// starting with the main pot (R37).
 pub fn share_rake(pots: &[Pot], rake: Chips) -> Vec<Chips> {
     let called: Chips = pots.iter().map(|pot| pot.amount).sum();
     let mut parts: Vec<Chips> = pots.iter().map(|pot| pot.amount.share(rake, called)).collect();
     let mut left = rake - parts.iter().copied().sum();
-    // Each rounding lost less than one unit, so fewer units are left than there are pots.
+    // Rounding loses less than one chip per pot, so a single pass distributes the remainder.
     for part in &mut parts {
         if !left.is_zero() {
             *part += Chips::ONE;
@@ -70,11 +70,11 @@ pub fn share_rake(pots: &[Pot], rake: Chips) -> Vec<Chips> {
     parts
 }
 
-/// Each player's part of a pot's rake: in proportion to what they put in, rounded down. The units left over go one each
-/// to the largest remainders (R37).
+/// Attributes a pot's rake to the players in proportion to their contributions, rounding down. Leftover chips go one
+/// each to the players with the largest remainders (R37).
 ///
-/// Players with equal remainders take turns by the number of the hand. The turn goes round those players, not round the
-/// eight seats: otherwise the seat after a gap would come first more often.
+/// Ties rotate with the hand number. The rotation covers only the tied players, because rotating over all eight seats
+/// would put the seat after a gap first more often.
 pub(super) fn rake_by_remainder(rake: Chips, put_in: &PerSeat<Chips>, hand: u64) -> PerSeat<Chips> {
     let pot: Chips = put_in.iter().map(|(_, &chips)| chips).sum();
     let mut parts = PerSeat::from_fn(|seat| put_in[seat].share(rake, pot));
@@ -93,8 +93,8 @@ pub(super) fn rake_by_remainder(rake: Chips, put_in: &PerSeat<Chips>, hand: u64)
     parts
 }
 
-/// Each player's part of a pot's rake in revision 1 of the rules: in proportion to what they put in, rounded down. The
-/// units left over go one each, in seat order (R37).
+/// Attributes a pot's rake to the players under rules revision 1: in proportion to their contributions, rounding down.
+/// Leftover chips go one each in seat order (R37).
 pub fn rake_of_players(rake: Chips, put_in: &PerSeat<Chips>) -> PerSeat<Chips> {
     let pot: Chips = put_in.iter().map(|(_, &chips)| chips).sum();
     let mut parts = PerSeat::from_fn(|seat| put_in[seat].share(rake, pot));
@@ -108,22 +108,22 @@ pub fn rake_of_players(rake: Chips, put_in: &PerSeat<Chips>) -> PerSeat<Chips> {
     parts
 }
 
-/// The seats with the lowest hand (R31, R35).
+/// Returns the seats that hold the lowest hand (R31, R35).
 pub fn lowest(hands: impl Iterator<Item = (Seat, Low)> + Clone) -> SeatSet {
     let Some(best) = hands.clone().map(|(_, low)| low).min() else { return SeatSet::EMPTY };
     hands.filter(|&(_, low)| low == best).map(|(seat, _)| seat).collect()
 }
 
-/// A winner, as the rule for odd units needs it.
+/// A winner of a pot, with the cards that the odd-chip rule compares.
 pub struct Winner {
-    /// Where.
+    /// The winner's seat.
     pub seat: Seat,
-    /// All cards, the common card included.
+    /// All of the winner's cards, including the common card.
     pub cards: CardSet,
 }
 
-/// Splits an amount evenly between the winners. Odd units go one each in the order of R36. Winners and shares are in
-/// seat order.
+/// Splits `amount` evenly between the winners, and gives out odd chips one each in the order of R36. Both `winners` and
+/// the result are in seat order.
 pub fn split(amount: Chips, winners: &[Winner], odd_chip: OddChip, suits: SuitOrder) -> Vec<(Seat, Chips)> {
     let Some(count) = i64::try_from(winners.len()).ok().and_then(Chips::new) else { return Vec::new() };
     let each = amount.share(Chips::ONE, count);
@@ -142,9 +142,9 @@ pub fn split(amount: Chips, winners: &[Winner], odd_chip: OddChip, suits: SuitOr
     shares
 }
 
-/// A winner's order for odd units (R36): for each of the five winning ranks, from the highest down, the best suit of
-/// that rank in the player's hand. Tied winners have the same five ranks. Two of them can only be equal at a rank if
-/// both use the common card. Then the next rank decides.
+/// Returns a winner's sort key for odd chips (R36): for each of the five winning ranks, highest first, the best suit
+/// that the player holds in that rank. Tied winners have the same five ranks. Two keys can be equal at a rank only if
+/// both players use the common card, in which case the next rank decides.
 fn standing(cards: CardSet, suits: SuitOrder) -> Vec<u8> {
     let mut ranks: Vec<Rank> = Low::of(cards).ranks().collect();
     ranks.sort_unstable_by(|a, b| b.cmp(a));

@@ -1,18 +1,19 @@
-//! The formulas of the players' cut. `docs/audit/cut-format.md` specifies them.
+//! The formulas for the players' cut, as specified in `docs/audit/cut-format.md`.
 
 use sha2::{Digest, Sha256};
 
 use super::order::{Seed, order};
 use crate::engine::{Card, Cut, Pledge, Positions, Seat};
 
-/// The pledge that binds a player to this cut.
+/// Computes the pledge that commits a player to `cut`.
 pub fn pledge_of(cut: &Cut) -> Pledge {
     Pledge::new(Sha256::new().chain_update(b"razz.pledge.v1").chain_update(cut.0).finalize().into())
 }
 
-/// The order of dealing that follows from the hash of record 1 and the cuts.
+/// Derives the dealing order from the hash of the hand's first record and the players' cuts.
 ///
-/// Nothing else may go into it, not even the order in which the cuts came: the house could vary that.
+/// The result must not depend on anything else, not even the order in which the cuts arrived, because the house could
+/// manipulate that.
 pub fn positions_of(opening: &[u8; 32], cuts: impl IntoIterator<Item = (Seat, Cut)>) -> Positions {
     let mut cuts: Vec<(Seat, Cut)> = cuts.into_iter().collect();
     cuts.sort_by_key(|(seat, _)| *seat);

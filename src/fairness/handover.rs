@@ -1,8 +1,8 @@
-//! Cards sealed for one player. The player gives a public key when taking the seat, and only the holder of the secret
-//! key can read the cards.
+//! Encrypts a player's cards so that only they can read them. The player provides a public key when taking a seat, and
+//! decrypts the cards with the matching secret key.
 //!
-//! HPKE (RFC 9180) in base mode: DHKEM(X25519, HKDF-SHA256), HKDF-SHA256, ChaCha20-Poly1305. Each message has its own
-//! key. `docs/audit/proof-formats.md` specifies every byte.
+//! The scheme is HPKE (RFC 9180) in base mode, with DHKEM(X25519, HKDF-SHA256), HKDF-SHA256 and ChaCha20-Poly1305. Each
+//! message uses a fresh key. `docs/audit/proof-formats.md` specifies the exact format.
 
 use chacha20::ChaCha20Rng;
 use chacha20::rand_core::SeedableRng;
@@ -15,24 +15,24 @@ use zeroize::Zeroizing;
 use super::commit::{HandRef, Revealed, SALT_BYTES};
 use crate::engine::{Card, CardKey, Seat};
 
-/// The start of the HPKE `info` of every message.
+/// The prefix of the HPKE `info` parameter in every message.
 const LABEL: &[u8] = b"razz.cards.v1";
-/// The length of the sender's ephemeral key, which comes before the ciphertext.
+/// The length of the sender's ephemeral key, which precedes the ciphertext.
 const ENC_BYTES: usize = 32;
 const TAG_BYTES: usize = 16;
-/// The length of a position, a card and a salt.
+/// The encoded length of one card: its position, its index and its salt.
 const CARD_BYTES: usize = 2 + SALT_BYTES;
 
-/// A player's secret key, which opens the player's sealed cards. It is wiped when dropped and never printed.
+/// The secret key that decrypts a player's sealed cards. It is wiped on drop and never printed.
 pub struct CardSecret(Zeroizing<[u8; 32]>);
 
 impl CardSecret {
-    /// The key of these bytes. They must be impossible to guess.
+    /// Creates a secret key from raw bytes, which must be unpredictable.
     pub fn new(bytes: [u8; 32]) -> CardSecret {
         CardSecret(Zeroizing::new(bytes))
     }
 
-    /// The public key that the player gives when taking a seat.
+    /// Returns the public key that the player provides when taking a seat.
     pub fn card_key(&self) -> CardKey {
         let public = self.private().map(|private| X25519HkdfSha256::sk_to_pk(&private).to_bytes().into());
         CardKey::new(public.unwrap_or_default())
@@ -49,29 +49,29 @@ impl std::fmt::Debug for CardSecret {
     }
 }
 
-/// Why cards cannot be sealed or opened. No message contains a card.
+/// The error for cards that cannot be encrypted or decrypted. The messages never contain a card.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, thiserror::Error)]
 pub enum HandoverError {
-    /// Anybody could open what is sealed to this key.
+    /// The key is a low-order point, so anyone could decrypt messages encrypted for it.
     #[error("it has low order, so it cannot protect anything")]
     LowOrderKey,
-    /// The key is not in canonical form. Its owner computes other bytes for it, and could never open what is sealed to
-    /// it.
+    /// The key is not in canonical form. Its owner would derive different bytes for it, and could never decrypt the
+    /// cards.
     #[error("it is not in canonical form: it must be below 2^255 - 19, with the highest bit clear")]
     KeyNotCanonical,
-    /// The length does not fit any number of cards.
+    /// The message length does not correspond to a whole number of cards.
     #[error("it has {0} bytes; expected {ENC_BYTES} + {TAG_BYTES} bytes, and {CARD_BYTES} for each card")]
     WrongLength(usize),
-    /// The message is sealed to another key, or is for another seat, hand or table, or was changed.
+    /// The message was modified, or was encrypted for a different key, seat, hand or table.
     #[error("it was encrypted for another key, seat, hand or table, or it was changed")]
     NotOpened,
-    /// The opened bytes are not cards.
+    /// The decrypted bytes are not valid cards.
     #[error("it does not contain valid cards")]
     NoCards,
 }
 
 impl HandoverError {
-    /// The error's name in the specification.
+    /// Returns the error's name in the specification.
     pub const fn name(self) -> &'static str {
         match self {
             HandoverError::LowOrderKey => "LOW_ORDER_KEY",
@@ -87,10 +87,10 @@ fn info(of: HandRef, seat: Seat) -> Vec<u8> {
     [LABEL, &of.0, &[seat.number()]].concat()
 }
 
-/// Seals a seat's cards to a player's key. The entropy must be impossible to guess, and used for one message only.
+/// Encrypts a seat's cards for a player's key. `entropy` must be unpredictable, and must be used for only one message.
 ///
 /// # Errors
-/// [`HandoverError::LowOrderKey`].
+/// Returns [`HandoverError::LowOrderKey`] if the key is a low-order point.
 pub fn hand_over(
     key: &CardKey,
     entropy: &Zeroizing<[u8; 32]>,
@@ -114,15 +114,15 @@ pub fn hand_over(
         b"",
         &mut rng,
     );
-    // The only possible error is a key agreement with a point of low order.
+    // Encryption can fail only if the key agreement is with a low-order point.
     let (enc, ciphertext) = sealed.map_err(|_| HandoverError::LowOrderKey)?;
     Ok([&enc.to_bytes()[..], &ciphertext].concat())
 }
 
-/// Whether cards can be sealed to a key.
+/// Checks that cards can safely be encrypted for `key`.
 ///
 /// # Errors
-/// [`HandoverError::LowOrderKey`], [`HandoverError::KeyNotCanonical`].
+/// Returns [`HandoverError::LowOrderKey`] or [`HandoverError::KeyNotCanonical`] if they cannot.
 pub fn usable(key: &CardKey) -> Result<(), HandoverError> {
     // HPKE hashes the key's bytes as given here, but the owner hashes the canonical bytes. X25519 itself accepts both
     // forms (RFC 7748, section 5).
@@ -135,10 +135,10 @@ pub fn usable(key: &CardKey) -> Result<(), HandoverError> {
     hand_over(key, &Zeroizing::new([0; 32]), nowhere, seat, &[]).map(|_| ())
 }
 
-/// Opens the cards that were sealed to this key: the seat's cards in the order dealt, each with its salt.
+/// Decrypts a seat's sealed cards, and returns them in the order dealt, each with its salt.
 ///
 /// # Errors
-/// See [`HandoverError`].
+/// Returns a [`HandoverError`] if the message is malformed or cannot be decrypted with `secret`.
 pub fn take_over(secret: &CardSecret, of: HandRef, seat: Seat, sealed: &[u8]) -> Result<Vec<Revealed>, HandoverError> {
     let wrong_length = HandoverError::WrongLength(sealed.len());
     let cards = sealed.len().checked_sub(ENC_BYTES + TAG_BYTES).filter(|bytes| bytes % CARD_BYTES == 0);

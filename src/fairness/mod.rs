@@ -1,8 +1,8 @@
-//! The card order that follows from a seed, the commitment to it with its proofs, and the encryption of stored decks.
-//! This code is pure: the caller provides all seeds, keys and nonces.
+//! Shuffles a deck from a seed, commits to it, proves its cards, and encrypts it for storage. This module is pure: the
+//! caller provides all seeds, keys and nonces.
 //!
-//! Every use of a secret has its own label, so two uses never give the same bytes. Seeds, keys, decks and unencrypted
-//! bytes are wiped when they are dropped. None of them can be printed.
+//! Each use of a secret has its own label, so no two uses derive the same bytes. Seeds, keys, decks and plaintext
+//! buffers are wiped on drop, and are never printed.
 
 mod commit;
 mod cut;

@@ -1,4 +1,5 @@
-//! Derives the order of 52 cards from a seed. If the seed is uniformly random, every order is exactly as likely.
+//! Derives the order of the 52 cards from a seed. The shuffle is unbiased: given uniformly random bytes, all orders are
+//! equally likely.
 
 use std::fmt;
 
@@ -7,24 +8,24 @@ use zeroize::Zeroizing;
 use super::stream::{Stream, key};
 use crate::engine::{Card, Deck, Rank, Suit};
 
-/// The length of a seed.
+/// The length of a seed, in bytes.
 pub const SEED_BYTES: usize = 32;
 
-/// The label under which the key of the order's stream is derived. A change that gives other orders must raise the
-/// version in it.
+/// The label used to derive the key of the shuffle's byte stream. Any change that alters the resulting order must
+/// increment the version in this label.
 const ORDER_LABEL: &[u8] = b"razz.order.v1";
 
-/// The secret from which the card order of one hand is derived. It is wiped when dropped and never printed.
+/// The secret from which one hand's card order is derived. It is wiped on drop and never printed.
 #[derive(Clone)]
 pub struct Seed(Zeroizing<[u8; SEED_BYTES]>);
 
 impl Seed {
-    /// A seed of these bytes. They must be impossible to guess, and used for one hand only.
+    /// Creates a seed from raw bytes, which must be unpredictable and used for only one hand.
     pub fn new(bytes: [u8; SEED_BYTES]) -> Seed {
         Seed(Zeroizing::new(bytes))
     }
 
-    /// The bytes of the seed. Use them only to seal the deck or to open it for an audit.
+    /// The raw bytes of the seed. Use them only to encrypt the deck or to open it for an audit.
     pub fn bytes(&self) -> &[u8; SEED_BYTES] {
         &self.0
     }
@@ -36,9 +37,9 @@ impl fmt::Debug for Seed {
     }
 }
 
-/// The order of the cards of a hand (R1, R3). It is a Fisher-Yates shuffle of the cards sorted by index, from the last
-/// place to the second. The draws use the bytes of the `ChaCha20` stream under the seed's order key, from the start of
-/// the stream.
+/// Shuffles a deck deterministically from `seed` (R1, R3). This is a Fisher-Yates shuffle of the cards in index order,
+/// working from the last position down to the second. Random bytes are read from the start of a `ChaCha20` stream whose
+/// key is derived from the seed.
 pub fn order(seed: &Seed) -> Deck {
     let mut stream = Stream::new(&key(seed.bytes(), ORDER_LABEL));
     let mut cards = [Card::new(Rank::ACE, Suit::Clubs); Card::COUNT];
@@ -52,13 +53,13 @@ pub fn order(seed: &Seed) -> Deck {
     deck
 }
 
-/// A random number below `choices`. If all bytes are equally likely, so are all numbers: a byte from the last,
-/// incomplete run of `choices` values is thrown away, and another is drawn. Returns 0 if `choices` is 0.
+/// Returns a random number below `choices`, or 0 if `choices` is 0. It uses rejection sampling to avoid modulo bias: a
+/// byte in the last, incomplete run of `choices` values is discarded and redrawn.
 pub fn bounded(choices: u8, mut next: impl FnMut() -> u8) -> u8 {
     if choices <= 1 {
         return 0;
     }
-    // 256 mod choices, computed within a byte.
+    // Compute 256 mod `choices` without overflowing a `u8`.
     let incomplete = (u8::MAX % choices + 1) % choices;
     loop {
         let byte = next();

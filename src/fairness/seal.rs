@@ -1,5 +1,5 @@
-//! Encrypts decks for storage with XChaCha20-Poly1305. Each is bound to its table and hand, so that no row can replace
-//! another.
+//! Encrypts decks for storage with XChaCha20-Poly1305. Each ciphertext is bound to its hand's ID and number, so one
+//! hand's deck cannot be substituted for another's.
 
 use std::fmt;
 
@@ -13,29 +13,29 @@ use super::order::{SEED_BYTES, Seed};
 use super::secret::DeckSecret;
 use crate::engine::{Card, Deck};
 
-/// The length of a sealing key.
+/// The length of a sealing key, in bytes.
 pub const KEY_BYTES: usize = 32;
-/// The length of a nonce.
+/// The length of a nonce, in bytes.
 pub const NONCE_BYTES: usize = 24;
 const KEY_ID_BYTES: usize = 16;
 const TAG_BYTES: usize = 16;
 
-/// The first byte of a sealed deck. It gives the layout of the rest.
+/// The format version, which is the first byte of a sealed deck and determines the layout of the rest.
 const VERSION: u8 = 2;
-/// The length of the plain text: the kind of deck, its seed or its salts key, and the order of a scripted deck. It is
-/// the same for every deck, so the length reveals nothing.
+/// The length of the plaintext, which holds the kind of deck, its seed or salts key, and the order of a scripted deck.
+/// The length is the same for every deck, so it reveals nothing.
 const PLAIN_BYTES: usize = 1 + SEED_BYTES + Card::COUNT;
 const SEEDED: u8 = 1;
 const SCRIPTED: u8 = 2;
 const SEALED_BYTES: usize = 1 + KEY_ID_BYTES + NONCE_BYTES + PLAIN_BYTES + TAG_BYTES;
 
-/// The public id of a sealing key: the start of a hash of the key. As it is computed from the key, no two keys get the
-/// same id by mistake.
+/// The public ID of a sealing key, which is a truncated hash of the key. Deriving the ID from the key prevents two keys
+/// from accidentally sharing one.
 #[derive(Clone, Copy, PartialEq, Eq, Hash)]
 pub struct KeyId(pub [u8; KEY_ID_BYTES]);
 
 impl KeyId {
-    /// The bytes of the id, for a database column.
+    /// Returns the ID as bytes, for storing in a database column.
     pub fn to_vec(self) -> Vec<u8> {
         self.0.to_vec()
     }
@@ -53,7 +53,7 @@ impl fmt::Debug for KeyId {
     }
 }
 
-/// A key that encrypts stored decks. It is wiped when dropped and never printed.
+/// A key that encrypts stored decks. It is wiped on drop and never printed.
 #[derive(Clone)]
 pub struct SealingKey {
     id: KeyId,
@@ -61,7 +61,7 @@ pub struct SealingKey {
 }
 
 impl SealingKey {
-    /// The key of these bytes. They must be impossible to guess.
+    /// Creates a key from raw bytes, which must be unpredictable.
     pub fn new(key: [u8; KEY_BYTES]) -> SealingKey {
         let digest = Sha256::new().chain_update(b"razz.key-id.v1").chain_update(key).finalize();
         let mut id = [0; KEY_ID_BYTES];
@@ -69,7 +69,7 @@ impl SealingKey {
         SealingKey { id: KeyId(id), key: Zeroizing::new(key) }
     }
 
-    /// The key's id.
+    /// The public ID of the key.
     pub const fn id(&self) -> KeyId {
         self.id
     }
@@ -85,7 +85,7 @@ impl fmt::Debug for SealingKey {
     }
 }
 
-/// The available keys. The first one seals and opens, the others only open.
+/// A set of sealing keys. The current key encrypts and decrypts, and the others only decrypt.
 #[derive(Clone, Debug)]
 pub struct SealingKeys {
     current: SealingKey,
@@ -93,7 +93,7 @@ pub struct SealingKeys {
 }
 
 impl SealingKeys {
-    /// One key that seals, and others that only open. Duplicates are dropped.
+    /// Creates a key set in which `current` encrypts and `others` only decrypt. Duplicates are dropped.
     pub fn new(current: SealingKey, others: impl IntoIterator<Item = SealingKey>) -> SealingKeys {
         let mut keys = SealingKeys { current, others: Vec::new() };
         for key in others {
@@ -104,19 +104,19 @@ impl SealingKeys {
         keys
     }
 
-    /// The key that seals.
+    /// The key that encrypts new decks.
     pub const fn current(&self) -> &SealingKey {
         &self.current
     }
 
-    /// Adds keys that only open.
+    /// Adds the keys in `more`, for decryption only.
     #[must_use]
     pub fn and(self, more: SealingKeys) -> SealingKeys {
         let others = self.others.into_iter().chain([more.current]).chain(more.others);
         SealingKeys::new(self.current, others)
     }
 
-    /// The ids of all keys, the current one first.
+    /// Returns the IDs of all keys, starting with the current one.
     pub fn ids(&self) -> impl Iterator<Item = KeyId> + '_ {
         std::iter::once(&self.current).chain(&self.others).map(SealingKey::id)
     }
@@ -125,10 +125,10 @@ impl SealingKeys {
         std::iter::once(&self.current).chain(&self.others).find(|key| key.id == id)
     }
 
-    /// Opens a deck that was sealed under one of these keys: see [`open`].
+    /// Decrypts a deck like [`open`], using whichever key in the set it was encrypted with.
     ///
     /// # Errors
-    /// The errors of [`open`]. It is [`SealError::WrongKey`] if the key is not among these.
+    /// Fails like [`open`]. The error is [`SealError::WrongKey`] if the required key is not in the set.
     pub fn open(&self, id: [u8; 16], number: u64, sealed: &[u8]) -> Result<DeckSecret, SealError> {
         let key = sealed.get(1..1 + KEY_ID_BYTES).and_then(|id| id.try_into().ok()).map(KeyId);
         let key = key.and_then(|id| self.get(id)).unwrap_or(&self.current);
@@ -142,32 +142,33 @@ impl From<SealingKey> for SealingKeys {
     }
 }
 
-/// Why a sealed deck cannot be opened. A damaged deck always gives an error, never a wrong card.
+/// The error for a sealed deck that cannot be decrypted. A damaged deck always causes an error, and never yields a
+/// wrong card.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, thiserror::Error)]
 pub enum SealError {
-    /// It was sealed under another key.
+    /// The deck was encrypted with a different key.
     #[error("it needs key {id}, but this dealer has key {given}: add the file of key {id} to --key-file")]
     WrongKey {
-        /// The key that it needs.
+        /// The ID of the required key.
         id: KeyId,
-        /// The available key. If there are several, the current one.
+        /// The ID of the available key, or of the current key if there are several.
         given: KeyId,
     },
-    /// This version does not know the layout.
+    /// The deck has a format version that this release does not support.
     #[error("it has layout {0}, but this version knows only layout {VERSION}")]
     UnknownVersion(u8),
-    /// It does not have the length of a sealed deck.
+    /// The data has the wrong length for a sealed deck.
     #[error("it has {0} bytes instead of {SEALED_BYTES}")]
     WrongLength(usize),
-    /// It was changed after it was sealed, or it is the deck of another hand.
+    /// The deck was modified after encryption, or belongs to a different hand.
     #[error("it was changed, or it is the deck of another hand")]
     Damaged,
 }
 
-/// Seals the deck of a hand: version, key id, nonce, ciphertext and tag, 142 bytes for any deck. The deck opens only
-/// for a hand with this id and number. A copy of it in another hand opens for nobody.
+/// Encrypts a hand's deck. The result is always 142 bytes: version, key ID, nonce, ciphertext and tag. It can be
+/// decrypted only with the same hand ID and number, so a copy stored under another hand is useless.
 ///
-/// The nonce must be random. Two decks under the same key and nonce would reveal something about each other.
+/// The nonce must be random. Reusing a nonce with the same key would leak information about both decks.
 pub fn seal(key: &SealingKey, nonce: [u8; NONCE_BYTES], id: [u8; 16], number: u64, secret: &DeckSecret) -> Vec<u8> {
     let mut plain = Zeroizing::new([0; PLAIN_BYTES]);
     let (key_bytes, order) = plain[1..].split_at_mut(SEED_BYTES);
@@ -191,10 +192,10 @@ pub fn seal(key: &SealingKey, nonce: [u8; NONCE_BYTES], id: [u8; 16], number: u6
     [&[VERSION][..], &key.id.0, &nonce, &sealed].concat()
 }
 
-/// The key that a sealed deck needs.
+/// Returns the ID of the key that is needed to decrypt a sealed deck.
 ///
 /// # Errors
-/// [`SealError`] if these bytes cannot be a sealed deck.
+/// Returns a [`SealError`] if the bytes have the wrong version or length for a sealed deck.
 pub fn sealed_with(sealed: &[u8]) -> Result<KeyId, SealError> {
     let (&version, rest) = sealed.split_first().ok_or(SealError::WrongLength(0))?;
     if version != VERSION {
@@ -204,10 +205,10 @@ pub fn sealed_with(sealed: &[u8]) -> Result<KeyId, SealError> {
     id.map(|id| KeyId(*id)).ok_or(SealError::WrongLength(sealed.len()))
 }
 
-/// Opens what [`seal`] sealed for the hand with this id and number.
+/// Decrypts a deck that [`seal`] encrypted for the hand with this ID and number.
 ///
 /// # Errors
-/// If the bytes were changed, or the key or hand is another one: see [`SealError`].
+/// Returns a [`SealError`] if the bytes were modified, or were encrypted with a different key or for a different hand.
 pub fn open(key: &SealingKey, id: [u8; 16], number: u64, sealed: &[u8]) -> Result<DeckSecret, SealError> {
     let needed = sealed_with(sealed)?;
     if needed != key.id {
@@ -221,7 +222,7 @@ pub fn open(key: &SealingKey, id: [u8; 16], number: u64, sealed: &[u8]) -> Resul
     read(&plain).ok_or(SealError::Damaged)
 }
 
-/// `None` if [`seal`] never writes such bytes.
+/// Decodes the plaintext of a sealed deck. Returns `None` for bytes that [`seal`] would never produce.
 fn read(plain: &[u8]) -> Option<DeckSecret> {
     let (&kind, rest) = plain.split_first()?;
     let (&key_bytes, order) = rest.split_first_chunk::<SEED_BYTES>()?;

@@ -1,17 +1,17 @@
-//! The stored secret of a hand's cards, and the deck that follows from it.
+//! The stored secret behind a hand's cards, and the deck that is derived from it.
 
 use super::commit::{Commitment, HandRef, Revealed, Salt, SaltsKey};
 use super::order::{Seed, order};
 use crate::engine::Deck;
 
-/// The secret that is stored for a hand's cards as long as it is needed. Deck and salts follow from it.
+/// The secret from which a hand's deck and salts are derived. It is stored for as long as it is needed.
 #[derive(Clone, Debug)]
 pub enum DeckSecret {
     /// The house's seed, from which the order and the salts are derived.
     Seed(Seed),
     /// A scripted deck, which has no seed.
     Script {
-        /// The order.
+        /// The scripted card order.
         deck: Deck,
         /// The key from which the salts are derived.
         salts: SaltsKey,
@@ -19,7 +19,7 @@ pub enum DeckSecret {
 }
 
 impl DeckSecret {
-    /// The deck.
+    /// Derives the deck and the key of its salts.
     pub fn dealt(&self) -> SaltedDeck {
         match self {
             DeckSecret::Seed(seed) => SaltedDeck { deck: order(seed), salts: SaltsKey::of(seed) },
@@ -28,27 +28,27 @@ impl DeckSecret {
     }
 }
 
-/// A deck and the key of its salts. This is all that a hand in play needs, in as few bytes as possible.
+/// A deck and the key of its salts, which is the minimum that a hand in play needs to keep in memory.
 #[derive(Clone, Debug)]
 pub struct SaltedDeck {
-    /// The order.
+    /// The order of the cards.
     pub deck: Deck,
     salts: SaltsKey,
 }
 
 impl SaltedDeck {
-    /// All hashes of the commitment for this hand.
+    /// Computes the commitment to the deck, with its whole hash tree, for the given hand.
     pub fn commit(&self, of: HandRef) -> Commitment {
         Commitment::new(of, &self.deck, &self.salts)
     }
 
-    /// The cards at these positions, each with its salt. Positions outside the deck are left out.
+    /// Returns the cards at `positions`, each with its salt. Positions outside the deck are skipped.
     pub fn reveal(&self, positions: &[u8]) -> Vec<Revealed> {
         let cards = positions.iter().filter_map(|&position| Some((position, self.deck.card(position)?)));
         cards.zip(self.salts(positions)).map(|((position, card), salt)| Revealed { position, card, salt }).collect()
     }
 
-    /// The salts of these positions. Positions outside the deck are left out.
+    /// Returns the salts of the cards at `positions`. Positions outside the deck are skipped.
     pub fn salts(&self, positions: &[u8]) -> Vec<Salt> {
         let all = self.salts.salts();
         positions.iter().filter_map(|&position| all.get(usize::from(position)).copied()).collect()

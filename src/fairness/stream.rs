@@ -1,4 +1,4 @@
-//! Derives bytes from a secret: a key for each purpose, and a stream of bytes from a key.
+//! Derives a separate key for each use of a secret, and expands a key into a stream of bytes.
 
 use chacha20::ChaCha20Rng;
 use chacha20::rand_core::{Rng, SeedableRng};
@@ -6,8 +6,8 @@ use hkdf::Hkdf;
 use sha2::Sha256;
 use zeroize::Zeroizing;
 
-/// A key for one purpose: HKDF-SHA-256 without salt, with the label as info. The key of one label reveals nothing about
-/// the key of another.
+/// Derives a key from `secret` with HKDF-SHA-256, using no salt and `label` as the info. The key for one label reveals
+/// nothing about the key for another.
 pub(super) fn key(secret: &[u8], label: &[u8]) -> Zeroizing<[u8; 32]> {
     let mut key = Zeroizing::new([0; 32]);
     let expanded = Hkdf::<Sha256>::new(None, secret).expand(label, &mut *key);
@@ -15,7 +15,7 @@ pub(super) fn key(secret: &[u8], label: &[u8]) -> Zeroizing<[u8; 32]> {
     key
 }
 
-/// The bytes of a `ChaCha20` stream: 64-bit block counter from 0, nonce 0.
+/// A `ChaCha20` keystream with a zero nonce and a 64-bit block counter that starts at 0.
 pub(super) struct Stream {
     cipher: ChaCha20Rng,
     word: Zeroizing<[u8; 4]>,
@@ -29,8 +29,8 @@ impl Stream {
 
     pub(super) fn byte(&mut self) -> u8 {
         if self.used == self.word.len() {
-            // Always draw a whole word. If only a part is drawn, the generator decides what happens to the rest, and
-            // that may change between versions.
+            // Always draw a whole word. After a partial draw, the generator decides what happens to the remaining
+            // bytes, and that could change between versions.
             self.cipher.fill_bytes(&mut *self.word);
             self.used = 0;
         }

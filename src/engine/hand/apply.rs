@@ -1,5 +1,5 @@
-//! How an event changes a hand. An event that cannot come now is refused. That means that the record is damaged, not
-//! that a player did something wrong.
+//! Applies events to a hand. An event that is invalid in the current state is rejected, which indicates a corrupt
+//! record rather than a player's mistake.
 
 use std::sync::Arc;
 
@@ -13,44 +13,44 @@ use super::opening::Opening;
 use super::player::{Player, Showing};
 use super::{Due, Hand, Outcome, Stage};
 
-/// An event that cannot have happened in this hand: the record is wrong.
+/// The error for an event that cannot have happened in the current state, which means that the record is invalid.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, thiserror::Error)]
 pub enum Impossible {
-    /// Something else must happen first.
+    /// The hand is waiting for a different step.
     #[error("{event} cannot happen now: the hand waits for {due:?}")]
     NotDue {
-        /// The event in the record.
+        /// The name of the recorded event.
         event: &'static str,
-        /// What the hand waited for.
+        /// The step that the hand was waiting for.
         due: Due,
     },
-    /// The event can happen now, but not with these amounts or cards.
+    /// The event is due, but its amounts or cards are wrong.
     #[error("{event} has wrong amounts or cards; the hand waits for {due:?}")]
     Wrong {
-        /// The event in the record.
+        /// The name of the recorded event.
         event: &'static str,
-        /// What the hand waited for.
+        /// The step that the hand was waiting for.
         due: Due,
     },
     /// The same card was dealt twice (R3).
     #[error("a card is dealt twice")]
     CardTwice,
-    /// The event does not fit the table.
+    /// The event is inconsistent with the state of the table.
     #[error("{event} does not fit the seats of the table")]
     Table {
-        /// The event in the record.
+        /// The name of the recorded event.
         event: &'static str,
     },
-    /// The opening breaks R1.
+    /// The players in the hand's opening violate R1.
     #[error("a hand needs 2 to 8 different players, each with a seat and chips, but these {0} are not")]
     Opening(usize),
 }
 
 impl Hand {
-    /// Changes the hand by an event.
+    /// Applies an event to the hand.
     ///
     /// # Errors
-    /// If the event could not have happened. The hand is then half changed and must be dropped.
+    /// Fails if the event could not have happened. The hand may then be partly updated and must be discarded.
     pub fn apply(&mut self, event: &Event) -> Result<(), Impossible> {
         if let Some(applied) = self.apply_to_clock(event) {
             return applied;
@@ -159,7 +159,7 @@ impl Hand {
         Ok(())
     }
 
-    /// R6, R8: the ante, or all that the player has of it.
+    /// Posts the ante, or the player's whole stack if that is smaller (R6, R8). Returns `None` if `amount` is wrong.
     fn post_ante(&mut self, seat: Seat, amount: Chips) -> Option<()> {
         let due = self.ante_of(seat)?;
         let player = self.player_mut(seat).filter(|_| amount == due)?;
@@ -172,7 +172,7 @@ impl Hand {
         Some(self.stakes().ante().min(self.player(seat)?.stack))
     }
 
-    /// Each card has one right position (R3, R47).
+    /// Checks that `position` is the deck position of the next card (R3, R47), and counts the card as dealt.
     fn next_position(&mut self, position: u8, wrong: Impossible) -> Result<(), Impossible> {
         if Some(position) != self.due_position() || usize::from(position) >= Card::COUNT {
             return Err(wrong);
@@ -185,7 +185,8 @@ impl Hand {
         if self.seen.insert(card) { Ok(()) } else { Err(Impossible::CardTwice) }
     }
 
-    /// Whether the seat's next card is dealt face up: an up card, or any card to a hand that is tabled (R9, R24, R41).
+    /// Whether the seat's next card is dealt face up, because it is an up card or the player's hand is tabled (R9, R24,
+    /// R41).
     pub(super) fn next_is_open(&self, seat: Seat) -> bool {
         let Some(player) = self.player(seat) else { return false };
         match self.street {
@@ -213,7 +214,7 @@ impl Hand {
         if fits { Ok(()) } else { Err(wrong) }
     }
 
-    /// An action is accepted only as one of the legal offers names it.
+    /// Applies a betting action. Returns `None` unless the event exactly matches one of the legal offers.
     fn act(&mut self, seat: Seat, event: &Event) -> Option<()> {
         let (action, to, all_in) = claimed(event)?;
         self.legal().offer(action).filter(|offer| offer.to == to && offer.all_in == all_in)?;
@@ -242,7 +243,7 @@ impl Hand {
             return Err(wrong);
         }
         self.shown.push(seat);
-        // The cards are face up now, so R30 can be checked.
+        // With the cards face up, check that the player was offered a choice exactly when R30 allows one.
         let forced = self.shown_low(seat).is_some_and(|low| self.must_show(seat, low));
         match due {
             Due::Reveal(_) if !forced => Err(wrong),
@@ -252,7 +253,7 @@ impl Hand {
     }
 }
 
-/// An action's event as action, total and all-in.
+/// Extracts the action, the round total and the all-in flag from a betting event.
 fn claimed(event: &Event) -> Option<(Action, Chips, bool)> {
     match *event {
         Event::Folded { .. } => Some((Action::Fold, Chips::ZERO, false)),
@@ -266,7 +267,7 @@ fn claimed(event: &Event) -> Option<(Action, Chips, bool)> {
     }
 }
 
-/// The event of an accepted offer. `None` for a choice at the showdown, because its event needs the deck.
+/// Returns the event for an accepted offer, or `None` for a showdown choice, because showing needs the deck.
 pub(super) fn taken(seat: Seat, offer: Offer) -> Option<Event> {
     let Offer { action, to, all_in } = offer;
     match action {

@@ -1,4 +1,5 @@
-//! One betting round (R12 to R22): prices, full levels, the cap, and the legal actions with their amounts.
+//! The rules of a betting round (R12 to R22): the price to call, full raises, the cap, and the legal actions with their
+//! amounts.
 
 use super::super::rules::HeadsUpCap;
 use super::super::values::chips::Chips;
@@ -7,39 +8,40 @@ use super::event::{Action, Street};
 use super::round::Round;
 use super::{Due, Hand};
 
-/// A legal action with its amount. In fixed limit there is only one.
+/// A legal action and its amount. In fixed limit, each action has exactly one valid amount.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct Offer {
-    /// The action.
+    /// The action that the player may take.
     pub action: Action,
-    /// The player's total in this round after the action; zero if no chip moves.
+    /// The player's total in this round after the action, or zero if the action moves no chips.
     pub to: Chips,
-    /// Whether it takes the player's last chip.
+    /// Whether the action puts the player all-in.
     pub all_in: bool,
 }
 
 /// The legal actions of the player to act. Empty if it is nobody's turn.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
 pub struct Legal {
-    /// Whose turn it is.
+    /// The seat whose turn it is, if any.
     pub seat: Option<Seat>,
     offers: [Option<Offer>; 3],
 }
 
 impl Legal {
-    /// For a client that received these offers: three at most, to this player.
+    /// Builds the legal actions of `seat` from the offers that a client has received. Keeps at most three offers.
     pub fn of(seat: Option<Seat>, offers: impl Iterator<Item = Offer>) -> Legal {
         let mut legal = Legal { seat, ..Legal::default() };
         offers.for_each(|offer| legal.add(offer.action, offer.to, offer.all_in));
         legal
     }
 
-    /// In this order: fold; check, call or bring-in; then the increase. At the showdown: show, muck.
+    /// Returns the offers in a fixed order: fold first, then check, call or bring-in, and then complete, bet or raise.
+    /// At showdown, the order is show, then muck.
     pub fn offers(&self) -> impl Iterator<Item = Offer> + '_ {
         self.offers.iter().flatten().copied()
     }
 
-    /// The offer of this action, if it is legal.
+    /// Returns the offer for `action`, or `None` if the action is not legal.
     pub fn offer(&self, action: Action) -> Option<Offer> {
         self.offers().find(|offer| offer.action == action)
     }
@@ -56,7 +58,7 @@ impl Legal {
 }
 
 impl Round {
-    /// A new round on this street.
+    /// Starts the betting round for the hand's current street.
     pub(in super::super) fn begin(hand: &Hand) -> Round {
         let heads_up = hand.rules().heads_up_cap == HeadsUpCap::NotHeadsUp && hand.able().len() == 2;
         Round { uncapped: heads_up, opened: hand.street > Street::Third, ..Round::default() }
@@ -64,21 +66,21 @@ impl Round {
 }
 
 impl Hand {
-    /// The bet of the street, U in R19 (R5).
+    /// Returns the bet size of the current street (R5), which is the unit of the half-bet rule (R19).
     pub(super) fn street_bet(&self) -> Chips {
         if self.street < Street::Fifth { self.stakes().small_bet() } else { self.stakes().big_bet() }
     }
 
-    /// The player's total in this round if they call.
+    /// Returns the round total that the player must reach to call.
     fn price(&self, seat: Seat) -> Chips {
         let Some(post) = self.round.short_post else { return self.round.highest };
-        // R14: a player calls only what was posted if all others are all-in for no more than that.
+        // R14: the last player with chips calls only the short bring-in, unless a live opponent has put in more.
         let sole = self.able() == SeatSet::from_iter([seat]);
         let contested = self.players().any(|(other, player)| other != seat && !player.folded && player.wager > post);
         if sole && !contested { post } else { self.round.highest }
     }
 
-    /// The next player after `from`, clockwise, who has a decision to make (R20, R22).
+    /// Returns the next player clockwise after `from` who has a decision to make (R20, R22).
     pub(super) fn next_to_bet(&self, from: Seat) -> Option<Seat> {
         let able = self.able();
         let owes = |seat: Seat| self.players[seat].is_some_and(|player| player.wager < self.price(seat));
@@ -88,8 +90,8 @@ impl Hand {
             .find(|&seat| owes(seat) || able.len() > 1 && undecided(seat))
     }
 
-    /// The legal actions with their amounts. Players are shown these, and the referee accepts these and no others
-    /// (promise 1).
+    /// Returns the legal actions and their amounts. Players are shown this list, and the engine accepts exactly these
+    /// actions (promise 1 in `docs/guarantees.md`).
     pub fn legal(&self) -> Legal {
         match self.due {
             Due::Bet(seat) => self.legal_bets(seat),
@@ -128,7 +130,7 @@ impl Hand {
         legal
     }
 
-    /// The opener's choices on third street (R12). A completion is to the small bet.
+    /// Returns the opener's choices on third street (R12). Completing raises the wager to the small bet.
     fn legal_openings(&self, mut legal: Legal, everything: Chips) -> Legal {
         if self.rules().bring_in_may_fold {
             legal.add_free(Action::Fold);
@@ -141,26 +143,26 @@ impl Hand {
         legal
     }
 
-    /// Why the player to act may not bet or raise; `None` if they may.
+    /// Returns the reason why the player may not bet or raise, or `None` if they may.
     pub(super) fn increase_barred(&self, seat: Seat) -> Option<Barred> {
         let player = self.player(seat)?;
         if self.able().iter().all(|other| other == seat) {
-            // R22
+            // R22: there is no opponent left to bet against.
             return Some(Barred::OpponentsAllIn);
         }
         if self.round.is_capped(self.rules().max_raises) {
-            // R17
+            // R17: the round is capped.
             return Some(Barred::Cap);
         }
         if player.closed && self.round.highest.less(player.wager).double() < self.street_bet() {
-            // R19
+            // R19: a short all-in does not reopen the betting.
             return Some(Barred::NotReopened);
         }
         // A player with no more chips than the price can only call all-in (R18).
         (player.wager + player.stack <= self.round.highest).then_some(Barred::Stack)
     }
 
-    /// Counts a wager. `to` is the amount of an offer.
+    /// Records a wager and updates the round. `to` must be the amount of a legal offer.
     pub(super) fn enter_wager(&mut self, seat: Seat, action: Action, to: Chips) {
         let bet = self.street_bet();
         if let Some(player) = self.player_mut(seat) {
@@ -172,7 +174,7 @@ impl Hand {
                 let bring_in = self.stakes().bring_in();
                 self.opener = Some(seat);
                 self.round.opened = true;
-                // R14: the price stays the full bring-in.
+                // R14: other players must call the full bring-in, even if the opener posted less.
                 self.round.highest = bring_in;
                 self.round.short_post = (to < bring_in).then_some(to);
             }
@@ -213,14 +215,14 @@ impl Hand {
     }
 }
 
-/// Why a player may not bet or raise.
+/// The reason why a player may not bet or raise.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum Barred {
     /// All remaining opponents are all-in (R22).
     OpponentsAllIn,
-    /// The cap is reached (R17).
+    /// The round has reached the cap on raises (R17).
     Cap,
-    /// There was no full bet or raise since the player acted (R19).
+    /// There has been no full bet or raise since the player acted (R19).
     NotReopened,
     /// The player has no more chips than a call costs (R18).
     Stack,

@@ -1,4 +1,4 @@
-//! What the players of a hand have used of the clock (R38, R40).
+//! Tracks each player's time bank and missed turns during a hand (R38, R40).
 
 use super::super::values::seat::Seat;
 use super::super::values::time::TimeUsed;
@@ -7,34 +7,36 @@ use super::betting::Offer;
 use super::event::{Action, Event};
 use super::{Due, Hand};
 
-/// A player who misses this many turns in a row is absent.
+/// The number of consecutive missed turns after which a player counts as absent.
 const ABSENT: u8 = 2;
 
 impl Hand {
-    /// Whether the player in this seat has missed so many turns in a row that they are absent.
+    /// Whether the player at `seat` has missed enough consecutive turns to count as absent.
     pub(crate) fn has_missed_turns(&self, seat: Seat) -> bool {
         self.time_used(seat).missed_turns >= ABSENT
     }
 
-    /// What the dealer does for the player to act (R38): the mildest legal action.
+    /// Returns the action that the dealer takes for a player who times out: the first of check, bring-in, muck and fold
+    /// that is legal (R38).
     pub(crate) fn action_on_time_out(&self) -> Option<Offer> {
         let legal = self.legal();
         [Action::Check, Action::BringIn, Action::Muck, Action::Fold].into_iter().find_map(|action| legal.offer(action))
     }
 
-    /// What the player in this seat has used of the clock. If they were not dealt in, nothing has changed since the
-    /// hand began.
+    /// Returns the time bank usage and missed turns of the player at `seat`. For a player who was not dealt in, these
+    /// are the values from the start of the hand.
     pub fn time_used(&self, seat: Seat) -> TimeUsed {
         let before = || self.opening().time_used.iter().find(|(used, _)| *used == seat).map(|(_, used)| *used);
         self.player(seat).map_or_else(|| before().unwrap_or_default(), |player| player.time_used)
     }
 
-    /// What is left of a player's time bank, in milliseconds. The bank may have become smaller between two hands.
+    /// Returns the player's remaining time bank in milliseconds. The subtraction saturates because the table's time
+    /// bank may have been reduced between hands.
     pub(crate) fn bank_left_ms(&self, seat: Seat) -> u32 {
         self.opening().settings.clock.time_bank_ms.saturating_sub(self.time_used(seat).bank_ms)
     }
 
-    /// Applies an event of the clock. The hand still waits for the same player. `None` if it is another event.
+    /// Applies a clock event, which leaves the turn with the same player. Returns `None` for any other kind of event.
     pub(super) fn apply_to_clock(&mut self, event: &Event) -> Option<Result<(), Impossible>> {
         let (Event::TimedOut { seat, .. } | Event::TimeBankUsed { seat, .. } | Event::ClockRestarted { seat }) = event
         else {
@@ -42,9 +44,11 @@ impl Hand {
         };
         let (due, clock) = (self.due(), self.opening().settings.clock);
         let (name, left) = (event.name(), self.bank_left_ms(*seat));
-        // Without a clock, only players who leave are timed out. To leave a losing hand unshown is no sign of absence.
+        // A time-out is not a missed turn if the table has no clock, because only departing players time out there.
+        // From revision 2, neither is a time-out at showdown: not showing a losing hand is no sign of absence.
         let is_missed = clock.is_on() && (due != Due::Choice(*seat) || self.opening().rules_revision < 2);
-        // At a tournament table the dealer acts for those who sit out (R42). That must not count when they are back.
+        // At a tournament table, the dealer acts for players who sit out (R42). Those turns must not count as missed
+        // when the player returns.
         let is_missed =
             is_missed && !(self.opening().level.is_some() && matches!(event, Event::TimedOut { away: true, .. }));
         let Some(player) = self.player_mut(*seat).filter(|_| due.waits_for() == Some(*seat)) else {
@@ -65,7 +69,7 @@ impl Hand {
         Some(Ok(()))
     }
 
-    /// The player has acted, or the dealer for them.
+    /// Ends the player's turn, and resets their count of missed turns unless the dealer acted for them.
     pub(super) fn end_turn(&mut self, seat: Seat) {
         if !std::mem::take(&mut self.timed_out)
             && let Some(player) = self.player_mut(seat)

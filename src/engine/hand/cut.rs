@@ -1,4 +1,4 @@
-//! The wait for the players' cuts, and the position of each card (R46, R47).
+//! Collects the players' cuts, and determines the deck position of each card (R46, R47).
 
 use std::sync::Arc;
 
@@ -7,32 +7,32 @@ use super::super::values::seat::{PerSeat, Seat, SeatSet};
 use super::rejection::Rejection;
 use super::{Due, Hand};
 
-/// The cuts of a hand so far.
+/// The cuts that a hand has received so far.
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
 pub(super) struct Cuts {
-    /// Each with the pledge for the next hand.
+    /// Each seat's cut, with its pledge for the next hand.
     made: PerSeat<Option<(Cut, Option<Pledge>)>>,
     positions: Option<Positions>,
 }
 
 #[doc(hidden)]
 impl Hand {
-    /// The pledges that it opened with, in seat order.
+    /// Returns the pledges with which the hand opened, in seat order.
     pub fn pledges(&self) -> impl Iterator<Item = (Seat, &Pledge)> {
         self.opening().dealt_in.iter().filter_map(|dealt| Some((dealt.seat, dealt.cut_pledge.as_ref()?)))
     }
 
-    /// The cuts that have come, in seat order.
+    /// Returns the cuts received so far, in seat order.
     pub fn cuts(&self) -> impl Iterator<Item = (Seat, Cut)> {
         Seat::all().filter_map(|seat| Some((seat, self.cut_of(seat)?.0)))
     }
 
-    /// The seats that have a pledge and have not cut.
+    /// Returns the seats that have pledged a cut but have not sent it.
     pub fn missing_cuts(&self) -> SeatSet {
         self.pledges().map(|(seat, _)| seat).filter(|seat| self.cut_of(*seat).is_none()).collect()
     }
 
-    /// The order of dealing, once the deck is cut.
+    /// Returns the dealing order, or `None` if the deck has not been cut.
     pub fn positions(&self) -> Option<&Positions> {
         self.cuts.as_ref()?.positions.as_ref()
     }
@@ -43,12 +43,12 @@ impl Hand {
         self.cuts.as_ref()?.made[seat].as_ref()
     }
 
-    /// The pledge that came with this seat's cut.
+    /// Returns the pledge for the next hand that `seat` sent with its cut.
     pub(in super::super) fn next_pledge(&self, seat: Seat) -> Option<&Pledge> {
         self.cut_of(seat)?.1.as_ref()
     }
 
-    /// The pledge whose cut the hand awaits from this seat.
+    /// Returns the pledge that a cut from `seat` must match, or an error if the hand is not waiting for that cut.
     pub(crate) fn awaited_pledge(&self, seat: Seat) -> Result<&Pledge, Rejection> {
         let hand = self.number();
         let (_, pledge) = self.pledges().find(|(of, _)| *of == seat).ok_or(Rejection::NoPledge { seat, hand })?;
@@ -59,7 +59,7 @@ impl Hand {
         }
     }
 
-    /// `None` once the deck is cut, and if nobody has a pledge.
+    /// Returns the next step of the cut, or `None` if the deck is already cut or no player has a pledge.
     pub(super) fn next_in_cut(&self) -> Option<Due> {
         self.pledges().next().filter(|_| self.positions().is_none())?;
         Some(if self.missing_cuts().is_empty() { Due::DeckCut } else { Due::Cuts })
@@ -74,10 +74,10 @@ impl Hand {
         positions.has_each_once().then(|| cuts.positions = Some(positions.clone()))
     }
 
-    /// The position of the card that is due.
+    /// Returns the deck position of the next card.
     ///
-    /// After a cut it depends on nothing that a player does (R47). The house knows the deck, so its seats could
-    /// otherwise choose the later cards of all others by when they fold.
+    /// After a cut, the position does not depend on any player's actions (R47). Otherwise players controlled by the
+    /// house, which knows the deck, could choose everyone else's later cards by timing their folds.
     pub(super) fn due_position(&self) -> Option<u8> {
         let Some(positions) = self.positions() else { return Some(self.dealt) };
         let (index, (_, player)) = self.players().enumerate().find(|(_, (seat, _))| self.due == Due::Card(*seat))?;

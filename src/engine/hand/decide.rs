@@ -1,4 +1,4 @@
-//! What a command does to a hand: the events that follow from it, up to the next thing that a player must decide.
+//! Turns a command into the events that it causes in a hand, up to the next decision that a player must make.
 
 use std::sync::Arc;
 
@@ -12,31 +12,33 @@ use super::event::{Action, Command, Event};
 use super::rejection::Rejection;
 use super::{Due, Hand, Outcome};
 
-/// Why [`decide`] gave no events.
+/// The error returned by [`decide`].
 #[derive(Clone, Copy, PartialEq, Eq, Debug, thiserror::Error)]
 pub enum Refused {
-    /// The caller's fault.
+    /// The rules do not allow the command.
     #[error(transparent)]
     Rejected(#[from] Rejection),
-    /// The engine's own: it made an event that it does not take. A defect; nothing has changed.
+    /// A bug: the engine produced an event that it cannot apply. The hand is unchanged.
     #[error("internal error in the engine: {0}")]
     Broken(#[from] Impossible),
 }
 
-/// The events that a command brings about, none where it asks for what is done already.
+/// Returns the events that `command` causes, or none if it has already taken effect.
 ///
-/// The deck is read only for what the events tell anyway: up cards, shown hands, and whether a hand may be mucked.
+/// The deck is read only for information that the events reveal anyway: up cards, shown hands, and whether a hand may
+/// be mucked.
 ///
 /// # Errors
-/// [`Rejection`] where the rules refuse it.
+/// Returns a [`Rejection`] if the rules do not allow the command.
 pub fn decide(hand: &Hand, deck: &Deck, command: &Command) -> Result<Vec<Event>, Refused> {
     run(hand, Some(deck), command)
 }
 
-/// [`decide`] for settling and voiding, which read no card: a hand can be ended although its deck is lost.
+/// Like [`decide`], but only for settling and voiding. These read no cards, so a hand can be ended even if its deck is
+/// lost.
 ///
 /// # Errors
-/// As [`decide`]; and [`Impossible`] where a card is needed after all.
+/// Fails like [`decide`], and with [`Impossible`] if the command needs a card.
 pub fn decide_without_deck(hand: &Hand, command: &Command) -> Result<Vec<Event>, Refused> {
     run(hand, None, command)
 }
@@ -70,10 +72,10 @@ fn run(hand: &Hand, deck: Option<&Deck>, command: &Command) -> Result<Vec<Event>
 }
 
 impl Hand {
-    /// The player whose decision is awaited.
+    /// Returns the seat whose turn it is.
     ///
     /// # Errors
-    /// [`Rejection`] that says how the hand ended, or that it waits for cuts.
+    /// Returns a [`Rejection`] if play has ended or the hand is still waiting for cuts.
     pub fn to_act(&self) -> Result<Seat, Rejection> {
         let hand = self.number();
         match self.outcome() {
@@ -85,7 +87,8 @@ impl Hand {
     }
 }
 
-/// A scratch hand that moves by [`Hand::apply`] only, so that replay cannot differ from play.
+/// A working copy of a hand, and the events applied to it. The copy changes only through [`Hand::apply`], so replay
+/// cannot differ from play.
 struct Play<'a> {
     hand: Hand,
     deck: Option<&'a Deck>,
@@ -169,7 +172,7 @@ impl Play<'_> {
         }
     }
 
-    /// Everything that follows without a player: the dealer's own part.
+    /// Takes the dealer's steps, such as dealing cards and awarding pots, until the hand needs another command.
     fn deal_on(&mut self) -> Result<(), Refused> {
         while let Some(event) = self.dealers_next()? {
             self.emit(event)?;

@@ -1,4 +1,4 @@
-//! Requests to a hand ([`Command`], [`Action`]), and what happens in it ([`Event`]).
+//! The commands that a hand accepts ([`Command`], [`Action`]) and the events that they cause ([`Event`]).
 
 use std::sync::Arc;
 
@@ -8,24 +8,24 @@ use super::super::values::cut::{Cut, Pledge, Positions};
 use super::super::values::seat::Seat;
 use super::opening::Opening;
 
-/// Third to seventh street.
+/// One of the five deals of a hand, each of which is followed by a betting round.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Default)]
 pub enum Street {
-    /// Two cards down, one up.
+    /// Each player gets two down cards and one up card.
     #[default]
     Third,
-    /// One up.
+    /// Each live player gets a second up card.
     Fourth,
-    /// One up; the big bet begins.
+    /// Each live player gets a third up card, and the big bet applies from here on.
     Fifth,
-    /// One up.
+    /// Each live player gets a fourth up card.
     Sixth,
-    /// One down.
+    /// Each live player gets a final down card.
     Seventh,
 }
 
 impl Street {
-    /// The street after this one.
+    /// Returns the next street, or `None` after seventh street.
     pub const fn next(self) -> Option<Street> {
         match self {
             Street::Third => Some(Street::Fourth),
@@ -36,7 +36,7 @@ impl Street {
         }
     }
 
-    /// In words: `third street`.
+    /// Returns the street's display name, such as `third street`.
     pub const fn words(self) -> &'static str {
         match self {
             Street::Third => "third street",
@@ -48,22 +48,22 @@ impl Street {
     }
 }
 
-/// What a player may do. It has no amount, because in fixed limit there is only one.
+/// A player's move. It carries no amount, because in fixed limit each action has only one valid amount.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
 pub enum Action {
     /// Give up the hand.
     Fold,
     /// Stay in when there is no bet to call (R16).
     Check,
-    /// Match the price, or go all-in for less.
+    /// Match the current bet, or go all-in for less.
     Call,
     /// Open third street with the bring-in (R12).
     BringIn,
     /// Raise a bring-in or a short all-in to the full bet (R15, R19).
     Complete,
-    /// The first wager of a round after third street (R16).
+    /// Make the first wager of a round after third street (R16).
     Bet,
-    /// Any other raise.
+    /// Increase the wager in any way that is not a bet or a completion.
     Raise,
     /// Show a hand that may be mucked (R30).
     Show,
@@ -72,7 +72,7 @@ pub enum Action {
 }
 
 impl Action {
-    /// The word in scripts, messages and PHH files' `_legal`: `bring_in`.
+    /// Returns the action's name, such as `bring_in`, as used in scripts, messages and the `_legal` field of PHH files.
     pub const fn word(self) -> &'static str {
         match self {
             Action::Fold => "fold",
@@ -87,229 +87,231 @@ impl Action {
         }
     }
 
-    /// The action with this word.
+    /// Parses an action from its name, such as `bring_in`.
     pub fn from_word(word: &str) -> Option<Action> {
         use Action::{Bet, BringIn, Call, Check, Complete, Fold, Muck, Raise, Show};
         [Fold, Check, Call, BringIn, Complete, Bet, Raise, Show, Muck].into_iter().find(|action| action.word() == word)
     }
 }
 
-/// A request to a hand.
+/// A request to change a hand.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub enum Command {
-    /// Open the hand. Unless it must wait for cuts, take the antes and deal third street.
+    /// Open the hand, and then take the antes and deal third street unless the hand must wait for cuts.
     Deal(Arc<Opening>),
-    /// A player's action. In fixed limit its amount is known. A caller may still name it as `to`, the player's total in
-    /// this round, and is refused if it is wrong.
+    /// Perform a player's action. The limit determines the amount, but the caller may state it in `to`, in which case a
+    /// wrong amount is rejected.
     Act {
-        /// Who acts.
+        /// The seat of the acting player.
         seat: Seat,
-        /// What they do.
+        /// The action to perform.
         action: Action,
-        /// The amount that the caller expects.
+        /// The player's total in this round after the action, as the caller expects it.
         to: Option<Chips>,
     },
-    /// The player to act ran out of time (R38).
+    /// Act for the current player, who has run out of time (R38).
     TimeOut,
-    /// The player to act gets all their time again, because the dealer could not be reached (R40).
+    /// Give the current player their full time again, because the dealer was unreachable (R40).
     RestartClock,
     /// Pay the awards.
     Settle,
-    /// Give every chip back (R39).
+    /// Cancel the hand and return all chips (R39).
     Void {
-        /// Why, for the record.
+        /// The reason, which is stored in the record.
         reason: Arc<str>,
     },
-    /// A player's cut (R46). The caller has compared it with its pledge.
+    /// Record a player's cut (R46). The caller must already have checked the cut against its pledge.
     Cut {
-        /// Whose.
+        /// The seat of the player who cuts.
         seat: Seat,
-        /// The cut.
+        /// The player's random seed.
         cut: Cut,
-        /// The pledge for the next hand.
+        /// The player's pledge for the next hand.
         next_pledge: Option<Pledge>,
-        /// What the cuts give, with this one. They are dealt if it is the last.
+        /// The dealing order derived from all cuts so far, including this one. It is used only if this is the last cut.
         positions: Positions,
     },
-    /// The time for cuts is up (R46).
+    /// Stop waiting for cuts, because the cut time has expired (R46).
     EndCut {
-        /// What the cuts that have come give.
+        /// The dealing order derived from the cuts received.
         positions: Positions,
     },
 }
 
-/// One pot's award (R34 to R37).
+/// The payout of one pot (R34 to R37).
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct Award {
-    /// 0 for the main pot, then the side pots in order.
+    /// The index of the pot: 0 for the main pot, followed by the side pots in order.
     pub pot: u8,
-    /// The whole pot, with the rake.
+    /// The size of the pot before the rake is taken.
     pub amount: Chips,
-    /// The house's share.
+    /// The rake taken from the pot.
     pub rake: Chips,
-    /// Who gets how much, in seat order. The shares add up to `amount - rake`.
+    /// Each winner's share, in seat order. The shares add up to `amount - rake`.
     pub shares: Vec<(Seat, Chips)>,
 }
 
-/// What happens in a hand. Down cards appear only as positions in the deck. What follows from them is recorded as its
-/// result.
+/// An event in a hand. Hidden cards appear only as deck positions, and any outcome that depends on them is recorded
+/// explicitly.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub enum Event {
-    /// The hand opens. The stacks of its players move to the pot account.
+    /// The hand was opened with these players, stacks and settings.
     HandOpened(Arc<Opening>),
-    /// An ante, or all chips of a player who has less (R6, R8).
+    /// A player posted the ante, or their whole stack if that was smaller (R6, R8).
     AntePosted {
-        /// Who.
+        /// The player's seat.
         seat: Seat,
-        /// How much.
+        /// The number of chips posted.
         amount: Chips,
     },
-    /// A card for one seat (R9, R24).
+    /// A card was dealt to a player (R9, R24).
     CardDealt {
-        /// Whose.
+        /// The seat that received the card.
         seat: Seat,
-        /// Its position in the deck, from 0.
+        /// The card's zero-based position in the deck.
         position: u8,
-        /// The card, if it is dealt face up: an up card, or seventh street to a hand that is tabled (R41).
+        /// The card, if it was dealt face up. That applies to up cards, and to the last card of a tabled hand (R41).
         card: Option<Card>,
     },
-    /// The common card of seventh street (R27).
+    /// The common card of seventh street was dealt (R27).
     CommonCardDealt {
-        /// Its place in the deck.
+        /// The card's zero-based position in the deck.
         position: u8,
-        /// The card.
+        /// The card that all players share.
         card: Card,
     },
-    /// The player to act ran out of time, or is away. The action that the dealer takes for them follows (R38).
+    /// The current player ran out of time or is away. The next event is the action that the dealer takes for them
+    /// (R38).
     TimedOut {
-        /// Whose.
+        /// The player's seat.
         seat: Seat,
-        /// They leave after this hand, or have missed two turns in a row. Then nobody waits for them.
+        /// Whether the dealer acted without waiting, for example because the player is leaving after this hand or has
+        /// missed two turns in a row.
         away: bool,
     },
-    /// The player to act has used time of their time bank. What they do follows, or that their time was up.
+    /// The current player used part of their time bank. The next event is their action or their time-out.
     TimeBankUsed {
-        /// Whose.
+        /// The player's seat.
         seat: Seat,
-        /// How much, in milliseconds.
+        /// The time used, in milliseconds.
         millis: u32,
     },
-    /// The time of the player to act begins anew, because the dealer could not be reached (R40).
+    /// The current player's clock was restarted, because the dealer was unreachable (R40).
     ClockRestarted {
-        /// Whose.
+        /// The player's seat.
         seat: Seat,
     },
-    /// Gave up the hand.
+    /// A player folded.
     Folded {
-        /// Who.
+        /// The player's seat.
         seat: Seat,
     },
-    /// Stayed in when there was no bet to call.
+    /// A player checked.
     Checked {
-        /// Who.
+        /// The player's seat.
         seat: Seat,
     },
-    /// Matched the price, or went all-in for less.
+    /// A player matched the current bet, or went all-in for less.
     Called {
-        /// Who.
+        /// The player's seat.
         seat: Seat,
         /// The player's total in this round.
         to: Chips,
-        /// Whether it took the player's last chip.
+        /// Whether the call put the player all-in.
         all_in: bool,
     },
-    /// Posted the bring-in, or all chips of a player who has less (R12, R14).
+    /// A player posted the bring-in, or their whole stack if that was smaller (R12, R14).
     BroughtIn {
-        /// Who.
+        /// The player's seat.
         seat: Seat,
         /// The player's total in this round.
         to: Chips,
-        /// Whether it took the player's last chip.
+        /// Whether the bring-in put the player all-in.
         all_in: bool,
     },
-    /// Completed (R15, R19).
+    /// A player completed the bet (R15, R19).
     Completed {
-        /// Who.
+        /// The player's seat.
         seat: Seat,
         /// The player's total in this round.
         to: Chips,
-        /// Whether it took the player's last chip.
+        /// Whether the completion put the player all-in.
         all_in: bool,
     },
-    /// Made the first wager of a round after third street.
+    /// A player made the first wager of a round after third street.
     BetMade {
-        /// Who.
+        /// The player's seat.
         seat: Seat,
         /// The player's total in this round.
         to: Chips,
-        /// Whether it took the player's last chip.
+        /// Whether the bet put the player all-in.
         all_in: bool,
     },
-    /// Raised (R17, R19).
+    /// A player raised (R17, R19).
     Raised {
-        /// Who.
+        /// The player's seat.
         seat: Seat,
         /// The player's total in this round.
         to: Chips,
-        /// Whether it took the player's last chip.
+        /// Whether the raise put the player all-in.
         all_in: bool,
     },
-    /// The part of the highest wager that nobody matched goes back to its player (R8, R21).
+    /// The uncalled part of the highest wager was returned to its player (R8, R21).
     ExcessReturned {
-        /// To whom.
+        /// The player's seat.
         seat: Seat,
-        /// How much.
+        /// The number of chips returned.
         amount: Chips,
     },
-    /// The player may show or muck, and is asked (R30).
+    /// A player was offered the choice to show or muck (R30).
     ShowOffered {
-        /// Who.
+        /// The player's seat.
         seat: Seat,
     },
-    /// A hand is shown, with its down cards (R30, R41).
+    /// A player's down cards were shown (R30, R41).
     HandShown {
-        /// Whose.
+        /// The player's seat.
         seat: Seat,
-        /// Its down cards in the order dealt, each with its position in the deck.
+        /// The down cards in the order dealt, each with its position in the deck.
         cards: Vec<(u8, Card)>,
     },
-    /// A hand is mucked (R30).
+    /// A player mucked their hand (R30).
     HandMucked {
-        /// Whose.
+        /// The player's seat.
         seat: Seat,
     },
-    /// A pot goes to its winners. It is paid when the hand is settled (R35).
+    /// A pot was awarded to its winners, who are paid when the hand is settled (R35).
     PotAwarded(Award),
-    /// The pot account pays every player's stack, and the rake.
+    /// The hand was settled, which pays out each player's final stack and the rake.
     HandSettled {
-        /// The stack of each player at the end, in seat order.
+        /// Each player's final stack, in seat order.
         stacks: Vec<(Seat, Chips)>,
-        /// To the house.
+        /// The total rake, which goes to the house.
         rake: Chips,
     },
-    /// All chips go back to the stacks that they came from (R39).
+    /// The hand was cancelled, and all starting stacks were restored (R39).
     HandVoided {
-        /// Why.
+        /// The reason for voiding the hand.
         reason: Arc<str>,
     },
-    /// A player reveals the cut that they have pledged (R46).
+    /// A player revealed the cut that they had pledged (R46).
     CutMade {
-        /// Whose.
+        /// The player's seat.
         seat: Seat,
-        /// The cut.
+        /// The player's random seed.
         cut: Cut,
-        /// The pledge for the next hand.
+        /// The player's pledge for the next hand.
         next_pledge: Option<Pledge>,
     },
-    /// The cuts decide which positions are dealt (R47).
+    /// The dealing order was derived from the cuts (R47).
     DeckCut {
-        /// The order of dealing.
+        /// The deck positions in dealing order.
         positions: Positions,
     },
 }
 
 impl Event {
-    /// The cards that this event reveals, each with its position in the deck.
+    /// Returns the cards that the event reveals, each with its position in the deck.
     pub fn revealed(&self) -> Vec<(u8, Card)> {
         match self {
             Event::CardDealt { position, card: Some(card), .. } | Event::CommonCardDealt { position, card } => {
@@ -320,7 +322,7 @@ impl Event {
         }
     }
 
-    /// Its name, as in the record's proto.
+    /// Returns the event's name in the protobuf schema of records.
     pub const fn name(&self) -> &'static str {
         match self {
             Event::HandOpened(_) => "HandOpened",

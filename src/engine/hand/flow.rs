@@ -1,5 +1,5 @@
-//! What a hand waits for next. The order of antes, cards, betting, showdown and awards follows from the state of the
-//! hand alone. Play and replay both use it, so a replay refuses what could not have been played.
+//! Determines the next step of a hand. The order of antes, cards, betting, showdown and awards follows from the hand's
+//! state alone. Play and replay share this code, so replay rejects any sequence that could not have been played.
 
 use super::super::pots;
 use super::super::values::card::Card;
@@ -12,7 +12,7 @@ use super::round::Round;
 use super::{Due, Hand, Stage};
 
 impl Hand {
-    /// Moves on to the next thing that needs an event.
+    /// Advances through the stages until one needs an event, and returns the step that is due.
     pub(super) fn go_on(&mut self) -> Due {
         loop {
             let due = match self.stage {
@@ -21,7 +21,7 @@ impl Hand {
                 Stage::Antes => self.next_ante(),
                 Stage::Returning => pots::unmatched(&self.wagers()).map(|(seat, excess)| Due::Return(seat, excess)),
                 Stage::Cards => self.next_card(),
-                // This is computed after every action. Who acts first was decided when the round began.
+                // The next player is recomputed after every action. The first was chosen when the round began.
                 Stage::Betting => self.next_bet(),
                 Stage::Tabling => self.next_to_show().map(Due::Table),
                 Stage::Showdown => self.next_reveal(),
@@ -52,27 +52,27 @@ impl Hand {
         };
     }
 
-    /// The antes or a betting round are over, and all unmatched chips were returned.
+    /// Chooses the stage that follows the antes or a betting round, once uncalled chips have been returned.
     fn after_returning(&mut self) -> Stage {
         if self.dealt == 0 {
-            // R8: unmatched antes were returned before the deal.
+            // R8: the returned chips were unmatched antes, so third street has yet to be dealt.
             return Stage::Cards;
         }
         if self.live().len() <= 1 {
-            // R23: no more cards and no showdown.
+            // R23: the last remaining player wins without further cards or a showdown.
             return Stage::Awards;
         }
         if self.street == Street::Seventh {
             return Stage::Showdown;
         }
         if self.able().len() <= 1 && self.tables_all_in_hands() {
-            // R41: before the remaining cards.
+            // R41: turn the hands face up before dealing the remaining cards.
             return Stage::Tabling;
         }
         self.next_street()
     }
 
-    /// Whether all hands must be shown: a live player is all-in, and the house rules require it (R41).
+    /// Whether all hands must be shown, because a live player is all-in and the house rules require it (R41).
     pub(super) fn tables_all_in_hands(&self) -> bool {
         self.rules().open_all_in_hands && self.players().any(|(_, player)| player.is_all_in())
     }
@@ -94,7 +94,7 @@ impl Hand {
         self.players().find(|(_, player)| !player.anted).map(|(seat, _)| Due::Ante(seat))
     }
 
-    /// The next card of the street: R9 on third, R24 and R27 after it.
+    /// Returns the next card that is due, or `None` once the street is fully dealt (R9, R24, R27).
     fn next_card(&self) -> Option<Due> {
         let short_of = |wanted: usize, held: fn(&Player) -> usize| {
             let mut live = self.players().filter(|(_, player)| !player.folded);
@@ -113,7 +113,7 @@ impl Hand {
         }
     }
 
-    /// R27: when seventh street begins, there are fewer cards left than players.
+    /// Whether seventh street needs a common card, because it begins with fewer cards left than live players (R27).
     fn needs_common_card(&self) -> bool {
         let begun = self.players().any(|(_, player)| player.down.len() == 3);
         !begun && Card::COUNT - usize::from(self.dealt) < self.live().len() as usize
@@ -136,15 +136,16 @@ impl Hand {
             return None;
         }
         if let Some(first) = self.first_to_bet {
-            // R13, R26: an all-in player's turn passes clockwise. R22: a lone player who owes nothing is not asked.
+            // If the first player is all-in, the turn passes clockwise (R13, R26). If only one player has chips, they
+            // owe nothing yet and do not act (R22).
             let able = self.able();
             return if able.len() > 1 { able.at_or_after(first).map(Due::Bet) } else { None };
         }
         self.next_to_bet(self.last_to_bet?).map(Due::Bet)
     }
 
-    /// Who begins the round, even if they are all-in: the highest up card on third street (R10, R11), the lowest board
-    /// later (R25, R26).
+    /// Returns the seat that starts the round, even if it is all-in: the highest up card on third street (R10, R11),
+    /// and the lowest board on later streets (R25, R26).
     fn round_opener(&self) -> Option<Seat> {
         if self.street > Street::Third {
             return self.lowest_board();
@@ -155,8 +156,8 @@ impl Hand {
         live.max_by_key(|(_, player)| door(player)).map(|(seat, _)| seat)
     }
 
-    /// The live player with the lowest board. If several boards are equal, the lowest seat number (R25, R26). The
-    /// common card is not part of a board (R27).
+    /// Returns the live player with the lowest board, breaking ties by the lowest seat number (R25, R26). The common
+    /// card is not part of any board (R27).
     pub(super) fn lowest_board(&self) -> Option<Seat> {
         let live = self.players().filter(|(_, player)| !player.folded);
         live.min_by_key(|(_, player)| Low::of(player.up.iter().collect())).map(|(seat, _)| seat)

@@ -1,5 +1,5 @@
-//! The state of one hand, as everybody may know it: no down card is ever in here, so it can be kept, replayed and
-//! checked without the deck and without a key. What hangs on down cards has become an event with its outcome.
+//! The public state of a hand. It never contains a hidden card, so a hand can be stored, replayed and checked without
+//! the deck or a key. Any outcome that depends on hidden cards is recorded in an event.
 
 pub(super) mod apply;
 pub(super) mod betting;
@@ -31,7 +31,7 @@ use round::Round;
 
 /// One hand of Razz. [`Hand::default`] is a hand that has not been opened.
 ///
-/// It changes by [`Hand::apply`] only. Between two events it waits for exactly one thing, [`Hand::due`].
+/// Only [`Hand::apply`] changes a hand. Between events, a hand waits for exactly one step, which [`Hand::due`] returns.
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
 pub struct Hand {
     opening: Option<Arc<Opening>>,
@@ -39,95 +39,97 @@ pub struct Hand {
     stage: Stage,
     street: Street,
     round: Round,
-    /// Who the round begins with, until somebody has acted.
+    /// The seat that acts first in this round. Cleared by the round's first action.
     first_to_bet: Option<Seat>,
-    /// Who acted last.
+    /// The seat that acted most recently.
     last_to_bet: Option<Seat>,
     due: Due,
-    /// How many cards have been dealt. Without a cut, that is the position of the next (R3: no burns).
+    /// The number of cards dealt. Without a cut, this is also the position of the next card, because none are burned
+    /// (R3).
     dealt: u8,
     common: Option<Card>,
-    /// The deck positions of all cards that lie or lay open, a bit each.
+    /// A bitmask of the deck positions of all cards that have been face up.
     revealed: u64,
-    /// Every card that has been seen: none may come twice (R3).
+    /// All cards seen so far, used to detect a card that is dealt twice (R3).
     seen: CardSet,
-    /// Who opened third street with the bring-in (R29).
+    /// The seat that posted the bring-in (R29).
     opener: Option<Seat>,
-    /// How many bets and raises there were so far (R29).
+    /// The number of bets and raises so far (R29).
     aggressions: u32,
-    /// Who has shown, in order.
+    /// The seats that have shown their cards, in the order in which they showed.
     shown: Held<Seat, 8>,
     pub(super) awards: Vec<Award>,
     outcome: Option<Outcome>,
-    /// The time of the player to act was up. The dealer acts for them next.
+    /// Whether the player to act has timed out, so that the next action is the dealer's on their behalf.
     timed_out: bool,
-    /// `None` in most hands.
+    /// The players' cuts, which most hands do not have.
     cuts: Option<Arc<cut::Cuts>>,
 }
 
-/// The parts of a hand, in order.
+/// The stages of a hand, in order.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
 pub enum Stage {
-    /// Not opened.
+    /// The hand has not been opened.
     #[default]
     Unopened,
-    /// The players' cuts (R46).
+    /// The players cut the deck (R46).
     Cut,
-    /// The antes.
+    /// The antes are posted.
     Antes,
-    /// The street's cards.
+    /// The street's cards are dealt.
     Cards,
-    /// The street's betting.
+    /// The street's betting round is in progress.
     Betting,
-    /// What nobody matched goes back.
+    /// Uncalled chips are returned.
     Returning,
-    /// All live hands are laid open before the cards go on (R41).
+    /// All live hands are turned face up before the remaining cards are dealt (R41).
     Tabling,
-    /// The showdown.
+    /// The remaining players show or muck.
     Showdown,
     /// The pots are awarded.
     Awards,
-    /// Played out, settled or voided.
+    /// The hand is played out, settled or voided.
     Closed,
 }
 
-/// What a hand waits for. Anything else is refused: as a [`Rejection`](rejection::Rejection) when a player asks, as an
-/// [`Impossible`](apply::Impossible) when a record claims it.
+/// The next step that a hand is waiting for. Any other step fails with a [`Rejection`](rejection::Rejection) if a
+/// player requests it, or with [`Impossible`](apply::Impossible) if a record contains it.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
 pub enum Due {
-    /// To be opened.
+    /// The hand must be opened.
     #[default]
     Opening,
-    /// This seat's ante.
+    /// This seat must post its ante.
     Ante(Seat),
-    /// The excess of this seat.
+    /// These uncalled chips must be returned to this seat.
     Return(Seat, Chips),
-    /// The next card, to this seat.
+    /// The next card must be dealt to this seat.
     Card(Seat),
-    /// The common card (R27).
+    /// The common card must be dealt (R27).
     CommonCard,
-    /// This player's action.
+    /// This player must act in the betting round.
     Bet(Seat),
-    /// This hand must be shown, whatever it holds (R30 all shown, R41).
+    /// This player's cards must be shown, whatever they are (R30 with `LosingHands::Shown`, or R41).
     Table(Seat),
-    /// This hand is shown if it beats or ties, or nobody showed for its pot; else its player is asked (R30).
+    /// This player's cards are shown if they beat or tie the best hand shown for a pot, or if none has been shown for
+    /// it. Otherwise the player may show or muck (R30).
     Reveal(Seat),
-    /// This player's choice to show or muck.
+    /// This player must choose whether to show or muck.
     Choice(Seat),
-    /// The award of this pot.
+    /// The pot with this index must be awarded.
     Award(u8),
-    /// Settlement: the hand is played out.
+    /// The hand is played out and must be settled.
     Settlement,
-    /// Nothing: the hand is settled or voided.
+    /// Nothing is due, because the hand is settled or voided.
     Nothing,
-    /// The pledged cuts, or the end of the wait for them (R46).
+    /// The hand is waiting for the pledged cuts, or for the cut time to expire (R46).
     Cuts,
-    /// The order of dealing: all pledged cuts have come.
+    /// All pledged cuts have arrived, and the dealing order must be set.
     DeckCut,
 }
 
 impl Due {
-    /// The player whose action or choice is awaited.
+    /// Returns the seat whose turn it is to bet, or to show or muck.
     pub const fn waits_for(self) -> Option<Seat> {
         match self {
             Due::Bet(seat) | Due::Choice(seat) => Some(seat),
@@ -135,7 +137,7 @@ impl Due {
         }
     }
 
-    /// Whose hand may be shown now.
+    /// Returns the seat whose cards may be shown in this step.
     const fn shows(self) -> Option<Seat> {
         match self {
             Due::Table(seat) | Due::Reveal(seat) | Due::Choice(seat) => Some(seat),
@@ -144,16 +146,16 @@ impl Due {
     }
 }
 
-/// How a hand left the table.
+/// The way in which a hand ended.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub enum Outcome {
     /// The awards were paid.
     Settled,
-    /// Every chip went back.
+    /// The hand was cancelled for the given reason, and all chips were returned.
     Voided(Arc<str>),
 }
 
-/// What stands for the opening of a hand that has none: nobody is dealt in.
+/// The placeholder opening of an unopened hand, in which no player is dealt in.
 static UNOPENED: std::sync::LazyLock<Opening> = std::sync::LazyLock::new(|| Opening {
     number: 0,
     rules_revision: super::rules::RULES_REVISION,
@@ -167,117 +169,117 @@ static UNOPENED: std::sync::LazyLock<Opening> = std::sync::LazyLock::new(|| Open
 });
 
 impl Hand {
-    /// What was fixed when it opened.
+    /// Returns the players, settings and deck commitment that were fixed when the hand opened.
     pub fn opening(&self) -> &Opening {
         self.opening.as_deref().unwrap_or(&UNOPENED)
     }
 
-    /// Its number at the table, from 1; 0 before it is opened.
+    /// Returns the hand's number at its table, starting at 1. An unopened hand has the number 0.
     pub fn number(&self) -> u64 {
         self.opening().number
     }
 
-    /// The price list it is played at.
+    /// The stakes of the hand.
     pub fn stakes(&self) -> &Stakes {
         &self.opening().settings.stakes
     }
 
-    /// The house rules it is played by.
+    /// The house rules that apply to the hand.
     pub fn rules(&self) -> &HouseRules {
         &self.opening().settings.rules
     }
 
-    /// What it waits for.
+    /// Returns the next step that the hand is waiting for.
     pub const fn due(&self) -> Due {
         self.due
     }
 
-    /// The street it has reached.
+    /// The current street.
     pub const fn street(&self) -> Street {
         self.street
     }
 
-    /// The common card of seventh street, where there is one (R27).
+    /// The common card of seventh street, if one was dealt (R27).
     pub const fn common(&self) -> Option<Card> {
         self.common
     }
 
-    /// How it left the table, once it has.
+    /// Returns how the hand ended, or `None` if it is neither settled nor voided.
     pub const fn outcome(&self) -> Option<&Outcome> {
         self.outcome.as_ref()
     }
 
-    /// The deck positions of all cards that lie or lay open, ascending.
+    /// Returns the deck positions of all cards that have been face up, in ascending order.
     pub fn revealed(&self) -> impl Iterator<Item = u8> + '_ {
         (0..64).filter(|position| self.revealed >> position & 1 == 1)
     }
 
-    /// The seats that have shown, in the order in which they did.
+    /// Returns the seats that have shown their cards, in the order in which they showed.
     pub fn shown(&self) -> impl Iterator<Item = Seat> + '_ {
         self.shown.iter()
     }
 
-    /// The awards so far, in the order made: the last side pot first (R35).
+    /// Returns the awards made so far, starting with the last side pot (R35).
     pub fn awards(&self) -> &[Award] {
         &self.awards
     }
 
-    /// Whether it is opened, and neither settled nor voided.
+    /// Whether the hand has been opened and is neither settled nor voided.
     pub const fn is_open(&self) -> bool {
         self.opening.is_some() && self.outcome.is_none()
     }
 
-    /// Whether all play is over: only settlement is due, or nothing.
+    /// Whether play has finished: the hand is awaiting settlement, or is already settled or voided.
     pub const fn is_played_out(&self) -> bool {
         matches!(self.due, Due::Settlement | Due::Nothing)
     }
 
-    /// The player whose action or choice is awaited.
+    /// Returns the seat whose turn it is to bet, or to show or muck.
     pub const fn waits_for(&self) -> Option<Seat> {
         self.due.waits_for()
     }
 
-    /// The player dealt in at this seat.
+    /// Returns the player who was dealt in at `seat`.
     pub fn player(&self, seat: Seat) -> Option<&Player> {
         self.players[seat].as_ref()
     }
 
-    /// Every player dealt in, in seat order.
+    /// Returns all players who were dealt in, in seat order.
     pub fn players(&self) -> impl DoubleEndedIterator<Item = (Seat, &Player)> + Clone {
         Seat::all().filter_map(|seat| Some((seat, self.players[seat].as_ref()?)))
     }
 
-    /// The id of the player dealt in at this seat.
+    /// Returns the ID of the player who was dealt in at `seat`.
     pub fn player_id(&self, seat: Seat) -> Option<&PlayerId> {
         self.opening().dealt_in.iter().find(|dealt| dealt.seat == seat).map(|dealt| &dealt.player)
     }
 
-    /// The seat that this player was dealt in at.
+    /// Returns the seat at which `player` was dealt in.
     pub fn seat_of(&self, player: &PlayerId) -> Option<Seat> {
         self.opening().dealt_in.iter().find(|dealt| dealt.player == *player).map(|dealt| dealt.seat)
     }
 
-    /// The seats still in.
+    /// Returns the seats of the players who have not folded.
     pub fn live(&self) -> SeatSet {
         self.players().filter(|(_, player)| !player.folded).map(|(seat, _)| seat).collect()
     }
 
-    /// The seats still in and not all-in: the ones that can act.
+    /// Returns the seats that can still act, because they have not folded and are not all-in.
     pub fn able(&self) -> SeatSet {
         self.players().filter(|(_, player)| player.is_able()).map(|(seat, _)| seat).collect()
     }
 
-    /// What each seat has in the middle, returned chips not counted.
+    /// Returns each seat's total contribution to the pots, excluding returned chips.
     pub(super) fn put_in(&self) -> PerSeat<Chips> {
         PerSeat::from_fn(|seat| self.players[seat].map_or(Chips::ZERO, |player| player.put_in))
     }
 
-    /// What each seat wagered in this round.
+    /// Returns each seat's wager in the current round.
     fn wagers(&self) -> PerSeat<Chips> {
         PerSeat::from_fn(|seat| self.players[seat].map_or(Chips::ZERO, |player| player.wager))
     }
 
-    /// The pots, main pot first, without the wagers of a round that is still open.
+    /// Returns the pots, main pot first, excluding the wagers of a round that is still in progress.
     pub fn pots(&self) -> Vec<Pot> {
         let mut put_in = self.put_in();
         if matches!(self.stage, Stage::Antes | Stage::Betting) {
@@ -288,7 +290,7 @@ impl Hand {
         pots::layers(&put_in, self.live())
     }
 
-    /// Each player's part of the rake, for reports (R37).
+    /// Returns each player's share of the rake, for use in reports (R37).
     pub fn rake_parts(&self) -> PerSeat<Chips> {
         let pots = pots::parts(&self.put_in(), self.live());
         let mut all = PerSeat::default();
@@ -306,24 +308,24 @@ impl Hand {
         all
     }
 
-    /// Everything in the middle, open wagers included.
+    /// Returns the total of all pots, including the wagers of the current round.
     pub fn total_pot(&self) -> Chips {
         self.players().map(|(_, player)| player.put_in).sum()
     }
 
-    /// Whether the hand ended because all but one folded, on third street.
+    /// Whether the hand ended on third street because all but one player folded.
     pub(super) fn ended_on_third(&self) -> bool {
         self.street == Street::Third && self.live().len() == 1
     }
 
-    /// The rake on what is in the middle now; final once the betting is over (R37).
+    /// Returns the rake on the current pot, which is final once the betting has ended (R37).
     pub fn rake(&self) -> Chips {
         let rake = self.rules().rake;
         rake.map_or(Chips::ZERO, |rake| rake.on(self.total_pot(), self.opening().dealt_in.len(), self.ended_on_third()))
     }
 
-    /// What each dealt-in seat has with the awards so far, in seat order: after the last award, what it ends with. Of a
-    /// voided hand what each brought (R39).
+    /// Returns each player's stack, including the awards so far, in seat order. After the last award these are the
+    /// final stacks. For a voided hand, returns the starting stacks (R39).
     pub fn stacks(&self) -> Vec<(Seat, Chips)> {
         if matches!(self.outcome, Some(Outcome::Voided(_))) {
             return self.players().map(|(seat, player)| (seat, player.brought)).collect();
@@ -332,12 +334,12 @@ impl Hand {
         self.players().map(|(seat, player)| (seat, player.stack + won(seat).map(|share| share.1).sum())).collect()
     }
 
-    /// The rake that the awards have taken so far.
+    /// Returns the rake taken from the pots awarded so far.
     pub fn rake_taken(&self) -> Chips {
         self.awards.iter().map(|award| award.rake).sum()
     }
 
-    /// All cards of a seat that lie open: board, shown down cards, and the common card.
+    /// Returns a seat's face-up cards: its board, any shown down cards, and the common card.
     pub fn open_cards(&self, seat: Seat) -> CardSet {
         let Some(player) = self.player(seat) else { return CardSet::EMPTY };
         player.up.iter().chain(player.shown.iter()).chain(self.common).collect()

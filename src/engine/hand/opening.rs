@@ -1,4 +1,4 @@
-//! What is fixed for a hand when it opens: who plays, at what and by which rules, and what binds the deck.
+//! The data that is fixed when a hand opens: its players, stakes, house rules and deck commitment.
 
 use std::sync::Arc;
 
@@ -12,37 +12,37 @@ use super::super::values::player_name::PlayerName;
 use super::super::values::seat::Seat;
 use super::super::values::time::{Clock, TimeUsed};
 
-/// Where a hand's deck came from.
+/// The source of a hand's deck.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum DeckOrigin {
-    /// The operating system's randomness. Under `serve` there is no other.
+    /// The deck was shuffled with the operating system's randomness. `serve` uses no other source.
     OsEntropy,
-    /// Chosen in-process by `replay`, `demo --seed` or a test.
+    /// The deck was chosen in-process, for example by `replay`, `demo --seed` or a test.
     Scripted,
 }
 
-/// Where a hand's deck came from, and what binds it before its first card. Bytes here: what they mean is no rule of the
-/// game.
+/// The source of a hand's deck, and the commitment that fixes the deck before the first card is dealt. The engine
+/// treats the commitment as opaque bytes.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct DeckBond {
-    /// Where it came from.
+    /// The source of the deck.
     pub origin: DeckOrigin,
-    /// The root of the commitment.
+    /// The deck root: the hash that commits to the whole deck.
     pub root: [u8; 32],
 }
 
-/// The public X25519 key that a seat's cards are sealed to. Bytes here, as everything that is no rule of the game;
-/// shared, as few players have one and every seat has room for one.
+/// The X25519 public key for which a seat's cards are encrypted. The engine treats it as opaque bytes. They are stored
+/// behind an `Arc`, because every seat has room for a key but few players use one.
 #[derive(Clone, PartialEq, Eq, Hash)]
 pub struct CardKey(Arc<[u8; 32]>);
 
 impl CardKey {
-    /// The key of these bytes.
+    /// Creates a key from its raw bytes.
     pub fn new(bytes: [u8; 32]) -> CardKey {
         CardKey(Arc::new(bytes))
     }
 
-    /// Its bytes.
+    /// The raw bytes of the key.
     pub fn bytes(&self) -> &[u8; 32] {
         &self.0
     }
@@ -54,42 +54,43 @@ impl std::fmt::Debug for CardKey {
     }
 }
 
-/// A seat that is dealt into a hand.
+/// A player who is dealt into a hand.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct DealtIn {
-    /// Where.
+    /// The player's seat.
     pub seat: Seat,
-    /// Who: decides later who may see this seat's cards.
+    /// The ID of the player, which later determines who may see this seat's cards.
     pub player: PlayerId,
-    /// The stack that it brings, at least 1.
+    /// The player's starting stack, at least 1.
     pub stack: Chips,
-    /// The key that its player wants cards sealed to.
+    /// The key for which the player's cards are encrypted, if any.
     pub card_key: Option<CardKey>,
-    /// The name that its player sat down with.
+    /// The display name that the player gave when sitting down.
     pub name: Option<PlayerName>,
-    /// The pledge of its player's cut (R46).
+    /// The player's pledge for this hand's cut (R46).
     pub cut_pledge: Option<Pledge>,
 }
 
-/// What a hand is played by.
+/// The settings that apply to a hand.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct Settings {
-    /// The bets.
+    /// The ante, bring-in and bet sizes.
     pub stakes: Stakes,
     /// The house rules.
     pub rules: HouseRules,
-    /// How long a hand that is played out waits to be settled, in milliseconds. 0: its last action also settles it.
+    /// The delay between the end of play and settlement, in milliseconds. If 0, the last action also settles the hand.
     pub settle_after_ms: u32,
-    /// The settlement of a hand opens its whole deck to everybody.
+    /// Whether the whole deck is published when the hand is settled.
     pub open_decks: bool,
-    /// How long players may think.
+    /// The players' time limits.
     pub clock: Clock,
-    /// How much later than the players everybody else sees the hand, in milliseconds.
+    /// The delay before anyone other than the players sees the hand's events, in milliseconds.
     pub spectator_delay_ms: u32,
 }
 
 impl Settings {
-    /// Without a clock, open decks and a delay. A hand is settled with its last action.
+    /// Creates settings with no clock, no published decks and no spectator delay. Each hand is settled by its last
+    /// action.
     pub const fn new(stakes: Stakes, rules: HouseRules) -> Settings {
         let clock = Clock { time_to_act_ms: 0, time_bank_ms: 0, reconnect_ms: 0 };
         Settings { stakes, rules, settle_after_ms: 0, open_decks: false, clock, spectator_delay_ms: 0 }
@@ -99,22 +100,23 @@ impl Settings {
 /// Everything that is fixed for a hand when it opens.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct Opening {
-    /// Counts the table's hands from 1.
+    /// The hand's number at its table, starting at 1.
     pub number: u64,
-    /// [`super::super::rules::RULES_REVISION`] of the engine that opened it.
+    /// The [`super::super::rules::RULES_REVISION`] of the engine that opened the hand.
     pub rules_revision: u32,
-    /// In full, so that the record needs no preset to be read.
+    /// The complete settings, so that the record can be read without looking up a preset.
     pub settings: Settings,
-    /// In seat order, 2 to 8 of them (R1).
+    /// The 2 to 8 players of the hand, in seat order (R1).
     pub dealt_in: Vec<DealtIn>,
-    /// What the players have used of the clock in earlier hands, in seat order. Who has used nothing is left out.
+    /// Each player's time bank usage and missed turns from earlier hands, in seat order. Players with neither are
+    /// omitted.
     pub time_used: Vec<(Seat, TimeUsed)>,
-    /// Where the deck came from, and what binds it.
+    /// The source of the deck and the commitment to it.
     pub bond: DeckBond,
     /// The currency of the chips.
     pub currency: Currency,
-    /// The level of the tournament, from 1 (R43). `None` at a cash table.
+    /// The tournament level, starting at 1 (R43), or `None` at a cash table.
     pub level: Option<u32>,
-    /// How long the hand waits for cuts, in milliseconds. 0 if no seat has a pledge.
+    /// The time that the hand waits for cuts, in milliseconds, or 0 if no seat has a pledge.
     pub cut_time_ms: u32,
 }

@@ -1,4 +1,4 @@
-//! One player in a hand.
+//! The state of one player in a hand.
 
 use super::super::values::card::Card;
 use super::super::values::chips::Chips;
@@ -15,43 +15,43 @@ pub struct Player {
     pub brought: Chips,
     /// The chips that the player has left.
     pub stack: Chips,
-    /// What the player has put in, in all rounds, without what was returned.
+    /// The player's total contribution over all rounds, excluding returned chips.
     pub put_in: Chips,
-    /// What the player has put in, in this round. The antes count as a round of their own.
+    /// The player's contribution in the current round. The antes count as a separate round.
     pub wager: Chips,
     /// Whether the ante was posted, even if it was less than the full ante or zero.
     pub(super) anted: bool,
-    /// Gave the hand up.
+    /// Whether the player has folded.
     pub folded: bool,
-    /// Acted in this round.
+    /// Whether the player has acted in the current round.
     pub(super) acted: bool,
-    /// Acted, and there was no full raise since (R19).
+    /// Whether the betting is closed to the player: they have acted, and there has been no full raise since (R19).
     pub(in super::super) closed: bool,
-    /// Positions of the down cards in the deck, in the order dealt.
+    /// The deck positions of the down cards, in the order dealt.
     pub(in super::super) down: Held<u8, 3>,
-    /// Up cards, the door card first.
+    /// The up cards, starting with the door card.
     pub(super) up: Held<Card, 4>,
     /// The down cards, once they are shown.
     pub(super) shown: Held<Card, 3>,
-    /// The player's part in the showdown.
+    /// The player's status in the showdown.
     pub(in super::super) showing: Showing,
-    /// The street of the player's last bet or raise, and its number among all bets and raises of the hand.
+    /// The street of the player's last bet or raise, and its ordinal among all bets and raises of the hand.
     pub(super) aggression: Option<(Street, u32)>,
-    /// What the player has used of the clock since they sat down.
+    /// The player's time bank usage and missed turns since they sat down.
     pub(in super::super) time_used: TimeUsed,
 }
 
-/// What a player has done at the showdown.
+/// A player's status in the showdown.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
 pub enum Showing {
-    /// Nothing yet.
+    /// The player has not yet shown, mucked or been offered the choice.
     #[default]
     Waiting,
-    /// Asked to show or muck.
+    /// The player has been offered the choice to show or muck.
     Offered,
-    /// Shown.
+    /// The player's cards have been shown.
     Shown,
-    /// Mucked.
+    /// The player has mucked their cards.
     Mucked,
 }
 
@@ -65,17 +65,17 @@ impl Player {
         !self.folded && !self.stack.is_zero()
     }
 
-    /// Whether the player is in the hand without chips left.
+    /// Whether the player is still in the hand but has no chips left.
     pub fn is_all_in(&self) -> bool {
         !self.folded && self.stack.is_zero()
     }
 
-    /// The up cards, the door card first.
+    /// Returns the up cards, starting with the door card.
     pub fn board(&self) -> impl Iterator<Item = Card> + '_ {
         self.up.iter()
     }
 
-    /// Positions of the down cards in the deck, in the order dealt.
+    /// Returns the deck positions of the down cards, in the order dealt.
     pub fn down(&self) -> impl Iterator<Item = u8> + '_ {
         self.down.iter()
     }
@@ -85,12 +85,12 @@ impl Player {
         self.shown.iter()
     }
 
-    /// What the player has done at the showdown.
+    /// The player's status in the showdown.
     pub const fn showing(&self) -> Showing {
         self.showing
     }
 
-    /// Puts chips in, so that the player's total in this round becomes `to`.
+    /// Moves chips from the stack to the pot, so that the player's total in this round becomes `to`.
     pub(super) fn wager_to(&mut self, to: Chips) {
         let more = to - self.wager;
         self.stack -= more;
@@ -98,7 +98,7 @@ impl Player {
         self.put_in += more;
     }
 
-    /// Takes back chips that nobody matched.
+    /// Returns uncalled chips to the player's stack.
     pub(super) fn take_back(&mut self, amount: Chips) {
         self.stack += amount;
         self.wager -= amount;

@@ -1,4 +1,4 @@
-//! Why the rules refuse a request.
+//! The errors for requests that the rules do not allow.
 
 use std::fmt;
 
@@ -8,238 +8,239 @@ use super::super::values::time::Micros;
 use super::betting::{Legal, Offer};
 use super::event::Action;
 
-/// Why a request is refused: the caller's fault, and nothing has changed. In order of precedence: where several apply,
-/// the first is named. No variant holds anything that hangs on a down card.
+/// The reason why a request was rejected. The request was invalid, and nothing has changed. Variants are listed in
+/// order of precedence: if several apply, the first is returned. No variant contains anything that depends on a hidden
+/// card.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, thiserror::Error)]
 pub enum Rejection {
-    /// The table has had this hand.
+    /// The table has already dealt a hand with this number.
     #[error("hand {hand} was already dealt: call GetHand, or deal the next hand")]
     AlreadyDealt {
-        /// As asked.
+        /// The requested hand number.
         hand: u64,
     },
-    /// The table takes no more hands and players.
+    /// The table accepts no more hands or players.
     #[error("the table is closed")]
     TableClosed,
-    /// The table has fewer seats.
+    /// The seat number is higher than the table's seat count.
     #[error("there is no seat {seat}: this table has {seat_count}")]
     NoSuchSeat {
-        /// The seat asked for.
+        /// The requested seat.
         seat: Seat,
-        /// How many seats the table has.
+        /// The number of seats at the table.
         seat_count: u8,
     },
-    /// The seat is somebody's.
+    /// The seat is occupied.
     #[error("seat {seat} is taken")]
     SeatTaken {
-        /// The seat asked for.
+        /// The requested seat.
         seat: Seat,
     },
-    /// The player has a seat at this table already.
+    /// The player already has a seat at this table.
     #[error("the player already has seat {seat}")]
     AlreadySeated {
-        /// Where.
+        /// The player's current seat.
         seat: Seat,
     },
-    /// Nobody can sit down.
+    /// All seats are occupied.
     #[error("all {seat_count} seats are taken")]
     TableFull {
-        /// How many seats the table has.
+        /// The number of seats at the table.
         seat_count: u8,
     },
     /// The player has no seat at this table.
     #[error("the player has no seat at this table")]
     NotSeated,
-    /// The table does not allow this many chips.
+    /// The buy-in is outside the table's limits.
     #[error("{chips} chips are not allowed here: {}", buy_in(*min, *max))]
     BuyInOutOfRange {
-        /// What the player would have in front.
+        /// The stack that the player would have after the buy-in.
         chips: Chips,
-        /// The least.
+        /// The smallest allowed stack.
         min: Chips,
-        /// The most, if there is a limit.
+        /// The largest allowed stack, if there is a limit.
         max: Option<Chips>,
     },
-    /// Somebody sits in a seat that the new settings do not have.
+    /// The new settings would remove an occupied seat.
     #[error("seat {seat} is taken, so the table needs at least that many seats")]
     SeatInUse {
-        /// The last seat that is taken.
+        /// The highest occupied seat.
         seat: Seat,
     },
-    /// Only a player who is not dealt in may leave.
+    /// The player cannot leave while they are dealt into the open hand.
     #[error("seat {seat} is dealt into hand {hand}: leave after it is settled or voided, or set after_hand or play_on")]
     StillDealtIn {
         /// The player's seat.
         seat: Seat,
-        /// The open hand.
+        /// The number of the open hand.
         hand: u64,
     },
-    /// The table's hand is neither settled nor voided.
+    /// The table's latest hand is neither settled nor voided.
     #[error("hand {hand} is still open: wait until it is played out and settled, or have an operator void it")]
     HandOpen {
-        /// The open hand.
+        /// The number of the open hand.
         hand: u64,
     },
-    /// The table has not come to this hand yet.
+    /// The requested hand number is higher than the table's next one.
     #[error("the next hand of this table is {next}, not {hand}")]
     HandNumberWrong {
-        /// As asked.
+        /// The requested hand number.
         hand: u64,
-        /// The next one.
+        /// The number of the table's next hand.
         next: u64,
     },
     /// Fewer than two seats have chips and are not sitting out (R1).
     #[error("a hand needs at least 2 players who are ready, not {ready}")]
     TooFewStacks {
-        /// How many are ready.
+        /// The number of players who are ready.
         ready: u32,
     },
-    /// The table has had no hand of this number.
+    /// The table has not dealt a hand with this number.
     #[error("there is no hand {hand}; the latest hand of this table is {latest}")]
     HandUnknown {
-        /// As asked.
+        /// The requested hand number.
         hand: u64,
-        /// The latest, 0 if there was none.
+        /// The number of the latest hand, or 0 if none has been dealt.
         latest: u64,
     },
     /// The hand was voided (R39).
     #[error("hand {hand} was voided")]
     HandVoided {
-        /// The hand.
+        /// The number of the hand.
         hand: u64,
     },
-    /// The hand is settled: what was paid stays paid (R39).
+    /// The hand is already settled, and its payouts cannot be reversed (R39).
     #[error("hand {hand} is already settled")]
     HandSettled {
-        /// The hand.
+        /// The number of the hand.
         hand: u64,
     },
-    /// All play of the hand is over.
+    /// Play in the hand has finished.
     #[error("hand {hand} is finished: call Settle")]
     HandOver {
-        /// The hand.
+        /// The number of the hand.
         hand: u64,
     },
-    /// There is nothing to settle yet.
+    /// The hand cannot be settled, because a player still has to act.
     #[error("the hand is not finished: it is the turn of seat {waits_for}")]
     StillPlaying {
-        /// Whose turn it is.
+        /// The seat whose turn it is.
         waits_for: Seat,
     },
     /// The seat is not in this hand (R1).
     #[error("seat {seat} is not dealt into this hand")]
     NotDealtIn {
-        /// As asked.
+        /// The requested seat.
         seat: Seat,
     },
     /// It is another player's turn.
     #[error("it is the turn of seat {expected}")]
     OutOfTurn {
-        /// Whose turn it is.
+        /// The seat whose turn it is.
         expected: Seat,
     },
-    /// The cap is reached (R17).
+    /// The round has reached the cap on raises (R17).
     #[error("the limit of {max_raises} raises is reached; legal: {legal}")]
     CapReached {
-        /// The cap of the house rules.
+        /// The number of raises that the house rules allow.
         max_raises: u8,
-        /// What is legal.
+        /// The actions that the player may take instead.
         legal: Legal,
     },
     /// All opponents are all-in, so there is nobody to raise (R22).
     #[error("all opponents are all-in; legal: {legal}")]
     OpponentsAllIn {
-        /// What is legal.
+        /// The actions that the player may take instead.
         legal: Legal,
     },
-    /// The player has acted, and no increase since was full by itself (R19).
+    /// The player has already acted, and no later bet or raise was large enough to reopen the betting (R19).
     #[error("an all-in of less than half a bet does not reopen the betting; legal: {legal}")]
     NotReopened {
-        /// What is legal.
+        /// The actions that the player may take instead.
         legal: Legal,
     },
-    /// The action does not come now.
+    /// The action is not legal at this point in the hand.
     #[error("{action} is not legal now; legal: {legal}")]
     ActionNotLegal {
-        /// As asked.
+        /// The requested action.
         action: Action,
-        /// What is legal.
+        /// The actions that the player may take instead.
         legal: Legal,
     },
-    /// The action comes now, but to another total.
+    /// The action is legal, but the stated amount is wrong.
     #[error("the amount for {action} is {right}, not {given}; legal: {legal}")]
     WrongAmount {
-        /// As asked.
+        /// The requested action.
         action: Action,
-        /// As asked.
+        /// The round total that the caller stated.
         given: Chips,
-        /// The one right total of the round.
+        /// The correct round total for the action.
         right: Chips,
-        /// What is legal.
+        /// The legal actions and their amounts.
         legal: Legal,
     },
-    /// The player asks to sit in, after the platform has removed them.
+    /// The player tried to sit in or play on after the platform removed them.
     #[error("the platform has removed the player from this table, and only the platform can take that back")]
     Removed,
-    /// A player asks to leave a tournament table (R45).
+    /// A player tried to leave a tournament table (R45).
     #[error("only the platform can take a player away from a tournament table; the player can sit out")]
     StaysInTournament,
-    /// No hand is dealt before the start of a tournament, or in a break (R43).
+    /// No hand can be dealt before a tournament starts or during a break (R43).
     #[error("the tournament has not started, or has a break: no hand is dealt until it resumes")]
     TournamentPaused {
-        /// When a hand can be dealt.
+        /// The time at which the next hand can be dealt.
         until: Micros,
     },
-    /// No hand is dealt before those who went out in the last one have lost their seats (R44).
+    /// No hand can be dealt until the players eliminated in the previous hand have left their seats (R44).
     #[error("seat {seat} went out in the last hand, and is being freed: repeat the call")]
     EliminationPending {
-        /// The seat without chips.
+        /// The seat of the eliminated player.
         seat: Seat,
     },
-    /// A setting is fixed when the table is created.
+    /// The request would change a setting that is fixed when the table is created.
     #[error("the {setting} of a table is fixed when it is created")]
     SettingFixed {
-        /// Its name.
+        /// The name of the setting.
         setting: &'static str,
     },
-    /// Nobody can act before the deck is cut (R46).
+    /// No player can act before the deck is cut (R46).
     #[error("hand {hand} waits for the players' cuts: wait until it has a turn")]
     NoTurnYet {
-        /// The hand.
+        /// The number of the hand.
         hand: u64,
     },
-    /// There is nothing to settle before the deck is cut.
+    /// The hand cannot be settled, because it is still waiting for cuts.
     #[error("hand {hand} is not finished: it waits for the players' cuts")]
     StillCutting {
-        /// The hand.
+        /// The number of the hand.
         hand: u64,
     },
     /// The table does not let players cut.
     #[error("nobody cuts at this table: the platform must set cut_time first")]
     NoCutTime,
-    /// The hand opened without a pledge of this player.
+    /// The player had no pledge when the hand opened.
     #[error("seat {seat} has no pledge in hand {hand}: call PledgeCut with a new cut for the next hand")]
     NoPledge {
         /// The player's seat.
         seat: Seat,
-        /// The hand.
+        /// The number of the hand.
         hand: u64,
     },
-    /// A seat cuts once.
+    /// The player has already cut in this hand.
     #[error("seat {seat} has already cut in hand {hand}, and that cut counts")]
     AlreadyCut {
         /// The player's seat.
         seat: Seat,
-        /// The hand.
+        /// The number of the hand.
         hand: u64,
     },
-    /// The deck is cut, or the hand is over.
+    /// The deck has already been cut, or the hand has ended.
     #[error("hand {hand} waits for no more cuts: call PledgeCut with a new cut for the next hand")]
     CutTooLate {
-        /// The hand.
+        /// The number of the hand.
         hand: u64,
     },
-    /// The cut is not the pledged one.
+    /// The cut does not match the player's pledge.
     #[error("the pledge of seat {seat} is not the SHA-256 of \"razz.pledge.v1\" and this cut: send the pledged cut")]
     CutMismatch {
         /// The player's seat.
@@ -251,7 +252,7 @@ pub enum Rejection {
          not have stopped in a break or before the start"
     )]
     ClockStopped,
-    /// A player tried to sit down or add chips where only staff can do that.
+    /// A player tried to sit down or add chips at a table where only staff may do so.
     #[error("this table has no self_service: only the role platform or table-manager can seat players and add chips")]
     NoSelfService,
 }

@@ -3,37 +3,37 @@
 use super::super::values::chips::Chips;
 use super::event::{Action, Street};
 
-/// The state of a betting round. It decides what a short all-in counts as (R19).
+/// The state of a betting round, including the levels that determine how a short all-in counts (R19).
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
 pub struct Round {
-    /// The last full level. The bring-in does not change it.
+    /// The amount of the last full bet or raise. The bring-in does not change it.
     pub(super) full_level: Chips,
-    /// The highest wager. To call is to match it.
+    /// The highest wager, which a player must match to call.
     pub(super) highest: Chips,
-    /// The level of the last bet or raise, full or not. The bring-in does not count.
+    /// The amount of the last bet or raise, whether or not it was full. The bring-in does not count.
     pub(super) last_increase: Chips,
-    /// How many bets and raises count toward the cap so far.
+    /// The number of bets and raises that count towards the cap.
     pub(super) levels: u32,
     /// Whether this round has no cap (R17).
     pub(super) uncapped: bool,
-    /// On third street: whether somebody has posted the bring-in or completed. True on later streets.
+    /// Whether a player has posted the bring-in or completed. Always true after third street.
     pub(super) opened: bool,
-    /// What was posted, if the opener had less than the bring-in (R14). `None` after the first raise.
+    /// The amount posted by an opener who could not cover the bring-in (R14). Cleared by the first completion or raise.
     pub(super) short_post: Option<Chips>,
 }
 
 impl Round {
-    /// Whether the cap is reached (R17).
+    /// Whether the round has reached the cap on raises (R17).
     pub(super) fn is_capped(&self, max_raises: u8) -> bool {
         !self.uncapped && self.levels > u32::from(max_raises)
     }
 
-    /// Whether a raise to `to` reaches the next full level, or at least half of the way to it (R19).
+    /// Whether a raise to `to` counts as full, which requires at least half a bet above the last full level (R19).
     pub(super) fn is_full(&self, to: Chips, bet: Chips) -> bool {
         to.less(self.full_level).double() >= bet
     }
 
-    /// What a raise to `to` is called.
+    /// Classifies an increase to `to` as a bet, a completion or a raise.
     pub(in super::super) fn name(&self, to: Chips, bet: Chips, street: Street) -> Action {
         if street > Street::Third && self.highest.is_zero() {
             Action::Bet

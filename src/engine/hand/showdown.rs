@@ -10,7 +10,7 @@ use super::player::Showing;
 use super::{Due, Hand};
 
 impl Hand {
-    /// The order in which live players show (R29): clockwise from the first one.
+    /// Returns the live players in the order in which they show: clockwise from the player chosen by R29.
     pub fn show_order(&self) -> impl Iterator<Item = Seat> {
         let live = self.live();
         self.first_to_show().into_iter().flat_map(move |first| live.clockwise_from(first))
@@ -28,8 +28,8 @@ impl Hand {
         }
     }
 
-    /// The live player who bet or raised last: on any street, or only on this one. Each player's own last bet or raise
-    /// is enough to find this out.
+    /// Returns the live player who bet or raised last, either on the given street or, for `None`, in the whole hand.
+    /// Only each player's most recent bet or raise is needed for this.
     fn last_aggressor(&self, on: Option<Street>) -> Option<Seat> {
         let live = self.players().filter(|(_, player)| !player.folded);
         let marks = live.filter_map(|(seat, player)| Some((player.aggression?, seat)));
@@ -37,7 +37,7 @@ impl Hand {
         on_street.max_by_key(|((_, number), _)| *number).map(|(_, seat)| seat)
     }
 
-    /// The next live player who has neither shown nor mucked.
+    /// Returns the next live player who has neither shown nor mucked.
     pub(super) fn next_to_show(&self) -> Option<Seat> {
         self.show_order().find(|&seat| {
             self.player(seat).is_some_and(|player| matches!(player.showing, Showing::Waiting | Showing::Offered))
@@ -56,14 +56,14 @@ impl Hand {
         })
     }
 
-    /// The value of a hand whose cards are all shown.
+    /// Returns the value of the player's hand, or `None` if it has not been shown.
     pub fn shown_low(&self, seat: Seat) -> Option<Low> {
         let player = self.player(seat)?;
         (player.showing == Showing::Shown).then(|| Low::of(self.open_cards(seat)))
     }
 
-    /// Whether this hand must be shown (R30). It must if there is a pot with other live players that it can win, and it
-    /// beats or ties the best hand shown for that pot, or none was shown yet.
+    /// Whether the player must show (R30). This is the case if, in any contested pot that they can win, no hand has
+    /// been shown yet or their hand beats or ties the best one shown.
     pub(super) fn must_show(&self, seat: Seat, low: Low) -> bool {
         self.pots().iter().filter(|pot| pot.seats.contains(seat) && pot.seats.len() > 1).any(|pot| {
             let others = pot.seats.iter().filter(|&other| other != seat);
@@ -72,26 +72,26 @@ impl Hand {
         })
     }
 
-    /// The player's whole hand. The down cards come from the deck.
+    /// Returns all of the player's cards, looking up the down cards in `deck`.
     pub(super) fn cards_from(&self, seat: Seat, deck: &Deck) -> CardSet {
         let Some(player) = self.player(seat) else { return CardSet::EMPTY };
         let down = player.down.iter().filter_map(|position| deck.card(position));
         player.up.iter().chain(down).chain(self.common).collect()
     }
 
-    /// The player's down cards, each with its position in the deck.
+    /// Returns the player's down cards, each with its position in the deck.
     pub fn down_cards(&self, seat: Seat, deck: &Deck) -> Vec<(u8, Card)> {
         let Some(player) = self.player(seat) else { return Vec::new() };
         player.down.iter().filter_map(|position| Some((position, deck.card(position)?))).collect()
     }
 
-    /// The pots in the order in which they are awarded: from the last side pot to the main pot (R35).
+    /// Returns the next pot to award, working from the last side pot to the main pot (R35).
     pub(super) fn next_award(&self) -> Option<Due> {
         let left = self.pots().len().checked_sub(self.awards.len() + 1)?;
         u8::try_from(left).ok().map(Due::Award)
     }
 
-    /// The award of a pot. All winners have shown their cards (R31), or there is only one player left.
+    /// Computes the award of a pot. Either all its winners have shown their cards (R31), or only one player can win it.
     pub(in super::super) fn award(&self, number: u8) -> Option<Award> {
         let pots = self.pots();
         let pot = pots.get(usize::from(number))?;

@@ -1,25 +1,25 @@
-//! House rules. Each point on which the sources disagree is a field, and each source is a preset.
+//! House rules. Each point on which published rule books disagree is a field, and each rule book is a preset.
 
 pub(super) mod stakes;
 
 use super::values::card::Suit;
 use super::values::chips::Chips;
 
-/// The newest revision of the rules. Each hand records its own, so that a later correction does not make an old hand
-/// look wrong. `docs/rules.md` lists the differences.
+/// The latest revision of the rules. Each hand records its revision, so that a later correction does not make an old
+/// hand look invalid. `docs/rules.md` lists the differences.
 pub const RULES_REVISION: u32 = 2;
 
-/// Which suit ranks highest for the bring-in (R11).
+/// The ranking of suits, which breaks ties for the bring-in (R11).
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum SuitOrder {
-    /// Spades, hearts, diamonds, clubs.
+    /// From highest to lowest: spades, hearts, diamonds, clubs.
     SpadesHigh,
-    /// Clubs, diamonds, hearts, spades.
+    /// From highest to lowest: clubs, diamonds, hearts, spades.
     ClubsHigh,
 }
 
 impl SuitOrder {
-    /// The place of a suit, from 3 for the highest to 0 for the lowest.
+    /// Returns the strength of a suit, from 0 for the lowest to 3 for the highest.
     pub const fn standing(self, suit: Suit) -> u8 {
         match self {
             SuitOrder::SpadesHigh => suit as u8,
@@ -31,49 +31,49 @@ impl SuitOrder {
 /// Whether there is a cap in a round that begins with two players (R17).
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum HeadsUpCap {
-    /// There is always a cap.
+    /// Every round is capped.
     Always,
-    /// No cap in a round that begins with exactly two players who are in and not all-in.
+    /// A round is not capped if it begins with exactly two live players who are not all-in.
     NotHeadsUp,
 }
 
-/// Who shows first (R29).
+/// The rule that determines who shows first (R29).
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum FirstToShow {
-    /// The last to bet or raise on any street. If nobody did, the opener (Full Tilt).
+    /// The last player to bet or raise on any street, or the opener if there was none (Full Tilt).
     LastAggressor,
-    /// The last to bet or raise on seventh street. If nobody did, the lowest seat number (`PokerStars`).
+    /// The last player to bet or raise on seventh street, or the lowest seat if there was none (`PokerStars`).
     SeventhStreetThenSeat,
-    /// Seat order (Romanian).
+    /// The live player in the lowest seat (Romanian).
     SeatOrder,
-    /// The last to bet or raise on seventh street. If nobody did, the lowest board (WSOP).
+    /// The last player to bet or raise on seventh street, or the lowest board if there was none (WSOP).
     SeventhStreetThenBoard,
 }
 
-/// What happens to a losing hand at the showdown (R30).
+/// The rule for losing hands at showdown (R30).
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum LosingHands {
-    /// Its player may show or muck it.
+    /// The player may show or muck a losing hand.
     MayMuck,
     /// Every hand is shown.
     Shown,
 }
 
-/// Who may see a mucked hand afterwards (R32).
+/// The rule that determines who may see a mucked hand afterwards (R32).
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum MuckedHands {
-    /// The players who were dealt into the hand.
+    /// All players who were dealt into the hand may see the mucked cards.
     PlayersOfTheHand,
-    /// Only their owner.
+    /// Only the player who mucked the cards may see them.
     Owner,
 }
 
-/// Who gets the odd units of a split pot (R36).
+/// The rule that determines who gets the odd chips of a split pot (R36).
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum OddChip {
-    /// The winners with the lowest seats.
+    /// Odd chips go to the winners in the lowest seats.
     LowestSeat,
-    /// The winners with the highest card, by suit.
+    /// Odd chips go to the winners who hold the highest card by suit.
     HighCard,
 }
 
@@ -86,27 +86,28 @@ pub struct Rake {
     none_on_third_street: bool,
 }
 
-/// Why a rake is invalid.
+/// The error for invalid rake settings.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, thiserror::Error)]
 pub enum RulesError {
-    /// The step is zero.
+    /// `step` is zero.
     #[error("rake.step is 0; it must be at least 1")]
     RakeStep,
-    /// The rake is zero, or more than the step.
+    /// `amount` is zero or greater than `step`.
     #[error("rake.amount is {amount}; it must be from 1 to rake.step, {step}")]
     RakeAmount {
-        /// As given.
+        /// The requested amount.
         amount: Chips,
-        /// As given.
+        /// The requested step.
         step: Chips,
     },
 }
 
 impl Rake {
-    /// Takes `amount` for each full `step` of the called chips, but at most `caps[n - 2]` in a hand with `n` players.
+    /// Creates a rake of `amount` for each full `step` of called chips, capped at `caps[n - 2]` in a hand with `n`
+    /// players.
     ///
     /// # Errors
-    /// If `step` is zero, or `amount` is not between 1 and `step`.
+    /// Fails if `step` is zero, or if `amount` is not between 1 and `step`.
     pub fn new(
         amount: Chips,
         step: Chips,
@@ -122,27 +123,27 @@ impl Rake {
         Ok(Rake { amount, step, caps, none_on_third_street })
     }
 
-    /// Taken for each full step.
+    /// The rake taken for each full step.
     pub const fn amount(&self) -> Chips {
         self.amount
     }
 
-    /// How many called chips a step has.
+    /// The number of called chips in one step.
     pub const fn step(&self) -> Chips {
         self.step
     }
 
-    /// The cap for each number of players, from two to eight. `None` is no cap.
+    /// The cap for each number of players, from two to eight. `None` means no cap.
     pub const fn caps(&self) -> &[Option<Chips>; 7] {
         &self.caps
     }
 
-    /// Whether hands that end on third street by folds are free of rake.
+    /// Whether hands that end by folds on third street are exempt from rake.
     pub const fn none_on_third_street(&self) -> bool {
         self.none_on_third_street
     }
 
-    /// The rake on this many called chips.
+    /// Computes the rake on `called` chips in a hand with `dealt_in` players.
     pub(super) fn on(&self, called: Chips, dealt_in: usize, ended_on_third: bool) -> Chips {
         if ended_on_third && self.none_on_third_street {
             return Chips::ZERO;
@@ -156,52 +157,53 @@ impl Rake {
 /// All house rules of a table. They do not change during a hand.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct HouseRules {
-    /// The preset that the table chose. Its other rules may differ from it.
+    /// The preset that the table chose. The other fields may override its values.
     pub preset: Preset,
-    /// Which suit opens when the highest up cards tie (R11); also the order of suits for odd units (R36).
+    /// The ranking of suits, which breaks ties for the bring-in (R11) and for odd chips (R36).
     pub suit_order: SuitOrder,
     /// Whether the opener may fold instead of opening (R12).
     pub bring_in_may_fold: bool,
     /// Whether a player may fold when there is no bet to call (R16).
     pub fold_without_bet: bool,
-    /// How many raises may follow the bet of a round, 1 to 20 (R17).
+    /// The number of raises allowed after the bet in a round, from 1 to 20 (R17).
     pub max_raises: u8,
     /// Whether heads-up rounds are capped (R17).
     pub heads_up_cap: HeadsUpCap,
-    /// Who shows first (R29).
+    /// The rule that determines who shows first (R29).
     pub first_to_show: FirstToShow,
     /// Whether losing hands may be mucked (R30).
     pub losing_hands: LosingHands,
     /// Whether all hands are shown once a player is all-in and the betting is over (R41).
     pub open_all_in_hands: bool,
-    /// Who sees mucked hands afterwards (R32).
+    /// The rule that determines who may see mucked hands afterwards (R32).
     pub mucked_hands: MuckedHands,
-    /// Who gets odd units (R36).
+    /// The rule that determines who gets odd chips (R36).
     pub odd_chip: OddChip,
     /// The rake, if there is one (R37).
     pub rake: Option<Rake>,
 }
 
-/// The rules of one source. A table stores all fields, not the name.
+/// A named set of house rules from one rule book. A table stores the value of every field, so it does not depend on the
+/// preset.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum Preset {
-    /// `full_tilt`
+    /// The Full Tilt rules, named `full_tilt`.
     FullTilt,
-    /// `pokerstars`
+    /// The `PokerStars` rules, named `pokerstars`.
     Pokerstars,
-    /// `club`
+    /// The club rules, named `club`.
     Club,
-    /// `romanian`
+    /// The Romanian rules, named `romanian`.
     Romanian,
-    /// `wsop`
+    /// The World Series of Poker rules, named `wsop`.
     Wsop,
 }
 
 impl Preset {
-    /// All of them.
+    /// All presets.
     pub const ALL: [Preset; 5] = [Preset::FullTilt, Preset::Pokerstars, Preset::Club, Preset::Romanian, Preset::Wsop];
 
-    /// The name in options and files.
+    /// Returns the preset's name, as used in command-line options and files.
     pub const fn name(self) -> &'static str {
         match self {
             Preset::FullTilt => "full_tilt",
@@ -212,12 +214,13 @@ impl Preset {
         }
     }
 
-    /// The preset with this name.
+    /// Looks up a preset by name.
     pub fn named(name: &str) -> Option<Preset> {
         Preset::ALL.into_iter().find(|preset| preset.name() == name)
     }
 
-    /// The usual ante is the small bet divided by this (R6). `None` if the ante must be given.
+    /// Returns the number by which the small bet is divided to get the default ante (R6), or `None` if the ante must be
+    /// specified.
     pub const fn ante_divisor(self) -> Option<i64> {
         match self {
             Preset::FullTilt => Some(5),
@@ -227,7 +230,8 @@ impl Preset {
         }
     }
 
-    /// The usual bring-in is the small bet divided by this (R7). `None` if the bring-in must be given.
+    /// Returns the number by which the small bet is divided to get the default bring-in (R7), or `None` if the bring-in
+    /// must be specified.
     pub const fn bring_in_divisor(self) -> Option<i64> {
         match self {
             Preset::FullTilt => Some(4),
@@ -236,12 +240,13 @@ impl Preset {
         }
     }
 
-    /// Its rules at a tournament table. Two players in a hand are rarely the last two, so the cap always holds.
+    /// Returns the preset's rules for a tournament table. The cap always applies there, because two players in a hand
+    /// are rarely the last two in the tournament.
     pub(crate) const fn tournament_rules(self) -> HouseRules {
         HouseRules { heads_up_cap: HeadsUpCap::Always, ..self.rules() }
     }
 
-    /// All fields. The others are written as their differences from `PokerStars`.
+    /// Returns the preset's house rules. Each preset is defined by its differences from `PokerStars`.
     pub const fn rules(self) -> HouseRules {
         let pokerstars = HouseRules {
             preset: self,

@@ -1,9 +1,9 @@
-//! Stakes (R5 to R7).
+//! The ante, bring-in and bet sizes of a table, and their validation (R5 to R7).
 
 use super::super::values::chips::Chips;
 use super::Preset;
 
-/// The stakes of a fixed-limit table. They are always valid (R7).
+/// The stakes of a fixed-limit table. The constructors ensure that they satisfy R7.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct Stakes {
     ante: Chips,
@@ -11,45 +11,45 @@ pub struct Stakes {
     small_bet: Chips,
 }
 
-/// Why stakes are invalid (R7).
+/// The error for stakes that violate R7.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, thiserror::Error)]
 pub enum StakesError {
     /// `small_bet` is below 2, or so large that the big bet would exceed [`Chips::MAX`].
     #[error("small_bet is {0}; it must be from 2 to {max}", max = Chips::MAX.units() / 2)]
     SmallBet(Chips),
-    /// The bring-in is not below the small bet, or nothing.
+    /// The bring-in is zero, or is not below the small bet.
     #[error("bring_in is {bring_in}; it must be at least 1 and below small_bet, {small_bet}")]
     BringIn {
-        /// As given.
+        /// The requested bring-in.
         bring_in: Chips,
-        /// As given.
+        /// The requested small bet.
         small_bet: Chips,
     },
     /// The ante is not below the small bet.
     #[error("ante is {ante}; it must be at least 0 and below small_bet, {small_bet}")]
     Ante {
-        /// As given.
+        /// The requested ante.
         ante: Chips,
-        /// As given.
+        /// The requested small bet.
         small_bet: Chips,
     },
-    /// No ante was given, and these house rules have no usual ante.
+    /// No ante was specified, and the house rules have no default.
     #[error("ante is missing, and these house rules have no usual one; use 0 for no ante")]
     AnteMissing,
-    /// No bring-in was given, and these house rules have no usual one.
+    /// No bring-in was specified, and the house rules have no default.
     #[error("bring_in is missing, and these house rules have no usual one")]
     BringInMissing,
 }
 
 impl Stakes {
-    /// The lowest that R7 allows.
+    /// The lowest stakes that R7 allows.
     pub(in super::super) const LOWEST: Stakes =
         Stakes { ante: Chips::ZERO, bring_in: Chips::ONE, small_bet: Chips::ONE.double() };
 
-    /// Stakes of these amounts.
+    /// Creates stakes from the given amounts.
     ///
     /// # Errors
-    /// Names the first invalid amount.
+    /// Returns an error for the first invalid amount.
     pub fn new(ante: Chips, bring_in: Chips, small_bet: Chips) -> Result<Stakes, StakesError> {
         if small_bet.units() < 2 || small_bet.units() > Chips::MAX.units() / 2 {
             return Err(StakesError::SmallBet(small_bet));
@@ -63,11 +63,11 @@ impl Stakes {
         Ok(Stakes { ante, bring_in, small_bet })
     }
 
-    /// Stakes with the usual amounts of a preset for those that are not given: a share of the small bet, rounded down,
-    /// but at least 1 (R7).
+    /// Creates stakes, using the preset's default for a missing ante or bring-in. A default is a fraction of the small
+    /// bet, rounded down, but at least 1 (R7).
     ///
     /// # Errors
-    /// As [`Stakes::new`], and if an amount is missing that has no usual value.
+    /// Fails like [`Stakes::new`], or if a missing amount has no default.
     pub fn with_shares(
         preset: Option<Preset>,
         ante: Option<Chips>,
@@ -84,22 +84,22 @@ impl Stakes {
         Stakes::new(ante, bring_in, small_bet)
     }
 
-    /// Posted by every player before the deal (R6). May be zero.
+    /// The ante that every player posts before the deal (R6). It may be zero.
     pub const fn ante(&self) -> Chips {
         self.ante
     }
 
-    /// Posted by the opener of third street (R7).
+    /// The forced bet that opens third street (R7).
     pub const fn bring_in(&self) -> Chips {
         self.bring_in
     }
 
-    /// The bet of third and fourth street (R5).
+    /// The bet size on third and fourth street (R5).
     pub const fn small_bet(&self) -> Chips {
         self.small_bet
     }
 
-    /// The bet of fifth, sixth and seventh street: twice the small bet (R5).
+    /// The bet size on fifth, sixth and seventh street, which is twice the small bet (R5).
     pub const fn big_bet(&self) -> Chips {
         self.small_bet.double()
     }

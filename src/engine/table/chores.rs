@@ -1,4 +1,4 @@
-//! What the dealer does to the seats of a table without a request, and why a player leaves.
+//! The commands that the dealer applies to a table automatically, and the reasons for which a player leaves.
 
 use super::super::values::chips::Chips;
 use super::super::values::seat::Seat;
@@ -7,18 +7,19 @@ use super::Table;
 use super::event::{LeaveCause, TableCommand};
 use super::occupant::Occupant;
 
-/// A change of the table that nobody requests.
+/// A change that the dealer makes to a table automatically.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(crate) enum Chore {
     /// Sit out a player who has missed two turns in a row.
     SitOut(Seat),
-    /// Free a seat: its player leaves, is eliminated, or is idle for too long, or the table closes.
+    /// Free a seat, because its player is leaving, was eliminated or has been idle for too long, or the table is
+    /// closing.
     FreeSeat(Seat),
-    /// Start the `sit_out_limit` of a player who has no chips.
+    /// Start the `sit_out_limit` timer for a player who has no chips.
     NoteNoChips(Seat),
-    /// Move the rake of a table that closes to the house.
+    /// Move the rake of a closing table to the house's wallet.
     CollectRake,
-    /// Close a table that everybody has left.
+    /// Close a table after all players have left.
     Close,
 }
 
@@ -34,11 +35,11 @@ impl Chore {
     }
 }
 
-/// Before any other time.
+/// A time earlier than any other, at which no idle timer has expired.
 const AT_ONCE: Micros = Micros(i64::MIN);
 
 impl Table {
-    /// All chores, each with the time from which it is due. That is `None` if it is due at once.
+    /// Returns all pending automatic commands, each with the time at which it is due. `None` means immediately.
     pub(crate) fn chores(&self) -> impl Iterator<Item = (Option<Micros>, Chore)> + '_ {
         let absent = self.occupants().filter(|(seat, _)| self.must_sit_out(*seat));
         let absent = absent.map(|(seat, _)| (None, Chore::SitOut(seat)));
@@ -55,14 +56,15 @@ impl Table {
         absent.chain(of_seats).chain(self.last_chore().map(|chore| (None, chore)))
     }
 
-    /// What is left to do at a table that closes, once everybody has left. `Close` is last, so a table that is closed
-    /// this way holds no chip.
+    /// Returns the next step in closing a table once all players have left. `Close` comes after `CollectRake`, so a
+    /// table that is closed this way holds no chips.
     pub(super) fn last_chore(&self) -> Option<Chore> {
         let is_empty = self.state.closing && self.occupants().next().is_none();
         is_empty.then(|| if self.chips.rake.is_zero() { Chore::Close } else { Chore::CollectRake })
     }
 
-    /// Why the dealer must free this seat now, if it must. R44 comes first (R45).
+    /// Returns the reason why the dealer must free this seat now, if there is one. Elimination (R44) takes precedence
+    /// over a move (R45).
     pub(super) fn must_leave(&self, seat: Seat, now: Micros) -> Option<LeaveCause> {
         let occupant = self.state.seats[seat].as_ref().filter(|_| !self.is_dealt_in(seat))?;
         let is_idle = || self.loses_seat_at(occupant).is_some_and(|at| at <= now);
@@ -72,27 +74,28 @@ impl Table {
             .or_else(|| is_idle().then_some(LeaveCause::Idle))
     }
 
-    /// The elimination of the player in this seat, if the latest hand has left them without chips (R44). It cannot
-    /// have been an earlier hand, because none is dealt while such a player is seated.
+    /// Returns an elimination if the player at `seat` has lost their last chip in a tournament (R44). That must have
+    /// happened in the latest hand, because no hand is dealt while an eliminated player is seated.
     pub(super) fn elimination(&self, seat: Seat) -> Option<LeaveCause> {
         let is_out = self.is_tournament() && self.state.seats[seat].is_some() && self.chips.seats[seat].is_zero();
         let stack = || self.hand.player(seat).map_or(Chips::ZERO, |player| player.brought);
         is_out.then(|| LeaveCause::Eliminated { hand: self.hands, stack: stack() })
     }
 
-    /// Whether the player here has no chips, and the `sit_out_limit` does not run for that yet.
+    /// Whether the player at `seat` has no chips and their `sit_out_limit` timer still has to be started.
     pub(super) fn has_run_out(&self, seat: Seat) -> bool {
         let is_new = self.state.seats[seat].as_ref().is_some_and(|occupant| occupant.ran_out_at.is_none());
         self.state.settings.sit_out_limit_ms > 0 && is_new && self.chips.seats[seat].is_zero()
     }
 
-    /// When the `sit_out_limit` of a player ends, if it runs.
+    /// Returns the time at which the player's `sit_out_limit` expires, or `None` if the timer is not running.
     fn loses_seat_at(&self, occupant: &Occupant) -> Option<Micros> {
         let limit = i64::from(self.state.settings.sit_out_limit_ms) * 1000;
         occupant.idle_since().map(|since| Micros(since.0.saturating_add(limit)))
     }
 
-    /// Whether a record can give this cause for a player who leaves. The time is not checked: a clock can be set back.
+    /// Whether `cause` is a valid reason for the player at `seat` to leave. The idle time is not checked, because the
+    /// system clock can be set back.
     pub(super) fn is_cause(&self, seat: Seat, cause: LeaveCause) -> bool {
         let is_missing = self.hand.number() != self.hands;
         match (self.elimination(seat), cause) {

@@ -1,4 +1,4 @@
-//! The next hand: who is dealt in, when, and at which stakes (R1, R42, R43).
+//! Opens a table's next hand, and determines its players, start time and stakes (R1, R42, R43).
 
 use std::sync::Arc;
 
@@ -16,8 +16,8 @@ use super::Table;
 use super::occupant::Occupant;
 
 impl Table {
-    /// The seats that are dealt into the next hand: all with chips whose players stay, and want to play (R1). At a
-    /// tournament table nobody is asked (R42).
+    /// Returns the players to deal into the next hand: those who have chips and are neither leaving nor sitting out
+    /// (R1). A tournament table also deals in players who sit out (R42).
     fn ready(&self) -> impl Iterator<Item = (Seat, &Occupant)> {
         self.occupants().filter(|(seat, occupant)| {
             let plays = self.is_tournament() || !self.sits_out(*seat, occupant);
@@ -25,7 +25,7 @@ impl Table {
         })
     }
 
-    /// The seats that a deal would include now.
+    /// Returns the seats that would be dealt in if a hand started now.
     pub(crate) fn ready_seats(&self) -> SeatSet {
         self.ready().map(|(seat, _)| seat).collect()
     }
@@ -34,7 +34,7 @@ impl Table {
         occupant.sitting_out || self.must_sit_out(seat)
     }
 
-    /// The opening of the next hand. `None` if the table has no such level to play.
+    /// Builds the opening of the next hand. Returns `None` if `level` is not a playable level at this table.
     fn next_opening(&self, bond: DeckBond, rules_revision: u32, level: Option<u32>) -> Option<Opening> {
         let settings = &self.state.settings;
         let stakes = match (&settings.tournament, level) {
@@ -64,16 +64,16 @@ impl Table {
         })
     }
 
-    /// A hand without a pledge is like one at any other table (R46).
+    /// Returns how long the hand waits for cuts. If no player has a pledge, it does not wait at all (R46).
     fn cut_time_ms(&self, dealt_in: &[DealtIn]) -> u32 {
         if dealt_in.iter().any(|dealt| dealt.cut_pledge.is_some()) { self.state.settings.cut_time_ms } else { 0 }
     }
 
-    /// Whether the hand with this number can be dealt now, apart from the schedule of a tournament.
+    /// Checks that hand `number` can be dealt now, ignoring any tournament schedule.
     ///
     /// # Errors
-    /// [`Rejection`] if it is not the next hand, the table is closed, a hand is open, or fewer than two seats are ready
-    /// (R1).
+    /// Returns a [`Rejection`] if `number` is not the next hand, the table is closed, a hand is open, fewer than two
+    /// players are ready (R1), or an eliminated player is still seated (R44).
     pub fn ready_to_deal(&self, number: u64) -> Result<(), Rejection> {
         let next = self.next_number();
         if number < next {
@@ -96,18 +96,19 @@ impl Table {
         out.map_or(Ok(()), |seat| Err(Rejection::EliminationPending { seat }))
     }
 
-    /// The first time from `at` on at which the schedule allows a deal (R43).
+    /// Returns the earliest time, no earlier than `at`, at which the schedule allows a deal (R43).
     pub(crate) fn next_play(&self, at: Micros) -> Micros {
         self.state.settings.tournament.as_ref().map_or(at, |tournament| tournament.next_play(at))
     }
 
-    /// The number of the level that holds at this time. `None` at a cash table.
+    /// Returns the number of the level in force at time `at`, or `None` at a cash table.
     pub(crate) fn level_number(&self, at: Micros) -> Option<u32> {
         self.state.settings.tournament.as_ref().map(|tournament| tournament.level_at(at).number)
     }
 
-    /// The pause before the dealer deals the next hand by itself, in milliseconds. `None` if it waits for a request.
-    /// If all sit out, nobody slows the hands down, and the antes would be gone in seconds (R42).
+    /// Returns the delay before the next automatic deal in milliseconds, or `None` if the dealer waits for a request.
+    /// If all players in a tournament sit out, the delay is at least the time to act, because the antes would otherwise
+    /// drain their stacks in seconds (R42).
     pub(crate) fn pause_ms(&self) -> Option<u32> {
         let settings = &self.state.settings;
         let pause = settings.deal_after_ms.filter(|_| !settings.is_paused())?;
@@ -115,18 +116,19 @@ impl Table {
         Some(if is_deserted { pause.max(settings.hand.clock.time_to_act_ms) } else { pause })
     }
 
-    /// Opens the next hand and deals third street, or waits for cuts. A tournament table deals at its first level.
+    /// Opens the next hand and deals third street, unless the hand must wait for cuts. A tournament table uses its
+    /// first level.
     ///
     /// # Errors
-    /// As [`Table::ready_to_deal`].
+    /// Fails like [`Table::ready_to_deal`].
     pub fn deal(&self, number: u64, deck: &Deck, bond: DeckBond) -> Result<Vec<Event>, Refused> {
         self.deal_at(self.next_play(Micros(i64::MIN)), number, deck, bond)
     }
 
-    /// As [`Table::deal`], at the level that holds at this time (R43).
+    /// Like [`Table::deal`], but uses the level in force at `now` (R43).
     ///
     /// # Errors
-    /// As [`Table::ready_to_deal`], and before the start of a tournament, in a break or in a pause.
+    /// Fails like [`Table::ready_to_deal`], and also before a tournament starts and during a break or a pause.
     #[doc(hidden)]
     pub fn deal_at(&self, now: Micros, number: u64, deck: &Deck, bond: DeckBond) -> Result<Vec<Event>, Refused> {
         self.ready_to_deal(number)?;
@@ -138,7 +140,7 @@ impl Table {
         if self.state.settings.is_paused() { Err(Rejection::ClockStopped) } else { Ok(()) }
     }
 
-    /// As [`Table::deal_at`], by this revision of the rules, and also in a pause.
+    /// Like [`Table::deal_at`], but uses the given rules revision and also deals during a pause.
     pub(crate) fn deal_by(
         &self,
         revision: u32,
@@ -155,14 +157,14 @@ impl Table {
         decide(&Hand::default(), deck, &Command::Deal(Arc::new(opening)))
     }
 
-    /// Checks the opening of the next hand, and counts it.
+    /// Validates the opening of the next hand, and advances the table's hand count.
     pub(super) fn begin(&mut self, opening: &Opening) -> Result<(), Impossible> {
         let impossible = Impossible::Table { event: "HandOpened" };
-        // The revision is that of the engine that played the hand, and the level follows from the time in its record.
-        // All else must be what this table would open now.
+        // Take the revision and the level from the opening, because they depend on the engine that played the hand and
+        // on the record's timestamp. Everything else must match what this table would open now.
         let mut next = self.next_opening(opening.bond, opening.rules_revision, opening.level).ok_or(impossible)?;
         if self.hand.number() != self.hands {
-            // Only the latest hand knows these, and that is missing.
+            // Time usage and carried-over pledges come from the latest hand, which is missing, so trust the opening.
             next.time_used.clone_from(&opening.time_used);
             for (due, dealt) in next.dealt_in.iter_mut().zip(&opening.dealt_in) {
                 due.cut_pledge = due.cut_pledge.take().or_else(|| dealt.cut_pledge.clone());

@@ -1,4 +1,4 @@
-//! Commands to a table that are not about a hand.
+//! Turns table commands, such as taking a seat or changing the settings, into events.
 
 use std::sync::Arc;
 
@@ -15,37 +15,37 @@ use super::event::{LeaveCause, TableCommand, TableEvent};
 use super::occupant::Occupant;
 use super::settings::TableSettings;
 
-/// Who gives a command.
+/// The kind of caller that issued a command.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(crate) enum Asker {
-    /// The player, under their own identity.
+    /// The player, calling under their own identity.
     Player,
-    /// The platform. What it asks for binds the player.
+    /// The platform, whose requests the player cannot override.
     Platform,
-    /// Anybody, as in revision 1 of the rules, which does not tell the two apart.
+    /// Either kind of caller. Rules revision 1 does not distinguish players from the platform.
     Anybody,
 }
 
-/// What happens if a player who leaves is dealt into the open hand.
+/// The way to handle a request to leave from a player who is dealt into the open hand.
 #[derive(Clone, Copy)]
 enum IfDealtIn {
     Refuse,
-    /// The dealer acts for them (R38).
+    /// The dealer acts for the player until the hand ends (R38).
     Fold,
     PlayOn,
 }
 
 impl Table {
-    /// The event that a command to the table itself leads to. `None` if nothing changes. To sit out twice is an event
-    /// too: then the request is remembered, and a late repeat of it cannot undo what came after.
+    /// Returns the event that a table command causes, or `None` if nothing changes. Sitting out a second time still
+    /// produces an event, so that the request is stored and a late retry cannot undo a later change.
     ///
     /// # Errors
-    /// [`Rejection`] if it does not fit the players or an open hand.
+    /// Returns a [`Rejection`] if the command conflicts with the seated players or an open hand.
     pub fn decide(&self, command: &TableCommand, now: Micros) -> Result<Option<TableEvent>, Rejection> {
         self.decide_for(Asker::Anybody, command, Now { at: now, set_at: now })
     }
 
-    /// As [`Table::decide`], if it is known who asks.
+    /// Like [`Table::decide`], but applies the restrictions for the given kind of caller.
     pub(crate) fn decide_for(
         &self,
         asker: Asker,
@@ -98,7 +98,7 @@ impl Table {
                 TableEvent::CardKeySet { seat: seat_of(player)?, card_key: card_key.clone() }
             }
             TableCommand::PledgeCut { player, pledge } => self.pledge(seat_of(player)?, pledge)?,
-            // If there is none, this is an event too: a late repeat must not collect what came after.
+            // Produce an event even if there is no rake, so that a late retry cannot collect rake from later hands.
             TableCommand::CollectRake => TableEvent::RakeCollected { chips: self.chips.rake },
             TableCommand::OpenDeck { hand, auditor, reason }
             | TableCommand::OpenDeckQuietly { hand, auditor, reason } => {
@@ -150,7 +150,7 @@ impl Table {
     }
 
     fn add_chips(&self, seat: Seat, player: &PlayerId, chips: Chips) -> Result<TableEvent, Rejection> {
-        // The seat was lost when the hand was paid (R44), however long the dealer takes to record that.
+        // An eliminated player lost the seat when the hand was paid (R44), even if the dealer has not recorded it yet.
         if self.elimination(seat).is_some() {
             return Err(Rejection::NotSeated);
         }
@@ -184,7 +184,7 @@ impl Table {
         Ok(TableEvent::SeatTaken { seat, player: player.clone(), chips, name: name.cloned(), sitting_out })
     }
 
-    /// Whether the table has had this hand.
+    /// Checks that the table has dealt a hand with this number.
     pub(super) fn check_known(&self, hand: u64) -> Result<(), Rejection> {
         let latest = self.hands;
         if (1..=latest).contains(&hand) { Ok(()) } else { Err(Rejection::HandUnknown { hand, latest }) }
@@ -198,7 +198,7 @@ impl Table {
         if !self.is_dealt_in(seat) {
             return Ok(self.seat_left(seat, player, self.elimination(seat).unwrap_or(LeaveCause::Asked)));
         }
-        // The platform has decided how this player leaves.
+        // A player whom the platform has removed cannot choose to play on.
         let is_bound = asker == Asker::Player && self.state.seats[seat].as_ref().is_some_and(Occupant::is_barred);
         match (if_dealt_in, asker) {
             (IfDealtIn::Refuse, _) => Err(Rejection::StillDealtIn { seat, hand: self.hands }),
@@ -214,7 +214,7 @@ impl Table {
             Some((seat, occupant)) if self.is_tournament() => {
                 Ok((!occupant.sitting_out).then_some(TableEvent::SatOut { seat, sitting_out: true }))
             }
-            // An earlier `after_hand` stays: the dealer already acts for this player (R38).
+            // Keep an earlier request to leave. With `after_hand`, the dealer is already acting for the player (R38).
             Some((seat, occupant)) if occupant.leaving && self.is_dealt_in(seat) => Ok(None),
             Some(_) => self.leave(Asker::Platform, player, IfDealtIn::PlayOn).map(Some),
             None => Ok(None),

@@ -1,4 +1,5 @@
-//! Requests to a table ([`TableCommand`]) and what happens at it ([`TableEvent`]). Its hands have events of their own.
+//! The commands that a table accepts ([`TableCommand`]) and the events that they cause ([`TableEvent`]). Hands have
+//! their own commands and events.
 
 use std::sync::Arc;
 
@@ -10,165 +11,168 @@ use super::super::values::player_name::PlayerName;
 use super::super::values::seat::Seat;
 use super::settings::TableSettings;
 
-/// A request to a table that is not about a hand.
+/// A request to change a table, as opposed to its current hand.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub enum TableCommand {
-    /// Play by these from the next hand on.
+    /// Replace the settings, with effect from the next hand.
     ChangeSettings(TableSettings),
     /// Sit down with chips from the player's wallet.
     TakeSeat {
-        /// Where. `None` for the lowest free seat.
+        /// The seat to take, or `None` for the lowest free seat.
         seat: Option<Seat>,
-        /// Who.
+        /// The ID of the player.
         player: PlayerId,
-        /// How much, at least 1.
+        /// The buy-in, at least 1 chip.
         chips: Chips,
     },
-    /// Bring more chips; they play from the next hand on (R4).
+    /// Add chips from the player's wallet. They are in play from the next hand (R4).
     AddChips {
-        /// Who.
+        /// The ID of the player.
         player: PlayerId,
-        /// How much, at least 1.
+        /// The number of chips to add, at least 1.
         chips: Chips,
     },
-    /// Leave with all chips in front.
+    /// Leave the table and return the player's stack to their wallet.
     LeaveSeat {
-        /// Who.
+        /// The ID of the player.
         player: PlayerId,
-        /// If the player is dealt in, leave when the hand is over. Until then the dealer acts for them (R38).
+        /// Whether a player who is dealt in leaves when the hand ends. The dealer acts for them until then (R38).
         after_hand: bool,
     },
-    /// The dealer frees a seat, if its player leaves, is eliminated (R44) or is idle for too long, or the table closes.
+    /// Free a seat whose player is leaving, was eliminated (R44) or has been idle for too long, or whose table is
+    /// closing. The dealer issues this command automatically.
     FreeSeat {
-        /// Which.
+        /// The seat to free.
         seat: Seat,
     },
-    /// The dealer sits out a player who has missed two turns in a row.
+    /// Sit out a player who has missed two turns in a row. The dealer issues this command automatically.
     SitOutAbsent {
-        /// Which.
+        /// The seat of the absent player.
         seat: Seat,
     },
-    /// The player has lost the connection, or has it back.
+    /// Record that the player has disconnected or reconnected.
     SetConnected {
-        /// Who.
+        /// The ID of the player.
         player: PlayerId,
-        /// Has it.
+        /// Whether the player is connected.
         connected: bool,
     },
-    /// Be dealt in from the next hand on, or not. Who wants to be dealt in does not leave any more.
+    /// Sit out or sit in, with effect from the next hand. Sitting in also cancels a request to leave.
     SetSittingOut {
-        /// Who.
+        /// The ID of the player.
         player: PlayerId,
-        /// Not to be dealt in.
+        /// Whether the player sits out.
         sitting_out: bool,
     },
-    /// Seal the player's cards to a key from the next hand on.
+    /// Set the key for which the player's cards are encrypted, with effect from the next hand.
     SetCardKey {
-        /// Who.
+        /// The ID of the player.
         player: PlayerId,
-        /// The key. `None` to stop it.
+        /// The new key, or `None` to stop encrypting the cards.
         card_key: Option<CardKey>,
     },
-    /// Move the rake to the wallet of the house.
+    /// Move the rake to the house's wallet.
     CollectRake,
-    /// Open the whole deck of a hand that is over.
+    /// Reveal the whole deck of a finished hand.
     OpenDeck {
-        /// Of which hand.
+        /// The number of the hand.
         hand: u64,
-        /// To whom, as the platform names them.
+        /// The name of the auditor who sees the deck, as given by the platform.
         auditor: Arc<str>,
-        /// Why.
+        /// The reason for opening the deck.
         reason: Arc<str>,
     },
-    /// No more hands and players.
+    /// Close the table to new hands and players.
     Close,
-    /// As [`TableCommand::OpenDeck`], but the watchers of the table are not told.
+    /// Like [`TableCommand::OpenDeck`], but without notifying the table's watchers.
     OpenDeckQuietly {
-        /// Of which hand.
+        /// The number of the hand.
         hand: u64,
-        /// To whom, as the platform names them.
+        /// The name of the auditor who sees the deck, as given by the platform.
         auditor: Arc<str>,
-        /// Why.
+        /// The reason for opening the deck.
         reason: Arc<str>,
     },
-    /// As [`TableCommand::TakeSeat`], under a name.
+    /// Like [`TableCommand::TakeSeat`], but with a display name.
     TakeSeatAs {
-        /// Where. `None` for the lowest free seat.
+        /// The seat to take, or `None` for the lowest free seat.
         seat: Option<Seat>,
-        /// Who.
+        /// The ID of the player.
         player: PlayerId,
-        /// How much, at least 1.
+        /// The buy-in, at least 1 chip.
         chips: Chips,
-        /// What people call the player.
+        /// The player's display name.
         name: PlayerName,
     },
-    /// Leave with all chips in front. A player who is dealt in first plays the hand to its end (R45).
+    /// Leave the table with the whole stack. A player who is dealt in first plays the hand to its end (R45).
     LeaveAfterPlay {
-        /// Who.
+        /// The ID of the player.
         player: PlayerId,
     },
-    /// The dealer starts the `sit_out_limit` of a player who has no chips.
+    /// Start the `sit_out_limit` timer for a player who has no chips. The dealer issues this command automatically.
     NoteNoChips {
-        /// Which seat.
+        /// The player's seat.
         seat: Seat,
     },
-    /// No more hands and players. When the open hand is over, all chips go to the wallets and the table closes.
+    /// Stop accepting hands and players. Once the open hand has ended, move all chips to the wallets and close the
+    /// table.
     CloseAfterHand,
     /// Pledge a cut for the next hand (R46).
     PledgeCut {
-        /// Who.
+        /// The ID of the player.
         player: PlayerId,
         /// The hash of the cut.
         pledge: Pledge,
     },
-    /// The player is suspended. They finish the hand and leave. At a tournament table, they sit out instead (R42).
+    /// Remove a suspended player after they finish the hand. At a tournament table, sit them out instead (R42).
     Suspend {
-        /// Who.
+        /// The ID of the suspended player.
         player: PlayerId,
     },
-    /// As [`TableCommand::TakeSeat`], but the player sits out from the start.
+    /// Like [`TableCommand::TakeSeat`], but the player starts by sitting out.
     TakeSeatSittingOut {
-        /// Where. `None` for the lowest free seat.
+        /// The seat to take, or `None` for the lowest free seat.
         seat: Option<Seat>,
-        /// Who.
+        /// The ID of the player.
         player: PlayerId,
-        /// How much, at least 1.
+        /// The buy-in, at least 1 chip.
         chips: Chips,
-        /// What people call the player.
+        /// The player's display name, if any.
         name: Option<PlayerName>,
     },
 }
 
-/// Why a player left a table.
+/// The reason why a player left a table.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum LeaveCause {
-    /// The player or the platform asked for it.
+    /// The player or the platform requested the departure.
     Asked,
     /// The player sat out or had no chips for too long.
     Idle,
-    /// The table closes.
+    /// The table is closing.
     Closed,
     /// The player lost their last chip at a tournament table (R44).
     Eliminated {
-        /// In which hand.
+        /// The number of the hand in which the player was eliminated.
         hand: u64,
-        /// The stack with which they began it.
+        /// The player's stack at the start of that hand.
         stack: Chips,
     },
 }
 
 impl TableCommand {
-    /// Whether it is for a table that goes on. Where it is closed one can still leave and look back.
+    /// Whether the command starts or prepares new play. A closed table rejects such commands, but still allows others,
+    /// such as leaving or opening a deck.
     pub(super) const fn begins_something(&self) -> bool {
         self.needs_next_hand() || matches!(self, TableCommand::SetSittingOut { sitting_out: false, .. })
     }
 
-    /// Whether it is pointless if no more hand is dealt.
+    /// Whether the command is useful only if another hand will be dealt.
     pub(super) const fn needs_next_hand(&self) -> bool {
         self.buyer().is_some() || matches!(self, TableCommand::ChangeSettings(_) | TableCommand::PledgeCut { .. })
     }
 
-    /// The player who brings chips with it.
+    /// Returns the player who buys in or adds chips with this command, if any.
     pub(super) const fn buyer(&self) -> Option<&PlayerId> {
         match self {
             TableCommand::TakeSeat { player, .. }
@@ -180,119 +184,120 @@ impl TableCommand {
     }
 }
 
-/// What happens at a table.
+/// An event at a table, outside its hands.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub enum TableEvent {
-    /// The table begins.
+    /// The table was created.
     TableCreated,
-    /// New settings, from the next hand on.
+    /// The settings were changed, with effect from the next hand.
     SettingsChanged(TableSettings),
     /// A player sat down.
     SeatTaken {
-        /// Where.
+        /// The seat that was taken.
         seat: Seat,
-        /// Who.
+        /// The ID of the player.
         player: PlayerId,
-        /// With how much, from the wallet.
+        /// The buy-in, taken from the player's wallet.
         chips: Chips,
-        /// Under which name.
+        /// The player's display name, if any.
         name: Option<PlayerName>,
-        /// The player sits out from the start.
+        /// Whether the player starts by sitting out.
         sitting_out: bool,
     },
-    /// A player brought more chips.
+    /// A player added chips to their stack.
     ChipsAdded {
-        /// Where.
+        /// The player's seat.
         seat: Seat,
-        /// Who.
+        /// The ID of the player.
         player: PlayerId,
-        /// How much, from the wallet.
+        /// The number of chips taken from the player's wallet.
         chips: Chips,
     },
-    /// A player left.
+    /// A player left the table.
     SeatLeft {
-        /// Where.
+        /// The seat that became free.
         seat: Seat,
-        /// Who.
+        /// The ID of the player.
         player: PlayerId,
-        /// With how much, to the wallet; maybe nothing.
+        /// The number of chips returned to the player's wallet, which may be zero.
         chips: Chips,
-        /// Why.
+        /// The reason why the player left.
         cause: LeaveCause,
     },
-    /// A player asked not to be dealt in, or to be dealt in again.
+    /// A player sat out, or sat back in.
     SatOut {
-        /// Where.
+        /// The player's seat.
         seat: Seat,
-        /// Not to be dealt in.
+        /// Whether the player is sitting out.
         sitting_out: bool,
     },
-    /// A player missed two turns in a row. They sit out, and the dealer acts for them in this hand (R38).
+    /// A player was sat out for missing two turns in a row. The dealer acts for them for the rest of the hand (R38).
     FoundAbsent {
-        /// Where.
+        /// The player's seat.
         seat: Seat,
-        /// In which hand.
+        /// The number of the hand in which the player was sat out.
         hand: u64,
     },
-    /// A player leaves when the hand is over. Until then the dealer acts for them (R38).
+    /// A player will leave when the hand ends. The dealer acts for them until then (R38).
     LeavesAfterHand {
-        /// Where.
+        /// The player's seat.
         seat: Seat,
     },
-    /// As [`TableEvent::LeavesAfterHand`], but the platform has asked for it. The player cannot take it back.
+    /// Like [`TableEvent::LeavesAfterHand`], but requested by the platform, so the player cannot cancel it.
     Removed {
-        /// Where.
+        /// The player's seat.
         seat: Seat,
     },
-    /// A player lost the connection, or got it back.
+    /// A player disconnected or reconnected.
     ConnectionChanged {
-        /// Where.
+        /// The player's seat.
         seat: Seat,
-        /// Got it back.
+        /// Whether the player is connected.
         connected: bool,
     },
-    /// From the next hand on, the cards of a seat are sealed to another key.
+    /// A player's card key was changed, with effect from the next hand.
     CardKeySet {
-        /// Where.
+        /// The player's seat.
         seat: Seat,
-        /// The key. `None` if they are not sealed any more.
+        /// The new key, or `None` to stop encrypting the cards.
         card_key: Option<CardKey>,
     },
-    /// The rake went to the wallet of the house.
+    /// The rake was moved to the house's wallet.
     RakeCollected {
-        /// How much.
+        /// The number of chips collected.
         chips: Chips,
     },
     /// The whole deck of a hand was opened for an audit.
     DeckOpened {
-        /// Of which hand.
+        /// The number of the hand.
         hand: u64,
-        /// To whom, as the platform names them.
+        /// The name of the auditor who saw the deck, as given by the platform.
         auditor: Arc<str>,
-        /// Why.
+        /// The reason for opening the deck.
         reason: Arc<str>,
-        /// The watchers of the table are not told.
+        /// Whether the event is hidden from the table's watchers.
         quiet: bool,
     },
-    /// No more hands and players.
+    /// The table was closed to new hands and players.
     TableClosed,
-    /// A player plays the hand to its end, and then leaves (R45).
+    /// A player will play the hand to its end and then leave (R45).
     LeavesAfterPlay {
-        /// Where.
+        /// The player's seat.
         seat: Seat,
-        /// The platform has asked for it. The player cannot take it back.
+        /// Whether the platform requested the departure, in which case the player cannot cancel it.
         removed: bool,
     },
-    /// A player has no chips. The `sit_out_limit` runs from now.
+    /// A player ran out of chips, which starts their `sit_out_limit` timer.
     RanOutOfChips {
-        /// Where.
+        /// The player's seat.
         seat: Seat,
     },
-    /// No more hands and players. [`TableEvent::TableClosed`] follows when all chips are in the wallets.
+    /// The table stopped accepting hands and players. [`TableEvent::TableClosed`] follows once all chips are back in
+    /// the wallets.
     ClosesAfterHand,
     /// A player pledged a cut for the next hand (R46).
     CutPledged {
-        /// Where.
+        /// The player's seat.
         seat: Seat,
         /// The hash of the cut.
         pledge: Pledge,
@@ -300,12 +305,12 @@ pub enum TableEvent {
 }
 
 impl TableEvent {
-    /// Whether players and spectators must not learn of it. Such an event leaves the table as it was.
+    /// Whether the event must be hidden from players and spectators. Such an event never changes the table's state.
     pub(crate) const fn is_quiet(&self) -> bool {
         matches!(self, TableEvent::DeckOpened { quiet: true, .. })
     }
 
-    /// Its name, as in the record's proto.
+    /// Returns the event's name in the protobuf schema of records.
     pub const fn name(&self) -> &'static str {
         match self {
             TableEvent::TableCreated => "TableCreated",

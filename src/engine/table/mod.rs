@@ -1,4 +1,4 @@
-//! A table between and around its hands: who sits where with how much, at which stakes and rules (R1, R2, R4).
+//! The state of a table across hands: its players, their chips, the stakes and the rules (R1, R2, R4).
 
 pub(super) mod chores;
 pub(super) mod clock;
@@ -25,17 +25,17 @@ use event::TableEvent;
 use occupant::Occupant;
 use settings::{TableSettings, TableState};
 
-/// The chips at a table. A hand moves them only when it is settled.
+/// The chips at a table. A hand changes these amounts only when it is settled.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
 pub struct TableChips {
-    /// What each seat holds. During a hand, this is what its player began it with, and what was added since (R4).
+    /// The chips at each seat. During a hand, this is the player's starting stack plus any chips added since (R4).
     pub seats: PerSeat<Chips>,
     /// The rake that the house has not collected yet.
     pub rake: Chips,
 }
 
 impl TableChips {
-    /// All chips at the table.
+    /// Returns the total of all stacks and the uncollected rake.
     pub fn total(&self) -> Chips {
         self.seats.iter().map(|(_, chips)| *chips).sum::<Chips>() + self.rake
     }
@@ -46,20 +46,20 @@ impl TableChips {
 pub struct Table {
     state: TableState,
     chips: TableChips,
-    /// The number of hands that were dealt.
+    /// The number of hands dealt so far.
     hands: u64,
     pub(super) hand: Hand,
 }
 
 impl Table {
-    /// A new table.
+    /// Creates an empty table.
     pub fn new(settings: impl Into<TableSettings>, created_at: Micros) -> Table {
         let state = TableState::new(settings.into(), created_at);
         Table { state, chips: TableChips::default(), hands: 0, hand: Hand::default() }
     }
 
-    /// A table as it was stored, after this number of hands. `hand` is the latest one. Before the first hand, and if
-    /// the latest one is missing, it is [`Hand::default`].
+    /// Restores a stored table that has dealt `hands` hands. `hand` is the latest hand, or [`Hand::default`] if there
+    /// is none or it is missing.
     pub const fn restore(state: TableState, chips: TableChips, hands: u64, hand: Hand) -> Table {
         Table { state, chips, hands, hand }
     }
@@ -69,17 +69,17 @@ impl Table {
         &self.state
     }
 
-    /// What the next hand is played by.
+    /// The settings for the next hand.
     pub const fn settings(&self) -> &Settings {
         &self.state.settings.hand
     }
 
-    /// All chips at the table.
+    /// The stacks and the uncollected rake.
     pub const fn chips(&self) -> &TableChips {
         &self.chips
     }
 
-    /// The latest hand. Before the first one, it is a hand that was never opened.
+    /// Returns the latest hand, or an unopened hand if none has been dealt.
     pub const fn hand(&self) -> &Hand {
         &self.hand
     }
@@ -89,32 +89,32 @@ impl Table {
         self.hands + 1
     }
 
-    /// Whether the table takes no more hands and players.
+    /// Whether the table is closed to new hands and players.
     pub const fn is_closed(&self) -> bool {
         self.state.closed
     }
 
-    /// Whether R42 to R45 apply.
+    /// Whether this is a tournament table, to which R42 to R45 apply.
     const fn is_tournament(&self) -> bool {
         self.state.settings.tournament.is_some()
     }
 
-    /// The occupied seats, in seat order.
+    /// Returns the occupied seats and their players, in seat order.
     pub fn occupants(&self) -> impl Iterator<Item = (Seat, &Occupant)> {
         self.state.seats.iter().filter_map(|(seat, occupant)| Some((seat, occupant.as_ref()?)))
     }
 
-    /// Where a player sits.
+    /// Returns the seat of `player`, if they are at the table.
     pub fn seat_of(&self, player: &PlayerId) -> Option<Seat> {
         self.occupants().find(|(_, occupant)| occupant.player == *player).map(|(seat, _)| seat)
     }
 
-    /// Whether the seat plays in the open hand. Then its player cannot leave.
+    /// Whether the seat is dealt into the open hand, in which case its player cannot leave.
     pub fn is_dealt_in(&self, seat: Seat) -> bool {
         self.hand.is_open() && self.hand.player(seat).is_some()
     }
 
-    /// All chips in front of a player. During a hand, what the player has put in is not there any more.
+    /// Returns the chips in front of a player, excluding what they have put into the open hand.
     pub fn chips_in_front(&self, seat: Seat) -> Chips {
         let held = self.chips.seats[seat];
         match self.hand.player(seat) {
@@ -123,54 +123,55 @@ impl Table {
         }
     }
 
-    /// The most that a player has now, or will have when the open hand is paid: what was put in may come back, and what
-    /// was won is still in the middle.
+    /// Returns the most that a player can already count on holding after the open hand. Their wagers may still be
+    /// returned, and any pots awarded to them have not been paid yet.
     fn chips_at_most(&self, seat: Seat) -> Chips {
         let won = self.hand.awards().iter().flat_map(|award| &award.shares).filter(|share| share.0 == seat);
         let won = if self.hand.is_open() { won.map(|share| share.1).sum() } else { Chips::ZERO };
         self.chips.seats[seat].max(self.chips_in_front(seat) + won)
     }
 
-    /// Decides a command to the hand with this number, which must be the latest.
+    /// Returns the events that `command` causes in hand `number`, which must be the latest hand.
     ///
     /// # Errors
-    /// [`Rejection`] if the rules refuse it, or the hand is unknown or an earlier one.
+    /// Returns a [`Rejection`] if the rules do not allow the command, or if `number` is not the latest hand.
     pub fn play(&self, deck: &Deck, number: u64, command: &Command) -> Result<Vec<Event>, Refused> {
         self.check_number(number)?;
         let mut events = decide(&self.hand, deck, command)?;
-        // A hand does not know who is away.
+        // Only the table knows whether a player is away, so set that flag here.
         if let Some(Event::TimedOut { seat, away }) = events.first_mut() {
             *away = self.is_absent(*seat);
         }
         Ok(events)
     }
 
-    /// Settles or voids the hand with this number. This needs no card, so it needs no key either.
+    /// Returns the events that settle or void hand `number`. This reads no cards, so it works without the deck's key.
     ///
     /// # Errors
-    /// As [`Table::play`].
+    /// Fails like [`Table::play`].
     pub fn end(&self, number: u64, command: &Command) -> Result<Vec<Event>, Refused> {
         self.check_number(number)?;
         decide_without_deck(&self.hand, command)
     }
 
-    /// Whether this is the latest hand.
+    /// Checks that `number` is the number of the latest hand.
     ///
     /// # Errors
-    /// [`Rejection::HandUnknown`] for one that was never dealt, [`Rejection::HandOver`] for an earlier one.
+    /// Returns [`Rejection::HandUnknown`] if the hand was never dealt, or [`Rejection::HandOver`] if it is an earlier
+    /// hand.
     pub fn check_number(&self, number: u64) -> Result<(), Rejection> {
         self.check_known(number)?;
         if number < self.hands { Err(Rejection::HandOver { hand: number }) } else { Ok(()) }
     }
 
-    /// Applies an event of the table, which happened at this time.
+    /// Applies a table event that happened at time `at`.
     ///
     /// # Errors
-    /// If the event could not have happened. The table is then half changed and must be dropped.
+    /// Fails if the event could not have happened. The table may then be partly updated and must be discarded.
     pub fn apply(&mut self, event: &TableEvent, at: Micros) -> Result<(), Impossible> {
         let impossible = |event| Impossible::Table { event };
         match event {
-            // A table begins with its creation: see Table::new.
+            // `Table::new` handles creation, so this event is never valid for an existing table.
             TableEvent::TableCreated => return Err(impossible("TableCreated")),
             TableEvent::SettingsChanged(settings) => {
                 if self.state.settings.fixed_against(settings).is_some() {
@@ -239,10 +240,10 @@ impl Table {
         Ok(())
     }
 
-    /// Applies an event of the table's hand.
+    /// Applies an event to the table's current hand, and pays the players if the event settles it.
     ///
     /// # Errors
-    /// As [`Table::apply`].
+    /// Fails like [`Table::apply`].
     pub fn apply_to_hand(&mut self, event: &Event) -> Result<(), Impossible> {
         if let Event::HandOpened(opening) = event {
             self.begin(opening)?;
@@ -255,10 +256,10 @@ impl Table {
         Ok(())
     }
 
-    /// Takes over the next hand after all its events were applied to it.
+    /// Makes `hand` the table's latest hand. All of its events must already have been applied to it.
     ///
     /// # Errors
-    /// If this table could not have opened the hand.
+    /// Fails if this table could not have opened the hand.
     pub fn take_hand(&mut self, hand: Hand) -> Result<(), Impossible> {
         self.begin(hand.opening())?;
         self.hand = hand;
@@ -268,7 +269,7 @@ impl Table {
         Ok(())
     }
 
-    /// Gives every seat what the settled hand leaves it, and the rake to the table.
+    /// Updates each seat's chips with the result of the settled hand, and adds the hand's rake to the table's.
     fn pay(&mut self) {
         for (seat, stack) in self.hand.stacks() {
             let brought = self.hand.player(seat).map_or(Chips::ZERO, |player| player.brought);

@@ -1,4 +1,4 @@
-//! A player at a table.
+//! The state of a seated player, which persists between hands.
 
 use super::super::hand::opening::CardKey;
 use super::super::values::cut::Pledge;
@@ -7,42 +7,43 @@ use super::super::values::player_name::PlayerName;
 use super::super::values::time::Micros;
 use super::event::TableEvent;
 
-/// Who sits in a seat.
+/// A player who has a seat at a table.
 #[derive(Clone, PartialEq, Eq, Debug)]
 #[expect(clippy::struct_excessive_bools, reason = "they are the fields of the record")]
 pub struct Occupant {
-    /// The player.
+    /// The ID of the player.
     pub player: PlayerId,
-    /// The player asked not to be dealt in.
+    /// Whether the player is sitting out.
     pub sitting_out: bool,
-    /// The key that the player wants cards sealed to, from the next hand on.
+    /// The key for which the player's cards are encrypted, from the next hand on.
     pub card_key: Option<CardKey>,
-    /// The first hand after the player sat down. It tells this stay from earlier ones.
+    /// The number of the first hand after the player sat down. It distinguishes this session from earlier ones.
     pub first_hand: u64,
-    /// The player leaves when the hand is over.
+    /// Whether the player will leave when the hand ends.
     pub leaving: bool,
-    /// The platform has asked for that, so the player cannot take it back.
+    /// Whether the platform requested the player's departure, in which case the player cannot cancel it.
     pub removed: bool,
-    /// The player has lost the connection.
+    /// Whether the player is disconnected.
     pub disconnected: bool,
-    /// When the player last got the connection back.
+    /// The time at which the player last reconnected.
     pub reconnected_at: Micros,
-    /// The latest hand in which the player was sat out, because they missed two turns in a row. 0: none.
+    /// The number of the latest hand in which the player was sat out for missing two turns in a row, or 0 if there is
+    /// none.
     pub absent_in: u64,
-    /// The name that the player sat down with.
+    /// The display name that the player gave when sitting down.
     pub name: Option<PlayerName>,
-    /// The player is leaving, but plays the hand to its end.
+    /// Whether the player plays the hand to its end before leaving.
     pub plays_on: bool,
-    /// Since when the player sits out. Only while the table has a `sit_out_limit`.
+    /// The time at which the player started sitting out. Set only while the table has a `sit_out_limit`.
     pub sat_out_at: Option<Micros>,
-    /// Since when the player has no chips. Only while the table has a `sit_out_limit`.
+    /// The time at which the player ran out of chips. Set only while the table has a `sit_out_limit`.
     pub ran_out_at: Option<Micros>,
-    /// The player's latest pledge to the table, and the number of the only hand that it holds for (R46).
+    /// The player's latest `PledgeCut` pledge, and the number of the one hand for which it is valid (R46).
     pub cut_pledge: Option<(Pledge, u64)>,
 }
 
 impl Occupant {
-    /// A player who sits down before this hand.
+    /// Creates the state of a player who sits down just before hand `first_hand`.
     pub const fn new(player: PlayerId, first_hand: u64) -> Occupant {
         Occupant {
             player,
@@ -62,33 +63,34 @@ impl Occupant {
         }
     }
 
-    /// Whether the platform moves the player after this hand. They can sit out and come back until then (R45).
+    /// Whether the platform is moving the player after this hand. Until then, they can still sit out and sit back in
+    /// (R45).
     pub(super) const fn is_moved(&self) -> bool {
         self.removed && self.plays_on
     }
 
-    /// Whether the platform has removed the player, and the dealer acts for them.
+    /// Whether the platform has removed the player without letting them play on, so that the dealer acts for them.
     pub(crate) const fn is_barred(&self) -> bool {
         self.removed && !self.plays_on
     }
 
-    /// Since when the `sit_out_limit` runs for this player.
+    /// Returns the time at which the player's `sit_out_limit` timer started, if it is running.
     pub(crate) fn idle_since(&self) -> Option<Micros> {
         self.sat_out_at.into_iter().chain(self.ran_out_at).min()
     }
 
-    /// Starts or stops the `sit_out_limit` after a change of the table. To sit out again does not restart it.
+    /// Starts or stops the `sit_out_limit` timer after a table event. Sitting out a second time does not restart it.
     pub(super) fn track_idleness(&mut self, has_limit: bool, at: Micros) {
         self.sat_out_at = (has_limit && self.sitting_out).then(|| self.sat_out_at.unwrap_or(at));
         self.ran_out_at = self.ran_out_at.filter(|_| has_limit);
     }
 
-    /// Applies an event that is about this player. The table moves the chips.
+    /// Applies an event that concerns this player. The `Table` handles any movement of chips.
     pub(in super::super) fn apply(&mut self, event: &TableEvent, at: Micros) {
         match event {
             TableEvent::SatOut { sitting_out, .. } => {
                 self.sitting_out = *sitting_out;
-                // Who wants to play does not leave any more, unless they are being moved.
+                // Sitting in cancels a pending departure, unless the platform is moving the player.
                 if !sitting_out && !self.is_moved() {
                     (self.leaving, self.removed, self.plays_on) = (false, false, false);
                 }

@@ -1,4 +1,4 @@
-//! What a table agrees with its players, and who may sit down with how much.
+//! A table's settings and seating, including the rules on who may sit down and with how many chips.
 
 use std::sync::Arc;
 
@@ -17,40 +17,41 @@ use super::tournament::Tournament;
 /// The settings of a table. Changes apply from the next hand on.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct TableSettings {
-    /// What people call the table.
+    /// The table's display name.
     pub display_name: Arc<str>,
-    /// How many seats it has, 2 to 8.
+    /// The number of seats, from 2 to 8.
     pub seat_count: u8,
-    /// The least that a player sits down with.
+    /// The minimum buy-in for a player who sits down.
     pub min_buy_in: Chips,
-    /// The most that a player may have in front after a buy-in.
+    /// The largest stack that a player may have after a buy-in.
     pub max_buy_in: Option<Chips>,
-    /// Who leaves and comes back within this time brings at least what they left with. In milliseconds, 0 for no such
-    /// rule.
+    /// A player who returns within this many milliseconds of leaving must bring back at least the stack that they left
+    /// with. 0 disables the rule.
     pub return_window_ms: u32,
-    /// The pause after a hand before the dealer deals the next one, in milliseconds. `None`: it waits for Deal.
+    /// The delay between hands when dealing automatically, in milliseconds. If `None`, the dealer waits for a `Deal`
+    /// call.
     pub deal_after_ms: Option<u32>,
-    /// What each hand is played by. At a tournament table, the level replaces the stakes (R43).
+    /// The settings for each hand. At a tournament table, the current level overrides the stakes (R43).
     pub hand: Settings,
     /// The currency of all chips at the table. It never changes.
     pub currency: Currency,
-    /// The schedule, at a tournament table (R42 to R45). A table never becomes one, or stops being one.
+    /// The schedule of a tournament table (R42 to R45). A table cannot switch between cash and tournament play.
     pub tournament: Option<Arc<Tournament>>,
-    /// A player who has sat out or had no chips for so long loses the seat. In milliseconds, 0 for never.
+    /// A player loses their seat after sitting out or having no chips for this many milliseconds. 0 means no limit.
     pub sit_out_limit_ms: u32,
-    /// How long a hand waits for the players' cuts, in milliseconds (R46). 0: nobody cuts.
+    /// The time that a hand waits for the players' cuts, in milliseconds (R46). 0 disables cutting.
     pub cut_time_ms: u32,
-    /// Players can sit down and add chips under their own identity. Only at a cash table.
+    /// Whether players can sit down and add chips under their own identity. Applies only to cash tables.
     pub self_service: bool,
-    /// Who is invited, if the table is private.
+    /// The invited players, if the table is private.
     pub guests: Option<Arc<[PlayerId]>>,
 }
 
 impl TableSettings {
-    /// Each record of a table holds all its guests.
+    /// The maximum number of guests, which is limited because every table record contains the whole list.
     pub(crate) const MAX_GUESTS: usize = 100;
 
-    /// The setting that `new` would change although it is fixed.
+    /// Returns the name of a fixed setting that `new` would change, if there is one.
     pub(super) fn fixed_against(&self, new: &TableSettings) -> Option<&'static str> {
         if new.currency != self.currency {
             return Some("currency");
@@ -61,7 +62,7 @@ impl TableSettings {
         self.leaves_stopped_clock(new).then_some("tournament.start_time")
     }
 
-    /// Whether `new` has another start, although the clock has stopped at some time.
+    /// Whether `new` changes the tournament's start time after its clock has been stopped at least once.
     pub(crate) fn leaves_stopped_clock(&self, new: &TableSettings) -> bool {
         self.stops().version > 0 && new.tournament_key() != self.tournament_key()
     }
@@ -70,7 +71,7 @@ impl TableSettings {
         self.tournament.as_ref().map(|it| TournamentKey { currency: self.currency.clone(), start: it.start() })
     }
 
-    /// The table's copy of the tournament's clock. At a cash table, it has never stopped.
+    /// Returns the table's copy of the tournament clock's stops. A cash table has none.
     #[doc(hidden)]
     pub fn stops(&self) -> Stops {
         self.tournament.as_deref().map(Tournament::stops).unwrap_or_default()
@@ -84,7 +85,7 @@ impl TableSettings {
         self.tournament.as_deref().is_some_and(Tournament::stops_in_outage)
     }
 
-    /// The same with another copy of the clock.
+    /// Returns a copy of the settings with the tournament clock's stops replaced by `stops`.
     pub(crate) fn with_stops(&self, stops: Stops) -> TableSettings {
         let copy = |it: &Tournament| Arc::new(it.clone().with_clock(it.stops_in_outage(), stops));
         TableSettings { tournament: self.tournament.as_deref().map(copy), ..self.clone() }
@@ -92,7 +93,7 @@ impl TableSettings {
 }
 
 impl From<Settings> for TableSettings {
-    /// A table of eight seats where players bring what they like.
+    /// Creates the settings of an eight-seat cash table without buy-in limits.
     fn from(hand: Settings) -> TableSettings {
         let (display_name, min_buy_in) = (Arc::from(""), Chips::ONE);
         TableSettings {
@@ -113,40 +114,40 @@ impl From<Settings> for TableSettings {
     }
 }
 
-/// A player who left the table, and may come back.
+/// A recent departure from the table, which is remembered in case the player returns.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct Departure {
-    /// Who.
+    /// The ID of the player who left.
     pub player: PlayerId,
-    /// With how much.
+    /// The stack with which the player left.
     pub chips: Chips,
-    /// When.
+    /// The time at which the player left.
     pub at: Micros,
 }
 
-/// How many departures a table remembers. If there are more, it forgets the one with the fewest chips, so that nobody
-/// can be pushed out by players who come and go with little.
+/// The maximum number of departures that a table remembers. Beyond that, it drops the one with the fewest chips, so
+/// that players who come and go with small stacks cannot push a large departure off the list.
 const DEPARTURES: usize = 100;
 
 /// The settings of a table and its players, without chips and hands.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct TableState {
-    /// The settings.
+    /// The table's current settings.
     pub settings: TableSettings,
-    /// Who sits where.
+    /// The player in each seat.
     pub seats: PerSeat<Option<Occupant>>,
-    /// Who left within the return window, the latest last.
+    /// The players who left within the return window, oldest first.
     pub departures: Vec<Departure>,
-    /// The table takes no more hands and players.
+    /// Whether the table is closed to new hands and players.
     pub closed: bool,
-    /// When the table was created.
+    /// The time at which the table was created.
     pub created_at: Micros,
-    /// The table closes when the hand is over and all chips are in the wallets.
+    /// Whether the table will close once the hand has ended and all chips are back in the wallets.
     pub closing: bool,
 }
 
 impl TableState {
-    /// A table where nobody sits yet.
+    /// Creates the state of an empty table.
     pub fn new(settings: TableSettings, created_at: Micros) -> TableState {
         TableState {
             settings,
@@ -158,21 +159,22 @@ impl TableState {
         }
     }
 
-    /// Whether the dealer must let somebody go, now or later. Stores keep this, so that no crash loses the duty.
+    /// Whether the dealer has to free a seat, now or later. The store persists this flag, so that the work is resumed
+    /// after a crash.
     #[doc(hidden)]
     pub fn has_leavers(&self) -> bool {
         let mut occupants = self.seats.iter().filter_map(|(_, occupant)| occupant.as_ref());
         self.closing || occupants.any(|occupant| occupant.leaving || occupant.idle_since().is_some())
     }
 
-    /// Whether the dealer must do something about a player without chips. Stores keep this too: the end of a hand
-    /// writes no record of the table.
+    /// Whether the dealer must act when a player runs out of chips. The store persists this flag, because the end of a
+    /// hand writes no table record.
     #[doc(hidden)]
     pub const fn frees_seats(&self) -> bool {
         self.settings.tournament.is_some() || self.settings.sit_out_limit_ms > 0
     }
 
-    /// Whether this player may know of the table.
+    /// Whether `player` may see the table. A private table is visible only to its guests and seated players.
     pub(crate) fn admits(&self, player: &PlayerId) -> bool {
         let is_seated = || self.seats.iter().any(|(_, seat)| seat.as_ref().is_some_and(|it| it.player == *player));
         self.settings.guests.as_ref().is_none_or(|guests| is_seated() || guests.contains(player))
@@ -183,20 +185,21 @@ impl TableState {
         self.settings.self_service && self.settings.tournament.is_none() && self.admits(player)
     }
 
-    /// The tournament whose clock this table follows. One that deals no more hands follows none.
+    /// Returns the key of the tournament whose clock the table follows. A closed or closing table follows none.
     pub(crate) fn clock_key(&self) -> Option<TournamentKey> {
         self.settings.tournament_key().filter(|_| !self.closed && !self.closing)
     }
 
-    /// Whether the dealer acts for this player at once, even if they have missed no turn (R38, R42).
+    /// Whether the dealer acts for this player without waiting, even if they have not missed a turn (R38, R42).
     pub(crate) fn is_away(&self, seat: Seat) -> bool {
         let is_tournament = self.settings.tournament.is_some();
         self.seats[seat].as_ref().is_some_and(|it| it.leaving && !it.plays_on || it.sitting_out && is_tournament)
     }
 
-    /// The pledge that holds for this seat in the hand with this number (R46). `before` is the hand before it.
+    /// Returns the pledge that applies to `seat` in hand `number` (R46). `before` is the previous hand.
     ///
-    /// The table and its hand have separate streams, so nothing says which pledge came last. That to the table wins.
+    /// Tables and hands have separate streams, so there is no way to tell which pledge was made last. A pledge in the
+    /// table's stream therefore takes precedence.
     pub(crate) fn pledge_for(&self, seat: Seat, number: u64, before: Option<&Hand>) -> Option<Pledge> {
         let occupant = self.seats[seat].as_ref().filter(|_| self.settings.cut_time_ms > 0)?;
         match &occupant.cut_pledge {
@@ -205,7 +208,8 @@ impl TableState {
         }
     }
 
-    /// The least and the most that this player may sit down with. The maximum never keeps anybody from coming back.
+    /// Returns the minimum and maximum buy-in for `player`. The maximum is raised if necessary, so that a returning
+    /// player can always bring back their previous stack.
     pub(in super::super) fn buy_in(&self, player: &PlayerId, now: Now) -> (Chips, Option<Chips>) {
         let left = self.departures.iter().find(|left| left.player == *player && now.since(left.at) < self.window());
         let brings = left.map_or(Chips::ZERO, |left| left.chips);
@@ -217,7 +221,7 @@ impl TableState {
         i64::from(self.settings.return_window_ms) * 1000
     }
 
-    /// Remembers that a player left, and forgets who left too long ago.
+    /// Records that a player left, and drops departures that are older than the return window.
     pub(super) fn remember(&mut self, player: &PlayerId, chips: Chips, now: Micros) {
         self.forget(player, now);
         if self.settings.return_window_ms > 0 && !chips.is_zero() {
@@ -230,9 +234,9 @@ impl TableState {
         }
     }
 
-    /// Forgets a player who is back, and everybody who left too long ago.
+    /// Drops the departure of `player`, and all departures that are older than the return window.
     pub(super) fn forget(&mut self, player: &PlayerId, now: Micros) {
-        // An audit repeats this with the time in the record, so it must depend on nothing else.
+        // An audit replays this with the record's timestamp, so the result must not depend on any other clock.
         let window = self.window();
         self.departures.retain(|left| left.player != *player && now.0.saturating_sub(left.at.0) < window);
     }

@@ -1,68 +1,72 @@
-//! The clock of a tournament, which stops in pauses and outages (R43).
+//! The shared clock of a tournament, which stops during pauses and outages (R43).
 
 use super::super::values::currency::Currency;
 use super::super::values::time::Micros;
 
-/// When a clock has stood still. Each table has a copy, so that the level of a hand follows from its records.
+/// A summary of the times when a tournament's clock was stopped. Each table stores a copy, so that a hand's level can
+/// be derived from the table's records alone.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
 pub struct Stops {
-    /// Grows with each change. 0 if the clock has never stopped.
+    /// A counter that increases with each change. It is 0 if the clock has never stopped.
     pub version: u32,
-    /// When the present pause began.
+    /// The time at which the current pause began, or `None` if the clock is running.
     pub pause_time: Option<Micros>,
-    /// How long it has stood still since the start, apart from the present pause. In milliseconds.
+    /// The total time that the clock has been stopped since the start, excluding the current pause, in milliseconds.
     pub paused_ms: i64,
 }
 
 impl Stops {
-    /// When a schedule that runs without a stop would have had to start.
+    /// Returns the effective start of the schedule: `start` plus the total time that the clock was stopped.
     pub(super) const fn delayed(self, start: Micros) -> Micros {
         Micros(start.0.saturating_add(self.paused_ms.saturating_mul(1000)))
     }
 
-    /// Whether a clock with this start can have them.
+    /// Whether these values are possible for a clock that starts at `start`.
     pub(crate) fn are_valid(self, start: Micros) -> bool {
         let times_fit = self.delayed(start).is_in_range() && self.pause_time.is_none_or(Micros::is_in_range);
         self == Stops::default() || self.version > 0 && self.paused_ms >= 0 && times_fit
     }
 }
 
-/// What the tables of one tournament have in common.
+/// Identifies a tournament by the currency and start time that all its tables share.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Debug)]
 pub struct TournamentKey {
-    /// The currency of its chips.
+    /// The currency of the tournament's chips.
     pub currency: Currency,
-    /// When the first level begins.
+    /// The start time of the first level.
     pub start: Micros,
 }
 
 /// The clock that all tables of a tournament share.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct TournamentClock {
-    /// When the first level begins.
+    /// The start time of the first level.
     pub start: Micros,
-    /// What the tables copy.
+    /// The clock's stops, of which each table stores a copy.
     pub stops: Stops,
-    /// The last heartbeat of any dealer, or the start if that is later. `None` if outages do not stop this clock.
+    /// The time of the last heartbeat from any dealer, or the start time if that is later. `None` if outages do not
+    /// stop this clock.
     pub alive_at: Option<Micros>,
 }
 
 impl TournamentClock {
-    /// A longer time without a heartbeat is an outage. In microseconds.
+    /// The longest gap between heartbeats that does not count as an outage, in microseconds.
     pub const MAX_GAP: i64 = 10_000_000;
 
-    /// A clock that has never stopped.
+    /// Creates a clock that has never stopped.
     pub fn new(start: Micros) -> TournamentClock {
         TournamentClock { start, stops: Stops::default(), alive_at: None }
     }
 
-    /// The time since the last heartbeat, in microseconds. 0 if none is expected, negative if the time was set back.
+    /// Returns the time since the last heartbeat, in microseconds. The result is 0 if no heartbeat is expected, and
+    /// negative if the system clock was set back.
     pub(crate) fn gap(self, now: Micros) -> i64 {
         let last = self.alive_at.filter(|_| self.stops.pause_time.is_none());
         last.map_or(0, |last| now.max(self.start).0.saturating_sub(last.0))
     }
 
-    /// After a heartbeat, which counts the outage that it ends.
+    /// Returns the clock after a heartbeat at `now`. If the heartbeat ends an outage, the outage counts as stopped
+    /// time.
     #[must_use]
     pub fn beat(self, now: Micros) -> TournamentClock {
         let gap = self.gap(now);
@@ -70,26 +74,27 @@ impl TournamentClock {
         counted.with_heartbeats(self.alive_at.is_some(), now)
     }
 
-    /// With or without heartbeats from now on.
+    /// Returns the clock with heartbeats enabled or disabled from `now` on.
     #[must_use]
     pub fn with_heartbeats(self, are_on: bool, now: Micros) -> TournamentClock {
         TournamentClock { alive_at: are_on.then_some(now.max(self.start)), ..self }
     }
 
-    /// In a pause. One that has begun earlier stays.
+    /// Returns the clock paused at `now`. A clock that is already paused is unchanged.
     #[must_use]
     pub fn pause(self, now: Micros) -> TournamentClock {
         if self.stops.pause_time.is_some() { self } else { self.beat(now).next_version(Some(now), 0) }
     }
 
-    /// After the end of a pause. Its part before the start does not count.
+    /// Returns the clock resumed at `now`. Any part of the pause before the tournament's start is not counted.
     #[must_use]
     pub fn resume(self, now: Micros) -> TournamentClock {
         let Some(since) = self.stops.pause_time else { return self };
         self.beat(now).next_version(None, now.0.saturating_sub(since.max(self.start).0).max(0))
     }
 
-    /// `stood` is in microseconds. It is rounded down, so that no level comes back.
+    /// Increments the version, and adds `stood` microseconds of stopped time. That time is rounded down to
+    /// milliseconds, so that the clock never returns to an earlier level.
     fn next_version(self, pause_time: Option<Micros>, stood: i64) -> TournamentClock {
         let (version, paused_ms) =
             (self.stops.version.saturating_add(1), self.stops.paused_ms.saturating_add(stood / 1000));

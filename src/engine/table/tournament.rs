@@ -1,64 +1,65 @@
-//! The schedule of a tournament (R43). The level follows from the time and the stops, so no timer can be lost.
+//! The schedule of a tournament (R43). The current level is computed from the time and the clock's stops, so there is
+//! no timer that could be lost.
 
 use super::super::rules::stakes::Stakes;
 use super::super::values::time::Micros;
 use super::stops::Stops;
 
-/// A level, or a break.
+/// One entry in a tournament's schedule: a level of play or a break.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct Level {
-    /// `None` for a break.
+    /// The stakes of the level, or `None` for a break.
     pub stakes: Option<Stakes>,
-    /// How long it lasts, in milliseconds. The last level never ends, whatever this says.
+    /// The duration in milliseconds. It is ignored for the last level, which never ends.
     pub length_ms: u32,
 }
 
-/// Levels that follow each other from a start time.
+/// A tournament's schedule: a start time and a sequence of levels.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct Tournament {
     start: Micros,
-    /// Not empty, and the last one has stakes. So play always resumes.
+    /// The list is never empty and never ends with a break, so play always resumes.
     levels: Vec<Level>,
     stops_in_outage: bool,
     stops: Stops,
 }
 
-/// Why levels are no schedule. Indexes count from 0.
+/// The error for an invalid schedule. Level indexes start at 0.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, thiserror::Error)]
 pub enum TournamentError {
     /// There are no levels, or too many.
     #[error("1 to {} levels", Tournament::MAX_LEVELS)]
     Count,
-    /// A level other than the last has no length.
+    /// A level other than the last has a duration of zero.
     #[error("a duration above zero; only the last level needs none")]
     NoLength(usize),
-    /// Without an ante, a player who folds every hand could stay for ever.
+    /// A level has no ante, so a player who folds every hand could stay in forever.
     #[error("an ante of at least 1: each level of a tournament has one (R43)")]
     NoAnte(usize),
-    /// The tournament would end in a break.
+    /// The last level is a break.
     #[error("stakes: the last level never ends, so it cannot be a break (R43)")]
     EndsInBreak(usize),
 }
 
-/// Where a tournament stands at some time.
+/// The level of a tournament at a given time.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct CurrentLevel {
-    /// From 1, and breaks count too. 0 before the start.
+    /// The level's position in the schedule, starting at 1 and counting breaks. It is 0 before the start.
     pub number: u32,
-    /// `None` before the start and in a break.
+    /// The level's stakes, or `None` before the start and during a break.
     pub stakes: Option<Stakes>,
-    /// When the next level or break begins. `None` in the last level, and in a pause.
+    /// The time at which the next level or break begins, or `None` in the last level and during a pause.
     pub ends_at: Option<Micros>,
 }
 
 impl Tournament {
-    /// The most levels of a schedule. Each record of the table holds all of them.
+    /// The maximum number of levels, which is limited because every table record contains the whole schedule.
     pub const MAX_LEVELS: usize = 200;
 
-    /// A schedule.
+    /// Creates a schedule whose first level begins at `start`.
     ///
     /// # Errors
-    /// [`TournamentError`] for the first level that R43 does not allow.
+    /// Returns a [`TournamentError`] if the number of levels is out of range, or for the first level that violates R43.
     pub fn new(start: Micros, levels: Vec<Level>) -> Result<Tournament, TournamentError> {
         if !(1..=Self::MAX_LEVELS).contains(&levels.len()) {
             return Err(TournamentError::Count);
@@ -75,7 +76,7 @@ impl Tournament {
         Ok(Tournament { start, levels, stops_in_outage: false, stops: Stops::default() })
     }
 
-    /// The same schedule with this clock.
+    /// Returns the schedule with the given outage setting and clock stops.
     #[doc(hidden)]
     #[must_use]
     pub fn with_clock(self, stops_in_outage: bool, stops: Stops) -> Tournament {
@@ -90,32 +91,32 @@ impl Tournament {
         self.stops
     }
 
-    /// When the first level begins.
+    /// The start time of the first level.
     pub const fn start(&self) -> Micros {
         self.start
     }
 
-    /// All levels and breaks.
+    /// All levels and breaks, in order.
     pub fn levels(&self) -> &[Level] {
         &self.levels
     }
 
-    /// The stakes of the first level that is no break.
+    /// Returns the stakes of the first level that is not a break.
     pub fn first_stakes(&self) -> Stakes {
         self.levels.iter().find_map(|level| level.stakes).unwrap_or(Stakes::LOWEST)
     }
 
-    /// The stakes of the level with this number. `None` if it is a break, or there is no such level.
+    /// Returns the stakes of level `number`, or `None` if it is a break or does not exist.
     pub(super) fn stakes_of(&self, number: u32) -> Option<Stakes> {
         self.levels.get(usize::try_from(number).ok()?.checked_sub(1)?)?.stakes
     }
 
-    /// The number by which people know a level: breaks do not count.
+    /// Converts a position in the schedule to the level number that players see, which does not count breaks.
     pub(crate) fn level_of_play(&self, number: u32) -> u32 {
         self.levels.iter().take(number as usize).map(|level| u32::from(level.stakes.is_some())).sum()
     }
 
-    /// The level that holds at this time. A level includes its first microsecond, but not its end.
+    /// Returns the level in force at time `at`. A level includes its start time and excludes its end time.
     pub fn level_at(&self, at: Micros) -> CurrentLevel {
         match self.stops.pause_time {
             Some(since) => CurrentLevel { ends_at: None, ..self.running_level(since) },
@@ -123,14 +124,15 @@ impl Tournament {
         }
     }
 
-    /// In a pause, what is left of the level, in microseconds. `None` before the start and in the last level.
+    /// Returns the time left in the level during a pause, in microseconds. Returns `None` if the clock is running,
+    /// before the start, and in the last level.
     pub(crate) fn time_left(&self) -> Option<i64> {
         let since = self.stops.pause_time?;
         let level = self.running_level(since);
         level.ends_at.filter(|_| level.number > 0).map(|end| end.0.saturating_sub(since.0))
     }
 
-    /// The stakes of the level at this time, or else of the next one that has any.
+    /// Returns the stakes in force at time `at`, or those of the next level of play if there are none.
     pub(crate) fn next_stakes(&self, at: Micros) -> Option<Stakes> {
         self.levels.iter().skip(self.level_at(at).number.saturating_sub(1) as usize).find_map(|level| level.stakes)
     }
@@ -146,7 +148,8 @@ impl Tournament {
         current
     }
 
-    /// The first time from `at` on at which a hand can be dealt. Nobody knows that in a pause: then it is `at`.
+    /// Returns the earliest time, no earlier than `at`, at which a hand can be dealt. During a pause that time is
+    /// unknown, so the result is `at`.
     pub fn next_play(&self, mut at: Micros) -> Micros {
         while let CurrentLevel { stakes: None, ends_at: Some(end), .. } = self.level_at(at) {
             at = end;

@@ -5,55 +5,55 @@ use std::str::FromStr;
 
 use zeroize::Zeroize;
 
-/// A rank in the order of Razz: the ace is the lowest, the king the highest (R10, R28).
+/// A card's rank, in Razz order: the ace is lowest and the king is highest (R10, R28).
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct Rank(u8);
 
 impl Rank {
-    /// The ace, lowest of all.
+    /// The ace, which is the lowest rank.
     pub const ACE: Rank = Rank(0);
-    /// The king, highest of all.
+    /// The king, which is the highest rank.
     pub const KING: Rank = Rank(12);
     const LETTERS: [char; 13] = ['A', '2', '3', '4', '5', '6', '7', '8', '9', 'T', 'J', 'Q', 'K'];
     const WORDS: [&'static str; 13] =
         ["ace", "two", "three", "four", "five", "six", "seven", "eight", "nine", "ten", "jack", "queen", "king"];
 
-    /// The rank with this index: 0 for the ace, 12 for the king, `None` above that.
+    /// Returns the rank with this index, from 0 for the ace to 12 for the king, or `None` if it is out of range.
     pub const fn new(index: u8) -> Option<Rank> {
         if index < 13 { Some(Rank(index)) } else { None }
     }
 
-    /// From 0 for the ace to 12 for the king.
+    /// Returns the rank's index, from 0 for the ace to 12 for the king.
     pub const fn index(self) -> u8 {
         self.0
     }
 
-    /// One character: `A`, `2` to `9`, `T`, `J`, `Q`, `K`.
+    /// Returns the rank's symbol: `A`, `2` to `9`, `T`, `J`, `Q` or `K`.
     pub const fn letter(self) -> char {
         Self::LETTERS[self.0 as usize]
     }
 
-    /// The English word, singular: `ace`, `six`.
+    /// Returns the rank's English name in the singular, such as `ace` or `six`.
     pub const fn word(self) -> &'static str {
         Self::WORDS[self.0 as usize]
     }
 }
 
-/// A suit. Suits only decide who brings it in (R11) and, under some house rules, who gets odd units (R36).
+/// A card's suit. Suits matter only for the bring-in (R11) and, under some house rules, for odd chips (R36).
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
 pub enum Suit {
-    /// `c`
+    /// Clubs, written `c`.
     Clubs,
-    /// `d`
+    /// Diamonds, written `d`.
     Diamonds,
-    /// `h`
+    /// Hearts, written `h`.
     Hearts,
-    /// `s`
+    /// Spades, written `s`.
     Spades,
 }
 
 impl Suit {
-    /// All four, clubs first.
+    /// All four suits, in alphabetical order.
     pub const ALL: [Suit; 4] = [Suit::Clubs, Suit::Diamonds, Suit::Hearts, Suit::Spades];
 
     const fn letter(self) -> char {
@@ -71,35 +71,36 @@ impl Suit {
 pub struct Card(u8);
 
 impl Card {
-    /// How many there are (R1: no jokers).
+    /// The number of cards in a deck, which has no jokers (R1).
     pub const COUNT: usize = 52;
 
-    /// The card of this rank and suit.
+    /// Returns the card with the given rank and suit.
     pub const fn new(rank: Rank, suit: Suit) -> Card {
         Card(rank.0 * 4 + suit as u8)
     }
 
-    /// The card with this index, from 0 to 51: by rank from the ace up, and clubs first. `None` above that.
+    /// Returns the card with this index, or `None` if the index is above 51. Cards are ordered by rank, starting with
+    /// the ace, and then by suit, starting with clubs.
     pub const fn from_index(index: u8) -> Option<Card> {
         if (index as usize) < Card::COUNT { Some(Card(index)) } else { None }
     }
 
-    /// 0 to 51, the inverse of [`Card::from_index`].
+    /// Returns the card's index, from 0 to 51. This is the inverse of [`Card::from_index`].
     pub const fn index(self) -> u8 {
         self.0
     }
 
-    /// Its rank.
+    /// The card's rank.
     pub const fn rank(self) -> Rank {
         Rank(self.0 / 4)
     }
 
-    /// Its suit.
+    /// The card's suit.
     pub const fn suit(self) -> Suit {
         Suit::ALL[(self.0 % 4) as usize]
     }
 
-    /// All 52, by index.
+    /// Returns all 52 cards in index order.
     pub fn all() -> impl Iterator<Item = Card> {
         (0..52).map(Card)
     }
@@ -130,7 +131,7 @@ impl fmt::Debug for Rank {
     }
 }
 
-/// The text is not a card.
+/// The error for a string that cannot be parsed as a card.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct NotACard;
 
@@ -156,19 +157,19 @@ impl FromStr for Card {
     }
 }
 
-/// A set of cards in 64 bits, 16 for each suit.
+/// A set of cards, stored as a 64-bit mask with 16 bits for each suit.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Default)]
 pub struct CardSet(u64);
 
 impl CardSet {
-    /// No card.
+    /// The empty set.
     pub const EMPTY: CardSet = CardSet(0);
 
     const fn bit(card: Card) -> u64 {
         1 << (card.suit() as u32 * 16 + card.rank().0 as u32)
     }
 
-    /// Adds a card. False if it was in the set already.
+    /// Adds a card, and returns `false` if it was already in the set.
     pub const fn insert(&mut self, card: Card) -> bool {
         let bit = Self::bit(card);
         let new = self.0 & bit == 0;
@@ -176,40 +177,40 @@ impl CardSet {
         new
     }
 
-    /// This set with one more card.
+    /// Returns a copy of the set with `card` added.
     #[must_use]
     pub const fn with(self, card: Card) -> CardSet {
         CardSet(self.0 | Self::bit(card))
     }
 
-    /// Whether the card is in.
+    /// Whether the set contains `card`.
     pub const fn contains(self, card: Card) -> bool {
         self.0 & Self::bit(card) != 0
     }
 
-    /// How many cards.
+    /// Returns the number of cards in the set.
     pub const fn len(self) -> u32 {
         self.0.count_ones()
     }
 
-    /// Whether there is none.
+    /// Whether the set is empty.
     pub const fn is_empty(self) -> bool {
         self.0 == 0
     }
 
-    /// The cards of one suit: bit `n` is the rank with index `n`.
+    /// Returns the ranks present in one suit, as a mask in which bit `n` is the rank with index `n`.
     pub const fn ranks_of(self, suit: Suit) -> u16 {
         low_bits(self.0 >> (suit as u32 * 16))
     }
 
-    /// The ranks present: bit `n` is the rank with index `n`.
+    /// Returns the ranks present in any suit, as a mask in which bit `n` is the rank with index `n`.
     pub const fn ranks(self) -> u16 {
         let halves = self.0 | self.0 >> 32;
         low_bits(halves | halves >> 16)
     }
 }
 
-/// The thirteen ranks of one suit.
+/// Extracts the lowest 13 bits, which hold the ranks of one suit.
 const fn low_bits(bits: u64) -> u16 {
     (bits & 0x1fff) as u16
 }
@@ -226,19 +227,20 @@ impl fmt::Debug for CardSet {
     }
 }
 
-/// The order of all 52 cards of one hand. It cannot be printed, because nobody may see it too early (promise 3).
+/// The order of the 52 cards in one hand. Its `Debug` output hides the cards, so that they cannot leak early (promise 3
+/// in `docs/guarantees.md`).
 #[derive(Clone, PartialEq, Eq)]
 pub struct Deck([Card; Card::COUNT]);
 
 impl Deck {
-    /// A deck in this order. `None` unless each of the 52 cards is in it once (R3).
+    /// Creates a deck in the given order. Returns `None` unless each of the 52 cards appears exactly once (R3).
     pub fn new(order: [Card; Card::COUNT]) -> Option<Deck> {
         let all: CardSet = order.iter().copied().collect();
         (all.len() as usize == Card::COUNT).then_some(Deck(order))
     }
 
-    /// A deck that begins with these cards. The other cards fill each `None` and the rest of the deck, lowest first.
-    /// Returns `None` if a card is given twice, or if there are more than 52 positions.
+    /// Creates a deck that begins with the cards in `top`. The remaining cards, lowest first, fill each `None` and the
+    /// rest of the deck. Returns `None` if a card appears twice, or if `top` has more than 52 entries.
     pub(crate) fn starting_with(top: &[Option<Card>]) -> Option<Deck> {
         let given: CardSet = top.iter().copied().flatten().collect();
         let mut others = Card::all().filter(|&card| !given.contains(card));
@@ -247,18 +249,18 @@ impl Deck {
         Deck::new(cards.try_into().ok()?)
     }
 
-    /// The card at a position, 0 for the top card. `None` beyond the 52nd.
+    /// Returns the card at `position`, where 0 is the top card, or `None` if the position is out of range.
     pub fn card(&self, position: u8) -> Option<Card> {
         self.0.get(usize::from(position)).copied()
     }
 
-    /// The whole order, by position.
+    /// Returns all cards, indexed by position.
     pub const fn order(&self) -> &[Card; Card::COUNT] {
         &self.0
     }
 }
 
-/// Wipes the order from memory.
+/// Wipes the card order from memory.
 impl Drop for Deck {
     fn drop(&mut self) {
         self.0.zeroize();

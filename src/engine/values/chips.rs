@@ -1,73 +1,74 @@
-//! Chips, as whole minor units, so that nothing is lost by rounding.
+//! Amounts of chips. They are integers in a currency's minor unit, so nothing is lost to rounding.
 
 use std::fmt;
 use std::iter::Sum;
 use std::ops::{Add, AddAssign, Sub, SubAssign};
 
-/// An amount of chips in minor units, 0 to 10^15.
+/// An amount of chips in minor units, from 0 to 10^15.
 ///
-/// At most 10^15, because JavaScript keeps numbers up to that exact. The ledger lets no more chips than that into play,
-/// so the sums of a hand stay below it, and the operators below cannot overflow.
+/// The limit ensures that JavaScript represents every amount exactly. The ledger never allows more chips than that into
+/// play, so sums within a hand stay in range and the arithmetic operators cannot overflow.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Default)]
 pub struct Chips(i64);
 
 impl Chips {
-    /// Nothing.
+    /// No chips.
     pub const ZERO: Chips = Chips(0);
-    /// One minor unit.
+    /// One chip, which is one minor unit.
     pub const ONE: Chips = Chips(1);
-    /// The largest amount.
+    /// The largest valid amount.
     pub const MAX: Chips = Chips(1_000_000_000_000_000);
 
-    /// This many units. `None` below zero or above [`Chips::MAX`].
+    /// Creates an amount of `units` chips. Returns `None` if it is negative or exceeds [`Chips::MAX`].
     pub const fn new(units: i64) -> Option<Chips> {
         if units >= 0 && units <= Self::MAX.0 { Some(Chips(units)) } else { None }
     }
 
-    /// The number of units.
+    /// Returns the amount as a number of minor units.
     pub const fn units(self) -> i64 {
         self.0
     }
 
-    /// Whether there is nothing.
+    /// Whether the amount is zero.
     pub const fn is_zero(self) -> bool {
         self.0 == 0
     }
 
-    /// The difference, or zero if `other` is more.
+    /// Subtracts `other`, saturating at zero.
     #[must_use]
     pub const fn less(self, other: Chips) -> Chips {
         if self.0 > other.0 { Chips(self.0 - other.0) } else { Chips::ZERO }
     }
 
-    /// The sum, or `None` above [`Chips::MAX`]. For amounts that come from outside.
+    /// Adds `other`, or returns `None` if the sum exceeds [`Chips::MAX`]. Use this for amounts from external input.
     pub const fn checked_add(self, other: Chips) -> Option<Chips> {
         Chips::new(self.0 + other.0)
     }
 
-    /// Twice as much. This may exceed [`Chips::MAX`], because it is only compared or offered, never moved.
+    /// Returns twice the amount. The result may exceed [`Chips::MAX`], which is safe because it is only compared or
+    /// offered, never transferred.
     #[must_use]
     pub const fn double(self) -> Chips {
         Chips(self.0 * 2)
     }
 
-    /// `self * numerator / denominator`, rounded down. Zero if the denominator is zero.
+    /// Returns `self * numerator / denominator`, rounded down, or zero if `denominator` is zero.
     #[must_use]
     pub fn share(self, numerator: Chips, denominator: Chips) -> Chips {
         if denominator.0 == 0 {
             return Chips::ZERO;
         }
         let exact = i128::from(self.0) * i128::from(numerator.0) / i128::from(denominator.0);
-        // A share is never more than the whole, so it fits.
+        // A share never exceeds the whole, so it fits in an `i64`.
         Chips(i64::try_from(exact).unwrap_or(self.0))
     }
 
-    /// `self / other`, rounded down. Zero if `other` is zero.
+    /// Returns `self / other`, rounded down, or zero if `other` is zero.
     pub const fn count_of(self, other: Chips) -> i64 {
         if other.0 == 0 { 0 } else { self.0 / other.0 }
     }
 
-    /// `count` times as much, at most [`Chips::MAX`].
+    /// Multiplies the amount by `count`, saturating at [`Chips::MAX`].
     #[must_use]
     pub const fn times(self, count: i64) -> Chips {
         let product = self.0.saturating_mul(count);
@@ -90,7 +91,7 @@ impl AddAssign for Chips {
 
 impl Sub for Chips {
     type Output = Chips;
-    /// Callers must not take away more than there is. [`Chips::less`] is for cases where they might.
+    /// Subtracts `other`, which must not exceed `self`. Use [`Chips::less`] if it might.
     fn sub(self, other: Chips) -> Chips {
         debug_assert!(self.0 >= other.0, "took {other} from {self}");
         Chips(self.0 - other.0)

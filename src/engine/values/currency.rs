@@ -1,33 +1,33 @@
-//! The currency of chips.
+//! Currencies, which keep different kinds of chips apart.
 
 use std::fmt;
 use std::sync::Arc;
 
-/// A kind of chips that never mixes with another: real money, play money, or the chips of one tournament.
+/// A kind of chips that never mixes with other kinds, such as real money, play money or the chips of one tournament.
 ///
-/// The default currency has no name. Callers who name none get it.
+/// The default currency has no name, and is used when a caller does not specify one.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Default)]
 pub struct Currency(Option<Arc<str>>);
 
 impl Currency {
-    /// The longest name, in bytes.
+    /// The maximum length of a name, in bytes.
     pub const MAX_BYTES: usize = 40;
-    /// What a name looks like, for errors.
+    /// A description of valid names, for use in error messages.
     pub const EXPECTED: &str = "1 to 40 characters from a-z, 0-9, \"-\" and \"_\", or nothing for the default currency";
 
-    /// The empty text is the default currency. `None` if the text is not a valid name.
+    /// Parses a currency name, or returns `None` if it is invalid. An empty string means the default currency.
     pub fn new(text: &str) -> Option<Currency> {
         let is_allowed = |byte: u8| matches!(byte, b'a'..=b'z' | b'0'..=b'9' | b'-' | b'_');
         let fits = text.len() <= Self::MAX_BYTES && text.bytes().all(is_allowed);
         fits.then(|| Currency((!text.is_empty()).then(|| text.into())))
     }
 
-    /// Whether it is the default currency.
+    /// Whether this is the default currency.
     pub const fn is_default(&self) -> bool {
         self.0.is_none()
     }
 
-    /// Its name. Empty for the default currency.
+    /// Returns the currency's name, which is empty for the default currency.
     pub fn as_str(&self) -> &str {
         self.0.as_deref().unwrap_or_default()
     }
@@ -39,17 +39,17 @@ impl fmt::Display for Currency {
     }
 }
 
-/// The currencies that a list covers. By default, that is the default currency alone.
+/// A currency filter for lists. The default filter matches only the default currency.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub enum Currencies {
-    /// Only this one.
+    /// Matches only the given currency.
     One(Currency),
-    /// All of them.
+    /// Matches every currency.
     All,
 }
 
 impl Currencies {
-    /// The only currency. `None` for all.
+    /// Returns the selected currency, or `None` if the filter matches every currency.
     pub const fn only(&self) -> Option<&Currency> {
         match self {
             Currencies::One(currency) => Some(currency),

@@ -1,17 +1,19 @@
-//! What players cut the deck with (R46). They are only bytes here: `fairness` has the formulas.
+//! The values with which players cut the deck (R46). The engine treats them as opaque bytes, and `fairness` implements
+//! the formulas.
 
 use std::sync::Arc;
 
 use super::card::Card;
 
-/// A player's random bytes. They are secret until the player cuts, so they are never printed.
+/// A player's random seed. It is secret until the player cuts, so its `Debug` output hides it.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub struct Cut(pub [u8; 32]);
 
 impl Cut {
-    /// Each seat gets seven positions of its own, and eight seats would need 56.
+    /// The maximum number of seats at a table with cuts. Each seat is assigned seven deck positions, so eight seats
+    /// would need 56 cards.
     pub const MAX_SEATS: u8 = 7;
-    /// How long a hand can wait for cuts, in milliseconds.
+    /// The allowed range of the time that a hand waits for cuts, in milliseconds.
     pub const WAIT_MS: std::ops::RangeInclusive<u32> = 100..=10_000;
 }
 
@@ -21,17 +23,17 @@ impl std::fmt::Debug for Cut {
     }
 }
 
-/// The hash of a cut. It is shared, because every seat has room for one and few need it.
+/// The hash of a cut. It is stored behind an `Arc`, because every seat has room for a pledge but few use one.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord)]
 pub struct Pledge(Arc<[u8; 32]>);
 
 impl Pledge {
-    /// The pledge with these bytes.
+    /// Creates a pledge from its raw bytes.
     pub fn new(bytes: [u8; 32]) -> Pledge {
         Pledge(Arc::new(bytes))
     }
 
-    /// Its bytes.
+    /// The raw bytes of the pledge.
     pub fn bytes(&self) -> &[u8; 32] {
         &self.0
     }
@@ -43,17 +45,18 @@ impl std::fmt::Debug for Pledge {
     }
 }
 
-/// The positions of a deck, in the order that the cuts give. A hand refuses them unless each is there once.
+/// The deck positions in the dealing order derived from the cuts. A hand accepts the order only if each position
+/// appears exactly once.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct Positions(Arc<[u8; Card::COUNT]>);
 
 impl Positions {
-    /// The positions in this order.
+    /// Creates a dealing order from a list of deck positions.
     pub fn new(order: [u8; Card::COUNT]) -> Positions {
         Positions(Arc::new(order))
     }
 
-    /// Their order.
+    /// The deck positions in dealing order.
     pub fn order(&self) -> &[u8; Card::COUNT] {
         &self.0
     }

@@ -1,6 +1,6 @@
 //! A short list with a fixed capacity.
 
-/// Up to `N` values, without an allocation.
+/// A list of up to `N` values that needs no heap allocation.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct Held<T, const N: usize> {
     items: [Option<T>; N],
@@ -13,18 +13,18 @@ impl<T: Copy, const N: usize> Default for Held<T, N> {
 }
 
 impl<T: Copy, const N: usize> Held<T, N> {
-    /// Adds a value. False if the list is full.
+    /// Appends a value, or returns `false` if the list is full.
     pub(in super::super) fn push(&mut self, item: T) -> bool {
         let free = self.items.iter_mut().find(|slot| slot.is_none());
         free.map(|slot| *slot = Some(item)).is_some()
     }
 
-    /// In order.
+    /// Returns the values in insertion order.
     pub fn iter(&self) -> impl Iterator<Item = T> + '_ {
         self.items.iter().flatten().copied()
     }
 
-    /// How many.
+    /// Returns the number of values in the list.
     pub fn len(&self) -> usize {
         self.items.iter().flatten().count()
     }

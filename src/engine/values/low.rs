@@ -1,18 +1,21 @@
-//! The value of a low hand, ace to five (R28): straights and flushes do not count, and a pair is worse than none.
+//! Evaluates ace-to-five low hands (R28), in which straights and flushes do not count and any pair is worse than no
+//! pair.
 //!
-//! Most hands of seven cards have five different ranks. Their value comes from a table. Only the others are computed.
+//! Most seven-card hands contain five distinct ranks, and are evaluated with a lookup table. Only the others are
+//! computed at run time.
 
 use super::card::{Card, CardSet, Rank, Suit};
 
-/// The value of one to seven cards as a low hand. Of more than five cards, the lowest five count. The better hand has
-/// the *lower* value. Compare only values of equally many cards, or of five and more.
+/// The value of one to seven cards as a low hand, using the lowest five if there are more. The better hand has the
+/// *lower* value. Two values are comparable only if they come from the same number of cards, or if both come from at
+/// least five.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
 pub struct Low(u32);
 
-/// The classes of R28, best first.
+/// The category of a low hand (R28), ordered from best to worst.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
 pub enum LowClass {
-    /// All ranks differ.
+    /// No two cards have the same rank.
     Unpaired,
     /// One pair.
     OnePair,
@@ -26,10 +29,11 @@ pub enum LowClass {
     Quads,
 }
 
-/// The class stands above five ranks of four bits each.
+/// The bit offset of the class within a `Low`. The bits below it hold five ranks of four bits each.
 const CLASS_SHIFT: u32 = 20;
 
-/// The value of each set of different ranks: its lowest five, from the highest down.
+/// Maps each mask of distinct ranks to its value: the lowest five ranks, with the highest in the most significant
+/// place.
 static UNPAIRED: [u32; 1 << 13] = unpaired_table();
 
 #[expect(clippy::large_stack_arrays, reason = "filled by the compiler, never on a stack")]
@@ -40,7 +44,7 @@ const fn unpaired_table() -> [u32; 1 << 13] {
         let mut value = 0;
         let mut taken = 0;
         let mut rank = 0;
-        // Go from the lowest rank up, so that the highest ends up first.
+        // Start with the lowest rank, so that the highest ends up in the most significant bits.
         while rank < 13 && taken < 5 {
             if ranks & (1 << rank) != 0 {
                 value |= (rank + 1) << (4 * taken);
@@ -55,7 +59,7 @@ const fn unpaired_table() -> [u32; 1 << 13] {
 }
 
 impl Low {
-    /// The value of these cards.
+    /// Evaluates `cards` as a low hand.
     pub fn of(cards: CardSet) -> Low {
         let ranks = cards.ranks();
         let different = ranks.count_ones();
@@ -73,8 +77,8 @@ impl Low {
                 *count += u8::from(cards.ranks_of(suit) & (1 << rank) != 0);
             }
         }
-        // Take one card of each rank, then repeat from the lowest rank up: second cards first, then third, then fourth
-        // ones. This gives the lowest class that the cards allow, with the lowest ranks in it.
+        // Take one card of each rank. Then fill up the hand with second copies, lowest rank first, followed by third
+        // and fourth copies. This gives the best possible class, and the lowest ranks within it.
         let mut used = held.map(|count| count.min(1));
         let mut missing = cards.len().min(5) - cards.ranks().count_ones();
         for copies in 2..=4 {
@@ -102,7 +106,7 @@ impl Low {
         Low((class as u32) << CLASS_SHIFT | value)
     }
 
-    /// Its class.
+    /// Returns the category of the hand.
     pub const fn class(self) -> LowClass {
         match self.0 >> CLASS_SHIFT {
             0 => LowClass::Unpaired,
@@ -114,8 +118,8 @@ impl Low {
         }
     }
 
-    /// The ranks in the order in which they are compared: first the pairs and larger groups, each once, then the other
-    /// cards, from the highest down.
+    /// Returns the ranks in the order in which they are compared: one rank for each pair or larger group, followed by
+    /// the unpaired ranks from highest to lowest.
     pub fn ranks(self) -> impl DoubleEndedIterator<Item = Rank> {
         let value = self.0;
         (0..5u32).rev().filter_map(move |place| {
@@ -124,8 +128,8 @@ impl Low {
         })
     }
 
-    /// The cards that make the best low of `held`, in the order of [`Low::ranks`]. Within a rank, earlier cards are
-    /// chosen first, so that a later card never replaces an equal one.
+    /// Returns the cards of `held` that form the best low, in the order of [`Low::ranks`]. Within a rank, earlier cards
+    /// are preferred, so that a later card never replaces an equal one.
     pub(crate) fn best_cards(held: impl Iterator<Item = Card> + Clone) -> impl Iterator<Item = Card> {
         let low = Low::of(held.clone().collect());
         let group_sizes: &[usize] = match low.class() {

@@ -1,4 +1,4 @@
-//! Cards, chips, seats, ids and times. They use nothing else of the engine.
+//! Basic value types: cards, chips, seats, IDs and times. They do not depend on the rest of the engine.
 
 pub(super) mod card;
 pub(super) mod chips;

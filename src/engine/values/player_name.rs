@@ -1,19 +1,20 @@
-//! What people call a player.
+//! Players' display names and their validation.
 
 use std::sync::Arc;
 
-/// A name in any script. It identifies nobody: two players can have the same one.
+/// A player's display name, in any writing system. It is not an identifier, because two players can have the same name.
 #[derive(Clone, PartialEq, Eq, Hash, Debug)]
 pub struct PlayerName(Arc<str>);
 
 impl PlayerName {
-    /// The longest name, in characters.
+    /// The maximum length of a name, in characters.
     pub const MAX_CHARS: usize = 40;
-    /// What a name looks like, for errors.
+    /// A description of valid names, for use in error messages.
     pub const EXPECTED: &str = "1 to 40 characters, not all invisible, without control characters, \
         and without a space at either end";
 
-    /// `None` if the text is not a valid name. Stored records are read with this too, so it must never get stricter.
+    /// Parses a display name, or returns `None` if it is invalid. Stored records are also decoded with this function,
+    /// so it must never become stricter.
     pub fn new(text: &str) -> Option<PlayerName> {
         let fits = text.chars().count() <= Self::MAX_CHARS
             && text.trim() == text
@@ -22,18 +23,18 @@ impl PlayerName {
         fits.then(|| PlayerName(text.into()))
     }
 
-    /// As given.
+    /// Returns the name as a string.
     pub fn as_str(&self) -> &str {
         &self.0
     }
 }
 
-/// Whether a character can end a line, command a terminal, or reverse the text behind it.
+/// Whether a character can break a line, control a terminal, or change the direction of the text after it.
 fn is_control(letter: char) -> bool {
     letter.is_control() || matches!(letter, '\u{2028}'..='\u{202e}' | '\u{2066}'..='\u{2069}')
 }
 
-/// Spaces, joiners, marks of direction and fillers. Some scripts need them between letters.
+/// Whether a character is a space, joiner, direction mark or filler. Some writing systems need these between letters.
 fn is_invisible(letter: char) -> bool {
     let is_filler = matches!(letter, '\u{ad}' | '\u{115f}' | '\u{1160}' | '\u{2800}' | '\u{3164}' | '\u{ffa0}');
     let is_format = matches!(letter, '\u{61c}' | '\u{200b}'..='\u{200f}' | '\u{2060}'..='\u{2064}' | '\u{feff}');

@@ -3,24 +3,24 @@
 use std::fmt;
 use std::ops::{Index, IndexMut};
 
-/// A seat of the table, from 1 to 8. The button never moves in stud: it stands beside seat 8 (R2). So cards are dealt
-/// in seat order, and seat order breaks ties.
+/// A seat at a table, numbered from 1 to 8. In stud the button stays at seat 8 (R2), so cards are dealt and ties are
+/// broken in seat order.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct Seat(u8);
 
 impl Seat {
-    /// How many seats a table has (R1).
+    /// The maximum number of seats at a table (R1).
     pub const COUNT: usize = 8;
 
-    /// Seat 8.
+    /// The last seat, number 8.
     pub const LAST: Seat = Seat(7);
 
-    /// The seat with this number. `None` if it is not from 1 to 8.
+    /// Returns the seat with this number, or `None` if the number is not between 1 and 8.
     pub const fn new(number: u8) -> Option<Seat> {
         if number >= 1 && number as usize <= Self::COUNT { Some(Seat(number - 1)) } else { None }
     }
 
-    /// 1 to 8.
+    /// Returns the seat's number, from 1 to 8.
     pub const fn number(self) -> u8 {
         self.0 + 1
     }
@@ -29,12 +29,12 @@ impl Seat {
         self.0 as usize
     }
 
-    /// All eight, in seat order.
+    /// Returns all eight seats in order.
     pub fn all() -> impl DoubleEndedIterator<Item = Seat> + ExactSizeIterator + Clone {
         (0..8).map(Seat)
     }
 
-    /// All eight clockwise. The next seat is first, this one last.
+    /// Returns all eight seats in clockwise order, starting with the next seat and ending with this one.
     pub fn clockwise(self) -> impl Iterator<Item = Seat> {
         (1..=8).map(move |step| Seat((self.0 + step) % 8))
     }
@@ -57,7 +57,7 @@ impl fmt::Debug for Seat {
 pub struct SeatSet(u8);
 
 impl SeatSet {
-    /// No seat.
+    /// The empty set.
     pub const EMPTY: SeatSet = SeatSet(0);
 
     /// Adds a seat.
@@ -65,44 +65,44 @@ impl SeatSet {
         self.0 |= 1 << seat.0;
     }
 
-    /// Whether the seat is in.
+    /// Whether the set contains `seat`.
     pub const fn contains(self, seat: Seat) -> bool {
         self.0 & (1 << seat.0) != 0
     }
 
-    /// How many.
+    /// Returns the number of seats in the set.
     pub const fn len(self) -> u32 {
         self.0.count_ones()
     }
 
-    /// Whether there is none.
+    /// Whether the set is empty.
     pub const fn is_empty(self) -> bool {
         self.0 == 0
     }
 
-    /// In seat order.
+    /// Returns the seats in ascending order.
     pub fn iter(self) -> impl DoubleEndedIterator<Item = Seat> + Clone {
         Seat::all().filter(move |&seat| self.contains(seat))
     }
 
-    /// The lowest-numbered seat.
+    /// Returns the lowest-numbered seat in the set.
     pub fn first(self) -> Option<Seat> {
         self.iter().next()
     }
 
-    /// The first seat of this set, clockwise from the given one, which may be it.
+    /// Returns `seat` if it is in the set, and otherwise the next seat clockwise that is.
     pub fn at_or_after(self, seat: Seat) -> Option<Seat> {
         if self.contains(seat) { Some(seat) } else { seat.clockwise().find(|&next| self.contains(next)) }
     }
 
-    /// The seats of this set, clockwise from the given one, which may be the first.
+    /// Returns the seats of the set in clockwise order, starting at `seat` (inclusive).
     pub fn clockwise_from(self, seat: Seat) -> impl Iterator<Item = Seat> {
         std::iter::once(seat)
             .chain(seat.clockwise().filter(move |&next| next != seat))
             .filter(move |&next| self.contains(next))
     }
 
-    /// `seat 2`, or `seats 2, 5`. `None` if it is empty.
+    /// Formats the set as `seat 2` or `seats 2, 5`, or returns `None` if it is empty.
     pub(crate) fn in_words(self) -> Option<String> {
         let numbers: Vec<String> = self.iter().map(|seat| seat.to_string()).collect();
         let plural = if numbers.len() > 1 { "s" } else { "" };
@@ -129,18 +129,18 @@ impl fmt::Debug for SeatSet {
 pub struct PerSeat<T>([T; Seat::COUNT]);
 
 impl<T> PerSeat<T> {
-    /// Makes the value of each seat.
+    /// Creates the list by calling `make` for each seat.
     pub fn from_fn(mut make: impl FnMut(Seat) -> T) -> PerSeat<T> {
         #[expect(clippy::cast_possible_truncation, reason = "an index of eight seats")]
         PerSeat(std::array::from_fn(|index| make(Seat(index as u8))))
     }
 
-    /// Each seat and its value, in seat order.
+    /// Returns each seat with its value, in seat order.
     pub fn iter(&self) -> impl DoubleEndedIterator<Item = (Seat, &T)> {
         Seat::all().zip(&self.0)
     }
 
-    /// The same, to change the values.
+    /// Returns each seat with a mutable reference to its value, in seat order.
     pub fn iter_mut(&mut self) -> impl Iterator<Item = (Seat, &mut T)> {
         Seat::all().zip(&mut self.0)
     }

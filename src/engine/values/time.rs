@@ -1,30 +1,31 @@
 //! Points in time, and the time that players have to act (R38, R40).
 
-/// Microseconds since 1970.
+/// A timestamp in microseconds since the Unix epoch.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Default)]
 pub struct Micros(pub i64);
 
 impl Micros {
-    /// Whether it is in the years 1970 to 9999. No record is older, and protobuf cannot express a later time.
+    /// Whether the time is within the years 1970 to 9999. No record is older, and protobuf cannot represent a later
+    /// time.
     pub(crate) const fn is_in_range(self) -> bool {
         0 <= self.0 && self.0 < 253_402_300_800_000_000
     }
 }
 
-/// The present, on a clock that may have been set back.
+/// The current time, read from a clock that may have been set back.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Now {
     pub at: Micros,
-    /// Since this time, the clock has not gone back.
+    /// The time since which the clock has only moved forward.
     pub set_at: Micros,
 }
 
 impl Now {
-    /// The clocks of two dealers differ by less than this, in microseconds.
+    /// An upper bound on the difference between two dealers' clocks, in microseconds.
     pub const SKEW: i64 = 2_000_000;
 
-    /// How long ago something was recorded, at least, in microseconds. A time in the future was recorded before the
-    /// clock was set back. So nobody has to wait until the clock is there again.
+    /// Returns a lower bound on the microseconds elapsed since `recorded`. A timestamp in the future must predate a
+    /// clock reset, so the time since that reset is used instead. This avoids waiting for the clock to catch up.
     pub fn since(self, recorded: Micros) -> i64 {
         let then = if self.is_in_future(recorded) { self.set_at } else { recorded };
         self.at.0.saturating_sub(then.0)
@@ -35,24 +36,24 @@ impl Now {
     }
 }
 
-/// How long players may think, in milliseconds.
+/// The time limits for players' decisions, in milliseconds.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
 pub struct Clock {
-    /// For each turn. 0: there is no clock.
+    /// The time allowed for each turn. 0 disables the clock.
     pub time_to_act_ms: u32,
-    /// More time for the whole stay at the table. It is used when the time of a turn is over.
+    /// A reserve of time for the player's whole session, used when the time for a turn runs out.
     pub time_bank_ms: u32,
-    /// More time for a turn in which the player has no connection, or gets it back.
+    /// The extra time allowed for a turn during which the player is disconnected or reconnects.
     pub reconnect_ms: u32,
 }
 
 impl Clock {
-    /// Whether players have to act in time.
+    /// Whether turns have a time limit.
     pub const fn is_on(&self) -> bool {
         self.time_to_act_ms > 0
     }
 
-    /// The longest time that a turn can take, in milliseconds. 0 without a clock.
+    /// Returns the longest possible duration of a turn in milliseconds, or 0 if the clock is disabled.
     pub const fn longest_turn_ms(&self) -> u32 {
         if !self.is_on() {
             return 0;
@@ -61,11 +62,11 @@ impl Clock {
     }
 }
 
-/// What a player has used of the clock since they sat down.
+/// A player's time bank usage and missed turns since they sat down.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
 pub struct TimeUsed {
-    /// Of the time bank, in milliseconds.
+    /// The amount of time bank used, in milliseconds.
     pub bank_ms: u32,
-    /// How many turns in a row the player has missed.
+    /// The number of consecutive turns that the player has missed.
     pub missed_turns: u8,
 }

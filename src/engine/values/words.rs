@@ -1,10 +1,10 @@
-//! Hands in words, as a dealer would say them (R33).
+//! Describes low hands in words, as a dealer would announce them (R33).
 
 use super::card::Rank;
 use super::low::{Low, LowClass};
 
 const fn plural(rank: Rank) -> (&'static str, &'static str) {
-    // Only "six" has the plural "es".
+    // "Six" is the only rank that adds "es" in the plural.
     (rank.word(), if rank.index() == 5 { "es" } else { "s" })
 }
 
@@ -12,7 +12,7 @@ fn spoken(ranks: &[Rank]) -> String {
     ranks.iter().map(|rank| rank.word()).collect::<Vec<_>>().join("-")
 }
 
-/// The value in words: `9-7-6-5-A (nine-seven low)`, `pair of aces, ten-nine-eight`.
+/// Describes a low hand in words, such as `9-7-6-5-A (nine-seven low)` or `pair of aces, ten-nine-eight`.
 pub fn low_in_words(low: Low) -> String {
     let ranks: Vec<Rank> = low.ranks().collect();
     let many = |rank: Rank| {
@@ -37,7 +37,7 @@ pub fn low_in_words(low: Low) -> String {
         (LowClass::Trips, [trips, rest @ ..]) => with_rest(format!("three {}", many(*trips)), rest),
         (LowClass::FullHouse, [trips, pair, ..]) => format!("full house, {} over {}", many(*trips), many(*pair)),
         (LowClass::Quads, [quads, rest @ ..]) => with_rest(format!("four {}", many(*quads)), rest),
-        // A value with pairs always has groups.
+        // Unreachable, because every paired class includes the ranks of its groups.
         (_, _) => String::new(),
     }
 }

@@ -1,5 +1,5 @@
-//! What one viewer may see of a hand (promise 3). Cards that the viewer may not see are not in it, so nothing later can
-//! reveal them.
+//! Builds the view of a hand for one viewer (promise 3 in `docs/guarantees.md`). Cards that the viewer may not see are
+//! left out, so code that handles the view cannot leak them.
 
 pub(super) mod viewer;
 
@@ -20,99 +20,100 @@ use super::values::seat::Seat;
 use super::values::words::low_in_words;
 use viewer::{Sight, Viewer};
 
-/// The state of a hand.
+/// The stage of a hand's life cycle.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub enum Status {
-    /// In play.
+    /// The hand is in progress.
     Playing,
-    /// Played out. The awards are recorded, but not paid yet.
+    /// Play has finished. The awards are recorded, but have not been paid yet.
     PlayedOut,
-    /// Paid.
+    /// The awards have been paid.
     Settled,
-    /// Voided for this reason. All chips went back.
+    /// The hand was cancelled for the given reason, and all chips were returned.
     Voided(String),
 }
 
 /// Whether a player is still in the hand.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum Standing {
-    /// In, with chips left.
+    /// The player is in the hand and has chips left.
     In,
-    /// In, without chips left.
+    /// The player is in the hand and has no chips left.
     AllIn,
-    /// Out.
+    /// The player has folded.
     Folded,
 }
 
-/// One seat of a hand.
+/// One player's state in a hand, as a viewer sees it.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct SeatView {
-    /// Where.
+    /// The player's seat.
     pub seat: Seat,
-    /// Who.
+    /// The ID of the player.
     pub player: PlayerId,
-    /// What people call them.
+    /// The player's display name, if any.
     pub name: Option<PlayerName>,
     /// The stack at the start of the hand.
     pub brought: Chips,
-    /// The stack now. Once the hand is played out, this includes what the player won. In a voided hand, it is the stack
-    /// at the start.
+    /// The current stack. Once the hand is played out, it includes the player's winnings. In a voided hand, it is the
+    /// starting stack.
     pub stack: Chips,
-    /// What the player has put in, in this round.
+    /// The player's contribution in the current round.
     pub wager: Chips,
-    /// What the player has put in, in all rounds.
+    /// The player's total contribution over all rounds.
     pub put_in: Chips,
-    /// In, all-in or out.
+    /// Whether the player is active, all-in or folded.
     pub standing: Standing,
-    /// Up cards, the door card first. The cards of a folded player are dead.
+    /// The up cards, starting with the door card. A folded player's cards are dead.
     pub board: Vec<Card>,
-    /// How many down cards the player has.
+    /// The number of down cards that the player holds.
     pub down_count: usize,
     /// The down cards, if the viewer may see them.
     pub down: Vec<Card>,
-    /// What the player has done at the showdown.
+    /// The player's status in the showdown.
     pub showing: Showing,
-    /// The best low hand in words, once the viewer sees at least five of its cards (R33).
+    /// A description of the player's best low hand, once the viewer can see at least five of their cards (R33).
     pub best_hand: Option<String>,
 }
 
-/// What one viewer may see of a hand.
+/// The parts of a hand that one viewer may see.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct View {
     /// The hand's number at its table.
     pub number: u64,
-    /// What it is played for.
+    /// The stakes of the hand.
     pub stakes: Stakes,
-    /// The currency of its chips.
+    /// The currency of the chips.
     pub currency: Currency,
-    /// Its level, from 1, if it is played at a tournament table.
+    /// The tournament level, starting at 1, or `None` at a cash table.
     pub level: Option<u32>,
-    /// Its state.
+    /// Whether the hand is in progress, played out, settled or voided.
     pub status: Status,
-    /// The present street.
+    /// The current street.
     pub street: Street,
     /// Every player of the hand, in seat order.
     pub seats: Vec<SeatView>,
     /// The common card of seventh street (R27).
     pub common: Option<Card>,
-    /// The pots without the wagers of this round, the main pot first.
+    /// The pots, main pot first, excluding the wagers of the current round.
     pub pots: Vec<Pot>,
-    /// All chips that were put in, the wagers of this round included.
+    /// The total of all pots, including the wagers of the current round.
     pub total_pot: Chips,
-    /// Whose turn it is and what they may do.
+    /// The player to act and their legal actions.
     pub legal: Legal,
-    /// The seats that have shown, in that order.
+    /// The seats that have shown their cards, in the order in which they showed.
     pub shown_order: Vec<Seat>,
     /// The commitment to the deck.
     pub deck_root: [u8; 32],
-    /// The view holds cards that not everybody may see.
+    /// Whether the view contains cards that are hidden from the public.
     pub confidential: bool,
-    /// The awards, the last side pot first. Empty until the hand is played out.
+    /// The awards, starting with the last side pot. Empty until the hand is played out.
     pub awards: Vec<Award>,
 }
 
 impl View {
-    /// The hand as this viewer may see it. Without the deck, it has no down cards but those that were shown.
+    /// Builds the view of `hand` for `viewer`. If `deck` is `None`, the view contains only those down cards that were
+    /// shown.
     pub fn of(hand: &Hand, viewer: &Viewer, deck: Option<&Deck>) -> View {
         let voided = matches!(hand.outcome(), Some(Outcome::Voided(_)));
         let stacks = hand.stacks();
@@ -163,8 +164,8 @@ impl View {
         }
     }
 
-    /// Who won what, the main pot first: `Seat 1 wins 80 with 7-4-3-2-A (seven-four low).` Empty until the hand is
-    /// played out.
+    /// Describes the result, main pot first, for example `Seat 1 wins 80 with 7-4-3-2-A (seven-four low).` Returns an
+    /// empty string until the hand is played out.
     pub fn result_in_words(&self) -> String {
         let sentences: Vec<String> = self.awards.iter().rev().map(|award| self.award_in_words(award)).collect();
         sentences.join(" ")
@@ -183,13 +184,13 @@ impl View {
                 None => format!("seat {seat} wins {chips}"),
             });
         let winners = winners.collect::<Vec<_>>().join(", ");
-        // The first word of a sentence.
+        // Capitalise "seat" if it starts the sentence.
         let winners = if pot.is_empty() { winners.replacen('s', "S", 1) } else { winners };
         format!("{pot}{winners}.")
     }
 }
 
-/// Fewer than five cards are no hand yet.
+/// Describes the best low hand in `cards`, or returns `None` if there are fewer than five.
 fn best_hand(cards: CardSet) -> Option<String> {
     (cards.len() >= 5).then(|| low_in_words(Low::of(cards)))
 }
@@ -213,7 +214,7 @@ fn standing(player: &Player) -> Standing {
     }
 }
 
-/// The down cards of a player, if this viewer may see them.
+/// Returns the player's down cards if the viewer may see them unencrypted, and an empty list otherwise.
 fn visible_down(hand: &Hand, seat: Seat, player: &Player, viewer: &Viewer, deck: Option<&Deck>) -> Vec<Card> {
     match (hand.sight(viewer, seat), deck) {
         (Sight::Open, _) => player.shown().collect(),

@@ -1,4 +1,5 @@
-//! The viewer rule: who may see which down cards, and when (promise 3, R32). This file never reads a card.
+//! Decides who may see which down cards, and when (R32, and promise 3 in `docs/guarantees.md`). This module never reads
+//! a card.
 
 use super::super::hand::Hand;
 use super::super::hand::opening::CardKey;
@@ -8,37 +9,38 @@ use super::super::values::player_id::PlayerId;
 use super::super::values::seat::Seat;
 use super::{Status, status};
 
-/// Who sees a hand.
+/// The person for whom a view of a hand is built.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub enum Viewer {
-    /// Anybody.
+    /// Any viewer without special access.
     Public,
-    /// A player. They also see their own down cards.
+    /// A player, who also sees their own down cards.
     Player(PlayerId),
-    /// An auditor who opens the deck. The hand must be over.
+    /// An auditor who opens the deck, which is allowed only after the hand has ended.
     Auditor,
 }
 
-/// How a viewer sees a player's down cards.
+/// The form in which a viewer may see a player's down cards.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub enum Sight {
-    /// Not at all.
+    /// The viewer may not see the cards.
     Nothing,
-    /// Like everybody, because they were shown.
+    /// The cards were shown, so everyone sees them.
     Open,
-    /// In clear.
+    /// The cards were not shown, but the viewer may see them unencrypted.
     Clear,
-    /// Sealed to this key of the viewer.
+    /// The viewer receives the cards encrypted for their card key.
     Sealed(CardKey),
 }
 
 impl Hand {
-    /// How this viewer sees a player's down cards (R32). Everybody sees cards that were shown. Players always see their
-    /// own. Once the hand is over, the players of the hand see mucked hands too, if the house rules allow it. Folded
-    /// hands are shown to no other player. But where decks are opened, everybody sees everything in the end.
+    /// Returns the form in which `viewer` may see the down cards at `seat` (R32). Everyone sees cards that were shown,
+    /// and players always see their own. Once play has finished, the players of the hand also see mucked hands if the
+    /// house rules allow it. Folded hands are never shown to other players. The exception is a table with `open_decks`,
+    /// where all cards become public at settlement.
     ///
-    /// A player who has given a key gets their own cards sealed to it. Mucked hands are not for them: nobody sees
-    /// theirs, and they see nobody else's.
+    /// A player with a card key receives their own cards encrypted. Such a player neither sees other players' mucked
+    /// hands nor reveals their own.
     pub fn sight(&self, viewer: &Viewer, seat: Seat) -> Sight {
         let Some(player) = self.player(seat) else { return Sight::Nothing };
         if player.showing() == Showing::Shown {
@@ -61,12 +63,12 @@ impl Hand {
         }
     }
 
-    /// The key that the player has given.
+    /// Returns the card key of the player at `seat`, if they have one.
     fn card_key(&self, seat: Seat) -> Option<CardKey> {
         self.opening().dealt_in.iter().find(|dealt| dealt.seat == seat)?.card_key.clone()
     }
 
-    /// The positions in the deck of all cards that this viewer may see, in rising order.
+    /// Returns the deck positions of all cards that `viewer` may see, in ascending order.
     pub fn visible(&self, viewer: &Viewer) -> Vec<u8> {
         let told = self.players().filter(|(seat, _)| self.sight(viewer, *seat) != Sight::Nothing);
         let mut positions: Vec<u8> = self.revealed().chain(told.flat_map(|(_, player)| player.down())).collect();

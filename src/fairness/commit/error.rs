@@ -1,89 +1,90 @@
-//! Why a proof does not hold.
+//! The errors from verifying card proofs and opened decks.
 
 use super::{PATH_NODES, Root};
 use crate::engine::Card;
 
-/// Why a proof does not hold, in order of precedence. First come errors in its form, then proofs that do not match, and
-/// last a valid proof that the dealer cheated. No message contains a card, a salt or a seed.
+/// The reason why a proof failed verification. Variants are in order of precedence: malformed proofs, then proofs that
+/// do not match, and finally a valid proof that the dealer cheated. The messages never contain a card, a salt or a
+/// seed.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, thiserror::Error)]
 pub enum ProofError {
-    /// A card's path does not have one node for each level.
+    /// A card's path does not have exactly one node for each level of the tree.
     #[error("the path has {found} nodes instead of {PATH_NODES}")]
     PathLength {
-        /// How many it has.
+        /// The number of nodes in the path.
         found: usize,
     },
-    /// A hand's proof shows no card.
+    /// The proof contains no cards.
     #[error("the proof has no cards")]
     NoCards,
     /// A position is outside the deck.
     #[error("position {position} is not in the deck: positions go from 0 to {}", Card::COUNT - 1)]
     PositionBeyond {
-        /// The position.
+        /// The invalid position.
         position: u8,
     },
     /// A position occurs twice.
     #[error("position {position} is there more than once")]
     RepeatedPosition {
-        /// The position.
+        /// The repeated position.
         position: u8,
     },
     /// The positions are not in ascending order.
     #[error("position {position} comes after {before}, but positions must be in ascending order")]
     UnorderedPositions {
-        /// The position before it.
+        /// The preceding position in the proof.
         before: u8,
-        /// The position.
+        /// The position that is out of order.
         position: u8,
     },
-    /// There are fewer nodes than the positions need.
+    /// The proof has fewer nodes than its positions require.
     #[error("the proof has {found} nodes, but these positions need {needed}")]
     MissingNodes {
-        /// How many there must be.
+        /// The required number of nodes.
         needed: usize,
-        /// How many there are.
+        /// The number of nodes in the proof.
         found: usize,
     },
-    /// There are more nodes than the positions need.
+    /// The proof has more nodes than its positions require.
     #[error("the proof has {found} nodes, but these positions need only {needed}")]
     ExtraNodes {
-        /// How many there must be.
+        /// The required number of nodes.
         needed: usize,
-        /// How many there are.
+        /// The number of nodes in the proof.
         found: usize,
     },
-    /// An order does not have 52 cards.
+    /// The claimed order does not have 52 cards.
     #[error("the order has {found} cards instead of {}", Card::COUNT)]
     OrderLength {
-        /// How many it has.
+        /// The number of cards in the claimed order.
         found: usize,
     },
-    /// The seed gives another order.
+    /// The order derived from the seed differs from the claimed order.
     #[error("the seed gives another order: the first difference is at position {position}")]
     OrderMismatch {
-        /// The first position with another card.
+        /// The first position at which the orders differ.
         position: u8,
     },
-    /// The proof leads to another root.
+    /// The root computed from the proof differs from the hand's root.
     #[error("the proof leads to root {computed}, but the root of the hand is {root}")]
     RootMismatch {
-        /// The root that the proof leads to.
+        /// The root computed from the proof.
         computed: Root,
         /// The hand's root.
         root: Root,
     },
-    /// The proof holds, but a card is in the deck twice. So the dealer committed to an invalid deck.
+    /// The proof is valid but contains the same card twice, so the dealer committed to an invalid deck.
     #[error("positions {first} and {second} have the same card, so the dealer used an invalid deck")]
     RepeatedCard {
-        /// One position.
+        /// The first position that holds the card.
         first: u8,
-        /// The other one.
+        /// The second position that holds the card.
         second: u8,
     },
 }
 
 impl ProofError {
-    /// The error's name, which is the same in every verifier.
+    /// Returns the error's name, which is the same in every verifier.
     pub const fn name(&self) -> &'static str {
         match self {
             ProofError::PathLength { .. } => "PATH_LENGTH",
@@ -101,7 +102,7 @@ impl ProofError {
     }
 }
 
-/// Checks that no card occurs twice. The cards come with their positions.
+/// Checks that no card occurs twice among the given pairs of position and card.
 pub(super) fn each_card_once(cards: impl Iterator<Item = (u8, Card)>) -> Result<(), ProofError> {
     let mut met = [None; Card::COUNT];
     for (second, card) in cards {

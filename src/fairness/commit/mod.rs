@@ -1,7 +1,7 @@
-//! The commitment to a hand's deck, and the proofs of its cards. The root is published before the first card is dealt,
-//! and fixes all 52 cards. `docs/audit/proof-formats.md` specifies every byte.
+//! Commits to a hand's deck, and proves its cards. The root is published before the first card is dealt, and fixes all
+//! 52 cards. `docs/audit/proof-formats.md` specifies the exact format.
 //!
-//! The root reveals nothing about the other cards: each card is hidden by a salt that nobody can guess.
+//! The root reveals nothing about unrevealed cards, because each card is hashed with an unpredictable salt.
 
 mod error;
 mod multiproof;
@@ -25,14 +25,14 @@ use tree::{Tree, frontier};
 /// The number of nodes in the proof of one card.
 pub const PATH_NODES: usize = 6;
 
-/// The hash of a node in the tree, leaves included.
+/// The hash of an inner node or leaf of the tree.
 pub type Node = [u8; 32];
 
-/// The id of the hand that a commitment is for.
+/// The ID of the hand that a commitment belongs to.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct HandRef(pub [u8; 16]);
 
-/// The public hash that fixes the deck.
+/// The deck root: the public hash that commits to the whole deck.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct Root(pub [u8; 32]);
 
@@ -49,15 +49,15 @@ impl fmt::Display for Root {
     }
 }
 
-/// A card, its position in the deck, and the salt that hid it in the commitment. Debug output leaves out card and salt,
-/// as not everybody may know them.
+/// A card with its position in the deck and the salt that hides it in the commitment. The `Debug` output omits the card
+/// and the salt, because they may be confidential.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub struct Revealed {
-    /// The position in the deck, 0 for the top card.
+    /// The card's position in the deck, where 0 is the top card.
     pub position: u8,
-    /// The card.
+    /// The card at that position.
     pub card: Card,
-    /// Its salt.
+    /// The salt that was hashed with the card.
     pub salt: Salt,
 }
 
@@ -67,8 +67,8 @@ impl fmt::Debug for Revealed {
     }
 }
 
-/// A deck with its salts and its hash tree, from which all proofs are made. The salts are wiped when it is dropped.
-/// Debug output shows only the root.
+/// A deck with its salts and hash tree, from which all proofs are generated. The salts are wiped on drop, and the
+/// `Debug` output shows only the root.
 #[derive(Clone)]
 pub struct Commitment {
     deck: Deck,
@@ -84,37 +84,37 @@ impl Commitment {
         Commitment { deck: deck.clone(), salts, tree }
     }
 
-    /// The root, which is published before the first card.
+    /// Returns the root, which is published before the first card is dealt.
     pub fn root(&self) -> Root {
         self.tree.root()
     }
 
-    /// All 64 leaves. They reveal nothing about their cards.
+    /// Returns all 64 leaf hashes, which reveal nothing about the cards.
     pub fn leaves(&self) -> &[Node] {
         self.tree.leaves()
     }
 
-    /// A card with its salt, as both are revealed together.
+    /// Returns the card at `position` together with its salt.
     ///
     /// # Errors
-    /// [`ProofError::PositionBeyond`].
+    /// Returns [`ProofError::PositionBeyond`] if the position is outside the deck.
     pub fn reveal(&self, position: u8) -> Result<Revealed, ProofError> {
         let card = self.deck.card(position).ok_or(ProofError::PositionBeyond { position })?;
         Ok(Revealed { position, card, salt: self.salts[usize::from(position)] })
     }
 
-    /// The proof of one card.
+    /// Builds the proof of the card at `position`.
     ///
     /// # Errors
-    /// [`ProofError::PositionBeyond`].
+    /// Returns [`ProofError::PositionBeyond`] if the position is outside the deck.
     pub fn card_proof(&self, position: u8) -> Result<CardProof, ProofError> {
         Ok(CardProof { revealed: self.reveal(position)?, path: self.tree.path(position) })
     }
 
-    /// The proof of all cards at these positions.
+    /// Builds a single proof for all cards at `positions`.
     ///
     /// # Errors
-    /// If there is no position, or one is outside the deck, or they are not in ascending order: see
+    /// Fails if `positions` is empty, is not strictly ascending, or contains a position outside the deck. See
     /// [`Multiproof::verify`].
     pub fn multiproof(&self, positions: &[u8]) -> Result<Multiproof, ProofError> {
         let known = multiproof::known(positions)?;

@@ -1,14 +1,14 @@
-//! One proof for any number of cards. A closed hand keeps one for all cards that it revealed.
+//! A single proof that covers several cards. A finished hand stores one for all the cards that it revealed.
 
 use super::error::each_card_once;
 use super::tree::{PADDING, frontier, inner, leaf, leaves_below, padding};
 use super::{HandRef, Node, ProofError, Revealed, Root};
 use crate::engine::Card;
 
-/// Proves which cards are at some positions of the deck behind a root. Each set of positions has exactly one proof.
+/// A proof of the cards at several positions of a committed deck. Each set of positions has exactly one valid proof.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct Multiproof {
-    /// The cards with their salts, by ascending position.
+    /// The cards and their salts, in ascending order of position.
     pub cards: Vec<Revealed>,
     /// The other nodes that are needed to compute the root, from left to right. Nodes that can be computed from these
     /// cards and the padding are left out.
@@ -16,12 +16,12 @@ pub struct Multiproof {
 }
 
 impl Multiproof {
-    /// Checks the proof against this hand and its root.
+    /// Verifies the proof against a hand's ID and deck root.
     ///
     /// # Errors
-    /// In this order: [`ProofError::NoCards`], [`ProofError::PositionBeyond`], [`ProofError::RepeatedPosition`],
-    /// [`ProofError::UnorderedPositions`], [`ProofError::MissingNodes`], [`ProofError::ExtraNodes`],
-    /// [`ProofError::RootMismatch`], [`ProofError::RepeatedCard`].
+    /// Returns the first of these errors that applies: [`ProofError::NoCards`], [`ProofError::PositionBeyond`],
+    /// [`ProofError::RepeatedPosition`], [`ProofError::UnorderedPositions`], [`ProofError::MissingNodes`],
+    /// [`ProofError::ExtraNodes`], [`ProofError::RootMismatch`], [`ProofError::RepeatedCard`].
     pub fn verify(&self, of: HandRef, root: Root) -> Result<(), ProofError> {
         let positions: Vec<u8> = self.cards.iter().map(|shown| shown.position).collect();
         let known = known(&positions)?;
@@ -37,7 +37,8 @@ impl Multiproof {
     }
 }
 
-/// The leaves that can be computed from the cards at these positions, a bit each. The padding is always among them.
+/// Validates `positions`, and returns a bitmask of the leaves that a verifier can compute: those at `positions`, and
+/// the padding.
 pub(super) fn known(positions: &[u8]) -> Result<u64, ProofError> {
     if positions.is_empty() {
         return Err(ProofError::NoCards);
@@ -58,7 +59,7 @@ pub(super) fn known(positions: &[u8]) -> Result<u64, ProofError> {
     }
 }
 
-/// Computes the root from the known leaves and the given nodes. It takes cards and nodes in their order in the proof.
+/// Recomputes the root from a proof, consuming its cards and nodes in order.
 struct Climb<'a> {
     of: HandRef,
     known: u64,

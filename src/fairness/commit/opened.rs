@@ -1,4 +1,5 @@
-//! A whole deck, opened for an audit. It shows that the order is the committed one, and where it came from.
+//! Verifies a whole deck that was opened for an audit: that its order matches the commitment, and where that order came
+//! from.
 
 use super::error::each_card_once;
 use super::tree::Tree;
@@ -6,21 +7,22 @@ use super::{HandRef, ProofError, Root, SaltsKey};
 use crate::engine::Card;
 use crate::fairness::order::{Seed, order};
 
-/// Everything about a hand's cards. It is never printed, as perhaps only one auditor may see it.
+/// The full order of a hand's deck and the secret behind it. It cannot be printed, because it may be meant for a single
+/// auditor.
 #[derive(Clone)]
 pub struct OpenedDeck {
-    /// The claimed order, by position.
+    /// The claimed cards, indexed by position.
     pub order: Vec<Card>,
-    /// The origin of the order.
+    /// The source of the order.
     pub from: OpenedFrom,
 }
 
-/// The origin of an opened deck.
+/// The source of an opened deck's order.
 #[derive(Clone)]
 pub enum OpenedFrom {
-    /// The house's seed.
+    /// The deck was shuffled from this seed.
     Seed(Seed),
-    /// The deck was scripted. The proof can only show that it was not changed.
+    /// The deck was scripted, so verification shows only that it was not changed after the commitment.
     Script {
         /// The key from which the salts are derived.
         salts: SaltsKey,
@@ -28,11 +30,11 @@ pub enum OpenedFrom {
 }
 
 impl OpenedDeck {
-    /// Checks that the seed gives the order, and that the order matches the root.
+    /// Checks that the order matches the root and, for a shuffled deck, that the seed produces it.
     ///
     /// # Errors
-    /// In this order: [`ProofError::OrderLength`], [`ProofError::OrderMismatch`], [`ProofError::RootMismatch`],
-    /// [`ProofError::RepeatedCard`].
+    /// Returns the first of these errors that applies: [`ProofError::OrderLength`], [`ProofError::OrderMismatch`],
+    /// [`ProofError::RootMismatch`], [`ProofError::RepeatedCard`].
     pub fn verify(&self, of: HandRef, root: Root) -> Result<(), ProofError> {
         let Ok(cards) = <&[Card; Card::COUNT]>::try_from(self.order.as_slice()) else {
             return Err(ProofError::OrderLength { found: self.order.len() });

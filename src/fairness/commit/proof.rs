@@ -1,4 +1,4 @@
-//! The proof of one card, for those who may see it.
+//! The Merkle proof of a single card, which is given to viewers who may see that card.
 
 use std::fmt;
 
@@ -6,7 +6,7 @@ use super::tree::{inner, leaf};
 use super::{HandRef, Node, PATH_NODES, ProofError, Revealed, Root};
 use crate::engine::Card;
 
-/// Proves which card is at a position of the deck behind a root.
+/// A proof of the card at one position of a committed deck.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub struct CardProof {
     /// The position, the card and its salt.
@@ -16,10 +16,10 @@ pub struct CardProof {
 }
 
 impl CardProof {
-    /// Checks the proof against this hand and its root.
+    /// Verifies the proof against a hand's ID and deck root.
     ///
     /// # Errors
-    /// [`ProofError::PositionBeyond`] or [`ProofError::RootMismatch`].
+    /// Returns [`ProofError::PositionBeyond`] or [`ProofError::RootMismatch`] if the proof is invalid.
     pub fn verify(&self, of: HandRef, root: Root) -> Result<(), ProofError> {
         let Revealed { position, card, salt } = self.revealed;
         if usize::from(position) >= Card::COUNT {

@@ -1,4 +1,4 @@
-//! The salts that hide the cards in the commitment: sixteen bytes for each card, which nobody can guess.
+//! The salts that hide the cards in the commitment. Each card has 16 unpredictable bytes.
 
 use std::fmt;
 
@@ -8,37 +8,37 @@ use crate::engine::Card;
 use crate::fairness::order::Seed;
 use crate::fairness::stream::{Stream, key};
 
-/// The length of a salt.
+/// The length of a salt, in bytes.
 pub const SALT_BYTES: usize = 16;
 
-/// The bytes that hide one card in its leaf, until card and salt are revealed together.
+/// The random bytes that hide a card in its leaf until both are revealed.
 pub type Salt = [u8; SALT_BYTES];
 
-/// The label under which the key of the salts is derived.
+/// The label used to derive the salts key from a seed.
 const SALTS_LABEL: &[u8] = b"razz.salts.v1";
 
-/// The key from which all salts of one hand are derived. It is wiped when dropped and never printed.
+/// The key from which all salts of one hand are derived. It is wiped on drop and never printed.
 #[derive(Clone)]
 pub struct SaltsKey(Zeroizing<[u8; 32]>);
 
 impl SaltsKey {
-    /// The key of these bytes, for a deck without a seed. They must be impossible to guess, and used for one hand only.
+    /// Creates a key for a deck that has no seed. The bytes must be unpredictable, and used for only one hand.
     pub fn new(bytes: [u8; 32]) -> SaltsKey {
         SaltsKey(Zeroizing::new(bytes))
     }
 
-    /// The key of a hand whose deck has a seed.
+    /// Derives the key from a hand's seed.
     pub fn of(seed: &Seed) -> SaltsKey {
         SaltsKey(key(seed.bytes(), SALTS_LABEL))
     }
 
-    /// The bytes of the key. Use them only to seal the deck or to open it for an audit.
+    /// The raw bytes of the key. Use them only to encrypt the deck or to open it for an audit.
     pub fn bytes(&self) -> &[u8; 32] {
         &self.0
     }
 
-    /// The salts of all positions: the `ChaCha20` stream under the key, from its start, sixteen bytes each. Revealed
-    /// salts say nothing about the others.
+    /// Derives the salts of all positions as consecutive 16-byte chunks from the start of the key's `ChaCha20` stream.
+    /// Revealing some salts reveals nothing about the others.
     pub(in crate::fairness) fn salts(&self) -> Zeroizing<[Salt; Card::COUNT]> {
         let mut salts = Zeroizing::new([Salt::default(); Card::COUNT]);
         let mut stream = Stream::new(&self.0);

@@ -1,8 +1,8 @@
-//! The hash tree of the commitment: a binary tree with 64 leaves. The first 52 hold a card each.
+//! The commitment's Merkle tree: a binary tree with 64 leaves, of which the first 52 each hold a card.
 //!
-//! Every hash is SHA-256 over a tag and parts of fixed length. Each kind of node has its own tag, so two different
-//! nodes never hash the same bytes. Nodes are numbered as in a heap: 1 is the root, `2n` and `2n + 1` are below `n`,
-//! and leaf `i` is `64 + i`.
+//! Every hash is SHA-256 over a tag and fixed-length fields. Each kind of node has its own tag, so different nodes
+//! never hash the same bytes. Nodes are numbered as in a binary heap: the root is 1, the children of `n` are `2n` and
+//! `2n + 1`, and leaf `i` is `64 + i`.
 
 use std::sync::LazyLock;
 
@@ -10,23 +10,23 @@ use super::{HandRef, Node, PATH_NODES, Root, Salt};
 use crate::engine::Card;
 use crate::sha256::sha256;
 
-/// The tag of a leaf that holds a card. Together with the other parts it fits in one block of SHA-256.
+/// The tag of a leaf that holds a card. It is short enough for the whole leaf to fit in one SHA-256 block.
 const CARD_TAG: &[u8] = b"razz.card.v1";
-/// The tag of the leaves from the 53rd on. They are empty and the same in every hand.
+/// The tag of the padding leaves after the 52 cards, which are the same in every hand.
 const PADDING_TAG: &[u8] = b"razz.padding.v1";
-/// The tag of all nodes above the leaves.
+/// The tag of inner nodes.
 const NODE_TAG: &[u8] = b"razz.node.v1";
 
 const LEAVES: usize = 1 << PATH_NODES;
 
-/// The empty leaves, which everybody can compute, a bit each.
+/// A bitmask of the padding leaves, whose hashes anyone can compute.
 pub(super) const PADDING: u64 = u64::MAX << Card::COUNT;
 
 pub(super) fn leaf(of: HandRef, position: u8, salt: &Salt, card: Card) -> Node {
     sha256(&[CARD_TAG, &of.0, &[position], salt, &[card.index()]])
 }
 
-/// The hash of a node that has only padding below it. `None` for all other nodes.
+/// Returns the hash of a node whose leaves are all padding, or `None` for any other node.
 pub(super) fn padding(node: usize) -> Option<Node> {
     static BY_HEIGHT: LazyLock<Vec<Node>> = LazyLock::new(|| {
         std::iter::successors(Some(sha256(&[PADDING_TAG])), |below| Some(inner(below, below)))
@@ -40,22 +40,22 @@ pub(super) fn inner(left: &Node, right: &Node) -> Node {
     sha256(&[NODE_TAG, left, right])
 }
 
-/// The leaves below a node, a bit each.
+/// Returns a bitmask of the leaves below `node`.
 pub(super) const fn leaves_below(node: usize) -> u64 {
     let width = LEAVES >> node.ilog2();
     let first = node * width - LEAVES;
     (u64::MAX >> (64 - width)) << first
 }
 
-/// The smallest set of nodes that gives the root together with the known leaves, from left to right. These are the
-/// nodes without a known leaf below them, but with one below their sibling.
+/// Returns, from left to right, the fewest nodes that are needed to compute the root from the `known` leaves. These are
+/// the nodes that have no known leaf below them, but whose sibling does.
 pub(super) fn frontier(known: u64) -> Vec<usize> {
     let (mut found, mut below) = (Vec::new(), vec![1]);
     while let Some(node) = below.pop() {
         if leaves_below(node) & known == 0 {
             found.push(node);
         } else if node < LEAVES {
-            // The node that is pushed last is visited first.
+            // Push the left child last, so that it is visited first.
             below.extend([2 * node + 1, 2 * node]);
         }
     }
