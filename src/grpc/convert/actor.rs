@@ -1,4 +1,4 @@
-//! Who did something, as a message.
+//! Converts the attribution of an event into an `Actor` message.
 
 use crate::dealer::Attribution;
 use crate::pb::{self, ActorType};

@@ -1,4 +1,4 @@
-//! Tables, wallets and transfers as messages.
+//! Converts tables, wallets and transfers into API messages.
 
 use super::hand::hand;
 use crate::dealer::{DealerError, TableAnswer, WalletAnswer};
@@ -17,7 +17,7 @@ pub(super) fn number(seat: Seat) -> i32 {
     i32::from(seat.number())
 }
 
-/// A number that clients count with. No stream ever has two billion records.
+/// Converts a count or sequence number to the API's `i32`, saturating. No stream ever has two billion records.
 pub(super) fn int(number: u64) -> i32 {
     i32::try_from(number).unwrap_or(i32::MAX)
 }
@@ -31,7 +31,7 @@ pub(super) const fn leave_reason(cause: LeaveCause) -> pb::LeaveReason {
     }
 }
 
-/// Empty for none.
+/// Returns the display name, or an empty string if the player has none.
 pub(super) fn display_name(name: Option<&PlayerName>) -> String {
     name.map(|name| name.as_str().to_owned()).unwrap_or_default()
 }

@@ -1,4 +1,4 @@
-//! The request and the answers of a reconciliation.
+//! Parses a `Reconcile` request and builds its responses.
 
 use super::fields::{All, BadRequest, wrong};
 use super::ids::table_id;
@@ -7,7 +7,7 @@ use crate::evidence::{Checkpoint, Head};
 use crate::ledger::TableId;
 use crate::pb;
 
-/// The table that is asked for, and the heads of the checkpoints.
+/// Parses the optional table to check and the heads of the supplied checkpoints.
 pub fn audit_request(request: &pb::ReconcileRequest) -> Result<(Option<TableId>, Vec<Head>), BadRequest> {
     let only = (!request.table_id.is_empty()).then(|| table_id(&request.table_id)).transpose();
     let head = |(at, note): (usize, &String)| match note.parse::<Checkpoint>() {
@@ -37,7 +37,7 @@ pub fn audit_summary(report: &Report) -> pb::ReconcileSummary {
     }
 }
 
-/// The chips of each currency but the default one.
+/// Returns the total chips of each currency except the default currency.
 pub fn currency_totals(report: &Report) -> Vec<pb::CurrencyTotal> {
     let total = |(name, sum): (&String, &i128)| pb::CurrencyTotal { currency: name.clone(), total_chips: chips(*sum) };
     report.currencies.iter().map(total).collect()
@@ -59,7 +59,7 @@ fn coverage(coverage: &Coverage) -> pb::ReconcileCoverage {
     }
 }
 
-/// The findings in the records, and then those in the log.
+/// Returns the findings about the records, followed by the findings about the signed log.
 pub fn audit_findings(report: &Report) -> Vec<pb::Finding> {
     let of_records = |found: &Finding| {
         let message = finding(finding_type(found), found.to_string(), found.place().unwrap_or(&Place::default()));

@@ -1,8 +1,8 @@
-//! Says how far an audit reaches. The command, the call and the console name the same things.
+//! Describes what an audit did and did not check. The command line, the API and the console share this wording.
 
 use crate::pb;
 
-/// What is stored, but compared with nothing. The limits in `docs/audit/check-the-records.md` list the columns.
+/// Stored data that no audit verifies. The limits in `docs/audit/check-the-records.md` list the columns.
 const NEVER_CHECKED: [&str; 2] = [
     "the order of different tables in exports and in the queue of the log, and differences in time of up to 5 s",
     "the positions of webhooks, the lists of old keys and of migrations, and the signature of the stored checkpoint",
@@ -13,7 +13,7 @@ const REPORTS: &str = "the reports of rake, results, sessions, pairs and losses"
 const OLD_SERVICE: &str =
     "actors, time-outs, scripted decks, and the columns of lists, exports and timers: the service is too old for that";
 
-/// What was checked besides the records.
+/// Lists what the audit checked in addition to the records.
 pub fn checked(coverage: &pb::ReconcileCoverage) -> Vec<String> {
     let (leaves, covered) = (count(coverage.leaf_count, "leaf"), coverage.covered_leaf_count);
     let checkpoints = count(coverage.checkpoint_count, "checkpoint");
@@ -26,21 +26,21 @@ pub fn checked(coverage: &pb::ReconcileCoverage) -> Vec<String> {
     ])
 }
 
-/// What an audit was given.
+/// The inputs and options that an audit ran with.
 #[derive(Clone, Copy)]
 #[expect(clippy::struct_excessive_bools, reason = "they are independent options")]
 pub struct AuditInputs {
     pub is_one_table: bool,
     pub checkpoints: usize,
     pub has_keys: bool,
-    /// It compares the staff records with a state file.
+    /// Whether the audit compares the staff records with a state file.
     pub has_state: bool,
-    /// The sentences may name the options of `reconcile`.
+    /// Whether the audit runs from the command line, so that its text may mention the options of `reconcile`.
     pub is_command: bool,
 }
 
 impl AuditInputs {
-    /// What an audit with these inputs has left out.
+    /// Lists what an audit with these inputs did not check.
     pub fn not_checked(self, summary: &pb::ReconcileSummary) -> Vec<String> {
         let is_old = summary.coverage.is_none_or(|coverage| coverage.scripted_hand_count.is_none());
         let always = is_old.then_some(OLD_SERVICE).into_iter().chain(NEVER_CHECKED).map(str::to_owned);
@@ -48,7 +48,7 @@ impl AuditInputs {
         self.left_out(summary).into_iter().chain(others).chain(always).collect()
     }
 
-    /// What is left out of the seeds, the reports and the staff records.
+    /// Lists the checks of seeds, reports and staff records that the audit skipped.
     fn beside_the_records(self, coverage: pb::ReconcileCoverage) -> Vec<String> {
         let seeds = match coverage.seed_window {
             0 if self.has_keys => "repeated seeds: the service is too old for that".to_owned(),
@@ -113,12 +113,12 @@ impl AuditInputs {
     }
 }
 
-/// The lines whose conditions hold.
+/// Returns the lines whose condition is true.
 pub fn lines<const N: usize>(lines: [(bool, String); N]) -> Vec<String> {
     lines.into_iter().filter_map(|(applies, line)| applies.then_some(line)).collect()
 }
 
-/// A number with its noun.
+/// Formats a number followed by a singular or plural noun, such as "1 leaf" or "2 leaves".
 pub fn count(number: i64, name: &str) -> String {
     match (number, name) {
         (1, _) => format!("1 {name}"),

@@ -1,4 +1,4 @@
-//! Checkpoints of the log.
+//! Parses a `GetCheckpoint` request and builds its response.
 
 use super::fields::{BadRequest, wrong};
 use crate::evidence::Verifier;

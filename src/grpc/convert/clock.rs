@@ -1,4 +1,4 @@
-//! The settings of a table that are about time: how long players may think, and what the dealer does by itself.
+//! Parses a table's time settings: how long players have to act, and the dealer's delays and waiting times.
 
 use super::fields::{All, BadRequest, wrong};
 use super::settings::duration;
@@ -8,13 +8,13 @@ use crate::pb;
 const SECOND: u32 = 1000;
 const HOUR: u32 = 3600 * SECOND;
 
-/// The shortest time in which a player can act, in milliseconds.
+/// The minimum for `time_to_act`, in milliseconds.
 const SHORTEST: u32 = 100;
 
-/// All of them, in milliseconds. 0 for those that are not set.
+/// A table's time settings, in milliseconds. 0 means that a setting is unset.
 pub(super) struct Times {
     pub clock: Clock,
-    /// 0: at once. `None`: never.
+    /// The delay before an automatic deal. 0 deals immediately, and `None` disables automatic deals.
     pub deal_after: Option<u32>,
     pub spectator_delay: u32,
     pub cut: u32,
@@ -50,7 +50,7 @@ pub(super) fn times(given: &pb::TableSettings) -> Result<Times, BadRequest> {
     Ok(Times { clock, deal_after: given.deal_after.map(|_| deal_after), spectator_delay, cut })
 }
 
-/// In milliseconds. 0 if the field is not set, or zero.
+/// Converts a duration to milliseconds and checks its range. Returns 0 if the field is unset or zero.
 fn within(
     field: &str,
     given: Option<prost_types::Duration>,

@@ -1,4 +1,4 @@
-//! What happened, as a message. Cards that the viewer may not see are hidden.
+//! Converts game events into API messages, hiding the cards that the viewer may not see.
 
 use super::answer::{chips, display_name, int, leave_reason, number, timestamp};
 use super::hand::HIDDEN;

@@ -1,4 +1,4 @@
-//! What a wrong field should have been, for the violations that clients can recognise by a reason.
+//! Descriptions of the expected value for those field violations that also carry a machine-readable reason.
 
 pub(super) const TOURNAMENT_STAKES: &str = "nothing at a tournament table: its stakes are those of tournament.levels";
 pub(super) const TOURNAMENT_RAKE: &str = "{none: true} at a tournament table (R45)";
@@ -6,7 +6,7 @@ pub(super) const TOURNAMENT_SELF_SERVICE: &str = "false at a tournament table: i
 pub(super) const SAME_PLAYER: &str = "another player than player_id";
 pub(super) const UNKNOWN_VALUE: &str = "a value that this version knows";
 
-/// The `reason` of the `FieldViolation`, or an empty string.
+/// Returns the `FieldViolation` reason for a description, or an empty string if it has none.
 pub(in crate::grpc) fn reason(expected: &str) -> &'static str {
     match expected {
         TOURNAMENT_STAKES => "TOURNAMENT_STAKES",

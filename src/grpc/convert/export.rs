@@ -1,4 +1,4 @@
-//! Hands as text, in the formats of `ExportHands`.
+//! Formats hands as text for `ExportHands`, and encodes the resume tokens of exports.
 
 use std::sync::LazyLock;
 
@@ -25,20 +25,22 @@ pub fn export_format(code: i32) -> Result<ExportFormat, BadRequest> {
     })
 }
 
-/// What the first part of a file begins with.
+/// Returns the header that an export file begins with. It is empty for all formats except CSV.
 pub const fn head_of_format(format: ExportFormat) -> &'static str {
     if matches!(format, ExportFormat::Csv) { csv::HEADER } else { "" }
 }
 
-/// The text of each hand. They can be written to a file one after the other. PHH and `PokerStars` text cannot say that
-/// a hand was voided, so they leave out such hands. A history does not say how many seats its table had: `PokerStars`
-/// text gets eight. Nor does it have the schedule, so the number of a level counts breaks too.
+/// Returns the text of each hand. The texts can be concatenated into one file.
+///
+/// PHH and `PokerStars` text cannot represent a voided hand, so those formats omit voided hands. A history includes
+/// neither its table's seat count nor its tournament schedule, so `PokerStars` text assumes eight seats, and level
+/// numbers also count breaks.
 pub fn hands_in_format(format: ExportFormat, viewer: &Viewer, hands: Vec<HandHistory>) -> Vec<String> {
     hands.into_iter().filter_map(|history| format.write(viewer, &Currencies::default(), history.into())).collect()
 }
 
 impl ExportFormat {
-    /// Selects the hands whose text needs their table: its name, its seats or its schedule.
+    /// Returns a predicate that selects the hands whose text needs the table's name, seats or schedule.
     pub(crate) const fn describes_table(self) -> fn(&HandHistory) -> bool {
         match self {
             ExportFormat::Pokerstars => |_| true,
@@ -47,12 +49,12 @@ impl ExportFormat {
         }
     }
 
-    /// Whether the text can say who requested each action.
+    /// Whether the format includes who requested each action.
     pub(crate) const fn has_actors(self) -> bool {
         matches!(self, ExportFormat::JsonLines)
     }
 
-    /// What a file of these currencies begins with.
+    /// Returns the header of an export file that covers `currencies`.
     pub(crate) fn head(self, currencies: &Currencies) -> String {
         match (self, currencies) {
             (ExportFormat::Csv, Currencies::All) => csv::header_with_currency(),
@@ -60,7 +62,7 @@ impl ExportFormat {
         }
     }
 
-    /// The text of a hand in a file of these currencies. `None` if the format leaves it out.
+    /// Formats a hand for an export file that covers `currencies`. Returns `None` if the format omits the hand.
     pub(crate) fn write(self, viewer: &Viewer, currencies: &Currencies, hand: ExportedHand) -> Option<String> {
         let ExportedHand { history, actors, seat_count, sitting_out, level } = hand;
         match self {
@@ -77,8 +79,8 @@ impl ExportFormat {
         }
     }
 
-    /// The text of a hand as releases up to 0.2.0 wrote it, if `cut` is a position in that text. Their JSON had no
-    /// actors and no `low_cards`, and a resumed export must finish the line that they began.
+    /// Formats a hand as releases up to 0.2.0 did, if `cut` is a position in that older text. Their JSON had no actors
+    /// and no `low_cards`, and a resumed export must finish the line that such a release began.
     pub(in crate::grpc) fn released_text(self, history: &HandHistory, cut: Option<Cut>) -> Option<String> {
         let cut = cut.filter(|_| self == ExportFormat::JsonLines)?;
         let mut response = hand_history(history);
@@ -89,7 +91,8 @@ impl ExportFormat {
     }
 }
 
-/// A hand for the other formats. `None` if it is still played.
+/// Converts a history into the input of the PHH, `PokerStars` and CSV writers. Returns `None` if the hand is still
+/// open.
 pub fn ended_hand(history: HandHistory, viewer: &Viewer) -> Option<EndedHand> {
     let HandHistory { hand, events, known, played, table_name } = history;
     Some(EndedHand {
@@ -110,7 +113,7 @@ static HISTORY: LazyLock<Option<MessageDescriptor>> = LazyLock::new(|| {
     pool.get_message_by_name("razz.dealer.v1.GetHandHistoryResponse")
 });
 
-/// The message as proto3 JSON, on one line.
+/// Serialises a hand history as one line of proto3 JSON.
 fn json_line(history: &pb::GetHandHistoryResponse) -> Option<String> {
     let message = DynamicMessage::decode(HISTORY.clone()?, history.encode_to_vec().as_slice()).ok()?;
     let mut json = serde_json::Serializer::new(Vec::new());
@@ -119,14 +122,15 @@ fn json_line(history: &pb::GetHandHistoryResponse) -> Option<String> {
     Some(format!("{}\n", text::for_json(&json)))
 }
 
-/// How far an export has come.
+/// The position that an export has reached.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
 pub struct ExportCursor {
-    /// The last hand that was sent to its end, or skipped.
+    /// The last hand that was sent completely or skipped.
     pub after: HandEnd,
-    /// The next hand, if its beginning was sent.
+    /// The position within the next hand, if part of that hand was sent.
     pub cut: Option<Cut>,
-    /// Damaged hands that are not reported yet. If the stream breaks before its end, the next one must report them.
+    /// Damaged hands that have not been reported yet. If the stream is interrupted, the resumed stream must report
+    /// them.
     pub skipped: Option<Skipped>,
 }
 
@@ -134,19 +138,20 @@ pub struct ExportCursor {
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct Cut {
     pub sent: usize,
-    /// Of the whole text. It shows whether the export is resumed with another format or viewer.
+    /// The length of the hand's whole text. A mismatch shows that the export was resumed with another format or viewer.
     pub length: usize,
 }
 
-/// Hands that an export has left out.
+/// The damaged hands that an export has skipped.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct Skipped {
     pub first: HandId,
     pub count: u64,
 }
 
-/// A token that continues an export. It begins with a hash of the filter, because the cursor means nothing for other
-/// hands. Without a cut or skipped hands it is short, and dealers of all versions take it.
+/// Encodes the resume token of an export. The token begins with a hash of the filter, because the cursor is only valid
+/// for that filter. Without a partly sent hand or skipped hands, it uses a short form that dealers of all versions
+/// accept.
 pub fn export_token(filter: Option<&pb::HandFilter>, cursor: ExportCursor) -> String {
     let ExportCursor { after, cut, skipped } = cursor;
     let mut bytes = [&filter_hash(filter)[..], &after.number.to_be_bytes(), &after.hand.0].concat();
@@ -158,7 +163,7 @@ pub fn export_token(filter: Option<&pb::HandFilter>, cursor: ExportCursor) -> St
     token('e', &bytes)
 }
 
-/// The cursor in a token. `None` if it is not one of this filter.
+/// Decodes the resume token of an export. Returns `None` if the token is malformed or belongs to another filter.
 pub fn export_cursor(filter: Option<&pb::HandFilter>, token: &str) -> Option<ExportCursor> {
     if token.is_empty() {
         return Some(ExportCursor::default());

@@ -1,4 +1,4 @@
-//! The entries of the log as messages.
+//! Converts entries of the signed log into API messages.
 
 use super::actor::actor;
 use super::answer::{chips, display_name, int, leave_reason, number, timestamp, transfer_of};
@@ -14,7 +14,7 @@ use crate::record::TableRecord;
 use crate::replay::PlayedHand;
 use crate::tlog::feed::{Content, Entry, Fault, Start};
 
-/// Where a stream begins. `None` if its token is not one of the feed.
+/// Returns the position at which a `WatchLog` stream starts, or `None` if the resume token is not a feed token.
 pub fn feed_start(request: &pb::WatchLogRequest) -> Option<Start> {
     match request.resume_token.as_str() {
         "" if request.from_now => Some(Start::Now),
@@ -23,7 +23,8 @@ pub fn feed_start(request: &pb::WatchLogRequest) -> Option<Start> {
     }
 }
 
-/// `actors` is in the order of the entries, or empty if the reader may not see them.
+/// Builds a `WatchLog` response. `actors` has the same order as `entries`, or is empty if the caller may not see
+/// actors.
 pub fn feed_page(
     entries: Vec<Entry>,
     actors: &[Option<Attribution>],
@@ -56,14 +57,14 @@ fn kind(content: Content, actor: Option<pb::Actor>, is_auditor: bool) -> Option<
 
 fn summary(played: &PlayedHand) -> pb::HandSummary {
     let mut listed = ListedHand::of(played);
-    // The result would name the ranks of the winning hand.
+    // Clear the best hands, because the result text would otherwise reveal the ranks of the winning hand.
     for seat in &mut listed.hand.view.seats {
         seat.best_hand = None;
     }
     hand_summary(&listed)
 }
 
-/// `None` if the caller may not know of the change.
+/// Converts a table record into a `TableChange`. Returns `None` if the change is hidden from the caller.
 pub(super) fn table_change(
     table: TableId,
     seq: Seq,
@@ -107,7 +108,8 @@ pub(super) fn table_change(
             (change.opened_by, change.reason) = (auditor.to_string(), reason.to_string());
         }
         TableEvent::DeckOpened { quiet: true, .. } => return None,
-        // The auditor chose the request id, so it can name the case. Only auditors learn who opened a deck.
+        // Only auditors learn who opened a deck. Hide the request ID too: the auditor chose it, so it may identify the
+        // case.
         TableEvent::DeckOpened { hand, .. } => {
             (change.hand_number, change.request_id, change.actor) = (int(*hand), String::new(), None);
         }
@@ -116,7 +118,7 @@ pub(super) fn table_change(
     Some(change)
 }
 
-/// The type of an event, its seat, and the chips that it moves.
+/// Returns an event's change type, the seat that it affects and the chips that it moves.
 const fn outline(event: &TableEvent) -> (Type, Option<Seat>, Chips) {
     let none = Chips::ZERO;
     match *event {

@@ -1,21 +1,21 @@
-//! Reads several fields of a request, so that the caller learns at once about all that are wrong.
+//! Validates several fields of a request together, so that one error reports all invalid fields.
 
 pub use crate::dealer::InvalidFields as BadRequest;
 
-/// One wrong field: its path in the request, and what would be right.
+/// Returns the error for one invalid field, given its path in the request and a description of the expected value.
 pub(super) fn wrong(field: &str, expected: impl Into<String>) -> BadRequest {
     BadRequest { fields: vec![(field.to_owned(), expected.into())] }
 }
 
-/// Fields that are read together.
+/// A tuple of field validation results that can be combined into one result.
 pub trait All {
-    /// Their values.
+    /// The tuple of validated values.
     type Values;
 
-    /// All values, or all that is wrong.
+    /// Returns the values if every field is valid.
     ///
     /// # Errors
-    /// [`BadRequest`] with every wrong field.
+    /// [`BadRequest`] with every invalid field.
     fn all(self) -> Result<Self::Values, BadRequest>;
 }
 

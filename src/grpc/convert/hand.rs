@@ -1,4 +1,4 @@
-//! A hand as a message. The view holds only what its viewer may see.
+//! Converts a view of a hand into an API message. The view contains only what its viewer may see.
 
 use std::time::Duration;
 
@@ -7,16 +7,16 @@ use crate::dealer::{CutWait, HandAnswer, Turn, TurnClock};
 use crate::engine::{Award, Card, Chips, Legal, Low, Seat, SeatView, Showing, Standing, Status, View};
 use crate::pb::{self, Coded};
 
-/// A card that the viewer may not see.
+/// The placeholder for a card that the viewer may not see.
 pub(super) const HIDDEN: &str = "??";
 
-/// How many down cards a player gets before the up cards.
+/// The number of down cards that a player is dealt before the up cards.
 const FIRST_DOWN: usize = 2;
 
 pub fn hand(answer: &HandAnswer) -> pb::Hand {
     let view = &answer.view;
     if view.seats.is_empty() {
-        // A spectator has to wait for all of it.
+        // The spectator delay still hides the whole hand, so return only its identifiers.
         let (hand_id, table_id) = (answer.id.to_string(), answer.table.to_string());
         return pb::Hand { hand_id, table_id, hand_number: int(view.number), ..pb::Hand::default() };
     }
@@ -123,14 +123,15 @@ const fn player_status(seat: &SeatView) -> pb::HandPlayerStatus {
     }
 }
 
-/// Two cards down, up to four up, one down.
+/// Returns a seat's cards in dealing order: two down, up to four up, and one down.
 fn cards(seat: &SeatView) -> Vec<String> {
     let down = |index: usize| seat.down.get(index).map_or_else(|| HIDDEN.to_owned(), Card::to_string);
     let (first, last) = (0..seat.down_count.min(FIRST_DOWN), FIRST_DOWN..seat.down_count);
     first.map(down).chain(seat.board.iter().map(Card::to_string)).chain(last.map(down)).collect()
 }
 
-/// Uses only the cards in the view, so it cannot reveal anything about a hidden card.
+/// Returns the cards of a seat's best low. Only visible cards are used, so the result reveals nothing about hidden
+/// ones.
 fn low_cards(seat: &SeatView, common: Option<Card>) -> Vec<String> {
     let (first, last) = seat.down.split_at(seat.down.len().min(FIRST_DOWN));
     let visible = first.iter().chain(&seat.board).chain(last).copied().chain(common);

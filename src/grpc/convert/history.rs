@@ -1,4 +1,4 @@
-//! Past hands as messages, and what can be asked about them.
+//! Converts past hands into API messages, and parses the filters and page tokens of hand lists.
 
 use super::actor::actor;
 use super::answer::{chips, number};
@@ -26,19 +26,19 @@ pub fn hand_filter(filter: Option<&pb::HandFilter>) -> Result<HandQuery, BadRequ
     Ok(HandQuery { player, table, from, until, currencies })
 }
 
-/// A page of hands begins after this hand.
+/// Decodes a page token into the ID of the hand after which the page starts.
 pub fn hand_page(token: &str) -> Result<Option<HandId>, BadRequest> {
     given(token, |token| token_bytes::<16>(token, 'h').map(HandId))
 }
 
-/// The token of a page that begins after this hand.
+/// Encodes the token of the page that starts after `hand`.
 pub fn hand_token(hand: HandId) -> String {
     token('h', &hand.0)
 }
 
 pub fn hand_summary(listed: &ListedHand) -> pb::HandSummary {
     let hand = hand(&listed.hand);
-    // Of a voided hand, all chips went back.
+    // A voided hand has no pot, because all chips were returned.
     let (total_pot, result) = match hand.status() {
         pb::HandStatus::Voided => (0, format!("The hand was voided: {}", hand.void_reason)),
         _ => (hand.total_pot, hand.result),
@@ -69,7 +69,7 @@ pub fn hand_summary(listed: &ListedHand) -> pb::HandSummary {
     }
 }
 
-/// A hand with all that happened in it, as `GetHandHistory` answers.
+/// Builds the `GetHandHistory` response: a hand and all its events.
 pub fn hand_history(history: &HandHistory) -> pb::GetHandHistoryResponse {
     pb::GetHandHistoryResponse {
         hand: Some(hand(&history.hand)),
@@ -78,7 +78,7 @@ pub fn hand_history(history: &HandHistory) -> pb::GetHandHistoryResponse {
     }
 }
 
-/// As [`hand_history`], for an auditor or an operator.
+/// Like [`hand_history`], but adds who requested each event. Only auditors and operators see this.
 pub fn attributed_history(history: &HandHistory, actors: &HandActors) -> pb::GetHandHistoryResponse {
     let mut response = hand_history(history);
     for (index, event) in response.events.iter_mut().enumerate() {

@@ -1,4 +1,4 @@
-//! Ids, names, amounts and viewers.
+//! Validates simple request fields, such as IDs, names, amounts and viewers.
 
 use std::sync::Arc;
 
@@ -12,9 +12,9 @@ use crate::ledger::{HOUSE, HandId, TableId};
 use crate::pb::{ActionType, Coded};
 use crate::telemetry;
 
-/// The longest reason, in characters.
+/// The maximum length of a reason, in characters.
 const REASON_MAX: usize = 200;
-/// The longest name of a person, in characters.
+/// The maximum length of a person's name, in characters.
 const NAME_MAX: usize = 64;
 
 pub fn request_id(text: &str) -> Result<RequestId, BadRequest> {
@@ -22,14 +22,14 @@ pub fn request_id(text: &str) -> Result<RequestId, BadRequest> {
     RequestId::new(text).ok_or_else(|| wrong("request_id", expected))
 }
 
-/// The caller's span, if the request has exactly one valid `traceparent` header.
+/// Returns the caller's span, if the request has exactly one valid `traceparent` header.
 pub fn trace_parent(headers: &HeaderMap) -> Option<telemetry::Caller> {
     let mut given = headers.get_all("traceparent").iter();
     let only = given.next().filter(|_| given.next().is_none())?;
     telemetry::Caller::read(only.to_str().ok()?)
 }
 
-/// Each id has only one spelling, so that callers can compare ids as texts.
+/// Parses a non-nil UUID. Only the canonical spelling is accepted, so that callers can compare IDs as strings.
 pub(super) fn uuid(field: &str, text: &str) -> Result<[u8; 16], BadRequest> {
     let id = uuid::Uuid::try_parse(text).ok().filter(|id| !id.is_nil() && id.to_string() == text);
     let expected = "a UUID in lower case, such as 0198c0de-0000-7000-8000-00000000000a";
@@ -48,12 +48,12 @@ pub fn player_id(field: &str, text: &str) -> Result<PlayerId, BadRequest> {
     PlayerId::new(text).ok_or_else(|| wrong(field, "1 to 64 printable ASCII characters without spaces"))
 }
 
-/// The default currency if the text is empty.
+/// Parses a currency. An empty string means the default currency.
 pub fn currency(field: &str, text: &str) -> Result<Currency, BadRequest> {
     Currency::new(text).ok_or_else(|| wrong(field, Currency::EXPECTED))
 }
 
-/// `None` if the text is empty.
+/// Parses a player's display name. Returns `None` for an empty string.
 pub fn player_name(text: &str) -> Result<Option<PlayerName>, BadRequest> {
     if text.is_empty() {
         return Ok(None);
@@ -61,13 +61,13 @@ pub fn player_name(text: &str) -> Result<Option<PlayerName>, BadRequest> {
     PlayerName::new(text).map(Some).ok_or_else(|| wrong("display_name", PlayerName::EXPECTED))
 }
 
-/// Somebody who can sit at a table. The house cannot.
+/// Parses the ID of a player who can take a seat, which excludes the house.
 pub fn seated_player(text: &str) -> Result<PlayerId, BadRequest> {
     let player = player_id("player_id", text)?;
     if text == HOUSE { Err(wrong("player_id", "a player; \"house\" is the wallet of the house")) } else { Ok(player) }
 }
 
-/// A seat. 0 if the caller leaves the choice to the dealer.
+/// Parses a seat number. Returns `None` for 0, which lets the dealer choose the seat.
 pub fn seat(number: i32) -> Result<Option<Seat>, BadRequest> {
     if number == 0 {
         return Ok(None);
@@ -76,7 +76,7 @@ pub fn seat(number: i32) -> Result<Option<Seat>, BadRequest> {
     seat.map(Some).ok_or_else(|| wrong("seat", "a seat from 1 to 8, or nothing for the lowest free one"))
 }
 
-/// At least `least`, at most 10^15.
+/// Parses an amount of chips from `least` to 10^15.
 pub fn chips(field: &str, units: i64, least: i64) -> Result<Chips, BadRequest> {
     let chips = Chips::new(units).filter(|chips| chips.units() >= least);
     chips.ok_or_else(|| wrong(field, format!("from {least} to {} chips, not {units}", Chips::MAX)))
@@ -104,17 +104,17 @@ pub(super) fn text(field: &str, text: &str, most: usize) -> Result<Arc<str>, Bad
     if fits { Ok(text.into()) } else { Err(wrong(field, format!("1 to {most} characters without control characters"))) }
 }
 
-/// The platform's name for one of its people.
+/// Validates the name by which the platform identifies a member of its staff.
 pub fn name(field: &str, name: &str) -> Result<Arc<str>, BadRequest> {
     text(field, name, NAME_MAX)
 }
 
-/// The reason for a command, for the record.
+/// Validates the reason that is recorded with a command.
 pub fn reason(reason: &str) -> Result<Arc<str>, BadRequest> {
     text("reason", reason, REASON_MAX)
 }
 
-/// A player's card key. Empty for none.
+/// Parses a player's card key. Returns `None` if `bytes` is empty.
 pub fn card_key(bytes: &[u8]) -> Result<Option<CardKey>, BadRequest> {
     if bytes.is_empty() {
         return Ok(None);
@@ -134,12 +134,12 @@ pub fn pledge(field: &str, bytes: &[u8]) -> Result<Pledge, BadRequest> {
     bytes.try_into().map(Pledge::new).map_err(|_| wrong(field, expected()))
 }
 
-/// Who sees the answer: a player, or everybody.
+/// Parses `as_player` into the viewer of the response. An empty string selects the public view.
 pub fn viewer(as_player: &str) -> Result<Viewer, BadRequest> {
     if as_player.is_empty() { Ok(Viewer::Public) } else { player_id("as_player", as_player).map(Viewer::Player) }
 }
 
-/// Nobody loses the connection by silence.
+/// Requires `connected` to be set explicitly, so that omitting the field cannot mark a player as disconnected.
 pub fn connected(given: Option<bool>) -> Result<bool, BadRequest> {
     given.ok_or_else(|| wrong("connected", "true or false"))
 }

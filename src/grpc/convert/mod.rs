@@ -1,5 +1,5 @@
-//! Turns requests into commands, and answers into messages. All input is checked here. An error names every wrong field
-//! and says what would be right.
+//! Converts requests into commands, and results into API messages. All input is validated here. An error lists every
+//! invalid field together with the expected value.
 
 mod actor;
 mod answer;

@@ -1,4 +1,4 @@
-//! The list of opened decks, and the stored records of a hand.
+//! Converts the requests and responses of `ListDeckOpenings` and `GetHandRecords`.
 
 use super::answer::{int, timestamp};
 use super::fields::{All, BadRequest};
@@ -13,12 +13,13 @@ pub fn opening_filter(request: &pb::ListDeckOpeningsRequest) -> Result<OpeningFi
     Ok(OpeningFilter { table, hand })
 }
 
-/// A cursor is an index in the log, or with a filter a seq of the table. So the two have different tokens.
+/// Returns the prefix of the page token. The cursor is an index in the signed log without a filter, and a table's
+/// sequence number with one, so the two cases use different prefixes.
 fn token_kind(request: &pb::ListDeckOpeningsRequest) -> char {
     if request.table_id.is_empty() && request.hand_id.is_empty() { 'o' } else { 'p' }
 }
 
-/// A page of openings has what lies before this cursor.
+/// Decodes the page token into a cursor. The page contains the openings before that cursor.
 pub fn opening_page(request: &pb::ListDeckOpeningsRequest) -> Result<Option<u64>, BadRequest> {
     given(&request.page_token, |token| token_bytes(token, token_kind(request)).map(u64::from_be_bytes))
 }
@@ -47,7 +48,7 @@ fn deck_opening(opening: DeckOpening) -> pb::DeckOpening {
     }
 }
 
-/// How many records of a hand lie before a page.
+/// Decodes a page token into the number of the hand's records to skip.
 pub fn record_page(token: &str) -> Result<u64, BadRequest> {
     given(token, |token| token_bytes(token, 'r').map(u64::from_be_bytes)).map(Option::unwrap_or_default)
 }

@@ -1,4 +1,4 @@
-//! Filters and pages of lists. A page token says where in the record the next page begins.
+//! Parses the filters, page sizes and page tokens of lists. A page token encodes where the next page starts.
 
 use super::fields::{All, BadRequest, wrong};
 use super::ids::{chips, currency, player_id, table_id};
@@ -8,7 +8,7 @@ use crate::ledger::{Seq, TableId};
 use crate::pb;
 use crate::store::{LobbyFilter, TransferQuery, TransfersOf};
 
-/// How many items a page has by default, and at most.
+/// The default and the maximum page size.
 const PAGE: (u32, i32) = (100, 1000);
 
 pub fn page_size(size: i32) -> Result<u32, BadRequest> {
@@ -20,12 +20,12 @@ pub fn page_size(size: i32) -> Result<u32, BadRequest> {
     }
 }
 
-/// `None` if the field is not set.
+/// Parses an optional string field with `read`. Returns `None` if the field is empty.
 pub(super) fn given<T>(text: &str, read: impl FnOnce(&str) -> Result<T, BadRequest>) -> Result<Option<T>, BadRequest> {
     if text.is_empty() { Ok(None) } else { read(text).map(Some) }
 }
 
-/// The fields `currency` and `all_currencies` of a list. `prefix` is their path in the request.
+/// Parses the `currency` and `all_currencies` fields of a list request. `prefix` is their path in the request.
 pub(super) fn currencies(prefix: &str, name: &str, all: bool) -> Result<Currencies, BadRequest> {
     let field = format!("{prefix}currency");
     match (all, name) {
@@ -72,7 +72,7 @@ pub(super) fn micros(field: &str, time: &prost_types::Timestamp) -> Result<Micro
     micros.map(Micros).ok_or_else(|| wrong(field, "a valid timestamp"))
 }
 
-/// A page of the lobby begins after this key.
+/// Decodes a lobby page token into the sort key after which the page starts.
 pub fn lobby_page(token: &str) -> Result<Option<Place>, BadRequest> {
     let read = |token: &str| {
         let bytes = token_bytes::<24>(token, 't')?;
@@ -84,17 +84,17 @@ pub fn lobby_page(token: &str) -> Result<Option<Place>, BadRequest> {
     given(token, read)
 }
 
-/// A page of transfers begins after this record.
+/// Decodes a page token into the sequence number after which a page of transfers starts.
 pub fn transfer_page(token: &str) -> Result<Option<Seq>, BadRequest> {
     given(token, |token| Ok(Seq(u64::from_be_bytes(token_bytes::<8>(token, 'x')?))))
 }
 
-/// The token of a page that begins after this key.
+/// Encodes the token of the lobby page that starts after the given sort key.
 pub fn lobby_token((at, table): Place) -> String {
     token('t', &[&at.0.to_be_bytes()[..], &table.0].concat())
 }
 
-/// The token of a page that begins after this record.
+/// Encodes the token of the page of transfers that starts after `seq`.
 pub fn transfer_token(seq: Seq) -> String {
     token('x', &seq.0.to_be_bytes())
 }

@@ -1,4 +1,4 @@
-//! Proofs as messages.
+//! Converts card proofs and opened decks into API messages.
 
 use super::hand::hand;
 use crate::dealer::{CardProofs, OpenedHand};
@@ -6,7 +6,7 @@ use crate::engine::{Card, DeckBond, DeckOrigin, Positions};
 use crate::fairness::{CardProof, DeckSecret, OpenedFrom};
 use crate::pb;
 
-/// The proofs of the cards that a viewer may see.
+/// Builds the `GetCardProofs` response, with the proofs of the cards that the viewer may see.
 pub fn card_proofs(proofs: &CardProofs) -> pb::GetCardProofsResponse {
     let seed = match proofs.public.opened_deck().map(|deck| deck.from) {
         Some(OpenedFrom::Seed(seed)) => seed.bytes().to_vec(),
@@ -20,7 +20,8 @@ pub fn card_proofs(proofs: &CardProofs) -> pb::GetCardProofsResponse {
     }
 }
 
-/// If this viewer gets a card sealed, the proof has only the path. The path says nothing about the card.
+/// Converts the proof of one card. If the viewer receives the card sealed, the card and its salt are omitted. The
+/// Merkle path reveals nothing about the card.
 fn card_proof(proofs: &CardProofs, proof: &CardProof) -> pb::CardProof {
     let revealed = &proof.revealed;
     let seat = proofs.public.seat_of(revealed.position);
@@ -45,7 +46,7 @@ fn commitment(bond: &DeckBond, seed: Vec<u8>, positions: Option<&Positions>) -> 
     }
 }
 
-/// A whole deck, and the hand with all its cards.
+/// Builds the `OpenDeck` response: the whole deck, and the hand with all cards revealed.
 pub fn opened_deck(opened: &OpenedHand) -> pb::OpenDeckResponse {
     let seed = match &opened.secret {
         DeckSecret::Seed(seed) => seed.bytes().to_vec(),

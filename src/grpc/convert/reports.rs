@@ -1,4 +1,4 @@
-//! The requests and answers of reports.
+//! Parses the requests of `ReportService` and builds its responses.
 
 use jiff::tz::TimeZone;
 use prost_types::Timestamp;
@@ -16,7 +16,7 @@ use crate::reports::suspicion::{Kind, Suspicion, SuspiciousPair, Verdict};
 use crate::reports::{Coverage, Figures, Grouping, PairReport, Period, RakeReport, RakeRow, Session, SharedHand};
 use crate::store::reports::{Books, saturate};
 
-/// The fields that all reports share.
+/// Parses the request fields that all reports share.
 pub fn query(name: &str, times: [Option<Timestamp>; 2], size: i32, token: &str) -> Result<ReportQuery, BadRequest> {
     let (currency, period, size, page) =
         (currency("currency", name), period(times), page_size(size), given(token, page)).all()?;
@@ -31,7 +31,8 @@ fn period([start, end]: [Option<Timestamp>; 2]) -> Result<Period, BadRequest> {
     }
 }
 
-/// A token has up to three parts, with dots between them: the position, the generation, and the last table.
+/// Decodes a report's page token, which has up to three dot-separated parts: the position, the generation and the last
+/// table.
 fn page(token: &str) -> Result<ReportPage, BadRequest> {
     let mut parts = token.splitn(3, '.');
     let bytes = token_bytes::<32>(parts.next().unwrap_or_default(), 'p')?;

@@ -1,4 +1,4 @@
-//! Resume tokens of streams: a cursor in the record, with the hashes that lead to it.
+//! Encodes and decodes the resume tokens of streams. A token holds a position and the hashes at that position.
 
 use base64::Engine;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
@@ -8,32 +8,32 @@ use crate::evidence::{Head, TreeHash};
 use crate::ledger::{HandId, TableId};
 use crate::record::{Hash, Seq, Tip};
 
-/// The first byte of a token of the feed.
+/// The first byte of a feed token.
 const LOG: [u8; 1] = *b"L";
 
-/// The token of a stream of a table that goes on after this cursor.
+/// Encodes the token that resumes a table's stream after `cursor`.
 pub fn resume_table_token(table: TableId, cursor: &TablePlace) -> String {
     let hand = cursor.hand.map_or([0; 16], |hand| hand.0);
     write(&[&table.0, &tip(cursor.table), &number(cursor.hands), &hand, &tip(cursor.hand_tip)])
 }
 
-/// The token of a stream of a hand that goes on after this record.
+/// Encodes the token that resumes a hand's stream after the given record.
 pub fn resume_hand_token(hand: HandId, after: Tip) -> String {
     write(&[&hand.0, &tip(after)])
 }
 
-/// The token of a feed that goes on after the leaves of this tree.
+/// Encodes the token that resumes the feed after the last leaf of the tree `cursor`.
 pub(super) fn resume_log_token(cursor: Head) -> String {
     write(&[&LOG, &cursor.size.to_be_bytes(), &cursor.root.0])
 }
 
-/// Where a feed goes on. `None` if this is not its token.
+/// Decodes the resume token of the feed. Returns `None` if `token` is not a feed token.
 pub(super) fn log_cursor(token: &str) -> Option<Head> {
     let head = |rest: &mut &[u8]| Some(Head { size: u64::from_be_bytes(take(rest)?), root: TreeHash(take(rest)?) });
     read(token, LOG, head).ok()?
 }
 
-/// Where a stream of this table goes on. `None` without a token.
+/// Decodes the resume token of a table's stream. Returns `None` if the token is empty.
 pub fn table_cursor(token: &str, table: TableId) -> Result<Option<TablePlace>, DealerError> {
     read(token, table.0, |rest| {
         let (table, hands) = (take_tip(rest)?, take_number(rest)?);
@@ -42,7 +42,7 @@ pub fn table_cursor(token: &str, table: TableId) -> Result<Option<TablePlace>, D
     })
 }
 
-/// Where a stream of this hand goes on. `None` without a token.
+/// Decodes the resume token of a hand's stream. Returns `None` if the token is empty.
 pub fn hand_cursor(token: &str, hand: HandId) -> Result<Option<Tip>, DealerError> {
     read(token, hand.0, take_tip)
 }
@@ -51,7 +51,7 @@ fn write(parts: &[&[u8]]) -> String {
     URL_SAFE_NO_PAD.encode(parts.concat())
 }
 
-/// No stream has more records, and no table more hands, than fit into four bytes.
+/// Encodes a number in four bytes, which is enough for the records of any stream and the hands of any table.
 fn number(number: u64) -> [u8; 4] {
     u32::try_from(number).unwrap_or(u32::MAX).to_be_bytes()
 }
@@ -60,7 +60,7 @@ fn tip(tip: Tip) -> Vec<u8> {
     [&number(tip.seq.0)[..], &tip.hash.0].concat()
 }
 
-/// Reads a token. It must be for the stream with this id, and have nothing after its last part.
+/// Decodes a token with `parts`. The token must begin with the stream's `id` and have no trailing bytes.
 fn read<T, const N: usize>(
     token: &str,
     id: [u8; N],

@@ -7,14 +7,14 @@ use crate::dealer::Script;
 use crate::engine::{Card, Deck, Seat};
 use crate::pb;
 
-/// The cards of a seat that stays to the end of a hand.
+/// The number of cards dealt to a seat that stays until the end of a hand.
 const MAX_CARDS: usize = 7;
-/// How many characters of an invalid card an error quotes.
+/// The maximum number of characters of an invalid card that an error quotes.
 const MAX_QUOTED: usize = 8;
-/// How many invalid fields an error names. Clients limit the size of an error to a few kilobytes.
+/// The maximum number of invalid fields that an error lists. Clients limit the size of an error to a few kilobytes.
 const MAX_ERRORS: usize = 8;
 
-/// The cards of each seat. `None` stands for any card.
+/// The scripted cards of each seat. `None` means any card.
 type Hands = BTreeMap<Seat, Vec<Option<Card>>>;
 
 pub fn script(request: &pb::ScriptHandRequest) -> Result<Script, BadRequest> {
@@ -48,9 +48,9 @@ pub fn script(request: &pb::ScriptHandRequest) -> Result<Script, BadRequest> {
 #[derive(Default)]
 struct Reader {
     hands: Hands,
-    /// The field that names each card.
+    /// The path of the request field in which each card appears.
     fields: BTreeMap<Card, String>,
-    /// Each invalid field, and what would be valid.
+    /// The path of each invalid field, with a description of the expected value.
     errors: Vec<(String, String)>,
 }
 
@@ -71,7 +71,7 @@ impl Reader {
         self.errors.extend(expected.map(|expected| (format!("{path}.seat"), expected)));
     }
 
-    /// Returns `None` for `??`, and after recording an error.
+    /// Parses a card. Returns `None` for `??`. For an invalid or duplicate card, records an error and returns `None`.
     fn card(&mut self, field: String, text: &str) -> Option<Card> {
         if text == "??" {
             return None;

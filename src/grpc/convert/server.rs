@@ -1,4 +1,4 @@
-//! What `ServerService` answers.
+//! Builds the responses of `ServerService`.
 
 use super::answer::timestamp;
 use super::fields::BadRequest;
@@ -28,12 +28,12 @@ const fn caller_role(role: Role) -> pb::CallerRole {
     }
 }
 
-/// A page of keys begins after the key with this id.
+/// Decodes a page token into the ID of the key after which the page starts.
 pub fn key_page(token: &str) -> Result<Option<[u8; 16]>, BadRequest> {
     given(token, |token| token_bytes(token, 'k'))
 }
 
-/// A page of these keys.
+/// Returns the page of at most `size` keys that follows the key with the ID `after`.
 pub fn deck_keys(keys: &[DeckKey], after: Option<[u8; 16]>, size: u32) -> pb::ListDeckKeysResponse {
     let begin = after.and_then(|after| keys.iter().position(|key| key.id == after)).map_or(0, |last| last + 1);
     let rest = &keys[begin..];

@@ -1,4 +1,4 @@
-//! The settings of a table: a preset with some fields changed.
+//! Parses and validates table settings. House rules are specified as a preset with optional overrides.
 
 use std::sync::Arc;
 
@@ -12,18 +12,18 @@ use crate::engine::{
 use crate::ledger::HOUSE;
 use crate::pb::{self, Coded};
 
-/// The longest name of a table, in characters.
+/// The maximum length of a table's name, in characters.
 const NAME_MAX: usize = 100;
-/// 30 days, in milliseconds: the longest time that a setting can have.
+/// The maximum duration of any setting, in milliseconds (30 days).
 const LONGEST_MS: u32 = 30 * 24 * 60 * 60 * 1000;
-/// The most raises that a cap can allow (R17).
+/// The highest allowed value of `max_raises` (R17).
 const MAX_RAISES: i32 = 20;
 
-/// The settings of a table. All required ones must be there.
+/// Parses a table's settings, and checks that all required fields are set.
 pub fn settings(given: Option<&pb::TableSettings>) -> Result<TableSettings, BadRequest> {
     let given = given.ok_or_else(|| wrong("settings", "settings with stakes, rules and rake"))?;
     let preset = preset(given.rules.as_ref());
-    // This preset has usual stakes. So if the preset is wrong, the other fields that are wrong are named too.
+    // If the preset is invalid, fall back to one with default stakes, so that the other fields are still validated.
     let usual = preset.clone().unwrap_or(Preset::FullTilt);
     let read = (
         (display_name(&given.display_name), given.guests.as_ref().map(guests).transpose()).all(),
@@ -70,8 +70,9 @@ pub fn settings(given: Option<&pb::TableSettings>) -> Result<TableSettings, BadR
     })
 }
 
-/// The settings in the hash of a `CreateTable`. Earlier versions gave a tournament the `heads_up_cap` of a cash table.
-/// The hash still does, so that each version recognises the repeat of a request that another has executed.
+/// Returns the settings to use in the request hash of `CreateTable`. Earlier versions gave a tournament table the
+/// `heads_up_cap` of a cash table. The hash keeps that value, so that any version recognises the retry of a request
+/// that another version executed.
 pub fn hashed_settings(request: &pb::CreateTableRequest, resolved: &TableSettings) -> TableSettings {
     let mut hashed = resolved.clone();
     if request.settings.as_ref().and_then(|given| given.rules).is_some_and(|rules| rules.heads_up_cap == 0) {
@@ -114,7 +115,7 @@ fn seat_count(count: i32, has_cut: bool) -> Result<u8, BadRequest> {
     seats.ok_or_else(|| wrong("settings.seat_count", format!("from 2 to {most} seats, or nothing for {most}{why}")))
 }
 
-/// In milliseconds. 0 if the field is not set.
+/// Converts a duration of up to 30 days to milliseconds. Returns 0 if the field is unset.
 pub(super) fn duration(field: &str, given: Option<prost_types::Duration>) -> Result<u32, BadRequest> {
     let Some(given) = given else { return Ok(0) };
     let nanos = u32::try_from(given.nanos).ok().filter(|nanos| nanos % 1_000_000 == 0 && *nanos < 1_000_000_000);
@@ -131,12 +132,12 @@ fn preset(rules: Option<&pb::HouseRules>) -> Result<Preset, BadRequest> {
     coded("settings.rules.preset", rules.preset, None)
 }
 
-/// `path` is the field of the request that has them.
+/// Parses stakes, using the preset's defaults for unset amounts. `path` is their field path in the request.
 pub(super) fn stakes(path: &str, given: Option<&pb::Stakes>, preset: Preset) -> Result<Stakes, BadRequest> {
     let given = given.ok_or_else(|| wrong(path, "stakes with at least small_bet"))?;
     let [of_small_bet, of_ante, of_bring_in] =
         &["small_bet", "ante", "bring_in"].map(|field| format!("{path}.{field}"));
-    // Some presets have no usual share of the small bet.
+    // Some presets have no default for the ante or the bring-in, so the request must specify the amount.
     let required = |field: &str, is_missing: bool, chips| {
         if is_missing { Err(wrong(field, "an amount, because these house rules have no usual one")) } else { chips }
     };
@@ -167,7 +168,7 @@ pub(super) fn stakes(path: &str, given: Option<&pb::Stakes>, preset: Preset) -> 
     })
 }
 
-/// Nobody forgets the rake, and nobody switches it off by silence.
+/// Parses the rake. The field is required, so that a caller cannot disable the rake by forgetting to set it.
 fn rake(given: Option<&pb::Rake>) -> Result<Option<Rake>, BadRequest> {
     let expected = "an amount and a step, or {none: true}";
     let given = given.ok_or_else(|| wrong("settings.rake", expected))?;
@@ -196,13 +197,13 @@ fn caps(given: &[pb::RakeCap]) -> Result<[Option<Chips>; 7], BadRequest> {
     Ok(caps)
 }
 
-/// An enum field. If it is not set, the preset's value counts.
+/// Parses an enum field, falling back to the preset's value if the field is unset.
 fn coded<T: Coded>(field: &str, code: i32, preset: Option<T>) -> Result<T, BadRequest> {
     let value = if code == 0 { preset } else { T::of_code(code) };
     value.ok_or_else(|| wrong(field, super::expected::UNKNOWN_VALUE))
 }
 
-/// A field that is not set comes from the preset.
+/// Parses house rules. Unset fields take their values from the preset.
 fn rules(given: &pb::HouseRules, preset: Preset, is_tournament: bool) -> Result<HouseRules, BadRequest> {
     let usual = if is_tournament { preset.tournament_rules() } else { preset.rules() };
     let (suit_order, heads_up_cap, first_to_show, losing_hands, mucked_hands, odd_chip, max_raises) = (

@@ -1,4 +1,4 @@
-//! Staff records, and the fields of their requests.
+//! Validates the fields of `StaffService` requests, and converts staff records into API messages.
 
 use std::sync::Arc;
 
@@ -10,7 +10,7 @@ use crate::identity::NAME_MAX;
 use crate::pb::{self, StaffRecordKind as Kind};
 use crate::store::staff::{StaffKind, StaffRecord};
 
-/// Only the end of a suspension, revocation or pause needs no reason.
+/// Validates the reason for a staff action. It is optional only when ending a suspension, revocation or pause.
 pub fn reason(kind: StaffKind, reason: &str) -> Result<Arc<str>, BadRequest> {
     match kind {
         _ if !reason.trim().is_empty() => ids::reason(reason),
@@ -19,7 +19,7 @@ pub fn reason(kind: StaffKind, reason: &str) -> Result<Arc<str>, BadRequest> {
     }
 }
 
-/// Empty for the shared case.
+/// Validates a case ID. An empty ID refers to the shared case.
 pub fn case_id(id: &str) -> Result<&str, BadRequest> {
     let fits = id.len() <= 64 && id.bytes().all(|byte| byte.is_ascii_graphic());
     if fits { Ok(id) } else { Err(wrong("case_id", "up to 64 printable ASCII characters without spaces")) }
@@ -29,12 +29,12 @@ pub fn caller_name(name: &str) -> Result<Arc<str>, BadRequest> {
     text("name", name, NAME_MAX)
 }
 
-/// Empty for all subjects.
+/// Validates the subject filter. An empty string matches all subjects.
 pub fn subject(subject: &str) -> Result<Arc<str>, BadRequest> {
     given(subject, |subject| text("subject", subject, NAME_MAX)).map(Option::unwrap_or_default)
 }
 
-/// A page has the records before this number.
+/// Decodes a page token into a record number. The page contains the records before that number.
 pub fn cursor(page_token: &str) -> Result<i64, BadRequest> {
     Ok(given(page_token, |token| token_bytes(token, 'f'))?.map_or(i64::MAX, i64::from_be_bytes))
 }
@@ -47,7 +47,7 @@ pub fn page((records, next): (Vec<StaffRecord>, Option<i64>), open: Vec<StaffRec
     }
 }
 
-/// Takes the newest record of each case.
+/// Converts open cases into API messages. `open` holds the newest record of each case.
 pub fn cases(open: Vec<StaffRecord>) -> Vec<pb::OpenCase> {
     let case = |StaffRecord { at, request, .. }| pb::OpenCase {
         case_id: request.case_id,

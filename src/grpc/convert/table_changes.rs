@@ -1,4 +1,4 @@
-//! The pages of `ListTableChanges`.
+//! Parses the page tokens of `ListTableChanges` and builds its responses.
 
 use std::collections::BTreeSet;
 use std::sync::LazyLock;
@@ -20,7 +20,7 @@ static SETTINGS: LazyLock<Option<MessageDescriptor>> = LazyLock::new(|| {
     DescriptorPool::decode(pb::FILE_DESCRIPTOR_SET).ok()?.get_message_by_name("razz.dealer.v1.TableSettings")
 });
 
-/// The first record of a page.
+/// Decodes a page token into the sequence number of the page's first record.
 pub fn change_page(token: &str) -> Result<Option<Seq>, BadRequest> {
     given(token, |token| token_bytes(token, 'c').map(u64::from_be_bytes).map(Seq))
 }

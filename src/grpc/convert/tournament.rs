@@ -1,4 +1,4 @@
-//! The settings of a tournament table: its schedule, and what it cannot have (R43, R45).
+//! Parses a tournament table's schedule, and rejects the settings that such a table cannot have (R43, R45).
 
 use std::sync::Arc;
 
@@ -11,14 +11,14 @@ const LEVELS: &str = "settings.tournament.levels";
 /// The end of the year 9999, in seconds since 1970.
 const LAST_SECOND: i64 = 253_402_300_799;
 
-/// What a table is played for: its stakes, and the schedule that replaces them at a tournament table.
+/// Parses a table's stakes and its optional tournament schedule. A tournament table gets the stakes of its first level.
 pub(super) fn game(given: &pb::TableSettings, preset: Preset) -> Result<(Stakes, Option<Arc<Tournament>>), BadRequest> {
     let Some(schedule) = &given.tournament else {
         return Ok((stakes("settings.stakes", given.stakes.as_ref(), preset)?, None));
     };
     let (tournament, ()) = (tournament(schedule, preset), fits_tournament(given)).all()?;
     let first = tournament.first_stakes();
-    // Answers have these stakes, so the settings of one table can be used for the next.
+    // Accept the first level's stakes, which responses include, so that a table's settings can be reused for another.
     if given.stakes.is_some() && stakes("settings.stakes", given.stakes.as_ref(), preset).ok() != Some(first) {
         return Err(no_stakes());
     }
@@ -36,7 +36,7 @@ fn fits_tournament(given: &pb::TableSettings) -> Result<(), BadRequest> {
         ("currency", given.currency.is_empty(), "a currency for the chips of this tournament, such as \"cup-17\""),
         ("time_to_act", !is_set(given.time_to_act), "a time: a tournament table cannot wait for ever"),
         ("rake", given.rake.as_ref().is_some_and(|rake| !rake.none), super::expected::TOURNAMENT_RAKE),
-        // Answers have a minimum of 1.
+        // Allow 1, because responses report that value when there is no minimum.
         ("min_buy_in", given.min_buy_in > 1, nothing),
         ("max_buy_in", given.max_buy_in > 0, nothing),
         ("return_window", is_set(given.return_window), nothing),
@@ -50,7 +50,7 @@ fn fits_tournament(given: &pb::TableSettings) -> Result<(), BadRequest> {
 }
 
 fn tournament(given: &pb::Tournament, preset: Preset) -> Result<Tournament, BadRequest> {
-    // Only the first level that is wrong is named. A long answer would not fit into the headers of an error.
+    // Report only the first invalid level, because a long error would not fit into the response headers.
     let levels = given.levels.iter().take(Tournament::MAX_LEVELS + 1).enumerate();
     let levels = levels.map(|(index, given)| level(&format!("{LEVELS}[{index}]"), given, preset)).collect();
     let (start, levels): (Micros, Vec<Level>) = (start(given.start_time), levels).all()?;

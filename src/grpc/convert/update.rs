@@ -1,4 +1,4 @@
-//! `UpdateTable`: the settings that the mask names are replaced, all others stay.
+//! Parses an `UpdateTable` request, which replaces the settings in its mask and leaves the others unchanged.
 
 use std::sync::Arc;
 
@@ -18,12 +18,12 @@ pub fn update(request: &pb::UpdateTableRequest) -> Result<SettingsUpdate, BadReq
     }
     let mut new = request.settings.clone().unwrap_or_default();
     if let Some(tournament) = &mut new.tournament {
-        // They are read-only, so they do not make a repeat another request.
+        // Ignore these read-only fields, so that they cannot make a retry look like a different request.
         (tournament.pause_time, tournament.paused_for) = (None, None);
     }
     let mut unknown = BadRequest::default();
     let is_unknown = |path: &&String| !replace(&mut pb::TableSettings::default(), &new, path);
-    // A long answer would not fit into the headers of an error.
+    // Report only the first few unknown paths, because a long error would not fit into the response headers.
     for path in paths.iter().filter(is_unknown).take(5) {
         let path: String = path.chars().take(50).collect();
         let expected = format!("settings in snake_case, without \"settings.\"; {path:?} is not one");
@@ -32,7 +32,7 @@ pub fn update(request: &pb::UpdateTableRequest) -> Result<SettingsUpdate, BadReq
     if !unknown.fields.is_empty() {
         return Err(unknown);
     }
-    // Fields that the mask does not name do not matter.
+    // The request hash covers only the fields in the mask.
     let mut named = pb::TableSettings::default();
     for path in &paths {
         replace(&mut named, &new, path);
@@ -54,7 +54,7 @@ pub fn update(request: &pb::UpdateTableRequest) -> Result<SettingsUpdate, BadReq
             if paths.iter().any(|path| path.split('.').next() == Some("stakes")) {
                 return Err(no_stakes());
             }
-            // They are those of the first level, which may have changed.
+            // Clear the stakes, because they are derived from the first level, which may have changed.
             after.stakes = None;
             if !paths.iter().any(|path| path == "rules.heads_up_cap") {
                 keep_cap(after.rules.as_mut(), &now.hand.rules);
@@ -70,7 +70,8 @@ pub fn update(request: &pb::UpdateTableRequest) -> Result<SettingsUpdate, BadReq
     Ok(SettingsUpdate { bytes, apply: Arc::new(apply) })
 }
 
-/// Earlier versions gave tournament tables with the preset WSOP no cap. To name the same preset again does not add one.
+/// Preserves a tournament table's heads-up cap if an update specifies the same preset again. Earlier versions gave
+/// tournament tables with the WSOP preset no cap, and such an update must not add one.
 fn keep_cap(new: Option<&mut pb::HouseRules>, now: &HouseRules) {
     if let Some(new) = new.filter(|new| new.preset == now.preset.code() && new.heads_up_cap == 0)
         && now.heads_up_cap == now.preset.rules().heads_up_cap
@@ -79,7 +80,7 @@ fn keep_cap(new: Option<&mut pb::HouseRules>, now: &HouseRules) {
     }
 }
 
-/// Replaces one setting. False if there is no such setting.
+/// Replaces the setting at `path` with its value in `new`. Returns `false` if there is no such setting.
 fn replace(now: &mut pb::TableSettings, new: &pb::TableSettings, path: &str) -> bool {
     match path.split_once('.') {
         Some(("stakes", field)) => {

@@ -1,4 +1,4 @@
-//! The requests of `WalletService`: payments, and the filters and pages of its lists.
+//! Parses the requests of `WalletService`: deposits, withdrawals, and the filters and page tokens of lists.
 
 use super::fields::{All, BadRequest, wrong};
 use super::ids::{chips, currency, player_id, text};
@@ -8,7 +8,7 @@ use crate::ledger::{Seq, Transfer, TransferKind};
 use crate::pb;
 use crate::store::{OwnerTransfers, TransferCursor, TransferQuery, TransfersOf, WalletFilter};
 
-/// The longest reference, in characters.
+/// The maximum length of a payment's reference, in characters.
 const REFERENCE_MAX: usize = 200;
 
 pub fn deposit(request: &pb::DepositRequest) -> Result<Transfer, BadRequest> {
@@ -46,11 +46,11 @@ pub fn wallet_filter(request: &pb::ListWalletsRequest) -> Result<WalletFilter, B
     })
 }
 
-/// A list of transfers, and where its page begins.
+/// A query for a list of transfers, with the position at which the page starts.
 pub enum TransferList {
-    /// Those in one currency. The query names the owner, because the key of the wallet can depend on the table.
+    /// Transfers in one currency. The query specifies the owner, because the wallet's key can depend on the table.
     InCurrency { query: TransferQuery, currency: Currency, after: Option<Seq> },
-    /// Those of a player in all currencies.
+    /// One player's transfers in all currencies.
     OfOwner { query: OwnerTransfers, after: Option<TransferCursor> },
 }
 
@@ -66,7 +66,7 @@ pub fn transfer_list(request: &pb::ListTransfersRequest) -> Result<TransferList,
     Ok(TransferList::InCurrency { query, currency: currency.only().cloned().unwrap_or_default(), after })
 }
 
-/// The token of a page that begins after the wallet with this key.
+/// Encodes the token of the page that starts after the wallet `key`.
 pub fn wallet_token(key: &PlayerId) -> String {
     token('w', key.as_str().as_bytes())
 }
@@ -75,7 +75,7 @@ pub fn wallet_page(token: &str) -> Result<Option<PlayerId>, BadRequest> {
     given(token, |token| read_token(token, 'w', read_key))
 }
 
-/// The token of a page that begins after this transfer.
+/// Encodes the token of the page that starts after the given transfer.
 pub fn transfer_cursor_token(TransferCursor { stored_at, wallet, seq }: &TransferCursor) -> String {
     token('y', &[&stored_at.0.to_be_bytes(), &seq.0.to_be_bytes(), wallet.as_str().as_bytes()].concat())
 }
@@ -93,7 +93,7 @@ fn read_key(bytes: &[u8]) -> Option<PlayerId> {
     PlayerId::from_wallet_key(str::from_utf8(bytes).ok()?)
 }
 
-/// Reads a token that has no fixed length.
+/// Decodes a variable-length page token.
 fn read_token<T>(token: &str, kind: char, read: impl FnOnce(&[u8]) -> Option<T>) -> Result<T, BadRequest> {
     let value = token.strip_prefix(kind).and_then(|digits| read(&hex::decode(digits).ok()?));
     value.ok_or_else(|| wrong("page_token", "the next_page_token of the page before, or nothing for the first page"))

@@ -1,4 +1,4 @@
-//! `AuditService`: whole decks, stored records, and the database checked against itself.
+//! Implements `AuditService`: opening decks, reading stored records, and reconciling the database.
 
 use std::sync::Arc;
 

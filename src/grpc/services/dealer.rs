@@ -1,4 +1,4 @@
-//! `DealerService`: hands.
+//! Implements `DealerService`: dealing, playing, settling and voiding hands.
 
 use std::sync::Arc;
 

@@ -1,5 +1,5 @@
-//! Calls without a network, for commands that use a database. They are checked and recorded like those to a service
-//! without access control.
+//! In-process API calls, for subcommands that open a database directly. The calls are validated and recorded like those
+//! to a server without access control.
 
 use std::sync::Arc;
 
@@ -15,13 +15,13 @@ use crate::pb::audit_service_server::AuditService;
 use crate::pb::history_service_server::HistoryService;
 use crate::pb::log_service_server::LogService;
 
-/// The services of a dealer in this process.
+/// Calls the services of a dealer in this process, without a network connection.
 pub(crate) struct Direct(pub Arc<Dealer>);
 
 type Answer<T> = Result<Response<T>, Status>;
 
 impl Direct {
-    /// Hashes and signs all that is committed. A service does this by itself.
+    /// Hashes and signs all committed entries of the signed log. A running server does this automatically.
     pub async fn catch_up_log(&self) -> Result<(), Status> {
         Ok(self.0.log().catch_up().await.map_err(DealerError::from)?)
     }

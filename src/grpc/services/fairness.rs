@@ -1,4 +1,4 @@
-//! `FairnessService`: proofs of cards, and players' card keys and cuts.
+//! Implements `FairnessService`: card proofs, and players' card keys and cuts.
 
 use std::sync::Arc;
 
@@ -73,7 +73,7 @@ impl FairnessService for Fairness {
             .all()?;
         let (table, hand) = self.0.locate(id).await?;
         let context = RequestContext { hand: Some(id), ..context };
-        // A refusal says how far the hand is, so the spectator_delay applies.
+        // Pass the caller's view so that `spectator_delay` applies, because a rejection reveals the hand's progress.
         let viewer = requester.caller.player.clone().map_or(Viewer::Public, Viewer::Player);
         self.0.play(table, &context, &TableRequest::Cut { hand, player, cut, next_pledge }, &viewer).await?;
         Ok(Response::new(pb::CutResponse {}))

@@ -1,5 +1,5 @@
-//! Health, as `grpc.health.v1` tells it. The name "" stands for the process, and says whether it must be restarted. The
-//! name of a service says whether it can be used: for that, the database must answer and take writes.
+//! Reports health through `grpc.health.v1`. The empty service name reports liveness: whether the process needs a
+//! restart. Each named service reports readiness, which requires the database to respond and accept writes.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -14,11 +14,12 @@ use crate::pb;
 use crate::store::{StoreError, Writable};
 use crate::telemetry::Gauges;
 
-/// How often the database is asked.
+/// The interval between database checks.
 const INTERVAL: Duration = Duration::from_secs(1);
-/// How long it may take to answer.
+/// The timeout of each database check.
 const TIMEOUT: Duration = Duration::from_secs(2);
-/// After this many failures in a row, the services cannot be used. A single one may be a lost connection.
+/// The number of consecutive failures after which the services are reported as not serving. A single failure may just
+/// be a lost connection.
 const FAILURES: u32 = 3;
 
 const PROCESS: &str = "";
@@ -36,7 +37,7 @@ const SERVICES: [&str; 11] = [
     pb::staff_service_server::SERVICE_NAME,
 ];
 
-/// Reports the health of the process and of the database until `stop` ends, and then that everything stops.
+/// Reports the health of the process and the database until `stop` completes, and then reports `NotServing`.
 pub(in crate::grpc) async fn report_until(
     stop: impl Future<Output = ()>,
     reporter: HealthReporter,
@@ -63,7 +64,7 @@ async fn report(reporter: &HealthReporter, status: ServingStatus) {
     }
 }
 
-/// Reports whether the database can be used. It has answered before.
+/// Polls the database and updates the health of the services. Assumes that the database is healthy at the start.
 async fn follow_database(reporter: &HealthReporter, dealer: &Dealer, writable: Option<&dyn Writable>) {
     let (mut failures, mut logged) = (0_u32, None);
     loop {
@@ -84,9 +85,10 @@ async fn follow_database(reporter: &HealthReporter, dealer: &Dealer, writable: O
     }
 }
 
-/// What the database does not do, and why.
+/// Checks that the database responds and accepts writes. On failure, returns a description of the problem and its
+/// cause.
 async fn check_database(dealer: &Dealer, writable: Option<&dyn Writable>) -> Result<(), (&'static str, String)> {
-    // There is no such table, but the database must look for it.
+    // This table does not exist, but looking it up forces a database query.
     in_time(dealer.store().position(TableId([0; 16]), None)).await.map_err(|error| ("does not answer", error))?;
     let Some(writable) = writable else { return Ok(()) };
     in_time(writable.check_writable()).await.map_err(|error| ("takes no writes", error))

@@ -1,4 +1,4 @@
-//! `HistoryService`: past hands.
+//! Implements `HistoryService`: listing, reading and exporting past hands.
 
 use std::sync::Arc;
 
@@ -57,7 +57,8 @@ impl HistoryService for Histories {
         if let Some(player) = &requester.caller.player {
             let is_own = match &history {
                 Ok(history) => history.played.seat_of(player).is_some(),
-                // The answer is the same, whether or not a hand exists.
+                // Treat an unknown hand like another player's hand, so that the error does not reveal whether it
+                // exists.
                 Err(error) => !matches!(error, DealerError::HandUnknown(_)),
             };
             if !is_own {

@@ -1,5 +1,5 @@
-//! The services of the contract, one in each file. A method converts its request, calls the dealer, and converts the
-//! answer.
+//! Implements the API's gRPC services, one per module. Each handler converts its request, calls the dealer, and
+//! converts the result.
 
 mod audit;
 mod dealer;
@@ -42,7 +42,7 @@ use crate::pb::staff_service_server::StaffServiceServer;
 use crate::pb::table_service_server::TableServiceServer;
 use crate::pb::wallet_service_server::WalletServiceServer;
 
-/// All services, with health checks and reflection.
+/// Builds the routes of all services, including health checks and reflection.
 pub(super) fn routes(
     dealer: &Arc<Dealer>,
     revocations: Arc<RevocationPoll>,
@@ -53,7 +53,7 @@ pub(super) fn routes(
         let builder = tonic_reflection::server::Builder::configure()
             .register_encoded_file_descriptor_set(pb::FILE_DESCRIPTOR_SET)
             .register_encoded_file_descriptor_set(tonic_health::pb::FILE_DESCRIPTOR_SET)
-            // With this, clients such as grpcurl show the `reason` of an error.
+            // These descriptors let clients such as grpcurl show the `reason` of an error.
             .register_encoded_file_descriptor_set(tonic_types::pb::FILE_DESCRIPTOR_SET);
         if dealer.is_sandbox() {
             builder.register_encoded_file_descriptor_set(pb::SANDBOX_DESCRIPTOR_SET)

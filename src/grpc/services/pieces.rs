@@ -1,4 +1,4 @@
-//! Long lists of messages: no other call waits for a whole list, and no page is too large for a client.
+//! Builds long list responses without blocking other calls or exceeding a client's message size limit.
 
 use prost::Message;
 use tokio::task::yield_now;
@@ -6,10 +6,10 @@ use tonic::{Response, Status};
 
 use crate::grpc::net::memory::LONG_ANSWER_BYTES;
 
-/// How many messages are made at once. Then it is the turn of others.
+/// The number of rows to convert before yielding to other tasks.
 const AT_ONCE: usize = 50;
 
-/// Makes a message of each row.
+/// Converts each row into a message, yielding to other tasks between chunks.
 pub(super) async fn each<T: Sync, M: Send>(rows: &[T], message: impl Fn(&T) -> M + Send) -> Vec<M> {
     let mut messages = Vec::with_capacity(rows.len());
     for piece in rows.chunks(AT_ONCE) {
@@ -21,8 +21,8 @@ pub(super) async fn each<T: Sync, M: Send>(rows: &[T], message: impl Fn(&T) -> M
     messages
 }
 
-/// Answers with a page of at most `size` rows. One with too many bytes is made again with fewer rows. That is rare, and
-/// needs no knowledge of the list's tokens. Lists whose rows cannot have 2 kB do not need it.
+/// Responds with a page of at most `size` rows. If the encoded page is too large, it is rebuilt with fewer rows, which
+/// is rare and works with any kind of page token. Lists whose rows are always under 2 kB do not need this function.
 pub(super) async fn page<M: Message, F: Future<Output = Result<M, Status>>>(
     mut size: u32,
     make: impl Fn(u32) -> F,

@@ -1,4 +1,4 @@
-//! The answer to Reconcile, as a stream.
+//! Runs a reconciliation and streams the responses of `Reconcile`.
 
 use std::sync::Arc;
 
@@ -18,23 +18,23 @@ type Answer = Result<pb::ReconcileResponse, Status>;
 
 pub(super) type Answers = ReceiverStream<Answer>;
 
-/// How many messages wait for a slow caller. If the queue is full, progress messages are dropped. All other messages
-/// wait.
+/// The number of messages that can be queued for a slow caller. When the queue is full, progress messages are dropped
+/// and all other messages wait.
 const WAITING: usize = 16;
 
-/// How many findings are in one message.
+/// The maximum number of findings in one message.
 const FINDINGS: usize = 100;
 
-/// How many warnings are in one message.
+/// The maximum number of warnings in one message.
 const WARNINGS: usize = 1_000;
 
-/// How many totals of currencies are in one message. Each tournament has a currency.
+/// The maximum number of currency totals in one message. There can be many, because each tournament has a currency.
 const TOTALS: usize = 10_000;
 
-/// Starts a reconciliation. It ends early if the caller disconnects.
+/// Starts a reconciliation, which stops early if the caller disconnects.
 ///
 /// # Errors
-/// If the request is wrong, or another reconciliation is running.
+/// If the request is invalid, or another reconciliation is running.
 pub(in crate::grpc) fn start(dealer: Arc<Dealer>, request: &pb::ReconcileRequest) -> Result<Answers, Status> {
     let (only, checkpoints) = convert::audit_request(request)?;
     let keys = request.check_decks.then(|| dealer.sealing_keys().clone());
@@ -74,7 +74,8 @@ async fn run(dealer: &Dealer, scope: &Scope, sender: &mpsc::Sender<Answer>) {
     };
     let last = match (ended, scope.only) {
         (Err(error), _) => Err(DealerError::from(error).into()),
-        // A table that the log knows was erased. That is a finding, and no mistake of the caller.
+        // A missing table is the caller's mistake only if the signed log has no findings. If the log has entries for
+        // the table, it was erased, and that is reported as a finding.
         (Ok(_), Some(table)) if report.records.progress.tables == 0 && report.log.is_empty() => {
             _ = sender.send(Err(DealerError::TableUnknown(table).into())).await;
             return;

@@ -1,4 +1,4 @@
-//! `ReportService`: figures for the back office.
+//! Implements `ReportService`: reports for the back office.
 
 use std::sync::Arc;
 

@@ -1,4 +1,4 @@
-//! `SandboxService`: scripted deals. Only `razz-dealer sandbox` has it.
+//! Implements `SandboxService`: scripted deals. Only `razz-dealer sandbox` serves it.
 
 use std::sync::Arc;
 

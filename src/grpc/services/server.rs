@@ -1,4 +1,4 @@
-//! `ServerService`: who the caller is, and the keys of decks.
+//! Implements `ServerService`: information about the server and the caller, and the list of deck keys.
 
 use std::sync::Arc;
 

@@ -1,4 +1,4 @@
-//! `StaffService`: suspensions, revocations, pauses, and their records.
+//! Implements `StaffService`: suspensions, revocations, pauses, and their records.
 
 use std::sync::Arc;
 
@@ -46,7 +46,7 @@ impl Staff {
         let (context, name, reason) = (context, staff::caller_name(name), staff::reason(kind, reason)).all()?;
         let (dealer, request) = (Arc::clone(&self.dealer), context.staff_request(kind, &name, &reason, ""));
         let record = to_the_end(async move { dealer.change_revocation(&request).await }).await?;
-        // Only the other dealers wait for their next poll.
+        // Apply the change on this dealer immediately. Other dealers see it at their next poll.
         self.revocations.catch_up().await.map_err(DealerError::after_commit)?;
         Ok(staff::record(record))
     }

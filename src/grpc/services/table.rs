@@ -1,4 +1,4 @@
-//! `TableService`: tables, the lobby and seats.
+//! Implements `TableService`: tables, the lobby and seats.
 
 use std::sync::Arc;
 
@@ -38,14 +38,14 @@ impl Tables {
         to_the_end(async move { dealer.change(rights, table, &request, &context).await }).await
     }
 
-    /// The player's wallet in the currency of the table.
+    /// Reads the player's wallet in the table's currency.
     async fn wallet(&self, player: &PlayerId, at: &TableChanged) -> Result<Option<pb::Wallet>, DealerError> {
         let key = player.wallet_key(&at.table.state.settings.currency);
         Ok(Some(convert::wallet(&wallet_after(&self.0, &key).await?)))
     }
 }
 
-/// What all requests for a seat have in common.
+/// Parses the fields that all seat requests share.
 fn of_seat(
     request_id: &str,
     requester: &Requester,

@@ -1,4 +1,4 @@
-//! `WalletService`: players' money outside the tables.
+//! Implements `WalletService`: deposits, withdrawals, balances, transfers and rake collection.
 
 use std::sync::Arc;
 
@@ -25,7 +25,7 @@ impl Wallets {
         Ok(Some(convert::wallet(&wallet)))
     }
 
-    /// A page of transfers, and the token of the next one.
+    /// Returns a page of transfers and the token of the next page.
     async fn transfers(
         &self,
         list: TransferList,
@@ -38,7 +38,7 @@ impl Wallets {
                 return Ok((transfers, next.as_ref().map(convert::transfer_cursor_token)));
             }
         };
-        // A table implies its currency, and has no transfers in another one.
+        // A table filter implies the table's currency. Any other explicit currency matches no transfers.
         if let TransfersOf::Table(table) | TransfersOf::Wallet { table: Some(table), .. } = query.of {
             match self.0.currency_of_transfers(table).await? {
                 Some(of_table) if currency.is_default() || currency == of_table => currency = of_table,
@@ -100,7 +100,8 @@ impl WalletService for Wallets {
         let (requester, request) = access::open(request)?;
         let (list, size) = (convert::transfer_list(&request), convert::page_size(request.page_size)).all()?;
         let (mut stored, mut next) = self.transfers(list, size).await?;
-        // A program must not miss a transfer unawares. So a page ends before a damaged one, and the next page fails.
+        // A client must never miss a transfer silently, so a page ends before a damaged transfer and the next page
+        // fails.
         let mut transfers = each(&stored, convert::transfer).await;
         while let Some(at) = (0_u32..).zip(&transfers).find_map(|(at, one)| one.is_err().then_some(at))
             && stored.len() > 1
@@ -144,7 +145,7 @@ impl WalletService for Wallets {
     }
 }
 
-/// Names a transfer that cannot be read, and says where its list goes on.
+/// Returns the error for an unreadable transfer. Its metadata has the page token that continues the list.
 fn damaged(transfer: &StoredTransfer, why: &str, next_page_token: String) -> Status {
     let (wallet, seq) = (transfer.transfer.wallet(), transfer.stored.record.seq.0);
     let cause = Status::from(DealerError::Corrupt(format!("transfer {seq} of the wallet {wallet}: {why}")));
@@ -153,7 +154,7 @@ fn damaged(transfer: &StoredTransfer, why: &str, next_page_token: String) -> Sta
     Status::with_error_details(cause.code(), cause.message(), details)
 }
 
-/// The wallet with this key, after a command that has moved its chips.
+/// Reads a wallet after a command has moved its chips. An error is marked as having occurred after the commit.
 pub(super) async fn wallet_after(dealer: &Dealer, player: &PlayerId) -> Result<WalletAnswer, DealerError> {
     dealer.wallet(player).await.map_err(DealerError::after_commit)
 }

@@ -1,5 +1,5 @@
-//! `WatchService`: streams of what happens. The generated server would encode each message again for each watcher. This
-//! one encodes it once for all spectators.
+//! Implements `WatchService`: live updates of tables and hands. The generated server would encode each message once per
+//! watcher, so this implementation replaces it and encodes a message once for all spectators.
 
 use std::convert::Infallible;
 use std::marker::PhantomData;
@@ -118,7 +118,7 @@ fn of_hand(update: &HandUpdate) -> pb::WatchHandResponse {
     }
 }
 
-/// Reads requests, and sends messages that are encoded already.
+/// A codec that decodes requests normally and sends responses that are already encoded.
 struct EncodedCodec<T>(PhantomData<T>);
 
 struct AsIs;

@@ -15,7 +15,7 @@ pub(in crate::grpc) fn not_authenticated(cause: Option<&'static str>, message: S
     }
 }
 
-/// The caller's token expired while a stream was open.
+/// Returns the status for a stream whose caller's token expired while it was open.
 pub(in crate::grpc) fn token_expired() -> Status {
     let message = "the token has expired: call again with a new one, and with the last resume_token if there is one";
     not_authenticated(Some("TOKEN_EXPIRED"), message.to_owned())
@@ -25,13 +25,13 @@ pub(in crate::grpc) fn not_allowed(cause: &'static str, message: String) -> Stat
     denied(cause).into_status(message)
 }
 
-/// The caller has none of the `needed` roles.
+/// Returns the status for a caller who has none of the `needed` roles.
 pub(in crate::grpc) fn role_missing(needed: &[Role], message: String) -> Status {
     let names: Vec<_> = needed.iter().map(|role| role.name()).collect();
     denied("ROLE_MISSING").fact("neededRoles", &names.join(",")).into_status(message)
 }
 
-/// A player asked for a hand that they did not play, or that does not exist.
+/// Returns the status for a player who requests a hand that they did not play, or that does not exist.
 pub(in crate::grpc) fn not_own_hand() -> Status {
     not_allowed("NOT_OWN_HAND", "you may only ask for hands that you were dealt into".to_owned())
 }

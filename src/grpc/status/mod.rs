@@ -1,5 +1,6 @@
-//! Turns every error into a gRPC status. Each status has a `google.rpc.ErrorInfo` whose reason is a value of
-//! `razz.dealer.v1.ErrorReason`. Other details say which fields are wrong, what `Act` would accept, and when to repeat.
+//! Converts errors into gRPC statuses. Each status has a `google.rpc.ErrorInfo` whose reason is a value of
+//! `razz.dealer.v1.ErrorReason`. Other details list the invalid fields, the actions that `Act` would accept, and when
+//! to retry.
 
 pub(super) mod access;
 mod outages;
@@ -23,16 +24,16 @@ use crate::store::StoreError;
 use crate::telemetry;
 use crate::tlog::LogError;
 
-/// The domain of every reason.
+/// The `domain` of every `google.rpc.ErrorInfo` that the dealer sends.
 pub const DOMAIN: &str = "razz.dealer.v1";
 
-/// What a caller hears of a fault of the dealer.
+/// The message that callers receive for an internal error.
 const FAULT: &str = "internal error; the log of the dealer has the details";
 
-/// How long a caller should wait if the dealer has too much to do.
+/// How long a caller should wait before retrying, for example when the dealer is overloaded.
 const PAUSE: Duration = Duration::from_millis(500);
 
-/// What a status says beside its message.
+/// The code, reason, metadata and details of a status, without its message.
 struct Parts {
     code: Code,
     reason: ErrorReason,
@@ -54,7 +55,7 @@ impl Parts {
         self
     }
 
-    /// Distinguishes errors that share a reason. `errors.proto` lists the causes.
+    /// Adds a `cause` to the metadata, to distinguish errors that share a reason. `errors.proto` lists the causes.
     fn cause(self, cause: &'static str) -> Parts {
         self.fact("cause", &cause)
     }
@@ -85,72 +86,72 @@ fn any(name: &str, message: &impl Message) -> Any {
     Any { type_url: format!("type.googleapis.com/{name}"), value: message.encode_to_vec() }
 }
 
-/// A call that did not end within its deadline.
+/// Returns the status for a call that missed its deadline.
 pub(super) fn deadline_exceeded() -> Status {
     let message = "the call did not end within its deadline; repeat it with the same request_id to learn its outcome";
     Parts::new(Code::DeadlineExceeded, ErrorReason::OutcomeUnknown).into_status(message.to_owned())
 }
 
-/// A request that does not come to its end. Nothing was done.
+/// Returns the status for a request that did not arrive completely within `limit`. The request was not executed.
 pub(super) fn request_late(limit: Duration) -> Status {
     let message = format!("the request did not arrive within {} seconds", limit.as_secs());
     Parts::new(Code::DeadlineExceeded, ErrorReason::OutcomeUnknown).into_status(message)
 }
 
-/// A request in a form that the service does not understand.
+/// Returns the status for a request that the server cannot decode.
 pub(super) fn unreadable(code: Code, message: impl Into<String>) -> Status {
     Parts::new(code, ErrorReason::RequestUnreadable).into_status(message.into())
 }
 
-/// A fault of the dealer. Its log has the details.
+/// Returns the status for an internal error. The details are only in the dealer's log.
 pub(super) fn fault() -> Status {
     Parts::new(Code::Internal, ErrorReason::Internal).into_status(FAULT.to_owned())
 }
 
-/// The `resume_token` of an export that is none, or belongs to an export of other hands.
+/// Returns the status for an export's `resume_token` that is malformed or belongs to another filter.
 pub(super) fn wrong_export_token() -> Status {
     let message = "the resume_token is not from an export with this filter; without one, the export begins anew";
     Parts::new(Code::InvalidArgument, ErrorReason::ResumeTokenInvalid).into_status(message.to_owned())
 }
 
-/// The `resume_token` of the feed that is none.
+/// Returns the status for a malformed `resume_token` in `WatchLog`.
 pub(super) fn wrong_feed_token() -> Status {
     let message = "the resume_token is not from WatchLog: pass one unchanged, or none to begin at the first entry";
     Parts::new(Code::InvalidArgument, ErrorReason::ResumeTokenInvalid).into_status(message.to_owned())
 }
 
-/// A command whose caller is no longer accepted. It may still be committed.
+/// Returns the status for a command whose caller lost access during the call. The command may still be committed.
 pub(super) fn interrupted(why: &dyn std::fmt::Display) -> Status {
     let message = format!("{why}; repeat the call with the same request_id to learn its outcome");
     Parts::new(Code::Unavailable, ErrorReason::OutcomeUnknown).into_status(message)
 }
 
-/// The method does not exist.
+/// Returns the status for a call to an unknown method.
 pub(super) fn no_such_method() -> Status {
     let message = "there is no such method; the service may be older than the client, or the path may be misspelt";
     Parts::new(Code::Unimplemented, ErrorReason::MethodNotFound).into_status(message.to_owned())
 }
 
-/// One more stream than a connection may have.
+/// Returns the status for a stream that would exceed its connection's limit.
 pub(super) fn too_many_streams(limit: usize) -> Status {
     let message = format!("this connection has {limit} such streams already: end one, or open another connection");
     let parts = Parts::new(Code::ResourceExhausted, ErrorReason::Overloaded).fact("limit", &limit);
     parts.into_status(message)
 }
 
-/// A long request on a connection where too many others are incomplete.
+/// Returns the status for a large request on a connection that already has too many incomplete requests.
 pub(super) fn too_many_partial_requests() -> Status {
     let parts = Parts::new(Code::ResourceExhausted, ErrorReason::Overloaded).retry_after(PAUSE);
     parts.into_status("too many requests on this connection are incomplete".to_owned())
 }
 
-/// A call of a caller who makes too many.
+/// Returns the status for a call that exceeds one of its caller's limits. `what` is a plural, such as "open streams".
 pub(super) fn rate_limited(what: &str, limit: u32, retry_after: Duration) -> Status {
     let parts = Parts::new(Code::ResourceExhausted, ErrorReason::RateLimited).fact("limit", &limit);
     parts.retry_after(retry_after).into_status(format!("the limit for one caller is {limit} {what}"))
 }
 
-/// A call on a connection for which there is no room.
+/// Returns the status for a call on a connection that exceeds a connection limit.
 pub(super) fn too_many_connections(limit: Limit) -> Status {
     let (count, whose) = connections(limit);
     let message = format!("the limit of {count} connections {whose} is reached: use an open one, or try again later");
@@ -158,7 +159,8 @@ pub(super) fn too_many_connections(limit: Limit) -> Status {
     parts.retry_after(PAUSE).into_status(message)
 }
 
-/// The end of a stream whose connection closes, perhaps because of a limit.
+/// Returns the final status of a stream whose connection is closing. `evicted_for` is the limit that caused this, if
+/// any.
 pub(super) fn stream_closed(evicted_for: Option<Limit>) -> Status {
     let Some((count, whose)) = evicted_for.map(connections) else { return DealerError::Closed.into() };
     let message = format!(
@@ -177,7 +179,7 @@ const fn connections(limit: Limit) -> (u32, &'static str) {
     }
 }
 
-/// A status as the end of an answer.
+/// Encodes a status as response trailers.
 pub(super) fn trailers(status: &Status) -> HeaderMap {
     let mut trailers = HeaderMap::new();
     add_to(&mut trailers, status);
@@ -190,7 +192,7 @@ fn add_to(headers: &mut HeaderMap, status: &Status) {
     }
 }
 
-/// Adds a reason to errors of the transport, which occur before a request reaches its service.
+/// Adds a reason to transport errors, which occur before a request reaches its service.
 pub(super) fn with_reason(mut response: Response<Body>) -> Response<Body> {
     let bare = Status::from_header_map(response.headers()).filter(|status| status.details().is_empty());
     let Some(status) = bare.as_ref().and_then(transport_error) else { return response };
@@ -198,7 +200,7 @@ pub(super) fn with_reason(mut response: Response<Body>) -> Response<Body> {
     response
 }
 
-/// An error of the transport with its reason.
+/// Converts a transport error into a status with a reason. Returns `None` if the code is not that of a transport error.
 fn transport_error(status: &Status) -> Option<Status> {
     let words = status.message().to_owned();
     Some(match status.code() {
@@ -221,7 +223,7 @@ impl From<BadRequest> for Status {
     }
 }
 
-/// Each wrong field, and what would be right.
+/// Builds a `FIELD_INVALID` status that lists each invalid field with its expected value.
 fn wrong_fields(error: &BadRequest) -> Parts {
     let violation = |(field, expected): &(String, String)| FieldViolation {
         field: field.clone(),
@@ -239,17 +241,18 @@ impl From<DealerError> for Status {
     fn from(error: DealerError) -> Status {
         let mut parts = parts(&error);
         let is_fault = matches!(parts.code, Code::Internal | Code::DataLoss | Code::Unavailable);
-        // Streams end whenever the dealer stops, and each hand needs a moment to reach the log.
+        // These errors are routine: streams end when the dealer stops, and a hand takes a moment to reach the signed
+        // log.
         let is_usual = matches!(error, DealerError::Closed | DealerError::Log(LogError::NotLoggedYet));
         if parts.code == Code::Unavailable && !is_usual {
-            // Clients repeat such calls again and again.
+            // Rate-limit the log line, because clients keep retrying such calls.
             outages::log(parts.reason, &error.to_string());
         } else if is_fault && !is_usual {
-            // A fault of the server. It is logged here, once. A refusal is not a fault.
+            // Log server errors once, here. Rejected requests are not server errors.
             tracing::error!(reason = parts.reason.as_str_name(), "{error}");
         }
         let message = match &error {
-            // The details are for the operator's log.
+            // Hide the details from the caller. The operator finds them in the log.
             DealerError::Broken(_) => FAULT.to_owned(),
             _ => error.to_string(),
         };
@@ -297,7 +300,7 @@ fn parts(error: &DealerError) -> Parts {
         }
         DealerError::AnswerUnread(why) => {
             let failure = match parts(why) {
-                // This is temporary. If the caller repeats the request with the same request_id, it gets the answer.
+                // The failure is temporary, so a retry with the same `request_id` gets the response.
                 Parts { code: Code::Unavailable | Code::ResourceExhausted, .. } => {
                     Parts::new(Code::Unavailable, ErrorReason::OutcomeUnknown)
                 }
@@ -313,7 +316,7 @@ fn parts(error: &DealerError) -> Parts {
     }
 }
 
-/// Another dealer may have the newer version.
+/// Builds the status for a record in a newer format. It is retryable, because another dealer may run a newer version.
 fn too_new(format: i64) -> Parts {
     Parts::new(Code::Unavailable, ErrorReason::RecordTooNew).fact("format", &format)
 }
@@ -333,7 +336,7 @@ fn log_parts(error: &LogError) -> Parts {
 fn store_parts(error: &StoreError) -> Parts {
     let unavailable = |reason| Parts::new(Code::Unavailable, reason);
     match error {
-        // An operator must fix this. A later retry may succeed, or may reach another dealer.
+        // An operator must fix these errors. A later retry may succeed, or may reach another dealer.
         StoreError::Unreachable(_)
         | StoreError::Busy
         | StoreError::Held
@@ -345,7 +348,7 @@ fn store_parts(error: &StoreError) -> Parts {
         StoreError::Suspended => Parts::refused(ErrorReason::PlayerSuspended),
         StoreError::Corrupt(_) => Parts::new(Code::DataLoss, ErrorReason::RecordDamaged),
         StoreError::NewerFormat { found, .. } => too_new(*found),
-        // The dealer handles these itself. If one gets here, the dealer has a defect.
+        // The dealer handles these errors internally, so reaching this arm is a bug.
         StoreError::Conflict
         | StoreError::DuplicateRequest
         | StoreError::BalanceTooLow

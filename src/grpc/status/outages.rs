@@ -1,4 +1,4 @@
-//! Logs why the service is unavailable. During an outage every call fails, and the log must stay readable.
+//! Logs why the service is unavailable. The lines are rate-limited, because every call fails during an outage.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -8,17 +8,17 @@ use parking_lot::Mutex;
 use crate::pb::ErrorReason;
 use crate::world::Stopwatch;
 
-/// The shortest time between two equal lines.
+/// The minimum interval between two identical log lines.
 const INTERVAL: Duration = Duration::from_secs(10);
 
-/// How many different lines there can be in this time. Others are left out.
+/// The maximum number of distinct errors that are logged per `INTERVAL`. Further errors are dropped.
 const MOST: usize = 20;
 
 /// When each error was last logged, and how many calls have failed with it since.
 static LOGGED: Mutex<BTreeMap<String, (Stopwatch, u64)>> = Mutex::new(BTreeMap::new());
 
-/// Logs an error, unless there was the same line a moment ago. The next line has the number of lines that were left
-/// out.
+/// Logs an error, unless the same error was logged within `INTERVAL`. The next line for that error includes the number
+/// of suppressed lines.
 pub(super) fn log(reason: ErrorReason, error: &str) {
     let mut logged = LOGGED.lock();
     let is_new = |(since, _): &(Stopwatch, u64)| since.elapsed() < INTERVAL;

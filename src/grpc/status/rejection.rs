@@ -1,4 +1,4 @@
-//! The reasons of what the rules refuse.
+//! Converts the engine's rejections into gRPC statuses.
 
 use tonic::{Code, Status};
 
@@ -9,7 +9,7 @@ use crate::engine::{Chips, Rejection};
 use crate::ledger::HandId;
 use crate::pb::{self, ErrorReason};
 
-/// `hand` is the hand that the refusal is about.
+/// Maps a rejection to its status code, reason and metadata. `hand` is the hand that the rejection refers to.
 pub(super) fn parts(why: &Rejection, hand: Option<HandId>) -> Parts {
     let of_hand = |parts: Parts| match hand {
         Some(hand) => parts.fact("handId", &hand),
@@ -63,7 +63,8 @@ pub(super) fn parts(why: &Rejection, hand: Option<HandId>) -> Parts {
     }
 }
 
-/// The refusal of `AddChips`. The rules speak of the chips in front, but the caller has to know how many it can add.
+/// Converts an error of `AddChips` into a status. The engine's rejection is about the player's total stack, but the
+/// caller needs to know how many chips can be added.
 pub(in crate::grpc) fn of_add_chips(error: DealerError, amount: Chips) -> Status {
     let DealerError::Rejected { why: why @ Rejection::BuyInOutOfRange { chips, max: Some(max), .. }, .. } = error
     else {
@@ -77,7 +78,8 @@ pub(in crate::grpc) fn of_add_chips(error: DealerError, amount: Chips) -> Status
     ))
 }
 
-/// The refusal of `CloseTable` at a table with `deal_after`. To wait for the end of the hand does not help there.
+/// Returns the status for `CloseTable` during a hand at a table with `deal_after`. Waiting for the hand to end does not
+/// help there, because the next hand is dealt automatically.
 pub(in crate::grpc) fn of_closing_while_dealing(number: u64, hand: Option<HandId>) -> Status {
     parts(&Rejection::HandOpen { hand: number }, hand).into_status(format!(
         "hand {number} is still open, and this table deals by itself: set after_hand, or clear deal_after with \

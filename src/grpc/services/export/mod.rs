@@ -1,4 +1,4 @@
-//! The answer to `ExportHands`, as a stream.
+//! Runs an export and streams the responses of `ExportHands`.
 
 mod parts;
 
@@ -21,13 +21,14 @@ type Answer = Result<pb::ExportHandsResponse, Status>;
 
 pub(super) type Answers = ReceiverStream<Answer>;
 
-/// How many parts wait for a slow caller. The next one is read from the store when there is room.
+/// The number of parts that can be queued for a slow caller. The next part is read from the store once there is room.
 const WAITING: usize = 1;
 
-/// How many damaged hands an error names in its metadata, and in its message. Clients accept 8 KiB of trailers.
+/// The maximum numbers of damaged hands that an error lists in its metadata and in its message, respectively. Clients
+/// accept 8 KiB of trailers.
 const NAMED: (usize, usize) = (80, 5);
 
-/// Starts an export. It ends early if the caller disconnects.
+/// Starts an export, which stops early if the caller disconnects.
 pub(in crate::grpc) fn start(
     dealer: &Arc<Dealer>,
     request: &pb::ExportHandsRequest,
@@ -53,9 +54,9 @@ pub(in crate::grpc) fn start(
             ended = contain(run(&dealer, export, format, Parts::new(&head, cursor), &caller)) => ended,
             () = caller.sender.closed() => return,
         };
-        // After a panic, the stream must not end as if it were complete.
+        // Send an error after a panic, so that the stream does not look complete.
         if let Err(status) = ended.unwrap_or_else(|| Err(fault())) {
-            // If the caller is gone, nobody needs the error.
+            // Sending fails only if the caller has disconnected.
             let _ = caller.sender.send(Err(status)).await;
         }
     });
@@ -110,7 +111,7 @@ async fn run(
     skipped.map_or(Ok(()), |skipped| Err(left_out(skipped, &named, cause)))
 }
 
-/// The end of an export that has sent all hands but the damaged ones. It has the reason of `cause`.
+/// Returns the final error of an export that sent all hands except the damaged ones. It has the reason of `cause`.
 fn left_out(skipped: Skipped, named: &[HandId], cause: Option<DealerError>) -> Status {
     let cause = cause.unwrap_or_else(|| DealerError::Corrupt("the log of the dealer has the details".to_owned()));
     let cause = Status::from(cause);

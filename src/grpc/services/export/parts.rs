@@ -1,29 +1,30 @@
-//! Cuts the text of an export into parts that clients accept. The cursor of a part says exactly where its text ends.
+//! Splits the text of an export into parts small enough for clients. Each part's cursor marks exactly where its text
+//! ends.
 
 use std::mem::take;
 
 use crate::grpc::convert::{Cut, ExportCursor, Skipped};
 use crate::store::HandEnd;
 
-/// The size of a part in bytes, unless it is one long hand.
+/// The maximum size of a part in bytes, unless the part is a single long hand.
 const PART: usize = 1 << 20;
 
-/// The longest hand that is sent whole. Clients accept 4 MiB by default, and the message has other fields too.
+/// The maximum size of a hand that is sent unsplit. Clients accept 4 MiB by default, including the other fields.
 const WHOLE: usize = (4 << 20) - 1024;
 
 pub(super) struct Part {
     pub text: String,
-    /// How many hands end in the text.
+    /// The number of hands that end in this part.
     pub hand_count: i32,
     pub cursor: ExportCursor,
 }
 
-/// The part that is being filled.
+/// Collects the text of hands and splits it into parts.
 pub(super) struct Parts {
     text: String,
     hand_count: i32,
     cursor: ExportCursor,
-    /// The cursor of the last part that was handed out.
+    /// The cursor of the last part that was returned.
     sent: ExportCursor,
 }
 
@@ -32,7 +33,7 @@ impl Parts {
         Parts { text: head.to_owned(), hand_count: 0, cursor, sent: cursor }
     }
 
-    /// The position inside the next hand, if the export was resumed there.
+    /// Returns the position within the next hand, if the export was resumed in the middle of it.
     pub const fn cut(&self) -> Option<Cut> {
         self.cursor.cut
     }
@@ -41,8 +42,8 @@ impl Parts {
         self.cursor.skipped
     }
 
-    /// Adds the next hand, which has no text if the format leaves it out. Returns the parts that are full, or `None` if
-    /// the export was resumed inside another text.
+    /// Adds the next hand, whose `text` is `None` if the format omits it. Returns the parts that are full, or `None` if
+    /// the resume position belongs to a different text.
     pub fn add(&mut self, end: HandEnd, text: Option<String>) -> Option<Vec<Part>> {
         let (is_written, text) = (text.is_some(), text.unwrap_or_default());
         let length = text.len();
@@ -67,7 +68,7 @@ impl Parts {
         Some(full)
     }
 
-    /// Passes a hand that cannot be read. The result is as for [`Parts::add`].
+    /// Skips an unreadable hand. The return value is the same as for [`Parts::add`].
     pub fn skip(&mut self, end: HandEnd) -> Option<Vec<Part>> {
         let full = self.add(end, None)?;
         let skipped = self.cursor.skipped.get_or_insert(Skipped { first: end.hand, count: 0 });
@@ -75,13 +76,13 @@ impl Parts {
         Some(full)
     }
 
-    /// The part so far, if the export has moved on.
+    /// Returns the current part, if the cursor has advanced since the previous part.
     pub fn flush(&mut self) -> Option<Part> {
         (self.cursor != self.sent).then(|| self.take())
     }
 
-    /// The last part, if one is needed: for a head without hands, or for a cursor without the skipped hands. They are
-    /// reported next, and only once.
+    /// Returns the final part, if one is needed to send the header of an empty export or to clear the skipped hands
+    /// from the cursor. The skipped hands are reported next, and a resumed export must not report them again.
     pub fn finish(mut self) -> Option<Part> {
         self.cursor.skipped = None;
         (self.cursor != self.sent || !self.text.is_empty()).then(|| self.take())
@@ -112,7 +113,7 @@ mod tests {
 
     #[test]
     fn every_part_fits_and_can_be_resumed() {
-        // No multiple of three bytes ends where a part is full.
+        // `PART` is not a multiple of three, so the split falls inside a three-byte character.
         let hands = ["a".to_owned(), "雷".repeat(WHOLE / 2), "b".repeat(WHOLE), "c".repeat(PART), "d".to_owned()];
         let parts = parts_of(&hands, ExportCursor::default()).expect("parts");
         assert!(joined(&parts) == hands.concat() && parts.iter().all(|part| part.text.len() <= WHOLE));

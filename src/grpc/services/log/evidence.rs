@@ -1,4 +1,4 @@
-//! The answer to `GetEvidence`.
+//! Handles `GetEvidence`.
 
 use tonic::{Request, Status};
 
@@ -24,7 +24,7 @@ pub(super) async fn get(
         Some(deck) => Box::pin(dealer.evidence_with_deck(hand, &viewer, deck)).await,
     };
     match evidence {
-        // The answer is the same, whether or not a hand exists.
+        // Treat an unknown hand like another player's hand, so that the error does not reveal whether it exists.
         Err(DealerError::HandUnknown(_) | DealerError::NotInHand) if requester.caller.player.is_some() => {
             Err(status::access::not_own_hand())
         }

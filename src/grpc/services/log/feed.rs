@@ -1,4 +1,4 @@
-//! The answer to `WatchLog`, as a stream.
+//! Handles `WatchLog`, which streams the feed.
 
 use std::pin::Pin;
 use std::sync::Arc;

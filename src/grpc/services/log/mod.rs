@@ -1,4 +1,4 @@
-//! `LogService`: checkpoints, the feed, and evidence.
+//! Implements `LogService`: checkpoints, the feed, and evidence.
 
 mod evidence;
 mod feed;
