@@ -13,7 +13,10 @@ pub enum LogError {
     )]
     NotSigned,
     /// No checkpoint covers the leaf yet.
-    #[error("the hand is not in the signed log yet: try again in a second. If this lasts, check that a dealer signs")]
+    #[error(
+        "the hand is not in the signed log yet: try again in a second. If this persists, check that a dealer is \
+         signing the log"
+    )]
     NotLoggedYet,
     /// The log contradicts itself, its checkpoint, or a state that this process saw earlier.
     #[error("the log has forked: {0}. The database was restored or changed")]
@@ -22,21 +25,19 @@ pub enum LogError {
     #[error("{0} does not match the log: its records or its leaf were changed. Run `razz-dealer reconcile`")]
     Differs(Subject),
     /// The log was signed with a different key. Only a key that has signed a log can extend it.
-    #[error(
-        "the log {0} was started with another key: give that key too, or start a new log with a key of another name"
-    )]
+    #[error("the log {0} was started with another key: add that key, or start a new log with a differently named key")]
     OtherKey(String),
     /// The log does not begin with the leaves that a feed reader has already received.
     #[error(
-        "the log does not have the entries before this resume_token: it is from another log, or a restore has lost \
-         them. Resume with an older token, skip the leaves that you know, and review those that do not come again"
+        "the log does not have the entries before this resume_token: the token is from another log, or a restore lost \
+         them. Resume with an older token, skip the leaves that you already have, and review any that are not resent"
     )]
     CursorUnknown,
     /// The next feed entry contains a record in this format, which is too new for this dealer.
-    #[error("the next entry has a record of format {0}, which this dealer is too old to read: resume at a newer one")]
+    #[error("the next entry has record format {0}, which this dealer is too old to read: resume at a newer dealer")]
     TooNew(u32),
     /// The key's name has already signed this log. A repaired log counts as a different log, so it needs a new name.
-    #[error("the log was signed with the name of this key, so it cannot be repaired under it: use a key of a new name")]
+    #[error("the log cannot be repaired under a key name that has already signed it: use a key with a new name")]
     NameTaken,
     /// The store failed.
     #[error(transparent)]

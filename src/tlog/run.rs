@@ -141,7 +141,7 @@ fn report(turned: &Result<Turned, LogError>, reported: &mut Option<Problem>) {
     let problem = match turned {
         Ok(turned) => turned.signing.obstacle().map(|why| (Problem::Unsigned, why)),
         // Outages are reported elsewhere, so log only at debug level.
-        Err(LogError::Store(error)) if error.is_outage() => return tracing::debug!(%error, "the log waits"),
+        Err(LogError::Store(error)) if error.is_outage() => return tracing::debug!(%error, "the log cannot advance"),
         Err(error @ LogError::Store(_)) => Some((Problem::Store, error.to_string())),
         Err(error) => Some((Problem::Fork, error.to_string())),
     };
@@ -150,9 +150,9 @@ fn report(turned: &Result<Turned, LogError>, reported: &mut Option<Problem>) {
         return;
     }
     match problem {
-        Some((Problem::Fork, why)) => tracing::error!("this dealer stops hashing, and play goes on: {why}"),
+        Some((Problem::Fork, why)) => tracing::error!("this dealer stops hashing, but play continues: {why}"),
         Some((Problem::Unsigned, why)) => tracing::error!("this dealer does not sign the log: {why}"),
         Some((Problem::Store, why)) => tracing::warn!("this dealer cannot hash the log: {why}"),
-        None => tracing::info!("the log is in order again"),
+        None => tracing::info!("the signed log has recovered"),
     }
 }

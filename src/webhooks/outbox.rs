@@ -97,7 +97,7 @@ impl Outbox {
             };
             let cursors: Vec<Head> = page.iter().map(|entry| entry.cursor).collect();
             for (entry, cursor) in (self.render)(page, self.feed.cursor()).entries.into_iter().zip(cursors) {
-                let json = in_json(&entry).with_context(|| format!("entry {} has no form in JSON", entry.index))?;
+                let json = in_json(&entry).with_context(|| format!("cannot encode entry {} as JSON", entry.index))?;
                 self.entries.push(Rendered { cursor, token: entry.resume_token, json });
             }
         }

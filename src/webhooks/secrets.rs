@@ -36,8 +36,8 @@ impl Secrets {
                 keys.push(key(line).with_context(|| format!("line {number}: {EXPECTED}"))?);
             }
         }
-        ensure!(!keys.is_empty(), "it has no secret; {EXPECTED}");
-        ensure!(keys.len() <= MAX_SECRETS, "it has {} secrets; expected at most {MAX_SECRETS}", keys.len());
+        ensure!(!keys.is_empty(), "no secret found; {EXPECTED}");
+        ensure!(keys.len() <= MAX_SECRETS, "found {} secrets; expected at most {MAX_SECRETS}", keys.len());
         Ok(Secrets(keys))
     }
 

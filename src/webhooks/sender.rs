@@ -25,8 +25,8 @@ const POLL: Duration = Duration::from_secs(1);
 /// How long an in-flight post may delay shutdown. Releasing the lease has the same timeout.
 const GRACE: Duration = Duration::from_secs(1);
 
-const CURSOR_LOST: &str = "the log no longer has the entries that the receiver got. Give the webhook a new name: it \
-                           then begins again, and the receiver must skip the leaves that it knows";
+const CURSOR_LOST: &str = "the log no longer has the entries that were delivered. Give the webhook a new name to \
+                           restart it. The receiver must then skip the leaves that it already has";
 
 /// When the next step is due.
 enum Next {
@@ -85,7 +85,7 @@ impl Sender {
         while stop.has_changed().is_ok() {
             hashed.mark_unchanged();
             let stepped = tokio::select! {
-                stepped = contain(self.step()) => stepped.unwrap_or_else(|| Err(anyhow!("it has panicked"))),
+                stepped = contain(self.step()) => stepped.unwrap_or_else(|| Err(anyhow!("its task panicked"))),
                 () = async { _ = stop.changed().await; sleep(GRACE).await } => break,
             };
             self.report(stepped.as_ref().err());
@@ -167,7 +167,7 @@ impl Sender {
         let (Some(end), first) = (stored.post_end, stored.cursor.size) else { return Ok(()) };
         let last = self.log.log_store()?.state().await?.leaves.min(first + MAX_ENTRIES as u64);
         if end <= first || end > last {
-            tracing::warn!(webhook = self.receiver.name, end, "the last post cannot be repeated, so a new one is made");
+            tracing::warn!(webhook = self.receiver.name, end, "cannot retry the last post, building a new one");
             self.store()?.move_end(&self.holder, end, None).await?;
         }
         Ok(())
@@ -178,7 +178,7 @@ impl Sender {
     async fn claim(&self, post: &Post) -> anyhow::Result<bool> {
         let (limit, began) = (self.receiver.timeout, Stopwatch::start());
         let is_claimed = self.store()?.claim(&self.holder, post.from, post.to.size, limit * 2).await?;
-        ensure!(began.elapsed() < limit, "the database takes longer than --webhook-timeout-ms");
+        ensure!(began.elapsed() < limit, "acquiring the lease took longer than --webhook-timeout-ms");
         Ok(is_claimed)
     }
 
@@ -206,14 +206,20 @@ impl Sender {
         let [jitter] = self.world.random::<1>().unwrap_or_default();
         let pause = backoff::pause(if is_split { 0 } else { failures }, retry_after, jitter);
         if is_split {
-            tracing::warn!(webhook, index, bytes, "a post has failed, and smaller ones follow in {pause:.1?}: {error}");
+            tracing::warn!(
+                webhook,
+                index,
+                bytes,
+                "webhook delivery failed, splitting the post and retrying in {pause:.1?}: {error}"
+            );
             let end = self.outbox.as_ref().map(|outbox| outbox.end_within(self.limit.bytes()));
             self.store()?.move_end(&self.holder, post.to.size, end).await?;
         } else if is_too_large(&error) {
-            let advice = format!("It has only one entry, which is never skipped: let the receiver take {bytes} bytes");
-            tracing::error!(webhook, index, "a post has failed, and is repeated in {pause:.1?}: {error}. {advice}");
+            let advice =
+                format!("The post's only entry is never skipped: configure the receiver to accept {bytes} bytes");
+            tracing::error!(webhook, index, "webhook delivery failed, retrying in {pause:.1?}: {error}. {advice}");
         } else {
-            tracing::warn!(webhook, index, bytes, "a post has failed, and is repeated in {pause:.1?}: {error}");
+            tracing::warn!(webhook, index, bytes, "webhook delivery failed, retrying in {pause:.1?}: {error}");
         }
         Ok(self.store()?.back_off(&self.holder, pause).await?)
     }
@@ -228,7 +234,7 @@ impl Sender {
             _ => Some(error.to_string()),
         });
         if let Some(problem) = problem.as_ref().filter(|_| problem != self.reported) {
-            tracing::warn!(webhook = self.receiver.name, "the webhook cannot go on: {problem}");
+            tracing::warn!(webhook = self.receiver.name, "the webhook is stalled: {problem}");
         }
         self.reported = problem;
         let mut status = self.status.lock();
@@ -236,6 +242,6 @@ impl Sender {
     }
 
     fn store(&self) -> anyhow::Result<&dyn WebhookStore> {
-        self.log.store().parts().webhooks.context("this kind of store has no webhooks")
+        self.log.store().parts().webhooks.context("this kind of store does not support webhooks")
     }
 }

@@ -73,9 +73,9 @@ impl Dealer {
         let Err(error) = isolated(self.perform_duties(table, timer)).await else { return };
         self.state.record_if_outage(&error);
         if error.is_transient() {
-            tracing::debug!(%table, %error, "what is due at a table must wait");
+            tracing::debug!(%table, %error, "a table's scheduled task was postponed");
         } else {
-            tracing::error!(%table, %error, "the dealer cannot do what is due at a table");
+            tracing::error!(%table, %error, "a table's scheduled task failed");
         }
         self.state.timers.retry(table, self.state.now(), timer, error.is_transient());
     }
@@ -118,7 +118,7 @@ impl Dealer {
                     return Ok(());
                 }
                 // No retry is needed, because any change to the table or the script sets a new timer.
-                Err(DealerError::ScriptMismatch(why)) => tracing::debug!(%table, "the deal waits: {why}"),
+                Err(DealerError::ScriptMismatch(why)) => tracing::debug!(%table, "the deal is postponed: {why}"),
                 Err(error) if error.is_transient() && !is_locked(&error) => return Err(error),
                 Err(error) => failure = Some(error),
             }

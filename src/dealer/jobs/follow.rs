@@ -36,11 +36,11 @@ impl Dealer {
     pub(super) async fn follow_hands(&self) {
         let timers = &self.state.timers;
         let moved = self.moved_since(&timers.followed()).await;
-        let moved = moved.inspect_err(|error| tracing::debug!(%error, "followed hands must wait for the database"));
+        let moved = moved.inspect_err(|error| tracing::debug!(%error, "cannot poll the followed hands"));
         for (table, seen) in moved.unwrap_or_default() {
             match isolated(self.state.snapshot(table)).await {
                 Ok(current) => timers.catch_up(seen, &current),
-                Err(error) if error.is_transient() => tracing::debug!(%table, %error, "a followed hand must wait"),
+                Err(error) if error.is_transient() => tracing::debug!(%table, %error, "cannot load a followed hand"),
                 // Leave the table to the clock job, which logs the error and backs off.
                 Err(_) => {
                     timers.unfollow(table);

@@ -41,7 +41,7 @@ async fn check(dealer: &Dealer) -> Result<(), StoreError> {
         tracing::error!(
             key = hex::encode(key),
             at_least,
-            "the keys of this dealer open {which} of the ended hands, so down cards and proofs are unavailable: \
+            "this dealer's keys can decrypt {which} of the finished hands, so down cards and proofs are unavailable: \
              add this key to --key-file. `razz-dealer keys list` shows which keys are needed"
         );
     }

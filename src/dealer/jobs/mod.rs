@@ -59,5 +59,5 @@ impl Dealer {
 /// Runs a job that should never return, and panics if it does.
 async fn endless(name: &str, job: impl Future<Output = ()>) {
     job.await;
-    panic!("the job `{name}` has ended");
+    panic!("background job `{name}` exited unexpectedly");
 }

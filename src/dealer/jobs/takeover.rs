@@ -37,10 +37,10 @@ pub(super) async fn run(dealer: Arc<Dealer>) {
                     tracing::error!(%table, hand, %error, "a finished hand cannot be settled");
                 }
             }
-            Err(error) => tracing::warn!(%error, "cannot look for hands that must be settled"),
+            Err(error) => tracing::warn!(%error, "cannot search for overdue hands to settle"),
         }
         if let Err(error) = dealer.take_over_tables().await {
-            tracing::warn!(%error, "cannot look for tables where a hand must be dealt");
+            tracing::warn!(%error, "cannot search for tables that are waiting for a deal");
         }
     }
 }
@@ -228,7 +228,7 @@ impl Dealer {
         if perform(self, &cached, Task::Settle(hand), Queued::default()).await? != Outcome::Done {
             return Ok(Checked::Over);
         }
-        tracing::info!(%table, hand, "settled by the dealer, because nobody called Settle in time");
+        tracing::info!(%table, hand, "hand settled automatically, because Settle was not called in time");
         Ok(Checked::Settled)
     }
 

@@ -38,7 +38,7 @@ impl Dealer {
     /// an outage has postponed.
     pub(crate) async fn load_clocks(&self) {
         while let Err(error) = self.state.read_active_clocks().await {
-            tracing::warn!(%error, "cannot read the clocks of tournaments");
+            tracing::warn!(%error, "cannot read the tournament clocks");
             sleep(INTERVAL).await;
         }
     }
@@ -48,7 +48,7 @@ impl Dealer {
 pub(super) async fn keep_beating(dealer: &Dealer) {
     loop {
         if let Err(error) = beat(&dealer.state).await {
-            tracing::warn!(%error, "the clocks of tournaments get no heartbeat");
+            tracing::warn!(%error, "cannot write the heartbeat of the tournament clocks");
         }
         sleep(INTERVAL).await;
     }
@@ -72,7 +72,7 @@ pub(super) async fn keep_repairing(dealer: &Dealer) {
         for (index, stored) in dealer.state.clocks.all().into_iter().enumerate() {
             let reviews = index % REVIEW_ROUNDS == round;
             let Err(error) = isolated(Box::pin(repair(dealer, &stored, reviews))).await else { continue };
-            tracing::warn!(currency = %stored.key.currency, %error, "a table may lack the clock of its tournament");
+            tracing::warn!(currency = %stored.key.currency, %error, "a table's tournament clock may be out of date");
             if error.is_outage() {
                 break;
             }

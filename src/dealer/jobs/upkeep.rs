@@ -17,7 +17,7 @@ const GAUGE_INTERVAL: Duration = Duration::from_secs(15);
 pub(super) async fn maintain_store(dealer: Arc<Dealer>) {
     loop {
         if let Err(error) = dealer.store().maintain().await {
-            tracing::warn!(%error, "the maintenance of the store failed");
+            tracing::warn!(%error, "database maintenance failed");
         }
         sleep(MAINTENANCE_INTERVAL).await;
     }

@@ -118,7 +118,7 @@ impl Dealer {
                 match records.and_then(|records| self.listed(id, &records)) {
                     Ok(listed) => hands.push(listed),
                     Err(error) => {
-                        tracing::error!(hand = %id, %error, "a hand cannot be listed");
+                        tracing::error!(hand = %id, %error, "omitting an unreadable hand from the list");
                         damaged.push(id);
                     }
                 }

@@ -179,7 +179,8 @@ impl Dealer {
 
 fn decoded(table: TableId, sealed: &Sealed) -> Option<TableRecord> {
     let seq = sealed.seq.0;
-    let unread = |error: &_| tracing::error!(%table, seq, %error, "a record cannot be searched for an opening");
+    let unread =
+        |error: &_| tracing::error!(%table, seq, %error, "skipping an unreadable record while listing openings");
     TableRecord::decode(&sealed.bytes).inspect_err(unread).ok()
 }
 

@@ -151,7 +151,7 @@ impl Dealer {
         let snapshot = self.reports.snapshot(wanted).await?;
         let Some(page) = query.page else { return Ok(snapshot) };
         snapshot.rewind(page.coverage).ok_or_else(|| {
-            let expected = "nothing: the reports were discarded since, so begin with the first page";
+            let expected = "no token: the reports were discarded after it was issued, so start from the first page";
             DealerError::Invalid(InvalidFields { fields: vec![("page_token".to_owned(), expected.to_owned())] })
         })
     }

@@ -67,7 +67,7 @@ impl Dealer {
                     }
                     Ok(_) => {}
                     // A missing name does not affect the totals, so only log a warning.
-                    Err(why) => tracing::warn!("the results lack a name, because its record cannot be read: {why}"),
+                    Err(why) => tracing::warn!("omitting a player's name from the results: unreadable record: {why}"),
                 }
             }
         }

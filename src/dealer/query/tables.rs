@@ -83,7 +83,7 @@ impl Dealer {
                         continue;
                     }
                     Err(error) => {
-                        tracing::error!(table = %key, %error, "a table cannot be listed");
+                        tracing::error!(table = %key, %error, "omitting an unreadable table from the list");
                         damaged.push(key);
                     }
                 }

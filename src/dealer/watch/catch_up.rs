@@ -64,7 +64,7 @@ impl Dealer {
         let seen: Vec<SeenTable> = tables.iter().filter_map(seen).collect();
         match self.state.store.moved(&seen).await {
             Ok(moved) => moved.into_iter().for_each(|table| self.hub.schedule_catch_up(table)),
-            Err(error) => tracing::debug!(%error, "watchers must wait for the database"),
+            Err(error) => tracing::debug!(%error, "cannot poll the watched tables"),
         }
     }
 
@@ -90,12 +90,12 @@ impl Dealer {
         match isolated(read).await {
             Ok(()) => {}
             Err(error) if error.is_outage() => {
-                tracing::debug!(%table, %error, "watchers must wait for the database");
+                tracing::debug!(%table, %error, "cannot read a watched table's changes, retrying");
                 sleep(FAST_ROUND).await;
                 self.hub.schedule_catch_up(table);
             }
             Err(error) => {
-                tracing::warn!(%table, %error, "the watchers of a table must begin again");
+                tracing::warn!(%table, %error, "cannot read a watched table's changes, closing its streams");
                 self.hub.close(table);
             }
         }
