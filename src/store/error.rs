@@ -4,13 +4,13 @@
 #[derive(Clone, PartialEq, Eq, Debug, thiserror::Error)]
 pub enum StoreError {
     /// Another command committed first, or the server was restarted. Reload and decide again.
-    #[error("another command was faster")]
+    #[error("another command changed the same data first")]
     Conflict,
     /// The command waited too long for other commands, or for a session that had locked its table. Retry later.
     #[error("the database is too busy")]
     Busy,
     /// The request ID has already been used.
-    #[error("there is already a record with this request id")]
+    #[error("there is already a record with this request ID")]
     DuplicateRequest,
     /// A wallet does not have enough chips.
     #[error("the wallet does not have enough chips")]
@@ -28,7 +28,7 @@ pub enum StoreError {
     #[error("some decks still need this key: run `razz-dealer keys rewrap` first")]
     KeyNeeded,
     /// The key cannot be retired, because no deck was ever encrypted with it.
-    #[error("no deck has ever had this key")]
+    #[error("no deck was ever encrypted with this key")]
     KeyUnknown,
     /// The database cannot be used in its current configuration. An operator must fix it.
     #[error("the database cannot be used: {0}")]
@@ -37,13 +37,13 @@ pub enum StoreError {
     #[error("the database is unreachable: {0}")]
     Unreachable(String),
     /// The connection was lost during the commit, which may or may not have succeeded.
-    #[error("the connection to the database was lost during the commit: repeat the call with the same request_id")]
+    #[error("the connection to the database was lost during the commit: retry the call with the same request_id")]
     OutcomeUnknown,
     /// The stored data is invalid or inconsistent.
     #[error("the stored data is damaged: {0}")]
     Corrupt(String),
     /// Another process is using the database file.
-    #[error("another process is using it")]
+    #[error("another process is using the database")]
     Held,
     /// The schema is not the one that this version needs.
     #[error("the schema has version {found}, but {needed} is needed: run `razz-dealer migrate` as its owner")]

@@ -89,7 +89,7 @@ pub(super) fn check_released(checksums: &[(Vec<u8>,)]) -> Result<(), StoreError>
     } else {
         return Ok(());
     };
-    Err(StoreError::Unusable(format!("it is from before release 0.1.0, and this version cannot read it; {reader}")))
+    Err(StoreError::Unusable(format!("this version cannot read a database from before release 0.1.0; {reader}")))
 }
 
 fn migrator(files: &[(i64, &'static str, &'static str)]) -> Migrator {

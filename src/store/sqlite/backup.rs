@@ -48,7 +48,7 @@ async fn write(source: &mut Connection, to: &Path) -> Result<(), StoreError> {
 /// it.
 async fn write_once(source: &mut Connection, to: &Path) -> Result<(), StoreError> {
     let to = file::absolute(to)?;
-    let to = to.to_str().ok_or_else(|| StoreError::Unusable("the path of its copy is not UTF-8".to_owned()))?;
+    let to = to.to_str().ok_or_else(|| StoreError::Unusable("the backup path is not valid UTF-8".to_owned()))?;
     let conn = source.get().await?;
     // `query_only` would also forbid writing the copy.
     query("PRAGMA query_only = OFF").execute(&mut *conn).await.map_err(meaning)?;

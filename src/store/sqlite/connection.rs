@@ -288,7 +288,7 @@ impl Connection {
         match sqlx::query_scalar::<_, bool>("PRAGMA wal_checkpoint(TRUNCATE)").fetch_one(open).await {
             Ok(false) => {}
             Ok(true) => tracing::warn!("the write-ahead log cannot be emptied while a long read is in progress"),
-            Err(error) => tracing::warn!(%error, "the write-ahead log was not moved into the database"),
+            Err(error) => tracing::warn!(%error, "failed to checkpoint the write-ahead log"),
         }
     }
 

@@ -52,9 +52,11 @@ pub(super) fn refused_write(error: &sqlx::Error) -> Option<&'static str> {
         (code::FULL, _) => Some("the disk is full"),
         (code::READ_ONLY, _) => Some("the file or its disk is read-only"),
         (_, code::WRITE_FAILED | code::SHM_WRITE_FAILED) => {
-            Some("the disk refuses writes: a quota or a size limit is reached, or it is failing")
+            Some("the disk rejects writes: a quota or size limit has been reached, or the disk is failing")
         }
-        (_, code::LOCK_FAILED) => Some("the file cannot be locked: it or its disk is read-only, or has no locks"),
+        (_, code::LOCK_FAILED) => {
+            Some("the file cannot be locked: it or its disk is read-only, or locks are not supported")
+        }
         _ => None,
     }
 }

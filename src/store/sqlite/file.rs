@@ -94,7 +94,9 @@ pub(super) fn check_not_protected(path: &Path) -> Result<(), StoreError> {
 /// Returns the error for a read-only file or folder that must be writable.
 pub(crate) fn read_only(path: &Path) -> StoreError {
     let path = path.display();
-    StoreError::Unreachable(format!("{path} is read-only, but this command writes: allow that, or use a writable copy"))
+    StoreError::Unreachable(format!(
+        "{path} is read-only, but this command writes: allow writes, or use a writable copy"
+    ))
 }
 
 /// Rejects a file that is not a complete database of this service, before SQLite can modify it.

@@ -31,7 +31,7 @@ async fn commands_lists_and_slow_reads_do_not_wait_for_each_other() {
     let (store, _folder) = fresh().await;
     let mut slow = store.aside.lock().await;
     let read = raw_sql("BEGIN; SELECT * FROM hand_records");
-    read.execute(slow.get().await.expect("a connection")).await.expect("a read that goes on");
+    read.execute(slow.get().await.expect("a connection")).await.expect("an open read transaction");
     let list = store.lists.lock().await;
     act(&store, 2, 10).await.expect("a command");
     drop(list);
@@ -95,7 +95,7 @@ async fn after_a_full_disk_the_store_goes_on() {
     {
         let mut connection = store.connection.lock().await;
         let conn = connection.get().await.expect("a connection");
-        sqlx::query("PRAGMA max_page_count = 1").fetch_all(conn).await.expect("no page more");
+        sqlx::query("PRAGMA max_page_count = 1").fetch_all(conn).await.expect("the page limit is set");
     }
     let full = act(&store, 2, 200_000).await;
     assert!(matches!(full, Err(StoreError::Unreachable(_))), "{full:?}");

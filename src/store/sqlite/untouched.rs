@@ -124,8 +124,8 @@ impl PrivateCopy {
     pub async fn of(path: &Path) -> Result<Option<PrivateCopy>, StoreError> {
         let failed = |error: io::Error| {
             StoreError::Unreachable(format!(
-                "it must be recovered or upgraded in a temporary copy, which cannot be made in {}: {error}; \
-                 its files must be readable, and TMPDIR must name a folder with room for them",
+                "cannot create a temporary copy in {} to recover or upgrade the database: {error}; \
+                 the database files must be readable, and TMPDIR must have enough space for them",
                 std::env::temp_dir().display()
             ))
         };
