@@ -63,7 +63,7 @@ fn read(file: &Path) -> Header {
     // Never send a secret key whose file was passed as the token file by mistake.
     if ["razz-dealer-key ", "PRIVATE+KEY+", "whsec_"].iter().any(|prefix| text.trim_start().starts_with(prefix)) {
         return Err(format!(
-            "token file {}: it has a secret key, which was not sent; expected a token",
+            "token file {}: expected a token, but the file contains a secret key, which was not sent",
             file.display()
         ));
     }
@@ -73,7 +73,7 @@ fn read(file: &Path) -> Header {
 
 fn to_header(token: &str) -> Header {
     let header = format!("Bearer {token}").parse::<MetadataValue<Ascii>>();
-    let mut header = header.map_err(|_| "this is not a token")?;
+    let mut header = header.map_err(|_| "the token contains invalid characters")?;
     header.set_sensitive(true);
     Ok(header)
 }

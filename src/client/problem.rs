@@ -82,7 +82,7 @@ impl From<Status> for Problem {
                 let lost = Problem::new(ProblemKind::Failed, "the dealer cannot be reached");
                 return Problem { retry_after: Some(Duration::from_millis(100)), ..lost };
             }
-            Code::Unimplemented => return Problem::new(ProblemKind::Refused, "this needs a newer dealer"),
+            Code::Unimplemented => return Problem::new(ProblemKind::Refused, "this feature needs a newer dealer"),
             Code::Unauthenticated => ProblemKind::NotAuthenticated,
             Code::PermissionDenied => ProblemKind::NotAllowed,
             Code::NotFound => ProblemKind::NotFound,

@@ -69,8 +69,8 @@ impl Request {
     pub async fn send(&self, client: &mut Client, within: Duration) -> Result<Done, Failed> {
         // The dealer gets the deadline too, but this local timeout also fires if the connection is dead.
         match tokio::time::timeout(within, self.call(client, within)).await {
-            Ok(answer) => answer?.ok_or_else(|| Failed::new("INTERNAL", false, "the answer is empty")),
-            Err(_) => Err(Failed::new(OVERDUE, true, &format!("no answer within {within:?}"))),
+            Ok(answer) => answer?.ok_or_else(|| Failed::new("INTERNAL", false, "the dealer's response is empty")),
+            Err(_) => Err(Failed::new(OVERDUE, true, &format!("no response within {within:?}"))),
         }
     }
 

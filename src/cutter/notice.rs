@@ -54,23 +54,27 @@ impl Notice {
                 let hands = if first == last { format!("Hand {first}") } else { format!("Hands {first} to {last}") };
                 format!("{hands}: not counted, because you were last shown sitting out.")
             }
-            Notice::NotShown(first, last) if first == last => format!("hand {first}: not shown in time, so not cut"),
-            Notice::NotShown(first, last) => format!("hands {first} to {last}: not shown in time, so not cut"),
-            Notice::NotAwaited(hand) => format!("hand {hand}: not cut by this run: it does not wait for your cut"),
-            Notice::UnknownCut(hand) => format!("hand {hand}: not cut: your seat has a pledge {OTHER}"),
+            Notice::NotShown(first, last) if first == last => {
+                format!("hand {first} was not cut, because the house did not show it in time")
+            }
+            Notice::NotShown(first, last) => {
+                format!("hands {first} to {last} were not cut, because the house did not show them in time")
+            }
+            Notice::NotAwaited(hand) => format!("hand {hand} is not waiting for your cut, so this run did not cut it"),
+            Notice::UnknownCut(hand) => format!("hand {hand} was not cut, because your seat has a pledge {OTHER}"),
             Notice::Replaced(hand) => {
-                format!("hand {hand}: not cut again: after your cut, the house shows another hand or seat")
+                format!("hand {hand} was not cut again: the house changed the hand or your seat after your cut")
             }
             Notice::SecondOpening(hand) => {
                 format!("hand {hand}: the house shows a second opening after your cut. No honest dealer does that")
             }
             Notice::PledgeMissing(hand) => {
-                format!("hand {hand}: your cut may have been missed: the table lacks the pledge that came with it")
+                format!("your cut for hand {hand} may have been missed: the table lacks the pledge sent with it")
             }
             Notice::OtherPledge(hand) => {
                 format!("the pledge for hand {hand} is {OTHER}. Cut on only one device at a time")
             }
-            Notice::CutRefused(hand, why) => format!("hand {hand}: your cut was missed: the house refused it: {why}"),
+            Notice::CutRefused(hand, why) => format!("the house refused your cut for hand {hand}: {why}"),
             Notice::PledgeRefused(why) => format!("the house refused your pledge: {why}"),
             Notice::Disconnected(why) => format!("no connection, trying again: {why}"),
             Notice::Connected => "Connected again.".to_owned(),
