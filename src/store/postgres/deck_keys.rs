@@ -105,7 +105,7 @@ impl PostgresStore {
     async fn is_needed(&self, key_id: &[u8]) -> Result<bool, StoreError> {
         let sql = "SELECT EXISTS (SELECT FROM hands WHERE key_id = $1)";
         let search = self.office.lists.read_slowly::<(bool,)>(sqlx::query_as(sql).bind(key_id.to_vec()));
-        let notice = "still searching all hands for this key: if it waits for a lock, pg_stat_activity shows that";
+        let notice = "still searching all hands for this key: check pg_stat_activity for a lock wait";
         Ok(waits::with_notice(notice, search).await? == [(true,)])
     }
 }

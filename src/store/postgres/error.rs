@@ -15,7 +15,7 @@ const ROLES: &str = "for `migrate`, `keys rewrap`, `keys retire` and `tlog start
 
 /// Advice for a certificate that libpq accepts but rustls rejects.
 const CERTIFICATE: &str = "The server needs an X.509 version 3 certificate that has its host name in subjectAltName \
-    and is not marked as a CA. Make one with `openssl req -new -key server.key -subj /CN=HOST -addext \
+    and is not marked as a CA. Create one with `openssl req -new -key server.key -subj /CN=HOST -addext \
     subjectAltName=DNS:HOST | openssl x509 -req -copy_extensions copy -days 365 -CA ca.crt -CAkey ca.key -out \
     server.crt`";
 
@@ -25,8 +25,8 @@ const TLS_ADVICE: [(&str, &str); 7] = [
     ("UnsupportedCertVersion", CERTIFICATE),
     ("CaUsedAsEndEntity", CERTIFICATE),
     ("not valid for name", CERTIFICATE),
-    ("UnknownIssuer", "Name the certificate of the authority that has signed it in sslrootcert"),
-    ("BadSignature", "Name the certificate of the authority that has signed it in sslrootcert"),
+    ("UnknownIssuer", "Set sslrootcert to the certificate of the CA that signed the server's certificate"),
+    ("BadSignature", "Set sslrootcert to the certificate of the CA that signed the server's certificate"),
     ("HandshakeFailure", "The server must offer TLS 1.2 or newer, with an RSA, P-256, P-384 or Ed25519 key"),
 ];
 
@@ -49,8 +49,8 @@ impl std::fmt::Display for Failure {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
         match self {
             Failure::Refused(error) | Failure::NotDone(error) => error.fmt(f),
-            Failure::Raced => f.write_str("another session was faster"),
-            Failure::Locked => f.write_str("another session keeps a lock"),
+            Failure::Raced => f.write_str("the statement conflicted with another session"),
+            Failure::Locked => f.write_str("another session holds a lock"),
             Failure::Lost(why) => f.write_str(why),
         }
     }

@@ -149,7 +149,7 @@ impl Notifier {
         loop {
             let server = servers.primary().await;
             tokio::select! {
-                Err(error) = self.run_on(&servers, server) => tracing::debug!(%error, "no notifications arrive"),
+                Err(error) = self.run_on(&servers, server) => tracing::debug!(%error, "notification listener failed"),
                 () = servers.until_out_of_use(server) => {}
             }
             self.outgoing.lock().echoed = None;

@@ -59,7 +59,7 @@ impl Connection {
         let Some(session) = &mut self.open else { return };
         let alive = tokio::time::timeout(self.servers.settings.acquire_timeout, session.conn.ping()).await;
         if !matches!(alive, Ok(Ok(()))) {
-            tracing::warn!("an idle connection of a writer was lost");
+            tracing::warn!("a writer's idle database connection was lost");
             self.discard();
             self.report_lost();
         }

@@ -99,7 +99,7 @@ impl Pool {
     /// Opens the first connection.
     pub async fn start(&self) -> Result<(), Failure> {
         let opened = timeout(self.servers.start_timeout(), self.servers.connect(Workload::Reads)).await;
-        let mut session = opened.map_err(|_| self.servers.no_connection_in_time("it does not answer"))??;
+        let mut session = opened.map_err(|_| self.servers.no_connection_in_time("the server does not respond"))??;
         self.servers.check_stalled(&mut session).await?;
         self.idle.lock().push((session, Stopwatch::start()));
         Ok(())
@@ -166,7 +166,7 @@ impl Pool {
             // The connection is closed now. Keep the share's permits until the server has noticed and ended the
             // session.
             sleep(CLIENT_CHECK_INTERVAL).await;
-            Err(unreachable("the caller is gone"))
+            Err(unreachable("the caller cancelled the read"))
         };
         tokio::spawn(in_current_call(read)).await.unwrap_or_else(|error| Err(Failure::Lost(error.to_string())))
     }
@@ -234,7 +234,7 @@ impl Pool {
             return found;
         }
         self.drop_idle();
-        Err(self.servers.no_connection_in_time("no connection was free in time"))
+        Err(self.servers.no_connection_in_time("timed out waiting for a free connection"))
     }
 
     async fn take_or_connect(&self, checked: bool) -> Result<Borrowed, Failure> {

@@ -22,9 +22,9 @@ pub(super) struct Confirmed {
 /// The reason why a server cannot be used.
 #[derive(Clone, PartialEq, Eq, Debug, thiserror::Error)]
 pub(super) enum Unfit {
-    #[error("it is a standby, or read-only")]
+    #[error("the server is a standby or is read-only")]
     Standby,
-    #[error("it does not confirm commits: is its synchronous standby running?")]
+    #[error("the server does not confirm commits: is its synchronous standby running?")]
     Unconfirmed,
     #[error("{0}")]
     Failed(StoreError),

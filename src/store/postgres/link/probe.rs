@@ -95,5 +95,5 @@ impl<'a> Probe<'a> {
 }
 
 fn silent() -> Unfit {
-    Unfit::Failed(StoreError::Unreachable("it does not answer".to_owned()))
+    Unfit::Failed(StoreError::Unreachable("the server does not respond".to_owned()))
 }

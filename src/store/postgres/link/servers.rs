@@ -68,7 +68,7 @@ impl Servers {
         let endpoints = settings.urls.iter().map(|url| Endpoint::new(&settings, url));
         let endpoints = endpoints.collect::<Result<Vec<_>, StoreError>>()?;
         if endpoints.is_empty() {
-            return Err(StoreError::Unusable("there is no URL of a server".to_owned()));
+            return Err(StoreError::Unusable("no server URL is configured".to_owned()));
         }
         let budgets = endpoints.iter().map(|_| Budget::new(settings.sessions())).collect();
         let cluster = Mutex::new(Cluster::new(endpoints.len()));
@@ -271,7 +271,7 @@ impl Servers {
             done = work => Ok(done?),
             () = self.until_out_of_use(server) => Err(Failure::Lost("the server is no longer the primary".to_owned())),
             () = tokio::time::sleep(limit + MARGIN) => {
-                Err(Failure::Lost("the database did not answer in time".to_owned()))
+                Err(Failure::Lost("the database did not respond in time".to_owned()))
             }
         }
     }
@@ -285,7 +285,7 @@ impl Servers {
     ) -> Result<T, Failure> {
         let (done, warning) = committed?;
         if let Some(warning) = warning {
-            tracing::warn!(warning, "the database has warned of a commit, and must confirm it");
+            tracing::warn!(warning, "the database sent a warning during a commit: checking that the commit is durable");
             let confirmed =
                 self.with_timeout(session.server, self.settings.statement_timeout, confirm(&mut session.conn));
             confirmed.await.map_err(|failure| Failure::Lost(failure.to_string()))?;
@@ -318,9 +318,12 @@ impl Servers {
         let server = self.endpoints[index].name();
         match status {
             Some(Status::Primary) => {
-                tracing::info!(server, "this server of the database is the primary");
+                tracing::info!(server, "this database server is the primary");
                 if answer.is_some_and(|answer| answer.as_ref().is_ok_and(|server| !server.is_synchronous)) {
-                    tracing::warn!(server, "it waits for no standby: a failover can lose acknowledged commands");
+                    tracing::warn!(
+                        server,
+                        "the primary has no synchronous standby: a failover can lose acknowledged commands"
+                    );
                 }
             }
             Some(Status::Former) => {
@@ -335,9 +338,11 @@ impl Servers {
                 "this server is not used: the database has moved from it to another cluster, so its data may be out of \
                  date. Stop it. To go back to it, stop the other cluster and restart the dealers"
             ),
-            Some(Status::Rival) => tracing::error!(server, "this server is not used: another one is the primary too"),
-            Some(Status::Unfit(Unfit::Standby)) => tracing::info!(server, "this server of the database is a standby"),
-            Some(Status::Unfit(why)) => tracing::warn!(server, %why, "this server of the database cannot be used"),
+            Some(Status::Rival) => {
+                tracing::error!(server, "this server is not used: another server also claims to be the primary")
+            }
+            Some(Status::Unfit(Unfit::Standby)) => tracing::info!(server, "this database server is a standby"),
+            Some(Status::Unfit(why)) => tracing::warn!(server, %why, "this database server cannot be used"),
             None => {}
         }
     }

@@ -93,11 +93,11 @@ async fn step_when_unlocked(conn: &mut PgConnection, finish: bool) -> Result<Upg
             done => return done,
         }
         if attempt == 2 {
-            tracing::warn!("another session keeps a table locked: trying again, up to {LOCK_ATTEMPTS} times");
+            tracing::warn!("another session holds a table lock: retrying, up to {LOCK_ATTEMPTS} times");
         }
         tokio::time::sleep(LOCK_PAUSE).await;
     }
-    let advice = "another session keeps a table locked: find it in pg_stat_activity, end it, and run `migrate` again";
+    let advice = "another session holds a table lock: find it in pg_stat_activity, end it, and run `migrate` again";
     Err(StoreError::Unreachable(advice.to_owned()))
 }
 
@@ -226,7 +226,7 @@ pub(super) async fn check_schema(pool: &Arc<Pool>) -> Result<(), StoreError> {
         if let Some(why) = repair::incomplete(&pool.read(repair::missing_guards).await?) {
             tracing::error!("{why}");
         } else if let Some((needed,)) = pool.read(repair::missing_rights).await?.first() {
-            tracing::warn!(needed, "the rights of the schema are not complete: run `razz-dealer migrate` as its owner");
+            tracing::warn!(needed, "the schema is missing privileges: run `razz-dealer migrate` as its owner");
         }
     }
     if pool.servers.settings.connections < 4 {

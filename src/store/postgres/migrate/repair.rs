@@ -27,8 +27,8 @@ pub(super) fn missing_guards() -> Rows<(String,)> {
 pub(super) fn incomplete(missing: &[(String,)]) -> Option<String> {
     let ((first,), count) = (missing.first()?, missing.len());
     Some(format!(
-        "the schema is not complete: {first} is missing or disabled ({count} in all). If a restore has failed, \
-         repeat it into an empty database"
+        "the schema is not complete: {first} is missing or disabled ({count} in all). If a restore failed, \
+         restore again into an empty database"
     ))
 }
 
@@ -44,7 +44,7 @@ pub(super) async fn run(conn: &mut PgConnection) -> Result<Repaired, StoreError>
     }
     // Check again, because Postgres only warns when a role other than the owner grants privileges.
     if let Some((statement,)) = missing_rights().fetch_all(&mut *conn).await.map_err(failed)?.first() {
-        return Err(StoreError::Unusable(format!("it needs `{statement}`: run `migrate` as the owner of the schema")));
+        return Err(StoreError::Unusable(format!("`{statement}` is needed: run `migrate` as the owner of the schema")));
     }
     let sql = "SELECT razz_mend_sequence('hand_ends'), razz_mend_sequence('tlog_queue_id_seq')";
     let (ends, queue): (bool, bool) = sqlx::query_as(sql).fetch_one(conn).await.map_err(failed)?;

@@ -23,7 +23,7 @@ impl Address {
         let port = port.map_err(|_| "the port must be between 1 and 65535")?;
         let (name, address) = (parameters.get("host"), parameters.get("hostaddr"));
         if name.is_some_and(|name| name.contains(',')) {
-            return Err("several hosts belong in the URL, as in postgres://ROLE@HOST1,HOST2/NAME".to_owned());
+            return Err("list multiple hosts in the URL itself, as in postgres://ROLE@HOST1,HOST2/NAME".to_owned());
         }
         if address.is_some_and(|address| address.parse::<IpAddr>().is_err()) {
             return Err("hostaddr must be an IP address".to_owned());

@@ -45,7 +45,7 @@ impl Login {
         let is_negated = listed.iter().all(|method| method.starts_with('!'));
         let listed: Vec<&str> = listed.iter().map(|method| &method[usize::from(is_negated)..]).collect();
         if !listed.iter().all(|method| METHODS.contains(method)) {
-            return Err(format!("require_auth must list some of {}, all or none of them with !", METHODS.join(", ")));
+            return Err(format!("require_auth must list methods from {}, with ! on all or none", METHODS.join(", ")));
         }
         let allowed = METHODS.into_iter().filter(|method| listed.contains(method) != is_negated).collect();
         Ok(Login { allowed, is_bound: parameters.is("channel_binding", "require"), role: role.to_owned(), password })
@@ -86,7 +86,7 @@ impl Login {
                 MD5 => self.check("md5")?,
                 SASL => self.check("scram-sha-256")?,
                 OK | SASL_CONTINUE | SASL_FINAL => {}
-                _ => return Err(refusal("the server asks for a login without a password, such as GSSAPI")),
+                _ => return Err(refusal("the server requires an unsupported login method, such as GSSAPI")),
             }
             has_method = true;
             if self.driver_answers() {
@@ -137,7 +137,7 @@ impl Login {
             }
             (true, _) => return Err(refusal(NEEDS_SCRAM)),
             _ if offers(SCRAM_SHA_256) => (SCRAM_SHA_256, ChannelBinding::unsupported()),
-            _ => return Err(refusal("the server asks for a login without a password, such as OAuth")),
+            _ => return Err(refusal("the server requires an unsupported login method, such as OAuth")),
         };
         let scram = ScramSha256::new(&saslprep::scram_key(&self.password), binding);
         let length = u32::try_from(scram.message().len()).map_err(io::Error::other)?;
@@ -149,7 +149,7 @@ impl Login {
         if self.allowed.contains(&method) {
             return Ok(());
         }
-        Err(refusal(&format!("require_auth does not allow the method of the server, which is {method}")))
+        Err(refusal(&format!("require_auth does not allow the server's authentication method, which is {method}")))
     }
 }
 
@@ -165,7 +165,7 @@ fn refusal(why: &str) -> sqlx::Error {
 }
 
 fn unexpected() -> sqlx::Error {
-    sqlx::Error::Protocol("an unexpected message during the login".to_owned())
+    sqlx::Error::Protocol("received an unexpected message during login".to_owned())
 }
 
 /// Reads a message's length prefix and returns its body.

@@ -82,7 +82,7 @@ impl Endpoint {
     ) -> Result<T, StoreError> {
         let opened = Box::pin(self.open_with_fallback(self.options(workload), &connect));
         let opened = tokio::time::timeout(self.connect_timeout.unwrap_or(Duration::MAX), opened).await;
-        let opened = opened.map_err(|_| StoreError::Unreachable("no answer within connect_timeout".to_owned()))?;
+        let opened = opened.map_err(|_| StoreError::Unreachable("no response within connect_timeout".to_owned()))?;
         opened.map_err(|error| no_connection(&error))
     }
 
@@ -111,7 +111,7 @@ impl Endpoint {
             PgSslMode::Prefer if is_untrusted(&error) => {
                 let why = error.to_string();
                 let opened = attempt(PgSslMode::Disable).await.map_err(|_| error)?;
-                tracing::warn!(why, "sslmode=prefer: the certificate is refused, so this connection has no TLS");
+                tracing::warn!(why, "sslmode=prefer: the server's certificate is not trusted, so TLS is not used");
                 Ok(opened)
             }
             _ => Err(error),

@@ -51,14 +51,14 @@ impl Tls {
         if is_system && mode != "verify-full" {
             return Err("sslrootcert=system needs sslmode=verify-full: anybody can get a public certificate".to_owned());
         }
-        let mode = if is_socket { PgSslMode::Disable } else { mode.parse().map_err(|_| "sslmode is unknown")? };
+        let mode = if is_socket { PgSslMode::Disable } else { mode.parse().map_err(|_| "sslmode is not valid")? };
         let roots = match (mode, root_file) {
             _ if is_system => Roots::System,
             (PgSslMode::Allow | PgSslMode::Prefer, Some(path)) if !path.exists() => Roots::Any,
             (_, Some(path)) => Roots::File(path),
             (PgSslMode::VerifyFull, None) => Roots::Public,
             (PgSslMode::VerifyCa, None) => {
-                let advice = "Name the file of your authority, or use sslmode=verify-full";
+                let advice = "Set it to your CA's certificate file, or use sslmode=verify-full";
                 return Err(format!(
                     "sslmode=verify-ca needs sslrootcert: anybody can get a public certificate. {advice}"
                 ));
@@ -137,7 +137,7 @@ fn read_all<T: PemObject>(parameter: &str, path: &Path) -> Result<Vec<T>, String
     let pem = input::decode(read(parameter, path)?).unwrap_or_default();
     let all = T::pem_slice_iter(&pem).collect::<Result<Vec<T>, _>>().unwrap_or_default();
     if all.is_empty() {
-        Err(format!("the file in {parameter} is not in the PEM format, or of another kind"))
+        Err(format!("the file in {parameter} is not in the PEM format, or has the wrong type of content"))
     } else {
         Ok(all)
     }

@@ -111,7 +111,7 @@ impl Tunnel {
             (b'S', _) => {}
             (b'N', PgSslMode::Prefer) => return Ok((Box::new(tcp), None)),
             (b'N', _) => return Err(sqlx::Error::Tls("the server does not support TLS".into())),
-            _ => return Err(sqlx::Error::Protocol("the server has refused the request for TLS".to_owned())),
+            _ => return Err(sqlx::Error::Protocol("the server rejected the TLS request".to_owned())),
         }
         let tls = self.tls.clone();
         let config = tokio::task::spawn_blocking(move || tls.config()).await.map_err(io::Error::other)?;
@@ -171,7 +171,7 @@ async fn relay(mut driver: UnixStream, server: Box<dyn Stream>) {
         ended = tokio::io::copy(&mut from_server, &mut to_driver) => ended,
     };
     if let Err(error) = ended {
-        tracing::debug!(%error, "a connection to the database has failed");
+        tracing::debug!(%error, "a tunnelled database connection failed");
     }
     drop(driver);
     let _ = tokio::time::timeout(CLOSE_TIMEOUT, to_server.shutdown()).await;
