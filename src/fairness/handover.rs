@@ -53,11 +53,11 @@ impl std::fmt::Debug for CardSecret {
 #[derive(Clone, Copy, PartialEq, Eq, Debug, thiserror::Error)]
 pub enum HandoverError {
     /// The key is a low-order point, so anyone could decrypt messages encrypted for it.
-    #[error("it has low order, so it cannot protect anything")]
+    #[error("the given key has low order, so anyone could decrypt the cards")]
     LowOrderKey,
     /// The key is not in canonical form. Its owner would derive different bytes for it, and could never decrypt the
     /// cards.
-    #[error("it is not in canonical form: it must be below 2^255 - 19, with the highest bit clear")]
+    #[error("the given key is not in canonical form: it must be below 2^255 - 19, with the highest bit clear")]
     KeyNotCanonical,
     /// The message length does not correspond to a whole number of cards.
     #[error("it has {0} bytes; expected {ENC_BYTES} + {TAG_BYTES} bytes, and {CARD_BYTES} for each card")]
@@ -130,7 +130,7 @@ pub fn usable(key: &CardKey) -> Result<(), HandoverError> {
     if *high >= 0x80 || *high == 0x7f && middle.iter().all(|&byte| byte == 0xff) && *low >= 0xed {
         return Err(HandoverError::KeyNotCanonical);
     }
-    let Some(seat) = Seat::new(1) else { unreachable!("seats begin with 1") };
+    let Some(seat) = Seat::new(1) else { unreachable!("seat 1 always exists") };
     let nowhere = HandRef([0; 16]);
     hand_over(key, &Zeroizing::new([0; 32]), nowhere, seat, &[]).map(|_| ())
 }

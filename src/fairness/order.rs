@@ -49,7 +49,7 @@ pub fn order(seed: &Seed) -> Deck {
     for (choices, place) in (2..=52).zip(1..Card::COUNT).rev() {
         cards.swap(place, usize::from(bounded(choices, || stream.byte())));
     }
-    let Some(deck) = Deck::new(cards) else { unreachable!("swaps neither lose a card nor make one") };
+    let Some(deck) = Deck::new(cards) else { unreachable!("swaps cannot lose or duplicate a card") };
     deck
 }
 

@@ -8,7 +8,7 @@ use super::event::Street;
 use super::opening::DealtIn;
 
 /// A player who was dealt in.
-#[expect(clippy::struct_excessive_bools, reason = "four independent facts, each with its own rule")]
+#[expect(clippy::struct_excessive_bools, reason = "the four flags are independent, and each has its own rule")]
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
 pub struct Player {
     /// The stack at the start of the hand.

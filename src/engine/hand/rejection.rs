@@ -23,7 +23,7 @@ pub enum Rejection {
     #[error("the table is closed")]
     TableClosed,
     /// The seat number is higher than the table's seat count.
-    #[error("there is no seat {seat}: this table has {seat_count}")]
+    #[error("there is no seat {seat}: this table has {seat_count} seats")]
     NoSuchSeat {
         /// The requested seat.
         seat: Seat,
@@ -52,7 +52,7 @@ pub enum Rejection {
     #[error("the player has no seat at this table")]
     NotSeated,
     /// The buy-in is outside the table's limits.
-    #[error("{chips} chips are not allowed here: {}", buy_in(*min, *max))]
+    #[error("a stack of {chips} is outside this table's buy-in limits: {}", buy_in(*min, *max))]
     BuyInOutOfRange {
         /// The stack that the player would have after the buy-in.
         chips: Chips,
@@ -180,19 +180,19 @@ pub enum Rejection {
         legal: Legal,
     },
     /// The player tried to sit in or play on after the platform removed them.
-    #[error("the platform has removed the player from this table, and only the platform can take that back")]
+    #[error("the platform has removed the player from this table, and only the platform can undo the removal")]
     Removed,
     /// A player tried to leave a tournament table (R45).
-    #[error("only the platform can take a player away from a tournament table; the player can sit out")]
+    #[error("only the platform can move a player away from a tournament table; the player can sit out instead")]
     StaysInTournament,
     /// No hand can be dealt before a tournament starts or during a break (R43).
-    #[error("the tournament has not started, or has a break: no hand is dealt until it resumes")]
+    #[error("the tournament has not started or is on a break: no hand can be dealt until the next level begins")]
     TournamentPaused {
         /// The time at which the next hand can be dealt.
         until: Micros,
     },
     /// No hand can be dealt until the players eliminated in the previous hand have left their seats (R44).
-    #[error("seat {seat} went out in the last hand, and is being freed: repeat the call")]
+    #[error("the player in seat {seat} was just eliminated, and the seat is still being freed: retry the call")]
     EliminationPending {
         /// The seat of the eliminated player.
         seat: Seat,
@@ -216,7 +216,7 @@ pub enum Rejection {
         hand: u64,
     },
     /// The table does not let players cut.
-    #[error("nobody cuts at this table: the platform must set cut_time first")]
+    #[error("cutting is disabled at this table: the platform must set cut_time first")]
     NoCutTime,
     /// The player had no pledge when the hand opened.
     #[error("seat {seat} has no pledge in hand {hand}: call PledgeCut with a new cut for the next hand")]
@@ -248,8 +248,8 @@ pub enum Rejection {
     },
     /// The platform has paused the tournament (R43).
     #[error(
-        "the tournament is paused: call ResumeTournament. Until then, a deal needs during_pause, and the clock must \
-         not have stopped in a break or before the start"
+        "the tournament is paused: call ResumeTournament, or deal with during_pause, which works unless the pause \
+         began in a break or before the start"
     )]
     ClockStopped,
     /// A player tried to sit down or add chips at a table where only staff may do so.

@@ -9,7 +9,7 @@ use super::event::TableEvent;
 
 /// A player who has a seat at a table.
 #[derive(Clone, PartialEq, Eq, Debug)]
-#[expect(clippy::struct_excessive_bools, reason = "they are the fields of the record")]
+#[expect(clippy::struct_excessive_bools, reason = "the flags mirror the fields of the stored record")]
 pub struct Occupant {
     /// The ID of the player.
     pub player: PlayerId,

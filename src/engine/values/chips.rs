@@ -93,7 +93,7 @@ impl Sub for Chips {
     type Output = Chips;
     /// Subtracts `other`, which must not exceed `self`. Use [`Chips::less`] if it might.
     fn sub(self, other: Chips) -> Chips {
-        debug_assert!(self.0 >= other.0, "took {other} from {self}");
+        debug_assert!(self.0 >= other.0, "cannot subtract {other} chips from {self}");
         Chips(self.0 - other.0)
     }
 }

@@ -36,7 +36,7 @@ const CLASS_SHIFT: u32 = 20;
 /// place.
 static UNPAIRED: [u32; 1 << 13] = unpaired_table();
 
-#[expect(clippy::large_stack_arrays, reason = "filled by the compiler, never on a stack")]
+#[expect(clippy::large_stack_arrays, reason = "the table is built at compile time, never on a stack")]
 const fn unpaired_table() -> [u32; 1 << 13] {
     let mut table = [0; 1 << 13];
     let mut ranks = 0;

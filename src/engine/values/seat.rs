@@ -131,7 +131,7 @@ pub struct PerSeat<T>([T; Seat::COUNT]);
 impl<T> PerSeat<T> {
     /// Creates the list by calling `make` for each seat.
     pub fn from_fn(mut make: impl FnMut(Seat) -> T) -> PerSeat<T> {
-        #[expect(clippy::cast_possible_truncation, reason = "an index of eight seats")]
+        #[expect(clippy::cast_possible_truncation, reason = "a seat index is below 8")]
         PerSeat(std::array::from_fn(|index| make(Seat(index as u8))))
     }
 

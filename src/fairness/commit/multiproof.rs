@@ -71,12 +71,12 @@ impl Climb<'_> {
     fn node(&mut self, node: usize) -> Node {
         let below = leaves_below(node);
         if below & self.known == 0 {
-            let Some(given) = self.nodes.next() else { unreachable!("they were counted") };
+            let Some(given) = self.nodes.next() else { unreachable!("the number of nodes was checked") };
             *given
         } else if let Some(padding) = padding(node) {
             padding
         } else if below.is_power_of_two() {
-            let Some(shown) = self.cards.next() else { unreachable!("each known leaf has its card") };
+            let Some(shown) = self.cards.next() else { unreachable!("each known leaf has a card") };
             leaf(self.of, shown.position, &shown.salt, shown.card)
         } else {
             let (left, right) = (self.node(2 * node), self.node(2 * node + 1));
