@@ -39,7 +39,7 @@ pub(super) fn times(given: &pb::TableSettings) -> Result<Times, BadRequest> {
     let clock = Clock { time_to_act_ms, time_bank_ms, reconnect_ms };
     let needs_clock = |field, millis| {
         let fits = clock.is_on() || millis == 0;
-        if fits { Ok(()) } else { Err(wrong(field, "nothing, unless time_to_act is set too")) }
+        if fits { Ok(()) } else { Err(wrong(field, "no value, unless time_to_act is also set")) }
     };
     (
         needs_clock("settings.time_bank", time_bank_ms),
@@ -60,5 +60,5 @@ fn within(
 ) -> Result<u32, BadRequest> {
     let millis = duration(field, given).ok();
     let millis = millis.filter(|millis| *millis == 0 || (least..=most).contains(millis));
-    millis.ok_or_else(|| wrong(field, format!("{expected} in whole milliseconds, or nothing")))
+    millis.ok_or_else(|| wrong(field, format!("{expected} in whole milliseconds, or no value")))
 }

@@ -1,6 +1,6 @@
 //! Descriptions of the expected value for those field violations that also carry a machine-readable reason.
 
-pub(super) const TOURNAMENT_STAKES: &str = "nothing at a tournament table: its stakes are those of tournament.levels";
+pub(super) const TOURNAMENT_STAKES: &str = "no value at a tournament table: its stakes are those of tournament.levels";
 pub(super) const TOURNAMENT_RAKE: &str = "{none: true} at a tournament table (R45)";
 pub(super) const TOURNAMENT_SELF_SERVICE: &str = "false at a tournament table: its director seats the players";
 pub(super) const SAME_PLAYER: &str = "another player than player_id";

@@ -18,7 +18,7 @@ const REASON_MAX: usize = 200;
 const NAME_MAX: usize = 64;
 
 pub fn request_id(text: &str) -> Result<RequestId, BadRequest> {
-    let expected = "1 to 64 printable ASCII characters: a new text for each call, kept when the call is repeated";
+    let expected = "1 to 64 printable ASCII characters: a new ID for each call, and the same ID for its retries";
     RequestId::new(text).ok_or_else(|| wrong("request_id", expected))
 }
 
@@ -73,7 +73,7 @@ pub fn seat(number: i32) -> Result<Option<Seat>, BadRequest> {
         return Ok(None);
     }
     let seat = u8::try_from(number).ok().and_then(Seat::new);
-    seat.map(Some).ok_or_else(|| wrong("seat", "a seat from 1 to 8, or nothing for the lowest free one"))
+    seat.map(Some).ok_or_else(|| wrong("seat", "a seat from 1 to 8, or no value for the lowest free seat"))
 }
 
 /// Parses an amount of chips from `least` to 10^15.
@@ -84,7 +84,7 @@ pub fn chips(field: &str, units: i64, least: i64) -> Result<Chips, BadRequest> {
 
 pub fn hand_number(number: i32) -> Result<u64, BadRequest> {
     let number = u64::try_from(number).ok().filter(|number| *number > 0);
-    number.ok_or_else(|| wrong("hand_number", "next_hand_number of the table"))
+    number.ok_or_else(|| wrong("hand_number", "the table's next_hand_number"))
 }
 
 pub fn seq(number: i32) -> Result<u64, BadRequest> {
@@ -121,7 +121,7 @@ pub fn card_key(bytes: &[u8]) -> Result<Option<CardKey>, BadRequest> {
     }
     let key = bytes.try_into().map(CardKey::new);
     let key = key.map_err(|_| wrong("card_key", "a public X25519 key of 32 bytes, or none"))?;
-    usable(&key).map_err(|why| wrong("card_key", format!("another key ({why})")))?;
+    usable(&key).map_err(|why| wrong("card_key", format!("a usable key ({why})")))?;
     Ok(Some(key))
 }
 

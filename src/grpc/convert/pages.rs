@@ -16,7 +16,7 @@ pub fn page_size(size: i32) -> Result<u32, BadRequest> {
     match u32::try_from(size) {
         Ok(0) => Ok(usual),
         Ok(given) if size <= most => Ok(given),
-        _ => Err(wrong("page_size", format!("from 1 to {most}, or nothing for {usual}"))),
+        _ => Err(wrong("page_size", format!("from 1 to {most}, or no value for the default of {usual}"))),
     }
 }
 
@@ -31,7 +31,7 @@ pub(super) fn currencies(prefix: &str, name: &str, all: bool) -> Result<Currenci
     match (all, name) {
         (false, _) => currency(&field, name).map(Currencies::One),
         (true, "") => Ok(Currencies::All),
-        (true, _) => Err(wrong(&field, format!("nothing if {prefix}all_currencies is set"))),
+        (true, _) => Err(wrong(&field, format!("no value if {prefix}all_currencies is set"))),
     }
 }
 
@@ -61,7 +61,7 @@ pub fn transfer_query(request: &pb::ListTransfersRequest) -> Result<TransferQuer
     let of = match (player, table) {
         (Some(player), table) => TransfersOf::Wallet { player, table },
         (None, Some(table)) => TransfersOf::Table(table),
-        (None, None) => return Err(wrong("player_id", "a player, or a table in table_id, or both")),
+        (None, None) => return Err(wrong("player_id", "a player ID, unless table_id is set")),
     };
     Ok(TransferQuery { of, from, until, oldest_first: request.oldest_first })
 }
@@ -104,7 +104,7 @@ pub(super) fn token(kind: char, bytes: &[u8]) -> String {
 }
 
 pub(super) fn token_bytes<const N: usize>(token: &str, kind: char) -> Result<[u8; N], BadRequest> {
-    let wrong = || wrong("page_token", "the next_page_token of the page before, or nothing for the first page");
+    let wrong = || wrong("page_token", "the next_page_token of the previous page, or no value for the first page");
     let mut bytes = [0; N];
     hex::decode_to_slice(token.strip_prefix(kind).ok_or_else(wrong)?, &mut bytes).map_err(|_| wrong())?;
     Ok(bytes)

@@ -55,9 +55,9 @@ fn page_token(page: Option<ReportPage>) -> String {
 pub fn grouping(request: &pb::GetRakeReportRequest) -> Result<Grouping, BadRequest> {
     let zone = given(&request.time_zone, |name| {
         let zone = TimeZone::get(name).ok().filter(|zone| !zone.is_unknown());
-        zone.ok_or_else(|| wrong("time_zone", "an IANA name such as Europe/Berlin, or nothing for UTC"))
+        zone.ok_or_else(|| wrong("time_zone", "an IANA name such as Europe/Berlin, or no value for UTC"))
     });
-    let expected = "RAKE_GROUPING_DAY, RAKE_GROUPING_TABLE or RAKE_GROUPING_PLAYER, or nothing for the totals";
+    let expected = "RAKE_GROUPING_DAY, RAKE_GROUPING_TABLE or RAKE_GROUPING_PLAYER, or no value for the totals";
     let (by, zone) = (request.group_by.try_into().map_err(|_| wrong("group_by", expected)), zone).all()?;
     Ok(match by {
         pb::RakeGrouping::Unspecified => Grouping::Total,

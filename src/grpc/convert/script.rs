@@ -33,8 +33,8 @@ pub fn script(request: &pb::ScriptHandRequest) -> Result<Script, BadRequest> {
     if let Some(card) = common {
         let [sixth, seventh] = [MAX_CARDS - 2, MAX_CARDS - 1].map(|index| round(index).count());
         if seventh > 0 || top.len() + sixth <= Card::COUNT {
-            let when = "it is dealt only if so many seats list six cards that the deck has no seventh for each";
-            return Err(wrong("common_card", format!("nothing, not {card}: {when}, and none lists seven")));
+            let when = "a common card is dealt only if the deck has no seventh card for every seat that lists six";
+            return Err(wrong("common_card", format!("no value, not {card}: {when}, and no seat lists seven")));
         }
         top.push(common);
     }

@@ -49,7 +49,7 @@ pub fn settings(given: Option<&pb::TableSettings>) -> Result<TableSettings, BadR
     if max_buy_in.is_some_and(|max| max < min_buy_in) {
         return Err(wrong(
             "settings.max_buy_in",
-            format!("at least min_buy_in, {min_buy_in}, or nothing for no limit"),
+            format!("at least min_buy_in, {min_buy_in}, or no value for no limit"),
         ));
     }
     let (rules, open_decks) = (HouseRules { rake, ..rules }, given.open_decks);
@@ -110,9 +110,9 @@ fn seat_count(count: i32, has_cut: bool) -> Result<u8, BadRequest> {
     if count == 0 {
         return Ok(most);
     }
-    let why = if has_cut { ": with cut_time, each seat needs 7 of the 52 cards for itself" } else { "" };
+    let why = if has_cut { ": with cut_time, 7 of the 52 cards are reserved for each seat" } else { "" };
     let seats = u8::try_from(count).ok().filter(|count| (2..=most).contains(count));
-    seats.ok_or_else(|| wrong("settings.seat_count", format!("from 2 to {most} seats, or nothing for {most}{why}")))
+    seats.ok_or_else(|| wrong("settings.seat_count", format!("from 2 to {most} seats, or no value for {most}{why}")))
 }
 
 /// Converts a duration of up to 30 days to milliseconds. Returns 0 if the field is unset.
@@ -139,7 +139,7 @@ pub(super) fn stakes(path: &str, given: Option<&pb::Stakes>, preset: Preset) -> 
         &["small_bet", "ante", "bring_in"].map(|field| format!("{path}.{field}"));
     // Some presets have no default for the ante or the bring-in, so the request must specify the amount.
     let required = |field: &str, is_missing: bool, chips| {
-        if is_missing { Err(wrong(field, "an amount, because these house rules have no usual one")) } else { chips }
+        if is_missing { Err(wrong(field, "an amount, because these house rules have no default")) } else { chips }
     };
     let (small_bet, ante, bring_in) = (
         chips(of_small_bet, given.small_bet, 2),

@@ -15,7 +15,7 @@ pub fn reason(kind: StaffKind, reason: &str) -> Result<Arc<str>, BadRequest> {
     match kind {
         _ if !reason.trim().is_empty() => ids::reason(reason),
         StaffKind::Reinstate | StaffKind::Restore | StaffKind::Resume => Ok(Arc::default()),
-        _ => Err(wrong("reason", "a few words for the record that say why")),
+        _ => Err(wrong("reason", "a short explanation for the staff record")),
     }
 }
 

@@ -31,10 +31,10 @@ pub(super) fn no_stakes() -> BadRequest {
 
 fn fits_tournament(given: &pb::TableSettings) -> Result<(), BadRequest> {
     let is_set = |time: Option<prost_types::Duration>| time.is_some_and(|time| (time.seconds, time.nanos) != (0, 0));
-    let nothing = "nothing at a tournament table";
+    let nothing = "no value at a tournament table";
     let checks = [
         ("currency", given.currency.is_empty(), "a currency for the chips of this tournament, such as \"cup-17\""),
-        ("time_to_act", !is_set(given.time_to_act), "a time: a tournament table cannot wait for ever"),
+        ("time_to_act", !is_set(given.time_to_act), "a duration: a tournament table cannot wait indefinitely"),
         ("rake", given.rake.as_ref().is_some_and(|rake| !rake.none), super::expected::TOURNAMENT_RAKE),
         // Allow 1, because responses report that value when there is no minimum.
         ("min_buy_in", given.min_buy_in > 1, nothing),

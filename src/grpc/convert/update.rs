@@ -26,7 +26,7 @@ pub fn update(request: &pb::UpdateTableRequest) -> Result<SettingsUpdate, BadReq
     // Report only the first few unknown paths, because a long error would not fit into the response headers.
     for path in paths.iter().filter(is_unknown).take(5) {
         let path: String = path.chars().take(50).collect();
-        let expected = format!("settings in snake_case, without \"settings.\"; {path:?} is not one");
+        let expected = format!("setting names in snake_case, without \"settings.\"; {path:?} is not a setting");
         unknown.fields.push(("update_mask".to_owned(), expected));
     }
     if !unknown.fields.is_empty() {
@@ -44,7 +44,7 @@ pub fn update(request: &pb::UpdateTableRequest) -> Result<SettingsUpdate, BadReq
             replace(&mut after, &new, path);
         }
         if after.currency != now.currency.as_str() {
-            return Err(wrong("settings.currency", "the currency that the table was created with: it never changes"));
+            return Err(wrong("settings.currency", "the table's current currency, which cannot be changed"));
         }
         if after.tournament.is_some() != now.tournament.is_some() {
             let expected = "the same kind of table: a cash table never becomes a tournament table, nor the reverse";
@@ -62,7 +62,7 @@ pub fn update(request: &pb::UpdateTableRequest) -> Result<SettingsUpdate, BadReq
         }
         let after = settings(Some(&after))?;
         if now.leaves_stopped_clock(&after) {
-            let expected = "the start that the table has: it is fixed once a pause or an outage has stopped the clock";
+            let expected = "the current start time, which is fixed once a pause or an outage has stopped the clock";
             return Err(wrong("settings.tournament.start_time", expected));
         }
         Ok(after)

@@ -96,5 +96,5 @@ fn read_key(bytes: &[u8]) -> Option<PlayerId> {
 /// Decodes a variable-length page token.
 fn read_token<T>(token: &str, kind: char, read: impl FnOnce(&[u8]) -> Option<T>) -> Result<T, BadRequest> {
     let value = token.strip_prefix(kind).and_then(|digits| read(&hex::decode(digits).ok()?));
-    value.ok_or_else(|| wrong("page_token", "the next_page_token of the page before, or nothing for the first page"))
+    value.ok_or_else(|| wrong("page_token", "the next_page_token of the previous page, or no value for the first page"))
 }

@@ -71,7 +71,7 @@ async fn follow_database(reporter: &HealthReporter, dealer: &Dealer, writable: O
         sleep(INTERVAL).await;
         let Err((what, error)) = check_database(dealer, writable).await else {
             if logged.take().is_some() {
-                tracing::info!("the database answers again, and this dealer is ready");
+                tracing::info!("the database has recovered, and this dealer is ready");
                 report(reporter, ServingStatus::Serving).await;
             }
             failures = 0;
@@ -89,12 +89,13 @@ async fn follow_database(reporter: &HealthReporter, dealer: &Dealer, writable: O
 /// cause.
 async fn check_database(dealer: &Dealer, writable: Option<&dyn Writable>) -> Result<(), (&'static str, String)> {
     // This table does not exist, but looking it up forces a database query.
-    in_time(dealer.store().position(TableId([0; 16]), None)).await.map_err(|error| ("does not answer", error))?;
+    in_time(dealer.store().position(TableId([0; 16]), None)).await.map_err(|error| ("is not responding", error))?;
     let Some(writable) = writable else { return Ok(()) };
-    in_time(writable.check_writable()).await.map_err(|error| ("takes no writes", error))
+    in_time(writable.check_writable()).await.map_err(|error| ("does not accept writes", error))
 }
 
 async fn in_time<T>(check: impl Future<Output = Result<T, StoreError>>) -> Result<(), String> {
-    let checked = timeout(TIMEOUT, check).await.map_err(|_| format!("no answer in {} seconds", TIMEOUT.as_secs()))?;
+    let checked =
+        timeout(TIMEOUT, check).await.map_err(|_| format!("timed out after {} seconds", TIMEOUT.as_secs()))?;
     checked.map(drop).map_err(|error| error.to_string())
 }

@@ -101,7 +101,7 @@ impl ReportService for Reporting {
     ) -> Result<Response<pb::RebuildReportsResponse>, Status> {
         let (requester, _) = access::open(request)?;
         self.0.rebuild_reports().await?;
-        tracing::info!(caller = requester.caller.name, "the reports were discarded, and are built again");
+        tracing::info!(caller = requester.caller.name, "the reports were discarded and are being rebuilt");
         Ok(Response::new(pb::RebuildReportsResponse {}))
     }
 }

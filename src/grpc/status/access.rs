@@ -17,7 +17,7 @@ pub(in crate::grpc) fn not_authenticated(cause: Option<&'static str>, message: S
 
 /// Returns the status for a stream whose caller's token expired while it was open.
 pub(in crate::grpc) fn token_expired() -> Status {
-    let message = "the token has expired: call again with a new one, and with the last resume_token if there is one";
+    let message = "the token has expired: retry with a new token, and pass the last resume_token if you have one";
     not_authenticated(Some("TOKEN_EXPIRED"), message.to_owned())
 }
 
@@ -33,7 +33,7 @@ pub(in crate::grpc) fn role_missing(needed: &[Role], message: String) -> Status 
 
 /// Returns the status for a player who requests a hand that they did not play, or that does not exist.
 pub(in crate::grpc) fn not_own_hand() -> Status {
-    not_allowed("NOT_OWN_HAND", "you may only ask for hands that you were dealt into".to_owned())
+    not_allowed("NOT_OWN_HAND", "you may only request hands that you were dealt into".to_owned())
 }
 
 pub(super) fn platform_only(what: &str) -> Parts {

@@ -28,7 +28,7 @@ use crate::tlog::LogError;
 pub const DOMAIN: &str = "razz.dealer.v1";
 
 /// The message that callers receive for an internal error.
-const FAULT: &str = "internal error; the log of the dealer has the details";
+const FAULT: &str = "internal error; see the dealer's log for details";
 
 /// How long a caller should wait before retrying, for example when the dealer is overloaded.
 const PAUSE: Duration = Duration::from_millis(500);
@@ -88,7 +88,7 @@ fn any(name: &str, message: &impl Message) -> Any {
 
 /// Returns the status for a call that missed its deadline.
 pub(super) fn deadline_exceeded() -> Status {
-    let message = "the call did not end within its deadline; repeat it with the same request_id to learn its outcome";
+    let message = "the call did not finish within its deadline; retry with the same request_id to learn its outcome";
     Parts::new(Code::DeadlineExceeded, ErrorReason::OutcomeUnknown).into_status(message.to_owned())
 }
 
@@ -110,19 +110,20 @@ pub(super) fn fault() -> Status {
 
 /// Returns the status for an export's `resume_token` that is malformed or belongs to another filter.
 pub(super) fn wrong_export_token() -> Status {
-    let message = "the resume_token is not from an export with this filter; without one, the export begins anew";
+    let message = "the resume_token is not from an export with this filter; omit the token to restart the export";
     Parts::new(Code::InvalidArgument, ErrorReason::ResumeTokenInvalid).into_status(message.to_owned())
 }
 
 /// Returns the status for a malformed `resume_token` in `WatchLog`.
 pub(super) fn wrong_feed_token() -> Status {
-    let message = "the resume_token is not from WatchLog: pass one unchanged, or none to begin at the first entry";
+    let message =
+        "the resume_token is not from WatchLog: pass a token unchanged, or omit it to start at the first entry";
     Parts::new(Code::InvalidArgument, ErrorReason::ResumeTokenInvalid).into_status(message.to_owned())
 }
 
 /// Returns the status for a command whose caller lost access during the call. The command may still be committed.
 pub(super) fn interrupted(why: &dyn std::fmt::Display) -> Status {
-    let message = format!("{why}; repeat the call with the same request_id to learn its outcome");
+    let message = format!("{why}; retry with the same request_id to learn its outcome");
     Parts::new(Code::Unavailable, ErrorReason::OutcomeUnknown).into_status(message)
 }
 
@@ -134,7 +135,8 @@ pub(super) fn no_such_method() -> Status {
 
 /// Returns the status for a stream that would exceed its connection's limit.
 pub(super) fn too_many_streams(limit: usize) -> Status {
-    let message = format!("this connection has {limit} such streams already: end one, or open another connection");
+    let message =
+        format!("this connection already has {limit} streams of this kind: close one, or open another connection");
     let parts = Parts::new(Code::ResourceExhausted, ErrorReason::Overloaded).fact("limit", &limit);
     parts.into_status(message)
 }
@@ -148,13 +150,14 @@ pub(super) fn too_many_partial_requests() -> Status {
 /// Returns the status for a call that exceeds one of its caller's limits. `what` is a plural, such as "open streams".
 pub(super) fn rate_limited(what: &str, limit: u32, retry_after: Duration) -> Status {
     let parts = Parts::new(Code::ResourceExhausted, ErrorReason::RateLimited).fact("limit", &limit);
-    parts.retry_after(retry_after).into_status(format!("the limit for one caller is {limit} {what}"))
+    parts.retry_after(retry_after).into_status(format!("too many {what}: the limit for each caller is {limit}"))
 }
 
 /// Returns the status for a call on a connection that exceeds a connection limit.
 pub(super) fn too_many_connections(limit: Limit) -> Status {
     let (count, whose) = connections(limit);
-    let message = format!("the limit of {count} connections {whose} is reached: use an open one, or try again later");
+    let message =
+        format!("too many connections {whose} (the limit is {count}): reuse an open connection, or retry later");
     let parts = Parts::new(Code::ResourceExhausted, ErrorReason::Overloaded).fact("limit", &count);
     parts.retry_after(PAUSE).into_status(message)
 }
@@ -164,8 +167,8 @@ pub(super) fn too_many_connections(limit: Limit) -> Status {
 pub(super) fn stream_closed(evicted_for: Option<Limit>) -> Status {
     let Some((count, whose)) = evicted_for.map(connections) else { return DealerError::Closed.into() };
     let message = format!(
-        "this connection was closed for a newer one, because the limit of {count} connections {whose} is reached: \
-         resume the stream, and share connections between calls"
+        "this connection was closed for a newer one, because there are too many connections {whose} \
+         (the limit is {count}): resume the stream, and share connections between calls"
     );
     let parts = Parts::new(Code::Unavailable, ErrorReason::StreamClosed).fact("limit", &count);
     parts.retry_after(PAUSE).into_status(message)
@@ -175,7 +178,7 @@ const fn connections(limit: Limit) -> (u32, &'static str) {
     match limit {
         Limit::Total(count) => (count, "to this dealer"),
         Limit::Address(count) => (count, "from one address"),
-        Limit::Player(count) => (count, "of one player"),
+        Limit::Player(count) => (count, "from one player"),
     }
 }
 
@@ -188,7 +191,7 @@ pub(super) fn trailers(status: &Status) -> HeaderMap {
 
 fn add_to(headers: &mut HeaderMap, status: &Status) {
     if let Err(error) = status.add_header(headers) {
-        tracing::error!(%error, "an error could not be sent with its details");
+        tracing::error!(%error, "failed to encode an error status into the response headers");
     }
 }
 

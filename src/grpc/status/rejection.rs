@@ -22,7 +22,7 @@ pub(super) fn parts(why: &Rejection, hand: Option<HandId>) -> Parts {
         Rejection::TableFull { .. } => refused(ErrorReason::TableFull),
         Rejection::NoSuchSeat { seat_count, .. } => field("seat", &format!("a seat from 1 to {seat_count}")),
         Rejection::SeatInUse { seat } => {
-            field("settings.seat_count", &format!("at least {seat}, because somebody has that seat"))
+            field("settings.seat_count", &format!("at least {seat}, because that seat is occupied"))
         }
         Rejection::BuyInOutOfRange { min, max, .. } => {
             let parts = refused(ErrorReason::BuyInOutOfRange).fact("min", min);
@@ -38,7 +38,9 @@ pub(super) fn parts(why: &Rejection, hand: Option<HandId>) -> Parts {
         }
         Rejection::ClockStopped => refused(ErrorReason::TournamentPaused),
         Rejection::EliminationPending { .. } => Parts::new(Code::Unavailable, ErrorReason::Conflict),
-        Rejection::SettingFixed { setting } => field(&format!("settings.{setting}"), "what the table was created with"),
+        Rejection::SettingFixed { setting } => {
+            field(&format!("settings.{setting}"), "the current value, which is fixed")
+        }
         Rejection::StillDealtIn { .. } => of_hand(refused(ErrorReason::StillInHand)),
         Rejection::HandOpen { .. } => of_hand(refused(ErrorReason::HandInProgress)),
         Rejection::TooFewStacks { .. } => refused(ErrorReason::NotEnoughPlayers),
@@ -73,7 +75,7 @@ pub(in crate::grpc) fn of_add_chips(error: DealerError, amount: Chips) -> Status
     let (held, room) = (chips.less(amount), max.less(chips.less(amount)));
     let advice = if room.is_zero() { "nothing can be added now".to_owned() } else { format!("add at most {room}") };
     parts(&why, None).fact("maxAmount", &room).into_status(format!(
-        "the most that a player may have here is {max}, and this one counts with {held}: {advice}. \
+        "the maximum stack at this table is {max}, and this player already has {held}: {advice}. \
          During a hand, the player's chips in the pot count too"
     ))
 }
@@ -82,7 +84,7 @@ pub(in crate::grpc) fn of_add_chips(error: DealerError, amount: Chips) -> Status
 /// help there, because the next hand is dealt automatically.
 pub(in crate::grpc) fn of_closing_while_dealing(number: u64, hand: Option<HandId>) -> Status {
     parts(&Rejection::HandOpen { hand: number }, hand).into_status(format!(
-        "hand {number} is still open, and this table deals by itself: set after_hand, or clear deal_after with \
+        "hand {number} is still open, and this table deals automatically: set after_hand, or clear deal_after with \
          UpdateTable and close the table when the hand has ended"
     ))
 }

@@ -74,7 +74,7 @@ impl Caller {
             let resume_token = convert::export_token(self.filter.as_ref(), cursor);
             let currency = self.filter.as_ref().map(|filter| filter.currency.clone()).unwrap_or_default();
             let sent = self.sender.send(Ok(pb::ExportHandsResponse { text, hand_count, resume_token, currency })).await;
-            sent.map_err(|_| Status::cancelled("the caller is gone"))?;
+            sent.map_err(|_| Status::cancelled("the caller has disconnected"))?;
         }
         Ok(())
     }
@@ -96,7 +96,7 @@ async fn run(
                     parts.add(end, released.or_else(|| format.write(export.viewer(), export.currencies(), hand)))
                 }
                 Err(error) => {
-                    tracing::error!(hand = %end.hand, %error, "a hand cannot be exported");
+                    tracing::error!(hand = %end.hand, %error, "skipping a hand that cannot be exported");
                     named.extend(Some(end.hand).filter(|_| named.len() < NAMED.0));
                     cause.get_or_insert(error);
                     parts.skip(end)
@@ -113,7 +113,7 @@ async fn run(
 
 /// Returns the final error of an export that sent all hands except the damaged ones. It has the reason of `cause`.
 fn left_out(skipped: Skipped, named: &[HandId], cause: Option<DealerError>) -> Status {
-    let cause = cause.unwrap_or_else(|| DealerError::Corrupt("the log of the dealer has the details".to_owned()));
+    let cause = cause.unwrap_or_else(|| DealerError::Corrupt("see the dealer's log for details".to_owned()));
     let cause = Status::from(cause);
     let ids: Vec<String> = named.iter().map(ToString::to_string).collect();
     let first = &ids[..ids.len().min(NAMED.1)];
