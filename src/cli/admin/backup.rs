@@ -40,7 +40,7 @@ pub(in crate::cli) struct BackupArgs {
     log_keys: LogKeysConfig,
 }
 
-/// Writes the copy, and says what it has and needs.
+/// Writes the backup, and prints what it contains and which key files it needs.
 pub(in crate::cli) async fn run(args: &BackupArgs) -> anyhow::Result<u8> {
     let url = DatabaseUrl::parse(&args.database)?;
     let DatabaseUrl::Sqlite(source) = &url else {
@@ -79,15 +79,15 @@ pub(in crate::cli) async fn run(args: &BackupArgs) -> anyhow::Result<u8> {
     Ok(CLEAN)
 }
 
-/// The copy gets its name only when it is complete, checked and on the disk.
+/// Copies the database to a temporary file, which is renamed to `out` only once it is complete, checked and synced.
 async fn write(source: &Path, out: &Path) -> anyhow::Result<(Copied, Option<Report>)> {
     check_name(out)?;
-    // It is not created: it may be on a disk that is not mounted.
+    // Do not create a missing folder, because it may be on a disk that is not mounted.
     if let Some(folder) = out.parent().filter(|folder| !folder.as_os_str().is_empty()) {
         ensure!(folder.try_exists()?, "the folder {} does not exist; create it first", folder.display());
     }
     let (draft, file) = Draft::create(out, PRIVATE)?;
-    // A signal ends the process before SQLite has deleted its journal.
+    // Delete the journal on drop, because a signal ends the process before SQLite can delete it.
     let _journal = TempPath::try_from_path(sqlite::beside(draft.temporary(), sqlite::JOURNAL))?;
     let copied = match sqlite::copy(source, draft.temporary()).await {
         Err(held @ StoreError::Held) => return Err(held).context("stop the dealer if it is of an older version"),
@@ -105,7 +105,7 @@ async fn write(source: &Path, out: &Path) -> anyhow::Result<(Copied, Option<Repo
     Ok((copied, report))
 }
 
-/// Refuses a name under which the copy would later be deleted, or mixed with the changes of another database.
+/// Rejects a file name that would later get the copy deleted, or mixed with another database's changes.
 fn check_name(out: &Path) -> anyhow::Result<()> {
     ensure!(out != Path::new("-"), "expected the name of a file, because the copy is read again for its check");
     ensure!(!out.exists(), "it already exists; expected the name of a new file");
@@ -127,7 +127,7 @@ async fn reconcile(path: &Path) -> anyhow::Result<Report> {
     Ok(report)
 }
 
-/// A line for each key that encrypts decks of the copy.
+/// Returns one output line for each key that encrypts decks in the copy.
 fn deck_keys(args: &BackupArgs, url: &DatabaseUrl, copied: &Copied) -> Vec<String> {
     let files = read_keys(args.keys.key_file.iter().cloned(), url.key_path(), |path| Ok(keyfile::load(path)?));
     let line = |(id, decks): &(Vec<u8>, u64)| {
@@ -138,7 +138,7 @@ fn deck_keys(args: &BackupArgs, url: &DatabaseUrl, copied: &Copied) -> Vec<Strin
     copied.deck_keys.iter().map(line).collect()
 }
 
-/// A line for each file with a key that has signed the log of the copy.
+/// Returns one output line for each file that holds a key that signed the copy's log.
 fn log_key(args: &BackupArgs, url: &DatabaseUrl, copied: &Copied) -> Vec<String> {
     let Some(Ok(checkpoint)) = copied.checkpoint.as_deref().map(str::parse::<Checkpoint>) else { return Vec::new() };
     let default = DefaultKey::of(url).map(|default| default.secret);
@@ -151,7 +151,8 @@ fn log_key(args: &BackupArgs, url: &DatabaseUrl, copied: &Copied) -> Vec<String>
     files.iter().map(|(name, _)| line(name)).collect()
 }
 
-/// The names and keys of the files that can be read. The others get a warning: a backup needs no key.
+/// Returns the name and keys of each readable key file. An unreadable file only causes a warning, because a backup
+/// needs no key.
 fn read_keys<K>(
     configured: impl Iterator<Item = PathBuf>,
     default: Option<PathBuf>,

@@ -1,4 +1,4 @@
-//! `razz-dealer config`: the options of `serve`, with their current values.
+//! `razz-dealer config`: prints the options of `serve` with their current values.
 
 use std::any::TypeId;
 use std::ffi::OsStr;
@@ -12,7 +12,7 @@ use toml_edit::Value;
 use crate::cli::exit::CLEAN;
 use crate::config::{ServeConfig, WebhooksConfig, without_password};
 
-/// The length of a line of comments.
+/// The maximum width of a comment line in the output.
 const LINE: usize = 100;
 const STRICT: &str = "strict";
 
@@ -27,12 +27,12 @@ pub enum ConfigCommand {
     Print(Options),
 }
 
-/// The options of `serve` in TOML.
+/// The options of `serve`, parsed and rendered as TOML.
 #[derive(Clone, Debug)]
 pub struct Options {
     text: String,
     pub(in crate::cli) config: Box<ServeConfig>,
-    /// Whether a warning is an error too.
+    /// Whether warnings are treated as errors.
     pub(in crate::cli) is_strict: bool,
 }
 
@@ -58,7 +58,7 @@ impl Args for Options {
 
 impl FromArgMatches for Options {
     fn from_arg_matches(matches: &ArgMatches) -> Result<Options, clap::Error> {
-        // This also reports what is missing.
+        // Parsing the configuration also reports missing options.
         let config = Box::new(ServeConfig::from_arg_matches(matches)?);
         let command = ServeConfig::augment_args(Command::new(""));
         let options: Result<Vec<_>, _> = command.get_arguments().map(|arg| in_toml(arg, matches)).collect();
@@ -71,10 +71,10 @@ impl FromArgMatches for Options {
     }
 }
 
-/// The help text of the option, and a line with its value.
+/// Renders one option as TOML: its help text as a comment, followed by its value.
 fn in_toml(arg: &Arg, matches: &ArgMatches) -> Result<String, clap::Error> {
     let help = arg.get_long_help().or_else(|| arg.get_help()).map(ToString::to_string).unwrap_or_default();
-    // `clap` leaves out the last full stop.
+    // `clap` strips the final full stop, so add it back.
     let mut text = comment(&format!("{help}."));
     let (name, id) = (arg.get_long().unwrap_or_default(), arg.get_id().as_str());
     if matches.get_raw(id).into_iter().flatten().any(|value| value.to_str().is_none()) {
@@ -102,18 +102,18 @@ fn in_toml(arg: &Arg, matches: &ArgMatches) -> Result<String, clap::Error> {
         let _ = writeln!(text, "# {name} = {urls} # {source}, without credentials and path");
         return Ok(text);
     }
-    // The user alone can be a token.
+    // Hide the proxy's user name as well as its password, because the name alone can be a token.
     if let ("https_proxy", Some((_, server))) = (id, values.first().and_then(|url| url.rsplit_once('@'))) {
         let _ = writeln!(text, "# {name} = {} # {source}, only its host and port", typed(arg, server));
         return Ok(text);
     }
     if let Some(secret) = values.iter().find(|value| arg.is_hide_env_values_set() && without_password(value) != **value)
     {
-        // Without its password, the URL could mean another database.
+        // Comment the line out, because the URL could refer to a different database without its password.
         let _ = writeln!(text, "# {name} = {} # {source}, without its password", typed(arg, &without_password(secret)));
         return Ok(text);
     }
-    // An empty value is left out only if the default is empty too.
+    // Omit an empty value only if the default is also empty.
     let has_default = defaults.iter().any(|default| !default.is_empty());
     let values = values.iter().filter(|value| has_default || !value.is_empty());
     let values: Vec<Value> = values.map(|value| typed(arg, value)).collect();
@@ -127,7 +127,7 @@ fn in_toml(arg: &Arg, matches: &ArgMatches) -> Result<String, clap::Error> {
     Ok(text)
 }
 
-/// The option decides the type, not the value: `007` is a text, unless the option takes a number.
+/// Converts `value` to the TOML type of the option. For example, `007` stays a string unless the option is numeric.
 fn typed(arg: &Arg, value: &str) -> Value {
     let kind = arg.get_value_parser().type_id();
     let is_number = [TypeId::of::<u32>(), TypeId::of::<u64>()].iter().any(|number| kind == *number);
@@ -138,7 +138,7 @@ fn typed(arg: &Arg, value: &str) -> Value {
     }
 }
 
-/// The text as comments, in lines of a fixed length.
+/// Formats `text` as TOML comment lines, wrapped at `LINE` characters.
 fn comment(text: &str) -> String {
     let mut lines = String::new();
     let mut length = usize::MAX;

@@ -1,4 +1,4 @@
-//! `razz-dealer health`: checks whether a service accepts calls. A process supervisor can use it.
+//! `razz-dealer health`: checks whether a service accepts calls, for use by process supervisors.
 
 use std::time::Duration;
 
@@ -11,7 +11,7 @@ use crate::cli::exit::{CLEAN, UNAVAILABLE};
 use crate::cli::output::{in_words, warn};
 use crate::client::{Address, Health, check_health};
 
-/// How long the service may take to answer.
+/// How long the service may take to respond.
 const PATIENCE: Duration = Duration::from_secs(2);
 
 /// Options of `health`.
@@ -36,7 +36,7 @@ pub struct HealthArgs {
     certificate: CertificateArgs,
 }
 
-/// Asks once, and returns the exit code.
+/// Runs one health check and returns the exit code.
 pub(in crate::cli) async fn run(args: &HealthArgs) -> u8 {
     let asked = async {
         let health = if args.live { Health::Live } else { Health::Ready };

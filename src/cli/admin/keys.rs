@@ -17,7 +17,7 @@ use crate::ledger::HandId;
 use crate::store::{SealedDeck, Store, StoreError, StoredDeck};
 use crate::world::World;
 
-/// How many decks are read at a time.
+/// The number of decks to read per query.
 const PAGE_SIZE: u32 = 500;
 
 /// The commands for keys.
@@ -73,7 +73,7 @@ pub struct Place {
 }
 
 impl Place {
-    /// Opens the database, does some work with it, and closes it.
+    /// Opens the database, runs `work` on it, and closes it.
     async fn with_store<T>(
         &self,
         mode: Mode,
@@ -91,7 +91,7 @@ impl Place {
     }
 }
 
-/// Runs the command, and returns the exit code.
+/// Runs the command and returns the exit code.
 ///
 /// # Errors
 /// If a file or database cannot be used.
@@ -113,9 +113,9 @@ pub async fn run(keys: &Keys) -> anyhow::Result<u8> {
             place.with_store(Mode::Write, async |store| rewrap(store, &keys).await).await
         }
         Keys::Retire { place, key_id } => {
-            // The message does not repeat the text. It could be a secret key that was pasted instead of an id.
+            // Do not echo the argument in the error, because the user may have pasted a secret key instead of an ID.
             let id = parse_id(key_id).context("this is not the id of a key; expected 32 hexadecimal digits")?;
-            // The keys only improve the advice, so they may be missing.
+            // The keys are used only to improve the advice on failure, so ignore any error in loading them.
             let is_current = place.keys().ok().flatten().is_some_and(|keys| keys.current().id() == id);
             place.with_store(Mode::Write, async |store| retire(store, id, is_current).await).await
         }
@@ -184,7 +184,7 @@ async fn list(store: &dyn Store, keys: Option<&SealingKeys>, as_json: bool) -> a
 async fn rewrap(store: &dyn Store, keys: &SealingKeys) -> anyhow::Result<u8> {
     let (world, current) = (World::system(), keys.current());
     let (mut encrypted, mut unchanged) = (0_u64, 0_u64);
-    // For each reason: how many decks have failed, and the first of them.
+    // Maps each failure reason to the number of affected decks and the first affected hand.
     let mut failed = BTreeMap::<String, (u64, String)>::new();
     for_each_deck(store, async |stored| {
         let StoredDeck { hand, table, number, deck: old, .. } = stored;
@@ -197,7 +197,7 @@ async fn rewrap(store: &dyn Store, keys: &SealingKeys) -> anyhow::Result<u8> {
                 let sealed = fairness::seal(current, world.random::<24>()?, hand.0, *number, &secret);
                 match store.reseal_deck(*hand, old, &SealedDeck { key_id: current.id().to_vec(), sealed }).await {
                     Ok(()) => encrypted += 1,
-                    // Somebody else does the same at this moment.
+                    // Another process is re-encrypting the same deck.
                     Err(StoreError::Conflict) => unchanged += 1,
                     Err(error) => return Err(error.into()),
                 }

@@ -46,12 +46,12 @@ pub async fn run(args: &RecoverArgs) -> anyhow::Result<u8> {
     let (url, world) = (DatabaseUrl::parse(&args.database)?, World::system());
     let keys = match sealing::available_keys(&url, &args.keys)? {
         Some(keys) => keys,
-        // This command encrypts nothing, and most hands can be settled without the key of their deck.
+        // Use a throwaway key: this command encrypts nothing, and most hands can be settled without their deck's key.
         None => SealingKey::new(world.random()?).into(),
     };
     let store = database::open(&url, &args.postgres, if args.dry_run { Mode::Read } else { Mode::Write }).await?;
     let dealer = Dealer::new(std::sync::Arc::clone(&store), world.clone(), keys, Decks::OsEntropy);
-    // The dealer decides by the clock of the database, if it has one. This machine's clock may differ.
+    // Use the database's clock if it has one, as the dealer does. This machine's clock may differ.
     let clock = || store.now().unwrap_or_else(|| Micros(world.now()));
     let outcome = recover(&dealer, args.dry_run, clock).await;
     store.close().await;
@@ -121,10 +121,10 @@ async fn recover(dealer: &Dealer, dry_run: bool, clock: impl Fn() -> Micros) -> 
     Ok(if is_clean && round.failed.is_empty() { CLEAN } else { FINDING })
 }
 
-/// The index of hands that are due.
+/// The index in `counts` of the hands that are due for settlement.
 const DUE: usize = 2;
 
-/// Describes what a hand waits for. The number is its index in the counts.
+/// Describes what a hand is waiting for. Returns the hand's index in `counts` along with the text.
 fn describe(waits: Waits, now: Micros) -> (usize, String) {
     match waits {
         Waits::Player(seat) => (0, format!("waits for seat {seat}")),

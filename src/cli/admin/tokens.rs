@@ -16,7 +16,7 @@ use crate::input;
 use crate::ledger::HOUSE;
 use crate::world::World;
 
-/// A day, in microseconds.
+/// The length of a day in microseconds.
 const DAY: i64 = 24 * 60 * 60 * 1_000_000;
 
 /// The commands for tokens.
@@ -56,7 +56,7 @@ pub struct Issue {
     claims: Claims,
 }
 
-// The options that `issue` and `invite` share.
+// The options shared by `tokens issue` and `tokens invite`.
 #[derive(Clone, Debug, clap::Args)]
 pub(super) struct Claims {
     /// The audience of the token (`aud`). It must be the --token-audience of the service.
@@ -67,10 +67,10 @@ pub(super) struct Claims {
     issuer: String,
 }
 
-/// Runs the command, and returns the exit code.
+/// Runs the command and returns the exit code.
 ///
 /// # Errors
-/// If a file cannot be used, or the name does not fit the role.
+/// If a file cannot be used, or the name is not valid for the role.
 pub fn run(tokens: &Tokens) -> anyhow::Result<u8> {
     match tokens {
         Tokens::NewKey { path, jwks } => new_key(path, jwks),
@@ -97,7 +97,7 @@ fn new_key(path: &Path, jwks: &Path) -> anyhow::Result<u8> {
     Ok(CLEAN)
 }
 
-/// The key set in this file, or a new one.
+/// Reads the key set at `path`, or returns an empty set if the file does not exist.
 fn key_set(path: &Path) -> anyhow::Result<Value> {
     match input::read(path) {
         Err(error) if error.kind() == ErrorKind::NotFound => Ok(json!({ "keys": [] })),
@@ -109,7 +109,7 @@ fn key_set(path: &Path) -> anyhow::Result<Value> {
     }
 }
 
-/// Replaces a file at once, because a service may read it at this moment. Everybody may read it.
+/// Replaces a file atomically, because a running service may be reading it. The new file is world-readable.
 fn write_whole(path: &Path, text: &str) -> anyhow::Result<()> {
     let folder = path.parent().filter(|folder| !folder.as_os_str().is_empty()).unwrap_or(Path::new("."));
     let mode = std::os::unix::fs::PermissionsExt::from_mode(0o644);

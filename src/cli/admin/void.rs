@@ -1,4 +1,4 @@
-//! `razz-dealer void`: cancels a hand of a running service.
+//! `razz-dealer void`: cancels a hand on a running service.
 
 use uuid::Uuid;
 
@@ -37,7 +37,7 @@ pub struct VoidArgs {
 /// Voids the hand.
 ///
 /// # Errors
-/// If the service refuses it, or is unavailable.
+/// If the service rejects the request or is unavailable.
 pub async fn run(args: &VoidArgs) -> anyhow::Result<u8> {
     let random: [u8; 32] = World::system().random()?;
     let (hand_id, reason, request_id) = (args.hand.to_string(), args.reason.clone(), hex::encode(random));

@@ -1,4 +1,4 @@
-//! Lays cells out for a terminal.
+//! Lays out cells in aligned columns for a terminal.
 
 use jiff::tz::TimeZone;
 
@@ -7,7 +7,7 @@ use crate::cli::args::times::on_the_clock;
 use crate::lists::Cell;
 use crate::text::{self, for_terminal, isolate};
 
-/// For a person. It is not escaped yet.
+/// Formats a cell as human-readable text. The caller must escape the result.
 fn to_text(cell: &Cell, zone: &TimeZone, names: &TableNames) -> String {
     let text = match cell {
         Cell::Absent => String::new(),
@@ -22,7 +22,7 @@ fn to_text(cell: &Cell, zone: &TimeZone, names: &TableNames) -> String {
     if text.is_empty() { "-".to_owned() } else { isolate(&text).into_owned() }
 }
 
-/// As in `-1,234,567`.
+/// Formats a number with thousands separators, as in `-1,234,567`.
 pub(super) fn grouped(number: i64) -> String {
     let mut digits = number.unsigned_abs().to_string();
     for at in (1..digits.len().saturating_sub(2)).rev().step_by(3) {
@@ -31,7 +31,7 @@ pub(super) fn grouped(number: i64) -> String {
     if number < 0 { format!("-{digits}") } else { digits }
 }
 
-/// The lines of a table for a terminal. A column that has numbers is aligned to the right. Nothing is cut off.
+/// Formats `rows` as aligned lines for a terminal. Columns with numbers are right-aligned, and no cell is truncated.
 pub(super) fn align(rows: &[Vec<Cell>], zone: &TimeZone, names: &TableNames) -> Vec<String> {
     let mut lines = vec![String::new(); rows.len()];
     for column in 0..rows.first().map_or(0, Vec::len) {

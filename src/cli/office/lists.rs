@@ -1,4 +1,4 @@
-//! `razz-dealer tables`, `hands`, `wallets`, `transfers` and `table-history`.
+//! The list commands: `razz-dealer tables`, `hands`, `wallets`, `transfers` and `table-history`.
 
 use jiff::tz::TimeZone;
 use uuid::Uuid;
@@ -30,7 +30,7 @@ impl FilterArgs {
         self.player.as_ref().map(ToString::to_string).unwrap_or_default()
     }
 
-    /// `None` means all currencies.
+    /// Returns the selected currency, or `None` for all currencies.
     fn one_currency(&self) -> Option<&str> {
         (!self.all_currencies).then(|| self.currency.name())
     }
@@ -43,7 +43,7 @@ impl FilterArgs {
     }
 }
 
-/// Resolves a table's id or name to its id, which is empty without a table. Also returns the names to print.
+/// Resolves a table's ID or name to its ID, which is empty if `table` is `None`. Also returns the table names to print.
 async fn find_table(
     service: &Service,
     table: Option<&str>,
@@ -57,7 +57,7 @@ async fn find_table(
         }
     };
     match TableNames::newest(service, currency).await {
-        // A cashier may list transfers but not tables, and so sees their ids.
+        // A cashier may list transfers but not tables, so fall back to printing table IDs.
         Err(error) if error.downcast_ref::<Failed>().is_some_and(|failed| failed.reason == "NOT_ALLOWED") => {
             Ok((id, TableNames::default()))
         }
@@ -121,7 +121,7 @@ pub(in crate::cli) struct HandsArgs {
 pub(in crate::cli) async fn hands(args: &HandsArgs) -> anyhow::Result<u8> {
     let period = args.period.resolve(args.list.format())?;
     let (filter, service) = (&args.filter, args.service.connect().await?);
-    // Without --currency, a table may have any currency.
+    // With `--table` but no `--currency`, the table may be in any currency.
     let currency = filter.one_currency().filter(|name| args.table.is_none() || !name.is_empty());
     let (table_id, names) = find_table(&service, args.table.as_deref(), currency).await?;
     let [start_time, end_time] = period.bounds();

@@ -1,7 +1,7 @@
-//! The commands of the back office: lists and reports of a running service, and its suspensions and pauses.
+//! Back-office commands for a running service: lists, reports, suspensions and pauses.
 //!
-//! A list is a request and a table of columns. `service` reads the pages, and `printer` writes them in one of three
-//! formats.
+//! Each list is defined by a request and a set of columns. `service` fetches the pages, and `printer` writes them as
+//! text, CSV or JSON.
 
 mod columns;
 pub(super) mod lists;

@@ -1,4 +1,4 @@
-//! The names of tables. A name may be empty, and is not unique.
+//! Maps between table IDs and display names. A name may be empty and need not be unique.
 
 use std::collections::BTreeMap;
 
@@ -9,13 +9,13 @@ use super::service::Service;
 use crate::pb;
 use crate::text::for_terminal;
 
-/// How many of the newest tables are shown by name. It bounds the calls that are made only for names.
+/// How many of the newest tables are shown by name. This limits the calls that are made just to look up names.
 const NAMED_TABLES: usize = 5000;
 
 #[derive(Default)]
 pub(super) struct TableNames {
     pub by_id: BTreeMap<String, String>,
-    /// How many tables have each name.
+    /// The number of tables with each name.
     uses: BTreeMap<String, usize>,
 }
 
@@ -25,7 +25,7 @@ impl TableNames {
         TableNames::read(service, currency, NAMED_TABLES).await
     }
 
-    /// Reads all names, as [`TableNames::find`] needs them.
+    /// Reads the names of all tables, which [`TableNames::find`] requires.
     pub async fn all(service: &Service, currency: Option<&str>) -> anyhow::Result<TableNames> {
         TableNames::read(service, currency, ALL).await
     }
@@ -51,12 +51,13 @@ impl TableNames {
         Ok(names)
     }
 
-    /// Empty if it is not known.
+    /// Returns the table's name, or an empty string if it is unknown.
     fn name(&self, id: &str) -> &str {
         self.by_id.get(id).map_or("", String::as_str)
     }
 
-    /// What tells a person which table this is: its name, its id, or both.
+    /// Returns the label to print for a table: its name if unique, its name and ID if not, or its ID if it has no known
+    /// name.
     pub fn label(&self, id: &str) -> String {
         let name = self.name(id);
         match self.uses.get(name) {
@@ -66,7 +67,7 @@ impl TableNames {
         }
     }
 
-    /// The id of the only table with this name, in upper or lower case.
+    /// Returns the ID of the table with this name, ignoring case. Fails unless exactly one table matches.
     pub fn find(&self, name: &str) -> anyhow::Result<String> {
         let wanted = name.trim().to_lowercase();
         let found = self.by_id.iter().filter(|(_, known)| known.trim().to_lowercase() == wanted);

@@ -1,4 +1,4 @@
-//! The options that the commands of the back office share. Their names are those of `export`.
+//! Options shared by the back-office commands. They have the same names as the options of `export`.
 
 use jiff::tz::TimeZone;
 
@@ -24,10 +24,10 @@ pub(super) struct PeriodArgs {
 }
 
 impl PeriodArgs {
-    /// The period that the options mean now.
+    /// Resolves the options to a period, relative to the current time.
     pub fn resolve(&self, format: Format) -> anyhow::Result<Period> {
         let time_zone = self.time_zone.clone().unwrap_or_else(zone::of_machine);
-        // The other formats name the zone themselves.
+        // CSV output does not state its time zone as text and JSON do, so report it on standard error.
         if format == Format::Csv && self.time_zone.is_none() {
             warn(&format!("times and days are in {}", zone::name(&time_zone)));
         }
@@ -47,7 +47,7 @@ pub(super) struct CurrencyArgs {
 }
 
 impl CurrencyArgs {
-    /// Empty for the default currency.
+    /// Returns the currency's name, which is empty for the default currency.
     pub fn name(&self) -> &str {
         self.currency.as_ref().map_or("", Currency::as_str)
     }
@@ -80,10 +80,10 @@ impl FormatArgs {
     }
 }
 
-/// A limit that no list reaches.
+/// The row limit that means unlimited.
 pub(super) const ALL: usize = usize::MAX;
 
-/// How many hands a person sees without `--limit`.
+/// The number of hands in text output when `--limit` is not given.
 const RECENT_HANDS: usize = 50;
 
 #[derive(Clone, Debug, clap::Args)]
@@ -104,7 +104,8 @@ impl ListArgs {
         self.limit.unwrap_or(ALL)
     }
 
-    /// CSV and JSON are never cut short by default, because somebody will add them up.
+    /// Returns the row limit for a list of hands. CSV and JSON are unlimited by default, because users compute totals
+    /// from them.
     pub fn hand_limit(&self) -> usize {
         self.limit.unwrap_or(if self.format() == Format::Text { RECENT_HANDS } else { ALL })
     }

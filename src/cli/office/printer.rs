@@ -1,4 +1,4 @@
-//! Prints a list as text, CSV or JSON. CSV and JSON go out page by page, so a list of any length needs little memory.
+//! Prints a list as text, CSV or JSON. CSV and JSON are written page by page, so even a long list needs little memory.
 
 use jiff::tz::TimeZone;
 use serde_json::Value;
@@ -14,21 +14,22 @@ use crate::cli::output::{warn, write};
 use crate::lists::{Cell, Column, csv_line};
 use crate::text::{for_json, for_message};
 
-/// All that is printed around the rows.
+/// Everything that is printed around the rows of a list, such as its title and totals.
 pub(super) struct Frame {
     title: String,
-    /// The fields of the JSON object, apart from the rows.
+    /// The top-level fields of the JSON output, other than the rows.
     fields: Vec<(&'static str, Value)>,
-    /// The figures below the text.
+    /// The totals printed below the rows in text output.
     totals: Vec<Vec<Cell>>,
     zone: TimeZone,
     names: TableNames,
-    /// What may be mistyped if there are no rows. The dealer cannot know: it has no list of players or currencies.
+    /// Possible typos to point out if the list is empty. The dealer cannot detect them, because it has no list of
+    /// players or currencies.
     hints: Vec<&'static str>,
 }
 
 impl Frame {
-    /// The currency is `None` if each row has its own.
+    /// Creates a frame titled `subject`. Pass `None` as the currency if the rows can be in different currencies.
     pub fn new(subject: &str, currency: Option<&str>) -> Frame {
         let title = match currency {
             None => subject.to_owned(),
@@ -47,20 +48,20 @@ impl Frame {
         frame.field("time_zone", zone::name(&period.zone)).field("from", from).field("until", until)
     }
 
-    /// For a list with times, but without a period.
+    /// Sets the time zone of a list that shows times but has no period.
     pub fn time_zone(self, zone: TimeZone) -> Frame {
         let title = format!("{}, times in {}", self.title, zone::name(&zone));
         let frame = self.field("time_zone", zone::name(&zone));
         Frame { title, zone, ..frame }
     }
 
-    /// Adds something to check if there are no rows.
+    /// Adds a hint to print if the list is empty.
     pub fn hint(mut self, hint: &'static str) -> Frame {
         self.hints.push(hint);
         self
     }
 
-    /// Marks a list that is only about the players whom the user has named.
+    /// Adds the hints for a list that is filtered by player.
     pub fn of_players(mut self) -> Frame {
         self.hints.insert(0, "the spelling of each player's id (case matters)");
         if self.fields.contains(&("currency", "".into())) {
@@ -79,20 +80,20 @@ impl Frame {
         self
     }
 
-    /// Adds a figure to the text and to the JSON object. A list in CSV has none, so that its columns can be added up.
+    /// Adds a total to the text and JSON output. A CSV list omits totals, so that its columns can be summed.
     pub fn total(mut self, key: &'static str, label: &str, value: i64) -> Frame {
         self.totals.push(vec![Cell::text(label), Cell::Integer(value)]);
         self.field(key, value)
     }
 
-    /// Prints the title, these lines, and the totals.
+    /// Prints the title, then `lines`, then the totals.
     pub fn print_text(&self, lines: Vec<String>) {
         let blocks = [vec![self.title.clone()], lines, align(&self.totals, &self.zone, &self.names)];
         let escape = |block: &Vec<String>| block.iter().map(|line| for_message(line)).collect::<Vec<_>>().join("\n");
         say!("{}", blocks.iter().filter(|block| !block.is_empty()).map(escape).collect::<Vec<_>>().join("\n\n"));
     }
 
-    /// Prints a frame that has only totals. They are the one row of the CSV.
+    /// Prints a frame that has totals but no rows. In CSV, the totals form a single row.
     pub fn print_totals(&self, format: Format) {
         match format {
             Format::Text => self.print_text(Vec::new()),
@@ -105,7 +106,7 @@ impl Frame {
         }
     }
 
-    /// Prints a list, and returns the exit code. `rows` checks or converts each page.
+    /// Prints a list and returns the exit code. `rows` validates or converts each page.
     pub async fn print<L: List, R>(
         self,
         format: Format,
@@ -129,14 +130,14 @@ impl Frame {
     }
 }
 
-/// Says so if the limit has left rows out.
+/// Prints a warning if the limit truncated the list.
 pub(super) fn warn_if_cut<L: List>(pages: &Pages<'_, L>) {
     if pages.has_more() {
         warn("there are more rows: `--limit all` prints them");
     }
 }
 
-/// The inside of a JSON object, in this order.
+/// Formats `fields` in order as the members of a JSON object, without the braces.
 fn members(fields: &[(&str, Value)]) -> String {
     let members: Vec<String> = fields.iter().map(|(key, value)| format!("\"{key}\":{value}")).collect();
     for_json(&members.join(",")).into_owned()
@@ -146,16 +147,16 @@ struct Printer<'a, R> {
     frame: Frame,
     format: Format,
     columns: Vec<&'a Column<R>>,
-    /// CSV or JSON that is not written yet.
+    /// CSV or JSON output that has not been written yet.
     buffer: String,
-    /// Text waits for its last row, which may be the widest.
+    /// The rows of text output. They are buffered because the column widths depend on all of them.
     table: Vec<Vec<Cell>>,
     is_empty: bool,
 }
 
 impl<'a, R> Printer<'a, R> {
     fn new(frame: Frame, format: Format, columns: &'a [Column<R>]) -> Self {
-        // People see the column of the currency only if the title names none.
+        // In text output, show the currency column only if the title does not state a currency.
         let is_in_title = frame.fields.iter().any(|(key, value)| *key == "currency" && !value.is_null());
         let is_shown = |column: &Column<R>| column.heading.is_some() && !(is_in_title && column.key == "currency");
         let columns: Vec<_> = columns.iter().filter(|column| format != Format::Text || is_shown(column)).collect();
@@ -185,7 +186,7 @@ impl<'a, R> Printer<'a, R> {
         self.is_empty = false;
     }
 
-    /// Returns whether more can be written.
+    /// Writes the buffer to standard output. Returns `false` if the write failed.
     fn flush(&mut self) -> bool {
         write(format_args!("{}", std::mem::take(&mut self.buffer)))
     }

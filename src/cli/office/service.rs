@@ -1,4 +1,4 @@
-//! Calls the service, with a time limit and retries, and reads lists page by page.
+//! Calls the service with a timeout and retries, and reads lists page by page.
 
 use std::mem::take;
 use std::time::Duration;
@@ -10,9 +10,9 @@ use crate::cli::args::access::AccessArgs;
 use crate::client::{Address, Client, Failed};
 use crate::pb;
 
-/// The largest page that the service sends.
+/// The maximum page size that the service allows.
 const PAGE_SIZE: i32 = 1000;
-/// The pauses between the attempts of a call. They outlast the second in which a rate limit recovers.
+/// The delays before each retry. Together they exceed the one second that a rate limit takes to recover.
 const PAUSES_MS: [u64; 3] = [100, 400, 1500];
 const USUAL_TIMEOUT: Duration = Duration::from_mins(1);
 
@@ -34,7 +34,7 @@ impl ServiceArgs {
         self.connect_with_timeout(USUAL_TIMEOUT).await
     }
 
-    /// `--timeout` overrides `default`.
+    /// Connects to the service. The timeout is `--timeout` if given, and `default` otherwise.
     pub(super) async fn connect_with_timeout(&self, default: Duration) -> anyhow::Result<Service> {
         let within = self.timeout.map_or(default, Duration::from_secs);
         let connected = timeout(within, self.access.connect(&self.connect)).await;
@@ -56,7 +56,7 @@ pub(super) struct Service {
 }
 
 impl Service {
-    /// Sends a request, and repeats it if the service is busy or the connection is lost.
+    /// Sends a request, and retries if the service is busy or the connection is lost.
     pub async fn call<C: Call>(&self, request: C) -> anyhow::Result<C::Answer> {
         let mut pauses = PAUSES_MS.into_iter();
         loop {
@@ -72,14 +72,15 @@ impl Service {
     fn explain(&self, failed: Failed) -> anyhow::Error {
         let service = format!("the service at {}", self.address);
         match failed.reason.as_str() {
-            // A dealer gives the reason. A proxy gives only the code.
+            // A dealer reports an unknown method with an error reason, but a proxy sends only the gRPC status code.
             "METHOD_NOT_FOUND" => anyhow!("{service} is too old for this command: upgrade it"),
             "Unimplemented" => anyhow!(failed).context(format!("{service} is too old for this command: upgrade it")),
             _ => anyhow!(failed).context(service),
         }
     }
 
-    /// Reads the first page of a list. Returns that answer without its rows, and the list of at most `limit` rows.
+    /// Fetches the first page of a list. Returns that response with its rows removed, and a pager that yields at most
+    /// `limit` rows.
     pub async fn list<L: List>(&self, request: L, limit: usize) -> anyhow::Result<(L::Answer, Pages<'_, L>)> {
         let mut pages =
             Pages { service: self, request, rows: Vec::new(), token: String::new(), damaged: Vec::new(), left: limit };
@@ -87,7 +88,8 @@ impl Service {
         Ok((first, pages))
     }
 
-    /// An older service ignores the currency of a request. Its rows would pass for those that were asked for.
+    /// Checks that a row is in the requested currency. An older service ignores the currency in a request, and its rows
+    /// could be mistaken for the requested ones.
     pub fn check_currency(&self, asked: &str, answered: &str) -> anyhow::Result<()> {
         let is_right = asked.is_empty() || asked == answered;
         ensure!(is_right, "the service at {} is too old to know currencies: upgrade it", self.address);
@@ -95,23 +97,23 @@ impl Service {
     }
 }
 
-/// The rest of a list.
+/// A pager over the remaining rows of a list.
 pub(super) struct Pages<'a, L: List> {
     service: &'a Service,
     request: L,
-    /// Read, and not returned yet.
+    /// Rows that have been fetched but not yet returned.
     rows: Vec<L::Row>,
     token: String,
-    /// The ids of the rows that the service could not read.
+    /// The IDs of the rows that the service could not read.
     pub damaged: Vec<String>,
     /// How many more rows the limit allows.
     left: usize,
 }
 
 impl<L: List> Pages<'_, L> {
-    /// The next rows, at least one. `None` at the end of the list, or at the limit.
+    /// Returns the next non-empty batch of rows, or `None` at the end of the list or at the limit.
     pub async fn next(&mut self) -> anyhow::Result<Option<Vec<L::Row>>> {
-        // A page can be empty although more follow.
+        // A page can be empty even though more pages follow.
         while self.rows.is_empty() && !self.token.is_empty() {
             self.fetch().await?;
         }
@@ -120,16 +122,17 @@ impl<L: List> Pages<'_, L> {
         Ok((count > 0).then(|| self.rows.drain(..count).collect()))
     }
 
-    /// After the last page: whether the limit has left rows out.
+    /// Returns whether the limit truncated the list. Call this only after `next` has returned `None`.
     pub fn has_more(&self) -> bool {
         !self.rows.is_empty()
     }
 
     async fn fetch(&mut self) -> anyhow::Result<L::Answer> {
-        // One row beyond the limit shows that there are more. A token does not.
+        // Request one row beyond the limit to detect truncation. A page token alone does not prove that more rows
+        // exist.
         let size = i32::try_from(self.left.saturating_add(1)).unwrap_or(PAGE_SIZE).min(PAGE_SIZE);
         let answer = self.service.call(self.request.page(size, take(&mut self.token))).await;
-        // `ListTransfers` fails at a damaged row, and says where to continue.
+        // `ListTransfers` fails at a damaged row, but its error includes a page token to resume from.
         if let Some(failed) = answer.as_ref().err().and_then(|error| error.downcast_ref::<Failed>())
             && let Some(token) = failed.facts.get("nextPageToken")
         {
@@ -144,23 +147,23 @@ impl<L: List> Pages<'_, L> {
     }
 }
 
-/// A request that is safe to repeat.
+/// A request that is safe to retry.
 pub(super) trait Call: Clone + Send {
     type Answer: Default + Send;
 
     fn send(self, client: Client) -> impl Future<Output = Result<Self::Answer, Failed>> + Send;
 }
 
-/// A request whose answer comes in pages.
+/// A request with a paginated response.
 pub(super) trait List: Call {
     type Row: Send;
 
     fn page(&self, size: i32, token: String) -> Self;
 
-    /// The rows, and the token of the next page.
+    /// Removes the rows and the next page token from a response, and returns them.
     fn take_page(answer: &mut Self::Answer) -> (Vec<Self::Row>, String);
 
-    /// The ids of the rows that a page leaves out.
+    /// Returns the IDs of the unreadable rows that the page omits.
     fn damaged(_answer: &Self::Answer) -> &[String] {
         &[]
     }

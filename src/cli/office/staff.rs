@@ -1,4 +1,4 @@
-//! The commands that add a staff record.
+//! Commands that add a staff record: they suspend players, pause tournaments or revoke tokens, or undo those changes.
 
 use anyhow::{bail, ensure};
 use clap::builder::NonEmptyStringValueParser;
@@ -215,7 +215,8 @@ async fn reinstate(service: &Service, request: pb::ReinstatePlayerRequest) -> an
     Ok(code)
 }
 
-/// A dealer of release 0.2.0 would ignore the id, and end the shared case. It lists no record with a case.
+/// Checks that the player has a case with this ID. A 0.2.0 dealer would ignore the ID and end the shared case. Such a
+/// dealer lists no record with a case ID, so it fails this check.
 async fn check_case(service: &Service, player: &str, case_id: &str) -> anyhow::Result<()> {
     let request = pb::ListStaffRecordsRequest { subject: player.to_owned(), ..Default::default() };
     let (_, mut pages) = service.list(request, usize::MAX).await?;

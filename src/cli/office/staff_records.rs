@@ -1,4 +1,4 @@
-//! `razz-dealer staff-records`.
+//! `razz-dealer staff-records`: lists suspensions, revocations and pauses.
 
 use jiff::tz::TimeZone;
 
@@ -32,7 +32,7 @@ pub(in crate::cli) struct StaffRecordsArgs {
     service: ServiceArgs,
 }
 
-/// Prints the records.
+/// Prints the staff records.
 pub(in crate::cli) async fn run(args: &StaffRecordsArgs) -> anyhow::Result<u8> {
     let frame = match &args.subject {
         Some(subject) => Frame::new(&format!("Staff records of {subject}"), None)

@@ -1,4 +1,4 @@
-//! `razz-dealer bots`: fills a table of a running service with simple players.
+//! `razz-dealer bots`: fills a table on a running service with simple bots.
 
 use std::time::Duration;
 
@@ -14,7 +14,7 @@ use crate::lab::bots::{Plan, TableBots, room_for};
 use crate::pb;
 use crate::world::World;
 
-/// The usual exit code after Ctrl-C.
+/// The conventional exit code after Ctrl-C.
 const INTERRUPTED: i32 = 130;
 
 /// Options of `bots`.
@@ -55,10 +55,10 @@ fn cut_time(text: &str) -> Result<prost_types::Duration, &'static str> {
     time.and_then(|time| time.try_into().ok()).ok_or("expected 0.1 to 10 seconds")
 }
 
-/// Plays until a signal ends the command.
+/// Runs the bots until a signal stops the command.
 ///
 /// # Errors
-/// If the service cannot be reached at the start, or refuses something.
+/// If the service is unreachable at startup, or rejects a request.
 pub(in crate::cli) async fn run(args: BotsArgs) -> anyhow::Result<u8> {
     let world = World::system();
     let mut client = args.access.connect(&args.connect).await?;
@@ -85,9 +85,9 @@ pub(in crate::cli) async fn run(args: BotsArgs) -> anyhow::Result<u8> {
     tokio::spawn(async move {
         first.await;
         say!("The bots are leaving. Those in a hand fold, and get their chips when it is over.");
-        // An error means that the bots have ended by themselves.
+        // Sending fails only if the bots have already stopped.
         let _ = stop.0.send(());
-        // If the service does not answer, somebody may not want to wait.
+        // Exit immediately on a second signal, so that the user need not wait for an unresponsive service.
         if let Ok(second) = stop_signal() {
             second.await;
             std::process::exit(INTERRUPTED);

@@ -1,4 +1,4 @@
-//! Commands that play at a table, or watch one.
+//! Commands that play at a table or watch one.
 
 pub mod bots;
 pub(super) mod cut;

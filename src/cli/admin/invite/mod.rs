@@ -1,4 +1,4 @@
-//! `razz-dealer tokens invite`: links that sign people in to the console.
+//! `razz-dealer tokens invite`: creates links that sign people in to the console.
 
 mod page;
 
@@ -80,7 +80,7 @@ impl InviteArgs {
         );
         ensure!(self.players.len() <= MAX_PLAYERS, "expected at most {MAX_PLAYERS} players");
         for (index, name) in self.players.iter().enumerate() {
-            // "New game" takes a comma for the end of a name.
+            // Reject commas, because the console's "New game" form treats them as separators between names.
             ensure!(
                 PlayerId::new(name).is_some() && !name.contains(','),
                 "the name {name:?} cannot be used: expected 1 to 64 letters from A to Z, digits or signs, without \
@@ -95,7 +95,7 @@ impl InviteArgs {
         Ok(())
     }
 
-    /// That of the host comes first.
+    /// Creates one invitation per person, starting with the host.
     fn invitations(&self, now: Micros, expires: Micros) -> anyhow::Result<Vec<Invitation<'_>>> {
         let key = tokens::read_key(&self.key)?;
         let people = self.host.iter().map(|name| (name, true)).chain(self.players.iter().map(|name| (name, false)));
@@ -106,7 +106,7 @@ impl InviteArgs {
             if is_host && !self.players.is_empty() {
                 link.query_pairs_mut().append_pair("players", &self.players.join(" "));
             }
-            // Browsers send a fragment to no server.
+            // Put the token in the URL fragment, which browsers never send to a server.
             link.set_fragment(Some(&key.issue(&tokens::caller(name, roles, expires)?, &self.claims.rules()?, now)?));
             invitations.push(Invitation { name, is_host, link });
         }

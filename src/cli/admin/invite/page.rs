@@ -1,11 +1,11 @@
-//! The file of invitations. It has no script, and loads nothing.
+//! Renders the HTML file of invitations. The file has no scripts and loads no external resources.
 
 use anyhow::Context;
 use maud::{DOCTYPE, Markup, PreEscaped, html};
 use qrcodegen::{QrCode, QrCodeEcc};
 use url::Url;
 
-/// The white border that a scanner needs, in modules.
+/// The width of the white border that a QR scanner needs, in QR modules.
 const QUIET_ZONE: i32 = 4;
 
 pub struct Invitation<'a> {
@@ -34,7 +34,7 @@ pub fn draw(invitations: &[Invitation<'_>], until: &str) -> anyhow::Result<Strin
                     p { "Click a name, and show the code only to that person." }
                     p { "Each link is a password until " time { (until) } ". Do not send this file to anybody." }
                 }
-                // The first one shows until another is chosen. The style sheet needs it last for that.
+                // The first invitation is visible until another is selected. The style sheet needs it to come last.
                 main { @for (index, it) in invitations.iter().enumerate().rev() {
                     section id=(index) { (invitation(it)?) }
                 } }
@@ -66,9 +66,9 @@ fn invitation(Invitation { name, is_host, link }: &Invitation<'_>) -> anyhow::Re
     })
 }
 
-/// `None` if the link is too long.
+/// Renders the link as an SVG QR code. Returns `None` if the link is too long.
 fn qr_code(link: &Url) -> Option<Markup> {
-    // A screen has no stains, and less correction gives larger modules.
+    // Low error correction is enough on a screen, and gives larger modules.
     let code = QrCode::encode_text(link.as_str(), QrCodeEcc::Low).ok()?;
     let (size, width) = (code.size(), code.size() + 2 * QUIET_ZONE);
     let dark = (0..size).flat_map(|y| (0..size).map(move |x| (x, y))).filter(|&(x, y)| code.get_module(x, y));

@@ -1,4 +1,4 @@
-//! The figures of the house: `report rake` and `report books`.
+//! Reports on the house's finances: `report rake` and `report books`.
 
 use super::scope::ScopeArgs;
 use crate::cli::args::zone;

@@ -1,4 +1,4 @@
-//! `razz-dealer report`: a command for each call of `ReportService`.
+//! `razz-dealer report`: one subcommand for each `ReportService` method.
 
 mod house;
 mod players;
@@ -79,7 +79,7 @@ reports are kept, and the exit code is 1.")]
     Rebuild(ServiceArgs),
 }
 
-/// Runs the command.
+/// Runs the selected report and returns the exit code.
 pub(in crate::cli) async fn run(report: &Report) -> anyhow::Result<u8> {
     match report {
         Report::Rake(args) => house::rake(args).await,

@@ -1,4 +1,4 @@
-//! The figures of players: `report sessions` and `report pair`.
+//! Reports on individual players: `report sessions` and `report pair`.
 
 use super::scope::ScopeArgs;
 use crate::cli::args::parse_player;

@@ -1,4 +1,4 @@
-//! `report quick-losses`. People get a paragraph for each player, and CSV and JSON a row.
+//! `report quick-losses`: prints a paragraph per player as text, or a row per player as CSV or JSON.
 
 use super::scope::{SCAN_TIMEOUT, ScopeArgs};
 use crate::cli::exit::CLEAN;

@@ -1,4 +1,4 @@
-//! `report results`.
+//! `report results`: prints each player's buy-ins, cash-outs and result.
 
 use uuid::Uuid;
 

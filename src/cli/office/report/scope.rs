@@ -1,4 +1,4 @@
-//! What a report counts: a currency, a period, and a part of the log.
+//! The scope of a report: its currency, its period, and how much of the signed log it covers.
 
 use std::time::Duration;
 
@@ -11,7 +11,7 @@ use crate::cli::office::service::ServiceArgs;
 use crate::cli::output::warn;
 use crate::pb;
 
-/// For a report that reads every hand of the period.
+/// The default timeout for reports that read every hand in the period.
 pub(super) const SCAN_TIMEOUT: Duration = Duration::from_mins(15);
 
 #[derive(Clone, Debug, clap::Args)]
@@ -31,13 +31,13 @@ impl ScopeArgs {
         self.period.resolve(self.list.format())
     }
 
-    /// The frame of a report. If the figures are incomplete, this warns. The title says so too, because a saved report
-    /// does not have the warning.
+    /// Builds the frame for a report, and warns if the report is incomplete. The title is marked too, because a saved
+    /// report does not include the warning.
     pub(super) fn frame(&self, subject: &str, period: &Period, coverage: Option<pb::ReportCoverage>) -> Frame {
         ScopeArgs::frame_in(self.currency.name(), subject, period, coverage)
     }
 
-    /// The same in a currency that the service has named.
+    /// Like `frame`, but with the currency that the service returned.
     pub(super) fn frame_in(
         currency: &str,
         subject: &str,

@@ -1,4 +1,4 @@
-//! `report suspicious`. People get a paragraph for each pair. CSV and JSON have a row for each suspicion.
+//! `report suspicious`: prints a paragraph per pair as text, or a row per suspicion as CSV or JSON.
 
 use super::scope::{SCAN_TIMEOUT, ScopeArgs};
 use crate::cli::exit::CLEAN;

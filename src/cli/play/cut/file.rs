@@ -1,4 +1,4 @@
-//! The file of receipts. It only grows, so programs for several tables can share it.
+//! Reads and writes the receipts file. It is append-only, so cutting programs for several tables can share it.
 
 use std::fs::OpenOptions;
 use std::io::{self, Write};
@@ -13,7 +13,8 @@ use crate::evidence::decode_text;
 use crate::evidence::receipts::MAX_KIB;
 use crate::input;
 
-/// Creates the file, or reads it and ends its last line. An unreadable file stays as it is.
+/// Creates the file, or loads its receipts into `cutter` and terminates an incomplete last line. An unreadable file is
+/// left unchanged.
 pub(super) fn prepare(path: &Path, cutter: &mut Cutter) -> anyhow::Result<()> {
     ensure!(path.metadata().ok().is_none_or(|found| found.is_file()), "expected a regular file");
     OpenOptions::new().append(true).create(true).open(path)?;
@@ -26,14 +27,16 @@ pub(super) fn prepare(path: &Path, cutter: &mut Cutter) -> anyhow::Result<()> {
     Ok(append(path, "")?)
 }
 
-/// Returns when the lines are on disk. The file is opened each time, so that none goes into a deleted one.
+/// Appends `lines` and syncs them to disk. The file is reopened on every call, so that no line is written to a deleted
+/// file.
 pub(super) fn append(path: &Path, lines: &str) -> io::Result<()> {
     let mut file = OpenOptions::new().read(true).append(true).open(path)?;
     let (size, mut start) = (file.metadata()?.len(), [0; 2]);
     if size >= 2 {
         file.read_exact_at(&mut start, 0)?;
     }
-    // Another program on this file can have crashed since the last append, even within a UTF-16 code unit.
+    // Another program that shares the file may have crashed mid-line since the last append, even inside a UTF-16 code
+    // unit.
     let newline = encode(start, "\n");
     let (mut last, width) = (newline.clone(), newline.len() as u64);
     if let Some(at) = size.checked_sub(width) {
@@ -48,7 +51,7 @@ pub(super) fn append(path: &Path, lines: &str) -> io::Result<()> {
     file.sync_data()
 }
 
-/// Encodes text like the file that has these first bytes.
+/// Encodes `text` in the encoding indicated by `start`, the first two bytes of the file.
 fn encode(start: [u8; 2], text: &str) -> Vec<u8> {
     match start {
         [0xff, 0xfe] => text.encode_utf16().flat_map(u16::to_le_bytes).collect(),

@@ -1,4 +1,4 @@
-//! `razz-dealer cut`: cuts the deck of each hand for one player, and keeps the receipts.
+//! `razz-dealer cut`: cuts the deck of each hand for one player, and saves the receipts.
 
 mod file;
 mod printer;
@@ -46,7 +46,7 @@ pub(in crate::cli) struct CutArgs {
     access: AccessArgs,
 }
 
-/// Cuts until a signal ends the command, or the table is closed.
+/// Cuts each deck until a signal stops the command or the table is closed.
 pub(in crate::cli) async fn run(args: &CutArgs) -> anyhow::Result<u8> {
     anyhow::ensure!(
         args.receipts.as_os_str() != "-",
@@ -81,7 +81,7 @@ async fn cut(args: &CutArgs, printer: &Printer) -> anyhow::Result<()> {
     drive(client, cutter, save, |notice| printer.tell(&notice)).await
 }
 
-/// The player of the token or certificate.
+/// Returns the ID of the player that the token or client certificate identifies.
 async fn caller(client: &mut Client) -> anyhow::Result<PlayerId> {
     let info = client.server.get_server_info(pb::GetServerInfoRequest {}).await?.into_inner();
     PlayerId::new(&info.player_id).context("expected a player's token in --token-file, or --player")

@@ -1,4 +1,4 @@
-//! Prints on a thread of its own, so that a paused terminal or a full pipe delays no cut.
+//! Prints on a dedicated thread, so that a paused terminal or a full pipe never delays a cut.
 
 use std::sync::mpsc;
 use std::thread;
@@ -8,7 +8,7 @@ use crate::cli::output::warn;
 use crate::cutter::Notice;
 use crate::text::for_message;
 
-/// How long the end of the command waits for blocked output.
+/// How long to wait for blocked output before the command exits.
 const FLUSH: Duration = Duration::from_secs(3);
 
 enum Line {
@@ -37,7 +37,7 @@ impl Printer {
     }
 
     pub fn say(&self, text: String) {
-        // The thread lives as long as the sender.
+        // Sending cannot fail, because the thread runs until the sender is dropped.
         let _ = self.lines.send(Line::Plain(text));
     }
 
@@ -48,7 +48,7 @@ impl Printer {
 
     pub fn finish(self) {
         drop(self.lines);
-        // The receipts have all that matters.
+        // Output that misses the timeout can be dropped, because everything important is in the receipts.
         let _ = self.printed.recv_timeout(FLUSH);
     }
 }

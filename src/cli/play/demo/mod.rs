@@ -34,20 +34,20 @@ pub struct DemoArgs {
     listen: Option<SocketAddr>,
 }
 
-/// The players and their chips. Two stacks are short, so that there may be side pots.
+/// The players and their buy-ins. Two stacks are short, so that side pots can occur.
 const PLAYERS: [(&str, i64); 6] =
     [("Ada", 400), ("Bela", 400), ("Chen", 130), ("Dora", 400), ("Emil", 70), ("Fay", 400)];
-/// What each player brings from outside.
+/// The amount deposited into each player's wallet.
 const DEPOSIT: i64 = 1000;
 const SMALL_BET: i64 = 20;
 const TABLE: &str = "0198c0de-0000-7000-8000-000000000001";
-/// With a seed, the clock begins at this time in microseconds, and every reading adds a millisecond.
+/// The clock's start time in microseconds when `--seed` is given. Each reading advances the clock by a millisecond.
 const SEEDED_START: i64 = 1_750_000_000_000_000;
 
-/// Plays the hand and prints it, or runs the club of `--web`.
+/// Plays one hand and prints it, or runs the demo club if `--web` is given.
 ///
 /// # Errors
-/// If the service cannot be started or fails.
+/// If the service fails to start, or fails while running.
 pub async fn run(args: DemoArgs) -> anyhow::Result<u8> {
     if args.web {
         return Box::pin(web::run(args.listen, args.seed)).await;
@@ -74,7 +74,7 @@ pub async fn run(args: DemoArgs) -> anyhow::Result<u8> {
 struct Demo {
     client: Client,
     bots: Bots,
-    /// How many requests there were.
+    /// The number of request IDs generated so far.
     requests: u32,
 }
 
@@ -149,7 +149,7 @@ impl Demo {
         read(&self.client.dealer.get_hand(get).await?.into_inner().hand.context("the answer has no hand")?)
     }
 
-    /// Collects the rake, and prints where all chips are. Returns whether they are as many as were deposited.
+    /// Collects the rake and prints all balances. Returns whether they add up to the total deposited.
     async fn print_balances(&mut self) -> anyhow::Result<bool> {
         let collect = pb::CollectRakeRequest { table_id: TABLE.to_owned(), request_id: self.request_id() };
         let house = self.client.wallets.collect_rake(collect).await?.into_inner().wallet.unwrap_or_default().balance;
@@ -175,7 +175,7 @@ fn read(hand: &pb::Hand) -> anyhow::Result<View> {
     view_of(hand).ok_or_else(|| anyhow!("the service sent a hand that cannot be read"))
 }
 
-/// The exit code of the demo.
+/// Returns the demo's exit code, given whether its checks passed.
 const fn exit_code(is_right: bool) -> u8 {
     if is_right { CLEAN } else { FINDING }
 }

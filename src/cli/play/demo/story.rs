@@ -1,4 +1,4 @@
-//! Prints the hand of the demo.
+//! Prints a commentary on the demo's hand.
 
 use super::{PLAYERS, exit_code};
 use crate::audit::{NotWhole, Whole};
@@ -45,7 +45,7 @@ fn street(hand: &View) {
     }
 }
 
-/// Prints what a player did, and what the dealer did after it.
+/// Prints a player's action and what the dealer did in response.
 pub(super) fn action(before: &View, seat: Seat, offer: Offer, after: &View) {
     let all_in = if offer.all_in { ", all-in" } else { "" };
     let to = offer.to;
@@ -70,7 +70,7 @@ pub(super) fn action(before: &View, seat: Seat, offer: Offer, after: &View) {
     }
 }
 
-/// Prints which chips were returned at the end of the round, because nobody matched them.
+/// Prints any uncalled bet that was returned at the end of the betting round.
 fn returned(before: &View, seat: Seat, offer: Offer, after: &View) {
     for (old, new) in before.seats.iter().zip(&after.seats) {
         let added = if old.seat == seat { offer.to.less(old.wager) } else { Chips::ZERO };
@@ -98,7 +98,7 @@ pub(super) fn settled(hand: &View, result: &str) {
     }
 }
 
-/// Prints the result of the check of the record, and returns the exit code.
+/// Prints the result of verifying the records, and returns the exit code.
 pub(super) fn record(result: &Result<Whole, NotWhole>, balanced: bool) -> u8 {
     say!("\nThe record");
     match result {

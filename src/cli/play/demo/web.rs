@@ -1,4 +1,4 @@
-//! `razz-dealer demo --web`: a temporary club with its dealer and its console.
+//! `razz-dealer demo --web`: runs a temporary club with a dealer and a console.
 
 use std::future::pending;
 use std::net::{Ipv4Addr, SocketAddr};
@@ -20,13 +20,13 @@ use crate::lab::embedded::temporary_store;
 use crate::store::Store;
 use crate::world::World;
 
-/// Parses `--listen`.
+/// Parses `--listen`, which must be a loopback address.
 pub(super) fn loopback(text: &str) -> Result<SocketAddr, &'static str> {
     let address = text.parse().ok().filter(|address: &SocketAddr| address.ip().is_loopback());
     address.ok_or("expected a loopback address with a port, such as 127.0.0.1:8080: the demo has no sign-in")
 }
 
-/// Runs until it is dropped, or a part of it fails.
+/// Runs the web demo until this future is dropped or one of its tasks fails.
 pub(super) async fn run(listen: Option<SocketAddr>, seed: Option<u64>) -> anyhow::Result<u8> {
     let free_port = SocketAddr::from((Ipv4Addr::LOCALHOST, 0));
     let listen = listen.unwrap_or(free_port);

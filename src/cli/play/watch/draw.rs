@@ -1,4 +1,4 @@
-//! Draws a table as lines of text. Pure: the same table always gives the same lines.
+//! Renders a table as lines of text. This module is pure: the same table always gives the same lines.
 
 use std::time::Duration;
 
@@ -10,19 +10,19 @@ use crate::history::Named;
 use crate::pb::{self, Coded};
 use crate::text::{columns, cut, isolate};
 
-/// All that a screen shows.
+/// Everything needed to draw the screen once.
 pub struct Scene<'a> {
-    /// The table.
+    /// The latest state of the table.
     pub table: &'a pb::Table,
-    /// How long ago the service sent the table. Clocks have run down by as much.
+    /// How long ago the service sent the table. This is subtracted from the player's remaining time.
     pub age: Duration,
-    /// The latest events in words, oldest first.
+    /// Descriptions of the latest events, oldest first.
     pub events: &'a [String],
-    /// Why nothing new arrives. Empty if the connection is good.
+    /// The connection error to show, or an empty string while connected.
     pub trouble: &'a str,
 }
 
-/// Draws the table for a terminal of this size.
+/// Draws the table for a terminal of the given size.
 pub fn draw(scene: &Scene<'_>, width: usize, height: usize) -> Vec<Line> {
     let mut lines = vec![title(scene.table)];
     lines.extend(level::in_words(scene.table).map(|words| Line::new(Style::Plain, &words)));
@@ -41,7 +41,7 @@ pub fn draw(scene: &Scene<'_>, width: usize, height: usize) -> Vec<Line> {
     if lines.len() > height {
         lines.retain(|line| line.width() > 0);
     }
-    // The events get the rows that are left, below an empty one.
+    // Fill the remaining rows with events, after one blank row.
     let room = height.saturating_sub(lines.len() + 1);
     let events = &scene.events[scene.events.len().saturating_sub(room)..];
     if !events.is_empty() {
@@ -92,7 +92,7 @@ fn pots(hand: &pb::Hand) -> Line {
     }
 }
 
-/// Whose turn it is, whose cuts are awaited, or how the hand ended.
+/// Renders the hand's status: the player to act, the players who have yet to cut, or the result.
 fn outcome(table: &pb::Table, hand: &pb::Hand, age: Duration, width: usize) -> Vec<Line> {
     if let Some(turn) = &hand.turn {
         let player = hand.players.iter().map(Named::from).find(|player| player.id == turn.player_id);
@@ -102,7 +102,7 @@ fn outcome(table: &pb::Table, hand: &pb::Hand, age: Duration, width: usize) -> V
         let clock = clock(turn, age).map(|clock| ("  ", clock));
         let mut lines = vec![Line::new(Style::Bold, &name).add(Style::Plain, ":")];
         for (gap, piece) in turn.legal_actions.iter().map(button).chain(clock) {
-            // What does not fit is shown below.
+            // Start a new line if this button or the clock does not fit on the current one.
             match lines.pop_if(|line| line.width() + gap.len() + piece.width() <= width) {
                 Some(line) => lines.push(line.add(Style::Plain, gap).join(piece)),
                 None => lines.push(piece),
@@ -125,13 +125,13 @@ fn awaited(table: &pb::Table, hand: &pb::Hand) -> String {
     format!("Waiting for {} to cut the deck.", names.join(", "))
 }
 
-/// The time that the player has left. `None` without a clock.
+/// Renders the player's remaining time. Returns `None` if the turn has no time limit.
 fn clock(turn: &pb::Turn, age: Duration) -> Option<Line> {
-    // A negative duration would be no time.
+    // Treat a negative duration as zero.
     let time = |given: prost_types::Duration| Duration::try_from(given).unwrap_or_default();
     let left = time(turn.time_left?).saturating_sub(age);
     let bank = turn.time_bank.map(time).unwrap_or_default();
-    // A player who still has a second sees 1, not 0.
+    // Round up, so that the last fraction of a second shows as 1, not 0.
     let seconds = |time: Duration| time.as_millis().div_ceil(1000);
     let before = left.saturating_sub(bank);
     let style = if seconds(left) <= 5 { Style::Warning } else { Style::Plain };

@@ -1,4 +1,4 @@
-//! The level of a tournament table.
+//! Tracks and describes the current level of a tournament table.
 
 use std::time::Duration;
 
@@ -7,7 +7,8 @@ use jiff::Timestamp;
 use crate::pb;
 use crate::record::Micros;
 
-/// As in `Level 3. A break begins at 2027-01-31 20:15:00 UTC.` `None` at a cash table.
+/// Describes the current level, as in `Level 3. A break begins at 2027-01-31 20:15:00 UTC.` Returns `None` for a cash
+/// table.
 pub(super) fn in_words(table: &pb::Table) -> Option<String> {
     let level = table.level.as_ref()?;
     let number = table.settings.as_ref().map_or(level.number, |settings| settings.level_of_play(level.number));
@@ -38,14 +39,14 @@ fn in_pause(level: &pb::CurrentLevel, number: i32) -> String {
     }
 }
 
-/// Moves on to the level that holds at this time. The service sends no update when a level begins.
+/// Advances the table to the level in force at `now`, because the service sends no update when a level begins.
 pub(super) fn advance(table: &mut pb::Table, now: Micros) {
     while let Some(next) = successor(table, now) {
         table.level = Some(next);
     }
 }
 
-/// The next level, if it has begun.
+/// Returns the next level if it has begun by `now`.
 fn successor(table: &pb::Table, now: Micros) -> Option<pb::CurrentLevel> {
     let level = table.level.as_ref()?;
     let start = level.next_level_time?;
@@ -66,7 +67,7 @@ fn successor(table: &pb::Table, now: Micros) -> Option<pb::CurrentLevel> {
     Some(begun)
 }
 
-/// The entry of the schedule after this level.
+/// Returns the schedule entry that follows `level`.
 fn after<'a>(table: &'a pb::Table, level: &pb::CurrentLevel) -> Option<&'a pb::Level> {
     table.settings.as_ref()?.tournament.as_ref()?.levels.get(usize::try_from(level.number).ok()?)
 }

@@ -1,4 +1,4 @@
-//! `razz-dealer watch`: shows a table of a running service, live.
+//! `razz-dealer watch`: shows a live view of a table on a running service.
 
 pub mod draw;
 mod level;
@@ -27,9 +27,9 @@ use draw::{Scene, draw};
 use screen::Screen;
 use text::{Line, Style};
 
-/// How often the screen is drawn again while nothing happens, so that the clock runs.
+/// How often the screen is redrawn between updates, to keep the clock ticking.
 const FRAME: Duration = Duration::from_millis(200);
-/// How many events are kept for the screen.
+/// The number of recent events to keep for display.
 const EVENTS: usize = 200;
 
 /// Options of `watch`.
@@ -51,10 +51,10 @@ pub struct WatchArgs {
 
 type Updates = Receiver<Result<pb::WatchTableResponse, Failed>>;
 
-/// Shows the table until a signal ends the command.
+/// Shows the table until a signal stops the command.
 ///
 /// # Errors
-/// If the service cannot be reached at the start, or has no such table.
+/// If the service is unreachable at startup, or the table does not exist.
 pub(in crate::cli) async fn run(args: WatchArgs) -> anyhow::Result<u8> {
     let mut client = args.access.connect_checked(&args.connect).await?;
     let table = match args.table {
@@ -68,7 +68,7 @@ pub(in crate::cli) async fn run(args: WatchArgs) -> anyhow::Result<u8> {
     }
 }
 
-/// The newest open table of the default currency, or else of any.
+/// Returns the ID of the newest open table in the default currency, or in any currency if there is no such table.
 async fn newest_table(client: &mut Client, as_player: &str) -> anyhow::Result<String> {
     for all_currencies in [false, true] {
         let as_player = as_player.to_owned();
@@ -81,7 +81,7 @@ async fn newest_table(client: &mut Client, as_player: &str) -> anyhow::Result<St
     anyhow::bail!("there is no open table: `razz-dealer bots` makes one")
 }
 
-/// Draws the table on the screen, and again after each change.
+/// Draws the table on the screen, and redraws it after each change.
 async fn show(mut updates: Updates, mut screen: Screen) -> anyhow::Result<u8> {
     let mut resized = signal(SignalKind::window_change())?;
     let mut suspended = signal(SignalKind::from_raw(SIGTSTP))?;
@@ -118,8 +118,8 @@ async fn show(mut updates: Updates, mut screen: Screen) -> anyhow::Result<u8> {
     }
 }
 
-/// Prints a line for each event. Other lines give the currency, the level and the seats, whenever they have changed.
-/// Ends when nobody reads the output any more, as with `| head`.
+/// Prints one line per event, and prints the currency, level and seats whenever they change. Returns when the reader
+/// closes the pipe, as with `| head`.
 async fn print(mut updates: Updates) -> anyhow::Result<u8> {
     let (mut before, mut output) = (Vec::new(), std::io::stdout());
     while let Some(news) = updates.recv().await {

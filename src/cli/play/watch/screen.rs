@@ -1,4 +1,4 @@
-//! The terminal while a command uses all of it.
+//! Controls the terminal in full-screen mode.
 
 use std::io::{self, IsTerminal, Write};
 
@@ -8,23 +8,24 @@ use signal_hook::low_level::emulate_default_handler;
 
 use super::text::Line;
 
-/// Opens a second screen, so that the text on the usual one stays. Hides the cursor. Cuts long lines off.
+/// Switches to the alternate screen, which preserves the normal screen's text. Also hides the cursor and disables line
+/// wrapping.
 const ENTER: &str = "\x1b[?1049h\x1b[?25l\x1b[?7l";
 const LEAVE: &str = "\x1b[?7h\x1b[?25h\x1b[?1049l";
-/// Terminals that do not tell their size are usually this large.
+/// The size to assume if the terminal does not report its own.
 const USUAL_SIZE: (usize, usize) = (80, 24);
 
-/// The screen. Dropping it restores the terminal.
+/// A terminal in full-screen mode. Dropping this value restores the terminal.
 pub(super) struct Screen {
     colours: bool,
-    /// What the terminal shows now.
+    /// The text currently on the screen.
     shown: String,
-    /// The settings of the terminal before this. `None` if the input is no terminal.
+    /// The original terminal settings, or `None` if standard input is not a terminal.
     before: Option<Termios>,
 }
 
 impl Screen {
-    /// Takes the terminal. Returns `None` if the output does not go to one.
+    /// Enters full-screen mode. Returns `None` if standard output is not a terminal.
     ///
     /// # Errors
     /// If the terminal cannot be written to.
@@ -32,26 +33,26 @@ impl Screen {
         if !io::stdout().is_terminal() {
             return Ok(None);
         }
-        // See no-color.org.
+        // See no-color.org for the `NO_COLOR` convention.
         let colours = std::env::var_os("NO_COLOR").is_none_or(|value| value.is_empty());
         let mut screen = Screen { colours, shown: String::new(), before: tcgetattr(io::stdin()).ok() };
         screen.enter()?;
         Ok(Some(screen))
     }
 
-    /// Columns and rows.
+    /// Returns the terminal's size in columns and rows.
     pub fn size() -> (usize, usize) {
         let size = tcgetwinsize(io::stdout()).map(|size| (size.ws_col.into(), size.ws_row.into()));
         size.ok().filter(|&(columns, rows)| columns > 0 && rows > 0).unwrap_or(USUAL_SIZE)
     }
 
-    /// Shows these lines.
+    /// Replaces the contents of the screen with `lines`.
     ///
     /// # Errors
     /// If the terminal cannot be written to.
     pub fn show(&mut self, lines: &[Line]) -> io::Result<()> {
         let (width, _) = Screen::size();
-        // Each line replaces the old one, and then its rest is cleared. So nothing flickers.
+        // To avoid flicker, overwrite each line and then clear the rest of it.
         let lines: Vec<String> = lines.iter().map(|line| line.render(width, self.colours) + "\x1b[K").collect();
         let text = format!("\x1b[H{}\x1b[J", lines.join("\r\n"));
         if text != self.shown {
@@ -61,7 +62,7 @@ impl Screen {
         Ok(())
     }
 
-    /// Stops the process, as Ctrl-Z does, and returns when it continues.
+    /// Suspends the process as Ctrl-Z does, and returns when the process is resumed.
     ///
     /// # Errors
     /// If the terminal cannot be written to.
@@ -73,7 +74,7 @@ impl Screen {
 
     fn enter(&mut self) -> io::Result<()> {
         if let Some(mut quiet) = self.before.clone() {
-            // What somebody types would stand in the middle of the table.
+            // Disable echo, or typed characters would appear in the middle of the table.
             quiet.local_modes.remove(LocalModes::ECHO);
             tcsetattr(io::stdin(), OptionalActions::Now, &quiet)?;
         }
@@ -91,7 +92,7 @@ impl Screen {
 
 impl Drop for Screen {
     fn drop(&mut self) {
-        // If this fails, the terminal is gone.
+        // Ignore errors: a failure means that the terminal is gone.
         let _ = self.leave();
     }
 }

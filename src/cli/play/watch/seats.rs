@@ -6,29 +6,29 @@ use crate::history::Named;
 use crate::pb::{self, Coded};
 use crate::text::cell;
 
-/// How wide a line is without the name: seat, chips, bet and cards, and a short note.
+/// The width of a row without the name: seat, chips, bet, cards and a short note.
 const OTHER_COLUMNS: usize = 68;
 
-/// Below this width, the cards come before the chips, because the end of a line may be cut off.
+/// Below this width, the cards are shown before the chips, because the end of a line may be truncated.
 const NARROW: usize = 55;
 
-/// How wide the column of the names is.
+/// Returns the width of the name column in a terminal of the given width.
 pub(super) fn name_width(width: usize) -> usize {
     width.saturating_sub(OTHER_COLUMNS).clamp(8, 20)
 }
 
-/// A player at the table, in the hand, or both.
+/// A player who is seated at the table, dealt into the hand, or both.
 #[derive(Default)]
 struct Row<'a> {
     number: i32,
     name: String,
-    /// At the table.
+    /// The player's seat, or `None` if they have left the table.
     seat: Option<&'a pb::TablePlayer>,
-    /// In the hand.
+    /// The player's state in the hand, or `None` if they were not dealt in.
     player: Option<&'a pb::HandPlayer>,
 }
 
-/// One line for each player, below a line with the names of the columns.
+/// Renders a header line followed by one line per player.
 pub(super) fn seats(table: &pb::Table, width: usize) -> Vec<Line> {
     let name_width = name_width(width);
     let heading = if width < NARROW {
@@ -43,13 +43,13 @@ pub(super) fn seats(table: &pb::Table, width: usize) -> Vec<Line> {
     std::iter::once(heading).chain(lines).collect()
 }
 
-/// What a player is called at this table.
+/// Returns the name to display for a player at this table.
 pub(super) fn label(table: &pb::Table, player: Named<'_>) -> String {
     let dealt_in = table.hand.iter().flat_map(|hand| &hand.players).map(Named::from);
     player.label(table.players.iter().map(Named::from).chain(dealt_in))
 }
 
-/// Everybody at the table, and whoever has left since the hand began.
+/// Returns a row for each seated player, and for each player who left during the hand and whose seat is still empty.
 fn rows(table: &pb::Table) -> Vec<Row<'_>> {
     let dealt_in = table.hand.iter().flat_map(|hand| &hand.players);
     let in_hand = |seat: i32, id: &str| dealt_in.clone().find(|player| player.seat == seat && player.player_id == id);
@@ -98,15 +98,15 @@ fn line(row: &Row<'_>, is_turn: bool, width: usize, hand: Option<&pb::Hand>) -> 
     line.add(Style::Faint, &notes(row, hand).join(", "))
 }
 
-/// A number in at most six characters, if it is below a hundred million: `1234567` is shown as `1234k`.
+/// Abbreviates a chip count, as in `1234k` for `1234567`. Counts below 100 million fit in six characters.
 fn short(chips: i64) -> String {
     if chips < 1_000_000 { chips.to_string() } else { format!("{}k", chips / 1000) }
 }
 
-/// How wide the cards of a hand are.
+/// The width of a player's seven cards, in columns.
 const CARDS_WIDTH: usize = 22;
 
-/// The seven places of a hand: two down cards, four up cards and a down card.
+/// Renders a player's seven card positions: two down cards, four up cards and the last down card.
 fn cards(cards: &[String], folded: bool) -> Line {
     const PLACES: usize = 7;
     (0..PLACES).fold(Line::default(), |line, place| {
@@ -124,13 +124,13 @@ fn cards(cards: &[String], folded: bool) -> Line {
     })
 }
 
-/// A card with the symbol of its suit, in the colour of its suit.
+/// Renders a card with its suit's symbol and colour.
 pub(super) fn card(card: &str) -> Line {
     let (text, style) = symbols(card);
     Line::new(style, &text)
 }
 
-/// `Td` is shown as `T♦`. A card that the viewer may not see stays `??`.
+/// Returns a card's text and style. `Td` becomes `T♦`, and a hidden card stays `??`.
 fn symbols(card: &str) -> (String, Style) {
     let (symbol, style) = match card.chars().last() {
         Some('s') => ('♠', Style::Spades),
@@ -151,7 +151,7 @@ fn notes(row: &Row<'_>, hand: Option<&pb::Hand>) -> Vec<String> {
         note(player.status() == Folded, "folded");
         note(player.status() == Mucked, "mucked");
         note(player.status() == In && player.stack == 0 && is_playing, "all-in");
-        // `9-7-6-5-A (nine-seven low)`: the cards are enough.
+        // Keep only the ranks from a description such as `9-7-6-5-A (nine-seven low)`.
         let best = player.best_hand.split(" (").next().unwrap_or_default();
         note(!best.is_empty() && player.status() != Folded, best);
     }
@@ -167,7 +167,7 @@ fn notes(row: &Row<'_>, hand: Option<&pb::Hand>) -> Vec<String> {
     notes
 }
 
-/// The text of a button: `Raise to 40`.
+/// Returns the button label for an action, such as `Raise to 40`.
 pub(super) fn button_names(legal: &pb::LegalAction) -> String {
     let all_in = if legal.all_in { ", all-in" } else { "" };
     let text = match Action::of_code(legal.action) {
@@ -180,7 +180,7 @@ pub(super) fn button_names(legal: &pb::LegalAction) -> String {
         Some(Action::Raise) => format!("Raise to {}", legal.total_bet),
         Some(Action::Show) => "Show".to_owned(),
         Some(Action::Muck) => "Muck".to_owned(),
-        // A newer service may know more.
+        // A newer service may offer actions that this version does not know.
         None => "?".to_owned(),
     };
     text + all_in

@@ -1,4 +1,4 @@
-//! Lines of text with styles, for a terminal.
+//! Styled lines of text for a terminal.
 
 use std::fmt::Write;
 
@@ -6,31 +6,31 @@ use unicode_width::UnicodeWidthStr;
 
 use crate::text::{columns, cut, for_terminal};
 
-/// How a piece of text looks.
+/// The visual style of a span of text.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum Style {
-    /// As usual.
+    /// Unstyled text.
     Plain,
-    /// Stands out.
+    /// Emphasised text.
     Bold,
-    /// Less important.
+    /// Dimmed text, for less important details.
     Faint,
-    /// Something went wrong.
+    /// A problem or warning.
     Warning,
-    /// Somebody wins.
+    /// A win, or the result of a hand.
     Good,
-    /// Spades, like all suits, has its own colour.
+    /// The colour for spades. Each suit has a different colour.
     Spades,
-    /// Hearts.
+    /// The colour for hearts.
     Hearts,
-    /// Diamonds.
+    /// The colour for diamonds.
     Diamonds,
-    /// Clubs.
+    /// The colour for clubs.
     Clubs,
 }
 
 impl Style {
-    /// The parameters of the escape sequence that turns the style on.
+    /// Returns the parameters of the escape sequence that enables this style.
     const fn code(self) -> &'static str {
         match self {
             Style::Plain => "0",
@@ -45,7 +45,7 @@ impl Style {
     }
 }
 
-/// A line. Its text is escaped, so a name can never control the terminal.
+/// A line of styled text. All text is escaped, so a name cannot inject terminal control sequences.
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
 pub struct Line {
     pieces: Vec<(Style, String)>,
@@ -53,12 +53,12 @@ pub struct Line {
 }
 
 impl Line {
-    /// A line of one piece.
+    /// Creates a line with a single span of text.
     pub fn new(style: Style, text: &str) -> Line {
         Line::default().add(style, text)
     }
 
-    /// Adds a piece.
+    /// Appends a span of text in the given style.
     #[must_use]
     pub fn add(mut self, style: Style, text: &str) -> Line {
         let text = for_terminal(text).into_owned();
@@ -67,7 +67,7 @@ impl Line {
         self
     }
 
-    /// Adds all pieces of another line.
+    /// Appends all spans of another line.
     #[must_use]
     pub fn join(mut self, other: Line) -> Line {
         self.width += other.width;
@@ -75,24 +75,25 @@ impl Line {
         self
     }
 
-    /// Adds spaces until the line is this wide.
+    /// Pads the line with spaces to `width` columns.
     #[must_use]
     pub fn pad(self, width: usize) -> Line {
         let missing = width.saturating_sub(self.width);
         self.add(Style::Plain, &" ".repeat(missing))
     }
 
-    /// How many columns it takes.
+    /// Returns the width of the line in columns.
     pub const fn width(&self) -> usize {
         self.width
     }
 
-    /// The line, cut off at this width. Without colours, it has no escape sequences at all.
+    /// Renders the line, truncated to `width` columns. If `colours` is false, the result has no escape sequences.
     pub fn render(&self, width: usize, colours: bool) -> String {
         let (mut rendered, mut room) = (String::new(), width);
         for (style, text) in &self.pieces {
             let piece = cut(text, room, UnicodeWidthStr::width);
-            // Half of a wide character leaves a column, which the next piece must not take.
+            // Subtract the untruncated width. Dropping a wide character can leave one column, which the next span must
+            // not fill.
             room = room.saturating_sub(text.width());
             // Writing to a string cannot fail.
             let _ = match (colours, style) {
@@ -106,7 +107,7 @@ impl Line {
     }
 }
 
-/// Breaks a text into lines of this width, between words.
+/// Wraps `text` at word boundaries into lines of `width` columns.
 pub fn wrap(text: &str, width: usize) -> Vec<String> {
     let mut lines: Vec<String> = Vec::new();
     for word in text.split_whitespace() {

@@ -1,11 +1,12 @@
-//! Events and facts of a table, as lines of text. They are not escaped yet.
+//! Describes a table's events and state as lines of text. The caller must escape them.
 
 use super::level;
 use crate::history::Named;
 use crate::pb;
 use crate::text::isolate;
 
-/// As in `Seat 3 (Big C) raises to 40`. The seat stays, because two players may have the same name.
+/// Describes an event, as in `Seat 3 (Big C) raises to 40`. The seat number is kept because two players may have the
+/// same name.
 pub(super) fn event(event: &pb::GameEvent) -> String {
     let seat = format!("Seat {}", event.seat);
     match event.text.strip_prefix(&seat) {
@@ -14,7 +15,8 @@ pub(super) fn event(event: &pb::GameEvent) -> String {
     }
 }
 
-/// What a reader of the events must know about the table.
+/// Returns the context needed to follow the events: the currency, the level, the seats, and whether the table is
+/// closing.
 pub(super) fn facts(table: &pb::Table) -> Vec<String> {
     let currency = table.settings.as_ref().map(|settings| &settings.currency).filter(|currency| !currency.is_empty());
     let facts = [
@@ -26,7 +28,7 @@ pub(super) fn facts(table: &pb::Table) -> Vec<String> {
     facts.into_iter().flatten().collect()
 }
 
-/// As in `Seats: 1 ann, 4 Big C (u17)`.
+/// Lists the seated players, as in `Seats: 1 ann, 4 Big C (u17)`.
 fn who_sits_where(table: &pb::Table) -> String {
     let seat = |player: &pb::TablePlayer| format!("{} {}", player.seat, Named::from(player).isolated_with_id());
     let seats: Vec<String> = table.players.iter().map(seat).collect();
