@@ -1,4 +1,4 @@
-//! A small HTTPS client, with limits for time and size. Only posts to an `http` URL go without TLS.
+//! A small HTTPS client with time and size limits. It uses TLS for everything except POST requests to an `http` URL.
 
 mod proxy;
 
@@ -22,16 +22,17 @@ use url::Url;
 use crate::trust::{SIGNATURE_ADVICE, Verifier};
 pub(crate) use proxy::Proxy;
 
-/// Some firewalls refuse requests without it.
+/// The `User-Agent` header. Some firewalls reject requests that have none.
 const AGENT: &str = concat!(env!("CARGO_PKG_NAME"), "/", env!("CARGO_PKG_VERSION"));
 const MAX_REDIRECTS: usize = 3;
-/// Shorter than servers keep an idle connection, so that a post rarely meets one that is being closed.
+/// Shorter than the idle timeout of typical servers, so that a POST rarely reuses a connection that is being closed.
 const IDLE_TIMEOUT: Duration = Duration::from_secs(1);
-/// The answer to a post is read only to use its connection again. Beyond these limits, a new one is cheaper.
+/// The response body of a POST is read only so that the connection can be reused. Beyond these limits, opening a new
+/// connection is cheaper.
 const DRAIN_BYTES: usize = 64 * 1024;
 const DRAIN_TIMEOUT: Duration = Duration::from_millis(100);
 
-/// Why a request failed. The message never has the URL, which may hold a secret.
+/// Why a request failed. The message never includes the URL, which may contain a secret.
 #[derive(Debug, thiserror::Error)]
 pub(crate) enum HttpsError {
     #[error("{0}")]
@@ -62,9 +63,9 @@ impl HttpsError {
         }
     }
 
-    /// Classifies an error of the transport by its root cause.
+    /// Classifies a transport error by its root cause.
     fn of(error: &(dyn Error + 'static)) -> HttpsError {
-        // The `source` of an I/O error skips the error that it wraps.
+        // `io::Error::source` skips the error that it wraps, so get that error with `get_ref`.
         let wrapped = error.downcast_ref::<std::io::Error>().and_then(std::io::Error::get_ref);
         match (error.downcast_ref::<rustls::Error>(), wrapped, error.source()) {
             (Some(tls), _, _) => HttpsError::Tls(format!("{tls}. {}", tls_advice(tls))),
@@ -89,7 +90,7 @@ fn tls_advice(error: &rustls::Error) -> &'static str {
 
 type ClientOver<C> = Client<HttpsConnector<C>, Full<Bytes>>;
 
-/// It trusts what [`Verifier::as_curl`] does.
+/// An HTTPS client that trusts the same certificates as [`Verifier::as_curl`].
 pub(crate) struct HttpsClient {
     direct: ClientOver<HttpConnector>,
     proxied: Option<(Proxy, ClientOver<Tunnel<HttpsConnector<HttpConnector>>>)>,
@@ -98,14 +99,14 @@ pub(crate) struct HttpsClient {
 }
 
 impl HttpsClient {
-    /// `timeout` is for a whole request with its redirects. `max_bytes` is for the body of an answer.
+    /// Creates a client. `timeout` covers a whole request, including redirects. `max_bytes` limits the response body.
     pub fn new(timeout: Duration, max_bytes: usize, proxy: Option<&Proxy>) -> Result<HttpsClient, HttpsError> {
         let mut pool = Client::builder(TokioExecutor::new());
-        // Without idle connections, none can go stale, and the client works on any runtime.
+        // Keep no idle connections, so that none can go stale and the client works on any runtime.
         Ok(HttpsClient { max_bytes, ..HttpsClient::build(pool.pool_max_idle_per_host(0), &tls(true)?, timeout, proxy) })
     }
 
-    /// A client for many posts to this URL. It keeps its connection.
+    /// Creates a client for many POST requests to `url`, which reuses its connection between them.
     pub fn for_posts(url: &Url, timeout: Duration, proxy: Option<&Proxy>) -> Result<HttpsClient, HttpsError> {
         let mut pool = Client::builder(TokioExecutor::new());
         Ok(HttpsClient::build(pool.pool_idle_timeout(IDLE_TIMEOUT), &tls(url.scheme() != "http")?, timeout, proxy))
@@ -132,7 +133,7 @@ impl HttpsClient {
         HttpsError::Timeout(format!("{} seconds", self.timeout.as_secs()))
     }
 
-    /// Adds a hint about the route to the error of a connection.
+    /// Appends a hint about the proxy settings to a connection error.
     fn with_route(&self, mut error: HttpsError, target: &Uri) -> HttpsError {
         if let HttpsError::Unreachable(text) | HttpsError::Timeout(text) | HttpsError::Tls(text) = &mut error
             && let Some(hint) = proxy::hint(self.proxied.as_ref().map(|(proxy, _)| proxy), target)
@@ -142,7 +143,7 @@ impl HttpsClient {
         error
     }
 
-    /// Returns the status and the headers of the answer. It follows no redirect.
+    /// Sends a POST request, and returns the status and headers of the response. Does not follow redirects.
     pub async fn post(&self, request: request::Builder, body: String) -> Result<response::Parts, HttpsError> {
         let request = request.header(USER_AGENT, AGENT).body(Full::from(body)).map_err(|_| HttpsError::BadUrl)?;
         let target = request.uri().clone();
@@ -164,7 +165,7 @@ impl HttpsClient {
         read.map_err(|error| self.with_route(error, &url.as_str().parse().unwrap_or_default()))
     }
 
-    /// Leaves the last URL that it has tried in `url`.
+    /// Sends a GET request and follows redirects. On return, `url` is the last URL that was tried.
     async fn follow(&self, url: &mut Url) -> Result<Bytes, HttpsError> {
         for _ in 0..=MAX_REDIRECTS {
             let request = Request::get(url.as_str()).header(ACCEPT, "application/json, */*").body(Full::default());
@@ -190,7 +191,8 @@ impl HttpsClient {
             match frame {
                 Ok(frame) => bytes.extend(frame.into_data().unwrap_or_default()),
                 Err(error) if error.is::<LengthLimitError>() => return Err(HttpsError::TooLong(self.max_bytes)),
-                // Simple servers close without ending TLS. If the document is cut off, it is no valid JSON.
+                // Simple servers close without a TLS shutdown. Accepting that is safe, since truncated JSON fails to
+                // parse.
                 Err(_) if ends_by_closing => break,
                 Err(error) => return Err(HttpsError::of(&*error)),
             }
@@ -199,7 +201,7 @@ impl HttpsClient {
     }
 }
 
-/// Plain HTTP must also work on a system without root certificates.
+/// Builds the TLS config. Roots are loaded only if needed, because plain HTTP must work on a system without any.
 fn tls(needs_roots: bool) -> Result<ClientConfig, HttpsError> {
     let tls = ClientConfig::builder_with_provider(Arc::new(rustls::crypto::ring::default_provider()));
     let tls = tls.with_safe_default_protocol_versions().map_err(|error| HttpsError::of(&error))?;

@@ -1,4 +1,4 @@
-//! Who calls, and what they may do. The server finds it out from a token or a client certificate, before it reads the
+//! Callers and their roles. The server identifies a caller by a token or a client certificate before it reads the
 //! request.
 
 mod certificate;
@@ -20,29 +20,29 @@ pub use token::{TokenRules, Unverified};
 use crate::engine::{Micros, PlayerId};
 use crate::ledger::HOUSE;
 
-/// The longest name of a caller, in characters.
+/// The maximum length of a caller's name, in characters.
 pub(crate) const NAME_MAX: usize = 200;
 
-/// What a caller may do.
+/// A role, which determines what a caller may do.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Role {
     /// A poker platform: runs tables, and acts for its players.
     Platform,
-    /// A player: acts and looks for themselves only.
+    /// A player: acts and views the game only as themselves.
     Player,
     /// An auditor: reads everything and opens decks, but changes nothing.
     Auditor,
-    /// An operator of the service: voids hands and takes out the rake.
+    /// An operator of the service: voids hands and withdraws the rake.
     Operator,
-    /// Brings chips in from outside, and takes them out.
+    /// A cashier: deposits and withdraws chips.
     Cashier,
-    /// Staff who run tables. They see no hidden card, and cannot act for a player.
+    /// Staff who run tables. They cannot see hidden cards or act for a player.
     TableManager,
 }
 
 impl Role {
-    /// The roles but for [`Role::TableManager`], with the names that tokens and certificates use. The length is part of
-    /// the type, so it cannot grow.
+    /// All roles except [`Role::TableManager`], with their names in tokens and certificates. The array cannot grow,
+    /// because its length is part of its type.
     pub const ALL: [(Role, &str); 5] = [
         (Role::Platform, "platform"),
         (Role::Player, "player"),
@@ -51,58 +51,58 @@ impl Role {
         (Role::Cashier, "cashier"),
     ];
 
-    /// Every role, with its name.
+    /// Returns every role with its name.
     #[doc(hidden)]
     pub fn every() -> impl Iterator<Item = (Role, &'static str)> {
         Role::ALL.into_iter().chain([(Role::TableManager, "table-manager")])
     }
 
-    /// The role with this name.
+    /// Looks up a role by name.
     pub fn named(name: &str) -> Option<Role> {
         Role::every().find(|(_, known)| *known == name).map(|(role, _)| role)
     }
 
-    /// Its name in tokens and certificates.
+    /// Returns the role's name, as used in tokens and certificates.
     pub fn name(self) -> &'static str {
         Role::every().find(|(role, _)| *role == self).map_or("", |(_, name)| name)
     }
 }
 
-/// A caller whose token or certificate was checked.
+/// A caller whose token or certificate has been verified.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Caller {
-    /// The name in the token or certificate. It stands in every record that the caller makes.
+    /// The name in the token or certificate. It is stored in every record that the caller creates.
     pub name: String,
-    /// Never empty. A player has no other role.
+    /// The caller's roles. Never empty. A player has no other role.
     pub roles: Vec<Role>,
-    /// Which player the caller is. Only for [`Role::Player`].
+    /// The caller's player ID. Set only for [`Role::Player`].
     pub player: Option<PlayerId>,
     /// When the token or certificate expires.
     pub expires: Option<Micros>,
 }
 
-/// Why a name and roles make no caller.
+/// Why a name and a list of roles do not form a valid caller.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum NotACaller {
-    /// No role that this service knows.
+    /// The caller has no role that this service recognises.
     #[error("it has none of the roles platform, player, auditor, operator, cashier and table-manager")]
     NoRole,
-    /// A player with another role could look at the cards of others.
+    /// The role `player` is combined with another role, which could let the player see other players' cards.
     #[error("a player cannot have another role")]
     PlayerAndMore,
-    /// The name of a player is the player's id.
+    /// The caller is a player, but their name is not a valid player ID.
     #[error("the name of a player must be the player_id: 1 to 64 printable ASCII characters without spaces")]
     NotAPlayer,
-    /// The name is empty, too long or unreadable.
+    /// The name is empty, is too long, or contains control characters.
     #[error("the name must have 1 to {NAME_MAX} characters, without control characters")]
     BadName,
 }
 
 impl Caller {
-    /// A caller with this name and these roles.
+    /// Creates a caller with this name and these roles.
     ///
     /// # Errors
-    /// If they do not fit together.
+    /// If the name is invalid, or the roles are missing or cannot be combined.
     pub fn new(name: &str, roles: Vec<Role>, expires: Option<Micros>) -> Result<Caller, NotACaller> {
         let player = match roles[..] {
             [] => return Err(NotACaller::NoRole),
@@ -118,7 +118,7 @@ impl Caller {
         Ok(Caller { name: name.to_owned(), roles, player, expires })
     }
 
-    /// Every caller of a service that does not check who calls: somebody without a name who may do everything.
+    /// Returns the anonymous caller that is used when authentication is off. This caller may do everything.
     pub fn anybody() -> Caller {
         let roles = vec![Role::Platform, Role::Auditor, Role::Operator, Role::Cashier];
         Caller { name: String::new(), roles, player: None, expires: None }

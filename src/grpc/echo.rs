@@ -1,5 +1,5 @@
-//! A service without a dealer: it answers every Act with the same hand. `load --echo` uses it to measure the cost of a
-//! call. If it has a store, it also commits one record for each call: that is the least that a durable action can cost.
+//! A stub service that responds to every `Act` with the same hand. `load --echo` uses it to measure the cost of a call.
+//! Given a store, it also commits one record per call, which is the minimum cost of a durable action.
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
@@ -27,14 +27,14 @@ struct Echo {
     store: Option<Records>,
 }
 
-/// Where the records go, each as the first one of a new hand.
+/// Writes dummy records to a store, each as the first record of a new hand.
 struct Records {
     store: Arc<dyn Store>,
     epoch: Epoch,
     next: AtomicU64,
 }
 
-/// The size of the record of a usual action, in bytes.
+/// The size of a typical action's record, in bytes.
 const RECORD_BYTES: usize = 220;
 
 impl Records {
@@ -78,8 +78,8 @@ fn only_act() -> Status {
     Status::unimplemented("the echo only answers Act")
 }
 
-/// Answers every Act on this listener with this hand until `stop` ends. If there is a store, it first commits a record
-/// for each. The transport has the same settings as in [`super::serve`].
+/// Responds to every `Act` on `listener` with `hand`, until `stop` completes. If there is a store, each call first
+/// commits a record. The transport has the same settings as in [`super::serve`].
 ///
 /// # Errors
 /// If the store fails.
@@ -94,8 +94,8 @@ pub async fn serve(
         Some(store) => {
             let house = PlayerId::new(HOUSE).ok_or_else(only_act)?;
             let (epoch, _) = store.wallet(&house).await?;
-            // Ids of hands begin with the time, in milliseconds and 16 more bits. So this begins now, and each next id
-            // is a little later.
+            // A hand ID begins with a timestamp: milliseconds, followed by 16 more bits. Start the counter at the
+            // current time, so that each ID is slightly later than the previous one.
             let now = store.now().map_or_else(|| world.now(), |now| now.0);
             let next = AtomicU64::new(u64::try_from(now / 1000)? << 16);
             Some(Records { store, epoch, next })

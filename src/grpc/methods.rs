@@ -1,4 +1,4 @@
-//! The table of methods: the kind of each, and who may call it. Tests compare it with the contract.
+//! The method table, which lists the kind of each method and who may call it. Tests compare it with the proto files.
 
 use std::collections::HashMap;
 use std::sync::LazyLock;
@@ -68,14 +68,14 @@ const METHODS: &[(&str, Kind, &[Role])] = &[
     ("WalletService/GetWallet", Read, EVERYBODY),
     ("WalletService/ListTransfers", List, EVERYBODY),
     ("WalletService/ListWallets", List, EVERYBODY),
-    // Only an operator may withdraw from the wallet of the house, and only a cashier from all others.
+    // Only an operator may withdraw from the house's wallet, and only a cashier from any other wallet.
     ("WalletService/Withdraw", Unary, &[Cashier, Operator]),
     ("WatchService/WatchHand", Watch, READERS),
     ("WatchService/WatchTable", Watch, READERS),
 ];
 
-/// The standard methods of gRPC. Load balancers check the health, and have no token. Reflection tells only what the
-/// proto files tell, so it needs no role.
+/// The standard gRPC methods. Health checks are open, because load balancers have no token. Reflection reveals nothing
+/// beyond the proto files, so it needs no particular role.
 const STANDARD: &[(&str, Kind, Allowed)] = &[
     ("grpc.health.v1.Health/Check", Health, Allowed::Anybody),
     ("grpc.health.v1.Health/Watch", HealthWatch, Allowed::Anybody),
@@ -83,7 +83,8 @@ const STANDARD: &[(&str, Kind, Allowed)] = &[
     ("grpc.reflection.v1alpha.ServerReflection/ServerReflectionInfo", Reflection, Allowed::Authenticated),
 ];
 
-/// Which roles may call each method. All other methods are refused. A player may name no other player in a request.
+/// The roles that may call each method. Calls to unlisted methods are rejected. A player may not specify another player
+/// in a request.
 pub const ROLES: &[(&str, &[Role])] = &{
     let (mut roles, mut row) = ([("", EVERYBODY); METHODS.len()], 0);
     while row < METHODS.len() {
@@ -93,40 +94,40 @@ pub const ROLES: &[(&str, &[Role])] = &{
     roles
 };
 
-/// What a method costs. The limits of its calls depend on it.
+/// The cost class of a method, which determines the limits that apply to its calls.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(super) enum Kind {
-    /// One request and one answer, with no special limit. All commands are of this kind.
+    /// One request and one response, with no special limit. All commands are of this kind.
     Unary,
-    /// A read with a short answer.
+    /// A read with a small response.
     Read,
-    /// A read with a long answer, which the game needs.
+    /// A read with a large response that is needed for play, such as the list of tables.
     Lobby,
-    /// A read of the past with a long answer. It ends with its caller.
+    /// A read of past data with a large response. It is aborted if the caller cancels the call.
     List,
-    /// The same for the reports, which can take minutes.
+    /// Like `List`, but for reports, which can take minutes.
     Figures,
-    /// An endless stream of short messages.
+    /// An endless stream of small messages.
     Watch,
-    /// A finite stream of long messages.
+    /// A finite stream of large messages.
     Export,
-    /// A finite stream of short messages.
+    /// A finite stream of small messages.
     Report,
     /// A health check.
     Health,
     /// An endless stream of health reports.
     HealthWatch,
-    /// An endless stream of requests, with long answers.
+    /// An endless stream of requests, with large responses.
     Reflection,
 }
 
 impl Kind {
-    /// Whether the answer can have several messages.
+    /// Whether the response can have several messages.
     pub const fn is_stream(self) -> bool {
         self.is_endless() || matches!(self, Export | Report)
     }
 
-    /// Whether the answer goes on until one side closes it.
+    /// Whether the response continues until one side closes the stream.
     pub const fn is_endless(self) -> bool {
         matches!(self, Watch | HealthWatch | Reflection)
     }
@@ -139,20 +140,20 @@ impl Kind {
 /// Who may call a method.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(super) enum Allowed {
-    /// Also callers without a token.
+    /// Any caller, even without a token.
     Anybody,
     /// Callers with any role.
     Authenticated,
     /// Callers with one of these roles.
     Roles(&'static [Role]),
-    /// The method does not exist.
+    /// No caller, because the method does not exist.
     Nobody,
 }
 
-/// A row of the table.
+/// An entry of the method table.
 #[derive(Clone, Copy)]
 pub(super) struct Method {
-    /// Such as `razz.dealer.v1.DealerService/Act`. `None` if the method does not exist.
+    /// The full name, such as `razz.dealer.v1.DealerService/Act`, or `None` if the method does not exist.
     pub name: Option<&'static str>,
     pub kind: Kind,
     pub allowed: Allowed,
@@ -164,11 +165,11 @@ static BY_NAME: LazyLock<HashMap<String, (Kind, Allowed)>> = LazyLock::new(|| {
     own.chain(STANDARD.iter().map(|&(name, kind, allowed)| (name.to_owned(), (kind, allowed)))).collect()
 });
 
-/// The method with the path of a request.
+/// Looks up a method by its request path.
 pub(super) fn at(path: &str) -> Method {
     match path.strip_prefix('/').and_then(|name| BY_NAME.get_key_value(name)) {
         Some((name, &(kind, allowed))) => Method { name: Some(name), kind, allowed },
-        // A load balancer may try a newer method. It needs no token to learn that there is none.
+        // A load balancer may try a newer health method. It needs no token to learn that the method does not exist.
         None if path.starts_with("/grpc.health.v1.Health/") => {
             Method { name: None, kind: Health, allowed: Allowed::Anybody }
         }
@@ -176,8 +177,8 @@ pub(super) fn at(path: &str) -> Method {
     }
 }
 
-/// Like [`at`], with the method that only a sandbox has. Whoever scripts a hand knows its hole cards, so a table
-/// manager may not.
+/// Like [`at`], but also finds the sandbox-only method `ScriptHand`. Table managers may not call that method, because
+/// scripting a hand reveals its hole cards.
 pub(super) fn in_sandbox(path: &str) -> Method {
     const SCRIPT_HAND: &str = "razz.dealer.v1.SandboxService/ScriptHand";
     if path.strip_prefix('/') == Some(SCRIPT_HAND) {

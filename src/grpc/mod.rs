@@ -1,8 +1,8 @@
-//! The gRPC server for the contract `razz.dealer.v1`.
+//! The gRPC server for the `razz.dealer.v1` API.
 //!
-//! Each module uses only those before it: `methods`, `net`, `convert`, `status`, `access`, `layers`, `services`,
-//! `server`, `echo`. A call passes `net`, then `layers` and `access` in the order of `server`, and ends in `services`.
-//! `site` serves the pages of the console with `net`.
+//! Each module uses only those listed before it: `methods`, `net`, `convert`, `status`, `access`, `layers`, `services`,
+//! `server`, `echo`. A call passes through `net`, then through `layers` and `access` in the order that `server` sets,
+//! and ends in `services`. `site` uses `net` to serve the console's pages.
 
 mod access;
 mod convert;

@@ -1,4 +1,4 @@
-//! Puts the server together: the listener, the layers and the services.
+//! Assembles the server from the listener, the layers and the services.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -26,21 +26,22 @@ use super::{services, status};
 use crate::dealer::Dealer;
 use crate::store::Writable;
 
-/// Who may connect, and how.
+/// The limits and protocols for incoming connections.
 #[derive(Clone, Debug)]
 pub struct ConnectionSettings {
-    /// The number of connections at one time. A further one replaces that of another caller, or is refused.
+    /// The maximum number of concurrent connections. At the limit, a new connection either replaces another caller's
+    /// connection or is rejected.
     pub max_connections: u32,
-    /// The same for each address that clients connect from. Many clients can share the address of a proxy.
+    /// The maximum number of concurrent connections per client address. Many clients can share a proxy's address.
     pub max_per_address: u32,
-    /// Connections close at this age, or up to a fifth earlier, when their calls are answered. So clients look for the
-    /// dealers again, and spread over them.
+    /// The maximum age of a connection. It closes at this age, or up to a fifth earlier, once its calls have finished.
+    /// Clients then look up the dealers again, which spreads the load. `None` means no limit.
     pub max_age: Option<Duration>,
-    /// What each caller may use at a time. `None` is everything.
+    /// The rate and concurrency limits for each caller. `None` means no limits.
     pub allowances: Option<Allowances>,
-    /// Also accept gRPC-Web from pages of these origins, such as `https://poker.example`.
+    /// The origins, such as `https://poker.example`, whose pages may call the service with gRPC-Web.
     pub web_origins: Vec<String>,
-    /// Accept only TLS.
+    /// The TLS files. If set, the server accepts only TLS connections.
     pub tls: Option<TlsFiles>,
 }
 
@@ -57,7 +58,7 @@ impl Default for ConnectionSettings {
     }
 }
 
-/// A listener that accepts connections with these settings.
+/// A TCP listener, together with the settings for its connections.
 pub struct Incoming {
     listener: TcpListener,
     settings: ConnectionSettings,
@@ -68,10 +69,10 @@ pub struct Incoming {
 }
 
 impl Incoming {
-    /// Reads the files for TLS.
+    /// Wraps `listener`, and loads the TLS files if `settings` has any.
     ///
     /// # Errors
-    /// If a file cannot be used, or an origin has characters that a header cannot have.
+    /// If a TLS file cannot be used, or an origin contains characters that are invalid in a header.
     pub fn new(listener: TcpListener, settings: ConnectionSettings) -> anyhow::Result<Incoming> {
         let origins = settings.web_origins.iter().map(|origin| HeaderValue::from_str(origin));
         let web_origins: Arc<[_]> = origins.collect::<Result<_, _>>()?;
@@ -87,14 +88,14 @@ impl Incoming {
         })
     }
 
-    /// Accepts only calls from these callers. Without this, everybody may do everything.
+    /// Accepts calls only from these callers. By default, authentication is off and every call is allowed.
     #[must_use]
     pub fn with_callers(mut self, callers: Callers) -> Incoming {
         self.callers = Arc::new(callers);
         self
     }
 
-    /// The option `--http-json`.
+    /// Sets whether JSON calls are accepted, as with `--http-json`.
     #[doc(hidden)]
     #[must_use]
     pub fn with_http_json(self, accepts_json: bool) -> Incoming {
@@ -103,7 +104,7 @@ impl Incoming {
 
     pub(super) async fn serve(self, transport: Transport, stop: impl Future<Output = ()>) {
         let ConnectionSettings { max_connections, max_per_address, max_age, allowances, .. } = self.settings;
-        // Over HTTP/1.1, each call and each stream needs a connection. No player has a use for more.
+        // Over HTTP/1.1, each call and each stream needs its own connection. A player never needs more than that.
         let per_player = allowances.map_or(u32::MAX, |it| it.player.calls.saturating_add(it.player.streams));
         let counts = Limits { total: max_connections, per_address: max_per_address, per_player };
         let limits = ConnectionLimits { counts, max_age };
@@ -124,17 +125,18 @@ impl From<TcpListener> for Incoming {
     }
 }
 
-/// Serves the contract, health checks and reflection (v1 and v1alpha) on this listener until `stop` ends. Open calls
-/// are answered before the future ends.
+/// Serves the API, health checks and reflection (v1 and v1alpha) on this listener until `stop` completes. Calls in
+/// progress are finished before the future resolves.
 ///
-/// It also runs [`Dealer::feed_watchers`] and hashes the log, but starts no clock. For time-outs and automatic deals,
-/// run [`Dealer::run_clock`] beside it. `docs/api/embed.md` shows that, and the jobs that a restart needs.
+/// It also runs [`Dealer::feed_watchers`] and hashes the signed log, but does not start the clock. For time-outs and
+/// automatic deals, run [`Dealer::run_clock`] alongside it. `docs/api/embed.md` shows how, and lists the jobs that are
+/// needed after a restart.
 pub fn serve(
     incoming: impl Into<Incoming>,
     dealer: Arc<Dealer>,
     stop: impl Future<Output = ()> + Send + 'static,
 ) -> BoxFuture<anyhow::Result<()>> {
-    // The server has the same type for all callers. Otherwise each of them would compile the whole transport again.
+    // Delegate to a non-generic function. Otherwise the whole transport would be compiled again for each caller.
     serve_with_feed(incoming.into(), dealer, Box::pin(stop))
 }
 
@@ -148,15 +150,16 @@ fn serve_with_feed(incoming: Incoming, dealer: Arc<Dealer>, stop: BoxFuture<()>)
     })
 }
 
-/// Like [`serve`], without any background work. Run `Dealer::run` beside it. With `writable`, the dealer is
-/// ready only while its store takes writes.
+/// Like [`serve`], but without any background work, so run `Dealer::run` alongside it. If `writable` is set, the dealer
+/// reports itself ready only while its store accepts writes.
 pub(crate) async fn serve_calls(
     incoming: Incoming,
     dealer: Arc<Dealer>,
     writable: Option<Arc<dyn Writable>>,
     mut stop: BoxFuture<()>,
 ) -> anyhow::Result<()> {
-    // Otherwise a restart would let a revoked token in, or show a wrong level.
+    // Load revocations and tournament clocks first. Otherwise a restarted dealer would accept a revoked token or show
+    // the wrong level.
     let revocations = Arc::new(RevocationPoll::new(Arc::clone(&dealer), Arc::clone(&incoming.callers)));
     tokio::select! {
         biased;
@@ -170,7 +173,8 @@ pub(crate) async fn serve_calls(
     let limits = incoming.settings.allowances.map(|allowances| Arc::new(CallerLimits::new(allowances)));
     let (web, json) = (!origins.is_empty(), incoming.accepts_json);
     let service = ServiceBuilder::new()
-        // With only gRPC, a proxy may translate gRPC-Web and pass the origin on. A page cannot send gRPC by itself.
+        // If only gRPC is enabled, origins are not checked: a page cannot send gRPC directly, and a proxy that
+        // translates gRPC-Web may forward the `Origin` header.
         .layer(option_layer((web || json).then(|| cors::OriginLayer(Arc::clone(&origins)))))
         .layer(option_layer(web.then(|| cors::layer(&origins))))
         .layer(Protocols { web, json })

@@ -1,4 +1,4 @@
-//! Serves pages to browsers with the dealer's transport: its TLS, its timeouts, and its limits of connections.
+//! Serves pages to browsers over the dealer's transport, with the same TLS, timeouts and connection limits.
 
 use std::convert::Infallible;
 use std::pin::Pin;
@@ -20,7 +20,7 @@ use super::net::peer::Peer;
 use super::net::tls::{Tls, TlsFiles};
 use crate::world::panics;
 
-/// Answers a request.
+/// The request handler of a site.
 type Pages = Arc<dyn Fn(Request<Body>) -> BoxFuture<Response<Body>> + Send + Sync>;
 
 /// A listener for browsers.
@@ -35,18 +35,19 @@ impl Site {
         Site { listener, max_connections, tls: None }
     }
 
-    /// With files, it accepts only TLS.
+    /// Loads the TLS files, if any. The site then accepts only TLS connections.
     pub fn with_tls(self, files: Option<TlsFiles>) -> anyhow::Result<Site> {
         Ok(Site { tls: files.map(Tls::load).transpose()?, ..self })
     }
 
-    /// Serves until `stop` ends. Then it ends the event streams, and finishes the other responses.
+    /// Serves pages until `stop` completes, then closes the event streams and finishes the other responses.
     pub async fn serve(self, pages: Pages, stop: BoxFuture<()>) {
         let service = tower::service_fn(move |request: Request<tonic::body::Body>| {
             let response = answer(Arc::clone(&pages), request.map(Body::new));
             async move { Ok::<_, Infallible>(response.await.map(tonic::body::Body::new)) }
         });
-        // All visitors may come through one proxy. If the site is full, the address with the most gives way.
+        // There is no per-address limit, because all visitors may share one proxy. If the site is full, the address
+        // with the most connections loses one.
         let counts = Limits { total: self.max_connections, per_address: u32::MAX, per_player: u32::MAX };
         let limits = ConnectionLimits { counts, max_age: None };
         listener::serve(self.listener, limits, self.tls, Transport::new(service).with_cookies(), stop).await;
@@ -78,11 +79,12 @@ fn refusal(status: StatusCode, text: &'static str) -> Response<Body> {
     response
 }
 
-/// A body that the client must read in time, and whose panic fails only its response.
+/// A response body that the client must read in time. A panic in the body fails only this response.
 struct Guarded {
     body: Body,
     budget: Arc<Budget>,
-    /// Only for an event stream, which the browser resumes. A download that ended early would look complete.
+    /// Ends the body when the connection closes. Set only for event streams, which the browser resumes, because a
+    /// truncated download would look complete.
     end: Option<BoxFuture<()>>,
 }
 

@@ -1,4 +1,4 @@
-//! The proxy for outgoing HTTPS. Only an option sets it: `HTTPS_PROXY` may be meant for other programs.
+//! The proxy for outgoing HTTPS. Only `--https-proxy` sets it, because `HTTPS_PROXY` may be meant for other programs.
 
 use std::net::IpAddr;
 use std::sync::Arc;
@@ -22,7 +22,7 @@ pub(crate) struct Proxy {
 }
 
 impl Proxy {
-    /// `None` if the URL is empty. An error shows no part of it.
+    /// Parses the proxy settings. Returns `None` if `url` is empty. Errors never include any part of the URL.
     pub fn new(url: &str, exempt: &[String]) -> Result<Option<Proxy>, &'static str> {
         let exempt: Vec<&str> = exempt.iter().map(|host| host.trim().trim_start_matches("*.")).collect();
         if !exempt.iter().copied().all(is_exemption) {
@@ -37,7 +37,7 @@ impl Proxy {
         }
         let for_all = || Matcher::builder().https(url.as_str());
         let server = for_all().build().intercept(&Uri::from_static("https://any.invalid")).ok_or(BAD_URL)?;
-        // For the matcher, a star covers only names.
+        // The matcher's `*` covers only host names, so add all IP addresses to it.
         let exempt = exempt.join(",").replace('*', "*,0.0.0.0/0,::/0");
         Ok(Some(Proxy { server, matcher: Arc::new(for_all().no(exempt).build()) }))
     }
@@ -46,7 +46,7 @@ impl Proxy {
         self.matcher.intercept(target).is_some()
     }
 
-    /// Makes connections with CONNECT. `connector` reaches the proxy.
+    /// Returns a connector that tunnels through the proxy with CONNECT. `connector` connects to the proxy itself.
     pub(super) fn tunnel<C>(&self, connector: C) -> Tunnel<C> {
         let tunnel = Tunnel::new(self.server.uri().clone(), connector);
         match self.server.basic_auth() {
@@ -56,7 +56,7 @@ impl Proxy {
     }
 }
 
-/// What to say about the route when a request to this target has failed.
+/// Returns a hint about the proxy settings, to append to the error of a failed request to `target`.
 pub(super) fn hint(proxy: Option<&Proxy>, target: &Uri) -> Option<String> {
     if let Some(proxy) = proxy {
         return proxy.is_for(target).then(|| format!("The route is through --https-proxy {}", proxy.server.uri()));
@@ -66,7 +66,7 @@ pub(super) fn hint(proxy: Option<&Proxy>, target: &Uri) -> Option<String> {
     (target.scheme_str() == Some("https")).then_some(hint)
 }
 
-/// The matcher would take anything else for a domain, and never match it.
+/// Whether `text` is a valid `--no-proxy` entry. The matcher would treat an invalid one as a domain that never matches.
 fn is_exemption(text: &str) -> bool {
     let (address, bits) = text.split_once('/').unwrap_or((text, "0"));
     match (address.parse::<IpAddr>(), bits.parse::<u8>()) {

@@ -1,5 +1,5 @@
-//! Callers with a client certificate. One of its alternative names says who they are, such as
-//! `razz://platform+cashier/lobby`.
+//! Identifies a caller by a client certificate. One of its subject alternative names gives the caller's roles and name,
+//! as in `razz://platform+cashier/lobby`.
 
 use x509_cert::Certificate;
 use x509_cert::der::Decode;
@@ -11,28 +11,28 @@ use crate::engine::Micros;
 
 const SCHEME: &str = "razz://";
 
-/// Why a certificate does not say who calls.
+/// Why a certificate does not identify a caller.
 #[derive(Clone, PartialEq, Eq, Debug, thiserror::Error)]
 pub enum BadCertificate {
-    /// It is no certificate.
+    /// The certificate cannot be parsed.
     #[error("the client certificate cannot be read")]
     Unreadable,
-    /// It has no name for this service, or several.
+    /// The certificate does not have exactly one well-formed `razz://` URI.
     #[error("the client certificate needs exactly one URI such as razz://platform/NAME among its alternative names")]
     NoName,
-    /// The URI has a role that does not exist.
+    /// The URI contains an unknown role.
     #[error("the client certificate has the unknown role {0:?}")]
     UnknownRole(String),
-    /// The name and the roles make no caller.
+    /// The name and roles in the URI do not form a valid caller.
     #[error("the client certificate is of no use here: {0}")]
     NotACaller(#[from] NotACaller),
 }
 
 impl Caller {
-    /// The caller who has this certificate, in the DER format. Its signature must have been checked.
+    /// Returns the caller that a DER-encoded certificate identifies. Its signature must already have been verified.
     ///
     /// # Errors
-    /// If it does not say who the caller is.
+    /// If the certificate does not identify a valid caller.
     pub fn of_certificate(der: &[u8]) -> Result<Caller, BadCertificate> {
         let certificate = Certificate::from_der(der).map_err(|_| BadCertificate::Unreadable)?;
         let certificate = certificate.tbs_certificate();
@@ -43,7 +43,7 @@ impl Caller {
             _ => None,
         });
         let only = uris.next().filter(|_| uris.next().is_none()).ok_or(BadCertificate::NoName)?;
-        // A URI would spell some characters as %XX. Such names need a token.
+        // Percent-encoding is not supported, so a caller whose name would need it must use a token.
         let (roles, name) = only.split_once('/').filter(|_| !only.contains('%')).ok_or(BadCertificate::NoName)?;
         let role = |name: &str| Role::named(name).ok_or_else(|| BadCertificate::UnknownRole(name.to_owned()));
         let roles = roles.split('+').map(role).collect::<Result<Vec<Role>, _>>()?;

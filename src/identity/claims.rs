@@ -1,13 +1,13 @@
-//! The claims that differ between identity providers.
+//! Reads the token claims that differ between identity providers.
 
 use serde_json::{Map, Value};
 
 use super::Role;
 
-/// Where a token has its roles, and which clients need no audience.
+/// Specifies which claims hold a token's roles, and which client IDs are accepted without an audience.
 #[derive(Clone, Debug)]
 pub(crate) struct ClaimRules {
-    /// Names or paths. Never empty.
+    /// The names or dotted paths of the claims that hold roles. Never empty.
     role_claims: Vec<String>,
     client_ids: Vec<String>,
 }
@@ -19,7 +19,7 @@ impl Default for ClaimRules {
 }
 
 impl ClaimRules {
-    /// Empty values are ignored, because scripts often pass on unset variables.
+    /// Creates the rules. Empty values are ignored, because scripts often pass unset variables.
     pub fn new(role_claims: &[String], client_ids: &[String]) -> ClaimRules {
         let given = |values: &[String]| -> Vec<String> {
             values.iter().map(|value| value.trim().to_owned()).filter(|value| !value.is_empty()).collect()
@@ -31,7 +31,7 @@ impl ClaimRules {
         }
     }
 
-    /// The claims with the roles, for a message.
+    /// Formats the names of the role claims for an error message.
     pub(super) fn role_claims(&self) -> String {
         format!("`{}`", self.role_claims.join("` or `"))
     }
@@ -40,13 +40,13 @@ impl ClaimRules {
         self.client_ids.iter().any(|known| known == id)
     }
 
-    /// Our roles in a token. Other services may use the same token, so unknown roles are ignored. `None` if the token
-    /// has none of the claims.
+    /// Returns this service's roles in a token, or `None` if the token has none of the role claims. Unknown roles are
+    /// ignored, because other services may use the same token.
     pub(super) fn roles(&self, claims: &Map<String, Value>, audience: &str) -> Option<Vec<Role>> {
         let lists: Vec<_> = self.role_claims.iter().filter_map(|claim| names(find(claims, claim)?)).collect();
         let mut roles = Vec::new();
         for name in lists.iter().flatten() {
-            // Cognito writes a scope after the name of its API: `razz-dealer/platform`.
+            // Cognito prefixes a scope with the name of its API, as in `razz-dealer/platform`.
             let scope = name.strip_prefix(audience).and_then(|rest| rest.strip_prefix('/'));
             let role = Role::named(scope.unwrap_or(name)).filter(|role| !roles.contains(role));
             roles.extend(role);
@@ -55,13 +55,13 @@ impl ClaimRules {
     }
 }
 
-/// The value with this name, or else at this path. A name on the path may have dots too. The longest one wins.
+/// Looks up a claim by exact name, or else by dotted path. Names on the path may contain dots, and the longest wins.
 fn find<'a>(object: &'a Map<String, Value>, path: &str) -> Option<&'a Value> {
     let below = |(dot, _)| find(object.get(&path[..dot])?.as_object()?, &path[dot + 1..]);
     object.get(path).or_else(|| path.rmatch_indices('.').find_map(below))
 }
 
-/// The names in a list, or in a text with spaces between them, as in `scope`.
+/// Returns the names in a JSON array, or in a space-separated string such as `scope`.
 fn names(value: &Value) -> Option<Vec<&str>> {
     match value {
         Value::Array(list) => Some(list.iter().filter_map(Value::as_str).collect()),

@@ -14,23 +14,23 @@ use super::signatures::use_ring;
 use super::{Caller, TokenRules};
 use crate::engine::Micros;
 
-/// What comes before the secret bytes in the PKCS #8 format of an Ed25519 key.
+/// The bytes that precede the secret in the PKCS #8 encoding of an Ed25519 key.
 const PREFIX: [u8; 16] = [0x30, 0x2e, 2, 1, 0, 0x30, 5, 6, 3, 0x2b, 0x65, 0x70, 4, 0x22, 4, 0x20];
 
 /// An Ed25519 key that signs tokens.
 pub struct SigningKey {
-    /// In the PKCS #8 format.
+    /// The private key, in PKCS #8 format.
     private: Zeroizing<Vec<u8>>,
     public: Vec<u8>,
 }
 
 impl SigningKey {
-    /// A new key from random bytes.
+    /// Creates a key from random bytes.
     pub fn new(random: &Zeroizing<[u8; 32]>) -> Option<SigningKey> {
         SigningKey::of_pkcs8(&[&PREFIX[..], &random[..]].concat())
     }
 
-    /// A key from a PEM file, such as `openssl genpkey -algorithm ed25519` writes. `None` if it is no such key.
+    /// Parses a PEM file, as written by `openssl genpkey -algorithm ed25519`. Returns `None` if it holds no such key.
     pub fn read(pem: &[u8]) -> Option<SigningKey> {
         SigningKey::of_pkcs8(PrivatePkcs8KeyDer::from_pem_slice(pem).ok()?.secret_pkcs8_der())
     }
@@ -40,19 +40,19 @@ impl SigningKey {
         Some(SigningKey { private: private.to_vec().into(), public: pair.public_key().as_ref().to_vec() })
     }
 
-    /// The key as a PEM file. Whoever has it can issue tokens.
+    /// Returns the private key in PEM format. Anyone who has it can issue tokens.
     pub fn pem(&self) -> Zeroizing<String> {
         let text = Zeroizing::new(STANDARD.encode(&self.private));
         Zeroizing::new(format!("-----BEGIN PRIVATE KEY-----\n{}\n-----END PRIVATE KEY-----\n", *text))
     }
 
-    /// The id of the key: its thumbprint (RFC 7638).
+    /// Returns the key ID, which is the key's thumbprint (RFC 7638).
     pub fn id(&self) -> String {
         let digest = Sha256::digest(format!(r#"{{"crv":"Ed25519","kty":"OKP","x":"{}"}}"#, self.x()));
         URL_SAFE_NO_PAD.encode(digest)
     }
 
-    /// The public key, for a JSON Web Key Set.
+    /// Returns the public key as an entry for a JSON Web Key Set.
     pub fn public(&self) -> Value {
         json!({ "kty": "OKP", "crv": "Ed25519", "alg": "EdDSA", "use": "sig", "kid": self.id(), "x": self.x() })
     }
@@ -61,10 +61,10 @@ impl SigningKey {
         URL_SAFE_NO_PAD.encode(&self.public)
     }
 
-    /// A token for this caller.
+    /// Issues a token for `caller`.
     ///
     /// # Errors
-    /// If the key cannot sign.
+    /// If signing fails.
     pub fn issue(&self, caller: &Caller, rules: &TokenRules, now: Micros) -> jsonwebtoken::errors::Result<String> {
         use_ring();
         let seconds = |Micros(at): Micros| at.div_euclid(1_000_000);

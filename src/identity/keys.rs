@@ -1,4 +1,4 @@
-//! The public keys that tokens are checked with, from a JSON Web Key Set.
+//! Reads the public keys that verify tokens from a JSON Web Key Set.
 
 use std::fmt;
 use std::ops::RangeInclusive;
@@ -11,24 +11,24 @@ use serde_json::Value;
 
 use super::signatures::use_ring;
 
-/// The sizes of RSA keys, in bytes.
+/// The accepted sizes of RSA keys, in bytes.
 const RSA_BYTES: RangeInclusive<usize> = 256..=1024;
 
 /// Why a key set cannot be used.
 #[derive(Debug, thiserror::Error)]
 pub enum KeysError {
-    /// It is no key set.
+    /// The input is not a JSON Web Key Set.
     #[error("this is not a JSON Web Key Set: {0}")]
     Unreadable(#[from] serde_json::Error),
-    /// It has no usable key, and this one is broken or weak.
+    /// The set has no usable key, and the key with this ID is malformed or too weak.
     #[error("key {0:?} is not a valid public key")]
     BadKey(String),
-    /// It has only keys of other kinds.
+    /// The set has no key of a supported type.
     #[error("there is no key for EdDSA (Ed25519), ES256 or RS256")]
     NoKey,
 }
 
-/// The keys of everybody whose tokens are accepted.
+/// The public keys of all issuers whose tokens are accepted.
 #[derive(Debug, Default)]
 pub struct TokenKeys {
     usable: Vec<TokenKey>,
@@ -42,7 +42,7 @@ pub(super) struct TokenKey {
     pub key: DecodingKey,
 }
 
-/// A key of the set that checks no token.
+/// A key in the set that cannot be used to verify tokens.
 #[derive(Debug)]
 struct SkippedKey {
     id: Option<String>,
@@ -70,18 +70,18 @@ impl fmt::Display for SkippedKey {
     }
 }
 
-/// Each key is read by itself, so that a strange one does not spoil the set.
+/// A key set whose keys are parsed individually, so that one malformed key does not invalidate the rest.
 #[derive(Deserialize)]
 struct KeySet {
     keys: Vec<Value>,
 }
 
 impl TokenKeys {
-    /// Reads a key set. It skips keys that are weak, broken or of other kinds, because an identity provider may have
-    /// them beside good ones.
+    /// Parses a key set. Weak, malformed and unsupported keys are skipped, because an identity provider may publish
+    /// them alongside usable ones.
     ///
     /// # Errors
-    /// If it is unreadable, or has no key that can be used.
+    /// If the set cannot be parsed or has no usable key.
     pub fn read(text: &[u8]) -> Result<TokenKeys, KeysError> {
         let keys = TokenKeys::read_any(text)?;
         if !keys.usable.is_empty() {
@@ -91,7 +91,7 @@ impl TokenKeys {
         Err(bad.map_or(KeysError::NoKey, |key| KeysError::BadKey(key.id.unwrap_or_default())))
     }
 
-    /// The same, with an error that says what is wrong with each key.
+    /// Like `read`, but the error says what is wrong with each key.
     pub(crate) fn read_usable(text: &[u8]) -> anyhow::Result<TokenKeys> {
         let keys = TokenKeys::read_any(text).map_err(|error| anyhow::anyhow!("{error}"))?;
         let skipped: Vec<_> = keys.skipped().map(|key| format!("; skipped {key}")).collect();
@@ -113,26 +113,26 @@ impl TokenKeys {
         Ok(keys)
     }
 
-    /// The keys that check no token, each with the reason.
+    /// Returns a description of each skipped key, with the reason.
     pub(crate) fn skipped(&self) -> impl Iterator<Item = impl fmt::Display> {
         self.skipped.iter()
     }
 
-    /// Whether the token names a key that is not in the set.
+    /// Whether the token specifies a key ID that is not in the set.
     pub(crate) fn lacks_key_of(&self, token: &str) -> bool {
         let Some(wanted) = decode_header(token).ok().and_then(|header| header.kid) else { return false };
         let ids = self.usable.iter().map(|key| &key.id).chain(self.skipped.iter().map(|key| &key.id));
         ids.flatten().all(|id| *id != wanted)
     }
 
-    /// The keys that a token with this algorithm and key id can be signed with.
+    /// Returns the keys that could have signed a token with this algorithm and key ID.
     pub(super) fn for_token(&self, algorithm: Algorithm, id: Option<&str>) -> impl Iterator<Item = &TokenKey> {
         let fits = move |key: &TokenKey| id.is_none() || key.id.is_none() || key.id.as_deref() == id;
         self.usable.iter().filter(move |key| key.algorithm == algorithm && fits(key))
     }
 }
 
-/// Each key has one algorithm, so a token cannot choose a weaker one for it.
+/// Parses a JWK. Each key is bound to one algorithm, so that a token cannot choose a weaker one.
 fn read_key(jwk: &Value) -> Result<(Algorithm, DecodingKey), Unusable> {
     let allows = |member: &str, value: &str| jwk[member].is_null() || jwk[member] == value;
     let signs = |operations: &Vec<Value>| operations.iter().any(|name| name == "verify" || name == "sign");
@@ -144,7 +144,7 @@ fn read_key(jwk: &Value) -> Result<(Algorithm, DecodingKey), Unusable> {
             Ok((Algorithm::EdDSA, DecodingKey::from_ed_der(&coordinate(&jwk["x"])?)))
         }
         (Some("EC"), Some("P-256")) if allows("alg", "ES256") => {
-            // The uncompressed form of a point begins with 4.
+            // An uncompressed point begins with the byte 4.
             let point = [&[4][..], &coordinate(&jwk["x"])?, &coordinate(&jwk["y"])?].concat();
             Ok((Algorithm::ES256, DecodingKey::from_ec_der(&point)))
         }
@@ -171,7 +171,8 @@ fn coordinate(member: &Value) -> Result<[u8; 32], Unusable> {
     bytes(member)?.try_into().map_err(|_| Unusable::Broken)
 }
 
-/// Some providers write a leading zero. It must not count for the size of a key, and `ring` refuses it.
+/// Decodes an integer and strips the leading zeros that some providers add. They must not count towards the key size,
+/// and `ring` rejects them.
 fn number(member: &Value) -> Result<Vec<u8>, Unusable> {
     Ok(bytes(member)?.into_iter().skip_while(|byte| *byte == 0).collect())
 }

@@ -1,4 +1,4 @@
-//! Which tokens and certificates are revoked.
+//! Tracks which tokens and certificates are revoked.
 
 use std::collections::HashMap;
 use std::sync::Arc;
@@ -6,10 +6,10 @@ use std::sync::Arc;
 use super::Caller;
 use crate::engine::Micros;
 
-/// What a valid token or certificate says.
+/// The caller and issue time of a verified token or certificate.
 pub(crate) struct Verified {
     pub caller: Arc<Caller>,
-    /// `None` for a certificate, and for a token without `iat`.
+    /// When the token was issued. `None` for a certificate, and for a token without `iat`.
     pub issued: Option<Micros>,
 }
 
@@ -21,19 +21,19 @@ pub(crate) enum Revoked {
     Undated,
 }
 
-/// By the name of the caller.
+/// The latest revocation for each caller name.
 #[derive(Default)]
 pub(crate) struct Revocations(HashMap<String, Revocation>);
 
 struct Revocation {
-    /// It covers the whole second of this time.
+    /// The time of the revocation. It covers tokens issued up to the end of that second.
     at: Micros,
     is_restored: bool,
 }
 
 impl Revocations {
     pub fn revoke(&mut self, name: String, at: Micros) {
-        // A clock that was set back must not revive a token.
+        // Keep the later time, so that a clock that was set back cannot make a revoked token valid again.
         let at = self.0.get(&name).map_or(at, |earlier| earlier.at.max(at));
         self.0.insert(name, Revocation { at, is_restored: false });
     }

@@ -1,4 +1,4 @@
-//! The signatures of tokens, made and checked by `ring`.
+//! Creates and verifies token signatures with `ring`.
 
 use jsonwebtoken::crypto::{CryptoProvider, JwtSigner, JwtVerifier, KeyUtils};
 use jsonwebtoken::errors::{ErrorKind, Result};
@@ -15,13 +15,13 @@ static RING: CryptoProvider = CryptoProvider {
         _ => Err(ErrorKind::InvalidAlgorithm.into()),
     },
     verifier_factory: |algorithm, key| Ok(Box::new(RingVerifier { algorithm: *algorithm, key: key.clone() })),
-    // They are only called to make a JWK from another format of a key.
+    // The key utilities are needed only to convert a key from another format to a JWK.
     key_utils: KeyUtils::new_unimplemented(),
 };
 
-/// Must be called before a token is made or checked.
+/// Installs `ring` as the JWT crypto provider. Must be called before a token is signed or verified.
 pub(super) fn use_ring() {
-    // An error means that it was done before.
+    // An error means that a provider is already installed.
     let _ = RING.install_default();
 }
 

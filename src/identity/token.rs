@@ -1,4 +1,4 @@
-//! Bearer tokens: JSON Web Tokens, signed with `EdDSA`, ES256 or RS256.
+//! Verifies bearer tokens, which are JSON Web Tokens signed with `EdDSA`, ES256 or RS256.
 
 use std::sync::Arc;
 
@@ -10,48 +10,48 @@ use serde_json::{Map, Value};
 use super::{Caller, ClaimRules, NotACaller, Role, TokenKeys, Verified};
 use crate::engine::Micros;
 
-/// How much the clock of whoever issues tokens may be ahead of ours, in seconds.
+/// How far the token issuer's clock may be ahead of ours, in seconds.
 const CLOCK_GAP: f64 = 60.0;
 
-/// What a token must say.
+/// The audience and issuer that a token must have.
 #[derive(Clone, Debug)]
 pub struct TokenRules {
-    /// For whom it was issued: the `aud` claim.
+    /// The required `aud` claim.
     pub audience: String,
-    /// Who issued it: the `iss` claim. `None` if that is not checked.
+    /// The required `iss` claim. If `None`, the issuer is not checked.
     pub issuer: Option<String>,
 }
 
-/// Why a token is not accepted.
+/// Why a token was rejected.
 #[derive(Clone, PartialEq, Eq, Debug, thiserror::Error)]
 pub enum Unverified {
-    /// It is no token, or its algorithm is not accepted.
+    /// The token is not a JWT, or its algorithm is not supported.
     #[error("the token is not a JWT that is signed with EdDSA, ES256 or RS256")]
     Unreadable,
-    /// None of the keys belongs to its signature.
+    /// The signature matches none of the keys.
     #[error("the token is not signed with a key that this service knows")]
     WrongSignature,
-    /// Its time is over.
+    /// The time in the `exp` claim has passed.
     #[error("the token has expired")]
     Expired,
-    /// Its time has not begun.
+    /// The time in the `nbf` claim has not been reached.
     #[error("the token is not valid yet")]
     TooEarly,
-    /// It is for another service.
+    /// The token was issued for another service.
     #[error("the token is for another audience: the claim `aud` must be {0:?}")]
     WrongAudience(String),
-    /// Somebody else issued it.
+    /// The token is from another issuer.
     #[error("the token is from another issuer: the claim `iss` must be {0:?}")]
     WrongIssuer(String),
-    /// A claim is missing, or is no valid value.
+    /// A required claim is missing or has an invalid value.
     #[error("the token needs the claims `sub`, `exp`, `aud` and `roles`, such as \"roles\": [\"platform\"]")]
     Incomplete,
-    /// Its claims make no caller.
+    /// The token's name and roles do not form a valid caller.
     #[error("the token is of no use here: {0}")]
     NotACaller(#[from] NotACaller),
 }
 
-/// The same, with the reasons that depend on [`ClaimRules`].
+/// Why a token was rejected. Extends `Unverified` with the reasons that depend on [`ClaimRules`].
 #[derive(Clone, PartialEq, Eq, Debug, thiserror::Error)]
 pub(crate) enum Rejected {
     #[error(transparent)]
@@ -65,7 +65,7 @@ pub(crate) enum Rejected {
 #[derive(Deserialize)]
 struct Claims {
     sub: String,
-    /// In seconds since 1970. Fractions are allowed.
+    /// The expiry time, in seconds since 1970. Fractions are allowed.
     exp: f64,
     nbf: Option<f64>,
     #[serde(flatten)]
@@ -73,10 +73,10 @@ struct Claims {
 }
 
 impl TokenRules {
-    /// The caller who has this token.
+    /// Verifies a token, and returns the caller that it identifies.
     ///
     /// # Errors
-    /// If the token is not valid now.
+    /// If the token is not valid at `now`.
     pub fn verify(&self, keys: &TokenKeys, token: &str, now: Micros) -> Result<Caller, Unverified> {
         let verified = self.verify_with(&ClaimRules::default(), keys, token, now);
         verified.map(|verified| Arc::unwrap_or_clone(verified.caller)).map_err(|why| match why {
@@ -85,7 +85,7 @@ impl TokenRules {
         })
     }
 
-    /// The same for an identity provider that has its own claims.
+    /// Like `verify`, but for an identity provider with custom claims.
     pub(crate) fn verify_with(
         &self,
         rules: &ClaimRules,
@@ -98,7 +98,7 @@ impl TokenRules {
             Err(Unverified::Incomplete) => return Err(incomplete()),
             claims => claims?,
         };
-        // A token with an `aud` is for that audience only, whatever its client is.
+        // Fall back to `client_id` only if `aud` is missing. A token with an `aud` is valid only for that audience.
         if claims.others.get("aud").is_none_or(Value::is_null) {
             let client = claims.others.get("client_id").and_then(Value::as_str).ok_or_else(incomplete)?;
             if !rules.accepts_client(client) {
@@ -109,11 +109,11 @@ impl TokenRules {
         Ok(Verified { caller: Arc::new(claims.caller(granted, now)?), issued: claims.issued() })
     }
 
-    /// The claims, if the signature and the issuer are right, and the audience if there is one.
+    /// Verifies the signature, the issuer and the audience (if the token has one), and returns the claims.
     fn signed_claims(&self, keys: &TokenKeys, token: &str) -> Result<Claims, Unverified> {
         let header = decode_header(token).map_err(|_| Unverified::Unreadable)?;
         let mut validation = Validation::new(header.alg);
-        // The time is checked below, by the clock of the caller of this function.
+        // `Claims::caller` checks the times later, against the supplied time instead of the system clock.
         (validation.validate_exp, validation.validate_nbf) = (false, false);
         validation.set_audience(&[&self.audience]);
         validation.set_required_spec_claims(&["exp", "sub"]);
@@ -147,7 +147,8 @@ impl TokenRules {
 }
 
 impl Claims {
-    /// An `iat` after the expiry is no date: perhaps it counts milliseconds. No revocation would ever reach it.
+    /// Returns the `iat` claim, unless it is after the expiry. Such a value is probably in milliseconds, and no
+    /// revocation would ever cover it.
     fn issued(&self) -> Option<Micros> {
         self.others.get("iat")?.as_f64().filter(|issued| *issued <= self.exp).map(micros)
     }

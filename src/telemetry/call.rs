@@ -1,4 +1,4 @@
-//! A gRPC call in progress. It collects the data for the call's span, metrics and log line.
+//! Collects the data for the span, metrics and log line of a gRPC call in progress.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -15,10 +15,11 @@ use super::names::{self, attribute};
 use super::{Caller, metrics, spans};
 use crate::world::{Stopwatch, panics};
 
-/// A caller cancels its call at the deadline. By the caller's clock, this may be a little earlier than by ours.
+/// A call that is cancelled this close to its deadline counts as timed out, because the caller's timer may fire
+/// slightly before ours.
 const EARLY: Duration = Duration::from_millis(5);
 
-/// The numbers of some gRPC statuses.
+/// The numeric values of some gRPC status codes.
 const CANCELLED: i32 = 1;
 const UNKNOWN: i32 = 2;
 const DEADLINE_EXCEEDED: i32 = 4;
@@ -30,22 +31,22 @@ tokio::task_local! {
 /// Details of a call, for its span and its log line. The code that handles the call fills them in.
 #[derive(Default, Debug)]
 pub struct CallDetails {
-    /// The table.
+    /// The ID of the table.
     pub table: Option<[u8; 16]>,
     /// The hand's number.
     pub hand: Option<u64>,
-    /// A player's action.
+    /// The name of the player's action.
     pub action: Option<&'static str>,
-    /// Why the call failed: a name of `ErrorReason`.
+    /// Why the call failed, as the name of an `ErrorReason`.
     pub reason: Option<&'static str>,
-    /// The request id of a command. Other calls have none.
+    /// The request ID, if the call is a command.
     request_id: Option<String>,
-    /// Log lines of commands are switched off.
+    /// Whether logging of commands is switched off.
     is_silent: bool,
 }
 
 impl CallDetails {
-    /// Marks the call as a command with this request id.
+    /// Marks the call as a command with this request ID.
     pub fn is_command(&mut self, request_id: &str) {
         if !self.is_silent {
             self.request_id = Some(request_id.to_owned());
@@ -56,14 +57,14 @@ impl CallDetails {
 /// A gRPC method.
 #[derive(Clone, Copy, Debug)]
 pub struct Method {
-    /// The name with the service, such as `razz.dealer.v1.DealerService/Act`.
+    /// The full name, such as `razz.dealer.v1.DealerService/Act`.
     pub name: &'static str,
-    /// Whether its calls have spans. Health checks and reflection have none.
+    /// Whether calls to this method get spans. Health checks and reflection do not.
     pub is_traced: bool,
 }
 
 impl Method {
-    /// Used for every method that does not exist.
+    /// The placeholder for all methods that do not exist.
     pub const OTHER: Method = Method { name: names::OTHER_METHOD, is_traced: false };
 }
 
@@ -88,7 +89,7 @@ struct Shared {
 
 /// Adds details to the current call. Does nothing if there is no call, or if calls are not observed.
 pub fn describe_call(about: impl FnOnce(&mut CallDetails)) {
-    // This fails outside a call. Then there is nothing to describe.
+    // `try_with` fails outside a call, where there is nothing to describe.
     let _ = CURRENT.try_with(|call| about(&mut call.details.lock()));
 }
 
@@ -97,10 +98,10 @@ pub(super) fn traced<T>(work: impl FnOnce(&Context) -> T) -> Option<T> {
     CURRENT.try_with(|call| call.context.as_ref().filter(|context| spans::is_sampled(context)).map(work)).ok()?
 }
 
-/// Makes work a part of the current call, even if it then runs in its own task.
+/// Attaches `work` to the current call, even if it later runs in its own task.
 pub fn in_current_call<T>(work: impl Future<Output = T>) -> impl Future<Output = T> {
     let (current, context) = (CURRENT.try_with(Arc::clone).ok(), Context::current());
-    // Each future around it would hold and move a copy.
+    // Box the future, because each enclosing future would otherwise hold and move a copy of it.
     let work = Box::pin(work);
     panics::inherit(async move {
         match current {
@@ -111,7 +112,7 @@ pub fn in_current_call<T>(work: impl Future<Output = T>) -> impl Future<Output =
 }
 
 impl Call {
-    /// Begins a call. `None` if traces, metrics and log lines of calls are all switched off.
+    /// Begins a call. Returns `None` if traces, metrics and logging of calls are all switched off.
     pub fn begin(method: Method, caller: Option<&Caller>, allowed: Option<Duration>) -> Option<Call> {
         let is_silent = !tracing::enabled!(Level::DEBUG);
         let tracer = spans::tracer();
@@ -130,13 +131,13 @@ impl Call {
         Some(Call { method: method.name, begun, allowed, span, shared, has_ended: false })
     }
 
-    /// Runs a part of the call's work. Its log lines and details belong to the call.
+    /// Runs `work` in the call's context, so that its log lines and details are attributed to the call.
     pub fn enter<T>(&self, work: impl FnOnce() -> T) -> T {
         let _active = self.shared.context.clone().map(Context::attach);
         CURRENT.sync_scope(Arc::clone(&self.shared), work)
     }
 
-    /// Ends the call with the number of its gRPC status.
+    /// Ends the call with this numeric gRPC status code.
     pub fn end(mut self, status: i32) {
         self.finish(status);
     }

@@ -1,16 +1,16 @@
-//! The caller's trace context, from the W3C header `traceparent`.
+//! Parses the caller's trace context from the W3C `traceparent` header.
 
 use std::fmt;
 
 use opentelemetry::trace::{SpanContext, SpanId, TraceFlags, TraceId, TraceState};
 
-/// The caller's span. It is the parent of the call's span.
+/// The caller's span, which is the parent of the call's span.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct Caller(SpanContext);
 
 impl Caller {
-    /// Reads a `traceparent`: `00-TRACE-SPAN-FLAGS` in lower case, and neither id is zero. Later versions may have more
-    /// fields at the end. `None` if the text is not valid.
+    /// Parses a `traceparent` header, or returns `None` if it is invalid. The format is `00-TRACE-SPAN-FLAGS` in lower
+    /// case, and neither ID may be zero. Later versions may append more fields.
     pub fn read(text: &str) -> Option<Caller> {
         let (head, rest) = text.split_at_checked(55)?;
         let mut parts = head.split('-');
@@ -22,7 +22,7 @@ impl Caller {
             return None;
         }
         let (trace, span) = (TraceId::from(trace), SpanId::from(u64::try_from(span).ok()?));
-        // This is the only flag that all versions define.
+        // Keep only `SAMPLED`, the one flag that all versions define.
         let flags = TraceFlags::new(u8::try_from(flags).ok()?) & TraceFlags::SAMPLED;
         let context = SpanContext::new(trace, span, flags, true, TraceState::NONE);
         context.is_valid().then_some(Caller(context))
@@ -34,13 +34,13 @@ impl Caller {
 }
 
 impl fmt::Display for Caller {
-    /// As a `traceparent` of version 00.
+    /// Formats the span as a version 00 `traceparent`.
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(f, "00-{}-{}-{:02x}", self.0.trace_id(), self.0.span_id(), self.0.trace_flags())
     }
 }
 
-/// Reads this number of hexadecimal digits in lower case.
+/// Parses `text` as exactly `digits` lower-case hexadecimal digits.
 fn number(text: &str, digits: usize) -> Option<u128> {
     let fits = text.len() == digits && text.bytes().all(|byte| matches!(byte, b'0'..=b'9' | b'a'..=b'f'));
     if fits { u128::from_str_radix(text, 16).ok() } else { None }

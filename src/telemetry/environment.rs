@@ -1,7 +1,7 @@
-//! Reads the standard variables of OpenTelemetry: which signal goes where, and which traces are recorded.
+//! Reads the standard OpenTelemetry variables, which select where each signal is sent and which traces are sampled.
 //!
-//! As their specification says, an empty variable counts as unset, keywords may have any case, and an unknown keyword
-//! is ignored with a warning.
+//! As the specification requires, an empty variable counts as unset, keywords are case-insensitive, and an unknown
+//! keyword is ignored with a warning.
 
 use opentelemetry_otlp::ExporterBuildError;
 use opentelemetry_sdk::trace::Sampler;
@@ -9,20 +9,21 @@ use url::Url;
 
 use super::TelemetryError;
 
-/// The share of traces that are recorded if the caller sends no trace context. `OTEL_TRACES_SAMPLER` can change it.
+/// The fraction of traces that are sampled if the caller sends no trace context. `OTEL_TRACES_SAMPLER` overrides it.
 const SHARE: f64 = 0.01;
 
-/// Exporters of the specification that this service does not have. Whoever asks only for them does not want OTLP.
+/// Standard exporters that this service does not support. If a variable lists one of these but not `otlp`, the signal
+/// is not exported.
 const OTHER_EXPORTERS: [&str; 6] = ["console", "jaeger", "logging", "otlp/stdout", "prometheus", "zipkin"];
 
-/// A variable that is set.
+/// An environment variable with a non-empty value.
 pub(super) struct Variable {
     pub name: String,
     pub value: String,
 }
 
 impl Variable {
-    /// `None` if it is not set, or empty.
+    /// Reads a variable. Returns `None` if it is unset or empty.
     pub fn read(name: &str) -> Option<Variable> {
         let value = std::env::var(name).ok()?.trim().to_owned();
         (!value.is_empty()).then(|| Variable { name: name.to_owned(), value })
@@ -32,7 +33,7 @@ impl Variable {
         self.value.to_ascii_lowercase()
     }
 
-    /// The error for a value that cannot be used.
+    /// Returns the error for an unusable value of this variable.
     pub fn refused(&self, why: impl std::fmt::Display) -> TelemetryError {
         ExporterBuildError::InvalidConfiguration(format!("{}: {why}", self.name)).into()
     }
@@ -47,7 +48,7 @@ pub(super) enum Signal {
 }
 
 impl Signal {
-    /// Its part in the names of variables.
+    /// Returns the signal's name as it appears in variable names.
     const fn name(self) -> &'static str {
         match self {
             Signal::Traces => "TRACES",
@@ -56,18 +57,18 @@ impl Signal {
         }
     }
 
-    /// A setting of the exporter, such as `HEADERS`, for this signal alone.
+    /// Reads the signal-specific variable for an exporter setting such as `HEADERS`.
     pub fn own_setting(self, setting: &str) -> Option<Variable> {
         Variable::read(&format!("OTEL_EXPORTER_OTLP_{}_{setting}", self.name()))
     }
 
-    /// The same, or else the setting for all signals.
+    /// Reads an exporter setting for this signal, falling back to the variable for all signals.
     pub fn setting(self, setting: &str) -> Option<Variable> {
         self.own_setting(setting).or_else(|| Variable::read(&format!("OTEL_EXPORTER_OTLP_{setting}")))
     }
 }
 
-/// Interprets the variables. Logging starts later, so it keeps its warnings.
+/// Interprets the variables. Warnings are collected, because logging has not started yet.
 #[derive(Default)]
 pub(super) struct Environment {
     pub warnings: Vec<String>,
@@ -81,16 +82,16 @@ impl Environment {
         }
     }
 
-    /// Where a signal goes. `None` if it is not sent. `common` is the endpoint for all signals.
+    /// Returns the endpoint for a signal, or `None` if it is not exported. `common` is the endpoint for all signals.
     ///
     /// # Errors
-    /// If the signal would be sent, but its endpoint or its protocol cannot be used.
+    /// If the signal would be exported, but its endpoint or protocol cannot be used.
     pub fn endpoint(&mut self, signal: Signal, common: Option<&str>) -> Result<Option<Url>, TelemetryError> {
         if self.is_disabled() || !self.is_exported(signal) {
             return Ok(None);
         }
         let url = match (signal.own_setting("ENDPOINT"), common) {
-            // The message does not quote the URL, because it may hold a password.
+            // The message does not quote the URL, because it may contain a password.
             (Some(own), _) => {
                 url(&own.value).ok_or_else(|| own.refused("expected http://HOST:PORT or https://HOST:PORT"))?
             }
@@ -140,7 +141,7 @@ impl Environment {
         Ok(())
     }
 
-    /// Decides which traces are recorded.
+    /// Builds the sampler that decides which traces are recorded.
     pub fn sampler(&mut self) -> Sampler {
         let usual = Sampler::ParentBased(Box::new(Sampler::TraceIdRatioBased(SHARE)));
         let Some(given) = Variable::read("OTEL_TRACES_SAMPLER") else { return usual };
@@ -167,7 +168,7 @@ impl Environment {
     }
 }
 
-/// Reads the address of a collector.
+/// Parses a collector's URL, which must be http or https and have a host.
 fn url(endpoint: &str) -> Option<Url> {
     Url::parse(endpoint).ok().filter(|url| ["http", "https"].contains(&url.scheme()) && url.has_host())
 }

@@ -1,5 +1,5 @@
-//! Log lines. They go to standard error, and to the collector if there is one. Standard output has only the answers of
-//! commands.
+//! Sets up logging to standard error, and to the collector if there is one. Standard output is reserved for the output
+//! of commands.
 
 use std::io::{IsTerminal, stderr};
 use std::time::Duration;
@@ -18,16 +18,16 @@ use tracing_subscriber::util::SubscriberInitExt;
 use super::TelemetryError;
 use crate::world::Stopwatch;
 
-/// The shortest time between two equal warnings of an exporter, such as that the collector does not answer.
+/// The minimum interval between repeats of an exporter's warning, for example about an unreachable collector.
 const COMPLAINT_INTERVAL: Duration = Duration::from_mins(1);
 
-/// Log lines of these crates never go to the collector. Sending one would create new ones.
+/// Log lines from these crates are never sent to the collector, because sending them would produce more.
 const SENDERS: [&str; 7] = ["opentelemetry", "h2", "hyper", "tonic", "tower", "rustls", "tokio_util"];
 
-/// Reads a filter such as `info,razz_dealer=debug`. A level without a name applies to this service. Other crates log
-/// only warnings and errors, unless the filter names them. Otherwise `debug` would log every HTTP/2 frame.
+/// Parses a filter such as `info,razz_dealer=debug`. A bare level applies only to this service, because `debug` would
+/// otherwise log every HTTP/2 frame. Other crates log only warnings and errors, unless the filter names them.
 pub(super) fn filter(text: &str) -> Result<EnvFilter, TelemetryError> {
-    // The HTTP/2 library warns about each wrong frame of a client. A hostile one would fill the disk.
+    // `h2` warns about every invalid frame, so a hostile client could fill the disk. Log only its errors.
     let h2 = |level: LevelFilter| format!("h2={}", level.min(LevelFilter::ERROR));
     let mut directives = vec![LevelFilter::WARN.to_string(), h2(LevelFilter::ERROR)];
     for word in text.split(',').map(str::trim).filter(|word| !word.is_empty()) {
@@ -60,12 +60,12 @@ pub(super) fn start(json: bool, filter: &str, collector: Option<&SdkLoggerProvid
     started.map_err(|_| TelemetryError::SetUpBefore)
 }
 
-/// Whether this is a warning or an error of an exporter, such as that the collector does not answer.
+/// Whether this is a warning or an error from an exporter, for example about an unreachable collector.
 fn is_complaint(line: &Metadata<'_>) -> bool {
     line.target().starts_with("opentelemetry") && *line.level() <= Level::WARN
 }
 
-/// Limits how often exporters repeat a warning. Holds the time when each warning was last logged.
+/// Rate-limits the exporters' warnings, by tracking when each one was last logged.
 #[derive(Default)]
 struct ComplaintLimit(Mutex<Vec<(Identifier, Stopwatch)>>);
 

@@ -20,8 +20,8 @@ const SECONDS: [f64; 17] = [
 /// Histogram bounds for batch sizes.
 const COMMANDS: [f64; 9] = [1.0, 2.0, 4.0, 8.0, 16.0, 32.0, 64.0, 128.0, 256.0];
 
-/// Refusals that need an operator. Their counters start at zero, so that a rate includes the first refusal. Other
-/// refusals have no counter until they occur, because most of those hundreds of series would always be zero.
+/// The rejection reasons that need an operator's attention. Their counters start at zero, so that a rate includes the
+/// first rejection. Other counters are created on first use, because most of those hundreds of series would stay zero.
 const REASONS_FOR_OPERATOR: [&str; 2] = ["OVERLOADED", "NOT_CASHIER"];
 const REFUSING_METHODS: [&str; 2] = ["razz.dealer.v1.DealerService/Deal", "razz.dealer.v1.DealerService/Act"];
 
@@ -44,13 +44,13 @@ struct Metrics {
     gauges: Arc<Mutex<Gauges>>,
 }
 
-/// Values that are measured regularly.
+/// Values that are sampled periodically.
 #[derive(Clone, Copy, Default, Debug)]
 pub struct Gauges {
-    /// The number of open hands in the whole database, and the chips in their pots. `None` while the database does not
-    /// answer.
+    /// The number of open hands in the whole database, and the chips in play in them. `None` while the database is not
+    /// responding.
     pub in_play: Option<(u64, u64)>,
-    /// The memory of the cached tables, in bytes.
+    /// The memory used by cached tables, in bytes.
     pub cache_bytes: u64,
     /// The number of cached tables.
     pub cache_tables: u64,
@@ -59,7 +59,7 @@ pub struct Gauges {
 static IS_READY: AtomicBool = AtomicBool::new(false);
 
 impl Gauges {
-    /// Notes what the health check says of readiness.
+    /// Records the readiness that the health check reports.
     pub(crate) fn set_ready(is_ready: bool) {
         IS_READY.store(is_ready, Ordering::Relaxed);
     }
@@ -75,7 +75,7 @@ pub enum Ending {
 }
 
 impl Ending {
-    /// The name in metrics and log lines.
+    /// Returns the name used in metrics and log lines.
     pub const fn name(self) -> &'static str {
         match self {
             Ending::Settled => "settled",
@@ -87,9 +87,9 @@ impl Ending {
 /// What the dealer did when a player's time ran out.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum Expiry {
-    /// It acted for the player (R38).
+    /// The dealer acted for the player (R38).
     TimedOut,
-    /// It gave the player their time again, because the service was interrupted (R40).
+    /// The dealer restarted the player's clock, because the service was interrupted (R40).
     Restarted,
 }
 
@@ -102,18 +102,18 @@ impl Expiry {
     }
 }
 
-/// Why the dealer has closed a connection.
+/// Why the dealer closed a connection.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum Fault {
     /// There were too many connections.
     Limit,
-    /// There were too many from the same address.
+    /// There were too many connections from the same address.
     AddressLimit,
-    /// The TLS handshake has failed.
+    /// The TLS handshake failed.
     Tls,
     /// The client did not speak HTTP/2.
     Protocol,
-    /// The client did not read its answers.
+    /// The client did not read its responses.
     NotReading,
 }
 
@@ -184,7 +184,7 @@ pub(super) fn start(meter: &Meter) {
     for expiry in [Expiry::TimedOut, Expiry::Restarted] {
         metrics.expired_clocks.add(0, &[KeyValue::new(attribute::OUTCOME, expiry.name())]);
     }
-    // If this is called twice, the first metrics stay.
+    // If this function is called twice, the first set of metrics is kept.
     let _ = METRICS.set(metrics);
 }
 
@@ -198,7 +198,7 @@ fn observe(meter: &Meter, gauges: &Arc<Mutex<Gauges>>) {
                 seen.observe(value, &[]);
             }
         };
-        // The meter keeps the gauge.
+        // The handle can be dropped, because the meter keeps the gauge alive.
         let _ = gauge.with_callback(observe).build();
     };
     gauge(metric::HANDS_OPEN, "{hand}", "Open hands in the whole database.", |gauges| Some(gauges.in_play?.0));
@@ -223,7 +223,7 @@ pub fn has_metrics() -> bool {
     METRICS.get().is_some()
 }
 
-/// Sets the measured values.
+/// Updates the periodically sampled gauges.
 pub fn set_gauges(gauges: Gauges) {
     if let Some(metrics) = METRICS.get() {
         *metrics.gauges.lock() = gauges;
@@ -238,14 +238,14 @@ pub fn count_hand(ending: Ending, rake: u64) {
     }
 }
 
-/// Counts a clock that has run out.
+/// Counts a player's clock running out.
 pub fn count_expired_clock(expiry: Expiry) {
     if let Some(metrics) = METRICS.get() {
         metrics.expired_clocks.add(1, &[KeyValue::new(attribute::OUTCOME, expiry.name())]);
     }
 }
 
-/// Counts a command that must be decided again because another dealer was faster.
+/// Counts a command that must be decided again because another dealer committed first.
 pub fn count_conflict() {
     if let Some(metrics) = METRICS.get() {
         metrics.conflicts.add(1, &[]);
@@ -266,7 +266,7 @@ pub fn count_closed(fault: Fault, connections: u64) {
     }
 }
 
-/// Notes when the TLS certificate expires, in seconds since 1970.
+/// Records when the TLS certificate expires, in seconds since 1970.
 pub fn set_certificate_expiry(seconds: u64) {
     CERTIFICATE_EXPIRY.store(seconds, Ordering::Relaxed);
 }

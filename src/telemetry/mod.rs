@@ -1,7 +1,7 @@
 //! Log lines, traces and metrics. They never contain a card, a key or a seed.
 //!
-//! Traces, metrics and logs can go to a collector over OTLP. Prometheus can read the metrics too. Both are off by
-//! default. The other modules report events through the functions here, which do nothing while telemetry is off.
+//! Traces, metrics and logs can be sent to a collector over OTLP, and Prometheus can scrape the metrics. Both are off
+//! by default. Other modules report events through the functions here, which do nothing while telemetry is off.
 
 mod call;
 mod caller;
@@ -39,7 +39,7 @@ pub(crate) use webhooks::{WebhookFigures, set_webhook_source};
 
 use crate::world::World;
 
-/// How long the process waits for the collector before it ends.
+/// How long the process waits for the collector at shutdown.
 const PATIENCE: Duration = Duration::from_secs(5);
 
 /// Why telemetry could not be started.
@@ -48,65 +48,65 @@ pub enum TelemetryError {
     /// The log filter is invalid.
     #[error("the log filter {filter:?} is invalid: expected a filter such as `info` or `info,razz_dealer=debug`")]
     Filter {
-        /// As given.
+        /// The filter as it was given.
         filter: String,
-        /// What is wrong with it.
+        /// The parse error.
         source: ParseError,
     },
-    /// A single word that is not a log level. The filter would read it as the name of a module, and log nothing else.
+    /// The filter contains a bare word that is not a log level. It would be read as a module name, and nothing else
+    /// would be logged.
     #[error("the log filter {filter:?} is invalid: {word:?} is not a level; expected one such as `info` or `debug`")]
     NoLevel {
-        /// As given.
+        /// The filter as it was given.
         filter: String,
-        /// The word.
+        /// The word that is not a log level.
         word: String,
     },
     /// Logging was already started in this process.
     #[error("logging was already started in this process")]
     SetUpBefore,
-    /// The address of the collector is not a valid URL.
-    /// The message does not quote it, because it may hold a password.
+    /// The collector's address is not a valid URL. The message does not quote it, because it may contain a password.
     #[error("the OTLP endpoint is not valid: expected http://HOST:PORT or https://HOST:PORT")]
     Endpoint,
-    /// The exporter to the collector cannot be created.
+    /// The OTLP exporter cannot be created.
     #[error("the exporter to the collector cannot be created")]
     Otlp(#[from] opentelemetry_otlp::ExporterBuildError),
-    /// The exporter for Prometheus cannot be created.
+    /// The Prometheus exporter cannot be created.
     #[error("the exporter for Prometheus cannot be created")]
     Prometheus(#[from] OTelSdkError),
-    /// The process cannot listen on the address for Prometheus.
+    /// The process cannot listen on the metrics address.
     #[error("cannot listen on {address} for metrics")]
     Listen {
-        /// As given.
+        /// The requested address.
         address: SocketAddr,
-        /// The error of the operating system.
+        /// The operating system's error.
         source: std::io::Error,
     },
 }
 
-/// What is logged, and where telemetry goes.
+/// The settings for logging and for exporting telemetry.
 #[derive(Clone, Debug, Default)]
 pub struct Settings {
     /// The log filter, such as `info,razz_dealer=debug`.
     pub log: String,
     /// Whether each log line is a JSON object.
     pub log_json: bool,
-    /// The URL of the collector, such as `http://collector:4317`. The standard variables of OpenTelemetry can send a
-    /// signal elsewhere, or switch it off.
+    /// The URL of the collector, such as `http://collector:4317`. The standard OpenTelemetry variables can redirect or
+    /// disable individual signals.
     pub otlp_endpoint: Option<String>,
-    /// The address where Prometheus reads metrics. Port 0 selects a free port.
+    /// The address on which to serve metrics to Prometheus. Port 0 selects a free port.
     pub metrics_listen: Option<SocketAddr>,
 }
 
 impl Settings {
-    /// What is wrong with the settings.
+    /// Validates the settings, and returns the errors found.
     pub fn check(&self) -> Vec<TelemetryError> {
         let filter = log::filter(&self.log).err();
         filter.into_iter().chain(otlp::check(self.otlp_endpoint.as_deref())).collect()
     }
 }
 
-/// Starts only the log on standard error. Unlike [`Telemetry::start`], this reads no `OTEL_*` variable.
+/// Starts logging to standard error only. Unlike [`Telemetry::start`], this reads no `OTEL_*` variable.
 pub(crate) fn start_local_log(filter: &str) -> Result<(), TelemetryError> {
     log::start(false, filter, None)
 }
@@ -117,13 +117,13 @@ pub(crate) fn start_local_log(filter: &str) -> Result<(), TelemetryError> {
 pub struct Telemetry {
     metrics: SdkMeterProvider,
     sends_metrics: bool,
-    /// `None` if they are not sent.
+    /// The trace provider, or `None` if traces are not exported.
     traces: Option<SdkTracerProvider>,
     logs: Option<SdkLoggerProvider>,
 }
 
 impl Telemetry {
-    /// Starts telemetry. This works only once in a process.
+    /// Starts telemetry. This can succeed only once per process.
     ///
     /// # Errors
     /// If a setting is invalid, or if telemetry was already started.
@@ -155,15 +155,15 @@ impl Telemetry {
         Ok(Telemetry { metrics, sends_metrics, traces, logs })
     }
 
-    /// Whether any signal goes to a collector.
+    /// Whether any signal is exported to a collector.
     pub const fn is_sent(&self) -> bool {
         self.sends_metrics || self.traces.is_some() || self.logs.is_some()
     }
 
-    /// Sends the remaining data. Gives up after a few seconds if the collector does not answer.
+    /// Flushes the remaining data. Gives up after a few seconds if the collector does not respond.
     pub async fn end(self) {
         let Telemetry { metrics, sends_metrics, traces, logs } = self;
-        // Each shutdown blocks its thread, so all three run at the same time on separate threads.
+        // Each shutdown blocks, so run all three concurrently on separate threads.
         let ends = [
             traces.map(|traces| spawn_blocking(move || traces.shutdown_with_timeout(PATIENCE))),
             sends_metrics.then(|| spawn_blocking(move || metrics.shutdown_with_timeout(PATIENCE))),

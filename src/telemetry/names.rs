@@ -1,4 +1,4 @@
-//! All names of spans, metrics and attributes.
+//! The names of all spans, metrics and attributes.
 
 /// The version of OpenTelemetry's semantic conventions that defines the names `rpc.*` and `error.*`.
 pub(super) const SCHEMA_URL: &str = "https://opentelemetry.io/schemas/1.45.0";
@@ -6,17 +6,17 @@ pub(super) const SCHEMA_URL: &str = "https://opentelemetry.io/schemas/1.45.0";
 /// The name of the service, unless `OTEL_SERVICE_NAME` sets another one.
 pub(super) const SERVICE: &str = "razz-dealer";
 
-/// Names of spans. The span of a call has the name of its method.
+/// Span names. A call's span is named after its method.
 pub(super) mod span {
-    /// Decides a command: from the cached table to the new record.
+    /// The span that covers deciding a command, from the cached table to the new record.
     pub const DECIDE: &str = "decide";
-    /// Commits the record. This includes the wait for the batch before it.
+    /// The span that covers committing a record, including the wait for the previous batch.
     pub const COMMIT: &str = "commit";
-    /// One transaction with the records of many commands.
+    /// The span that covers one transaction with the records of many commands.
     pub const BATCH: &str = "commit batch";
 }
 
-/// Metrics.
+/// Metric names.
 pub(super) mod metric {
     pub const CALL_DURATION: &str = "rpc.server.call.duration";
     pub const REFUSALS: &str = "razz.refusals";
@@ -45,16 +45,16 @@ pub(super) mod metric {
     pub const WEBHOOK_POSTS: &str = "razz.webhook.posts";
 }
 
-/// Attributes of spans and metrics, and of the resource.
+/// Attribute keys for spans, metrics and the resource.
 pub(super) mod attribute {
     pub const SYSTEM: &str = "rpc.system.name";
     pub const METHOD: &str = "rpc.method";
     pub const STATUS: &str = "rpc.response.status_code";
     pub const ERROR: &str = "error.type";
-    /// Why a call was refused: a name of `ErrorReason`. Or why a connection was closed: a name of `Fault`.
+    /// Why a call was rejected (the name of an `ErrorReason`) or a connection was closed (the name of a `Fault`).
     pub const REASON: &str = "reason";
-    /// How a hand ended: `settled` or `voided`. Or what an expired clock led to: `timed_out` or `restarted`.
-    /// Or how a post to a webhook ended: `accepted` or `failed`.
+    /// The outcome of a hand (`settled` or `voided`), of an expired clock (`timed_out` or `restarted`), or of a webhook
+    /// delivery (`accepted` or `failed`).
     pub const OUTCOME: &str = "outcome";
     /// The name of a webhook, never its URL.
     pub const WEBHOOK: &str = "webhook";
@@ -62,7 +62,7 @@ pub(super) mod attribute {
     pub const TABLE: &str = "razz.table";
     pub const HAND: &str = "razz.hand";
     pub const ACTION: &str = "razz.action";
-    /// How a call ended: `OK`, the reason for its refusal, or its status.
+    /// How a call ended: `OK`, the reason for its rejection, or its status code.
     pub const CALL_OUTCOME: &str = "razz.outcome";
 
     /// The number of commands in a batch.
@@ -75,11 +75,11 @@ pub(super) mod attribute {
 /// The value of `rpc.system.name`.
 pub(super) const GRPC: &str = "grpc";
 
-/// Used for all methods that do not exist. With their real names, any caller could create an endless number of time
-/// series.
+/// The placeholder for all methods that do not exist. If their real names were used, any caller could create an
+/// unlimited number of time series.
 pub(super) const OTHER_METHOD: &str = "_OTHER";
 
-/// The gRPC statuses, in the order of their numbers.
+/// The names of the gRPC status codes, indexed by number.
 pub(super) const STATUSES: [&str; 17] = [
     "OK",
     "CANCELLED",
@@ -100,6 +100,6 @@ pub(super) const STATUSES: [&str; 17] = [
     "UNAUTHENTICATED",
 ];
 
-/// The statuses that mean an error of the server. All others are normal answers.
+/// The status codes that indicate a server error. All others count as normal responses.
 pub(super) const ERRORS: [&str; 6] =
     ["UNKNOWN", "DEADLINE_EXCEEDED", "UNIMPLEMENTED", "INTERNAL", "UNAVAILABLE", "DATA_LOSS"];

@@ -1,5 +1,5 @@
-//! Sends traces, metrics and logs over OTLP/gRPC. Background threads do this, so an unreachable collector does not slow
-//! down calls. When a queue is full, new data is dropped.
+//! Exports traces, metrics and logs over OTLP/gRPC. Exports run on background threads, so an unreachable collector does
+//! not slow down calls. When a queue is full, new data is dropped.
 
 use opentelemetry::{InstrumentationScope, KeyValue};
 use opentelemetry_otlp::{LogExporter, MetricExporter, SpanExporter, WithExportConfig, WithTonicConfig};
@@ -19,21 +19,21 @@ use super::names::{self, attribute};
 use crate::world::World;
 use crate::{input, trust};
 
-/// The size of the queue for spans, and of a batch. This is enough for some thousands of calls a second.
+/// The sizes of the span queue and of an export batch. They suffice for a few thousand calls per second.
 const SPANS: (usize, usize) = (16_384, 2_048);
 
-/// The exporters of the signals that are sent.
+/// The exporters of the enabled signals.
 #[derive(Default)]
 pub(super) struct Otlp {
     pub traces: Option<SdkTracerProvider>,
     pub metrics: Option<PeriodicReader<MetricExporter>>,
     pub logs: Option<SdkLoggerProvider>,
-    /// About variables that were ignored.
+    /// Warnings about ignored environment variables.
     pub warnings: Vec<String>,
 }
 
-/// Identifies the sender: the service, its version and this process. `OTEL_SERVICE_NAME` and `OTEL_RESOURCE_ATTRIBUTES`
-/// take precedence.
+/// Builds the resource that identifies the service, its version and this process. `OTEL_SERVICE_NAME` and
+/// `OTEL_RESOURCE_ATTRIBUTES` take precedence.
 pub(super) fn resource(world: &World) -> Resource {
     let version = KeyValue::new(attribute::VERSION, env!("CARGO_PKG_VERSION"));
     let instance = world.uuid_v7(world.now()).ok().map(|id| uuid::Uuid::from_bytes(id).to_string());
@@ -55,7 +55,7 @@ pub(super) fn scope() -> InstrumentationScope {
         .build()
 }
 
-/// Where one signal goes, and how.
+/// The endpoint, TLS config and headers for exporting one signal.
 struct Route {
     url: Url,
     tls: Option<ClientTlsConfig>,
@@ -63,7 +63,7 @@ struct Route {
 }
 
 impl Route {
-    /// `None` if the signal is not sent.
+    /// Reads the export settings of `signal`. Returns `None` if the signal is not exported.
     fn of(signal: Signal, common: Option<&str>, env: &mut Environment) -> Result<Option<Route>, TelemetryError> {
         let Some(url) = env.endpoint(signal, common)? else { return Ok(None) };
         let tls = (url.scheme() == "https").then(|| tls(signal)).transpose()?;
@@ -87,7 +87,7 @@ fn tls(signal: Signal) -> Result<ClientTlsConfig, TelemetryError> {
         Some(file) => ClientTlsConfig::new().ca_certificate(Certificate::from_pem(read(&file)?)),
         None => match trust::anchors() {
             Ok(anchors) => ClientTlsConfig::new().trust_anchors(anchors),
-            // The exporter finds none either, and reports it.
+            // The exporter will not find any root certificates either, and will report the error.
             Err(_) => ClientTlsConfig::new().with_enabled_roots(),
         },
     };
@@ -99,13 +99,13 @@ fn tls(signal: Signal) -> Result<ClientTlsConfig, TelemetryError> {
     }
 }
 
-/// The exporter reads the headers too, and its values replace these. But it takes an empty variable of a signal for an
-/// empty list, where the common headers must apply.
+/// Parses the export headers for `signal`. The exporter reads them too, and its values override these. But it treats an
+/// empty per-signal variable as an empty list, when the common headers should apply.
 fn headers(signal: Signal) -> MetadataMap {
     let list = signal.setting("HEADERS").map(|list| list.value).unwrap_or_default();
     let header = |pair: &str| {
         let (name, value) = pair.split_once('=')?;
-        // Unlike in a form, only the percent sign is special.
+        // Percent-decode with the form parser, after escaping `+` and `&`, which are special only in forms.
         let form = format!("value={}", value.trim().replace('+', "%2B").replace('&', "%26"));
         let (_, value) = url::form_urlencoded::parse(form.as_bytes()).next()?;
         Some((name.trim().parse::<HeaderName>().ok()?, value.parse::<HeaderValue>().ok()?))
@@ -113,12 +113,12 @@ fn headers(signal: Signal) -> MetadataMap {
     MetadataMap::from_headers(list.split(',').filter_map(header).collect())
 }
 
-/// What is wrong with the settings of the signals that would be sent. `common` is the endpoint for all signals.
+/// Validates the settings of the enabled signals, and returns the errors. `common` is the endpoint for all signals.
 pub(super) fn check(common: Option<&str>) -> Vec<TelemetryError> {
     let signals = [Signal::Traces, Signal::Metrics, Signal::Logs];
     let mut errors: Vec<TelemetryError> = Vec::new();
     for error in signals.map(|signal| Route::of(signal, common, &mut Environment::default()).err()) {
-        // A common setting is wrong for each signal.
+        // An invalid common setting fails for every signal, so report it only once.
         let is_new = |error: &TelemetryError| errors.iter().all(|known| format!("{known:?}") != format!("{error:?}"));
         let error = error.filter(is_new);
         errors.extend(error);
@@ -147,7 +147,7 @@ pub(super) fn start(common: Option<&str>, resource: &Resource) -> Result<Otlp, T
     Ok(Otlp { warnings: env.warnings, ..otlp })
 }
 
-/// The settings of the queue for spans. The variables `OTEL_BSP_*` take precedence.
+/// Returns the settings of the span queue. The `OTEL_BSP_*` variables take precedence.
 fn spans() -> BatchConfigBuilder {
     let mut config = BatchConfigBuilder::default();
     if Variable::read("OTEL_BSP_MAX_QUEUE_SIZE").is_none() {

@@ -1,4 +1,4 @@
-//! The HTTP endpoint where Prometheus reads metrics.
+//! The HTTP endpoint from which Prometheus scrapes metrics.
 
 use std::convert::Infallible;
 use std::net::SocketAddr;
@@ -20,12 +20,12 @@ use tokio::sync::Semaphore;
 use super::TelemetryError;
 use crate::world::panics::contain;
 
-/// The number of connections that are served at one time. Others wait.
+/// The maximum number of connections that are served concurrently. Further connections wait.
 const READERS: usize = 64;
-/// The timeout of a connection.
+/// How long a connection may stay open.
 const PATIENCE: Duration = Duration::from_secs(2);
 
-/// Listens on this address. Returns the exporter and the actual address.
+/// Starts serving metrics on `address`. Returns the exporter and the bound address.
 pub(super) async fn start(address: SocketAddr) -> Result<(PrometheusExporter, SocketAddr), TelemetryError> {
     let taken = |source| TelemetryError::Listen { address, source };
     let listener = TcpListener::bind(address).await.map_err(taken)?;
@@ -43,7 +43,7 @@ async fn serve(listener: TcpListener, registry: Registry) {
     // The semaphore is never closed.
     while let Ok(reader) = Arc::clone(&readers).acquire_owned().await {
         let Ok((stream, _)) = listener.accept().await else {
-            // Usually there are too many open files. Try again a little later.
+            // The usual cause is too many open files, so retry after a pause.
             tokio::time::sleep(Duration::from_secs(1)).await;
             continue;
         };
@@ -51,7 +51,7 @@ async fn serve(listener: TcpListener, registry: Registry) {
         tokio::spawn(async move {
             let answer = service_fn(|request| std::future::ready(Ok::<_, Infallible>(answer(&request, &registry))));
             let connection = http1::Builder::new().keep_alive(false).serve_connection(TokioIo::new(stream), answer);
-            // Errors and timeouts of a client need no handling here.
+            // Client errors and timeouts can be ignored.
             let _ = tokio::time::timeout(PATIENCE, contain(connection)).await;
             drop(reader);
         });

@@ -1,5 +1,5 @@
-//! The gauges of the signed log. They are read at each collection, and never wait for the database: the lag must grow
-//! while it does not answer.
+//! The gauges of the signed log. They are read at each collection and never wait for the database, because the lag must
+//! keep growing while the database is unresponsive.
 
 use std::sync::OnceLock;
 use std::time::Duration;
@@ -12,18 +12,18 @@ type Source = Box<dyn Fn() -> Option<LogGauges> + Send + Sync>;
 
 static SOURCE: OnceLock<Source> = OnceLock::new();
 
-/// The log as this dealer last saw it.
+/// The state of the signed log, as this dealer last saw it.
 pub(crate) struct LogGauges {
     pub size: u64,
     pub signed_size: u64,
     pub lag: Duration,
     pub is_forked: bool,
     pub keys: u64,
-    /// Of the reports, which are counted from the log.
+    /// The lag of the reports, which are derived from the log.
     pub report_lag: Duration,
 }
 
-/// Sets the function that reads the gauges. If this is called twice, the first one stays.
+/// Sets the function that reads the gauges. Only the first call has any effect.
 pub(crate) fn set_log_source(source: impl Fn() -> Option<LogGauges> + Send + Sync + 'static) {
     let _ = SOURCE.set(Box::new(source));
 }
@@ -35,7 +35,7 @@ pub(super) fn observe(meter: &Meter) {
                 seen.observe(read(log), &[]);
             }
         };
-        // The meter keeps the gauge.
+        // The handle can be dropped, because the meter keeps the gauge alive.
         let _ = meter.u64_observable_gauge(name).with_description(about).with_unit(unit).with_callback(observe).build();
     };
     gauge(metric::LOG_SIZE, "{leaf}", "Hashed leaves of the log.", |log| log.size);

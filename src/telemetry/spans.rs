@@ -1,4 +1,4 @@
-//! Spans for the steps of a call, and for a batch.
+//! Spans for the steps of a call, and for commit batches.
 
 use std::sync::OnceLock;
 
@@ -13,7 +13,7 @@ use crate::world::Stopwatch;
 static TRACER: OnceLock<SdkTracer> = OnceLock::new();
 
 pub(super) fn start(tracer: SdkTracer) {
-    // If this is called twice, the first tracer stays.
+    // If this function is called twice, the first tracer is kept.
     let _ = TRACER.set(tracer);
 }
 
@@ -21,34 +21,34 @@ pub(super) fn tracer() -> Option<&'static SdkTracer> {
     TRACER.get()
 }
 
-/// A context in which this span is active.
+/// Returns a context in which `span` is the active span.
 pub(super) fn under(span: SpanContext) -> Context {
     Context::new().with_remote_span_context(span)
 }
 
-/// Whether the active span of this context is recorded.
+/// Whether the active span of this context is sampled.
 pub(super) fn is_sampled(context: &Context) -> bool {
     context.span().span_context().is_sampled()
 }
 
-/// A step of a call. It ends when it is dropped. It is boxed because the future of every command holds one, and few
-/// commands are traced.
+/// The span of one step of a call, which ends on drop. The span is boxed because every command's future holds a `Step`,
+/// and few commands are traced.
 #[must_use]
 #[derive(Debug, Default)]
 pub struct Step(Option<Box<Span>>);
 
 impl Step {
-    /// Decides a command: from the cached table to the new record.
+    /// Starts the span for deciding a command, from the cached table to the new record.
     pub fn decide() -> Step {
         Step::named(span::DECIDE)
     }
 
-    /// Commits the record.
+    /// Starts the span for committing the record.
     pub fn commit() -> Step {
         Step::named(span::COMMIT)
     }
 
-    /// Does nothing if the current call is not traced.
+    /// Starts a span with this name, if the current call is traced.
     fn named(name: &'static str) -> Step {
         let begin = |tracer: &SdkTracer| {
             call::traced(|parent| Box::new(tracer.build_with_context(SpanBuilder::from_name(name), parent)))
@@ -59,7 +59,7 @@ impl Step {
 
 /// A transaction that writes the records of several calls. Its span ends when this is dropped.
 ///
-/// The span belongs to the trace of the first call. The spans of all calls have a link to it.
+/// The span belongs to the trace of the first call, and the spans of all the calls link to it.
 #[must_use]
 #[derive(Debug)]
 pub struct Batch {
@@ -69,7 +69,7 @@ pub struct Batch {
 }
 
 impl Batch {
-    /// Begins now.
+    /// Starts timing a batch, and links the spans in `steps` to the batch's span.
     pub fn begin<'a>(steps: impl ExactSizeIterator<Item = &'a mut Step>) -> Batch {
         let (commands, begun) = (steps.len(), Stopwatch::start());
         let span = tracer().and_then(|tracer| {

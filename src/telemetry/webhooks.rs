@@ -1,4 +1,5 @@
-//! The metrics of webhooks. They are read at each collection, so the lag grows while a post or the database hangs.
+//! The webhook metrics. They are read at each collection, so the lag keeps growing while a delivery or the database
+//! hangs.
 
 use std::sync::OnceLock;
 use std::time::Duration;
@@ -12,17 +13,17 @@ type Source = Box<dyn Fn() -> Vec<WebhookFigures> + Send + Sync>;
 
 static SOURCE: OnceLock<Source> = OnceLock::new();
 
-/// A webhook as this dealer last saw it.
+/// The state of a webhook, as this dealer last saw it.
 pub(crate) struct WebhookFigures {
     pub name: String,
-    /// `None` until the database has answered.
+    /// The number of entries that the receiver has not accepted, or `None` until the database has responded.
     pub backlog: Option<u64>,
     pub lag: Duration,
     pub accepted: u64,
     pub failed: u64,
 }
 
-/// Sets the function that reads the figures. If this is called twice, the first one stays.
+/// Sets the function that reads the webhook statistics. Only the first call has any effect.
 pub(crate) fn set_webhook_source(source: impl Fn() -> Vec<WebhookFigures> + Send + Sync + 'static) {
     let _ = SOURCE.set(Box::new(source));
 }
@@ -32,7 +33,7 @@ fn webhooks() -> impl Iterator<Item = (KeyValue, WebhookFigures)> {
     all.map(|webhook| (KeyValue::new(attribute::WEBHOOK, webhook.name.clone()), webhook))
 }
 
-/// The meter keeps the instruments.
+/// Registers the webhook instruments, which the meter keeps alive.
 pub(super) fn observe(meter: &Meter) {
     let gauge = |name, unit, about, read: fn(WebhookFigures) -> Option<u64>| {
         let observe = move |seen: &dyn AsyncInstrument<u64>| {

@@ -1,4 +1,4 @@
-//! Which servers an outgoing TLS connection trusts.
+//! Determines which servers an outgoing TLS connection trusts.
 
 mod verifier;
 
@@ -13,15 +13,15 @@ use crate::input;
 
 pub(crate) use verifier::Verifier;
 
-/// What to do about a signature that OpenSSL can check, but rustls cannot.
+/// The advice for a certificate whose signature OpenSSL can verify but rustls cannot.
 pub(crate) const SIGNATURE_ADVICE: &str = "Sign the certificate with SHA-256 or SHA-384, and a key of RSA, P-256 or \
     P-384. RSA-PSS needs `-sigopt rsa_pss_saltlen:digest`";
 
-/// macOS has its authorities in this file, and no folder with them.
+/// The system's CA bundle on macOS, which has no certificate directory.
 const BUNDLE: &str = "/etc/ssl/cert.pem";
 
-/// The authorities of the system, and those in `SSL_CERT_FILE`, `SSL_CERT_DIR` and `CURL_CA_BUNDLE`. OpenSSL has the
-/// former both in a file and in a folder, so only the first two variables together replace them.
+/// Returns the system's CAs, plus those in `SSL_CERT_FILE`, `SSL_CERT_DIR` and `CURL_CA_BUNDLE`. OpenSSL finds the
+/// system's CAs in both a file and a directory, so they are replaced only if the first two variables are both set.
 pub(crate) fn authorities() -> Result<Vec<CertificateDer<'static>>, String> {
     let variables = ["SSL_CERT_FILE", "SSL_CERT_DIR"];
     let path_in = |name| std::env::var_os(name).filter(|path| !path.is_empty()).map(PathBuf::from);
@@ -46,7 +46,8 @@ pub(crate) fn authorities() -> Result<Vec<CertificateDer<'static>>, String> {
     if all.is_empty() { Err(verifier::NO_ROOTS.to_owned()) } else { Ok(all) }
 }
 
-/// The authorities in `SSL_CERT_FILE` and `SSL_CERT_DIR`. Those of the system if neither is set, not even empty.
+/// Returns the CAs in `SSL_CERT_FILE` and `SSL_CERT_DIR`, or the system's CAs if neither variable is set. An empty
+/// variable counts as set.
 pub(crate) fn native() -> Vec<CertificateDer<'static>> {
     let mut all = load_native_certs().certs;
     // `load_native_certs` misses certificates in UTF-16 or after a byte order mark, so the files are read again.
@@ -61,13 +62,13 @@ pub(crate) fn native() -> Vec<CertificateDer<'static>> {
     all
 }
 
-/// The certificates in a PEM file.
+/// Returns the certificates in a PEM file, or none if it cannot be read.
 fn read(file: Option<&Path>) -> Vec<CertificateDer<'static>> {
     let pem = file.and_then(|file| std::fs::read(file).and_then(input::decode).ok()).unwrap_or_default();
     CertificateDer::pem_slice_iter(&pem).map_while(Result::ok).collect()
 }
 
-/// The [`authorities`] for a client that takes no [`Verifier`].
+/// Returns the [`authorities`] as trust anchors, for a client that cannot use a [`Verifier`].
 pub(crate) fn anchors() -> Result<Vec<TrustAnchor<'static>>, String> {
     let mut store = RootCertStore::empty();
     store.add_parsable_certificates(authorities()?);

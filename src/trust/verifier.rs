@@ -1,4 +1,4 @@
-//! Checks the certificate of a server against the given roots, and no others.
+//! Verifies a server's certificate against the given roots, and no others.
 
 use std::sync::Arc;
 
@@ -18,7 +18,7 @@ pub(super) const NO_ROOTS: &str =
 
 const SERVER_AUTH: ObjectIdentifier = ObjectIdentifier::new_unwrap("1.3.6.1.5.5.7.3.1");
 
-/// Whose rules apply.
+/// The program whose certificate checks are emulated.
 #[derive(Clone, Copy, Debug)]
 enum Rules {
     Libpq { checks_name: bool },
@@ -28,21 +28,21 @@ enum Rules {
 #[derive(Debug)]
 pub(crate) struct Verifier {
     roots: Vec<CertificateDer<'static>>,
-    /// `None` if any certificate will do.
+    /// The chain verifier, or `None` if any certificate is accepted.
     chain: Option<Arc<WebPkiServerVerifier>>,
     rules: Rules,
     algorithms: WebPkiSupportedAlgorithms,
 }
 
 impl Verifier {
-    /// For a database. Without roots, any certificate will do.
+    /// Creates a verifier for Postgres that follows libpq's rules. If `roots` is `None`, any certificate is accepted.
     pub fn as_libpq(
         mut roots: Option<Vec<CertificateDer<'static>>>,
         revoked: Vec<CertificateRevocationListDer<'static>>,
         checks_name: bool,
     ) -> Result<Verifier, String> {
         if let Some(roots) = &mut roots {
-            // rustls does not look at the dates of a root. libpq does.
+            // Drop roots outside their validity period, which libpq checks but rustls does not.
             roots.retain(|root| Certificate::from_der(root).map_or(true, |root| is_valid_at(&root, UnixTime::now())));
         }
         Verifier::new(roots, revoked, Rules::Libpq { checks_name }).map_err(|error| match error {
@@ -51,7 +51,7 @@ impl Verifier {
         })
     }
 
-    /// For HTTPS, with [`super::authorities`].
+    /// Creates a verifier for HTTPS that follows curl's rules and trusts [`super::authorities`].
     pub fn as_curl() -> Result<Verifier, String> {
         Verifier::new(Some(super::authorities()?), Vec::new(), Rules::Curl).map_err(|_| NO_ROOTS.to_owned())
     }
@@ -71,8 +71,8 @@ impl Verifier {
         Ok(Verifier { roots, chain: Some(chain), rules, algorithms })
     }
 
-    /// Whether the certificate is itself among the roots, and needs no chain. rustls would refuse it if it is marked as
-    /// a CA, or if its issuer is missing.
+    /// Whether the certificate is itself a trusted root, and so needs no chain. rustls would reject it if it is marked
+    /// as a CA, or if its issuer is missing.
     fn is_own_root(&self, certificate: &CertificateDer<'_>, now: UnixTime) -> bool {
         let found = self.roots.iter().find(|root| *root == certificate);
         let Some(Ok(own)) = found.map(|root| Certificate::from_der(root)) else { return false };
@@ -86,8 +86,8 @@ impl Verifier {
         is_fit && is_valid_at(&own, now)
     }
 
-    /// The common name, if it stands for the host: the certificate has no `subjectAltName`, and no possible issuer has
-    /// name constraints. rustls does not apply those to a common name.
+    /// Returns the common name if it may serve as the host name. That requires a certificate without `subjectAltName`,
+    /// and no possible issuer with name constraints, because rustls does not apply those to a common name.
     fn common_name(&self, certificate: &CertificateDer<'_>, intermediates: &[CertificateDer<'_>]) -> Option<String> {
         let sent = std::iter::once(certificate).chain(intermediates).map(|one| Certificate::from_der(one).ok());
         let sent: Vec<Certificate> = sent.collect::<Option<_>>()?;
@@ -96,7 +96,7 @@ impl Verifier {
         let mut roots = RootCertStore::empty();
         roots.add_parsable_certificates(self.roots.iter().cloned());
         let limited = |root: &TrustAnchor<'_>| {
-            // The subject of an anchor lacks its tag and length.
+            // An anchor's subject lacks the DER tag and length, so compare only the suffix.
             let is_root = |issuer: Vec<u8>| issuer.ends_with(&root.subject);
             let is_issuer = |one: &Certificate| one.tbs_certificate().issuer().to_der().map_or(true, is_root);
             root.name_constraints.is_some() && sent.iter().any(is_issuer)
@@ -127,7 +127,7 @@ impl ServerCertVerifier for Verifier {
         let parsed = ParsedCertificate::try_from(certificate)?;
         if let Some(chain) = self.chain.as_ref().filter(|_| !self.is_own_root(certificate, now)) {
             match chain.verify_server_cert(certificate, intermediates, name, ocsp, now) {
-                // It checks the name last, so the chain is good.
+                // rustls checks the name last, so a name error means that the chain is valid.
                 Ok(_)
                 | Err(Error::InvalidCertificate(
                     CertificateError::NotValidForName | CertificateError::NotValidForNameContext { .. },

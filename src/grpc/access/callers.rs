@@ -1,4 +1,4 @@
-//! Finds out who calls: from the token of a request, or from the certificate of its connection.
+//! Authenticates a caller by the request's token or the connection's client certificate.
 
 use std::fmt;
 use std::num::NonZeroUsize;
@@ -23,20 +23,20 @@ use crate::identity::{
 };
 use crate::world::World;
 
-/// How many callers are remembered. Checking a signature at each call would take longer than many calls.
+/// The size of the cache of verified callers. Verifying a signature takes longer than many calls do.
 const REMEMBERED: NonZeroUsize = NonZeroUsize::new(10_000).unwrap();
-/// How many forged tokens are remembered. Without this, a few bytes would cost the service a check of a signature.
+/// The size of the cache of forged tokens. Without it, each resend of a few bytes would cost a signature check.
 const FORGED: NonZeroUsize = NonZeroUsize::new(1_000).unwrap();
 
-/// Everybody who may call.
+/// Determines who may call the service, and how they are authenticated.
 pub struct Callers {
     known: Known,
-    /// Looks up a path in the table of the methods that they can call.
+    /// Looks up a request path among the methods that these callers can reach.
     pub(super) method_at: fn(&str) -> Method,
 }
 
 enum Known {
-    /// The service does not check who calls.
+    /// Authentication is off, so all calls share one anonymous caller.
     Anybody(Arc<Caller>),
     /// Each caller needs a token or a client certificate.
     Checked(Arc<Checked>),
@@ -47,34 +47,34 @@ struct Checked {
     tokens: Option<Tokens>,
     state: Mutex<State>,
     revocations: RwLock<Revocations>,
-    /// Wakes the open calls when the keys or the revocations have changed.
+    /// Wakes the calls in progress when the keys or the revocations change.
     changes: watch::Sender<()>,
 }
 
-/// What a caller shows.
+/// The credential that a caller presents.
 #[derive(Clone, Copy)]
 enum Proof<'a> {
     Token(&'a str),
     Certificate(&'a [u8]),
 }
 
-/// A valid proof. It may have expired or been revoked since.
+/// A credential that passed verification. It may have expired or been revoked since.
 struct Accepted {
     verified: Verified,
-    /// The token, and the key set that has verified it.
+    /// The token and the key set that verified it, or `None` for a certificate.
     token: Option<(Box<str>, Arc<TokenKeys>)>,
 }
 
-/// Lets a call go on for as long as its caller is accepted.
+/// Allows a call to continue for as long as the caller's credential is valid.
 pub(super) struct Pass {
-    /// The time until the token or certificate expires. `None` for ever.
+    /// The time until the token or certificate expires, or `None` if it never does.
     pub left: Option<Duration>,
     checked: Arc<Checked>,
     accepted: Arc<Accepted>,
     changes: watch::Receiver<()>,
 }
 
-/// Where the key set comes from, and what tokens must say.
+/// The source of the key set, and the rules that tokens must satisfy.
 struct Tokens {
     source: KeySource,
     rules: TokenRules,
@@ -82,16 +82,16 @@ struct Tokens {
 }
 
 struct State {
-    /// The key set as it was last read, valid or not, or why it could not be read.
+    /// The result of the last read of the key set: its bytes, valid or not, or the read error.
     last_read: Result<Vec<u8>, String>,
     keys: Arc<TokenKeys>,
-    /// By the whole token or certificate. A shortened hash could belong to two of them.
+    /// Verified callers, keyed by the whole token or certificate, because a truncated hash could collide.
     callers: LruCache<Box<[u8]>, Arc<Accepted>>,
-    /// Tokens that no key has signed.
+    /// Tokens whose signature matches none of the keys.
     forged: LruCache<Box<[u8]>, ()>,
 }
 
-/// Why a caller is not known.
+/// Why authentication failed.
 #[derive(Debug, PartialEq, Eq, thiserror::Error)]
 pub(super) enum NotAuthenticated {
     #[error("send a token with each call, as in `authorization: Bearer TOKEN`")]
@@ -109,7 +109,7 @@ pub(super) enum NotAuthenticated {
 }
 
 impl NotAuthenticated {
-    /// The `cause` in the metadata of the status.
+    /// Returns the `cause` value for the error's metadata, if there is one.
     pub const fn api_cause(&self) -> Option<&'static str> {
         match self {
             Self::Token(Rejected::Unverified(Unverified::Expired)) => Some("TOKEN_EXPIRED"),
@@ -126,31 +126,31 @@ impl Callers {
         Callers { known, method_at: methods::at }
     }
 
-    /// Also admits calls to `SandboxService`.
+    /// Enables calls to `SandboxService` as well.
     pub(crate) fn in_sandbox(self) -> Callers {
         Callers { method_at: methods::in_sandbox, ..self }
     }
 
-    /// The service does not check who calls, and everybody may do everything.
+    /// Turns authentication off, so that every call is allowed.
     pub fn anybody() -> Callers {
         Callers::new(Known::Anybody(Arc::new(Caller::anybody())))
     }
 
-    /// Each caller needs a token that is signed with a key of this key set (JWKS), or else a client certificate.
-    /// `path` is a file or an https URL. This call blocks while it reads the set. The server reads it again later.
+    /// Requires each caller to present a client certificate, or a token signed with a key from this key set (JWKS).
+    /// `path` is a file or an https URL. This function blocks while it reads the set. The server reloads the set later.
     ///
     /// # Errors
-    /// If the set cannot be read or has no key that can be used.
+    /// If the set cannot be read or has no usable key.
     pub fn with_tokens(path: &Path, rules: TokenRules, world: World) -> anyhow::Result<Callers> {
         Callers::with_claims(path, rules, ClaimRules::default(), None, world)
     }
 
-    /// Refuses a URL of a key set that can never work.
+    /// Returns an error if `keys` is a URL from which a key set can never be loaded.
     pub(crate) fn check_key_url(keys: &Path) -> anyhow::Result<()> {
         super::key_source::url_in(keys).map(drop)
     }
 
-    /// The same for an identity provider that has its own claims.
+    /// Like `with_tokens`, but for an identity provider with custom claims, and with an optional proxy.
     pub(crate) fn with_claims(
         path: &Path,
         rules: TokenRules,
@@ -165,13 +165,13 @@ impl Callers {
         Ok(Callers::new(Known::checked(world, Some(Tokens { source, rules, claims }), text, keys)))
     }
 
-    /// Each caller needs a client certificate.
+    /// Requires each caller to present a client certificate.
     pub fn with_certificates(world: World) -> Callers {
         Callers::new(Known::checked(world, None, Vec::new(), TokenKeys::default()))
     }
 
-    /// Who makes this call. If there is a token, the certificate does not count. The pass is `None` if the service does
-    /// not check who calls.
+    /// Identifies the caller of a request. A token takes precedence over a certificate. The `Pass` is `None` if
+    /// authentication is off.
     pub(super) fn identify(
         &self,
         headers: &HeaderMap,
@@ -186,7 +186,7 @@ impl Callers {
             (false, Some(certificate)) => Proof::Certificate(certificate),
             (false, None) => return Err(NotAuthenticated::Nothing),
         };
-        // Before the check, so that no change falls between the two.
+        // Subscribe before verifying, so that a change in between is not missed.
         let (changes, now) = (checked.changes.subscribe(), checked.world.now());
         let accepted = checked.remembered(proof)?;
         checked.revocations.read().check(&accepted.verified)?;
@@ -203,7 +203,7 @@ impl Callers {
         matches!(self.known, Known::Checked(_))
     }
 
-    /// Changes the revocations. All open calls are then checked again.
+    /// Applies `change` to the revocations, and wakes all calls in progress so that they are checked again.
     pub(super) fn update_revocations(&self, change: impl FnOnce(&mut Revocations)) {
         if let Known::Checked(checked) = &self.known {
             change(&mut checked.revocations.write());
@@ -216,8 +216,8 @@ impl Callers {
         Some((checked.tokens.as_ref()?, checked))
     }
 
-    /// If the token of a call names an unknown key, asks the provider for its keys. Returns a future if the call should
-    /// wait for them.
+    /// Requests a key download from the provider if the request's token has an unknown key ID. Returns a future if the
+    /// call should wait for the download.
     pub(super) fn refresh_for(&self, headers: &HeaderMap) -> Option<BoxFuture<()>> {
         let (tokens, Checked { state, .. }) = self.tokens()?;
         let KeySource::Provider(provider) = &tokens.source else { return None };
@@ -229,10 +229,10 @@ impl Callers {
         keys.lacks_key_of(token).then(|| provider.refresh())?
     }
 
-    /// Reads the key set again whenever it changes. Never ends.
+    /// Reloads the key set whenever it changes. Never returns.
     pub(in crate::grpc) async fn keep_current(&self) {
         let Some((tokens, Checked { state, changes, .. })) = self.tokens() else { return std::future::pending().await };
-        // The first set was read before logging started.
+        // Warn here, because the first set was read before logging started.
         warn_about_skipped(&tokens.source, &state.lock().keys);
         let update = |read| {
             if state.lock().update(&tokens.source, read) {
@@ -253,7 +253,7 @@ impl Known {
 }
 
 impl Checked {
-    /// The caller with this token or certificate. It is only verified if the caller is new.
+    /// Returns the caller for this token or certificate, which is verified only if it is not in the cache.
     fn remembered(&self, proof: Proof<'_>) -> Result<Arc<Accepted>, NotAuthenticated> {
         const IS_FORGED: NotAuthenticated = NotAuthenticated::Token(Rejected::Unverified(Unverified::WrongSignature));
         let bytes = match proof {
@@ -272,7 +272,7 @@ impl Checked {
         };
         let checked = self.verify(proof, &keys).map(Arc::new);
         let mut state = self.state.lock();
-        // Meanwhile, the keys may have changed.
+        // Cache the result only if the keys did not change during verification.
         if Arc::ptr_eq(&state.keys, &keys) {
             match &checked {
                 Ok(accepted) => _ = state.callers.put(bytes.into(), Arc::clone(accepted)),
@@ -299,10 +299,10 @@ impl Checked {
 }
 
 impl Pass {
-    /// Waits until the token or certificate is revoked, or the key of the token is withdrawn.
+    /// Waits until the token or certificate is revoked, or the token's key is removed from the key set.
     pub async fn withdrawn(mut self) -> NotAuthenticated {
         loop {
-            // It cannot fail: the pass keeps the sender alive.
+            // `changed` cannot fail, because `self.checked` keeps the sender alive.
             _ = self.changes.changed().await;
             if let Err(why) = self.check_again() {
                 return why;
@@ -320,7 +320,8 @@ impl Pass {
 }
 
 impl State {
-    /// Takes a key set, and says whether it is new. One that cannot be used changes nothing, and is logged once.
+    /// Applies the result of reading the key set, and returns whether it differs from the previous result. An unusable
+    /// set is logged once, and the old keys stay in use.
     fn update(&mut self, source: &KeySource, read: Result<Vec<u8>, String>) -> bool {
         if read == self.last_read {
             return false;
@@ -361,7 +362,7 @@ impl fmt::Debug for Callers {
     }
 }
 
-/// The token of a request.
+/// Returns the bearer token, if the request has exactly one valid `authorization` header.
 fn bearer(headers: &HeaderMap) -> Option<&str> {
     let mut given = headers.get_all(AUTHORIZATION).iter();
     let only = given.next().filter(|_| given.next().is_none())?.to_str().ok()?;

@@ -1,4 +1,4 @@
-//! Ends a call when its token expires, is revoked, or loses its key.
+//! Ends a call when its token expires or is revoked, or when the token's key is removed from the key set.
 
 use std::pin::Pin;
 use std::task::{Context, Poll};
@@ -14,11 +14,12 @@ use crate::grpc::methods::Kind;
 use crate::grpc::net::BoxFuture;
 use crate::grpc::status;
 
-/// How long a command may go on after its token is withdrawn, so that its caller learns the outcome. That is enough
-/// for an operator who revokes their own name. With the poll, it stays below the promised 3 seconds.
+/// How long a command may continue after its token becomes invalid, so that the caller learns the outcome. This is long
+/// enough for an operator who revokes their own tokens. Added to the polling interval, it stays below the documented
+/// limit of 3 seconds.
 const GRACE: Duration = Duration::from_millis(1_500);
 
-/// The early end of a call.
+/// Resolves to the status that ends a call early, once the caller's credential is no longer valid.
 pub(in crate::grpc) struct Cutoff {
     status: BoxFuture<Status>,
     kind: Kind,
@@ -26,7 +27,7 @@ pub(in crate::grpc) struct Cutoff {
 
 impl Cutoff {
     pub(super) fn new(pass: Pass, kind: Kind) -> Cutoff {
-        // Only a stream ends on expiry. Its timer runs from now on, so a slow client gets no more time.
+        // Only streams are ended on expiry. The timer starts here, so that a slow client gains no extra time.
         let left = pass.left.filter(|_| kind.is_stream());
         let withdrawn = async move {
             let why = pass.withdrawn().await;
@@ -52,7 +53,7 @@ impl Cutoff {
 }
 
 pin_project! {
-    /// The body of an answer. It may have an end before its own.
+    /// A response body that ends early if its `Cutoff` fires.
     pub(in crate::grpc) struct Expiring<B> {
         #[pin]
         inner: B,
@@ -62,7 +63,7 @@ pin_project! {
 }
 
 impl<B> Expiring<B> {
-    /// An answer with a single message is always sent, because its call has been carried out.
+    /// Wraps `inner`. The cutoff applies only to streams: a unary call has already run, so its response is always sent.
     pub fn new(inner: B, cutoff: Option<Cutoff>) -> Expiring<B> {
         Expiring { inner, cutoff: cutoff.filter(|cutoff| cutoff.kind.is_stream()), has_ended: false }
     }

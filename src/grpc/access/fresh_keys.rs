@@ -1,4 +1,4 @@
-//! Lets a call wait for the keys of the identity provider, so that the first token of a new key is accepted.
+//! Delays a call while the identity provider's keys are downloaded, so that the first token of a new key is accepted.
 
 use std::sync::Arc;
 use std::task::{Context, Poll};
@@ -12,7 +12,7 @@ use tower::{Layer, ServiceExt};
 use super::callers::Callers;
 use crate::grpc::net::BoxFuture;
 
-/// Goes before the `AccessLayer`. It refuses nothing.
+/// Waits for a key download if needed, but never rejects a call. Must be placed before `AccessLayer`.
 #[derive(Clone)]
 pub(in crate::grpc) struct FreshKeysLayer(pub Arc<Callers>);
 

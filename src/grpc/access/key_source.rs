@@ -1,4 +1,4 @@
-//! Where the keys for tokens come from, and when they are read again.
+//! Loads the token keys from a file or a URL, and reloads them periodically.
 
 use std::fmt;
 use std::path::{Path, PathBuf};
@@ -14,16 +14,17 @@ use crate::grpc::net::BoxFuture;
 use crate::https::{HttpsClient, Proxy};
 use crate::input;
 
-/// How often a file is read.
+/// How often a key file is reloaded.
 const FILE_INTERVAL: Duration = Duration::from_secs(2);
-/// How often a URL is read. A key that the provider has withdrawn is accepted for this long.
+/// How often the keys at a URL are reloaded. A key that the provider has removed is accepted for up to this long.
 const URL_INTERVAL: Duration = Duration::from_mins(1);
-/// The pause after a download for an unknown key, or one that failed. Anybody can send tokens with invented key ids.
+/// The pause after a download that failed or was triggered by an unknown key. It is needed because anyone can send
+/// tokens with made-up key IDs.
 const COOLDOWN: Duration = Duration::from_secs(10);
 const DOWNLOAD_TIMEOUT: Duration = Duration::from_secs(10);
-/// How long a call with an unknown key waits for a download.
+/// How long a call whose token has an unknown key ID waits for a download.
 const CALL_TIMEOUT: Duration = Duration::from_secs(3);
-/// The largest key set at a URL. Real ones have a few kilobytes.
+/// The maximum size of a downloaded key set. Real key sets are a few kilobytes.
 const MAX_SET_BYTES: usize = 1024 * 1024;
 
 /// The origin of a key set.
@@ -32,17 +33,17 @@ pub(super) enum KeySource {
     Provider(Box<Provider>),
 }
 
-/// The URL of an identity provider.
+/// An identity provider that serves its key set at a URL.
 pub(super) struct Provider {
     url: Url,
     client: HttpsClient,
-    /// A token has named an unknown key.
+    /// Notified to request a download, for example when a token has an unknown key ID.
     wanted: Notify,
-    /// Whether a download would begin at once, and is likely to succeed. It is sent after each download.
+    /// Whether a download would start immediately and is likely to succeed. Updated after each download.
     is_ready: watch::Sender<bool>,
 }
 
-/// The URL in the option. `None` if it is a path.
+/// Parses the value of the keys option as a URL. Returns `None` if the value is a file path.
 pub(super) fn url_in(given: &Path) -> anyhow::Result<Option<Url>> {
     let is_url = |text: &&str| text.split_once("://").is_some_and(|(scheme, _)| !scheme.contains('/'));
     let Some(text) = given.to_str().filter(is_url) else { return Ok(None) };
@@ -53,7 +54,7 @@ pub(super) fn url_in(given: &Path) -> anyhow::Result<Option<Url>> {
 }
 
 impl KeySource {
-    /// Takes a path or a URL.
+    /// Creates a source from a file path or a URL.
     pub fn new(given: &Path, proxy: Option<&Proxy>) -> anyhow::Result<KeySource> {
         let Some(url) = url_in(given)? else { return Ok(KeySource::File(given.to_owned())) };
         let client = HttpsClient::new(DOWNLOAD_TIMEOUT, MAX_SET_BYTES, proxy)?;
@@ -61,18 +62,18 @@ impl KeySource {
         Ok(KeySource::Provider(Box::new(provider)))
     }
 
-    /// Reads the set before the service starts, and blocks meanwhile. A dealer without keys must not start: it would
-    /// look healthy, refuse every player, and fold their hands.
+    /// Reads the key set before the service starts, blocking the thread. A dealer must not start without keys, because
+    /// it would look healthy while rejecting every player and folding their hands.
     pub fn read_first(&self) -> anyhow::Result<Vec<u8>> {
         match self {
             KeySource::File(path) => Ok(input::read(path)?),
-            // This thread may belong to a runtime, and then cannot run another one.
+            // Download on a new thread, because the current one may belong to a runtime, and runtimes cannot nest.
             KeySource::Provider(provider) => std::thread::scope(|scope| scope.spawn(|| provider.download()).join())
                 .map_err(|_| anyhow!("the download has panicked"))?,
         }
     }
 
-    /// Reads the set again and again, and passes each result to `update`. Never ends.
+    /// Reads the key set periodically, and passes each result to `update`. Never returns.
     pub async fn follow(&self, update: impl Fn(Result<Vec<u8>, String>)) {
         match self {
             KeySource::File(path) => loop {
@@ -90,15 +91,15 @@ impl fmt::Display for KeySource {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
             KeySource::File(path) => path.display().fmt(f),
-            // The query may hold a secret.
+            // Omit the query, which may contain a secret.
             KeySource::Provider(provider) => f.write_str(&provider.url[..Position::AfterPath]),
         }
     }
 }
 
 impl Provider {
-    /// Asks for a download. Returns a future that waits for it, unless the provider is down or the cooldown is not
-    /// over. So invented key ids cannot hold up the calls of a connection for long.
+    /// Requests a download, and returns a future that waits for it. Returns `None` if the provider is down or during
+    /// the cooldown, so that made-up key IDs cannot delay a connection's calls for long.
     pub fn refresh(&self) -> Option<BoxFuture<()>> {
         let mut is_ready = self.is_ready.subscribe();
         let waits = *is_ready.borrow_and_update();
@@ -109,11 +110,11 @@ impl Provider {
     fn download(&self) -> anyhow::Result<Vec<u8>> {
         let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build()?;
         let read = runtime.block_on(self.client.get(&self.url));
-        // A DNS lookup cannot be cancelled.
+        // Do not wait for the runtime's threads, because a DNS lookup cannot be cancelled.
         runtime.shutdown_background();
         match read {
             Ok(text) => Ok(text.into()),
-            // The exit code then tells a supervisor to try again.
+            // `UNAVAILABLE` maps to the exit code that tells a supervisor to retry.
             Err(error) if error.is_transient() => Err(Status::unavailable(error.to_string()).into()),
             Err(error) => Err(error.into()),
         }

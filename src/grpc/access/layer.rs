@@ -1,4 +1,4 @@
-//! Checks each call before its request is read.
+//! Authenticates and authorises each call before its request body is read.
 
 use std::pin::Pin;
 use std::sync::Arc;
@@ -19,7 +19,7 @@ use crate::grpc::net::peer::Peer;
 use crate::grpc::status;
 use crate::identity::{Caller, Role};
 
-/// Lets only those calls through that the table of methods allows. They then have an `Arc<Caller>` in their extensions.
+/// Admits only the calls that the method table allows, and adds an `Arc<Caller>` to their extensions.
 #[derive(Clone)]
 pub(in crate::grpc) struct AccessLayer(pub Arc<Callers>);
 
@@ -37,7 +37,7 @@ pub(in crate::grpc) struct AccessService<S> {
     callers: Arc<Callers>,
 }
 
-/// Why a call is refused.
+/// Why a call was rejected.
 enum Refusal {
     NotAuthenticated(NotAuthenticated),
     NotAllowed { needed: &'static [Role], caller: Arc<Caller> },
@@ -65,7 +65,7 @@ impl Refusal {
 }
 
 impl<S> AccessService<S> {
-    /// Adds the caller to a request, and returns what can end the call early.
+    /// Checks a request and adds its caller to the extensions. Returns the `Cutoff` that can end the call early.
     fn admit(&self, request: &mut Request<Body>) -> Result<Option<Cutoff>, Refusal> {
         let Method { kind, allowed, .. } = (self.callers.method_at)(request.uri().path());
         let peer = request.extensions().get::<Peer>();
@@ -77,7 +77,7 @@ impl<S> AccessService<S> {
         }
         let known = self.callers.identify(request.headers(), peer.and_then(|peer| peer.certificate.as_deref()));
         let (caller, pass) = known.map_err(|why| {
-            // To check a token takes longer than to send a bad one.
+            // Charge the connection for a bad token, because verifying one costs more than sending one.
             if let (NotAuthenticated::Token(_), Some(peer)) = (&why, peer) {
                 peer.budget.add_wasted();
             }
@@ -91,7 +91,7 @@ impl<S> AccessService<S> {
             _ => {}
         }
         if let Some(Peer { ticket: Some(ticket), budget, .. }) = peer {
-            // The search for room takes longer than to send a call.
+            // Charge the connection for a rejection, because searching for room costs more than sending a call.
             ticket.admit(&caller).inspect_err(|_| budget.add_wasted()).map_err(Refusal::NoRoom)?;
         }
         request.extensions_mut().insert(caller);
@@ -120,7 +120,7 @@ where
 }
 
 pin_project! {
-    /// The future of an answer.
+    /// The response future of `AccessService`.
     #[project = AnsweringProjection]
     pub(in crate::grpc) enum Answering<F> {
         Refused { refusal: Refusal },
@@ -136,7 +136,7 @@ where
 
     fn poll(self: Pin<&mut Self>, context: &mut Context<'_>) -> Poll<Self::Output> {
         let (answer, cutoff) = match self.project() {
-            // The status is made here, and not before, so that the refusal is counted with its reason.
+            // Create the status only when polled, so that telemetry counts the rejection with its reason.
             AnsweringProjection::Refused { refusal } => (refusal.status().into_http(), None),
             AnsweringProjection::Allowed { cutoff, inner } => match (inner.poll(context)?, &mut *cutoff) {
                 (Poll::Ready(answer), _) => (answer, cutoff.take()),
@@ -162,7 +162,7 @@ mod tests {
     use crate::identity::{SigningKey, TokenRules};
     use crate::world::World;
 
-    /// To check a token takes longer than to send a bad one. Otherwise, anybody could keep the processors busy.
+    /// Verifying a bad token costs more than sending one, so without this charge anyone could keep the CPUs busy.
     #[tokio::test]
     async fn a_forged_token_counts_as_sent_bytes() {
         let folder = tempfile::tempdir().expect("a folder");

@@ -1,4 +1,4 @@
-//! Access control: who calls, which calls each role may make, and which players a caller may name.
+//! Access control: identifies callers, and checks which methods they may call and which players they may specify.
 
 mod callers;
 mod expiry;

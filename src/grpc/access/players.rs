@@ -1,4 +1,5 @@
-//! Which players a caller may name. A platform may name everybody, a player only themselves, all others nobody.
+//! Checks which players a request may specify. A platform may act and view as any player, a player only as themselves,
+//! and no other role may view as a player.
 
 use std::sync::Arc;
 
@@ -13,9 +14,9 @@ use crate::identity::{Caller, Role};
 use crate::ledger::HOUSE;
 use crate::{pb, telemetry};
 
-/// Who sent a request.
+/// The sender of a request.
 pub(in crate::grpc) struct Requester {
-    /// The caller.
+    /// The authenticated caller.
     pub caller: Arc<Caller>,
     /// The headers of the request.
     metadata: MetadataMap,
@@ -27,7 +28,7 @@ impl Requester {
         self.caller.is(Role::Auditor) || self.caller.is(Role::Operator)
     }
 
-    /// How much the caller may change at a table.
+    /// Returns the caller's rights to change a table.
     pub fn rights(&self) -> Rights {
         if self.caller.is(Role::TableManager) && !self.caller.is(Role::Platform) {
             Rights::TableManager
@@ -36,11 +37,11 @@ impl Requester {
         }
     }
 
-    /// What the record of a command says about its request.
+    /// Builds the request context that is stored in a command's record.
     pub fn context(&self, request_id: &str) -> Result<RequestContext, BadRequest> {
         let id = convert::request_id(request_id);
         telemetry::describe_call(|call| call.is_command(id.as_ref().map_or("", RequestId::as_str)));
-        // Only a valid trace context goes into the record.
+        // Store the trace context only if it is valid.
         let trace = convert::trace_parent(self.metadata.as_ref()).map(|span| span.to_string()).unwrap_or_default();
         let (actor, caller) = match &self.caller.player {
             Some(player) => (format!("{PLAYER}{player}"), String::new()),
@@ -50,11 +51,12 @@ impl Requester {
     }
 }
 
-/// Takes a request apart, if its caller may name the players in it. If a player leaves out a player, they mean
-/// themselves. Nothing was looked up yet, so a refusal does not say what exists.
+/// Checks that the caller may specify the players in `request`, and splits it into its sender and its message. If the
+/// caller is a player, empty player fields default to their own ID. This runs before any lookup, so a rejection does
+/// not reveal what exists.
 pub(in crate::grpc) fn open<T: NamesPlayers>(request: Request<T>) -> Result<(Requester, T), Status> {
     let (metadata, mut extensions, mut message) = request.into_parts();
-    // The layer has put it there.
+    // `AccessLayer` inserted the caller.
     let caller = extensions
         .remove::<Arc<Caller>>()
         .ok_or_else(|| status::access::not_authenticated(None, "it is not known who calls".to_owned()))?;
@@ -97,29 +99,30 @@ fn only_own(own: &PlayerId, named: &mut String) -> Result<(), Status> {
     }
 }
 
-/// A request, with the fields that name a player.
+/// Gives access to the fields of a request that specify a player.
 pub(in crate::grpc) trait NamesPlayers {
-    /// Who acts, or whose wallet it is.
+    /// Returns the field for the player who acts, or who owns the wallet.
     fn player(&mut self) -> Option<&mut String> {
         None
     }
 
-    /// A filter: only what belongs to this player. Empty for everything that the caller may see.
+    /// Returns the field that filters results by player. An empty value selects everything that the caller may see.
     fn only_player(&mut self) -> Option<&mut String> {
         None
     }
 
-    /// Who sees the answer. Empty for the caller.
+    /// Returns the field for the player whose view is requested. An empty value means the caller's own view.
     fn as_player(&mut self) -> Option<&mut String> {
         None
     }
 
-    /// What the caller must be besides what the table of methods says.
+    /// Returns the role that this request needs in addition to those in the method table, if any.
     fn needed_role(&self) -> Option<Role> {
         None
     }
 
-    /// What it asks for that a table manager may do at no table. [`Rights`] has what depends on the table.
+    /// Describes what this request does that a table manager may never do, if anything. [`Rights`] covers the
+    /// restrictions that depend on the table.
     fn not_for_managers(&self) -> Option<&'static str> {
         None
     }
@@ -222,7 +225,7 @@ impl NamesPlayers for pb::WithdrawRequest {
         Some(&mut self.player_id)
     }
 
-    /// The rake belongs to the operator.
+    /// Requires an operator for the house's wallet, which holds the rake, and a cashier for any other.
     fn needed_role(&self) -> Option<Role> {
         Some(if self.player_id == HOUSE { Role::Operator } else { Role::Cashier })
     }

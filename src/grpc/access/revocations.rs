@@ -1,4 +1,4 @@
-//! Keeps the revocations in memory, so that no call has to read them.
+//! Polls the store for revocations and keeps them in memory, so that calls never have to read them.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -24,7 +24,7 @@ impl RevocationPoll {
         RevocationPoll { dealer, callers, cursor: Mutex::default() }
     }
 
-    /// Polls for ever.
+    /// Polls for new revocations. Never returns.
     pub async fn run(&self) {
         loop {
             sleep(INTERVAL).await;
@@ -32,7 +32,7 @@ impl RevocationPoll {
         }
     }
 
-    /// Retries until the revocations are current.
+    /// Loads the revocations, retrying until it succeeds.
     pub async fn load(&self) {
         let mut is_logged = false;
         while let Err(error) = self.catch_up().await {
@@ -43,14 +43,14 @@ impl RevocationPoll {
         }
     }
 
-    /// Applies all that was committed before this call.
+    /// Applies all revocations and restorations that were committed before this call.
     pub async fn catch_up(&self) -> Result<(), DealerError> {
         if !self.callers.are_checked() {
             return Ok(());
         }
         let mut cursor = self.cursor.lock().await;
         let mut records = self.dealer.revocations(cursor.as_ref().map_or(0, |last| last.number)).await?;
-        // After a restore or a failover, the numbers of lost records are used again.
+        // A restore or a failover can lose records, whose numbers are then reused. In that case, reload everything.
         if cursor.is_some() && records.first() != cursor.as_ref() {
             records = self.dealer.revocations(0).await?;
             tracing::error!("the database has lost revocations: repeat them, or they end when this dealer restarts");

@@ -1,5 +1,5 @@
-//! The layer that counts the bytes of each call in the [`Budget`] of its connection, and refuses requests that are too
-//! long or too slow.
+//! The layer that charges the bytes of each call to its connection's [`Budget`], and rejects requests that are too
+//! large or too slow.
 
 use std::mem;
 use std::pin::Pin;
@@ -32,7 +32,7 @@ const REQUEST_TIMEOUT: Duration = Duration::from_secs(10);
 /// The length of the prefix that gRPC puts before each message.
 pub(super) const MESSAGE_HEADER_BYTES: usize = 5;
 
-/// Adds a [`BudgetService`]. Without [`CallerLimits`], a caller can make any number of calls.
+/// Wraps a service in a [`BudgetService`]. Without [`CallerLimits`], a caller can make any number of calls.
 #[derive(Clone, Default)]
 pub(in crate::grpc) struct BudgetLayer(pub Option<Arc<CallerLimits>>);
 
@@ -50,9 +50,9 @@ pub(in crate::grpc) struct BudgetService<S> {
 }
 
 impl<S> BudgetService<S> {
-    /// Counts the call among those of its caller.
+    /// Counts the call against its caller's limits.
     fn count<B>(&self, request: &Request<B>, peer: &Peer, kind: Kind) -> Result<Option<Counted>, Exceeded> {
-        // Health checks are never refused.
+        // Health checks are exempt from the limits.
         let callers = self.callers.as_ref().filter(|_| !kind.is_health());
         let caller = request.extensions().get::<Arc<Caller>>().map(|caller| &**caller);
         callers.map(|callers| callers.begin(caller, peer.address, kind.is_endless())).transpose()
@@ -79,7 +79,7 @@ where
         let peer: Peer = request.extensions().get().cloned().unwrap_or_default();
         let kind = methods::at(request.uri().path()).kind;
         let counted = self.count(&request, &peer, kind);
-        // `poll_ready` was called on this service, not on its clone.
+        // Use the service on which `poll_ready` was called, and leave the clone in its place.
         let clone = self.inner.clone();
         let mut inner = mem::replace(&mut self.inner, clone);
         let Peer { budget, closing, ticket, .. } = peer;
@@ -97,7 +97,7 @@ where
                 Err(TooManyStreams(limit)) => return Ok(status::too_many_streams(limit).into_http()),
             };
             let last = move |()| {
-                // A health stream has already reported that the service stops.
+                // A health stream has already reported the shutdown, so it ends with `OK`.
                 if kind.is_health() {
                     Status::ok("")
                 } else {
@@ -105,11 +105,12 @@ where
                 }
             };
             let end = kind.is_endless().then(|| Box::pin(closing.begun().map(last)) as BoxFuture<Status>);
-            // The requests of reflection are a stream that may stay open. Together they have the size limit of one.
+            // Reflection's request stream may stay open, so it has no timeout. The size limit covers all its messages.
             let request = request.map(|body| RequestBody::limit(body, &budget, kind != Kind::Reflection));
             let answered = match (kind, &counted) {
                 (Kind::Lobby | Kind::List | Kind::Figures, Some(counted)) => {
-                    // A slow client must not keep others waiting who have the same name or address.
+                    // Read the request before taking a permit, so that a slow client cannot block others with the same
+                    // name or address.
                     let request = match whole(request).await {
                         Ok(request) => request,
                         Err(status) => return Ok(status::with_reason(status.into_http())),
@@ -125,10 +126,10 @@ where
             let answer = |body| ResponseBody { body: Body::new(body), budget, permit, end, _counted: counted };
             Ok(answered.map(|body| Body::new(answer(body))))
         };
-        // Each future around it would hold and move a copy.
+        // Box the future, because each enclosing future would otherwise hold and move a copy of it.
         let answer = Box::pin(answer);
         Box::pin(async move {
-            // A call that has waited too long does not begin.
+            // The deadline includes the wait for permits, so a call that has waited too long never starts.
             let answered = deadline::within(time, answer).await;
             call.answered();
             answered.unwrap_or_else(|| Ok(status::deadline_exceeded().into_http()))
@@ -136,8 +137,9 @@ where
     }
 }
 
-/// Runs a call. A read of the game gets its own task: if the client cancels the call, it keeps its permits until the
-/// database is done. Slow reads end with the call, and the store ends their statements. `None` after a panic.
+/// Runs a call, and returns `None` if its task panics. `Read` and `Lobby` calls run in their own task, so that they
+/// hold their permits until the database is done, even if the client cancels. Slower reads are dropped with the call,
+/// and the store cancels their statements.
 async fn run<T: Send + 'static>(kind: Kind, call: impl Future<Output = T> + Send + 'static) -> Option<T> {
     match kind {
         Kind::Read | Kind::Lobby => to_the_end(async move { Ok(call.await) }).await.ok(),
@@ -145,15 +147,16 @@ async fn run<T: Send + 'static>(kind: Kind, call: impl Future<Output = T> + Send
     }
 }
 
-/// Waits until the whole request has arrived.
+/// Buffers the whole request body.
 async fn whole(request: Request<Body>) -> Result<Request<Body>, Status> {
     let (head, body) = request.into_parts();
     Ok(Request::from_parts(head, Body::new(Full::<Bytes>::from(read_to_end(body).await?))))
 }
 
-/// Copies the frames of a request, because even a tiny frame keeps a whole buffer of the transport alive.
+/// Reads a request body into one buffer. The frames are copied, because even a tiny frame keeps a whole transport
+/// buffer alive.
 pub(super) async fn read_to_end(mut body: Body) -> Result<Vec<u8>, Status> {
-    // A client that waits for `100 Continue` then sends nothing.
+    // Reject by the declared length first, so that a client waiting for `100 Continue` never sends the body.
     if body.size_hint().lower() > (MESSAGE_HEADER_BYTES + MAX_REQUEST_BYTES) as u64 {
         return Err(too_long());
     }
@@ -164,12 +167,12 @@ pub(super) async fn read_to_end(mut body: Body) -> Result<Vec<u8>, Status> {
     Ok(bytes)
 }
 
-/// [`status::with_reason`] adds the limit.
+/// Returns the error for an oversized request. [`status::with_reason`] adds the limit to it later.
 fn too_long() -> Status {
     Status::out_of_range("the request is too long")
 }
 
-/// A request that must arrive in time and within its size.
+/// A request body with a timeout and a size limit.
 struct RequestBody {
     body: Body,
     budget: Arc<Budget>,
@@ -190,7 +193,7 @@ impl RequestBody {
         if self.bytes > MESSAGE_HEADER_BYTES + MAX_REQUEST_BYTES {
             return Err(too_long());
         }
-        // Others may share this connection, for example behind a proxy. Their requests are short.
+        // Always accept short requests, because other clients may share this connection, for example behind a proxy.
         if has_room || self.bytes <= SHORT_REQUEST_BYTES { Ok(()) } else { Err(status::too_many_partial_requests()) }
     }
 }
@@ -228,12 +231,12 @@ impl Drop for RequestBody {
     }
 }
 
-/// An answer whose bytes are counted until the client has read them.
+/// A response body whose bytes count against the budget until the client has read them.
 struct ResponseBody {
     body: Body,
     budget: Arc<Budget>,
     permit: Permit,
-    /// Ends a stream that has no end of its own, with this status.
+    /// For an endless stream, resolves to the final status when the connection begins to close.
     end: Option<BoxFuture<Status>>,
     _counted: Option<Counted>,
 }
@@ -283,7 +286,7 @@ mod tests {
         request
     }
 
-    /// A client could otherwise begin and cancel calls without end.
+    /// Without this charge, a client could start and cancel calls indefinitely.
     #[tokio::test]
     async fn a_cancelled_call_counts_as_sent_bytes() {
         let peer = Peer::default();
@@ -296,7 +299,7 @@ mod tests {
         assert_eq!(peer.budget.take_wasted(), 0);
     }
 
-    /// A caller can have three lists at a time here. They begin although none of them ends.
+    /// With a limit of three lists, three start although none finishes, and the fourth waits.
     #[tokio::test(start_paused = true)]
     async fn a_caller_has_a_limited_number_of_lists_at_a_time() {
         let all = Allowance { rate: 0, calls: 1_000, streams: 0 };
@@ -307,14 +310,14 @@ mod tests {
             pending::<Result<Response<Body>, Infallible>>()
         });
         let service = BudgetLayer(Some(callers)).layer(slow);
-        // Each call has a connection of its own, because a connection has a limit too.
+        // Use a separate connection for each call, because connections have their own limit on lists.
         let call = || tokio::spawn(service.clone().oneshot(request(LIST, &Peer::default())));
         let calls: Vec<_> = (0..4).map(|_| call()).collect();
         for _ in 0..3 {
             timeout(REQUEST_TIMEOUT, lists.recv()).await.expect("the list begins");
         }
         assert!(timeout(WAIT, lists.recv()).await.is_err(), "one list too many");
-        // The database still works on a cancelled list for a moment. Until it is done, no other list gets its permit.
+        // The database keeps working on a cancelled list for a moment, so the list holds its permit until then.
         calls.iter().for_each(tokio::task::JoinHandle::abort);
         let _next = call();
         assert!(timeout(WAIT, lists.recv()).await.is_err(), "cancelled lists still count");

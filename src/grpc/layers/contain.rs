@@ -1,4 +1,4 @@
-//! A call that panics fails with `INTERNAL`. Other calls go on, also on the same connection.
+//! Turns a panic in a call into an `INTERNAL` status. Other calls continue, even on the same connection.
 
 use std::pin::Pin;
 use std::task::{Context, Poll};
@@ -16,7 +16,7 @@ use tower::util::Oneshot;
 use crate::grpc::status;
 use crate::world::panics::{self, Contained};
 
-/// Contains the panics of a service and of the bodies of its answers.
+/// Catches panics in a service and in its response bodies.
 #[derive(Clone)]
 pub(in crate::grpc) struct Contain<S>(pub S);
 

@@ -1,4 +1,4 @@
-//! gRPC-Web: calls from pages in browsers. Browsers also use HTTP/1.1.
+//! CORS and origin checks for calls from web pages, which use gRPC-Web or JSON, possibly over HTTP/1.1.
 
 mod text;
 
@@ -19,17 +19,17 @@ pub(in crate::grpc) use self::text::TextService;
 use super::connect;
 use crate::grpc::status;
 
-/// These headers describe an error. Without permission, a browser hides them from the page.
+/// The headers that describe an error. A browser hides them from the page unless they are exposed.
 const STATUS_HEADERS: [HeaderName; 4] = [
     HeaderName::from_static("grpc-status"),
     HeaderName::from_static("grpc-message"),
     HeaderName::from_static("grpc-status-details-bin"),
     connect::REASON,
 ];
-/// How long a browser remembers the permission. Chromium caps it at two hours.
+/// How long a browser may cache a preflight response. Chromium caps this at two hours.
 const MAX_AGE: Duration = Duration::from_hours(2);
 
-/// Tells browsers that pages of these origins may call, and may read the details of errors.
+/// Returns a CORS layer that lets pages from these origins make calls and read error details.
 pub(in crate::grpc) fn layer(origins: &[HeaderValue]) -> CorsLayer {
     CorsLayer::new()
         .allow_origin(AllowOrigin::list(origins.iter().cloned()))
@@ -39,8 +39,8 @@ pub(in crate::grpc) fn layer(origins: &[HeaderValue]) -> CorsLayer {
         .max_age(MAX_AGE)
 }
 
-/// Refuses calls from pages of other origins. A browser would send them without asking if the page's own host name
-/// led to this service.
+/// Rejects calls from pages of other origins. CORS alone is not enough, because a browser skips the preflight if the
+/// page's own host name resolves to this service.
 #[derive(Clone)]
 pub(in crate::grpc) struct OriginLayer(pub Arc<[HeaderValue]>);
 

@@ -1,13 +1,13 @@
-//! The deadlines of callers. The client has a timer too, but it gives no reason.
+//! Enforces callers' deadlines on the server. The client has its own timer, but its error carries no reason.
 
 use std::time::Duration;
 
 use tonic::codegen::http::HeaderMap;
 
-/// How much earlier than its deadline a call ends, at most. The client's timer should not be first.
+/// The most by which a call ends before its deadline, so that the server's timer fires before the client's.
 const MARGIN: Duration = Duration::from_millis(5);
 
-/// The timeout that the caller has set: up to eight digits and a unit.
+/// Parses the caller's `grpc-timeout` header, which has up to eight digits and a unit.
 pub(super) fn time_of(headers: &HeaderMap) -> Option<Duration> {
     let text = headers.get("grpc-timeout")?.to_str().ok()?;
     let (number, unit) = text.split_at_checked(text.len().checked_sub(1)?)?;
@@ -23,7 +23,7 @@ pub(super) fn time_of(headers: &HeaderMap) -> Option<Duration> {
     })
 }
 
-/// Waits for a call that has this much time. `None` if the time is over.
+/// Runs `call` with an optional timeout. Returns `None` if it times out.
 pub(super) async fn within<T>(time: Option<Duration>, call: impl Future<Output = T>) -> Option<T> {
     match time {
         Some(time) => tokio::time::timeout(time.saturating_sub(MARGIN.min(time / 4)), call).await.ok(),

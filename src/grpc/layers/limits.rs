@@ -1,4 +1,4 @@
-//! What one caller may use at a time, so that a single one cannot take everything.
+//! Per-caller rate and concurrency limits, so that one caller cannot use up the whole service.
 
 use std::collections::HashMap;
 use std::net::IpAddr;
@@ -14,41 +14,41 @@ use crate::grpc::net::admission::Owner;
 use crate::identity::Caller;
 use crate::world::Stopwatch;
 
-/// An idle caller may make the calls of this period in one burst.
+/// An idle caller may make this period's worth of calls in one burst.
 const BURST: Duration = Duration::from_secs(2);
-/// When to retry a call that was refused because too many others were in progress.
+/// The suggested retry delay for a call that was rejected because too many others were in progress.
 const RETRY_AFTER: Duration = Duration::from_millis(500);
 
-/// What one caller may use at a time.
+/// The rate and concurrency limits for one caller.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct Allowance {
-    /// Calls per second. 0 is no limit.
+    /// The maximum number of calls per second. 0 means no limit.
     pub rate: u32,
-    /// Calls in progress.
+    /// The maximum number of calls in progress.
     pub calls: u32,
-    /// Open streams.
+    /// The maximum number of open streams.
     pub streams: u32,
 }
 
-/// What each caller may use at a time.
+/// The limits for each kind of caller.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct Allowances {
-    /// Each player.
+    /// The limits for each player.
     pub player: Allowance,
-    /// Each other caller, such as a platform. Callers without an identity are told apart by their addresses.
+    /// The limits for each other caller, such as a platform. Anonymous callers are distinguished by address.
     pub platform: Allowance,
-    /// How many long lists are made for one caller at a time. The dealer must be able to read for others meanwhile.
-    /// A player always has one at a time.
+    /// The maximum number of concurrent list calls per caller, which leaves the dealer capacity to read for others. For
+    /// a player, the limit is always one.
     pub lists: u32,
 }
 
-/// What a caller uses.
+/// One caller's current usage.
 struct Usage {
     calls: AtomicU32,
     streams: AtomicU32,
-    /// For the lobby, for reports, and for other lists. So none of them waits for another kind.
+    /// Separate permits for the lobby, reports and other lists, so that one kind never waits for another.
     lists: [Arc<Semaphore>; 3],
-    /// When the calls so far would be over at the highest rate, in microseconds since the start.
+    /// When the calls so far would have been used up at the maximum rate, in microseconds on the limiter's clock.
     spent_until: AtomicU64,
 }
 
@@ -63,7 +63,7 @@ impl Usage {
     }
 }
 
-/// Counts what each caller uses.
+/// Tracks each caller's usage and enforces the limits.
 pub(in crate::grpc) struct CallerLimits {
     allowances: Allowances,
     clock: Stopwatch,
@@ -73,25 +73,25 @@ pub(in crate::grpc) struct CallerLimits {
 #[derive(Default)]
 struct Usages {
     by_caller: HashMap<Owner, Arc<Usage>>,
-    /// Idle callers are forgotten when there are this many.
+    /// The map size at which idle callers are next removed.
     next_sweep: usize,
 }
 
-/// A call that was counted. It is in progress until this is dropped.
+/// A guard that counts a call as in progress until it is dropped.
 pub(super) struct Counted {
     usage: Arc<Usage>,
     is_stream: bool,
 }
 
-/// Held while a list is read.
+/// A permit that is held while a list is being read.
 pub(super) struct ListPermit {
     _permit: Option<OwnedSemaphorePermit>,
-    /// Keeps the caller in the map, also after the call is cancelled.
+    /// Keeps the caller in the map, even after the call is cancelled.
     _usage: Arc<Usage>,
 }
 
 impl Counted {
-    /// Waits until the caller may have another list of this kind.
+    /// Waits until the caller may start another list of this kind.
     pub async fn begin_list(&self, kind: Kind) -> ListPermit {
         let [lobby, figures, others] = &self.usage.lists;
         let limit = match kind {
@@ -111,10 +111,10 @@ impl Drop for Counted {
     }
 }
 
-/// Why a caller must wait.
+/// A limit that a caller has reached, and when to retry.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(super) struct Exceeded {
-    /// What there is too much of.
+    /// The name of the limited quantity, such as "open streams".
     pub what: &'static str,
     pub limit: u32,
     pub retry_after: Duration,
@@ -125,7 +125,7 @@ impl Usage {
         if is_stream { &self.streams } else { &self.calls }
     }
 
-    /// Nobody else changes the usage meanwhile, except that calls end.
+    /// Counts a call if `allowance` permits it. The map is locked, so the only concurrent change is a call ending.
     fn begin(self: &Arc<Usage>, allowance: &Allowance, now: u64, is_stream: bool) -> Result<Counted, Exceeded> {
         let (what, limit) =
             if is_stream { ("open streams", allowance.streams) } else { ("calls at a time", allowance.calls) };
@@ -146,9 +146,9 @@ impl Usage {
         Ok(Counted { usage: Arc::clone(self), is_stream })
     }
 
-    /// Whether a new usage would be the same.
+    /// Whether this entry is equivalent to a fresh one, and can therefore be removed.
     fn is_idle(self: &Arc<Usage>, now: u64) -> bool {
-        // Each call in progress has a reference.
+        // Each call in progress holds a reference.
         Arc::strong_count(self) == 1 && self.spent_until.load(Ordering::Relaxed) <= now
     }
 }
@@ -158,7 +158,7 @@ impl CallerLimits {
         CallerLimits { allowances, clock: Stopwatch::start(), usages: Mutex::default() }
     }
 
-    /// Counts a call, unless its caller has reached a limit.
+    /// Counts a call, or returns an error if its caller has reached a limit.
     pub(super) fn begin(
         &self,
         caller: Option<&Caller>,
@@ -167,7 +167,7 @@ impl CallerLimits {
     ) -> Result<Counted, Exceeded> {
         let owner = Owner::of(caller, address);
         let Allowances { player, platform, lists } = &self.allowances;
-        // A player looks at one list at a time.
+        // A player needs only one list at a time.
         let (allowance, lists) = if owner.is_player() { (player, 1) } else { (platform, *lists) };
         let now = micros(self.clock.elapsed());
         let mut usages = self.usages.lock();
@@ -224,12 +224,12 @@ mod tests {
             assert!(callers.begin(caller, address, false).is_ok(), "a call that has ended makes room");
             assert!(callers.begin(caller, address, true).is_ok());
         }
-        // A home has many addresses with IPv6.
+        // IPv6 addresses in the same /64 count as one caller, because one household has many of them.
         let all: Vec<_> = (0..4).map(|last| callers.begin(None, home(last), false).ok()).collect();
         assert_eq!(all.iter().flatten().count(), 3);
     }
 
-    /// Whoever floods the service with long lists slows down only their own.
+    /// A caller who floods the service with list calls delays only their own lists.
     #[test]
     fn long_lists_of_a_caller_wait_for_each_other() {
         let many = Allowance { rate: 0, calls: 1_000, streams: 0 };

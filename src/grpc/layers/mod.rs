@@ -1,5 +1,5 @@
-//! What each call passes before it reaches its service: CORS, translation to gRPC, telemetry, and the limits of its
-//! caller and connection.
+//! The middleware that runs before a call reaches its service: CORS, translation to gRPC, telemetry, and per-caller and
+//! per-connection limits.
 
 pub(super) mod budget;
 pub(super) mod connect;

@@ -14,7 +14,7 @@ use crate::grpc::convert::trace_parent;
 use crate::grpc::methods::{self, Allowed};
 use crate::telemetry::{Call, Method};
 
-/// Puts [`Observed`] around a service.
+/// Wraps a service in [`Observed`].
 #[derive(Clone, Copy)]
 pub(in crate::grpc) struct Observe;
 
@@ -53,7 +53,7 @@ where
     }
 }
 
-/// The status in headers or trailers.
+/// Returns the gRPC status code in these headers or trailers, if any.
 fn status(headers: &HeaderMap) -> Option<Code> {
     headers.get("grpc-status").map(|status| Code::from_bytes(status.as_bytes()))
 }
@@ -65,7 +65,7 @@ fn end(call: &mut Option<Call>, status: Code) {
 }
 
 pin_project! {
-    /// The future of an answer.
+    /// The response future of `Observed`.
     pub(in crate::grpc) struct Answering<F> {
         call: Option<Call>,
         #[pin]
@@ -86,7 +86,7 @@ where
             None => this.inner.poll(context),
         };
         let answer = ready!(polled).inspect_err(|_| end(this.call, Code::Unknown))?;
-        // An error without a body has its status in the headers. Other answers have it in the trailers.
+        // An error without a body has its status in the headers. Other responses have it in the trailers.
         if let Some(status) = status(answer.headers()) {
             end(this.call, status);
         }
@@ -96,7 +96,7 @@ where
 }
 
 pin_project! {
-    /// The body of an answer. The call ends when the body ends.
+    /// A response body that records the end of the call when the body ends.
     pub(in crate::grpc) struct Answer<B> {
         call: Option<Call>,
         #[pin]
@@ -113,7 +113,7 @@ impl<B: Body> Body for Answer<B> {
         context: &mut Context<'_>,
     ) -> Poll<Option<Result<http_body::Frame<B::Data>, B::Error>>> {
         let this = self.project();
-        // A stream can fail at any time. Then it tells the call why.
+        // Poll within the call's context, so that a stream that fails can record the reason.
         let polled = match this.call {
             Some(call) => call.enter(|| this.inner.poll_frame(context)),
             None => this.inner.poll_frame(context),

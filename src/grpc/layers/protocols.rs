@@ -1,7 +1,7 @@
-//! Tells gRPC, gRPC-Web and Connect apart by the content type, and refuses everything else.
+//! Distinguishes gRPC, gRPC-Web and Connect by content type, and rejects everything else.
 //!
-//! tonic ignores the content type. A page of any origin may post `text/plain`, a form or a body without a type, so none
-//! of those must ever reach a service.
+//! tonic ignores the content type. A page from any origin may post `text/plain`, a form or a body without a type, so
+//! such requests must never reach a service.
 
 use std::convert::Infallible;
 use std::task::{Context, Poll};
@@ -36,7 +36,7 @@ pub(in crate::grpc) struct Protocols {
 }
 
 enum Route {
-    /// Includes gRPC-Web.
+    /// gRPC or gRPC-Web.
     Grpc,
     Connect(Codec),
     Refused(StatusCode, &'static str),
@@ -46,7 +46,7 @@ impl Protocols {
     fn route(self, request: &Request<Body>) -> Route {
         let unsupported = |why| Route::Refused(StatusCode::UNSUPPORTED_MEDIA_TYPE, why);
         let header = request.headers().get(CONTENT_TYPE).and_then(|value| value.to_str().ok());
-        // Given a list, a browser might go by another type than the first.
+        // Reject a list of types, because a browser might use a type other than the first.
         let media_type = header.filter(|list| !list.contains(',')).and_then(|it| it.split(';').next()).unwrap_or("");
         let is_grpc = media_type.get(..connect::GRPC.len()).is_some_and(|it| it.eq_ignore_ascii_case(connect::GRPC));
         if is_grpc && (self.web || request.version() == Version::HTTP_2) {
@@ -96,7 +96,7 @@ where
         Either::Right(match self.protocols.route(&request) {
             Route::Grpc => return Either::Left(self.inner.call(request)),
             Route::Connect(codec) => {
-                // A panic must become a gRPC status here, so that it is translated like any other.
+                // Turn a panic into a gRPC status here, so that it is translated like any other error.
                 let inner = Contain(self.inner.clone());
                 connect::call(request, codec, |request| inner.oneshot(request).boxed()).map(Ok).boxed()
             }

@@ -1,12 +1,12 @@
-//! Decides which connections may stay. It has no clock and no sockets: its decisions are values.
+//! Decides which connections may stay open. This module uses no clock or sockets, and returns its decisions as values.
 //!
-//! Nobody knows who is behind a new connection. So it is accepted even if the dealer is full, into some spare room,
-//! where it can check the health. Its first allowed call names its owner, and only then does it count against the
-//! limits. If one is reached, it takes the place of another connection, or its call is refused.
+//! The caller behind a new connection is unknown, so the connection is accepted even if the dealer is full. It waits in
+//! a spare slot, where it can make health checks. Its first authorised call identifies its owner, and only then does it
+//! count against the limits. If a limit is reached, it either replaces another connection or its call is rejected.
 //!
-//! The limits for the dealer and for one address follow the same rules:
-//! - Players and all other callers are each entitled to half. Either side may use what the other leaves free.
-//! - Beyond that, the caller with the most connections gives way to one with at least two fewer.
+//! The total limit and the per-address limit follow the same rules:
+//! - Players and non-players are each entitled to half. Either side may use what the other leaves free.
+//! - Beyond that, the caller with the most connections loses one to a caller with at least two fewer.
 
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet, HashMap};
@@ -16,22 +16,22 @@ use super::peer::network;
 use crate::engine::PlayerId;
 use crate::identity::Caller;
 
-/// The spare room beyond a limit is this many connections, and a tenth of the limit.
+/// Each limit has this many spare slots, plus a tenth of the limit.
 const SPARE: usize = 16;
-/// How many connections from its own machine a full dealer still admits, so that an operator gets in.
+/// How many extra loopback connections a full dealer admits, so that an operator can still connect.
 const LOCAL: usize = 8;
-/// For how many ticks a connection may stay beyond a limit without a call.
+/// How many ticks a connection may stay open beyond a limit without making a call.
 const PATIENCE: u64 = 3;
 
-/// The highest limit of connections that needs no more than this many sockets.
+/// Returns the highest connection limit that needs at most this many sockets, including spare slots.
 pub(crate) fn max_connections_for(sockets: u64) -> u64 {
     sockets.saturating_sub(SPARE as u64).saturating_mul(10) / 11
 }
 
-/// The number of a connection. A later connection has a higher one.
+/// The ID of a connection. Later connections have higher IDs.
 pub(super) type Id = u64;
 
-/// Whose calls and connections are counted together.
+/// The identity under which calls and connections are counted.
 #[derive(Clone, PartialEq, Eq, Hash, Debug)]
 pub(in crate::grpc) enum Owner {
     Player(PlayerId),
@@ -40,7 +40,7 @@ pub(in crate::grpc) enum Owner {
 }
 
 impl Owner {
-    /// If the service does not check who calls, nobody has a name, and callers are told apart by their addresses.
+    /// Returns the owner of a call. If authentication is off, callers have no names and are distinguished by address.
     pub fn of(caller: Option<&Caller>, address: Option<IpAddr>) -> Owner {
         match caller {
             Some(Caller { player: Some(player), .. }) => Owner::Player(player.clone()),
@@ -54,7 +54,7 @@ impl Owner {
     }
 }
 
-/// A limit of connections.
+/// One of the connection limits, with its value.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
 pub(in crate::grpc) enum Limit {
     Total(u32),
@@ -62,7 +62,7 @@ pub(in crate::grpc) enum Limit {
     Player(u32),
 }
 
-/// How many connections there may be.
+/// The maximum numbers of concurrent connections.
 #[derive(Clone, Copy)]
 pub(in crate::grpc) struct Limits {
     pub total: u32,
@@ -75,21 +75,21 @@ pub(in crate::grpc) struct Limits {
 pub(super) struct Eviction {
     pub id: Id,
     pub limit: Limit,
-    /// Whether it may first answer its open calls.
+    /// Whether the connection may finish its calls in progress first.
     pub is_graceful: bool,
 }
 
 enum State {
-    /// It has made no allowed call since this tick.
+    /// The connection was accepted at this tick, and has not made an authorised call yet.
     New(u64),
-    /// It has only checked the health. Load balancers keep such connections open.
+    /// The connection has made only health checks. Load balancers keep such connections open.
     Probe,
     Owned(Owner),
-    /// It has lost its place, and answers its last calls.
+    /// The connection was evicted, and is finishing its last calls.
     Closing,
 }
 
-/// The connections of the dealer, or of one address.
+/// A set of connections that share a limit: all of the dealer's, or those from one address.
 #[derive(Default)]
 struct Group {
     unowned: BTreeSet<Id>,
@@ -129,7 +129,7 @@ impl Group {
         self.of_players -= usize::from(owner.is_player());
     }
 
-    /// The connection that gives way to one more of this owner. It is the newest of its own owner.
+    /// Picks the connection to evict so that `newcomer` can have one more. It is always its owner's newest connection.
     fn victim(&self, newcomer: &Owner) -> Option<Id> {
         let own = self.by_owner.get(newcomer).map_or(0, BTreeSet::len);
         let (players, others) = (self.of_players, self.owned - self.of_players);
@@ -144,7 +144,7 @@ impl Group {
     }
 }
 
-/// All connections.
+/// The admission state of all connections.
 pub(super) struct Admission {
     limits: Limits,
     connections: BTreeMap<Id, (IpAddr, State)>,
@@ -160,8 +160,8 @@ impl Admission {
         Admission { limits, connections, all, by_network, next: 0, ticks: 0 }
     }
 
-    /// Adds a new connection. If the spare room is full, the address with the most connections in it loses its oldest.
-    /// So silent connections push out only each other.
+    /// Adds a new connection. If the spare slots are full, the address that occupies the most of them loses its oldest
+    /// spare connection, so idle connections evict only each other.
     pub fn accept(&mut self, address: IpAddr) -> (Id, Option<Eviction>) {
         let Limits { total, per_address, .. } = self.limits;
         let own = self.by_network.get(&network(address)).filter(|own| own.has_no_spare_room(per_address));
@@ -177,18 +177,18 @@ impl Admission {
         (self.next, eviction)
     }
 
-    /// The connection has checked the health.
+    /// Records that the connection has made a health check.
     pub fn probe(&mut self, id: Id) {
         if let Some((_, state @ State::New(_))) = self.connections.get_mut(&id) {
             *state = State::Probe;
         }
     }
 
-    /// The connection has made an allowed call. It belongs to its first caller, although a proxy may send the calls of
-    /// many. Only a caller who is no player takes it over from a player.
+    /// Assigns the connection to `owner` after an authorised call. A connection belongs to its first caller, although a
+    /// proxy may send the calls of many. The only exception is that a non-player takes it over from a player.
     ///
     /// # Errors
-    /// If there is no room. The connection stays in the spare room, and its next call can try again.
+    /// If there is no room. The connection keeps its spare slot, and its next call can try again.
     pub fn admit(&mut self, id: Id, owner: Owner) -> Result<Option<Eviction>, Limit> {
         let victim = match self.connections.get(&id) {
             Some((address, State::New(_) | State::Probe)) => self.find_room(*address, &owner)?,
@@ -202,7 +202,7 @@ impl Admission {
         }))
     }
 
-    /// The connection that must close for one more of this owner, if any.
+    /// Returns the connection, if any, that must be evicted so that `owner` can have one more.
     fn find_room(&self, address: IpAddr, owner: &Owner) -> Result<Option<(Id, Limit)>, Limit> {
         let Limits { total, per_address, per_player } = self.limits;
         let is_local =
@@ -210,14 +210,14 @@ impl Admission {
         let extra = if is_local && !owner.is_player() { LOCAL } else { 0 };
         let group = self.by_network.get(&network(address)).unwrap_or(&self.all);
         let is_address_full = group.owned >= per_address as usize;
-        // The oldest goes, because it may be dead: a phone that changes its network does not close its connections.
+        // Evict the player's oldest connection, which may be dead: a phone that switches networks does not close it.
         let own = self.all.by_owner.get(owner).filter(|ids| owner.is_player() && ids.len() >= per_player as usize);
         if let Some(own) = own {
             let candidates = if is_address_full { group.by_owner.get(owner) } else { Some(own) };
             let oldest = candidates.and_then(BTreeSet::first).ok_or(Limit::Player(per_player))?;
             return Ok(Some((*oldest, Limit::Player(per_player))));
         }
-        // A victim at the same address makes room under both limits.
+        // Check the address limit first, because an eviction at the same address makes room under both limits.
         let groups = [(group, per_address, Limit::Address(per_address)), (&self.all, total, Limit::Total(total))];
         for (group, most, limit) in groups.into_iter().filter(|(group, most, _)| group.owned >= *most as usize) {
             match group.victim(owner) {
@@ -229,7 +229,7 @@ impl Admission {
         Ok(None)
     }
 
-    /// Call this every second. Drops connections beyond a limit that have had their time for a call, the oldest first.
+    /// Evicts connections beyond a limit that have not made a call in time, oldest first. Call this every second.
     pub fn tick(&mut self) -> Vec<Eviction> {
         self.ticks += 1;
         let Limits { total, per_address, .. } = self.limits;
@@ -248,7 +248,7 @@ impl Admission {
         evictions
     }
 
-    /// Forgets a connection, and returns its address.
+    /// Removes a connection, and returns its address.
     pub fn remove(&mut self, id: Id) -> Option<IpAddr> {
         let (address, state) = self.connections.remove(&id)?;
         self.all.remove(id, &state);
@@ -284,7 +284,8 @@ mod tests {
 
     const LIMITS: Limits = Limits { total: 6, per_address: 4, per_player: 3 };
 
-    /// A connection such as `a1`: a letter for its owner, and a digit for its address. Small letters are players.
+    /// Connects and admits a client written like `a1`: the letter is the owner, and the digit is the address.
+    /// Lower-case letters are players.
     fn connect(admission: &mut Admission, word: &str) -> (Id, Result<Option<Eviction>, Limit>) {
         let (name, address) = word.split_at(1);
         let (id, _) = admission.accept(IpAddr::from([10, 0, 0, address.parse().expect("a digit")]));

@@ -1,4 +1,4 @@
-//! HTTP/2 and HTTP/1.1 connections. The settings limit what one client can use.
+//! Serves HTTP/2 and HTTP/1.1 connections, with settings that limit the resources one client can use.
 
 use std::convert::Infallible;
 use std::pin::pin;
@@ -20,28 +20,28 @@ use super::memory::MAX_CALLS;
 use super::peer::{Closing, Peer};
 use super::socket::Connection;
 
-/// How often a silent client is pinged.
+/// How often an idle client is pinged.
 const PING_INTERVAL: Duration = Duration::from_secs(30);
-/// How long it may take to answer. Then the connection is closed.
+/// How long a client has to respond to a ping before its connection is closed.
 const PING_TIMEOUT: Duration = Duration::from_secs(10);
-/// How long a connection that closes may wait for the answers to its last calls. An export can take long.
+/// How long a closing connection may take to finish its last calls. Exports can take a long time.
 const LAST_CALLS: Duration = Duration::from_hours(1);
-/// The largest headers of a request, as HTTP/2 counts them. Other gRPC implementations have the same limit.
+/// The maximum size of a request's headers, as HTTP/2 counts it. Other gRPC implementations use the same limit.
 const MAX_HEADER_BYTES: u32 = 8 * 1024;
-/// The same for pages, and for HTTP/1.1. A browser sends the cookies of all programs on a host.
+/// The maximum header size for pages and for HTTP/1.1. A browser sends the cookies of every application on a host.
 const MAX_PAGE_HEADER_BYTES: u16 = 32 * 1024;
-/// The number of calls that a client may cancel before the service has seen them. A client with more of them is
+/// The number of calls that a client may cancel before the service has seen them. A client that exceeds this is
 /// disconnected.
 const MAX_EARLY_CANCELS: usize = 20;
 
-/// Serves connections. It has the same type for all services. Otherwise each of them would compile HTTP again.
+/// Serves HTTP connections. The service is boxed, so that the HTTP stack is not compiled again for each service type.
 pub(in crate::grpc) struct Transport {
     http: auto::Builder<TokioExecutor>,
     service: BoxCloneSyncService<Request<Body>, Response<Body>, Infallible>,
 }
 
 impl Transport {
-    /// The service must count its answers in the `Budget` of the peer, as `BudgetLayer` does.
+    /// Creates a transport. `service` must count its responses in the peer's `Budget`, as `BudgetLayer` does.
     pub fn new<S>(service: S) -> Transport
     where
         S: Service<Request<Body>, Response = Response<Body>, Error = Infallible> + Clone + Send + Sync + 'static,
@@ -49,7 +49,7 @@ impl Transport {
     {
         let mut http = auto::Builder::new(TokioExecutor::new());
 
-        // With a timer, a client must send the headers of a request in time.
+        // Setting a timer enables hyper's timeout for reading request headers.
         http.http1().timer(TokioTimer::new()).max_buf_size(MAX_PAGE_HEADER_BYTES.into());
         http.http2()
             .timer(TokioTimer::new())
@@ -61,14 +61,14 @@ impl Transport {
         Transport { http, service: BoxCloneSyncService::new(service) }
     }
 
-    /// Limits the headers of a request to a size that has room for cookies.
+    /// Raises the header size limit to leave room for cookies.
     pub fn with_cookies(mut self) -> Transport {
         self.http.http2().max_header_list_size(MAX_PAGE_HEADER_BYTES.into());
         self
     }
 
-    /// Serves a connection until the client closes it. When `end` comes first, the client is told to open another one.
-    /// Then this connection closes as soon as its calls are answered, and its streams are ended.
+    /// Serves a connection until the client closes it. If `end` completes first, the client is told to reconnect,
+    /// streams are ended, and the connection closes as soon as its calls have finished.
     pub(super) async fn serve(&self, connection: Connection, mut peer: Peer, end: impl Future<Output = ()>) {
         let (is_closing, closing) = Closing::new();
         peer.closing = closing;

@@ -1,4 +1,4 @@
-//! Accepts connections, up to a limit, and logs when it cannot.
+//! Accepts connections up to a limit, and logs those that fail or have to be closed.
 
 use std::future::pending;
 use std::io::ErrorKind;
@@ -24,21 +24,22 @@ use super::tls::Tls;
 use crate::telemetry::{Fault, count_closed};
 use crate::world::panics::contain;
 
-/// How long open calls may continue after the signal to stop, or after their connection is evicted. This is longer than
-/// a command can wait for the database. A client that does not answer must not delay the end.
+/// How long calls in progress may continue after the stop signal, or after their connection is evicted. This is longer
+/// than a command can wait for the database, but bounded so that an unresponsive client cannot delay shutdown.
 const GRACE: Duration = Duration::from_secs(8);
 /// How often connection problems are logged, with a count.
 const LOG_INTERVAL: Duration = Duration::from_secs(10);
-/// How long to wait after an error such as too many open files. The next connection would fail in the same way.
+/// How long to wait after an accept error such as too many open files, which would recur on an immediate retry.
 const RETRY_DELAY: Duration = Duration::from_millis(100);
 
-/// How many connections there may be, and how old they may get.
+/// The limits on the number and age of connections.
 pub(in crate::grpc) struct ConnectionLimits {
     pub counts: Limits,
     pub max_age: Option<Duration>,
 }
 
-/// Serves connections until `stop` ends. Then finishes the open calls, and returns when all connections are closed.
+/// Serves connections until `stop` completes, then finishes the calls in progress and waits for all connections to
+/// close.
 pub(in crate::grpc) async fn serve(
     listener: TcpListener,
     limits: ConnectionLimits,
@@ -54,18 +55,18 @@ pub(in crate::grpc) async fn serve(
         () = acceptor.run(&listener) => {}
         () = shared.reload_tls() => {}
     }
-    // The system has connected these clients already, and they may have sent calls.
+    // Accept the backlog, because these clients are already connected and may have sent calls.
     while let Some(Ok((socket, address))) = listener.accept().now_or_never() {
         acceptor.accept(socket, address.ip());
     }
-    // From now on the system refuses connections, and clients can try another dealer at once.
+    // Close the listener, so that the OS refuses new connections and clients can try another dealer immediately.
     drop(listener);
     drop(stopping);
-    // Connections that are still open after this are dropped.
+    // Connections that are still open after the grace period are dropped.
     let _ = timeout(GRACE, acceptor.finish()).await;
 }
 
-/// What all connections share.
+/// The state shared by all connections.
 struct Shared {
     transport: Transport,
     tls: Option<Tls>,
@@ -82,9 +83,9 @@ impl Shared {
         }
     }
 
-    /// Serves a connection until the client closes it, or until `end` and the answers to its open calls.
+    /// Serves a connection until the client closes it, or until `end` completes and the calls in progress finish.
     async fn serve(&self, socket: TcpStream, address: IpAddr, ticket: Arc<Ticket>, end: impl Future<Output = ()>) {
-        // An answer is a few small frames. With Nagle's algorithm, the last frame would wait for the client's
+        // A response is a few small frames. With Nagle's algorithm, the last frame would wait for the client's
         // acknowledgement. This call fails only if the connection is lost, and then the next read fails too.
         let _ = socket.set_nodelay(true);
         let mut end = pin!(end);
@@ -110,16 +111,16 @@ struct Acceptor {
     tickets: Tickets,
     max_age: Option<Duration>,
     connections: JoinSet<()>,
-    /// Ends when the service stops.
+    /// Closes when the service stops.
     stopped: watch::Receiver<()>,
-    /// Selects the age of the next connection.
+    /// A counter that staggers the maximum ages of connections.
     spread: u32,
     /// Connections that could not be accepted.
     failed: Failures,
 }
 
 impl Acceptor {
-    /// Connections end when the sender of `stopped` is dropped.
+    /// Creates an acceptor whose connections close when the sender of `stopped` is dropped.
     fn new(shared: Arc<Shared>, limits: &ConnectionLimits, stopped: watch::Receiver<()>) -> Acceptor {
         Acceptor {
             shared,
@@ -150,7 +151,7 @@ impl Acceptor {
             };
             match accepted {
                 Ok((socket, address)) => self.accept(socket, address.ip()),
-                // The client has closed it before it was accepted.
+                // The client closed the connection before it was accepted.
                 Err(error) if matches!(error.kind(), ErrorKind::ConnectionAborted | ErrorKind::ConnectionReset) => {}
                 Err(error) => {
                     self.failed.add(error);
@@ -166,7 +167,7 @@ impl Acceptor {
         self.log();
     }
 
-    /// Serves the connection in a task of its own.
+    /// Spawns a task that serves the connection.
     fn accept(&mut self, socket: TcpStream, address: IpAddr) {
         while self.connections.try_join_next().is_some() {}
         let ticket = Arc::new(self.tickets.issue(address));
@@ -174,7 +175,7 @@ impl Acceptor {
         self.connections.spawn(async move {
             let end = async {
                 tokio::select! {
-                    // Nothing is ever sent. This ends when the sender is dropped.
+                    // Nothing is ever sent, so `changed` returns only when the sender is dropped.
                     _ = stopped.changed() => {}
                     () = after(age) => {}
                     () = ticket.evicted(true) => {}
@@ -189,16 +190,16 @@ impl Acceptor {
         });
     }
 
-    /// The age at which the next connection closes: between four fifths of the highest age and all of it. So clients
-    /// that came together do not come back together.
+    /// Returns the age at which the next connection closes, between 80% and 100% of the maximum. This keeps clients
+    /// that connected together from reconnecting together.
     fn next_age(&mut self) -> Option<Duration> {
-        // The multiples of the golden ratio are spread evenly, however many there are.
+        // Multiples of the golden ratio are evenly distributed for any number of connections.
         self.spread = self.spread.wrapping_add(0x9e37_79b9);
         let part = 1.0 - f64::from(self.spread) / f64::from(u32::MAX) / 5.0;
         self.max_age.map(|age| age.mul_f64(part))
     }
 
-    /// Logs what happened since the last time.
+    /// Logs and counts the connections that failed or were closed since the last call.
     fn log(&self) {
         for (limit, count) in self.tickets.take_closed() {
             let (fault, limit, which) = match limit {

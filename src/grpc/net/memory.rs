@@ -1,6 +1,6 @@
-//! The memory that the calls of one connection may use.
+//! Limits the memory that the calls of one connection may use.
 //!
-//! A client decides how fast it sends a request and how fast it reads an answer. Without limits, a slow client could
+//! A client decides how fast it sends a request and how fast it reads a response. Without limits, a slow client could
 //! make the service hold any amount of memory.
 
 use std::sync::Arc;
@@ -11,59 +11,59 @@ use tonic::codegen::Bytes;
 
 use crate::grpc::methods::Kind;
 
-/// Calls at one time on one connection. HTTP/2 tells the client this limit, and the client delays further calls.
+/// The maximum number of concurrent calls per connection. HTTP/2 advertises it, so clients queue further calls.
 pub(super) const MAX_CALLS: u32 = 128;
-/// The same for lists. Further ones wait in the service.
+/// The maximum number of concurrent list calls per connection. Further calls wait in the service.
 const MAX_LISTS: usize = 4;
-/// How many of them can be other lists than the lobby, and how many of those can be reports. So a slower kind always
-/// leaves room for a quicker one.
+/// How many of the concurrent lists may be non-lobby lists, and how many of those may be reports. A slower kind thus
+/// always leaves room for a faster one.
 const MAX_SLOW_LISTS: (usize, usize) = (3, 2);
 
-/// Streams at one time on one connection. They may last for hours, and other calls must not wait for them.
+/// The maximum number of streams per connection. Streams may last for hours, so they must leave room for other calls.
 const MAX_STREAMS: usize = 100;
-/// The same for streams with long messages.
+/// The maximum number of streams with large messages per connection.
 const MAX_LONG_STREAMS: usize = 4;
 
-/// The largest buffer of a long answer. A page ends before it has this size.
+/// The maximum buffer size of a large response. A page is cut off before it reaches this size.
 pub(in crate::grpc) const LONG_ANSWER_BYTES: usize = 2 * 1024 * 1024;
-/// The largest buffer of any other answer: the proof of a whole deck.
+/// The maximum buffer size of any other response. The largest is the proof of a whole deck.
 const SHORT_ANSWER_BYTES: usize = 32 * 1024;
-/// The headers of a request, once they are read.
+/// The maximum memory used by a request's parsed headers.
 const HEADERS_BYTES: usize = 64 * 1024;
-/// All incomplete requests together. Beyond it, only short requests are accepted.
+/// The limit on the total size of a connection's incomplete requests. Beyond it, only short requests are accepted.
 const PARTIAL_REQUESTS_BYTES: usize = 1024 * 1024;
-/// The largest request. Normal requests have less than a tenth of it.
+/// The maximum size of a request. Typical requests are less than a tenth of this.
 pub(in crate::grpc) const MAX_REQUEST_BYTES: usize = 64 * 1024;
-/// A normal request is shorter, and arrives at once.
+/// The size up to which a request counts as short. Typical requests are smaller, and arrive all at once.
 pub(in crate::grpc) const SHORT_REQUEST_BYTES: usize = 8 * 1024;
 
-/// A wasted call counts as this many bytes from the client. Otherwise, a client could begin and cancel calls without
-/// end, and never reach the limit of calls in progress. A client that cancels all calls of a connection at once is not
-/// slowed down.
+/// The number of bytes that a wasted call is charged against the client's read rate. Without this charge, a client
+/// could start and cancel calls indefinitely and never reach the limit on calls in progress. The charge is small enough
+/// that cancelling all calls of a connection at once is not throttled.
 const WASTED_CALL_BYTES: usize = 6 * 1024;
 
-/// The most memory that the calls of one connection can hold, in bytes: answers that the client has not read, and
-/// requests that are not answered yet. It is 30 MiB. Responses in JSON are larger, and count with their real size
-/// towards the total of all connections.
+/// The maximum memory that the calls of one connection can hold, in bytes (30 MiB). It covers unread responses and
+/// requests in progress. JSON responses are larger, and count with their real size towards the total of all
+/// connections.
 pub const MAX_CONNECTION_BYTES: usize = (MAX_LISTS + MAX_LONG_STREAMS) * LONG_ANSWER_BYTES
     + MAX_CALLS as usize * (SHORT_ANSWER_BYTES + HEADERS_BYTES + SHORT_REQUEST_BYTES)
     + PARTIAL_REQUESTS_BYTES;
 
-/// When the unread answers of all connections together have more bytes than this, clients get less time to read them.
+/// If the unread responses of all connections exceed this many bytes, clients get less time to read them.
 const HIGH_TOTAL_BYTES: usize = 256 * 1024 * 1024;
 
-/// What one connection holds in memory.
+/// Tracks and limits the memory that one connection holds.
 #[derive(Debug)]
 pub(in crate::grpc) struct Budget {
     partial_requests: AtomicUsize,
-    /// What wasted calls have cost, as if the client had sent this many bytes.
+    /// The cost of wasted calls, expressed as bytes sent by the client.
     wasted: AtomicUsize,
-    /// Unread answers of the current period and of the period before. The two entries alternate.
+    /// The bytes of unread responses from the current period and the previous one. The two entries alternate.
     unread: [AtomicUsize; 2],
     period: AtomicUsize,
-    /// Unread answers of all connections.
+    /// The bytes of unread responses on all connections.
     total_unread: Arc<AtomicUsize>,
-    /// A report needs a permit of all three, another list of the last two, and the lobby of the last.
+    /// A report needs a permit from all three, another list from the last two, and the lobby from only the last.
     lists: [Arc<Semaphore>; 3],
     streams: Arc<Semaphore>,
     long_streams: Arc<Semaphore>,
@@ -75,7 +75,7 @@ impl Default for Budget {
     }
 }
 
-/// Held by a list or a stream until its whole answer is read.
+/// The permits that a list or a stream holds until its whole response has been read.
 pub(in crate::grpc) type Permit = Option<Arc<[OwnedSemaphorePermit]>>;
 
 async fn acquire_all(limits: &[Arc<Semaphore>]) -> Permit {
@@ -87,7 +87,7 @@ async fn acquire_all(limits: &[Arc<Semaphore>]) -> Permit {
     Some(permits.into())
 }
 
-/// A call in progress. If this is dropped before [`Cancellable::answered`], the client has cancelled the call.
+/// A guard for a call in progress. Dropping it before [`Cancellable::answered`] means that the client cancelled.
 pub(in crate::grpc) struct Cancellable(Option<Arc<Budget>>);
 
 impl Cancellable {
@@ -95,7 +95,7 @@ impl Cancellable {
         Cancellable(Some(Arc::clone(budget)))
     }
 
-    /// The call has an answer.
+    /// Marks the call as completed, so that it does not count as cancelled.
     pub fn answered(mut self) {
         self.0 = None;
     }
@@ -109,11 +109,11 @@ impl Drop for Cancellable {
     }
 }
 
-/// The connection has this many streams of a kind, and may not have more.
+/// The connection already has the maximum number of streams of this kind. Holds the limit.
 pub(in crate::grpc) struct TooManyStreams(pub usize);
 
 impl Budget {
-    /// The budget of a new connection. All connections share `total_unread`.
+    /// Creates the budget of a new connection. All connections share `total_unread`.
     pub fn new(total_unread: Arc<AtomicUsize>) -> Budget {
         Budget {
             partial_requests: AtomicUsize::new(0),
@@ -130,7 +130,7 @@ impl Budget {
     /// Waits until a call of this kind may begin. A stream never waits.
     ///
     /// # Errors
-    /// If it is one more stream than the connection may have.
+    /// If the call is a stream, and the connection has reached its limit on streams.
     pub async fn begin_call(&self, kind: Kind) -> Result<Permit, TooManyStreams> {
         let (streams, limit) = match kind {
             Kind::Figures => return Ok(acquire_all(&self.lists).await),
@@ -144,27 +144,27 @@ impl Budget {
         Ok(Some(Arc::from([permit])))
     }
 
-    /// Counts bytes of an incomplete request. `false` if the connection has too many of them.
+    /// Adds bytes of an incomplete request. Returns `false` if the connection's total exceeds the limit.
     pub fn add_partial_request(&self, bytes: usize) -> bool {
         self.partial_requests.fetch_add(bytes, Ordering::Relaxed) + bytes <= PARTIAL_REQUESTS_BYTES
     }
 
-    /// Forgets these bytes: the request is complete or given up.
+    /// Releases the bytes of a request that is complete or abandoned.
     pub fn remove_partial_request(&self, bytes: usize) {
         self.partial_requests.fetch_sub(bytes, Ordering::Relaxed);
     }
 
-    /// The client has cancelled a call before its answer, or has sent a bad token.
+    /// Charges the client for wasted work, such as a cancelled call or a bad token.
     pub fn add_wasted(&self) {
         self.wasted.fetch_add(WASTED_CALL_BYTES, Ordering::Relaxed);
     }
 
-    /// The bytes that wasted calls count for, since this was last asked.
+    /// Returns the bytes charged for wasted calls, and resets the count.
     pub fn take_wasted(&self) -> usize {
         self.wasted.swap(0, Ordering::Relaxed)
     }
 
-    /// Counts these bytes of an answer as unread until the transport drops them.
+    /// Counts these response bytes as unread until the transport drops them.
     pub fn add_unread(self: &Arc<Self>, bytes: Bytes, permit: Permit) -> Bytes {
         let period = self.period.load(Ordering::Relaxed) % 2;
         self.unread[period].fetch_add(bytes.len(), Ordering::Relaxed);
@@ -172,19 +172,19 @@ impl Budget {
         Bytes::from_owner(Unread { bytes, budget: Arc::clone(self), period, _permit: permit })
     }
 
-    /// Begins a new period. `false` if the client had the whole last period to read an answer and has not read it.
+    /// Starts a new period. Returns `false` if a response has stayed unread for the whole previous period.
     pub fn next_period(&self) -> bool {
         let period = self.period.fetch_add(1, Ordering::Relaxed) + 1;
         self.unread[period % 2].load(Ordering::Relaxed) == 0
     }
 
-    /// Whether the unread answers of all connections together need too much memory.
+    /// Whether the unread responses of all connections together use too much memory.
     pub fn is_total_high(&self) -> bool {
         self.total_unread.load(Ordering::Relaxed) > HIGH_TOTAL_BYTES
     }
 }
 
-/// Bytes of an answer. The transport drops them when they are written to the socket, or when the call is cancelled.
+/// Unread response bytes. The transport drops them once they are written to the socket or the call is cancelled.
 struct Unread {
     bytes: Bytes,
     budget: Arc<Budget>,

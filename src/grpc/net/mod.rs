@@ -1,4 +1,4 @@
-//! An HTTP server that knows nothing of poker: it accepts connections, and limits their number, memory and speed.
+//! An HTTP server with no poker logic. It accepts connections, and limits their number, memory use and data rate.
 
 pub(super) mod admission;
 pub(super) mod http;

@@ -1,4 +1,4 @@
-//! The other end of a connection, as the transport knows it.
+//! What the transport knows about the client of a connection.
 
 use std::net::{IpAddr, Ipv6Addr};
 use std::sync::Arc;
@@ -9,32 +9,32 @@ use tokio::sync::watch;
 use super::memory::Budget;
 use super::ticket::Ticket;
 
-/// Every request has this in its extensions.
+/// Information about the client's connection, which every request carries in its extensions.
 #[derive(Clone, Debug, Default)]
 pub(in crate::grpc) struct Peer {
-    /// What the client uses of the connection's memory.
+    /// The connection's memory budget.
     pub budget: Arc<Budget>,
     /// The client's certificate in DER, if it has one. The TLS handshake has already verified it.
     pub certificate: Option<Arc<[u8]>>,
-    /// Where the connection comes from. This may be a proxy.
+    /// The remote address, which may be that of a proxy.
     pub address: Option<IpAddr>,
-    /// When the connection closes.
+    /// Signals that the connection is closing.
     pub closing: Closing,
-    /// Whether the client has not answered since the connection began to close. HTTP/2 sends it a ping then.
-    /// `None` for HTTP/1.1.
+    /// Whether the client has sent nothing since the connection began to close, at which point HTTP/2 pings it. `None`
+    /// for HTTP/1.1.
     pub is_silent: Option<Arc<AtomicBool>>,
-    /// The connection's place within the limits.
+    /// The connection's admission ticket.
     pub ticket: Option<Arc<Ticket>>,
 }
 
 impl Peer {
-    /// Whether the dealer has closed a connection that was still working.
+    /// Whether the dealer closed the connection while the client was still responsive.
     pub fn is_closed_by_dealer(&self) -> bool {
         *self.closing.0.borrow() && !self.is_silent.as_ref().is_some_and(|it| it.load(Ordering::Relaxed))
     }
 }
 
-/// The machine or the home network of an address. A client with IPv6 has 2^64 addresses.
+/// Returns the host or home network of an address. IPv6 is truncated to /64, since one client has 2^64 addresses.
 pub(in crate::grpc) fn network(address: IpAddr) -> IpAddr {
     match address.to_canonical() {
         IpAddr::V6(address) => Ipv6Addr::from_bits(address.to_bits() >> 64 << 64).into(),
@@ -42,28 +42,28 @@ pub(in crate::grpc) fn network(address: IpAddr) -> IpAddr {
     }
 }
 
-/// Tells the streams of a connection that it closes. They have no end of their own, and would keep it open.
+/// Notifies a connection's endless streams that it is closing. They would otherwise keep it open.
 #[derive(Clone, Debug)]
 pub(in crate::grpc) struct Closing(watch::Receiver<bool>);
 
 impl Closing {
-    /// The sender sends `true` when the connection closes.
+    /// Creates the signal and its sender, which sends `true` when the connection begins to close.
     pub fn new() -> (watch::Sender<bool>, Closing) {
         let (sender, receiver) = watch::channel(false);
         (sender, Closing(receiver))
     }
 
-    /// Waits until the connection closes.
+    /// Waits until the connection begins to close.
     pub async fn begun(mut self) {
         if self.0.wait_for(|&is_closing| is_closing).await.is_err() {
-            // The connection is gone already, and nobody needs to be told.
+            // The connection is already gone, so there is no client to notify.
             std::future::pending::<()>().await;
         }
     }
 }
 
 impl Default for Closing {
-    /// A connection that stays open.
+    /// Returns a signal that never fires.
     fn default() -> Closing {
         Closing::new().1
     }

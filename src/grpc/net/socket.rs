@@ -1,4 +1,4 @@
-//! A connection that closes itself when its client is stuck.
+//! A socket wrapper that throttles reads, and closes the connection if the client stalls.
 
 use std::io::{self, ErrorKind, IoSlice};
 use std::pin::Pin;
@@ -16,27 +16,27 @@ use crate::world::Stopwatch;
 
 /// The length of the HTTP/2 preface, which a client sends first.
 const PREFACE_BYTES: usize = 24;
-/// How long the client may take to send it, in seconds.
+/// How long the client may take to send the preface, in seconds.
 const PREFACE_TIMEOUT: u32 = 10;
-/// How long a client has to read an answer, in seconds. It can take up to twice as long until the connection is closed.
+/// How long a client has to read a response, in seconds. Closing the connection can take up to twice as long.
 const READ_PERIOD: u32 = 15;
-/// The same while the unread answers of all connections need too much memory.
+/// Replaces `READ_PERIOD` while the unread responses of all connections use too much memory.
 const SHORT_READ_PERIOD: u32 = 1;
-/// How long the client may take to close the connection after us, in seconds.
+/// How long to wait for the client to close its side of the connection after we close ours, in seconds.
 const CLOSE_TIMEOUT: u32 = 2;
 
-/// How many bytes a client can send in a second. Ten thousand actions need less than half of it. Without this limit, a
-/// client could keep the processors busy with bytes that nobody wants.
+/// How many bytes a client may send per second. Ten thousand actions need less than half of this. Without the limit, a
+/// client could keep the CPUs busy with useless data.
 const READ_RATE: u64 = 8 * 1024 * 1024;
-/// A client that was silent can send for this long without a limit.
+/// The burst allowance: a client that has been idle can send this much time's worth of data without a pause.
 const READ_BURST: Duration = Duration::from_millis(50);
 
 /// Limits how fast a client can send.
 struct ReadLimit {
     clock: Stopwatch,
-    /// When all bytes so far would have arrived at the highest rate, since the clock was started.
+    /// When all bytes received so far would have arrived at the maximum rate, measured on `clock`.
     until: Duration,
-    /// Nothing is read before this.
+    /// If set, reading is paused until this timer fires.
     pause: Option<Pin<Box<Sleep>>>,
 }
 
@@ -63,18 +63,18 @@ impl ReadLimit {
     }
 }
 
-/// How many connections were closed since the last line in the log, and why.
+/// The number of connections closed for each reason since the counts were last logged.
 #[derive(Default)]
 pub(in crate::grpc) struct Closed {
-    /// The TLS handshake has failed.
+    /// The TLS handshake failed.
     pub no_tls: Failures,
-    /// The client did not begin to speak HTTP/2.
+    /// The client did not send the HTTP/2 preface in time.
     pub no_preface: AtomicU64,
-    /// The client did not read its answers.
+    /// The client did not read its responses.
     pub not_reading: AtomicU64,
 }
 
-/// The latest error, and how many there were since the last line in the log.
+/// The latest error, and the number of errors since they were last logged.
 #[derive(Default)]
 pub(super) struct Failures(Mutex<Option<(io::Error, u64)>>);
 
@@ -90,7 +90,7 @@ impl Failures {
     }
 }
 
-/// Bytes from and to a client, with or without TLS.
+/// A byte stream to and from a client, with or without TLS.
 pub(in crate::grpc) trait Stream: AsyncRead + AsyncWrite + Send + Unpin {}
 impl<T: AsyncRead + AsyncWrite + Send + Unpin> Stream for T {}
 pub(super) type Socket = Box<dyn Stream>;
@@ -100,22 +100,22 @@ pub(super) struct Connection {
     stream: Socket,
     budget: Arc<Budget>,
     closed: Arc<Closed>,
-    /// The rest of the preface, which has not arrived yet.
+    /// The number of preface bytes that have not arrived yet.
     missing_preface: usize,
     every_second: Interval,
     /// Seconds since the current period began.
     seconds: u32,
-    /// For how many periods the client has read nothing at all. 0 if the last write succeeded.
+    /// The number of periods in which the client has read nothing, or 0 if the last write succeeded.
     blocked: u32,
-    /// Nothing more is sent.
+    /// Whether the write side has been shut down.
     is_shut_down: bool,
     limit: ReadLimit,
-    /// Set by the transport. Cleared when anything arrives from the client.
+    /// Set by the transport when the connection begins to close, and cleared when anything arrives from the client.
     pub is_silent: Arc<AtomicBool>,
 }
 
 impl Connection {
-    /// Must be called within a runtime.
+    /// Wraps a socket. Must be called within a Tokio runtime.
     pub fn new(stream: Socket, budget: Arc<Budget>, closed: Arc<Closed>) -> Connection {
         let mut every_second = interval(Duration::from_secs(1));
         every_second.set_missed_tick_behavior(MissedTickBehavior::Delay);
@@ -133,7 +133,7 @@ impl Connection {
         }
     }
 
-    /// Fails when the client is stuck. The timer wakes the transport. Its next read or write then calls this function.
+    /// Returns an error if the client has stalled. The timer wakes the transport, whose next read or write calls this.
     fn check(&mut self, cx: &mut Context<'_>) -> io::Result<()> {
         while self.every_second.poll_tick(cx).is_ready() {
             self.seconds += 1;
@@ -209,14 +209,14 @@ impl AsyncWrite for Connection {
         Pin::new(&mut self.stream).poll_flush(cx)
     }
 
-    /// Also waits until the client has closed the connection. If the client sent something after we have closed it, the
-    /// system would reset the connection, and the client could lose its last answers.
+    /// Shuts down the write side, then waits for the client to close the connection. Data arriving after a full close
+    /// would make the OS reset the connection, and the client could lose its last responses.
     fn poll_shutdown(mut self: Pin<&mut Self>, cx: &mut Context<'_>) -> Poll<io::Result<()>> {
         if !self.is_shut_down {
             ready!(Pin::new(&mut self.stream).poll_shutdown(cx))?;
             (self.is_shut_down, self.seconds) = (true, 0);
         }
-        // The timer comes first. A client that keeps sending uses up the task's budget, and then no timer fires.
+        // Poll the timer first. A client that keeps sending exhausts Tokio's task budget, after which no timer fires.
         while self.every_second.poll_tick(cx).is_ready() {
             self.seconds += 1;
             if self.seconds > CLOSE_TIMEOUT {

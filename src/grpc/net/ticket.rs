@@ -1,4 +1,4 @@
-//! Connects [`Admission`] with the live connections: each has a ticket, which tells it when it must close.
+//! Applies the decisions of [`Admission`] to live connections. Each connection has a ticket that signals its eviction.
 
 use std::collections::{BTreeMap, HashMap};
 use std::net::IpAddr;
@@ -12,14 +12,14 @@ use tokio::sync::watch;
 use super::admission::{Admission, Eviction, Id, Limit, Limits, Owner};
 use crate::identity::Caller;
 
-/// Gives out tickets.
+/// Issues a ticket to each connection.
 #[derive(Clone)]
 pub(super) struct Tickets(Arc<Mutex<Shared>>);
 
 struct Shared {
     admission: Admission,
     evictions: HashMap<Id, watch::Sender<Option<Eviction>>>,
-    /// How many connections each limit has closed since the last line in the log.
+    /// How many connections each limit has closed since the counts were last logged.
     closed: BTreeMap<Limit, u64>,
 }
 
@@ -39,7 +39,7 @@ impl Tickets {
         Tickets(Arc::new(Mutex::new(shared)))
     }
 
-    /// The ticket of a new connection.
+    /// Registers a new connection, and returns its ticket.
     pub fn issue(&self, address: IpAddr) -> Ticket {
         let (sender, eviction) = watch::channel(None);
         let mut shared = self.0.lock();
@@ -50,32 +50,32 @@ impl Tickets {
         Ticket { tickets: self.clone(), id, address, eviction, admits_players, admits_others }
     }
 
-    /// Call this every second.
+    /// Evicts connections beyond a limit that have not made a call in time. Call this every second.
     pub fn tick(&self) {
         let mut shared = self.0.lock();
         let victims = shared.admission.tick();
         shared.evict(victims);
     }
 
-    /// How many connections each limit has closed since this was last asked.
+    /// Returns how many connections each limit has closed, and resets the counts.
     pub fn take_closed(&self) -> BTreeMap<Limit, u64> {
         mem::take(&mut self.0.lock().closed)
     }
 }
 
-/// What one connection and its calls know of its admission.
+/// A connection's handle to its admission state, shared with its calls.
 pub(in crate::grpc) struct Ticket {
     tickets: Tickets,
     id: Id,
     address: IpAddr,
     eviction: watch::Receiver<Option<Eviction>>,
-    /// With these, only the first call takes the lock that all connections share.
+    /// These flags cache a successful admission, so that only the first call takes the lock shared by all connections.
     admits_players: AtomicBool,
     admits_others: AtomicBool,
 }
 
 impl Ticket {
-    /// Call this for each allowed call.
+    /// Admits the connection on behalf of `caller`. Call this for each authorised call.
     ///
     /// # Errors
     /// If there is no room for the connection.
@@ -83,7 +83,7 @@ impl Ticket {
         self.admit_as(Some(caller))
     }
 
-    /// The same for a client of whom only the address is known.
+    /// Like `admit`, but for a client that is known only by its address.
     pub fn admit_by_address(&self) -> Result<(), Limit> {
         self.admit_as(None)
     }
@@ -100,24 +100,24 @@ impl Ticket {
         Ok(())
     }
 
-    /// Call this for each health check.
+    /// Records a health check on this connection.
     pub fn probe(&self) {
         self.tickets.0.lock().admission.probe(self.id);
     }
 
-    /// The limit for which the connection closes, if it does.
+    /// Returns the limit that caused the connection's eviction, if it has been evicted.
     pub fn evicted_for(&self) -> Option<Limit> {
         self.eviction.borrow().map(|eviction| eviction.limit)
     }
 
-    /// Waits until the connection must close, in this way.
+    /// Waits until the connection is evicted, either gracefully or immediately, as `is_graceful` selects.
     pub(super) async fn evicted(&self, is_graceful: bool) {
         let is_due = |eviction: &Option<Eviction>| eviction.is_some_and(|it| it.is_graceful == is_graceful);
-        // The sender lives as long as the ticket.
+        // `wait_for` cannot fail, because the sender lives as long as the ticket.
         _ = self.eviction.clone().wait_for(is_due).await;
     }
 
-    /// Frees the place when the socket is closed. A call or a player's presence may keep the ticket for longer.
+    /// Frees the connection's slot once the socket is closed. A call or a player's presence may hold the ticket longer.
     pub(super) fn release(&self) {
         self.tickets.0.lock().admission.remove(self.id);
     }

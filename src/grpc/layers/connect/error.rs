@@ -1,4 +1,4 @@
-//! A gRPC status as a Connect error.
+//! Converts a gRPC status to a Connect error response.
 
 use std::sync::Arc;
 
@@ -19,7 +19,7 @@ use super::Codec;
 use super::json::{DESCRIPTORS, WITH_ZERO_VALUES};
 use crate::grpc::net::memory::Budget;
 
-/// The reason of an error, for programs without a protobuf library.
+/// The header that carries an error's reason, for programs without a protobuf library.
 pub(in crate::grpc) const REASON: HeaderName = HeaderName::from_static("razz-reason");
 
 #[derive(Serialize)]
@@ -49,7 +49,7 @@ pub(super) fn response(error: &Status, budget: &Arc<Budget>) -> Response<Body> {
     response
 }
 
-/// Also adds the header that HTTP requires with this status.
+/// Sets the HTTP status, and adds any header that HTTP requires with it.
 pub(super) fn set_status(response: &mut Response<Body>, status: StatusCode) {
     *response.status_mut() = status;
     let (name, value) = match status {
@@ -69,7 +69,7 @@ fn detail(any: &Any) -> Detail<'_> {
     Detail { r#type: name, value: STANDARD_NO_PAD.encode(&any.value), debug }
 }
 
-/// The name and the HTTP status of a code, as the Connect protocol defines them.
+/// Returns the name and HTTP status that the Connect protocol defines for a gRPC code.
 const fn translate(code: Code) -> (&'static str, u16) {
     match code {
         Code::Cancelled => ("canceled", 499),

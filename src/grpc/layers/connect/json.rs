@@ -1,7 +1,7 @@
-//! Protobuf's JSON mapping, with strict checks of requests.
+//! Protobuf's JSON mapping, with strict validation of requests.
 //!
-//! `prost-reflect` does the mapping. But it keeps the last of two duplicate fields, rounds a number before it looks for
-//! a fraction, and does not say which field is wrong. So each field is checked first.
+//! `prost-reflect` does the mapping, but it keeps the last of two duplicate fields, rounds a number before checking for
+//! a fraction, and does not say which field is wrong. Each field is therefore validated first.
 
 use std::fmt;
 use std::iter::once;
@@ -20,7 +20,7 @@ use crate::grpc::convert::BadRequest;
 use crate::grpc::status;
 use crate::pb;
 
-/// The messages of all unary calls, and the details of errors.
+/// The descriptors of the messages of all unary calls, and of error details.
 pub(super) static DESCRIPTORS: LazyLock<DescriptorPool> = LazyLock::new(|| {
     let mut pool = DescriptorPool::global();
     for files in [
@@ -36,12 +36,12 @@ pub(super) static DESCRIPTORS: LazyLock<DescriptorPool> = LazyLock::new(|| {
     pool
 });
 
-/// A client without a schema must find a balance of 0.
+/// Serialises default values too, so that a client without a schema can see a balance of 0.
 pub(super) const WITH_ZERO_VALUES: SerializeOptions = SerializeOptions::new().skip_default_fields(false);
 
-/// How much of an unknown name an error repeats.
+/// The maximum number of characters of an unknown field name that an error quotes.
 const MAX_NAME_CHARS: usize = 64;
-/// Below this, the rounding errors of a parser cannot turn one whole number into another.
+/// Below this value, a parser's rounding errors cannot turn one integer into another.
 const MAX_EXACT_FLOAT: f64 = 1e15;
 
 pub(super) fn from_proto(descriptor: MessageDescriptor, message: Bytes) -> anyhow::Result<Bytes> {
@@ -60,7 +60,7 @@ pub(super) fn to_proto(descriptor: &MessageDescriptor, text: &[u8]) -> Result<Ve
     if text.is_empty() {
         return Err(unreadable(&"the body is empty; for a request without fields, send {}"));
     }
-    // This checks the syntax without recursion. All later steps go only as deep as the message's definition.
+    // Parsing to `RawValue` checks the syntax without recursion. Later steps go only as deep as the message type.
     let object: &RawValue = serde_json::from_slice(text).map_err(|error| unreadable(&error))?;
     let members = object.deserialize_map(Members).map_err(|_| unreadable(&"the body is another kind of value"))?;
     check_members(descriptor, members, "")?;
@@ -115,7 +115,7 @@ fn check_field(field: &FieldDescriptor, value: &RawValue, path: &str) -> Result<
         invalid(path, &format!("{array}{}", describe(&kind)))
     };
     let items = if field.is_list() { serde_json::from_str(value.get()).map_err(|_| wrong())? } else { vec![value] };
-    // In JSON, the well-known types are strings.
+    // Recurse into nested messages, except for the well-known types, which are strings in JSON.
     if let Some(message) = kind.as_message().filter(|message| message.package_name() != "google.protobuf") {
         return items.iter().enumerate().try_for_each(|(index, item)| {
             let prefix = if field.is_list() { format!("{path}[{index}].") } else { format!("{path}.") };

@@ -1,8 +1,8 @@
-//! Unary calls of the Connect protocol, translated to gRPC and back.
+//! Translates unary calls of the Connect protocol to gRPC and back.
 //!
-//! The translation has two halves. [`call`] is outside the other layers, and translates headers and errors.
-//! [`Transcode`] is inside them, and translates messages. So a body is only kept once its caller is admitted, and the
-//! limits of size, time and unread responses apply to the bytes that are really on the wire.
+//! The translation has two halves. [`call`] runs outside the other layers, and translates headers and errors.
+//! [`Transcode`] runs inside them, and translates messages. A body is therefore buffered only after its caller is
+//! admitted, and the limits on size, time and unread responses apply to the actual bytes on the wire.
 
 mod error;
 mod json;
@@ -32,12 +32,13 @@ use crate::grpc::status;
 
 pub(super) const GRPC: &str = "application/grpc";
 
-/// How long an error waits for the rest of its request.
+/// How long to wait for the rest of the request before sending an error.
 const DRAIN_TIMEOUT: Duration = Duration::from_millis(500);
-/// How long an HTTP/2 stream stays open after that. curl 7 drops a response if a reset follows it at once.
+/// How long an undrained HTTP/2 stream stays open after an error. curl 7 drops a response that is immediately followed
+/// by a reset.
 const LINGER: Duration = Duration::from_secs(2);
 
-/// How the messages of a call are encoded. As an extension, it marks a request for [`Transcode`].
+/// The encoding of a call's messages. As a request extension, it marks the request for [`Transcode`].
 #[derive(Clone, Copy)]
 pub(super) enum Codec {
     Json,
@@ -63,7 +64,7 @@ impl Codec {
     }
 }
 
-/// Passes a request to a gRPC service that contains [`Transcode`].
+/// Handles a Connect request by passing it to a gRPC service that contains [`Transcode`].
 pub(super) async fn call(
     mut request: Request<Body>,
     codec: Codec,
@@ -86,7 +87,7 @@ pub(super) async fn call(
     }
 }
 
-/// Answers with an error in Connect's format, but with this HTTP status.
+/// Responds with `error` in Connect's format, but with the HTTP status `http`.
 pub(super) async fn refuse(mut request: Request<Body>, http: StatusCode, error: Status) -> Response<Body> {
     let mut response = Exchange::of(&mut request).fail(&error).await;
     error::set_status(&mut response, http);
@@ -106,7 +107,7 @@ fn translate_headers(headers: &mut HeaderMap) -> Result<(), Status> {
     }
     if let Some(timeout) = headers.get("connect-timeout-ms") {
         let millis = timeout.to_str().ok().and_then(|text| text.parse::<u64>().ok());
-        // gRPC allows eight digits, which is more than a day.
+        // gRPC allows at most eight digits, which in milliseconds is more than a day.
         let timeout = millis.and_then(|millis| format!("{}m", millis.min(99_999_999)).parse().ok());
         let timeout = timeout.ok_or_else(|| invalid("Connect-Timeout-Ms: expected a whole number of milliseconds"))?;
         headers.insert("grpc-timeout", timeout);
@@ -115,7 +116,8 @@ fn translate_headers(headers: &mut HeaderMap) -> Result<(), Status> {
     Ok(())
 }
 
-/// The body of a gRPC response, if its status is `OK`. A single frame is not copied, so the budget still counts it.
+/// Returns the body of a gRPC response if its status is `OK`. A single frame is not copied, so it still counts against
+/// the budget.
 async fn read_response(response: Response<Body>) -> Result<Bytes, Status> {
     let (head, body) = response.into_parts();
     let body = body.collect().await?;
@@ -125,7 +127,7 @@ async fn read_response(response: Response<Body>) -> Result<Bytes, Status> {
     }
 }
 
-/// What is needed to send an error after the request has been passed on.
+/// The state needed to send an error after the request has been passed to the inner service.
 struct Exchange {
     body: SharedBody,
     budget: Arc<Budget>,
@@ -140,8 +142,8 @@ impl Exchange {
         Exchange { body, budget }
     }
 
-    /// First discards the rest of a normal request. Otherwise, HTTP/1.1 closes the connection and HTTP/2 resets the
-    /// stream, and some clients report that instead of the error.
+    /// Builds the error response, after draining the rest of a normal-sized request. Otherwise HTTP/1.1 would close the
+    /// connection and HTTP/2 would reset the stream, and some clients report that instead of the error.
     async fn fail(mut self, error: &Status) -> Response<Body> {
         let is_drained = tokio::time::timeout(DRAIN_TIMEOUT, self.body.drain()).await.unwrap_or(false);
         let mut response = error::response(error, &self.budget);
@@ -161,7 +163,7 @@ struct SharedBody {
 }
 
 impl SharedBody {
-    /// Returns whether the body has ended within the size limit.
+    /// Discards the rest of the body, and returns whether it ended within the size limit.
     async fn drain(&mut self) -> bool {
         let mut bytes = 0;
         while self.size_hint().lower().saturating_add(bytes) <= MAX_REQUEST_BYTES as u64 {
@@ -183,7 +185,8 @@ impl HttpBody for SharedBody {
         let is_complete = match ready!(Pin::new(&mut *body).poll_frame(cx)) {
             Some(Ok(frame)) => return Poll::Ready(Some(Ok(frame))),
             Some(Err(_)) => false,
-            // hyper can report a reset stream as a normal end, and a prefix of a protobuf message is a valid message.
+            // Check for truncation: hyper can report a reset stream as a normal end, and a prefix of a protobuf message
+            // can still be decoded.
             None => !self.is_http2 || body.is_end_stream(),
         };
         *body = Body::empty();

@@ -20,7 +20,7 @@ use crate::grpc::layers::budget::{MESSAGE_HEADER_BYTES, read_to_end};
 use crate::grpc::net::BoxFuture;
 use crate::grpc::status;
 
-/// Other calls pass unchanged.
+/// Transcodes the messages of Connect calls, and passes other calls through unchanged.
 #[derive(Clone)]
 pub(in crate::grpc) struct Transcode(pub Routes);
 

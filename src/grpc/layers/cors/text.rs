@@ -1,7 +1,7 @@
-//! The text mode of gRPC-Web: the same frames, in base64. The official client for browsers uses it by default.
+//! The text mode of gRPC-Web, which sends the same frames in base64. The official browser client uses it by default.
 //!
-//! `tonic_web` has this mode too. But it copies each answer and drops the original, so the budget of the connection
-//! would not count unread answers. It also refuses requests with padding in the middle, which the protocol allows.
+//! `tonic_web` supports this mode too, but it copies each response and drops the original, so the connection's budget
+//! would not count unread responses. It also rejects requests with padding in the middle, which the protocol allows.
 
 use std::pin::Pin;
 use std::task::{Context, Poll, ready};
@@ -21,7 +21,7 @@ use crate::grpc::net::BoxFuture;
 const BINARY: &str = "application/grpc-web+proto";
 const TEXT: &str = "application/grpc-web-text+proto";
 
-/// How much of an answer is encoded at a time. It is a multiple of 3, so only the end of a message has padding.
+/// How many bytes of a response are encoded at a time. A multiple of 3, so that only a message's end has padding.
 const PIECE_BYTES: usize = 12 * 1024;
 
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -31,7 +31,7 @@ enum Mode {
 }
 
 impl Mode {
-    /// `None` if the media type is not gRPC-Web.
+    /// Returns the mode of a media type, or `None` if it is not gRPC-Web.
     fn of(media_type: &str) -> Option<Mode> {
         let name = media_type.split(';').next()?.trim().to_ascii_lowercase();
         match name.strip_suffix("+proto").unwrap_or(&name) {
@@ -41,7 +41,7 @@ impl Mode {
         }
     }
 
-    /// The modes of a request and of its answer. They are the same, unless `Accept` names only the other one.
+    /// Returns the modes of the request and the response. They differ only if `Accept` lists just the other mode.
     fn of_call(headers: &HeaderMap) -> Option<(Mode, Mode)> {
         let request = Mode::of(headers.get(CONTENT_TYPE)?.to_str().ok()?)?;
         let lists = headers.get_all(ACCEPT).iter().filter_map(|list| list.to_str().ok());
@@ -50,7 +50,7 @@ impl Mode {
     }
 }
 
-/// Translates between text and binary, for a service that takes gRPC-Web in binary mode.
+/// Translates between text and binary mode, for an inner service that accepts only binary gRPC-Web.
 #[derive(Clone)]
 pub(in crate::grpc) struct TextService<S>(pub S);
 
@@ -87,15 +87,15 @@ where
     }
 }
 
-/// A request in binary form. The limits of size and time apply to it as to any other.
+/// A request body that is decoded from base64. The usual size and time limits apply to the decoded bytes.
 struct Decoded {
     text: Body,
-    /// Less than a group of four characters.
+    /// Leftover input that does not yet fill a group of four characters.
     rest: Vec<u8>,
     has_ended: bool,
 }
 
-/// Decodes base64 in which any group of four characters may have padding. The last group needs none.
+/// Decodes base64 in which any group of four characters may be padded. Padding is optional for the last group.
 fn decode(text: &[u8]) -> Result<Frame<Bytes>, Status> {
     let mut bytes = Vec::with_capacity(text.len() / 4 * 3);
     for group in text.chunks(4) {
@@ -127,19 +127,20 @@ impl HttpBody for Decoded {
     }
 }
 
-/// An answer in text form. Only one piece of it exists at a time, so it needs hardly more memory than the binary form.
+/// A response body that is encoded as base64. Only one encoded chunk exists at a time, so it needs little more memory
+/// than the binary form.
 struct Encoded {
     binary: Body,
-    /// The part of the current frame that is not encoded yet.
+    /// The part of the current frame that has not been encoded yet.
     rest: Bytes,
-    /// Closes when the transport has dropped the last piece.
+    /// Closes when the transport has dropped the previous chunk.
     in_flight: Option<oneshot::Receiver<()>>,
 }
 
-/// A piece of an answer.
+/// An encoded chunk of a response.
 struct Piece {
     text: String,
-    /// The budget counts an answer as unread for as long as any of its bytes exist.
+    /// Keeps the original bytes alive, because the budget counts a response as unread only while they exist.
     _binary: Bytes,
     _in_flight: oneshot::Sender<()>,
 }
@@ -161,10 +162,10 @@ impl HttpBody for Encoded {
         }
         while self.rest.is_empty() {
             let Some(frame) = ready!(Pin::new(&mut self.binary).poll_frame(cx)) else { return Poll::Ready(None) };
-            // In gRPC-Web, the trailers are data too.
+            // gRPC-Web sends trailers as data, so there are no other kinds of frame.
             self.rest = frame?.into_data().unwrap_or_default();
         }
-        // An empty rest must not keep the frame alive, or the budget would count it while a stream is idle.
+        // Move the last chunk out, because an empty `rest` would keep the frame in the budget while a stream is idle.
         let binary = if self.rest.len() > PIECE_BYTES {
             self.rest.split_to(PIECE_BYTES)
         } else {

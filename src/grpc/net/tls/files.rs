@@ -1,4 +1,4 @@
-//! The files for TLS, and the settings that follow from them.
+//! Reads the TLS files, and builds the server's TLS config from them.
 
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
@@ -16,20 +16,20 @@ use zeroize::Zeroizing;
 
 use crate::input;
 
-/// The files for TLS, all in PEM format.
+/// The paths of the TLS files, all in PEM format.
 #[derive(Clone, Debug)]
 pub struct TlsFiles {
-    /// The certificate of the service, followed by those of the authorities that lead to a trusted one.
+    /// The service's certificate, followed by any intermediate CA certificates.
     pub certificate: PathBuf,
     /// The private key of the certificate.
     pub key: PathBuf,
-    /// The authorities that sign the certificates of clients. Without this file, clients are not asked for one.
+    /// The CAs that sign client certificates. If unset, clients are not asked for a certificate.
     pub client_ca: Option<PathBuf>,
-    /// Whether clients without a certificate may connect. They may have a token.
+    /// Whether clients may connect without a certificate, for example to use a token instead.
     pub accepts_no_certificate: bool,
 }
 
-/// What the files contain.
+/// The contents of the TLS files.
 pub(super) struct Contents {
     certificate: Vec<u8>,
     key: Zeroizing<Vec<u8>>,
@@ -43,7 +43,7 @@ impl Contents {
     }
 }
 
-/// When a certificate is valid, in seconds since 1970.
+/// The validity period of a certificate, in seconds since 1970.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(super) struct Validity {
     pub begins: i64,
@@ -51,7 +51,7 @@ pub(super) struct Validity {
 }
 
 impl TlsFiles {
-    /// Everything that is wrong with the files.
+    /// Validates the files, and returns the errors found.
     pub fn check(&self) -> Vec<anyhow::Error> {
         let files = [Some(&self.certificate), Some(&self.key), self.client_ca.as_ref()];
         let unreadable: Vec<_> = files.into_iter().flatten().filter_map(|path| read(path).err()).collect();
@@ -69,7 +69,7 @@ impl TlsFiles {
         })
     }
 
-    /// The settings for connections, and how long the certificate is valid.
+    /// Builds the server's TLS config, and returns it with the certificate's validity period.
     pub(super) fn config(&self, contents: &Contents) -> anyhow::Result<(ServerConfig, Validity)> {
         let certificates = certificates(&self.certificate, &contents.certificate)?;
         let validity = validity(&certificates[0]).with_context(|| self.certificate.display().to_string())?;
@@ -94,8 +94,8 @@ impl TlsFiles {
             format!("{} does not have the key of {}", self.key.display(), self.certificate.display())
         })?;
         config.alpn_protocols = vec![b"h2".to_vec(), b"http/1.1".to_vec()];
-        // When a client resumes a session, its certificate is not checked again. Connections last long, so new sessions
-        // cost little.
+        // Disable session resumption, which would skip checking the client's certificate. Connections are long-lived,
+        // so full handshakes cost little.
         config.session_storage = Arc::new(NoServerSessionStorage {});
         config.send_tls13_tickets = 0;
         Ok((config, validity))
@@ -106,7 +106,7 @@ fn read(path: &Path) -> anyhow::Result<Vec<u8>> {
     input::read(path).with_context(|| path.display().to_string())
 }
 
-/// The certificates in a file. There is at least one.
+/// Parses the certificates in a PEM file. Returns an error if there are none.
 fn certificates(path: &Path, bytes: &[u8]) -> anyhow::Result<Vec<CertificateDer<'static>>> {
     let expected = || format!("{}: expected certificates in PEM format", path.display());
     let all = CertificateDer::pem_slice_iter(bytes).collect::<Result<Vec<_>, _>>().with_context(expected)?;

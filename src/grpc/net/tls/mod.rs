@@ -21,24 +21,24 @@ use files::Validity;
 use crate::telemetry;
 use crate::world::{Stopwatch, World};
 
-/// How often the files are read, to see whether they have changed.
+/// How often the TLS files are checked for changes.
 const POLL: Duration = Duration::from_secs(2);
 /// How long a handshake may take.
 const HANDSHAKE_TIMEOUT: Duration = Duration::from_secs(10);
-/// How often a certificate that expires soon is logged.
+/// How often the warning about an expiring certificate is repeated.
 const REMINDER: Duration = Duration::from_hours(24);
 
-/// TLS with the present certificate.
+/// The server's TLS state, which always uses the current certificate.
 pub(in crate::grpc) struct Tls {
     files: TlsFiles,
 
     config: watch::Sender<Arc<ServerConfig>>,
-    /// The certificate at the start, and the digest of the files.
+    /// The validity of the certificate and the digest of the files, as loaded at startup.
     first: (Validity, [u8; 32]),
 }
 
 impl Tls {
-    /// Reads the files.
+    /// Loads the TLS files.
     ///
     /// # Errors
     /// If a file cannot be used.
@@ -50,10 +50,10 @@ impl Tls {
         Ok(Tls { files, config, first: (validity, contents.digest()) })
     }
 
-    /// Does the handshake. Returns the client's certificate too, if it has one.
+    /// Performs the handshake. Returns the stream, and the client's certificate if it sent one.
     ///
     /// # Errors
-    /// If it fails, or takes too long.
+    /// If the handshake fails or times out.
     pub async fn accept(&self, socket: TcpStream) -> io::Result<(TlsStream<TcpStream>, Option<Arc<[u8]>>)> {
         let acceptor = TlsAcceptor::from(Arc::clone(&self.config.borrow()));
         let stream = timeout(HANDSHAKE_TIMEOUT, acceptor.accept(socket)).await??;
@@ -62,8 +62,8 @@ impl Tls {
         Ok((stream, certificate))
     }
 
-    /// Uses new files whenever they have changed, for as long as the service runs. If they are wrong, the old ones stay
-    /// in use.
+    /// Reloads the TLS files whenever they change, for as long as the service runs. If the new files are invalid, the
+    /// old ones stay in use.
     pub async fn follow_files(&self) {
         let (mut validity, digest) = self.first;
         let (mut used, mut seen) = (Some(digest), Some(digest));
@@ -78,7 +78,7 @@ impl Tls {
             let read = tokio::task::spawn_blocking(move || files.read()).await;
             let contents = read.context("the files could not be read").flatten();
             let digest = contents.as_ref().ok().map(files::Contents::digest);
-            // The files may be replaced one after the other. So wait until nothing has changed since the last time.
+            // The files may be replaced one at a time, so wait until two consecutive reads agree.
             if mem::replace(&mut seen, digest) != digest || digest == used {
                 continue;
             }
@@ -99,7 +99,7 @@ impl Tls {
     }
 }
 
-/// Updates the metric, and logs a warning if less than a tenth of the certificate's time is left.
+/// Updates the expiry metric, and logs a warning if less than a tenth of the certificate's lifetime is left.
 fn warn_if_it_expires(validity: Validity) {
     telemetry::set_certificate_expiry(u64::try_from(validity.ends).unwrap_or_default());
     let left = validity.ends - World::system().now() / 1_000_000;
