@@ -1,7 +1,8 @@
-//! The checks of who asked for a record, and of what the dealer did unasked: time-outs, absences and deals.
+//! Checks who requested each record, and whether the dealer's automatic time-outs, sit-outs and deals were justified.
 //!
-//! A hand and its table have separate streams, and clocks can jump. So nothing says exactly when in a hand a player was
-//! away. They count as away if the table had them so at any point from the deal until the next deal.
+//! A hand and its table have separate streams, and clocks can jump, so the records do not show exactly when during a
+//! hand a player was away. A player counts as away if the table marked them as away at any point between that deal and
+//! the next.
 
 use super::marks::ConductMark;
 use super::order::Order;
@@ -18,47 +19,49 @@ use crate::replay::{
 };
 use crate::store::{StoreError, StoredRecord, StoredTransfer};
 
-/// What has happened at a table since its latest deal.
+/// Tracks the activity at a table since its latest deal.
 #[derive(Default)]
 pub(super) struct SinceDeal {
-    /// The number of that hand.
+    /// The number of the latest hand.
     hand: u64,
-    /// The time of its first record.
+    /// The timestamp of the hand's first record.
     began_at: Micros,
-    /// The time of its latest record.
+    /// The timestamp of the hand's latest record.
     moved_at: Option<Micros>,
-    /// Whether one of its records cannot be replayed.
+    /// Whether one of the hand's records cannot be replayed.
     is_damaged: bool,
-    /// The shortest `deal_after`.
+    /// The shortest `deal_after` setting since the deal.
     pause_ms: Option<u32>,
     away: SeatSet,
     connected: SeatSet,
-    /// The seats that have had two missed turns in a row.
+    /// The seats that have missed two turns in a row.
     missed_turns: SeatSet,
     doubts: Vec<Doubt>,
-    /// This alone reaches back beyond the deal.
+    /// The latest timestamps seen. Unlike the other fields, this one carries over from one deal to the next.
     pub order: Order,
 }
 
-/// A time-out that only the records of the table can justify.
+/// A time-out that is valid only if the table's records justify it.
 struct Doubt {
     at: Place,
     seat: Seat,
-    /// Two in a row, before this one.
+    /// Whether the player had already missed two turns in a row before this time-out.
     has_missed_turns: bool,
     claim: Claim,
 }
 
 enum Claim {
     Away,
-    /// The time was not up. Version 0.1.0 wrote this if a player was away, and came back at that moment.
+    /// The player still had time left. Version 0.1.0 wrote such a time-out if an absent player returned at that very
+    /// moment.
     Early(Mistimed),
-    /// The time was up only if the player had a connection.
+    /// The time-out is valid only if the player was connected, and so had no reconnect time.
     Connected(Mistimed),
 }
 
 impl SinceDeal {
-    /// What a later audit needs of a hand that has ended. A new field belongs here, unless only that hand uses it.
+    /// Returns the state that a later audit needs from a finished hand. Add any new field here, unless it is used only
+    /// while that hand is checked.
     pub fn mark(&self) -> ConductMark {
         let micros = |time: Option<Micros>| time.map(|time| time.0);
         ConductMark {
@@ -78,7 +81,7 @@ impl SinceDeal {
             pause_ms: mark.pause_ms,
             missed_turns: Seat::all().filter(|seat| mark.missed_turns & (1 << seat.number()) != 0).collect(),
             order: Order { hands, table },
-            // The earlier audit has judged the moves and time-outs of that hand.
+            // The earlier audit has already checked this hand's actions and time-outs, so these fields are not needed.
             began_at: Micros::default(),
             is_damaged: false,
             away: SeatSet::default(),
@@ -87,11 +90,11 @@ impl SinceDeal {
         }
     }
 
-    /// Notes a state of the table.
+    /// Records which players are away or connected in this table state, and its `deal_after` setting.
     pub fn see(&mut self, table: &TableState) {
         self.pause_ms = self.pause_ms.into_iter().chain(table.settings.deal_after_ms).min();
         for (seat, occupant) in table.seats.iter() {
-            // Whoever takes the seat later justifies nothing.
+            // Skip players who sat down after the deal, because their state cannot justify a time-out in this hand.
             let Some(occupant) = occupant.as_ref().filter(|it| it.first_hand <= self.hand) else { continue };
             if table.is_away(seat) {
                 self.away.insert(seat);
@@ -102,7 +105,7 @@ impl SinceDeal {
         }
     }
 
-    /// Notes the missed turns after a record of the hand. Only the deal and a time-out can add any.
+    /// Updates the timestamps and missed turns after a hand record. Only the deal or a time-out can add missed turns.
     pub fn see_hand(&mut self, hand: &Hand, record: &HandRecord) {
         self.moved_at = Some(record.origin.at);
         if record.start.is_some() {
@@ -113,12 +116,12 @@ impl SinceDeal {
         }
     }
 
-    /// The rest of the hand is not known.
+    /// Marks the hand as damaged, which means that the rest of it is unknown.
     pub const fn lose_hand(&mut self) {
         (self.is_damaged, self.moved_at) = (true, None);
     }
 
-    /// Checks the first record of the hand after this one.
+    /// Checks that the next hand's first record is a valid deal.
     pub fn check_deal(&self, table: &TableState, first: &HandRecord) -> Result<(), String> {
         if let Some(Event::HandOpened(opening)) = first.events.first() {
             check_opening(opening)?;
@@ -126,7 +129,7 @@ impl SinceDeal {
         check_deal(table, &first.origin, self.moved_at, self.pause_ms)
     }
 
-    /// Checks the next record of the hand.
+    /// Checks the command, actor and timing of the hand's next record.
     pub fn check_move(&mut self, at: &Place, hand: &Hand, record: &HandRecord) -> Result<(), String> {
         check_command(hand, &record.events)?;
         check_hand_actor(hand, record)?;
@@ -147,7 +150,7 @@ impl SinceDeal {
         }
     }
 
-    /// Checks the next record of the table. `table` is `None` before the first one.
+    /// Checks the table's next record. `table` is `None` for the first record.
     pub fn check_change(&self, table: Option<&Table>, record: &TableRecord) -> Result<(), String> {
         check_table_actor(table.map_or(&record.state, Table::state), record)?;
         let Some(table) = table else { return Ok(()) };
@@ -162,10 +165,10 @@ impl SinceDeal {
     }
 }
 
-/// One request makes the record of a table and that of its transfer.
+/// Checks that a table record and the wallet record of its transfer come from the same request.
 pub(super) fn check_same_request(record: &TableRecord, transfer: Option<&StoredTransfer>) -> Result<(), String> {
     let Some(transfer) = transfer else { return Ok(()) };
-    // The check of the wallet names a record that cannot be read.
+    // Skip an unreadable record, because the wallet check reports it.
     let Ok(WalletRecord { origin, transfer, .. }) = WalletRecord::decode(&transfer.stored.record.bytes) else {
         return Ok(());
     };
@@ -178,7 +181,7 @@ pub(super) fn check_same_request(record: &TableRecord, transfer: Option<&StoredT
 }
 
 impl Audit<'_> {
-    /// Begins with the next hand. Returns what has happened since the deal before.
+    /// Resets `since` for the next hand, and returns the state collected since the previous deal.
     pub(super) fn next_deal(&mut self, since: &mut SinceDeal, hand: u64, table: Option<&TableState>) -> SinceDeal {
         self.judge_time_outs(since);
         let before = std::mem::replace(since, SinceDeal { hand, order: since.order, ..SinceDeal::default() });
@@ -188,7 +191,8 @@ impl Audit<'_> {
         before
     }
 
-    /// The latest hand was read after the row of its table. So its time-outs can depend on records after `seq`.
+    /// Reads the table records after `seq`. The latest hand was read after its table's row, so newer records may
+    /// justify its time-outs.
     pub(super) async fn see_newer_records(
         &mut self,
         since: &mut SinceDeal,
@@ -207,7 +211,8 @@ impl Audit<'_> {
         Ok(())
     }
 
-    /// Call it once all records of the table until the next deal were seen.
+    /// Reports the time-outs that the table's records do not justify. Call this after reading all table records up to
+    /// the next deal.
     pub(super) fn judge_time_outs(&mut self, since: &mut SinceDeal) {
         for Doubt { at, seat, has_missed_turns, claim } in std::mem::take(&mut since.doubts) {
             let what = match (claim, has_missed_turns || since.away.contains(seat)) {

@@ -1,4 +1,5 @@
-//! The checks that keep currencies apart. Each adds up by itself, and a table keeps the one that it was created with.
+//! Checks that currencies never mix. Each currency must balance separately, and a table must keep its original
+//! currency.
 
 use std::collections::BTreeMap;
 
@@ -8,7 +9,7 @@ use crate::engine::Currency;
 use crate::store::StoreError;
 
 impl Audit<'_> {
-    /// Adds up each currency.
+    /// Checks that the chips of each currency add up to its deposits minus withdrawals.
     pub(super) async fn totals(&mut self) -> Result<(), StoreError> {
         let totals = match self.reads {
             Some(reads) => reads.totals().await,
@@ -25,7 +26,7 @@ impl Audit<'_> {
         Ok(())
     }
 
-    /// Compares the name of a currency with that of a table's first record.
+    /// Reports a finding if the currency `found` differs from the currency in the table's first record.
     pub(super) fn compare_currency(&mut self, at: &Place, of: &str, found: &str, first: &Currency) {
         let in_words = |name: &str| if name.is_empty() { "the default one".to_owned() } else { format!("{name:?}") };
         if found != first.as_str() {

@@ -1,4 +1,4 @@
-//! The check of the sealed decks. Without its key, only the envelope of a deck can be checked.
+//! Checks the encrypted decks. Without a deck's key, only its envelope can be checked.
 
 use super::rows::PAGE;
 use super::walk::Audit;
@@ -10,22 +10,23 @@ use crate::record::HandRecord;
 use crate::replay::{Foul, KnownDeck, check_play};
 use crate::store::{AuditedHand, LogAudit, SealedDeck, StoreError, StoredDeck, months};
 
-/// A hand whose deck is still to be opened.
+/// A hand whose deck has not been decrypted and checked yet.
 pub(super) struct Unopened {
     pub stored: AuditedHand,
-    /// The commitment in its first record. `None` if the hand cannot be replayed.
+    /// The deck commitment in the hand's first record. `None` if the hand cannot be replayed.
     pub bond: Option<DeckBond>,
-    /// The next audit will start after it.
+    /// Whether the next incremental audit will start after this hand.
     pub is_marked: bool,
 }
 
 impl<'a> Audit<'a> {
-    /// Where to read the decks, if the check of each table reads its own: to open them, or because only some are new.
+    /// Returns the reader for decks if they are read table by table. That is the case if the audit has keys to decrypt
+    /// them, or is incremental.
     pub(super) fn deck_reader(&self) -> Option<&'a dyn LogAudit> {
         self.reads.filter(|_| self.scope.keys.is_some() || self.start().is_some())
     }
 
-    /// Checks the envelopes of all decks, unless the check of each table reads its own.
+    /// Checks the envelopes of all decks. Does nothing if decks are read table by table.
     pub(super) async fn envelopes(&mut self) -> Result<(), StoreError> {
         let mut after = None;
         while self.deck_reader().is_none()
@@ -40,13 +41,14 @@ impl<'a> Audit<'a> {
         Ok(())
     }
 
-    /// Reads the next page of all decks, in the order of their deals, and moves `after` to its end.
+    /// Reads the next page of decks, in the order in which they were dealt, and advances `after` to the end of the
+    /// page.
     pub(super) async fn next_decks(
         &mut self,
         after: &mut Option<HandId>,
     ) -> Result<Option<Vec<StoredDeck>>, StoreError> {
         let page = self.store.decks(*after, 4 * PAGE).await;
-        // The page after the last deck fails if a month is missing. That is a finding already.
+        // Reading past the last deck fails if a monthly partition is missing, which has already been reported.
         if let Err(error @ StoreError::Corrupt(_)) = &page
             && months::check(self.store, months::ALL_HANDS).await.as_ref() == Err(error)
         {
@@ -57,8 +59,8 @@ impl<'a> Audit<'a> {
         Ok(after.map(|_| page))
     }
 
-    /// Opens the decks of these hands, and compares them with their commitments and their records. Returns how many
-    /// marked ones it has opened.
+    /// Decrypts the decks of `hands`, and compares each with its commitment and its records. Returns the number of
+    /// decrypted decks whose hand has `is_marked` set.
     pub(super) async fn open_decks(&mut self, table: TableId, hands: Vec<Unopened>) -> Result<u64, StoreError> {
         let Some(reads) = self.deck_reader().filter(|_| !hands.is_empty()) else { return Ok(0) };
         let decks = reads.decks_of(&hands.iter().map(|hand| hand.stored.id).collect::<Vec<_>>()).await;
@@ -67,7 +69,7 @@ impl<'a> Audit<'a> {
         for Unopened { stored, bond, is_marked } in hands {
             let at = Place::hand(table, stored.number, stored.id);
             let deck = decks.iter().find(|(id, _)| *id == stored.id).ok_or_else(|| "it is missing".to_owned());
-            // An audit of all tables compares the seeds in a job of its own.
+            // Compare seeds here only for a single table. An audit of all tables compares them in a separate job.
             if let Ok((_, deck)) = deck
                 && self.scope.only.is_some()
                 && !stored.results.is_empty()
@@ -80,7 +82,7 @@ impl<'a> Audit<'a> {
             marked += u64::from(is_opened && is_marked);
             match opened {
                 Err(what) => self.find(Finding::Deck { at, what }),
-                // A finding about an open hand could tell a player something about hidden cards.
+                // Skip open hands, because a finding could reveal something about hidden cards to a player.
                 Ok(Some(deck)) if bond.is_some() && !stored.results.is_empty() => self.referee(at, &stored, &deck),
                 Ok(_) => {}
             }
@@ -89,9 +91,10 @@ impl<'a> Audit<'a> {
         Ok(marked)
     }
 
-    /// Lets the engine decide each record again. With all cards, it also sees a mucked hand that would have won.
+    /// Runs each of the hand's commands through the engine again. With the whole deck, this also detects a mucked hand
+    /// that would have won.
     fn referee(&mut self, at: Place, stored: &AuditedHand, deck: &SaltedDeck) {
-        // The replay has read them all.
+        // No record is dropped here, because the replay has already decoded all of them.
         let records = stored.records.iter().filter_map(|row| HandRecord::decode(&row.record.bytes).ok());
         let records: Vec<HandRecord> = records.collect();
         let cards = (0..).zip(deck.deck.order().iter().copied());
@@ -106,7 +109,7 @@ impl<'a> Audit<'a> {
     }
 }
 
-/// Checks that the bytes can be a deck that is sealed with the key that is named beside it.
+/// Checks that the deck has a valid envelope, whose key ID matches the one in the deck's row.
 fn check_envelope(deck: &SealedDeck) -> Result<(), String> {
     match sealed_with(&deck.sealed) {
         Ok(key) if key.0 == *deck.key_id => Ok(()),
@@ -115,7 +118,8 @@ fn check_envelope(deck: &SealedDeck) -> Result<(), String> {
     }
 }
 
-/// Opens a deck, and compares it with the first record. `None` if its key is not among these.
+/// Decrypts a deck and compares it with the commitment in the hand's first record. Returns `None` if `keys` does not
+/// contain its key.
 fn open(
     keys: Option<&SealingKeys>,
     hand: &AuditedHand,

@@ -1,4 +1,4 @@
-//! What an audit can find.
+//! Defines the problems that an audit can report, and their locations.
 
 use std::fmt;
 
@@ -7,36 +7,37 @@ use crate::ledger::{HandId, TableId};
 use crate::record::Seq;
 use crate::store::{Stray, Total};
 
-/// What a finding is about. All that is known of it is set.
+/// The location of a finding. Only the fields that are known are set.
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
 pub struct Place {
     /// The table.
     pub table: Option<TableId>,
     /// The hand, and its number at the table.
     pub hand: Option<(HandId, u64)>,
-    /// The player whose seat it is, or the key of the wallet.
+    /// The player in the affected seat, or the key of the affected wallet.
     pub player: Option<PlayerId>,
-    /// The record, in the stream of the hand, else of the table, else of the wallet.
+    /// The record's sequence number. It refers to the hand if one is set, otherwise to the table, otherwise to the
+    /// wallet.
     pub seq: Option<Seq>,
 }
 
 impl Place {
-    /// A table.
+    /// Returns the location of a table.
     pub fn table(table: TableId) -> Place {
         Place { table: Some(table), ..Place::default() }
     }
 
-    /// The hand with this number at a table.
+    /// Returns the location of a hand, given its table, number and ID.
     pub fn hand(table: TableId, number: u64, hand: HandId) -> Place {
         Place { table: Some(table), hand: Some((hand, number)), ..Place::default() }
     }
 
-    /// A wallet.
+    /// Returns the location of a wallet.
     pub fn wallet(player: PlayerId) -> Place {
         Place { player: Some(player), ..Place::default() }
     }
 
-    /// A record of it.
+    /// Returns the location of record `seq` in the same stream.
     #[must_use]
     pub fn record(&self, seq: Seq) -> Place {
         Place { seq: Some(seq), ..self.clone() }
@@ -56,74 +57,75 @@ impl fmt::Display for Place {
     }
 }
 
-/// Something that is wrong in the database.
+/// A problem that an audit found in the database.
 #[derive(Clone, PartialEq, Eq, Debug, thiserror::Error)]
 pub enum Finding {
-    /// A record, or what is stored beside it, was changed, or is missing, or stands in the wrong place.
+    /// A record, or data stored with it, is modified, missing or out of place.
     #[error("{at}: {what}")]
     Record {
-        /// Where.
+        /// The location of the problem.
         at: Place,
-        /// What is wrong.
+        /// A description of the problem.
         what: String,
     },
-    /// What a record says cannot follow from the records before.
+    /// A record contradicts the records before it.
     #[error("{at}: {what}")]
     Replay {
-        /// Where.
+        /// The location of the problem.
         at: Place,
-        /// What is wrong.
+        /// A description of the problem.
         what: String,
     },
-    /// A balance is not what the records make of it.
+    /// A stored balance differs from the balance computed from the records.
     #[error("{at}: {of} is {found}, replay gives {expected}")]
     Balance {
-        /// Where.
+        /// The location of the problem.
         at: Place,
-        /// Which balance, as in `balance of seat 4`.
+        /// The name of the balance, such as `balance of seat 4`.
         of: String,
-        /// What is stored.
+        /// The stored balance.
         found: i64,
-        /// What the records make of it.
+        /// The balance computed from the records.
         expected: i64,
     },
-    /// The chips of everybody together are too many or too few, in the default currency.
+    /// The total chips in the default currency do not equal deposits minus withdrawals.
     #[error(
         "wallets have {} chips and tables {}, but deposits minus withdrawals are {}",
         .0.in_wallets, .0.at_tables, .0.deposited
     )]
     Total(Total),
-    /// A deck cannot be the one that was stored when its hand began.
+    /// A stored deck cannot be the deck that was stored when its hand began.
     #[error("{at}: its deck cannot be read: {what}")]
     Deck {
         /// The hand.
         at: Place,
-        /// What is wrong.
+        /// A description of the problem.
         what: String,
     },
-    /// A record was stored before the time that it gives, or has another time that no delay explains.
+    /// A record's timestamp is later than the time at which it was stored, or is wrong in another way that no delay
+    /// explains.
     #[error("{at}: its time is {seconds} s away from the time at which it was stored")]
     Time {
-        /// Where.
+        /// The location of the problem.
         at: Place,
-        /// How far away, in seconds.
+        /// The difference between the two times, in seconds.
         seconds: u64,
     },
-    /// Something stored belongs to nothing.
+    /// Stored data belongs to a hand, table or wallet that does not exist.
     #[error("{}: the {} is missing", .0.what, .0.missing)]
     Stray(Stray),
-    /// As [`Finding::Total`], in another currency.
+    /// Like [`Finding::Total`], for a currency other than the default.
     #[error("currency {currency}: {}", Finding::Total(*.total))]
     CurrencyTotal {
-        /// Its name, as it is stored.
+        /// The currency's name, as stored.
         currency: String,
-        /// Its chips.
+        /// The currency's chip totals.
         total: Total,
     },
 }
 
 impl Finding {
-    /// The type of the finding, as a word.
+    /// Returns a one-word name for the kind of finding.
     pub const fn kind(&self) -> &'static str {
         match self {
             Finding::Record { .. } => "record",
@@ -136,7 +138,7 @@ impl Finding {
         }
     }
 
-    /// What it is about. `None` if it is about the whole database.
+    /// Returns the finding's location, or `None` if it concerns the whole database.
     pub const fn place(&self) -> Option<&Place> {
         match self {
             Finding::Record { at, .. }
@@ -148,27 +150,27 @@ impl Finding {
         }
     }
 
-    /// The table that it is about.
+    /// Returns the ID of the affected table, if any.
     pub fn table(&self) -> Option<TableId> {
         self.place()?.table
     }
 
-    /// The hand that it is about.
+    /// Returns the ID of the affected hand, if any.
     pub fn hand(&self) -> Option<HandId> {
         self.place()?.hand.map(|(hand, _)| hand)
     }
 
-    /// The number of that hand at its table.
+    /// Returns the affected hand's number at its table, if any.
     pub fn hand_number(&self) -> Option<u64> {
         self.place()?.hand.map(|(_, number)| number)
     }
 
-    /// The player whose seat it is about, or the key of the wallet.
+    /// Returns the player in the affected seat, or the key of the affected wallet, if any.
     pub fn player(&self) -> Option<&PlayerId> {
         self.place()?.player.as_ref()
     }
 
-    /// The record that it is about.
+    /// Returns the sequence number of the affected record, if any.
     pub fn seq(&self) -> Option<Seq> {
         self.place()?.seq
     }

@@ -1,4 +1,4 @@
-//! The check of a hand by itself: its records, the proof of its cards, and the results of its players.
+//! Checks a single hand: its records, its card proofs and its players' results.
 
 use super::conduct::SinceDeal;
 use super::walk::{Audit, in_words};
@@ -10,7 +10,8 @@ use crate::replay::{CutCheck, HandCards, PlayedHand};
 use crate::store::AuditedHand;
 
 impl Audit<'_> {
-    /// Replays the next hand of a table, and returns it with its events. `None` if a record is wrong.
+    /// Replays and checks a table's next hand, and returns the hand with its events. Returns `None` if a record is
+    /// invalid.
     pub(super) fn hand(
         &mut self,
         at: &Place,
@@ -64,7 +65,7 @@ impl Audit<'_> {
         self.compare(at, "the number", &stored.number, &played.hand.number());
         self.compare_id_time(at, stored, &played);
         self.report.coverage.scripted_hands += u64::from(played.hand.opening().bond.origin == DeckOrigin::Scripted);
-        // A hand that is open may have ended before its results were read.
+        // Skip the results of an open hand, because it may have ended before they were read.
         if !played.hand.is_open() {
             let expected = results(&played.hand);
             if stored.results != expected {
@@ -76,8 +77,8 @@ impl Audit<'_> {
     }
 }
 
-/// Checks what a record proves about the cards, and that it proves nothing where nothing is to be proved. `hand` and
-/// `cards` include the record.
+/// Checks that a record has a valid card proof where one is required, and no proof elsewhere. The record must already
+/// have been applied to `hand` and `cards`.
 fn prove(hand: &Hand, was_over: bool, record: &HandRecord, cards: Option<&HandCards>) -> Result<(), String> {
     let ends = hand.is_played_out() && !was_over;
     if !record.proof.nodes.is_empty() && !ends {
@@ -95,7 +96,7 @@ fn prove(hand: &Hand, was_over: bool, record: &HandRecord, cards: Option<&HandCa
     if !record.proof.nodes.is_empty() || record.proof.deck.is_some() {
         cards.verify(record).map_err(|why| format!("the proof of the cards does not hold: {why}"))?;
     }
-    // A hand can be voided without its key.
+    // A voided hand needs no proof, because a hand can be voided without its deck's key.
     let is_voided = matches!(hand.outcome(), Some(Outcome::Voided(_)));
     if ends && !is_voided && record.proof.nodes.is_empty() {
         return Err("the play ends without the proof of the cards".to_owned());
@@ -103,7 +104,7 @@ fn prove(hand: &Hand, was_over: bool, record: &HandRecord, cards: Option<&HandCa
     Ok(())
 }
 
-/// The results that the others do not include, in words.
+/// Describes the entries of `results` that are missing from `others`.
 fn unlike(results: &[PlayerResult], others: &[PlayerResult]) -> String {
     let one = |result: &PlayerResult| {
         let PlayerResult { player, seat, put_in, won, rake } = result;

@@ -1,7 +1,8 @@
-//! The check of the columns by which lists, exports and a dealer's timer find a hand.
+//! Checks the columns that lists, exports and the dealer's timers use to find hands.
 //!
-//! No record has `ended`, the number of a hand's end. So this checks what an export needs to list each hand once: the
-//! hand has one number that was given out, the numbers of a table rise, and no two hands share one.
+//! The `ended` column numbers hands in the order in which they end. No record contains it, so this module checks only
+//! what an export needs to list each hand once: each hand has exactly one number, that number has been assigned, a
+//! table's numbers increase, and no two hands share a number.
 
 use std::collections::BTreeMap;
 
@@ -13,13 +14,14 @@ use crate::ledger::{HandId, TableId};
 use crate::replay::PlayedHand;
 use crate::store::{HandColumns, StoreError, wake_after_ms};
 
-/// How many results are read at a time.
+/// The number of result rows read per page.
 const RESULTS: u32 = 10 * PAGE;
 
-/// The `wake_after` that the records of a table's hands give.
+/// The expected `wake_after` of each hand at a table, computed from the records.
 #[derive(Default)]
 pub(super) struct WakeTimes {
-    /// By the number of the first hand that has it. `None` for hands that cannot be replayed.
+    /// Each value, keyed by the number of the first hand that has it. The value is `None` for hands that cannot be
+    /// replayed.
     changes: BTreeMap<u64, Option<u32>>,
     /// The number of the last hand that was replayed.
     last: u64,
@@ -40,8 +42,8 @@ impl WakeTimes {
 }
 
 impl Audit<'_> {
-    /// Checks all hands of a table, also those with a number that the replay does not reach. After a mark, it
-    /// starts with the `marked` hand, whose end must be the lowest.
+    /// Checks the columns of all hands of a table, including hands whose number the replay does not reach. An
+    /// incremental audit starts at hand number `marked`, which must have the lowest `ended`.
     pub(super) async fn hand_columns(
         &mut self,
         table: TableId,
@@ -74,7 +76,7 @@ impl Audit<'_> {
         }
     }
 
-    /// Finds hands that share the number of their ends. An export that stops after one of them misses the other.
+    /// Reports hands that share an `ended` number. An export that stops after one such hand would miss the other.
     pub(super) async fn shared_ends(&mut self) -> Result<(), StoreError> {
         let Some(reads) = self.reads else { return Ok(()) };
         let mut next = self.start().map_or(Some(1), |_| self.reached(|reached| reached.first_end).flatten());
@@ -87,7 +89,7 @@ impl Audit<'_> {
                     self.find(Finding::Record { at: Place::default(), what });
                 }
             }
-            // The page may end between two hands of one number. So the next one begins with that number again.
+            // Start the next page at the last number again, because a page may end between two hands that share it.
             next = page.last().zip(first.checked_add(1)).map(|((last, _), least)| least.max(*last));
         }
         Ok(())

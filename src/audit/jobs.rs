@@ -1,7 +1,7 @@
-//! The way through the database.
+//! Splits an audit into jobs and runs them.
 //!
-//! A shared database is read for several jobs at a time, so that it works while the audit computes. All jobs run in one
-//! task: the audit never computes on more than one core. Their findings come in the order of the jobs.
+//! With a shared database, several jobs run concurrently, so that the database keeps working while the audit computes.
+//! All jobs run in one task, so the audit never uses more than one core. Findings are reported in job order.
 
 use parking_lot::Mutex;
 
@@ -14,10 +14,10 @@ use crate::ledger::TableId;
 use crate::record::{Hash, TableRecord};
 use crate::store::{Row, Store, StoreError, StoredTable, StoredWallet, months};
 
-/// How many strays of each kind are named.
+/// The maximum number of orphaned items reported per kind.
 const STRAYS: u32 = 100;
 
-/// A check that needs the result of no other.
+/// A check that can run independently of the others.
 enum Job {
     Table(Box<Row<TableId, StoredTable>>),
     Wallet(Row<String, StoredWallet>),
@@ -32,7 +32,7 @@ enum Job {
 }
 
 impl Audit<'_> {
-    /// Checks one table. Returns its last hash.
+    /// Checks one table, and returns its last hash.
     pub(super) async fn one_table(&mut self, id: TableId) -> Result<Hash, StoreError> {
         let at = Place::table(id);
         let row = self.store.table(id).await;
@@ -55,7 +55,7 @@ impl Audit<'_> {
                 hash = self.table(id, row.as_ref()).await?;
             }
         }
-        // A root needs the leaves of all tables.
+        // Hash the tree only if there are checkpoints to compare, because its root needs the leaves of all tables.
         let tree = (!self.scope.checkpoints.is_empty()).then_some(Job::Tree);
         self.run_all(tree.into_iter().chain([Job::Queue]).collect()).await?;
         self.unclaimed_leaves().await?;
@@ -66,7 +66,7 @@ impl Audit<'_> {
     pub(super) async fn everything(&mut self) -> Result<(), StoreError> {
         self.untold.streams = count(self.store).await.saturating_sub(self.start().map_or(0, Marks::hands));
         self.tell();
-        // This comes first, because the other findings of a missing month look like fraud.
+        // Check for missing monthly partitions first, because the other findings that they cause look like fraud.
         let months = months::check(self.store, months::ALL_HANDS).await;
         self.readable(&Place::default(), months)?;
         self.all_tables().await?;
@@ -105,7 +105,7 @@ impl Audit<'_> {
         }
     }
 
-    /// Runs the jobs. After an error, no further one begins, and what was found is kept.
+    /// Runs the jobs and merges their results. After an error, no new job starts, but the findings so far are kept.
     async fn run_all(&mut self, jobs: Vec<Job>) -> Result<(), StoreError> {
         let lanes = match (self.store.is_shared(), self.scope.shares_store) {
             (false, _) => 1,
@@ -170,7 +170,7 @@ impl Audit<'_> {
     }
 }
 
-/// How many tables, hands and wallets there are. An error ends the count. The audit will meet it too.
+/// Counts all tables, hands and wallets. Stops counting at a store error, which the audit itself will hit later.
 async fn count(store: &dyn Store) -> u64 {
     let (mut streams, mut after) = (0_u64, None);
     while let Ok(page) = store.tables(after, PAGE).await

@@ -1,7 +1,8 @@
-//! What an audit leaves for the next one, which then checks only what is new.
+//! Defines the state that an audit saves, so that the next audit can check only new data.
 //!
-//! The *boundary* is the size of the stored head: a failover can lose later leaves. The *mark* of a table or wallet is
-//! the state of its replay before the first step that has no leaf below the boundary. Neither is copied from a row.
+//! The *boundary* is the size of the log's stored head, because a failover can lose later leaves. The *mark* of a table
+//! or wallet is its resume point: the state of its replay just before the first record or hand that has no leaf below
+//! the boundary. Neither is copied from the row of a table or wallet.
 
 use std::collections::BTreeMap;
 
@@ -13,27 +14,28 @@ use crate::evidence::Frontier;
 use crate::ledger::TableId;
 use crate::record::{Hash, Seq, Tip};
 
-/// Raise this with each new check, and each change to a mark.
+/// The version of the audit's checks. Increment it whenever a check is added or the format of a mark changes.
 pub(crate) const VERSION_OF_CHECKS: u32 = 2;
 
-/// The oldest version whose marks an incremental audit can continue. Raising it fails every nightly job until somebody
-/// runs a full audit.
+/// The oldest version of the checks whose marks an incremental audit accepts. Raising it makes every nightly job fail
+/// until a full audit is run.
 pub(crate) const OLDEST_MARKS: u32 = 1;
 
-/// How far an audit has got. The default is the start of any database.
+/// The position at which the next incremental audit resumes. The default is the start of any database.
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
 pub struct Marks {
-    /// The log at the boundary.
+    /// The frontier of the log's Merkle tree at the resume point.
     pub(crate) log: Frontier,
     pub(crate) tables: BTreeMap<TableId, TableMark>,
     pub(crate) wallets: BTreeMap<PlayerId, WalletMark>,
-    /// The versions of each staff record that audits have seen, oldest first. An unchanged record has one.
+    /// The versions of each staff record that audits have seen, oldest first. An unchanged record has exactly one
+    /// version.
     pub(crate) staff: BTreeMap<u64, Vec<StaffMark>>,
 }
 
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub(crate) struct StaffMark {
-    /// Tells the auditor what a deleted record was about.
+    /// A description of the record, which is shown to the auditor if the record is deleted.
     pub(super) summary: String,
     #[serde(with = "as_hex")]
     pub(super) hash: [u8; 32],
@@ -50,17 +52,19 @@ pub(crate) struct TableMark {
     pub(super) rake: i64,
     pub(super) conduct: ConductMark,
     pub(super) opened_decks: u64,
-    /// It can come after `record`: a record that is made during a hand is logged before it, but replayed after it.
+    /// The last table record whose leaf was checked. It can be later than `record`, because a table record written
+    /// during a hand is logged before the hand but replayed after it.
     pub(super) logged_record: Logged,
     pub(super) logged_hand: Logged,
 }
 
-/// What the checks of conduct need from the last hand. Times are in microseconds.
+/// The state of a table's last hand that the next audit needs to check deals, missed turns and timestamps. Times are in
+/// microseconds.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default, Serialize, Deserialize)]
 pub(super) struct ConductMark {
     pub moved_at: Option<i64>,
     pub pause_ms: Option<u32>,
-    /// Bit `n` stands for seat `n`.
+    /// A bit mask of the seats that have missed two turns in a row. Bit `n` represents seat `n`.
     pub missed_turns: u16,
     pub hands_time: Option<i64>,
     pub table_time: Option<i64>,
@@ -73,7 +77,7 @@ pub(crate) struct WalletMark {
     pub(super) time: Option<i64>,
 }
 
-/// A record or a hand in its chain. The number is 0 before the first.
+/// The number and hash of a record or hand in its chain. The number is 0 if the chain is empty.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default, Serialize, Deserialize)]
 pub(super) struct Link {
     pub number: u64,
@@ -81,7 +85,7 @@ pub(super) struct Link {
     pub hash: [u8; 32],
 }
 
-/// The last step of a series that has its leaf below the boundary.
+/// The last record or hand in a series whose leaf comes before the next audit's resume point.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default, Serialize, Deserialize)]
 pub(super) struct Logged {
     pub link: Link,
@@ -99,12 +103,12 @@ impl Link {
 }
 
 impl Marks {
-    /// The hands up to the marks.
+    /// Returns the number of hands that the marks cover.
     pub fn hands(&self) -> u64 {
         self.tables.values().map(|mark| mark.hand.number).fold(0, u64::saturating_add)
     }
 
-    /// How many of their decks were not opened.
+    /// Returns the number of audited hands whose decks were not decrypted.
     pub(crate) fn unopened_decks(&self) -> u64 {
         self.tables.values().map(|mark| mark.opened_decks).fold(self.hands(), u64::saturating_sub)
     }

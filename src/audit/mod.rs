@@ -1,8 +1,8 @@
-//! The audit: checks the whole database against itself, and its log against checkpoints from outside. It only reads,
-//! and nothing is believed because it is stored.
+//! Audits the database: checks that it is consistent, and that its signed log matches external checkpoints. An audit
+//! only reads, and trusts nothing merely because it is stored.
 //!
-//! Others may play meanwhile. The row of a table or wallet says where it stands at one moment. Its records are replayed
-//! up to that moment, and never change after it.
+//! Play can continue during an audit. The row of a table or wallet is a snapshot of its state. The audit replays the
+//! records up to that snapshot, and those records never change.
 
 mod conduct;
 mod currency;
@@ -43,18 +43,18 @@ use log::Log;
 use since::Since;
 use walk::Audit;
 
-/// What has been checked so far.
+/// Counts of what an audit has checked so far.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
 pub struct Progress {
-    /// Records.
+    /// The number of records checked.
     pub records: u64,
-    /// Tables.
+    /// The number of tables checked.
     pub tables: u64,
-    /// Hands.
+    /// The number of hands checked.
     pub hands: u64,
-    /// Wallets.
+    /// The number of wallets checked.
     pub wallets: u64,
-    /// How many tables, hands and wallets there are, as counted at the beginning.
+    /// The total number of tables, hands and wallets, counted when the audit starts.
     pub streams: u64,
 }
 
@@ -67,7 +67,8 @@ impl Progress {
         self.streams = self.streams.saturating_add(more.streams);
     }
 
-    /// About how many records there are, if those that are not checked yet are like the others.
+    /// Estimates the total number of records, assuming that unchecked streams have the same average length as checked
+    /// ones.
     pub fn records_total(&self) -> u64 {
         let checked = self.tables + self.hands + self.wallets;
         let left = u128::from(self.streams.saturating_sub(checked));
@@ -76,15 +77,15 @@ impl Progress {
     }
 }
 
-/// What an audit has checked and found.
+/// The results of an audit.
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
 pub struct Reconciled {
-    /// What was checked.
+    /// How much was checked.
     pub progress: Progress,
-    /// All chips of the default currency in wallets and at tables, in minor units. If only one table was checked, those
-    /// at the table.
+    /// The total chips of the default currency in wallets and at tables, in minor units. If only one table was checked,
+    /// only that table's chips are counted.
     pub chips: i128,
-    /// What is wrong. Empty if all is well.
+    /// The problems found. Empty if the audit passed.
     pub findings: Vec<Finding>,
 }
 
@@ -92,17 +93,17 @@ pub struct Reconciled {
 #[derive(Clone, PartialEq, Eq, Debug, thiserror::Error)]
 #[error("not finished after {} of about {} records", .so_far.progress.records, .so_far.progress.records_total())]
 pub struct Unfinished {
-    /// What it had checked and found.
+    /// The results up to the failure.
     pub so_far: Reconciled,
-    /// Why it ended.
+    /// The error that stopped the audit.
     pub source: StoreError,
 }
 
-/// Checks everything, or only one table and its hands. `tell` hears now and then how far it is. A difference
-/// between the records and the log is a [`Finding::Record`].
+/// Audits the whole database, or only one table and its hands. Calls `tell` periodically with the progress. A
+/// difference between the records and the log is reported as a [`Finding::Record`].
 ///
 /// # Errors
-/// If the store fails. Damage in the store is no error, but a finding.
+/// If the store fails. Corrupt data is reported as a finding, not as an error.
 pub async fn reconcile(
     store: &dyn Store,
     only: Option<TableId>,
@@ -115,8 +116,8 @@ pub async fn reconcile(
     }
 }
 
-/// As [`reconcile`], with checkpoints and keys. If the store fails, the report has what was found until then. The hash
-/// is the last one of the table, if only one was checked.
+/// Like [`reconcile`], but also accepts checkpoints and keys. If the store fails, the report contains the findings up
+/// to that point. If only one table was checked, the returned hash is that table's last hash.
 #[doc(hidden)]
 pub async fn check(
     store: &dyn Store,
@@ -126,8 +127,9 @@ pub async fn check(
     Box::pin(run(store, scope, None, tell)).await
 }
 
-/// As [`check`] of all tables, after an audit that has left these marks. It returns the next marks, unless the hashes
-/// of the log have a finding. Marks move past other findings, so the caller must keep those until a full audit.
+/// Like [`check`] for all tables, but continues from the marks that an earlier audit saved. Returns the new marks,
+/// unless there is a finding about the log's hashes. Marks advance past all other findings, so the caller must keep
+/// those findings until the next full audit.
 #[doc(hidden)]
 pub async fn check_since(
     store: &dyn Store,
@@ -180,21 +182,21 @@ async fn run(
     (report, ended)
 }
 
-/// A table whose records are whole.
+/// The summary of a table whose records are intact.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct Whole {
-    /// How many records the table and its hands have.
+    /// The number of records of the table and its hands.
     pub records: u64,
-    /// How many hands it has.
+    /// The number of hands at the table.
     pub hands: u64,
-    /// The last hash. It depends on all hands, and on the records of the table before the latest hand.
+    /// The table's last hash, which covers all hands and all table records before the latest hand.
     pub hash: Hash,
 }
 
-/// Why a table was not found whole.
+/// The reason why a table could not be verified.
 #[derive(Clone, PartialEq, Eq, Debug, thiserror::Error)]
 pub enum NotWhole {
-    /// Something is wrong.
+    /// The audit found a problem.
     #[error(transparent)]
     Found(#[from] Finding),
     /// The store failed.
@@ -202,10 +204,11 @@ pub enum NotWhole {
     Store(#[from] StoreError),
 }
 
-/// Checks one table and its hands. Times are not checked: a demo or a test may have a clock of its own.
+/// Checks one table and its hands. Ignores findings about timestamps, because a demo or a test may use a simulated
+/// clock.
 ///
 /// # Errors
-/// The first finding, or the failure of the store.
+/// Returns the first finding, or the store's error.
 pub async fn verify_table(store: &dyn Store, table: TableId) -> Result<Whole, NotWhole> {
     let (report, ended) = check(store, &Scope { only: Some(table), ..Scope::default() }, &mut |_| {}).await;
     let (hash, Reconciled { progress, findings, .. }) = (ended?, report.into());

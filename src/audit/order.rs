@@ -1,7 +1,7 @@
-//! The order in time of the records of a table and of its hands.
+//! Checks that the records of a table and its hands are in chronological order.
 //!
-//! A record that is older than one before it can be fraud, such as a hand that ignores a change of its table. But a
-//! clock can be set back, so this is a warning and no finding.
+//! A record with an earlier timestamp than its predecessor can indicate fraud, such as a hand that ignores a change to
+//! its table. But a clock can also be set back, so this is reported as a warning, not as a finding.
 
 use super::Place;
 use super::walk::Audit;
@@ -16,7 +16,8 @@ pub(super) struct Order {
 }
 
 impl Order {
-    /// A deal comes after the hand before, and between two records of the table.
+    /// Checks a hand record's timestamp. A deal must come after the previous hand, and between the table records around
+    /// it.
     pub fn step_in_hand(&mut self, record: &HandRecord) -> Option<Mistimed> {
         if record.start.is_none() {
             return self.hands.step(record.origin.at);
@@ -27,7 +28,7 @@ impl Order {
         step_back
     }
 
-    /// Some records of the table must also come after the end of its latest hand.
+    /// Checks a table record's timestamp. Some events must also come after the end of the table's latest hand.
     pub fn step_at_table(&mut self, latest: &Hand, record: &TableRecord) -> Option<Mistimed> {
         let needs_end = match record.event {
             TableEvent::DeckOpened { hand, .. } => hand == latest.number(),

@@ -1,4 +1,4 @@
-//! What an audit is asked to check, and what it reports.
+//! Defines an audit's options and its report.
 
 use std::collections::BTreeMap;
 use std::fmt;
@@ -8,87 +8,89 @@ use crate::evidence::Head;
 use crate::fairness::SealingKeys;
 use crate::ledger::TableId;
 
-/// One step back of the clock gives a warning at every busy table.
+/// The maximum number of listed warnings. Setting the clock back once causes a warning at every busy table.
 const MAX_WARNINGS: usize = 1_000;
 
-/// What an audit checks.
+/// The options that control what an audit checks.
 #[derive(Clone, Debug, Default)]
 pub struct Scope {
-    /// Only this table and its hands.
+    /// If set, only this table and its hands are checked.
     pub only: Option<TableId>,
-    /// The heads of checkpoints that were kept outside. The caller has verified their signatures.
+    /// The heads of checkpoints that were kept outside the database. The caller must have verified their signatures.
     pub checkpoints: Vec<Head>,
-    /// The keys with which to open the decks.
+    /// The keys for decrypting the decks.
     pub keys: Option<SealingKeys>,
-    /// Bytes that the database cannot guess. They key the fingerprint of the leaves.
+    /// The salt for the fingerprint of the log's leaves. The database must not be able to guess it.
     pub salt: [u8; 16],
-    /// A dealer serves from the same store, so the audit reads less at a time.
+    /// Whether a dealer is serving from the same store. If so, the audit runs fewer reads concurrently.
     pub shares_store: bool,
 }
 
-/// What an audit has checked and found, the log included.
+/// The full results of an audit, including the checks of the signed log.
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
 pub struct Report {
-    /// The records and the chips.
+    /// The results of checking the records and chips.
     pub records: Reconciled,
-    /// The chips of each currency but the default one, by its name.
+    /// The total chips of each currency other than the default, keyed by currency name.
     pub currencies: BTreeMap<String, i128>,
-    /// Where the log differs from the records, from itself, or from a checkpoint.
+    /// The differences between the log and the records or a checkpoint, and inconsistencies within the log.
     pub log: Vec<LogFinding>,
-    /// Facts that can be fraud, and can have an innocent cause: the first ones, and then all late transfers.
+    /// Anomalies that may be fraud but may also be harmless. The list is capped, except that all late transfers are
+    /// appended.
     pub warnings: Vec<String>,
-    /// Kept apart until the end, so that one stall does not displace the other warnings.
+    /// Warnings about late records. They are added to `warnings` last, so that one stall cannot crowd out the others.
     pub(super) late_records: Vec<String>,
-    /// These have no limit, because the time at which a transfer was stored decides its day in the books.
+    /// Warnings about late transfers. This list is not capped, because the time at which a transfer was stored
+    /// determines its day in the books.
     pub(super) late_transfers: Vec<String>,
-    /// How far the checks reach.
+    /// Statistics on how much the audit could verify.
     pub coverage: Coverage,
 }
 
-/// How far the checks of an audit reach.
+/// Statistics on how much an audit could verify.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
 pub struct Coverage {
     /// The size of the log when the audit began.
     pub leaves: u64,
-    /// Whether the root was computed from all those leaves.
+    /// Whether the log's root was computed from all `leaves`.
     pub is_hashed: bool,
-    /// How many checkpoints from outside were compared.
+    /// The number of external checkpoints that were compared.
     pub checkpoints: u64,
-    /// The size of the largest one that matches.
+    /// The size of the largest external checkpoint that matches the log.
     pub covered_leaves: u64,
-    /// The records whose leaves were still in the queue.
+    /// The number of records whose leaves were still in the queue.
     pub queued: u64,
-    /// The hands that had not ended, and so had no leaf.
+    /// The number of hands that were still open, and so had no leaf.
     pub open_hands: u64,
-    /// All warnings, also those that the report does not list.
+    /// The total number of warnings, including those that the report does not list.
     pub warnings: u64,
-    /// The decks that were checked with their key.
+    /// The number of decks that were decrypted and checked.
     pub opened_decks: u64,
-    /// The hands whose first record says that the deck was scripted.
+    /// The number of hands whose first record says that the deck was scripted.
     pub scripted_hands: u64,
-    /// How many entries of the log the reports count. `None` if they were not compared.
+    /// The number of log entries that the reports include. `None` if the reports were not checked.
     pub report_leaves: Option<u64>,
-    /// How many earlier seeds each seed was compared with, at least.
+    /// The minimum number of earlier seeds that each seed was compared with.
     pub seed_window: u64,
 }
 
-/// Something that is wrong with the log.
+/// A problem that an audit found in the signed log.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct LogFinding {
-    /// What contradicts the leaves.
+    /// The source that contradicts the log's leaves.
     pub witness: Witness,
-    /// The hand or record. Empty if the finding is about the log itself.
+    /// The affected hand or record. Empty if the finding is about the log itself.
     pub at: Place,
-    /// What is wrong.
+    /// A description of the problem.
     pub what: String,
 }
 
-/// What the leaves of the log are compared with.
+/// A source of data that the log's leaves are compared with.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum Witness {
     /// The rest of the database.
     Database,
-    /// A checkpoint that was kept outside.
+    /// A checkpoint that was kept outside the database.
     Checkpoint,
 }
 
@@ -101,14 +103,14 @@ impl Report {
         self.late_records.extend(more.into_iter().take(MAX_WARNINGS - self.late_records.len()));
     }
 
-    /// Moves all warnings into one list. Call it last.
+    /// Moves the late records and transfers into `warnings`. Call this once, at the end of the audit.
     pub(super) fn join_warnings(&mut self) {
         let late_records = std::mem::take(&mut self.late_records);
         self.list_warnings(late_records);
         self.warnings.append(&mut self.late_transfers);
     }
 
-    /// Counts chips of a currency.
+    /// Adds `chips` to the total of a currency.
     pub(super) fn add_chips(&mut self, currency: &str, chips: i128) {
         match currency {
             "" => self.records.chips += chips,
@@ -116,7 +118,7 @@ impl Report {
         }
     }
 
-    /// Adds the report of another part of the audit, without its progress.
+    /// Merges the report of one job into this report, except for its progress counts.
     pub(super) fn merge(&mut self, part: Report) {
         let Report { records, currencies, log, warnings, late_records, late_transfers, coverage } = part;
         self.records.chips += records.chips;

@@ -1,5 +1,5 @@
-//! How a replay goes on after damage. What is wrong was found. The rest is taken as it is stored, so that the damage
-//! hides nothing that comes after it.
+//! Resumes a table's replay after a damaged record or hand. The damage has already been reported, so the stored state
+//! is accepted as it is. This keeps the damage from hiding later problems.
 
 use crate::engine::{Chips, Hand, Table};
 use crate::ledger::{TableId, Transfer};
@@ -7,8 +7,8 @@ use crate::record::{Sealed, TableRecord};
 use crate::replay::{PlayedHand, PlayedTable};
 use crate::store::AuditedHand;
 
-/// A table after a record that is wrong: as the record has it, and with the chips that were moved. `None` if there is
-/// nothing to go on with.
+/// Rebuilds a table after an invalid record, from the state in that record and the chips that its transfers moved.
+/// Returns `None` if there is no state to continue from.
 pub(super) fn after_record(
     id: TableId,
     before: Option<PlayedTable>,
@@ -27,8 +27,7 @@ pub(super) fn after_record(
     Some(PlayedTable { id, table: Table::restore(state, chips, hands, hand), tip: sealed.tip() })
 }
 
-/// A table after a hand that it could not have had: with the stacks that the hand began with, as far as they are known,
-/// and the stored results.
+/// Rebuilds a table after an invalid hand, from the hand's starting stacks, where known, and its stored results.
 pub(super) fn after_hand(before: &Table, stored: &AuditedHand, played: Option<&PlayedHand>) -> Table {
     let mut chips = *before.chips();
     for dealt in played.iter().flat_map(|played| &played.hand.opening().dealt_in) {
@@ -41,7 +40,8 @@ pub(super) fn after_hand(before: &Table, stored: &AuditedHand, played: Option<&P
     Table::restore(before.state().clone(), chips, stored.number, Hand::default())
 }
 
-/// Damaged amounts may not fit. Then a balance differs in the end, and is found.
+/// Adds `more` to `chips`, or returns zero if damaged amounts put the sum out of range. The final balance check then
+/// reports the difference.
 fn add(chips: Chips, more: i64) -> Chips {
     chips.units().checked_add(more).and_then(Chips::new).unwrap_or_default()
 }

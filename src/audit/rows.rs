@@ -1,4 +1,4 @@
-//! Numbered rows of the store, read page by page.
+//! Reads numbered rows from the store, one page at a time.
 
 use std::collections::VecDeque;
 use std::convert::Infallible;
@@ -8,24 +8,24 @@ use tokio::sync::mpsc;
 
 use crate::store::StoreError;
 
-/// How many rows are read at a time.
+/// The number of rows read per page.
 pub(super) const PAGE: u32 = 500;
 
-/// A page that is being read.
+/// A pending read of one page.
 type Reading<'a, T> = Pin<Box<dyn Future<Output = Result<Vec<T>, StoreError>> + Send + 'a>>;
 
-/// Rows in the order of their numbers.
+/// A paginated reader that returns rows in the order of their numbers.
 pub(super) struct Rows<'a, T> {
     source: Source<'a, T>,
     page: VecDeque<T>,
-    /// The number of the last row that has arrived, also if nobody has taken it yet.
+    /// The number of the last row fetched, even if the caller has not consumed it yet.
     last: u64,
 }
 
 enum Source<'a, T> {
-    /// A page is read when it is needed.
+    /// Each page is read when it is needed.
     OnDemand(Pager<'a, T>),
-    /// A page is read while the one before is checked.
+    /// The next page is prefetched while the current one is checked.
     Ahead(mpsc::Receiver<Page<T>>),
 }
 
@@ -36,18 +36,18 @@ struct Page<T> {
 }
 
 struct Pager<'a, T> {
-    /// Reads the rows after a number, up to a limit.
+    /// Reads the rows after the given number, up to the given limit.
     read: Box<dyn Fn(u64, u32) -> Reading<'a, T> + Send + Sync + 'a>,
     number: fn(&T) -> u64,
     limit: u32,
     last: u64,
     is_over: bool,
-    /// How many rows in succession could not be read.
+    /// The number of consecutive rows that could not be read.
     unreadable: u32,
 }
 
 impl<'a, T> Rows<'a, T> {
-    /// The rows after the number `last`, in pages of `limit`.
+    /// Creates a reader for the rows after number `last`, with `limit` rows per page.
     pub fn new(
         last: u64,
         limit: u32,
@@ -58,7 +58,8 @@ impl<'a, T> Rows<'a, T> {
         Rows { source: Source::OnDemand(pager), page: VecDeque::new(), last }
     }
 
-    /// Stays one page ahead. The returned future reads the pages, so it must be polled while the rows are in use.
+    /// Starts prefetching one page ahead. The returned future does the reading, so it must be polled while the rows are
+    /// in use.
     pub fn read_ahead(&mut self) -> impl Future<Output = Infallible> + use<'a, T> {
         let (sender, pages) = mpsc::channel(1);
         let source = std::mem::replace(&mut self.source, Source::Ahead(pages));
@@ -75,20 +76,20 @@ impl<'a, T> Rows<'a, T> {
         }
     }
 
-    /// The next row, if it fulfils the condition. A row that is `Corrupt` is passed over by the next call.
+    /// Returns the next row if it satisfies `condition`. After a `Corrupt` error, the next call skips the corrupt row.
     pub async fn next_if(&mut self, condition: impl Fn(&T) -> bool) -> Result<Option<T>, StoreError> {
         self.fill().await?;
         let fulfils = self.page.front().is_some_and(condition);
         Ok(if fulfils { self.page.pop_front() } else { None })
     }
 
-    /// The highest number that was read. Reads the next page if all rows were taken.
+    /// Returns the highest row number fetched so far, after fetching the next page if the current one is used up.
     pub async fn highest(&mut self) -> Result<u64, StoreError> {
         self.fill().await?;
         Ok(self.last)
     }
 
-    /// Takes the next page if there is no row left.
+    /// Fetches the next page if the current one is used up.
     async fn fill(&mut self) -> Result<(), StoreError> {
         if !self.page.is_empty() {
             return Ok(());
@@ -106,7 +107,7 @@ impl<'a, T> Rows<'a, T> {
 }
 
 impl<T> Pager<'_, T> {
-    /// The next page. If it cannot be read, this is only its first row.
+    /// Reads the next page. If the page contains corrupt data, retries with only its first row.
     async fn next(&mut self) -> Option<Page<T>> {
         if self.is_over {
             return None;
@@ -124,7 +125,8 @@ impl<T> Pager<'_, T> {
                 self.unreadable = 0;
             }
             Err(StoreError::Corrupt(_)) => {
-                // Its number is not known. If it is not the next one, the same row comes again.
+                // The corrupt row's number is unknown, so advance by one. If that does not skip the row, it is read
+                // again.
                 self.last += 1;
                 self.unreadable += 1;
                 self.is_over = self.unreadable == PAGE;

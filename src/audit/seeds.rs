@@ -1,4 +1,4 @@
-//! Finds hands that were dealt from the same seed. Whoever saw the first hand knew cards of the second.
+//! Detects hands that were dealt from the same seed. Anyone who saw the first hand would know cards of the second.
 
 use std::collections::BTreeMap;
 
@@ -11,13 +11,15 @@ use crate::ledger::HandId;
 use crate::record::Micros;
 use crate::store::{SealedDeck, StoreError};
 
-/// Each seed is compared with at least this many before it. Twice as many are in memory, which takes about 50 MB.
+/// The minimum number of earlier seeds that each seed is compared with. Up to twice as many are kept in memory, which
+/// takes about 50 MB.
 pub(super) const SEED_WINDOW: usize = 500_000;
 
-/// How far before its first new hand an incremental audit begins to compare seeds.
+/// The number of days before its first new hand from which an incremental audit compares seeds.
 pub(crate) const SEED_DAYS: i64 = 7;
 
-/// The latest seeds, each with the last hand that had it. Only hashes are kept, because a seed reveals all cards.
+/// The most recent seeds, each with the last hand that used it. Only hashes are stored, because a seed reveals all
+/// cards.
 #[derive(Default)]
 pub(super) struct RecentSeeds {
     newer: BTreeMap<u128, HandId>,
@@ -25,7 +27,7 @@ pub(super) struct RecentSeeds {
 }
 
 impl RecentSeeds {
-    /// Returns the previous hand with this seed.
+    /// Adds a seed, and returns the previous hand that used it, if any.
     fn insert(&mut self, seed: &Seed, hand: HandId, window: usize) -> Option<HandId> {
         if self.newer.len() >= window {
             self.older = std::mem::take(&mut self.newer);
@@ -37,7 +39,8 @@ impl RecentSeeds {
 }
 
 impl Audit<'_> {
-    /// Compares the seeds of all tables, in the order of their deals. Call it after the tables were checked.
+    /// Checks the hands of all tables for reused seeds, in the order in which they were dealt. Call this after checking
+    /// the tables.
     pub(super) async fn all_seeds(&mut self) -> Result<(), StoreError> {
         let mut after = None;
         if self.start().is_some() {
@@ -45,7 +48,7 @@ impl Audit<'_> {
             after = Some(HandId::first_at(Micros(first.began_at().0.saturating_sub(SEED_DAYS * 86_400_000_000))));
         }
         while let Some(page) = self.next_decks(&mut after).await? {
-            // A finding about an open hand would reveal its hidden cards.
+            // Skip open hands, because a finding would reveal their hidden cards.
             for stored in page.iter().filter(|stored| !stored.in_use) {
                 self.compare_seed(&Place::hand(stored.table, stored.number, stored.hand), &stored.deck);
                 self.share_thread().await;
@@ -54,7 +57,8 @@ impl Audit<'_> {
         Ok(())
     }
 
-    /// Compares the seed of an ended hand with the earlier ones. Other checks report a deck that cannot be opened.
+    /// Reports a finding if a finished hand reuses an earlier seed. Ignores a deck that cannot be decrypted, which
+    /// other checks report.
     pub(super) fn compare_seed(&mut self, at: &Place, deck: &SealedDeck) {
         if let (Some(keys), Some((hand, number))) = (&self.scope.keys, at.hand)
             && let Ok(DeckSecret::Seed(seed)) = keys.open(hand.0, number, &deck.sealed)

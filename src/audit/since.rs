@@ -1,4 +1,5 @@
-//! An audit that follows an earlier one. It is the same audit with a later start, so each check runs in both.
+//! Supports audits that continue from an earlier audit's marks. An incremental audit runs the same code as a full one
+//! from a later starting point, so every check applies to both.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -12,34 +13,35 @@ use crate::engine::PlayerId;
 use crate::evidence::Frontier;
 use crate::ledger::{HandId, TableId};
 
-/// How much such an audit checks. Either way, the log must begin with the earlier one.
+/// How much an audit checks when it has marks from an earlier audit. In both cases, the log must extend the earlier
+/// audit's log.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum Extent {
-    /// What comes after the marks, and the rows of all tables and wallets.
+    /// Checks the data added since the earlier audit, and the rows of all tables and wallets.
     New,
-    /// Everything.
+    /// Checks the whole database.
     Full,
 }
 
-/// What all parts of such an audit share.
+/// The state that all jobs share in an audit that continues from earlier marks.
 pub(super) struct Since<'a> {
     pub earlier: &'a Marks,
     pub extent: Extent,
     pub reached: Mutex<Reached>,
 }
 
-/// How far it has got.
+/// The positions that the current audit has reached, from which its new marks are built.
 #[derive(Default)]
 pub(super) struct Reached {
-    /// The log at the boundary, once its hashes were checked without a finding.
+    /// The log's frontier at the next audit's resume point. Set only if the log's hashes passed their check.
     pub log: Option<Frontier>,
     pub tables: BTreeMap<TableId, TableMark>,
     pub wallets: BTreeMap<PlayerId, WalletMark>,
-    /// With [`Extent::New`], the series that had something new.
+    /// The series that had new entries to replay. Used only with [`Extent::New`].
     pub replayed: BTreeSet<Series>,
-    /// The lowest `ended` of the hands that were checked.
+    /// The lowest `ended` value among the hands that were checked.
     pub first_end: Option<i64>,
-    /// The lowest id of the ended hands that were checked.
+    /// The lowest ID among the finished hands that were checked.
     pub first_hand: Option<HandId>,
     pub staff: BTreeMap<u64, Vec<StaffMark>>,
 }
@@ -47,7 +49,7 @@ pub(super) struct Reached {
 impl Reached {
     pub fn into_marks(self) -> Option<Marks> {
         let Reached { log, mut tables, mut wallets, staff, .. } = self;
-        // Nothing of these is below the boundary, so a failover may still lose them.
+        // Drop the tables and wallets that have no leaf below the boundary, because a failover may still lose them.
         tables.retain(|_, mark| *mark != TableMark::default());
         wallets.retain(|_, mark| *mark != WalletMark::default());
         Some(Marks { log: log?, tables, wallets, staff })
@@ -55,22 +57,22 @@ impl Reached {
 }
 
 impl<'a> Audit<'a> {
-    /// The marks after which this audit starts. `None` if it checks everything.
+    /// Returns the marks from which this audit resumes, or `None` if it checks everything.
     pub(super) fn start(&self) -> Option<&'a Marks> {
         self.since.filter(|since| since.extent == Extent::New).map(|since| since.earlier)
     }
 
-    /// The first leaf that this audit checks.
+    /// Returns the index of the first leaf that this audit checks.
     pub(super) fn first_leaf(&self) -> u64 {
         self.start().map_or(0, |start| start.log.size())
     }
 
-    /// The first leaf that the next audit will check.
+    /// Returns the index of the first leaf that the next audit will check.
     pub(super) fn boundary(&self) -> u64 {
         self.since.zip(self.log).map_or(0, |(since, log)| log.state.head.size.max(since.earlier.log.size()))
     }
 
-    /// Reads or changes how far the audit has got. `None` if it leaves no marks.
+    /// Calls `visit` with the positions reached so far. Returns `None` if this audit does not save marks.
     pub(super) fn reached<T>(&self, visit: impl FnOnce(&mut Reached) -> T) -> Option<T> {
         self.since.map(|since| visit(&mut since.reached.lock()))
     }
@@ -79,7 +81,8 @@ impl<'a> Audit<'a> {
         self.reached(|reached| reached.replayed.contains(series)) == Some(true)
     }
 
-    /// Names the tables and wallets that have a mark, but no row. Call it after all rows were checked.
+    /// Reports the tables and wallets that an earlier audit saw but whose rows are missing. Call this after checking
+    /// all rows.
     pub(super) fn lost_rows(&mut self) {
         let Some(start) = self.start() else { return };
         let lost = self.reached(|reached| {
@@ -92,7 +95,7 @@ impl<'a> Audit<'a> {
     }
 }
 
-/// Copies the old marks that have no new one, and returns their keys.
+/// Copies the marks that are missing from `new` out of `old`, and returns their keys.
 fn keep_lost<K: Ord + Clone, M: Copy>(old: &BTreeMap<K, M>, new: &mut BTreeMap<K, M>) -> Vec<K> {
     let lost: Vec<K> = old.keys().filter(|key| !new.contains_key(key)).cloned().collect();
     new.extend(lost.iter().map(|key| (key.clone(), old[key])));

@@ -1,4 +1,5 @@
-//! Checks the staff records. They are not in the signed log, so only an earlier audit can show that one has changed.
+//! Checks the staff records. They are not in the signed log, so a change can be detected only by comparing them with an
+//! earlier audit.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -11,11 +12,12 @@ use crate::store::StoreError;
 use crate::store::staff::{StaffQuery, StaffRecord, StaffRequest};
 
 impl Audit<'_> {
-    /// Reads all staff records, even in an incremental audit: there are few of them.
+    /// Checks for missing or changed staff records. There are few of them, so even an incremental audit reads them all.
     pub(super) async fn staff_records(&mut self) -> Result<(), StoreError> {
         let mut seen = self.since.map(|since| since.earlier.staff.clone()).unwrap_or_default();
         let mut stored = match self.read_staff_records().await {
-            // The schema is too old, or the login may not read them. Neither may hide records that were seen before.
+            // The schema is too old, or the database role may not read staff records. Tolerate this only if no earlier
+            // audit saw any, so that it cannot hide their loss.
             Err(StoreError::Unusable(why)) if seen.is_empty() => {
                 if self.since.is_some() {
                     self.warn(&Place::default(), &format!("the staff records cannot be read: {why}"));
@@ -59,8 +61,8 @@ impl Audit<'_> {
     }
 }
 
-/// Adds the stored version of a record to those that were seen, and returns the others. So each further change is a
-/// new finding, until the first version is restored.
+/// Adds the stored version of a staff record to `seen`, and returns the versions that differ from it. Each further
+/// change is therefore a new finding, until the original version is restored.
 fn lost_versions(seen: &mut Vec<StaffMark>, stored: Option<StaffMark>) -> Vec<StaffMark> {
     let hash = stored.as_ref().map(|mark| mark.hash);
     match seen.iter().position(|mark| Some(mark.hash) == hash) {

@@ -1,7 +1,8 @@
-//! Compares the times in records with the times at which the database stored them.
+//! Compares the timestamps in records with the times at which the database stored them.
 //!
-//! A record gets its time before it is stored, and a frozen dealer or a stalled connection can delay it without limit.
-//! So a late record is only a warning. No delay makes a record early, so that is a finding.
+//! A record gets its timestamp before it is stored, and a frozen dealer or a stalled connection can delay the write
+//! indefinitely. A record that was stored late is therefore only a warning. No delay explains a record that was stored
+//! before its timestamp, so that is a finding.
 
 use super::walk::Audit;
 use super::{Finding, Place};
@@ -10,11 +11,11 @@ use crate::record::Micros;
 use crate::replay::PlayedHand;
 use crate::store::AuditedHand;
 
-/// How far two times may differ without a warning or a finding, in microseconds.
+/// The maximum difference between two times that causes no warning or finding, in microseconds.
 pub(super) const CLOCK_GAP: u64 = 5_000_000;
 
 impl Audit<'_> {
-    /// Checks that something was stored at the time that it states.
+    /// Compares `time` with `stored_at`. Reports a late write as a warning, and any other mismatch as a finding.
     pub(super) fn compare_time(&mut self, at: &Place, time: Micros, stored_at: Micros) {
         let Some(seconds) = seconds_between(time, stored_at) else { return };
         if !is_delay(time, stored_at) {
@@ -32,14 +33,14 @@ impl Audit<'_> {
         }
     }
 
-    /// Lists filter and sort hands by the time in their ids. The id and the first record get the same reading of the
-    /// clock, so no delay explains a difference between them.
+    /// Checks the timestamp in a hand's ID, which lists use to filter and sort hands. The ID and the first record use
+    /// the same clock reading, so no delay can explain a difference between them.
     pub(super) fn compare_id_time(&mut self, at: &Place, stored: &AuditedHand, played: &PlayedHand) {
         let (in_id, in_record) = (stored.id.began_at(), played.log.began_at);
         let Some(first) = stored.records.first().filter(|_| seconds_between(in_id, in_record).is_some()) else {
             return;
         };
-        // An early record is already a finding.
+        // Consider only a late record here, because an early one has already been reported.
         let late = seconds_between(in_record, first.stored_at).filter(|_| is_delay(in_record, first.stored_at));
         if let Some(seconds) = seconds_between(in_id, first.stored_at).or(late) {
             self.find(Finding::Time { at: at.clone(), seconds });
@@ -47,7 +48,7 @@ impl Audit<'_> {
     }
 }
 
-/// The rounded difference, if it exceeds the tolerance.
+/// Returns the difference between two times, rounded to seconds, if it exceeds the tolerance.
 fn seconds_between(one: Micros, other: Micros) -> Option<u64> {
     let gap = one.0.abs_diff(other.0);
     (gap > CLOCK_GAP).then(|| gap.saturating_add(500_000) / 1_000_000)

@@ -1,4 +1,4 @@
-//! An audit that is running, and the checks that all records have in common.
+//! Holds the state of a running audit, and the checks that are common to all records.
 
 use std::fmt::Display;
 
@@ -14,38 +14,38 @@ use crate::record::{Origin, Sealed, Stream, Tip};
 use crate::replay::Wrong;
 use crate::store::{LogAudit, Store, StoreError, StoredRecord};
 
-/// How many differences from the log are named for one table or wallet. One changed record changes all later hashes.
+/// The maximum number of log differences listed per table or wallet. One modified record changes all later hashes.
 const LOG_FINDINGS: u64 = 100;
 
-/// After so many hands, other tasks get the thread.
+/// The number of hands that an audit checks before it yields to other tasks.
 const HANDS_PER_TURN: u32 = 4;
 
-/// An audit, or a part of it.
+/// The state of a running audit, or of one of its jobs.
 pub(super) struct Audit<'a> {
     pub store: &'a dyn Store,
     pub scope: &'a Scope,
-    /// `None` if this kind of store has no log.
+    /// The store's queries for auditing the log. `None` if this kind of store has no log.
     pub reads: Option<&'a dyn LogAudit>,
-    /// Also `None` if the head of the log cannot be read.
+    /// The signed log. `None` if the store has no log, or its head cannot be read.
     pub log: Option<Log<'a>>,
-    /// `None` if it leaves no marks.
+    /// The earlier audit's marks and the new ones. `None` if this audit does not save marks.
     pub since: Option<&'a Since<'a>>,
-    /// What all parts count for the check of the reports.
+    /// The totals that all jobs accumulate for checking the stored reports.
     pub comparison: Option<&'a Mutex<Option<Comparison>>>,
     /// Adds to the progress of the whole audit.
     add_progress: &'a (dyn Fn(Progress) + Sync),
-    /// What was checked since that was called.
+    /// The progress made since the last call to `add_progress`.
     pub untold: Progress,
-    /// Without the progress.
+    /// The results so far, except for the progress counts.
     pub report: Report,
-    /// The leaves that were hashed.
+    /// The fingerprint of the leaves that were hashed into the tree.
     pub hashed: Fingerprint,
-    /// The leaves that were compared with the records.
+    /// The fingerprint of the leaves that were compared with records.
     pub compared: Fingerprint,
     pub seeds: RecentSeeds,
-    /// How many differences from the log this part has met.
+    /// The number of log differences that this job has found.
     log_findings: u64,
-    /// How many hands were checked since other tasks had the thread.
+    /// The number of hands checked since the audit last yielded to other tasks.
     busy_for: u32,
 }
 
@@ -71,7 +71,7 @@ impl<'a> Audit<'a> {
         }
     }
 
-    /// A new part of this audit, which has checked nothing yet.
+    /// Creates the state for a new job, with the same inputs as this audit and no results.
     pub fn part(&self) -> Audit<'a> {
         let Audit { log, since, comparison, .. } = *self;
         Audit { log, since, comparison, ..Audit::new(self.store, self.scope, self.add_progress) }
@@ -82,7 +82,7 @@ impl<'a> Audit<'a> {
         self.scope.only.is_none() && self.start().is_none()
     }
 
-    /// Takes over the results of a part.
+    /// Merges the results of a finished job into this audit.
     pub fn merge(&mut self, part: Audit<'_>) {
         self.hashed.merge(part.hashed);
         self.compared.merge(part.compared);
@@ -101,12 +101,13 @@ impl<'a> Audit<'a> {
         self.report
     }
 
-    /// Reports the progress.
+    /// Reports the progress made since the last call.
     pub fn tell(&mut self) {
         (self.add_progress)(std::mem::take(&mut self.untold));
     }
 
-    /// Call it for each hand. Other jobs must send their next reads, and a dealer's calls must not wait for a page.
+    /// Yields every few hands, so that other jobs can send their next reads, and a dealer's calls do not wait for a
+    /// whole page. Call this once per hand.
     pub async fn share_thread(&mut self) {
         self.busy_for = (self.busy_for + 1) % HANDS_PER_TURN;
         if self.busy_for == 0 {
@@ -116,19 +117,19 @@ impl<'a> Audit<'a> {
 
     pub fn find(&mut self, finding: Finding) {
         let findings = &mut self.report.records.findings;
-        // An unreadable row can come twice in succession.
+        // Skip a duplicate finding, because an unreadable row can be read twice in a row.
         if findings.last() != Some(&finding) {
             findings.push(finding);
         }
     }
 
-    /// Something can be fraud, and can have an innocent cause.
+    /// Adds a warning about an anomaly that may be fraud but may also be harmless.
     pub fn warn(&mut self, at: &Place, what: &str) {
         self.report.coverage.warnings += 1;
         self.report.list_warnings([format!("{at}: {what}")]);
     }
 
-    /// The log contradicts the rest of the database.
+    /// Reports that the log contradicts the rest of the database.
     pub fn add_log_finding(&mut self, at: Place, what: String) {
         self.log_findings += 1;
         if self.log_findings <= LOG_FINDINGS {
@@ -136,7 +137,7 @@ impl<'a> Audit<'a> {
         }
     }
 
-    /// Damage is a finding, and then there is no answer. All other errors end the audit.
+    /// Turns a `Corrupt` error into a finding and returns `None`. Returns any other error, which ends the audit.
     pub fn readable<T>(&mut self, at: &Place, answer: Result<T, StoreError>) -> Result<Option<T>, StoreError> {
         match answer {
             Ok(answer) => Ok(Some(answer)),
@@ -148,7 +149,7 @@ impl<'a> Audit<'a> {
         }
     }
 
-    /// The next row, if it fulfils the condition. Rows that cannot be read are findings.
+    /// Returns the next row if it satisfies `condition`. Unreadable rows are reported and skipped.
     pub async fn next<T: Send>(
         &mut self,
         at: &Place,
@@ -163,20 +164,21 @@ impl<'a> Audit<'a> {
         }
     }
 
-    /// The highest number that was read. Rows that cannot be read are findings.
+    /// Returns the highest row number fetched so far. An unreadable row is reported as a finding.
     pub async fn highest<T: Send>(&mut self, at: &Place, rows: &mut Rows<'_, T>) -> Result<u64, StoreError> {
         let highest = rows.highest().await;
         Ok(self.readable(at, highest)?.unwrap_or_default())
     }
 
-    /// A record that does not follow. If it is chained to the record before, it was stored like this.
+    /// Reports a record that failed to replay. If its hash chain is intact, it was invalid when it was written, which
+    /// is a `Replay` finding. Otherwise it is a `Record` finding.
     pub fn wrong(&mut self, at: &Place, stream: &Stream, before: Tip, sealed: &Sealed, wrong: Wrong) {
         let (at, what) = (at.record(wrong.seq), wrong.what);
         let is_chained = sealed.follows(stream, before);
         self.find(if is_chained { Finding::Replay { at, what } } else { Finding::Record { at, what } });
     }
 
-    /// Compares what is stored beside records with what the records say.
+    /// Reports a finding if a stored value differs from the value computed from the records.
     pub fn compare<T: Display + PartialEq>(&mut self, at: &Place, of: &str, found: &T, expected: &T) {
         if found != expected {
             let what = format!("{of} is {found}, replay gives {expected}");
@@ -184,20 +186,20 @@ impl<'a> Audit<'a> {
         }
     }
 
-    /// Compares the end of a stream.
+    /// Reports a finding if the stored tip of a stream differs from the replayed one.
     pub fn compare_tip(&mut self, at: &Place, found: Tip, expected: Tip) {
         let in_words = |tip: Tip| format!("{} with the hash {}", tip.seq.0, tip.hash);
         self.compare(at, "the last record", &in_words(found), &in_words(expected));
     }
 
-    /// Compares a balance.
+    /// Reports a finding if a stored balance differs from the replayed one.
     pub fn compare_balance(&mut self, at: &Place, of: &str, found: i64, expected: i64) {
         if found != expected {
             self.find(Finding::Balance { at: at.clone(), of: of.to_owned(), found, expected });
         }
     }
 
-    /// Compares a record with its time and its request as the database has them.
+    /// Compares a record's timestamp, actor and request ID with the columns of its row.
     pub fn compare_origin(&mut self, at: &Place, origin: &Origin, stored: &StoredRecord) {
         self.compare_time(at, origin.at, stored.stored_at);
         if let Some(request) = &stored.request {
@@ -206,7 +208,7 @@ impl<'a> Audit<'a> {
         }
     }
 
-    /// Counts a record.
+    /// Adds one record to the progress, and reports the progress after each page of records.
     pub fn count_record(&mut self) {
         self.untold.records += 1;
         if self.untold.records >= PAGE.into() {
@@ -215,7 +217,7 @@ impl<'a> Audit<'a> {
     }
 }
 
-/// A list as people read it.
+/// Joins `items` with commas, or returns "nothing" if there are none.
 pub(super) fn in_words<T: Display>(items: impl IntoIterator<Item = T>) -> String {
     let items: Vec<String> = items.into_iter().map(|item| item.to_string()).collect();
     if items.is_empty() { "nothing".to_owned() } else { items.join(", ") }

@@ -1,4 +1,4 @@
-//! The check of a wallet: its transfers, and the row that says where it stands.
+//! Checks a wallet: replays its transfers, and compares the result with the wallet's row.
 
 use super::conduct::check_same_request;
 use super::log::Series;
@@ -14,8 +14,8 @@ use crate::replay::{PlayedWallet, Timeline, check_payment_actor};
 use crate::store::{StoreError, StoredTransfer, StoredWallet, TransferQuery, TransfersOf};
 
 impl Audit<'_> {
-    /// Checks the wallet with this key up to the moment at which its row was read. If the row cannot be read,
-    /// everything is replayed, and compared with nothing.
+    /// Checks a wallet up to the point at which its row was read. If the row is unreadable, all transfers are still
+    /// replayed, but the result is not compared.
     pub(super) async fn wallet(&mut self, player: PlayerId, row: Option<&StoredWallet>) -> Result<(), StoreError> {
         let at = Place::wallet(player.clone());
         let mut mark = self.start().and_then(|start| start.wallets.get(&player).copied()).unwrap_or_default();
@@ -38,7 +38,7 @@ impl Audit<'_> {
         self.compare_balance(at, "the balance", row.balance, wallet.balance.units());
     }
 
-    /// Replays the transfers after the mark, and moves it.
+    /// Replays the wallet's transfers after `mark`, and advances `mark`.
     async fn replay_wallet(
         &mut self,
         at: Place,
@@ -66,7 +66,7 @@ impl Audit<'_> {
         self.end_trail(trail, None).await?;
         let Some(row) = row else { return Ok(()) };
         self.compare_wallet(&at, row, &wallet);
-        // What comes after the row must have been stored since the row was read.
+        // Records beyond the row are valid only if they were stored after it was read, so read the row again.
         let highest = self.highest(&at, &mut transfers).await?;
         if highest > last {
             let now = store.wallet(&player).await;
@@ -78,12 +78,12 @@ impl Audit<'_> {
         Ok(())
     }
 
-    /// Checks a transfer that the replay of its table has not reached. Otherwise a made-up buy-in and a made-up
-    /// cash-out could move chips between wallets, and all sums would hold.
+    /// Checks a transfer against its table's record, unless the table's replay covers it. Without this check, a forged
+    /// buy-in and a forged cash-out could move chips between wallets while all totals still balance.
     async fn compare_with_table(&mut self, at: Place, moved: &StoredTransfer) -> Result<(), StoreError> {
         let Some((table, seq)) = moved.transfer.kind.table() else { return Ok(()) };
         let marked = self.start().and_then(|start| start.tables.get(&table)).map_or(0, |mark| mark.record.number);
-        // A full audit finds those of a missing table among the strays.
+        // Skip transfers that the table's replay covers. If the table is missing, a full audit reports them as orphans.
         if seq.0 > marked && (self.start().is_none() || self.was_replayed(&Series::Table(table))) {
             return Ok(());
         }
@@ -103,7 +103,7 @@ impl Audit<'_> {
         Ok(())
     }
 
-    /// Replays the next transfer, and compares it with the copy beside it.
+    /// Replays the wallet's next transfer, and compares it with the copy in its row's columns.
     fn take_transfer(&mut self, at: &Place, wallet: &mut PlayedWallet, timeline: &mut Timeline, next: &StoredTransfer) {
         self.count_record();
         let sealed = &next.stored.record;
@@ -112,10 +112,11 @@ impl Audit<'_> {
                 let at = at.record(sealed.seq);
                 self.compare_origin(&at, &record.origin, &next.stored);
                 self.warn_of_order(&at, timeline.step(record.origin.at));
-                // The row has no column for the reference.
+                // Take the reference from the record, because the row has no column for it.
                 let copy = Transfer { reference: record.transfer.reference.clone(), ..next.transfer.clone() };
                 self.compare(&at, "the transfer in its row", &copy, &record.transfer);
-                // A transfer at a table has the actor of the table's record.
+                // Check the actor only for deposits and withdrawals. A transfer at a table has the same actor as its
+                // table record.
                 if record.transfer.kind.table().is_none()
                     && let Err(what) = check_payment_actor(&record.origin)
                 {
@@ -124,7 +125,8 @@ impl Audit<'_> {
             }
             Err(wrong) => {
                 self.wrong(at, &Stream::Wallet(wallet.player.clone()), wallet.tip, sealed, wrong);
-                // The copy has moved the chips, so the replay can go on with it.
+                // Continue the replay with the transfer in the row's columns, because that copy is what moved the
+                // chips.
                 let balance = Chips::new(wallet.balance.units().saturating_add(next.transfer.gain()));
                 (wallet.balance, wallet.tip) = (balance.unwrap_or_default(), sealed.tip());
             }

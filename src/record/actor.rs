@@ -1,20 +1,20 @@
-//! Whose request a record comes from.
+//! Identifies who requested a record: the dealer, a player or a platform.
 
 use std::fmt;
 
-/// The actor of commands that nobody requested.
+/// The actor name for commands that the dealer issues automatically.
 pub(crate) const DEALER: &str = "dealer";
 
-/// The actor of a player's own requests begins with this. The player's id follows.
+/// The prefix of the actor name for a player's own requests. The player's ID follows it.
 pub(crate) const PLAYER: &str = "player:";
 
-/// The meaning of [`Origin::actor`](super::Origin::actor).
+/// The parsed form of [`Origin::actor`](super::Origin::actor).
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(crate) enum Actor<'a> {
     Dealer,
-    /// With the id as it is stored.
+    /// A player, with the unvalidated ID from the record.
     Player(&'a str),
-    /// A program that embeds the dealer can use any other name for itself.
+    /// Any other actor name, because a program that embeds the dealer can choose its own.
     Platform,
 }
 

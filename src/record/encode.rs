@@ -1,4 +1,4 @@
-//! Turns records into bytes. Equal records have equal bytes.
+//! Encodes records as bytes. Equal records always produce equal bytes.
 
 use prost::Message;
 
@@ -13,7 +13,7 @@ use crate::pb::record as pb;
 use crate::pb::record::hand_event::Kind;
 
 impl HandRecord {
-    /// The bytes to store.
+    /// Encodes the record for storage.
     pub fn encode(&self) -> Vec<u8> {
         let message = pb::HandRecord {
             format: self.format().number,
@@ -29,7 +29,7 @@ impl HandRecord {
 }
 
 impl TableRecord {
-    /// The bytes to store.
+    /// Encodes the record for storage.
     pub fn encode(&self) -> Vec<u8> {
         let message = pb::TableRecord {
             format: self.format().number,
@@ -42,7 +42,7 @@ impl TableRecord {
 }
 
 impl WalletRecord {
-    /// The bytes to store.
+    /// Encodes the record for storage.
     pub fn encode(&self) -> Vec<u8> {
         let message = pb::WalletRecord {
             format: self.format().number,
@@ -87,7 +87,7 @@ fn open_deck(deck: &OpenDeck) -> pb::DeckSecret {
     pb::DeckSecret { from: Some(from) }
 }
 
-/// The state that is stored with an event holds its settings, and the player who sat down.
+/// Encodes a table event. New settings and a newly seated player are omitted, because the record's state has them.
 fn table_event(event: &TableEvent) -> pb::table_event::Kind {
     use pb::table_event::Kind;
     match event {

@@ -1,14 +1,14 @@
-//! The numbers of enum values in records.
+//! Maps the engine's enums to their numeric codes in records.
 
 use crate::engine::{DeckOrigin, FirstToShow, HeadsUpCap, LosingHands, MuckedHands, OddChip, Preset, SuitOrder};
 use crate::pb::{coded, record as proto};
 
-/// An enum of the engine whose values have numbers in records.
+/// An engine enum that records store as a numeric code.
 pub(super) trait Coded: Sized {
-    /// The number of a value.
+    /// Returns the numeric code of this value.
     fn code(self) -> i32;
 
-    /// The value with this number. `None` if there is none.
+    /// Returns the value with the given code, or `None` if the code is unknown.
     fn of_code(code: i32) -> Option<Self>;
 }
 

@@ -1,21 +1,22 @@
-//! The only list of what needs which record format. A record has the oldest format that can hold it, so that older
-//! dealers read all that they understand.
+//! The single list of which features need which record format. Each record uses the oldest format that can hold it, so
+//! that older dealers can read every record that they understand.
 
 use super::{HandRecord, TableRecord, WalletRecord};
 use crate::engine::{Event, LeaveCause, Occupant, TableEvent};
 
-/// The format that a record needs, and why.
+/// The format that a record needs, and the feature that requires it.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(crate) struct Format {
     pub number: u32,
-    /// What needs it, in the words of an error message.
+    /// The feature that requires this format, worded for use in an error message.
     pub feature: &'static str,
 }
 
 impl Format {
     const FIRST: Format = Format { number: 1, feature: "a record" };
 
-    /// Each row has a format, a feature, and whether the record uses it. Among equal formats, the first row wins.
+    /// Returns the newest format that any used feature requires. Each row has a format number, a feature, and whether
+    /// the record uses it. On a tie, the first row wins.
     fn newest(rows: &[(u32, &'static str, bool)]) -> Format {
         rows.iter().fold(Format::FIRST, |newest, &(number, feature, is_used)| {
             if is_used && number > newest.number { Format { number, feature } } else { newest }
@@ -27,7 +28,7 @@ impl Format {
 pub(crate) trait Record {
     fn format(&self) -> Format;
 
-    /// The bytes to store.
+    /// Encodes the record for storage.
     fn to_bytes(&self) -> Vec<u8>;
 }
 
@@ -46,13 +47,14 @@ impl Record for WalletRecord {
 }
 
 impl Record for HandRecord {
-    /// A dealer reads a hand from its first record, so that one is enough to stop an older dealer.
+    /// A dealer always reads a hand from its first record, so a newer format in that record is enough to stop an older
+    /// dealer.
     fn format(&self) -> Format {
         let cut =
             (5, "a cut", self.events.iter().any(|it| matches!(it, Event::CutMade { .. } | Event::DeckCut { .. })));
         let Some(Event::HandOpened(opening)) = self.events.first() else { return Format::newest(&[cut]) };
         Format::newest(&[
-            // An older dealer would ignore the revision, and play on by its own rules.
+            // An older dealer would ignore the revision, and continue the hand under its own rules.
             (2, "revision 2 of the rules", opening.rules_revision >= 2),
             (4, "a tournament table", opening.level.is_some()),
             (4, "a currency", !opening.currency.is_default()),
@@ -74,7 +76,7 @@ impl Record for TableRecord {
         let is_unseated = matches!(event, TableEvent::SeatLeft { cause, .. } if *cause != LeaveCause::Asked);
         Format::newest(&[
             (2, "the removal of a player", anybody(|it| it.removed)),
-            // An older dealer would tell the table's watchers.
+            // An older dealer would announce the deck opening to the table's watchers.
             (3, "a quiet opening", event.is_quiet()),
             (4, "a tournament table", state.settings.tournament.is_some()),
             (4, "a currency", !state.settings.currency.is_default()),

@@ -1,7 +1,8 @@
-//! Records. Each holds what one command did to one stream, as bytes that never change, and is chained to the record
-//! before it (promise 5). A stream is a hand, a table or a wallet.
+//! Defines records and their hash chain. A record holds the effect of one command on one stream, which is a hand, a
+//! table or a wallet. Its bytes never change, and it is chained to the previous record (promise 5 in
+//! `docs/guarantees.md`).
 //!
-//! Only this module turns events into stored bytes and back.
+//! Only this module converts between events and stored bytes.
 
 mod actor;
 mod decode;
@@ -23,14 +24,14 @@ pub(crate) use format::Record;
 /// The newest record format. Each record has the oldest format that can hold it.
 pub const FORMAT: u32 = 5;
 
-/// A stream. Each has one chain of records.
+/// Identifies a chain of records: that of a hand, a table or a wallet.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
 pub enum Stream {
     /// A hand. Every action of the hand adds a record.
     Hand(HandId),
-    /// A table. Players who sit down or leave and new settings add records, but hands do not.
+    /// A table. Changes to its seats or settings add records, but hands do not.
     Table(TableId),
-    /// A wallet, by its key: in the default currency, that is the id of its player. Each record is a transfer.
+    /// A wallet, identified by its key. In the default currency, the key is the player's ID. Each record is a transfer.
     Wallet(PlayerId),
 }
 
@@ -45,7 +46,7 @@ impl std::fmt::Display for Stream {
     }
 }
 
-/// The hash of a record. Zeros before the first record.
+/// The hash of a record. An empty stream has a hash of all zeros.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug, Default)]
 pub struct Hash(pub [u8; 32]);
 
@@ -55,94 +56,94 @@ impl std::fmt::Display for Hash {
     }
 }
 
-/// The SHA-256 hash of a request. It tells a repeat from another request with the same id.
+/// The SHA-256 hash of a request, which distinguishes a retry from a different request with the same ID.
 pub type RequestHash = [u8; 32];
 
-/// The request that led to a record.
+/// Describes the request that caused a record.
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
 pub struct Origin {
-    /// When.
+    /// The record's timestamp.
     pub at: Micros,
-    /// Whose request it was: `platform`, `player:` with the player's id, or `dealer` if nobody made it. Each actor has
-    /// their own request ids.
+    /// The requester: `platform`, `player:` followed by the player's ID, or `dealer` for an automatic command. Request
+    /// IDs are scoped to their actor.
     pub actor: String,
-    /// The name of the caller, if it is a platform and the dealer checks who calls.
+    /// The caller's name, if the actor is a platform and the dealer authenticates its callers.
     pub caller: String,
-    /// The caller's id of the request.
+    /// The request ID that the caller chose.
     pub request_id: String,
-    /// A hash of the request, so that its id cannot be used for another one.
+    /// A hash of the request, which prevents its ID from being reused for a different request.
     pub request_hash: RequestHash,
     /// The W3C trace context of the request, or empty.
     pub trace: String,
 }
 
-/// What a command did to a hand.
+/// The effect of one command on a hand.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct HandRecord {
-    /// The request.
+    /// The request that caused the record.
     pub origin: Origin,
-    /// What the hand continues. Only in the first record.
+    /// The links to the hand's table and to the previous hand. Set only in the first record.
     pub start: Option<HandStart>,
-    /// In order.
+    /// The events, in the order in which they happened.
     pub events: Vec<Event>,
     /// The proof of the cards that the events reveal.
     pub proof: Proof,
 }
 
-/// The state of the table that a hand begins with. It links the chain of the hand to those of its table and of the hand
-/// before.
+/// The state of the table at the start of a hand. It links the hand's hash chain to the chains of its table and of the
+/// previous hand.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct HandStart {
-    /// The table.
+    /// The ID of the table.
     pub table: TableId,
-    /// The latest record of the table.
+    /// The table's latest record when the hand was dealt.
     pub table_tip: Tip,
-    /// The hash of the last record of the table's previous hand. Zeros in the first hand.
+    /// The hash of the last record of the table's previous hand. All zeros for the first hand.
     pub previous_hand: Hash,
 }
 
-/// What a command did to a table, and the whole table after it, without chips and hands.
+/// The effect of one command on a table, with the table's full resulting state except for chips and hands.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct TableRecord {
-    /// The request.
+    /// The request that caused the record.
     pub origin: Origin,
-    /// What happened.
+    /// The change to the table.
     pub event: TableEvent,
-    /// The table after it.
+    /// The table's state after the event.
     pub state: TableState,
 }
 
-/// A transfer of a wallet.
+/// The record of one transfer into or out of a wallet.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct WalletRecord {
-    /// The request.
+    /// The request that caused the record.
     pub origin: Origin,
-    /// What moved.
+    /// The transfer.
     pub transfer: Transfer,
-    /// What the wallet holds after it.
+    /// The wallet's balance after the transfer.
     pub balance: Chips,
 }
 
-/// What is needed to check cards against the commitment of their hand.
+/// The data needed to verify cards against their hand's deck commitment.
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
 pub struct Proof {
-    /// The salt of each card that the events reveal, in their order.
+    /// The salt of each card that the events reveal, in the order in which they are revealed.
     pub salts: Vec<[u8; 16]>,
-    /// In the record that ends the play: the hashes that lead from the leaves of all revealed cards to the root, from
-    /// left to right.
+    /// The Merkle nodes that connect the leaves of all revealed cards to the root, from left to right. Set only in the
+    /// record that ends the play.
     pub nodes: Vec<[u8; 32]>,
-    /// In a settlement that opens the whole deck: what the deck was computed from.
+    /// The secret from which the deck was computed. Set only in a settlement that opens the whole deck.
     pub deck: Option<OpenDeck>,
 }
 
-/// What an open deck was computed from.
+/// The secret from which an opened deck was computed.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub enum OpenDeck {
     /// The house's seed.
     Seed([u8; 32]),
-    /// Nothing. The deck was scripted.
+    /// A scripted deck, which has no seed.
     Script {
-        /// The order.
+        /// The order of the cards.
         order: Vec<Card>,
         /// The key that the salts were computed from.
         salts_key: [u8; 32],
@@ -150,59 +151,59 @@ pub enum OpenDeck {
 }
 
 impl HandRecord {
-    /// The cards that the events reveal, each with its position in the deck. The proof has one salt for each, in the
-    /// same order.
+    /// Returns the cards that the events reveal, each with its position in the deck. The proof has one salt per card,
+    /// in the same order.
     pub fn revealed(&self) -> Vec<(u8, Card)> {
         self.events.iter().flat_map(Event::revealed).collect()
     }
 }
 
-/// The end of a stream, to which the next record is chained. Zeros before the first record.
+/// The end of a stream, to which the next record is chained. All zeros for an empty stream.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
 pub struct Tip {
-    /// The number of the last record.
+    /// The sequence number of the last record.
     pub seq: Seq,
-    /// Its hash.
+    /// The hash of the last record.
     pub hash: Hash,
 }
 
-/// A record as it is stored.
+/// A record in its stored form: encoded, numbered and hashed.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct Sealed {
-    /// Its number in the stream.
+    /// The record's sequence number in its stream.
     pub seq: Seq,
-    /// The hash of its stream, number and bytes, and of all records before it.
+    /// The hash of the record's stream, number and bytes, and of all earlier records.
     pub hash: Hash,
-    /// The protobuf of a record in `razz.record.v1`.
+    /// The record, encoded as a protobuf message from `razz.record.v1`.
     pub bytes: Vec<u8>,
 }
 
 impl Sealed {
-    /// Chains the next record to a stream.
+    /// Creates the record that follows `tip` in `stream`, and computes its hash.
     pub fn next(stream: &Stream, tip: Tip, bytes: Vec<u8>) -> Sealed {
         let seq = tip.seq.next();
         Sealed { seq, hash: chain(tip.hash, stream, seq, &bytes), bytes }
     }
 
-    /// The stream ends with this record.
+    /// Returns the tip of a stream that ends with this record.
     pub const fn tip(&self) -> Tip {
         Tip { seq: self.seq, hash: self.hash }
     }
 
-    /// Whether this is the next record after `tip`.
+    /// Whether this record has the right number and hash to follow `tip`.
     pub fn follows(&self, stream: &Stream, tip: Tip) -> bool {
         self.seq == tip.seq.next() && self.hash == chain(tip.hash, stream, self.seq, &self.bytes)
     }
 }
 
-/// The hash of a record. See `record.proto` for its definition. The bytes are exactly those that are stored.
+/// Computes a record's hash, as defined in `record.proto`. `bytes` must be exactly the stored bytes.
 pub fn chain(previous: Hash, stream: &Stream, seq: Seq, bytes: &[u8]) -> Hash {
     let (letter, id) = match stream {
         Stream::Hand(hand) => (b'H', &hand.0[..]),
         Stream::Table(table) => (b'T', &table.0[..]),
         Stream::Wallet(player) => (b'W', player.as_str().as_bytes()),
     };
-    // No id has more than 105 bytes.
+    // The length fits in a `u8`, because no ID is longer than 105 bytes.
     let length = u8::try_from(id.len()).unwrap_or(u8::MAX);
     Hash(sha256(&[b"razz.record.v1", &previous.0, &[letter, length], id, &seq.0.to_be_bytes(), bytes]))
 }

@@ -1,10 +1,11 @@
-//! Who may ask for what. A record names its actor, and so puts the blame on them.
+//! Checks that each record's actor was allowed to request its command. This matters because a record holds its actor
+//! responsible for the command.
 
 use super::referee::command_in;
 use crate::engine::{Command, Hand, LeaveCause, Occupant, PlayerId, Seat, TableEvent, TableState};
 use crate::record::{Actor, HandRecord, Origin, TableRecord};
 
-/// Those who may give a command.
+/// The set of actors who may issue a command.
 #[derive(Clone, Copy)]
 struct Entitled<'a> {
     platform: bool,
@@ -37,7 +38,7 @@ impl Entitled<'_> {
     }
 }
 
-/// Checks the actor of the next record of a hand.
+/// Checks that the actor of a hand's next record was allowed to request it.
 pub(crate) fn check_hand_actor(hand: &Hand, record: &HandRecord) -> Result<(), String> {
     let (entitled, what) = match command_in(&record.events) {
         Some(Command::Act { seat, .. }) => (Entitled { player: hand.player_id(seat), ..PLATFORM }, "this action"),
@@ -48,20 +49,20 @@ pub(crate) fn check_hand_actor(hand: &Hand, record: &HandRecord) -> Result<(), S
         Some(Command::Deal(_)) => (HOUSE, "the deal"),
         Some(Command::Settle) => (HOUSE, "the settlement"),
         Some(Command::Void { .. }) => (PLATFORM, "a void"),
-        // The referee refuses it.
+        // Skip a record that matches no command, because `check_command` rejects it.
         None => return Ok(()),
     };
     entitled.check(&record.origin, what)
 }
 
-/// Checks the actor of the next record of a table.
+/// Checks that the actor of a table's next record was allowed to request it.
 pub(crate) fn check_table_actor(table: &TableState, record: &TableRecord) -> Result<(), String> {
     let occupant = |seat: &Seat| table.seats[*seat].as_ref();
     let with_player_if = |seat: &Seat, may: bool| Entitled {
         player: occupant(seat).filter(|_| may).map(|occupant| &occupant.player),
         ..PLATFORM
     };
-    // A player cannot leave a tournament (R45), or take back a removal (R38).
+    // A player cannot leave a tournament (R45), or undo their own removal (R38).
     let is_cash = table.settings.tournament.is_none();
     let is_barred = |seat: &Seat| occupant(seat).is_some_and(Occupant::is_barred);
     let entitled = match &record.event {
@@ -94,7 +95,7 @@ pub(crate) fn check_table_actor(table: &TableState, record: &TableRecord) -> Res
     entitled.check(&record.origin, record.event.name())
 }
 
-/// Checks the actor of a deposit or a withdrawal.
+/// Checks that a deposit or withdrawal was requested by a platform.
 pub(crate) fn check_payment_actor(origin: &Origin) -> Result<(), String> {
     PLATFORM.check(origin, "this transfer")
 }

@@ -1,4 +1,5 @@
-//! What the records of a hand say about its cards: where each was dealt, and the proof of all that were revealed.
+//! Collects the card data in a hand's records: the seat that each card was dealt to, and the proof of all revealed
+//! cards.
 
 use super::Wrong;
 use crate::engine::{DeckBond, Event, Opening, Positions, Seat};
@@ -15,7 +16,7 @@ pub struct HandCards {
     pub of: HandRef,
     /// The commitment to the deck.
     pub bond: DeckBond,
-    /// Which seat each position was dealt to, in the order dealt.
+    /// Each dealt position with the seat that received it, in dealing order.
     dealt: Vec<(u8, Seat)>,
     shown: Vec<Revealed>,
     nodes: Vec<Node>,
@@ -25,10 +26,10 @@ pub struct HandCards {
 }
 
 impl HandCards {
-    /// From the records of one hand, the first one first.
+    /// Collects the cards from all records of one hand, which must be in order.
     ///
     /// # Errors
-    /// [`Wrong`] if one cannot be read, or the first one opens no hand.
+    /// [`Wrong`] if a record cannot be decoded, or no record opens the hand.
     pub fn of(hand: HandId, records: &[Sealed]) -> Result<HandCards, Wrong> {
         let mut cards: Option<HandCards> = None;
         for sealed in records {
@@ -41,7 +42,7 @@ impl HandCards {
         cards.ok_or_else(|| Wrong::new(crate::ledger::Seq(1), &"the hand is not opened"))
     }
 
-    /// From the first record of a hand. `None` if it opens no hand.
+    /// Collects the cards from a hand's first record. Returns `None` if the record does not open a hand.
     pub fn begin(hand: HandId, record: &HandRecord) -> Option<HandCards> {
         let Some(Event::HandOpened(opening)) = record.events.first() else { return None };
         let mut cards = HandCards::before_the_first(hand, opening);
@@ -49,7 +50,7 @@ impl HandCards {
         Some(cards)
     }
 
-    /// Adds one more record.
+    /// Adds the cards and proof data of the hand's next record.
     pub fn take(&mut self, record: &HandRecord) {
         for event in &record.events {
             match event {
@@ -78,7 +79,7 @@ impl HandCards {
         }
     }
 
-    /// The seat that a position was dealt to; `None` for the common card and for what was never dealt.
+    /// Returns the seat that a deck position was dealt to, or `None` for the common card and for undealt positions.
     pub fn seat_of(&self, position: u8) -> Option<Seat> {
         self.dealt.iter().find(|(dealt, _)| *dealt == position).map(|(_, seat)| *seat)
     }
@@ -93,28 +94,29 @@ impl HandCards {
         self.shown.iter().any(|shown| shown.position == position)
     }
 
-    /// The proof of all revealed cards. `None` until the play is over, and if a hand was voided without its key.
+    /// Returns the proof of all revealed cards. Returns `None` until the play ends, and for a hand that was voided
+    /// without its key.
     pub fn proof(&self) -> Option<Multiproof> {
         (!self.nodes.is_empty()).then(|| self.multiproof())
     }
 
-    /// All revealed cards, with the nodes that the records have, if any.
+    /// Returns all revealed cards, with any proof nodes that the records contain.
     pub(crate) fn multiproof(&self) -> Multiproof {
         let mut cards = self.shown.clone();
         cards.sort_unstable_by_key(|shown| shown.position);
         Multiproof { cards, nodes: self.nodes.clone() }
     }
 
-    /// The whole deck, if the settlement has opened it to everybody.
+    /// Returns the whole deck, if the settlement made it public.
     pub fn opened_deck(&self) -> Option<OpenedDeck> {
         self.deck.as_ref().map(opened)
     }
 
-    /// Checks what this record proves: all revealed cards, and a deck that was opened to everybody. The record must
-    /// have been taken before.
+    /// Verifies the proofs in `record`: that of all revealed cards, and that of a deck that was made public. The record
+    /// must already have been added with `take`.
     ///
     /// # Errors
-    /// [`ProofError`] if it does not match the root that was recorded before the first card.
+    /// [`ProofError`] if a proof does not match the root that was recorded before the first card was dealt.
     pub fn verify(&self, record: &HandRecord) -> Result<(), ProofError> {
         let root = Root(self.bond.root);
         if let Some(proof) = self.proof().filter(|_| !record.proof.nodes.is_empty()) {

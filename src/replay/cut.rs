@@ -1,13 +1,13 @@
-//! Checks that the cuts of a hand are the pledged ones, and that its positions follow from them. The engine cannot: it
-//! hashes nothing.
+//! Checks that a hand's cuts match their pledges, and that its dealing order follows from the cuts. The engine cannot
+//! check this, because it does no hashing.
 
 use crate::engine::{Cut, Event, Opening, Pledge, Seat};
 use crate::fairness::{pledge_of, positions_of};
 use crate::record::Hash;
 
-/// Follows the records of one hand.
+/// Checks the cuts of one hand, record by record.
 pub(crate) struct CutCheck {
-    /// The hash of record 1.
+    /// The hash of the hand's first record.
     opening: Hash,
     pledges: Vec<(Seat, Pledge)>,
     players: usize,
@@ -21,7 +21,7 @@ impl CutCheck {
         CutCheck { opening: hash, pledges, players: opening.dealt_in.len(), cuts: Vec::new(), is_cut: false }
     }
 
-    /// Checks the events of the next record, from record 1 on.
+    /// Checks the events of the next record. Call this for every record, starting with the first.
     pub(crate) fn take(&mut self, events: &[Event]) -> Result<(), String> {
         let has_pledge = !self.pledges.is_empty();
         events.iter().try_for_each(|event| match event {

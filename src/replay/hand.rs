@@ -1,44 +1,44 @@
-//! A hand, replayed from its records.
+//! Replays a hand from its records.
 
 use super::{Wrong, check_chain};
 use crate::engine::{Event, Hand};
 use crate::ledger::{HandId, Seq};
 use crate::record::{HandRecord, HandStart, Hash, Micros, Origin, Sealed, Stream, Tip};
 
-/// A hand as its records leave it.
+/// A hand that was rebuilt from its records.
 #[derive(Clone, Debug)]
 pub struct PlayedHand {
-    /// The table that it was dealt at.
+    /// The state of the table when the hand was dealt.
     pub start: HandStart,
-    /// The hand.
+    /// The hand's current state.
     pub hand: Hand,
-    /// Its records.
+    /// A summary of the hand's records.
     pub log: HandLog,
 }
 
-/// What must be known about the records of a hand to add the next one.
+/// A summary of a hand's records, with everything needed to append the next one.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct HandLog {
-    /// The hand.
+    /// The ID of the hand.
     pub id: HandId,
-    /// The last record.
+    /// The number and hash of the last record.
     pub tip: Tip,
-    /// The last record that did more than restart the clock.
+    /// The number of the last record that did more than restart the clock.
     pub acted: Seq,
-    /// When the first record was made.
+    /// The timestamp of the first record.
     pub began_at: Micros,
-    /// When the last record was made.
+    /// The timestamp of the last record.
     pub at: Micros,
-    /// The requests that led to its records.
+    /// The requests that caused the hand's records.
     pub requests: Requests,
     /// The hash of the first record. The cuts are bound to it.
     pub opening: Hash,
 }
 
-/// The requests that led to the records of a hand, in their order. A repeated request is found here.
+/// The requests that caused a hand's records, in order. Used to recognise retries.
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
 pub struct Requests {
-    /// One line for each record: the actor, a tab, and the request id. Neither has control characters.
+    /// One line per record: the actor, a tab and the request ID. Neither value contains control characters.
     lines: String,
 }
 
@@ -46,12 +46,12 @@ impl Requests {
     /// Adds the request of the next record.
     pub fn push(&mut self, origin: &Origin) {
         let Origin { actor, request_id, .. } = origin;
-        // No more than needed: many hands are kept in memory.
+        // Reserve the exact size, because many hands are kept in memory.
         self.lines.reserve_exact(actor.len() + request_id.len() + 2);
         self.lines.extend([actor.as_str(), "\t", request_id, "\n"]);
     }
 
-    /// The record that this request has led to.
+    /// Returns the number of the record that the given request caused, if any.
     pub fn find(&self, actor: &str, request_id: &str) -> Option<Seq> {
         // Nearly all requests are new, and one search is faster than splitting the lines.
         if !self.lines.contains(request_id) {
@@ -61,7 +61,7 @@ impl Requests {
         (1..).zip(self.lines.lines()).find(|(_, line)| same(line)).map(|(seq, _)| Seq(seq))
     }
 
-    /// What they take in memory, in bytes.
+    /// Returns the size of the allocated memory, in bytes.
     pub const fn bytes(&self) -> usize {
         self.lines.capacity()
     }
@@ -71,7 +71,7 @@ impl PlayedHand {
     /// Replays all records of a hand.
     ///
     /// # Errors
-    /// [`Wrong`] for the first record that does not follow from those before it.
+    /// [`Wrong`] for the first record that does not follow from the earlier ones.
     pub fn replay(id: HandId, records: &[Sealed]) -> Result<PlayedHand, Wrong> {
         let missing = || Wrong::new(Seq(1), &"it is missing");
         let (first, rest) = records.split_first().ok_or_else(missing)?;
@@ -82,7 +82,7 @@ impl PlayedHand {
         Ok(played)
     }
 
-    /// A hand after its first record.
+    /// Starts a replay from a hand's first record, and returns the hand and the decoded record.
     ///
     /// # Errors
     /// [`Wrong`] if the record does not open the hand.
@@ -91,7 +91,7 @@ impl PlayedHand {
         Ok((PlayedHand::open(id, first.tip(), &record)?, record))
     }
 
-    /// As [`PlayedHand::begin`], for a caller who has computed the record's hash and decoded it.
+    /// Like [`PlayedHand::begin`], for a record that the caller has already hashed and decoded.
     pub(crate) fn open(id: HandId, tip: Tip, record: &HandRecord) -> Result<PlayedHand, Wrong> {
         let start = record.start.ok_or_else(|| Wrong::new(tip.seq, &"it does not open the hand"))?;
         let mut played = PlayedHand { start, hand: Hand::default(), log: HandLog::new(id) };
@@ -99,15 +99,15 @@ impl PlayedHand {
         Ok(played)
     }
 
-    /// Adds the next record.
+    /// Applies the next record, and returns it decoded.
     ///
     /// # Errors
-    /// [`Wrong`] if it does not follow from the records before. Then the hand must be dropped.
+    /// [`Wrong`] if the record does not follow from the earlier ones. The hand must then be discarded.
     pub fn take(&mut self, sealed: &Sealed) -> Result<HandRecord, Wrong> {
         self.take_with(sealed, |_, _| ()).map(|(record, ())| record)
     }
 
-    /// As [`PlayedHand::take`]. `inspect` sees the record with the hand as it was before.
+    /// Like [`PlayedHand::take`], but first calls `inspect` with the hand and the record that is about to be applied.
     pub(crate) fn take_with<T>(
         &mut self,
         sealed: &Sealed,
@@ -121,18 +121,18 @@ impl PlayedHand {
 }
 
 impl HandLog {
-    /// The log of a hand without records.
+    /// Creates the log of a hand that has no records yet.
     pub fn new(id: HandId) -> HandLog {
         let (began_at, at, opening) = Default::default();
         HandLog { id, tip: Tip::default(), acted: Seq(0), began_at, at, requests: Requests::default(), opening }
     }
 
-    /// As [`PlayedHand::take`], for a hand that is kept apart from its log.
+    /// Like [`PlayedHand::take`], for a hand that is stored separately from its log.
     pub(crate) fn take(&mut self, hand: &mut Hand, sealed: &Sealed) -> Result<(), Wrong> {
         self.apply(hand, sealed.tip(), &read(self.id, sealed, self.tip)?)
     }
 
-    /// Applies the next record to its hand. The caller has checked the hash chain up to `tip`.
+    /// Applies the next record to `hand`. The caller must have checked the hash chain up to `tip`.
     pub(crate) fn apply(&mut self, hand: &mut Hand, tip: Tip, record: &HandRecord) -> Result<(), Wrong> {
         for event in &record.events {
             hand.apply(event).map_err(|why| Wrong::new(tip.seq, &why))?;
@@ -141,7 +141,7 @@ impl HandLog {
         Ok(())
     }
 
-    /// Adds a record that this request has led to.
+    /// Updates the summary with a new record, given its tip, origin and events.
     pub fn add(&mut self, tip: Tip, origin: &Origin, events: &[Event]) {
         if !matches!(events, [Event::ClockRestarted { .. }]) {
             self.acted = tip.seq;

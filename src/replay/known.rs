@@ -1,4 +1,4 @@
-//! The cards of a deck that are known, and whole decks that agree with them.
+//! Tracks the known cards of a deck, and builds complete decks that are consistent with them.
 
 use crate::engine::{Card, CardSet, Deck, Hand, Low, Player, Seat};
 
@@ -6,7 +6,7 @@ use crate::engine::{Card, CardSet, Deck, Hand, Low, Player, Seat};
 #[derive(Clone, PartialEq, Eq)]
 pub(crate) struct KnownDeck([Option<Card>; Card::COUNT]);
 
-/// Why cards cannot be from one deck.
+/// The reason why a set of cards cannot come from one deck.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, thiserror::Error)]
 pub(crate) enum Conflict {
     #[error("position {0} has two different cards")]
@@ -18,7 +18,8 @@ pub(crate) enum Conflict {
 impl KnownDeck {
     pub(crate) const UNKNOWN: KnownDeck = KnownDeck([None; Card::COUNT]);
 
-    /// From cards with their positions. A card may be named more than once. Positions outside the deck are ignored.
+    /// Builds a partial deck from cards and their positions. The same pair may appear more than once. Positions outside
+    /// the deck are ignored.
     pub(crate) fn of(cards: impl IntoIterator<Item = (u8, Card)>) -> Result<KnownDeck, Conflict> {
         let mut known = KnownDeck::UNKNOWN;
         for (position, card) in cards {
@@ -43,13 +44,13 @@ impl KnownDeck {
         (0..).zip(self.0).filter_map(|(position, card)| Some((position, card?)))
     }
 
-    /// The cards whose position is not known, by rank.
+    /// Returns the cards whose position is unknown, sorted by rank.
     fn unseen(&self) -> Vec<Card> {
         let seen: CardSet = self.cards().map(|(_, card)| card).collect();
         Card::all().filter(|&card| !seen.contains(card)).collect()
     }
 
-    /// A whole deck with the known cards in their positions.
+    /// Returns an arbitrary complete deck that has the known cards in their positions.
     pub(super) fn any_deck(&self) -> Deck {
         let mut unseen = self.unseen().into_iter();
         let order: Vec<Card> = self.0.iter().filter_map(|card| card.or_else(|| unseen.next())).collect();
@@ -57,7 +58,7 @@ impl KnownDeck {
         deck
     }
 
-    /// As [`KnownDeck::any_deck`], with the worst hand that this seat can have.
+    /// Like [`KnownDeck::any_deck`], but fills in the unknown down cards of `seat` to give it the worst possible hand.
     pub(super) fn worst_for(&self, hand: &Hand, seat: Seat) -> Deck {
         let down = || hand.player(seat).into_iter().flat_map(Player::down);
         let hidden: Vec<u8> = down().filter(|&position| self.card(position).is_none()).collect();
@@ -72,7 +73,8 @@ impl KnownDeck {
     }
 }
 
-/// The worst hand of the held cards and `count` of the unseen ones. Suits do not count, so each rank is tried once.
+/// Returns the worst hand that `held` and `count` of the `unseen` cards can form. Suits do not matter, so each rank is
+/// tried only once.
 fn worst(held: CardSet, unseen: &[Card], count: usize) -> CardSet {
     if count == 0 {
         return held;

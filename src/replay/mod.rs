@@ -1,5 +1,5 @@
-//! Replays records: from the stored bytes to the state of a hand, a table or a wallet. The dealer loads its state this
-//! way, and an audit checks the whole record with the same code.
+//! Replays stored records to rebuild the state of a hand, a table or a wallet. The dealer loads its state this way, and
+//! an audit checks the whole history with the same code.
 
 mod actors;
 mod cards;
@@ -26,32 +26,32 @@ pub use wallet::PlayedWallet;
 use crate::ledger::Seq;
 use crate::record::{RecordError, Sealed, Stream, Tip};
 
-/// A record that cannot follow from the records before it.
+/// An error for a record that is unreadable or contradicts the records before it.
 #[derive(Clone, PartialEq, Eq, Debug, thiserror::Error)]
 #[error("record {}: {what}", .seq.0)]
 pub struct Wrong {
-    /// Its number.
+    /// The record's sequence number.
     pub seq: Seq,
-    /// What is wrong with it.
+    /// A description of the problem.
     pub what: String,
-    /// The format of the record, if a newer version wrote it. Then nothing is wrong with it.
+    /// The record's format, if it is too new for this version to read. In that case the record is not damaged.
     pub newer: Option<u32>,
 }
 
 impl Wrong {
-    /// What is wrong with a record.
+    /// Creates an error for record `seq`, with `what` as its description.
     pub fn new(seq: Seq, what: &dyn std::fmt::Display) -> Wrong {
         Wrong { seq, what: what.to_string(), newer: None }
     }
 
-    /// Why the bytes of a record cannot be read.
+    /// Creates an error for a record that cannot be decoded.
     pub fn unread(seq: Seq, why: &RecordError) -> Wrong {
         let newer = if let RecordError::NewerFormat(format) = why { Some(*format) } else { None };
         Wrong { newer, ..Wrong::new(seq, why) }
     }
 }
 
-/// Checks that a record is the next one after `tip`, unchanged.
+/// Checks that a record directly follows `tip` and has not been modified.
 fn check_chain(sealed: &Sealed, stream: &Stream, tip: Tip) -> Result<(), Wrong> {
     if sealed.seq != tip.seq.next() {
         let expected = tip.seq.next().0;

@@ -1,7 +1,8 @@
-//! Checks that the records of a hand are those that the engine would have written.
+//! Checks that a hand's records are exactly those that the engine would have written.
 //!
-//! A replay is not enough against a dealer that cheats. It has no hidden cards, so it accepts that the best hand is
-//! mucked. It also accepts any legal action after a time-out. Here the engine decides each command again.
+//! A replay alone cannot catch a cheating dealer. It does not know the hidden cards, so it accepts a muck of the best
+//! hand. It also accepts any legal action after a time-out. This module therefore runs each command through the engine
+//! again.
 
 use std::sync::Arc;
 
@@ -12,19 +13,19 @@ use crate::record::HandRecord;
 
 const NO_COMMAND: &str = "it is not the effect of a command";
 
-/// A record that the engine would not have written.
+/// An error for a record that the engine would not have written.
 #[derive(Clone, PartialEq, Eq, Debug, thiserror::Error)]
 #[error("record {}: {what}", .seq.0)]
 pub(crate) struct Foul {
     pub(crate) seq: Seq,
     pub(crate) kind: FoulKind,
-    /// It has no hidden card, and no text of a user.
+    /// A description of the violation. It never contains hidden cards or user input.
     pub(crate) what: String,
 }
 
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(crate) enum FoulKind {
-    /// A card has the wrong seat, position or face.
+    /// A card was dealt to the wrong seat, from the wrong position or with the wrong face.
     Deal,
     /// An award or the settlement is wrong.
     Payment,
@@ -32,8 +33,8 @@ pub(crate) enum FoulKind {
     Rules,
 }
 
-/// Checks all records of a hand, and returns the hand. `known` must have every card that they reveal. The more hidden
-/// cards it has, the more mucked hands are checked.
+/// Checks all records of a hand against the engine, and returns the hand. `known` must contain every card that the
+/// records reveal. The more hidden cards it contains, the more mucked hands can be checked.
 pub(crate) fn check_play(records: &[HandRecord], known: &KnownDeck) -> Result<Hand, Foul> {
     let (mut hand, deck) = (Hand::default(), known.any_deck());
     for (seq, record) in (1..).zip(records) {
@@ -55,18 +56,19 @@ fn check_record(mut hand: Hand, events: &[Event], known: &KnownDeck, deck: &Deck
     }
     let mut after = hand.clone();
     let replayed = events.iter().try_for_each(|event| after.apply(event).map_err(|why| broken(event, &why)));
-    // Play stops at an offer to muck, so a record has at most one. Hidden cards get the benefit of the doubt.
+    // Assume the worst unknown cards for a player who is offered a muck, which gives the dealer the benefit of the
+    // doubt. Play stops at such an offer, so a record has at most one.
     let worst = if let Due::Choice(seat) = after.due() { Some(known.worst_for(&after, seat)) } else { None };
     let mut due = decide(&hand, worst.as_ref().unwrap_or(deck), &command).map_err(|why| match why {
         Refused::Rejected(why) => broken(&events[0], &why),
-        // Here the record is at fault, and not the engine.
+        // `Broken` normally means a bug in the engine, but here it means that the record is invalid.
         Refused::Broken(why) => broken(&events[0], &why),
     })?;
-    // Only the table knows who is away.
+    // Accept the record's `away` flag, because only the table's records show who is away.
     if let (Some(Event::TimedOut { away, .. }), Event::TimedOut { away: claimed, .. }) = (due.first_mut(), &events[0]) {
         *away = *claimed;
     }
-    // A settlement that is due at once may have a record of its own.
+    // Allow an immediate settlement to be stored in a separate record.
     if due.len() == events.len() + 1 && matches!(due.last(), Some(Event::HandSettled { .. })) {
         due.pop();
     }
@@ -79,8 +81,8 @@ fn check_record(mut hand: Hand, events: &[Event], known: &KnownDeck, deck: &Deck
     }
 }
 
-/// The part of [`check_play`] that needs no cards, for events that a replay accepts: the next record of a hand is the
-/// effect of one command. Otherwise an action could hide in the record of another actor.
+/// Checks that a hand's next record is the effect of exactly one command, so that an action cannot hide in another
+/// actor's record. This is the part of [`check_play`] that needs no cards. It assumes that a replay accepts the events.
 pub(crate) fn check_command(hand: &Hand, events: &[Event]) -> Result<(), String> {
     let is_at_rest = matches!(hand.due(), Due::Opening | Due::Cuts | Due::Bet(_) | Due::Choice(_) | Due::Settlement);
     let command = command_in(events).filter(|_| is_at_rest).ok_or(NO_COMMAND)?;
@@ -111,7 +113,7 @@ pub(crate) fn check_command(hand: &Hand, events: &[Event]) -> Result<(), String>
     second.map_or(Ok(()), |pair| Err(format!("{}, but that needs a record of its own", words(&pair[1]))))
 }
 
-/// The command that a record with these events claims to be the effect of.
+/// Infers the command that produced a record from the record's events.
 pub(super) fn command_in(events: &[Event]) -> Option<Command> {
     let (bank, events) = split_bank(events);
     command_of(events).filter(|it| bank.is_none() || matches!(it, Command::Act { .. } | Command::TimeOut))
@@ -124,11 +126,12 @@ const fn split_bank(events: &[Event]) -> (Option<&Event>, &[Event]) {
     }
 }
 
-/// The command whose effect begins with these events.
+/// Returns the command whose effect begins with `events`, if any.
 fn command_of(events: &[Event]) -> Option<Command> {
     let (seat, action) = match events.first()? {
         Event::CutMade { seat, cut, next_pledge } => {
-            // `CutCheck` judges the positions. If the record has none, any will show whether they were due.
+            // `CutCheck` verifies the positions. If the record has none, arbitrary positions are enough to find out
+            // whether the deck should have been cut.
             let positions = match events.get(1) {
                 Some(Event::DeckCut { positions }) => positions.clone(),
                 _ => Positions::new(KnownDeck::UNKNOWN.any_deck().order().map(Card::index)),
@@ -161,7 +164,7 @@ fn command_of(events: &[Event]) -> Option<Command> {
     Some(Command::Act { seat: *seat, action, to: None })
 }
 
-/// Describes the first event that is not the one that was due. `hand` has the events before it.
+/// Describes the first event that differs from the expected one. `hand` is the state just before that event.
 fn difference(hand: &Hand, due: Option<&Event>, found: Option<&Event>) -> (FoulKind, String) {
     let is_deal =
         |event: Option<&Event>| matches!(event, Some(Event::CardDealt { .. } | Event::CommonCardDealt { .. }));
@@ -185,7 +188,8 @@ fn are_down_cards(hand: &Hand, seat: Seat, cards: &[(u8, Card)]) -> bool {
     hand.player(seat).is_some_and(|player| player.down().eq(cards.iter().map(|&(position, _)| position)))
 }
 
-/// An event as a clause. It names no card, because those of the engine's events may be guessed.
+/// Describes an event as a clause for an error message. Never names a card, because the engine's events may contain
+/// guessed cards.
 fn words(event: &Event) -> String {
     let wager = |seat: &Seat, verb: &str, to: &Chips, all_in: &bool| {
         format!("seat {seat} {verb} {to}{}", if *all_in { " all-in" } else { "" })

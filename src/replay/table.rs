@@ -1,33 +1,33 @@
-//! A table, replayed from its records.
+//! Replays a table from its records.
 
 use super::{PlayedHand, Wrong, check_chain};
 use crate::engine::{Stops, Table, TableEvent};
 use crate::ledger::TableId;
 use crate::record::{Sealed, Stream, TableRecord, Tip};
 
-/// A table as its records leave it.
+/// A table that was rebuilt from its records.
 #[derive(Clone, Debug)]
 pub struct PlayedTable {
-    /// The table.
+    /// The ID of the table.
     pub id: TableId,
-    /// Its settings, players, chips and latest hand.
+    /// The table's settings, players, chips and latest hand.
     pub table: Table,
-    /// Its last record.
+    /// The number and hash of the table's last record.
     pub tip: Tip,
 }
 
 impl PlayedTable {
-    /// Reads one record of a table. It holds the whole table, so the records before are not needed. `previous` is the
-    /// tip before it.
+    /// Verifies and decodes one table record. Each record holds the table's whole state, so earlier records are not
+    /// needed. `previous` is the tip before the record.
     ///
     /// # Errors
-    /// [`Wrong`] if its bytes were changed.
+    /// [`Wrong`] if the record was modified.
     pub fn read(id: TableId, sealed: &Sealed, previous: Tip) -> Result<TableRecord, Wrong> {
         check_chain(sealed, &Stream::Table(id), previous)?;
         TableRecord::decode(&sealed.bytes).map_err(|why| Wrong::unread(sealed.seq, &why))
     }
 
-    /// A table after its first record.
+    /// Starts a replay from a table's first record, and returns the table and the decoded record.
     ///
     /// # Errors
     /// [`Wrong`] if the record does not create the table.
@@ -40,10 +40,10 @@ impl PlayedTable {
         Ok((PlayedTable { id, table, tip: first.tip() }, record))
     }
 
-    /// Adds the next record.
+    /// Applies the next record, and returns it decoded.
     ///
     /// # Errors
-    /// [`Wrong`] if it does not follow from the records before. Then the table must be dropped.
+    /// [`Wrong`] if the record does not follow from the earlier ones. The table must then be discarded.
     pub fn take(&mut self, sealed: &Sealed) -> Result<TableRecord, Wrong> {
         let record = PlayedTable::read(self.id, sealed, self.tip)?;
         self.table.apply(&record.event, record.origin.at).map_err(|why| Wrong::new(sealed.seq, &why))?;
@@ -54,10 +54,10 @@ impl PlayedTable {
         Ok(record)
     }
 
-    /// Adds the next hand. All table records that were made before it must have been taken, and none that came later.
+    /// Applies the next hand. All table records from before its deal must have been applied, and no later ones.
     ///
     /// # Errors
-    /// [`Wrong`] if the hand does not begin with this table.
+    /// [`Wrong`] if the hand does not start from the table's current state.
     pub fn take_hand(&mut self, played: &PlayedHand) -> Result<(), Wrong> {
         let first = crate::ledger::Seq(1);
         if (played.start.table, played.start.table_tip) != (self.id, self.tip) {

@@ -1,7 +1,7 @@
-//! Checks that the rules of a table allow its records and its deals. A replay only checks that they add up.
+//! Checks that a table's rules allow its records and its deals. A replay alone checks only that they are consistent.
 //!
-//! The records do not say at which point of a hand the table changed. So the table here has the whole of its latest
-//! hand, and a record passes if it was allowed before the settlement or after it.
+//! The records do not show at which point in a hand the table changed. The table is therefore checked with its whole
+//! latest hand applied, and a record passes if it was allowed either before or after the settlement.
 
 use super::timing::{CLOCK_SET_BACK, Span};
 use crate::engine::{
@@ -9,10 +9,10 @@ use crate::engine::{
 };
 use crate::record::{Actor, Origin, TableRecord};
 
-/// Checks the next record of a table.
+/// Checks that the table's rules allow its next record.
 pub(crate) fn check_change(table: &Table, record: &TableRecord) -> Result<(), String> {
     let (state, hand, at) = (table.state(), table.hand(), record.origin.at);
-    // After damage, an audit goes on without the hand.
+    // The latest hand may be missing, because an audit continues without a damaged hand.
     let has_hand = hand.number() + 1 == table.next_number();
     let is_closed = match record.event {
         TableEvent::SettingsChanged(_)
@@ -97,7 +97,7 @@ fn check_idle(state: &TableState, seat: Seat, at: Micros) -> Result<(), String> 
     Ok(())
 }
 
-/// Checks that some table could open this hand.
+/// Checks the conditions that a hand's opening must meet at any table.
 pub(crate) fn check_opening(opening: &Opening) -> Result<(), &'static str> {
     let Opening { number, dealt_in, time_used, settings, level, .. } = opening;
     if *number == 0 || !dealt_in.is_sorted_by(|a, b| a.seat < b.seat) || !time_used.is_sorted_by(|a, b| a.0 < b.0) {
@@ -109,8 +109,8 @@ pub(crate) fn check_opening(opening: &Opening) -> Result<(), &'static str> {
     Ok(())
 }
 
-/// Checks that a hand could be dealt. `ended_at` is the end of the hand before. `pause_ms` is the shortest `deal_after`
-/// that the table has had since that hand began: version 0.1.0 let a timer fire although its setting had just changed.
+/// Checks that a deal was allowed. `ended_at` is when the previous hand ended. `pause_ms` is the table's shortest
+/// `deal_after` since that hand began, because version 0.1.0 let a timer fire even if its setting had just changed.
 pub(crate) fn check_deal(
     table: &TableState,
     deal: &Origin,

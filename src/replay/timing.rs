@@ -1,23 +1,24 @@
-//! Compares the time of a record with the clocks of its hand (R38).
+//! Checks a record's timestamp against the time limits of its hand (R38).
 //!
-//! A late record is never wrong, because the dealer may have been down (R40). An early one can have an innocent cause
-//! too, so each message gives the facts and that cause.
+//! A late record is always valid, because the dealer may have been down (R40). An early record can have an innocent
+//! cause too, so each message states both the facts and that cause.
 
 use std::fmt;
 
 use crate::engine::{Event, Hand, Micros, Seat};
 use crate::record::{Actor, HandRecord};
 
-/// How much the clocks of two dealers may differ, in microseconds.
+/// The maximum difference between two dealers' clocks, in microseconds.
 const MARGIN: i64 = 10_000;
 
-/// Smaller steps back are normal: dealers read the clock of the database again and again.
+/// The largest backward jump in time that is tolerated. Small jumps are normal, because dealers keep resynchronising
+/// with the database's clock.
 const STEP_BACK: Span = Span(1_000_000);
 
-/// The innocent cause of most times that do not fit.
+/// The innocent explanation for most timing anomalies.
 pub(crate) const CLOCK_SET_BACK: &str = "That can also happen if the clock is set back";
 
-/// The innocent cause of an early time-out.
+/// The innocent explanation for an early time-out.
 pub(crate) const CAME_BACK: &str = "An honest dealer of version 0.1.0 did that if a player was away and came back at \
                                     that moment, as with LeaveSeat and SitIn";
 
@@ -30,17 +31,18 @@ impl Span {
         Span(until.0.saturating_sub(from.0))
     }
 
-    /// The sum of these milliseconds.
+    /// Returns the sum of the given durations, each in milliseconds.
     pub(crate) fn of_ms<const N: usize>(parts: [u32; N]) -> Span {
         Span(parts.into_iter().map(i64::from).sum::<i64>() * 1000)
     }
 
-    /// Whether it is shorter by more than two clocks can differ.
+    /// Whether this span is shorter than `due` by more than the allowed clock skew.
     pub(crate) const fn is_short_of(self, due: Span) -> bool {
         self.0.saturating_add(MARGIN) < due.0
     }
 
-    /// Whether a timer has fired early. After a step back of the clock, the dealer does not wait for it to catch up.
+    /// Whether a timer of length `due` fired early. A negative span does not count, because the dealer does not wait
+    /// for a clock that was set back to catch up.
     pub(crate) const fn is_early_for(self, due: Span) -> bool {
         self.0 >= 0 && self.is_short_of(due)
     }
@@ -57,12 +59,14 @@ impl fmt::Display for Span {
     }
 }
 
-/// The latest time of records that were made one after the other. So many small steps back add up.
+/// The latest timestamp in a sequence of records. Comparing with the latest one detects many small backward jumps that
+/// add up.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Default)]
 pub(crate) struct Timeline(pub Option<Micros>);
 
 impl Timeline {
-    /// Adds the time of the next record. After a step back, it goes on from there.
+    /// Adds the next record's timestamp, and returns an anomaly if time jumped back too far. The timeline then
+    /// continues from the earlier time.
     pub(crate) fn step(&mut self, at: Micros) -> Option<Mistimed> {
         let back = self.0.map(|latest| Span::between(at, latest)).filter(|by| *by > STEP_BACK);
         self.0 = if back.is_some() { Some(at) } else { self.0.max(Some(at)) };
@@ -70,10 +74,10 @@ impl Timeline {
     }
 }
 
-/// A record whose time does not fit its events. `took` counts from the record before.
+/// A mismatch between a record's timestamp and its events. `took` is the time since the previous record.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(crate) enum Mistimed {
-    /// `allowed` is `None` if the table has no clock.
+    /// A player was timed out too early. `allowed` is `None` if the table has no clock.
     TimeOut {
         seat: Seat,
         took: Span,
@@ -89,7 +93,7 @@ pub(crate) enum Mistimed {
         took: Span,
         due: Span,
     },
-    /// Here `took` counts from the first record.
+    /// The dealer stopped waiting for cuts too early. Here `took` is the time since the hand's first record.
     Cuts {
         took: Span,
         due: Span,
@@ -100,8 +104,8 @@ pub(crate) enum Mistimed {
 }
 
 impl Mistimed {
-    /// Checks the next record of a hand, given the times of its first and its latest one. `extra_ms` is the reconnect
-    /// time, if the player to act is known to have had it.
+    /// Checks the timing of a hand's next record, given the timestamps of its first and latest records. `extra_ms` is
+    /// the reconnect time, if the player to act is known to have been entitled to it.
     pub(crate) fn of(
         hand: &Hand,
         [began_at, moved_at]: [Micros; 2],
@@ -125,7 +129,8 @@ impl Mistimed {
                 Some(Mistimed::Settlement { took, due })
             }
             Event::DeckCut { .. } if took.0 >= 0 => {
-                // If the clock was set back before a cut, the dealer has counted from that cut.
+                // Use the earlier of the two times: if the clock was set back before a cut, the dealer counted from
+                // that cut.
                 let took = Span::between(began_at.min(moved_at), record.origin.at);
                 let due = Span::of_ms([hand.opening().cut_time_ms]);
                 took.is_short_of(due).then_some(Mistimed::Cuts { took, due })
@@ -134,7 +139,7 @@ impl Mistimed {
         }
     }
 
-    /// The name of its warning, which is the same in every verifier.
+    /// Returns the name of the corresponding warning, which is the same in every verifier.
     pub(crate) const fn name(&self) -> &'static str {
         match self {
             Mistimed::TimeOut { .. } => "early time-out",
@@ -169,7 +174,7 @@ impl fmt::Display for Mistimed {
     }
 }
 
-/// The seat that a record times out, and whether it calls the player away.
+/// Returns the seat that `record` times out, if any, and whether the record marks the player as away.
 pub(crate) fn time_out_in(record: &HandRecord) -> Option<(Seat, bool)> {
     let time_out = |event: &Event| if let Event::TimedOut { seat, away } = *event { Some((seat, away)) } else { None };
     record.events.iter().take(2).find_map(time_out)

@@ -1,31 +1,31 @@
-//! A wallet, replayed from its records.
+//! Replays a wallet from its records.
 
 use super::{Wrong, check_chain};
 use crate::engine::{Chips, PlayerId};
 use crate::ledger::Transfer;
 use crate::record::{Sealed, Stream, Tip, WalletRecord};
 
-/// A wallet as its records leave it.
+/// A wallet that was rebuilt from its records.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct PlayedWallet {
-    /// The key of the wallet. In the default currency, that is the id of its player.
+    /// The wallet's key. In the default currency, the key is the player's ID.
     pub player: PlayerId,
-    /// What it holds.
+    /// The wallet's balance.
     pub balance: Chips,
-    /// Its last record.
+    /// The number and hash of the wallet's last record.
     pub tip: Tip,
 }
 
 impl PlayedWallet {
-    /// A wallet before its first record.
+    /// Creates a wallet that has no records yet.
     pub fn empty(player: PlayerId) -> PlayedWallet {
         PlayedWallet { player, balance: Chips::ZERO, tip: Tip::default() }
     }
 
-    /// Adds the next record.
+    /// Applies the next record, and returns it decoded.
     ///
     /// # Errors
-    /// [`Wrong`] if it does not follow from the records before. Then the wallet must be dropped.
+    /// [`Wrong`] if the record does not follow from the earlier ones. The wallet must then be discarded.
     pub fn take(&mut self, sealed: &Sealed) -> Result<WalletRecord, Wrong> {
         let wrong = |what: &dyn std::fmt::Display| Wrong::new(sealed.seq, what);
         check_chain(sealed, &Stream::Wallet(self.player.clone()), self.tip)?;

@@ -1,4 +1,5 @@
-//! Finds the leaves that no table or wallet leads to: those of erased streams, and queued ones of erased records.
+//! Finds leaves that the table and wallet checks do not reach: leaves of deleted streams, and queued leaves of deleted
+//! records.
 
 use std::collections::BTreeMap;
 
@@ -11,7 +12,8 @@ use crate::record::Seq;
 use crate::store::{StoreError, StoredTable};
 
 impl Audit<'_> {
-    /// Checks that the leaves in the queue have records. Each was committed with its record, so a later row counts it.
+    /// Checks that every queued leaf has a record. A leaf is committed with its record, so any table or wallet row that
+    /// is read afterwards must include that record.
     pub(in crate::audit) async fn queue(&mut self) -> Result<(), StoreError> {
         let Some(log) = self.log.filter(|log| log.state.has_queued) else { return Ok(()) };
         let mut after = i64::MIN;
@@ -48,11 +50,11 @@ impl Audit<'_> {
         }
     }
 
-    /// Names the leaves that were hashed, but not compared with a record. Without damage there are none, and this reads
-    /// nothing.
+    /// Reports the leaves that were hashed but never compared with a record. An intact database has none, and then
+    /// nothing is read.
     pub(in crate::audit) async fn unclaimed_leaves(&mut self) -> Result<(), StoreError> {
         let Some(log) = self.log.filter(|_| self.report.coverage.is_hashed) else { return Ok(()) };
-        // A single table is followed even if it has no row.
+        // Skip the scan in a single-table audit, which has compared the table's leaves even if its row is missing.
         let mut next = if self.scope.only.is_some() { log.state.leaves } else { self.first_leaf() };
         while self.compared != self.hashed && next < log.state.leaves {
             let page = log.reads.first_leaves(next..log.state.leaves, LEAVES).await?;
@@ -76,17 +78,18 @@ impl Audit<'_> {
         Ok(())
     }
 
-    /// Whether the check of a table or wallet has compared the leaves of this series.
+    /// Whether a table or wallet check has compared the leaves of `series`.
     async fn was_followed(&self, series: &Series) -> Result<bool, StoreError> {
         Ok(if self.start().is_some() { self.was_replayed(series) } else { self.length(series).await?.is_some() })
     }
 
-    /// Whether the audit is about this series.
+    /// Whether `series` is within the scope of this audit.
     pub(super) fn includes(&self, series: &Series) -> bool {
         self.scope.only.is_none() || self.scope.only == series.table()
     }
 
-    /// How many leaves a series should have now, by the row of its table or wallet. `None` if there is no row.
+    /// Returns the number of leaves that `series` should have, according to the current row of its table or wallet.
+    /// Returns `None` if there is no row.
     async fn length(&self, series: &Series) -> Result<Option<u64>, StoreError> {
         let ended = |row: StoredTable| row.hands.saturating_sub(row.latest.is_some_and(|hand| hand.is_open).into());
         let length = match series {
@@ -97,7 +100,7 @@ impl Audit<'_> {
             }
         };
         match length {
-            // The check of that table or wallet says so.
+            // Accept any number of leaves, because the table or wallet check reports the corrupt row.
             Err(StoreError::Corrupt(_)) => Ok(Some(u64::MAX)),
             length => length,
         }

@@ -1,9 +1,9 @@
-//! The check of the signed log.
+//! Checks the signed log.
 //!
-//! The leaves are read twice. `tree` hashes them in the order of the log, and compares the result with the stored
-//! hashes and the checkpoints. `trail` reads those of each stream by their keys, and compares them with its records.
-//! Both keep a [`Fingerprint`]. If the two are equal, the leaves that were hashed are exactly those that were compared.
-//! So nothing is kept for each hand, and an index that hides a leaf is noticed.
+//! The leaves are read twice. `tree` hashes them in log order, and compares the result with the stored hashes and the
+//! checkpoints. `trail` looks up each stream's leaves by key, and compares them with its records. Both passes compute a
+//! [`Fingerprint`]. If the two are equal, the hashed leaves are exactly the compared ones. This needs no memory per
+//! hand, and detects an index that hides a leaf.
 
 mod leftovers;
 mod trail;
@@ -19,7 +19,8 @@ use crate::ledger::{HandId, Seq, TableId};
 use crate::sha256::sha256;
 use crate::store::{LogAudit, LogStore, StoreError, StoredLog};
 
-/// The log, as it was before the audit read any record. So each of its leaves has a record in the rows that follow.
+/// A snapshot of the log, taken before the audit reads any record. Every leaf in it must therefore have a record in the
+/// rows that are read later.
 #[derive(Clone, Copy)]
 pub(super) struct Log<'a> {
     pub store: &'a dyn LogStore,
@@ -28,7 +29,8 @@ pub(super) struct Log<'a> {
 }
 
 impl Audit<'_> {
-    /// The state of the log. `None` if there is no log, or if its head is damaged: that is a finding.
+    /// Reads the state of the log. Returns `None` if there is no log, or if its head is corrupt, which is reported as a
+    /// finding.
     pub(super) async fn log_state(&mut self) -> Result<Option<StoredLog>, StoreError> {
         let Some(log) = self.store.log() else { return Ok(None) };
         match log.state().await {
@@ -41,12 +43,12 @@ impl Audit<'_> {
     }
 }
 
-/// Stands for a set of leaves with their indexes, in whatever order they are added.
+/// An order-independent hash of a set of leaves and their indexes.
 #[derive(Clone, Copy, PartialEq, Eq, Default)]
 pub(super) struct Fingerprint(u128);
 
 impl Fingerprint {
-    /// Without the salt, somebody could search for other leaves with the same sum.
+    /// Adds a leaf. The salt prevents an attacker from searching for other leaves with the same fingerprint.
     fn add(&mut self, salt: [u8; 16], index: u64, leaf: &[u8]) {
         let hash = sha256(&[&salt, &index.to_be_bytes(), leaf]);
         self.merge(Fingerprint(u128::from_be_bytes(std::array::from_fn(|at| hash[at]))));
@@ -57,7 +59,8 @@ impl Fingerprint {
     }
 }
 
-/// The leaves with the same letter and id. Their numbers count from 1.
+/// A sequence of leaves, numbered from 1: a table's hands, a table's records or a wallet's records. Their keys share a
+/// type letter and an ID.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) enum Series {
     Hands(TableId),
@@ -66,7 +69,7 @@ pub(super) enum Series {
 }
 
 impl Series {
-    /// The series of a subject, and its number there.
+    /// Returns the series that `subject` belongs to, and its number in that series.
     fn of(subject: &Subject) -> (Series, u64) {
         match subject {
             Subject::Hand { table, number, .. } => (Series::Hands(*table), *number),
@@ -82,7 +85,7 @@ impl Series {
         }
     }
 
-    /// The key of the leaf with this number.
+    /// Returns the lookup key of the leaf with the given number.
     fn key(&self, number: u64) -> Vec<u8> {
         let subject = match self {
             Series::Hands(table) => Subject::Hand { table: *table, number, hand: HandId::default() },

@@ -1,4 +1,4 @@
-//! Compares the records of a stream with their leaves, in both directions.
+//! Checks that each record of a stream has a matching leaf in the log, and that each leaf has a record.
 
 use std::collections::VecDeque;
 
@@ -10,19 +10,20 @@ use crate::audit::walk::Audit;
 use crate::evidence::{Leaf, Subject};
 use crate::store::{KnownLeaf, StoreError};
 
-/// The leaves of one series, in the order of their numbers.
+/// A cursor over the leaves of one series, in the order of their numbers.
 pub(in crate::audit) struct Trail {
     series: Series,
     page: VecDeque<Entry>,
     /// The number at which the next page begins. `None` after the last page.
     next_page: Option<u64>,
-    /// The queue has no index, so it is read only after a leaf was not in the log.
+    /// Whether to search the queue too. The queue has no index, so it is searched only once a leaf is missing from the
+    /// log.
     with_queue: bool,
-    /// The index of the leaf of the record before.
+    /// The index of the previous record's leaf.
     previous: Option<u64>,
     pub logged: Logged,
-    /// A step that the replay has yet to pass, and whose leaf an earlier audit has checked. Its hash stands in for the
-    /// leaves up to there: those are not hashed again, so they would prove nothing.
+    /// A record or hand that the replay has not reached yet, but whose leaf an earlier audit has checked. Its saved
+    /// hash is compared instead of the leaves up to that point, which are not hashed again and so would prove nothing.
     due: Option<Link>,
 }
 
@@ -33,12 +34,13 @@ struct Entry {
 }
 
 impl Trail {
-    /// Whether the step with this number, which was followed, has its leaf below the boundary.
+    /// Whether the leaf with the given number comes before the next audit's resume point. The leaf must already have
+    /// been compared with its record.
     pub const fn is_logged(&self, number: u64) -> bool {
         number <= self.logged.link.number
     }
 
-    /// The next leaf, if its number is at most `last`.
+    /// Returns the next leaf if its number is at most `last`.
     async fn next_up_to(&mut self, log: Log<'_>, last: u64) -> Result<Option<Entry>, StoreError> {
         if let (true, Some(first)) = (self.page.is_empty(), self.next_page) {
             let keys = self.series.key(first)..self.series.key(u64::MAX);
@@ -49,7 +51,7 @@ impl Trail {
 
     fn take_page(&mut self, rows: Vec<KnownLeaf>) {
         let is_full = rows.len() >= PAGE as usize;
-        // The check of the tree names the leaves that cannot be read.
+        // Skip unreadable leaves, because the tree check reports them.
         let entry = |stored: KnownLeaf| {
             let leaf = Leaf::decode(&stored.bytes).ok()?;
             let (series, number) = Series::of(&leaf.subject);
@@ -58,7 +60,7 @@ impl Trail {
         let mut entries: Vec<Entry> = rows.into_iter().filter_map(entry).collect();
         entries.sort_unstable_by_key(|entry| (entry.number, entry.stored.index.unwrap_or(u64::MAX)));
         self.next_page = entries.last().filter(|_| is_full).map(|last| last.number);
-        // The page may end between two leaves of one number. So the next one begins with that number again.
+        // Start the next page at the last number again, because a page may end between two leaves that share it.
         match entries.partition_point(|entry| Some(entry.number) < self.next_page) {
             0 => self.next_page = self.next_page.and_then(|number| number.checked_add(1)),
             whole => entries.truncate(whole),
@@ -68,7 +70,7 @@ impl Trail {
 }
 
 impl Audit<'_> {
-    /// The trail for a replay that starts after the number `done`.
+    /// Creates a cursor over the leaves of `series`, for a replay that starts after number `done`.
     pub(in crate::audit) fn trail(&self, series: Series, done: u64) -> Trail {
         let logged = self.start().map_or_else(Logged::default, |start| start.logged(&series));
         if self.start().is_some() {
@@ -79,8 +81,8 @@ impl Audit<'_> {
         Trail { series, page: VecDeque::new(), next_page, with_queue: false, previous: logged.leaf, logged, due }
     }
 
-    /// Compares the next record of a series with its leaf. The record must have been stored before the trail began.
-    /// Returns the index of the leaf, if this audit has read it and it has left the queue.
+    /// Compares the next record of a series with its leaf. The record must have been stored before `trail` was created.
+    /// Returns the leaf's index if this audit has read the leaf and it has left the queue.
     pub(in crate::audit) async fn follow(
         &mut self,
         trail: &mut Trail,
@@ -133,7 +135,7 @@ impl Audit<'_> {
         Ok(first.stored.index)
     }
 
-    /// Ends a series. No record is left, so no leaf may be. `open` is the number of the hand that is open, if any.
+    /// Reports any leaves that remain after the last record of a series. `open` is the number of the open hand, if any.
     pub(in crate::audit) async fn end_trail(&mut self, mut trail: Trail, open: Option<u64>) -> Result<(), StoreError> {
         if let Some(Link { number, .. }) = trail.due {
             let step = if matches!(trail.series, Series::Hands(_)) { "hand" } else { "record" };
@@ -151,7 +153,8 @@ impl Audit<'_> {
         Ok(())
     }
 
-    /// The leaves with this number. Those with a lower one have no record.
+    /// Returns the leaves with the given number. Reports any remaining leaves with lower numbers, because they have no
+    /// record.
     async fn leaves_up_to(&mut self, trail: &mut Trail, number: u64) -> Result<Vec<Entry>, StoreError> {
         let mut leaves = Vec::new();
         while let Some(entry) = self.next_leaf(trail, number).await? {
@@ -165,7 +168,8 @@ impl Audit<'_> {
         Ok(leaves)
     }
 
-    /// The next leaf, if its number is at most `last`. The caller must compare it with the records.
+    /// Returns the next leaf if its number is at most `last`. The leaf is counted as compared, so the caller must
+    /// compare it with the records.
     async fn next_leaf(&mut self, trail: &mut Trail, last: u64) -> Result<Option<Entry>, StoreError> {
         let Some(log) = self.log else { return Ok(None) };
         let next = trail.next_up_to(log, last).await?;
@@ -177,7 +181,8 @@ impl Audit<'_> {
         Ok(next)
     }
 
-    /// Whether the leaf is older than the audit. The record of a newer one may have come after its row was read.
+    /// Whether the leaf was in the log when the audit began. A newer leaf's record may have been stored after its table
+    /// or wallet row was read.
     fn was_logged_before(&self, entry: &Entry) -> bool {
         self.log.zip(entry.stored.index).is_some_and(|(log, index)| index < log.state.leaves)
     }

@@ -11,16 +11,16 @@ use crate::evidence::{Checkpoint, Frontier, Head, Leaf, Subtree};
 use crate::store::{StoreError, StoredLeaf};
 use crate::tlog::{LogError, Tiles};
 
-/// How many leaves are read at a time.
+/// The number of leaves read per page.
 pub(super) const LEAVES: u32 = 4 * PAGE;
 
-/// How many of the leaves between two checkpoints are named.
+/// The maximum number of leaves between two checkpoints that a finding lists individually.
 const SUSPECTS: u32 = 10;
 
-/// The levels of stored hashes in a log of less than 2^40 leaves.
+/// The number of levels of stored hashes in a log with fewer than 2^40 leaves.
 const LEVELS: u32 = 4;
 
-/// Somebody's claim that the log begins with a tree.
+/// A tree head that must match a prefix of the log, with its source and the result of the check.
 struct Claim {
     head: Head,
     source: Source,
@@ -36,7 +36,7 @@ enum Source {
 }
 
 impl Audit<'_> {
-    /// Checks the tree of the leaves that were there when the audit began.
+    /// Checks the Merkle tree over the leaves that existed when the audit began.
     pub(in crate::audit) async fn tree(&mut self) -> Result<(), StoreError> {
         let Some(log) = self.log else { return Ok(()) };
         self.surplus_hashes(log).await?;
@@ -82,14 +82,14 @@ impl Audit<'_> {
         self.stored_claims(&claims, tree.size());
         claims.retain(|claim| claim.source == Source::Outside);
         self.outside_claims(log, &claims, tree.size()).await?;
-        // This job has a report of its own.
+        // Each job has a separate report, so only findings about the tree keep the marks from advancing.
         if self.report.log.is_empty() && self.report.records.findings.is_empty() {
             self.reached(|reached| reached.log = at_boundary);
         }
         Ok(())
     }
 
-    /// All claims, the smallest tree first.
+    /// Collects all tree heads that the log must match, sorted by size.
     fn claims(&mut self, log: Log<'_>) -> Vec<Claim> {
         let mut heads = vec![(log.state.head, Source::StoredHead)];
         match log.state.checkpoint.as_deref().map(str::parse::<Checkpoint>) {
@@ -119,7 +119,7 @@ impl Audit<'_> {
         }
     }
 
-    /// Compares subtrees with their stored hashes, as far as the head covers them.
+    /// Compares the computed subtree hashes with the stored ones, for the subtrees that the stored head covers.
     async fn compare_hashes(&mut self, log: Log<'_>, filled: &[Subtree]) -> Result<(), StoreError> {
         for level in 1..=LEVELS {
             let is_stored = |one: &&Subtree| one.level == level && leaves_of(one).end <= log.state.head.size;
@@ -136,7 +136,8 @@ impl Audit<'_> {
         Ok(())
     }
 
-    /// Hashes are stored together with the head. Those beyond it must have come since, with a newer head.
+    /// Reports stored hashes that lie beyond the stored head. Hashes are stored together with a head, so such hashes
+    /// are valid only if the head has advanced since the audit began.
     async fn surplus_hashes(&mut self, log: Log<'_>) -> Result<(), StoreError> {
         let mut beyond = Vec::new();
         for level in 1..=LEVELS {
@@ -169,8 +170,8 @@ impl Audit<'_> {
         }
     }
 
-    /// A change breaks all checkpoints that cover it. So only the first of them is a finding, and the one before says
-    /// how far the log is unchanged.
+    /// Reports the external checkpoints that do not match. A modified leaf breaks every checkpoint that covers it, so
+    /// only the first one in a run is reported. The preceding checkpoint shows how far the log is intact.
     async fn outside_claims(&mut self, log: Log<'_>, claims: &[Claim], size: u64) -> Result<(), StoreError> {
         let matching = || claims.iter().filter(|claim| claim.holds).map(|claim| claim.head.size);
         let covered = matching().max().unwrap_or(0);
@@ -200,8 +201,9 @@ impl Audit<'_> {
     }
 }
 
-/// Decides the claims about trees that are smaller than `start`, and returns their number. Of such checkpoints from
-/// outside, it keeps only the largest: each proof costs reads, and a watcher's newest checkpoint covers its older ones.
+/// Checks the heads that are smaller than `start` with consistency proofs, and returns their count. Drops all such
+/// external checkpoints except the largest, because each proof costs reads, and a log watcher's newest checkpoint
+/// covers its older ones.
 async fn prove_older(log: Log<'_>, claims: &mut Vec<Claim>, start: Head) -> Result<usize, StoreError> {
     let is_old = |claim: &Claim| claim.source == Source::Outside && claim.head.size < start.size;
     let largest = claims.iter().rfind(|claim| is_old(claim)).map(|claim| claim.head.size);
@@ -226,7 +228,8 @@ fn contradiction(source: &str, head: Head, size: u64) -> String {
     }
 }
 
-/// Says which records these leaves stand for today. Of many, a list would only name innocent ones.
+/// Describes the range of leaves that contains the first change. Lists the records that they currently refer to only if
+/// the range is short, because a long list would consist of intact records.
 async fn suspects(log: Log<'_>, leaves: Range<u64>) -> Result<String, StoreError> {
     let end = leaves.end.min(log.state.leaves);
     if end.saturating_sub(leaves.start) > u64::from(SUSPECTS) {

@@ -1,8 +1,8 @@
-//! One attempt to compare the stored reports with the entries of the signed log.
+//! Implements one attempt to compare the stored reports with the entries of the signed log.
 //!
-//! Dealers add to the reports meanwhile, and no transaction may last as long as this check. Each page of sums therefore
-//! comes with the number of log entries that it counts, and is compared with exactly those. The rows of hands and seats
-//! never change. A rebuild discards everything, so the attempt then has no result.
+//! Dealers keep adding to the reports, and no transaction may last as long as this check. Each page of sums is
+//! therefore read with the number of log entries that it includes, and is compared with exactly those entries. Hand and
+//! seat rows never change. A rebuild discards everything, so an attempt that overlaps one has no result.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -18,21 +18,25 @@ use crate::store::reports::audit::{ReportAudit, StoredHand, StoredSeat, StoredSu
 use crate::store::reports::{Batch, ReportStore};
 
 pub(in crate::audit) struct Comparison {
-    /// The entries that the reports counted after their sums were read.
+    /// The log head at the reports' cursor, read after all stored sums.
     pub head: Head,
     generation: i64,
     stored: Days,
     counted: Days,
-    /// How many entries the sums after each key counted when they were read.
+    /// The number of log entries that the stored sums included when they were read, keyed by the ID after which each
+    /// page starts.
     sizes: BTreeMap<SumId, u64>,
-    /// Entries that every stored sum counts. Most of their hands add to the same sums, which are then hashed only once.
+    /// The entries that every stored sum includes. Most of their hands add to the same sums, so batching them means
+    /// that each sum is hashed only once.
     common: Batch,
-    /// The entries whose records are damaged. That is a finding already, so their stored rows are taken as they are.
+    /// The indexes of entries with damaged records. The damage has already been reported, so their stored rows are
+    /// accepted as they are.
     damaged: BTreeSet<u64>,
 }
 
 impl Comparison {
-    /// Reads the stored sums. `None` if another version of the dealer wrote the reports.
+    /// Starts a comparison by reading the stored sums. Returns `None` if another version of the dealer wrote the
+    /// reports.
     pub async fn begin(
         store: &dyn ReportStore,
         reads: &dyn ReportAudit,
@@ -59,12 +63,13 @@ impl Comparison {
         Ok(Some(Comparison { head, generation: before.generation, stored, counted, sizes, common, damaged }))
     }
 
-    /// Counts the entry with this index, which `add` adds to a batch. Entries can come in any order.
+    /// Adds the log entry at `index` to the expected totals. `add` writes the entry to a batch. Entries can arrive in
+    /// any order.
     pub fn count(&mut self, index: u64, add: impl FnOnce(&mut Batch)) {
         if index >= self.head.size {
             return;
         }
-        // The first size is the smallest, because `finish` discards an attempt in which they did not only grow.
+        // The first size is the smallest, because `finish` discards an attempt in which the sizes ever decreased.
         let is_common = self.sizes.values().next().is_some_and(|size| index < *size);
         let mut batch = if is_common { std::mem::take(&mut self.common) } else { Batch::default() };
         add(&mut batch);
@@ -84,7 +89,7 @@ impl Comparison {
         }
     }
 
-    /// Adds an entry to the sums that already counted it when they were read.
+    /// Adds an entry to the expected totals, but only for the stored sums that already included it when they were read.
     fn count_sums(&mut self, index: u64, batch: Batch) {
         for row in batch.sums.into_iter().map(|(key, sum)| StoredSum { id: key.into(), sum }) {
             if self.sizes.range(..&row.id).next_back().is_some_and(|(_, size)| index < *size) {
@@ -93,19 +98,20 @@ impl Comparison {
         }
     }
 
-    /// Describes where the reports differ from the counted entries. `None` if they were discarded meanwhile.
+    /// Describes the differences between the stored reports and the expected totals. Returns `None` if the reports were
+    /// discarded in the meantime.
     pub async fn finish(
         mut self,
         store: &dyn ReportStore,
         reads: &dyn ReportAudit,
     ) -> Result<Option<Vec<String>>, StoreError> {
         let common = std::mem::take(&mut self.common);
-        // Every sum counts these entries, as it does the first one.
+        // Pass index 0, because every sum includes the common entries, just as it includes the first entry.
         self.count_sums(0, common);
         self.read_hands(reads).await?;
         self.read_seats(reads).await?;
         let after = store.report_cursor().await?;
-        // A failover can move the cursor back.
+        // Check that the reports' cursor never moved back, which a failover can cause.
         let has_only_grown = self.sizes.values().chain([&self.head.size, &after.head.size]).is_sorted();
         Ok((after.generation == self.generation && has_only_grown).then(|| self.stored.differences(&self.counted)))
     }

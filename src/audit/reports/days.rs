@@ -1,4 +1,5 @@
-//! Reduces the rows of the reports to a few totals per day and currency, so memory does not grow with the hands.
+//! Reduces the report rows to a few totals per day and currency, so that memory use does not grow with the number of
+//! hands.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::hash::{Hash, Hasher};
@@ -11,9 +12,9 @@ use crate::store::reports::audit::{StoredHand, StoredSeat, StoredSum};
 
 const DAY: i64 = 86_400_000_000;
 
-/// The totals of either the stored rows or the rows that the records give.
+/// Daily totals, either of the stored report rows or of the rows computed from the records.
 pub(super) struct Days {
-    /// Without it, the house could search for other rows with the same fingerprint.
+    /// Prevents the house from searching for other rows with the same fingerprint.
     salt: [u8; 16],
     totals: BTreeMap<Group, Total>,
 }
@@ -21,7 +22,7 @@ pub(super) struct Days {
 #[derive(PartialEq, Eq, PartialOrd, Ord)]
 struct Group {
     currency: String,
-    /// In days since 1970.
+    /// The day, counted from 1970.
     day: i64,
     part: Part,
 }
@@ -37,13 +38,13 @@ enum Part {
 struct Total {
     rake: i128,
     count: i128,
-    /// The sum of the amounts, each multiplied by a hash of its row's key. It is the same whether hands are added one
-    /// by one or as a sum, but changes if an amount moves to another row.
+    /// The sum of the amounts, each multiplied by a hash of its row's key. The result is the same whether hands are
+    /// added individually or as a sum, but changes if an amount moves to another row.
     fingerprint: i128,
 }
 
-/// The bytes that a value gives to a hasher. They differ for different values, and are the same only within one build.
-/// That is enough, because fingerprints are never saved.
+/// A `Hasher` that collects the bytes written to it. Different values produce different bytes, but the bytes are stable
+/// only within one build. That is enough, because fingerprints are never saved.
 struct Encoding(Vec<u8>);
 
 impl Hasher for Encoding {
@@ -86,7 +87,7 @@ impl Days {
         total.count += count;
     }
 
-    /// Describes the first difference from the counted rows for each day and currency.
+    /// Describes the first difference between `self` and `counted` for each day and currency.
     pub fn differences(&self, counted: &Days) -> Vec<String> {
         let totals = |group: &Group| [self, counted].map(|days| days.totals.get(group).copied().unwrap_or_default());
         let groups: BTreeSet<&Group> = self.totals.keys().chain(counted.totals.keys()).collect();

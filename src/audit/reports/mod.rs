@@ -1,8 +1,8 @@
 //! Compares the stored reports with the records.
 //!
-//! The check of the tables replays every hand anyway, so it also counts them for the reports. That count can only
-//! confirm the reports. If anything is wrong, here or elsewhere, the signed log is counted again entry by entry, as
-//! a dealer does. So only that second count leads to findings.
+//! The table checks replay every hand anyway, so they also compute the totals for the reports. Those totals can only
+//! confirm the reports. If they differ, or any other check fails, the totals are recomputed from the signed log entry
+//! by entry, as a dealer would compute them. Only that second pass produces findings.
 
 mod comparison;
 mod days;
@@ -19,15 +19,15 @@ use crate::store::reports::{Batch, ReportStore};
 use crate::tlog::feed;
 use crate::tlog::{LogError, Tiles};
 
-/// Every finding about the reports ends with this.
+/// The advice that ends every finding about the reports.
 pub(crate) const REBUILD_REPORTS: &str = "Find out why, and then run `razz-dealer report rebuild`";
 
-/// How often the check starts before it gives up on reports that are rebuilt again and again.
+/// The maximum number of attempts to compare reports that keep being rebuilt.
 const ATTEMPTS: usize = 5;
-/// How many differences are listed. The rest are counted.
+/// The maximum number of differences listed. Any further ones are only counted.
 const LISTED: usize = 100;
 
-/// Why the reports were not compared.
+/// The reason why the reports were not compared.
 enum Skipped {
     Because(&'static str),
     Store(StoreError),
@@ -40,15 +40,16 @@ impl From<StoreError> for Skipped {
 }
 
 impl Audit<'_> {
-    /// Begins the comparison that the check of the tables counts for. Call it before the state of the log is read, so
-    /// that the audit covers all that the reports count. If it fails, [`Audit::reports`] tries again.
+    /// Starts the comparison to which the table checks add their entries. Call this before reading the log's state, so
+    /// that the audit covers every entry in the reports. If it fails, [`Audit::reports`] tries again.
     pub(super) async fn begin_reports(&self) -> Option<Comparison> {
         let parts = self.store.parts();
         let (store, reads) = parts.reports.zip(parts.report_audit).filter(|_| self.reads_all_hands())?;
         Comparison::begin(store, reads, self.scope.salt).await.ok()?
     }
 
-    /// Counts the entry with this index of the log. An entry without an index is still in the queue.
+    /// Adds the log entry at `index` to the expected report totals. Skips an entry without an index, which is still
+    /// queued.
     pub(super) fn count_for_reports(&self, index: Option<u64>, add: impl FnOnce(&mut Batch, u64)) {
         if let Some((comparison, index)) = self.comparison.zip(index)
             && let Some(comparison) = &mut *comparison.lock()
@@ -57,7 +58,8 @@ impl Audit<'_> {
         }
     }
 
-    /// Call it last, because it needs to know whether any other check has a finding.
+    /// Compares the stored reports with the records. Call this last, because it needs to know whether any other check
+    /// has a finding.
     pub(super) async fn reports(&mut self) -> Result<(), StoreError> {
         let parts = self.store.parts();
         let (Some(store), Some(reads)) = (parts.reports, parts.report_audit) else { return Ok(()) };
@@ -86,11 +88,12 @@ impl Audit<'_> {
         Ok(())
     }
 
-    /// How many entries the reports count, if they agree with what the check of the tables has counted.
+    /// Returns the number of log entries in the reports, if the reports match the totals from the table checks.
     async fn confirm_reports(&self, store: &dyn ReportStore, reads: &dyn ReportAudit) -> Option<u64> {
         let (comparison, log) = (self.comparison?.lock().take()?, self.log?);
         let head = comparison.head;
-        // Without a finding, each leaf was counted once with its own records, and the stored hashes are right.
+        // If there are no findings, each leaf was counted exactly once with the right records, and the stored hashes
+        // are correct.
         let is_sound = self.report.records.findings.is_empty() && self.report.log.is_empty();
         if !is_sound
             || head.size > log.state.head.size
@@ -101,7 +104,8 @@ impl Audit<'_> {
         comparison.finish(store, reads).await.ok()??.is_empty().then_some(head.size)
     }
 
-    /// Returns how many entries the reports count, and where they differ from those.
+    /// Recomputes the reports from the log. Returns the number of entries that the stored reports include, and the
+    /// differences.
     async fn compare_reports(
         &self,
         store: &dyn ReportStore,
@@ -119,7 +123,7 @@ impl Audit<'_> {
         Err(Skipped::Because("they were rebuilt during each attempt"))
     }
 
-    /// Counts the entries up to the cursor of the reports.
+    /// Adds the log's entries to `comparison`, up to the reports' cursor.
     async fn count_log(&self, comparison: &mut Comparison) -> Result<(), Skipped> {
         let (head, mut tree) = (comparison.head, Frontier::default());
         while tree.size() < head.size {

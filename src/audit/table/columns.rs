@@ -1,4 +1,4 @@
-//! The check of the columns by which the lobby lists a table, and dealers find their work at it.
+//! Checks the columns that the lobby uses to list tables, and that dealers use to find tables with pending work.
 
 use crate::audit::walk::{Audit, in_words};
 use crate::audit::{Finding, Place};
@@ -8,7 +8,7 @@ use crate::record::{Micros, Seq};
 use crate::store::{StoreError, TableColumns, guests_column};
 
 impl Audit<'_> {
-    /// Compares the columns of a table's row with its currency, and with its state after the record `seq`.
+    /// Compares the columns of a table's row with the table's currency, and with its state after record `seq`.
     pub(super) async fn compare_columns(
         &mut self,
         table: TableId,
@@ -20,12 +20,13 @@ impl Audit<'_> {
         let columns = reads.table_columns(table).await;
         let Some(Some(columns)) = self.readable(&at, columns)? else { return Ok(()) };
         self.compare_currency(&at, "the currency in its row", &columns.currency, currency);
-        // A record that has come since the replay has written these columns again.
+        // Skip this comparison if a record stored after the replay has overwritten the columns.
         if u64::try_from(columns.seq) == Ok(seq.0) {
             self.compare_with_state(&at, &columns, state);
         }
         if let Some(stored_at) = columns.first_stored_at {
-            // SQLite stores the row after the first record, and a dealer can freeze between the two.
+            // Allow for a delay: SQLite stores the row after the first record, and a dealer can freeze between the two
+            // writes.
             self.compare_time(&at, Micros(stored_at), Micros(columns.created_at));
         }
         if let Some(bank_seq) = columns.bank_seq {
@@ -52,7 +53,7 @@ impl Audit<'_> {
         let quoted = |guests: Option<String>| in_words(guests.map(|guests| format!("{guests:?}")));
         let [found, expected] = [columns.guests.clone(), settings.guests.as_deref().map(guests_column)].map(quoted);
         self.compare(at, "`guests` in its row", &found, &expected);
-        // Postgres gets it with the second record. Until then, nobody sits at the table.
+        // Postgres sets `deal_after` only with the second record. Until then, the table has no players.
         if columns.seq > 1 || columns.deal_after.is_some() {
             let (found, expected) = (columns.deal_after.map(capped), settings.deal_after_ms.map(capped));
             self.compare(at, "`deal_after` in its row", &in_words(found), &in_words(expected));
@@ -60,7 +61,7 @@ impl Audit<'_> {
     }
 }
 
-/// A number of milliseconds as far as Postgres can hold it.
+/// Caps a number of milliseconds at the largest value that the Postgres column can hold.
 pub(in crate::audit) fn capped(millis: impl Into<i64>) -> i64 {
     millis.into().min(i32::MAX.into())
 }

@@ -1,4 +1,4 @@
-//! Saves the replay of a table in a mark, and continues from one.
+//! Saves a table's replay state in a mark, and resumes a replay from a mark.
 
 use super::Replay;
 use crate::audit::conduct::SinceDeal;
@@ -12,7 +12,8 @@ use crate::replay::{PlayedHand, PlayedTable};
 use crate::store::{LatestHand, StoreError, StoredTable};
 
 impl Replay<'_> {
-    /// Call it after each step. `is_logged` says whether that has its leaf below the boundary.
+    /// Advances the next audit's resume point to the current state. Call this after each record or hand. `is_logged`
+    /// says whether its leaf is below the boundary; after the first that is not, the mark stops advancing.
     pub(super) fn move_mark(&mut self, is_logged: bool) {
         self.is_at_mark &= is_logged;
         let Some(PlayedTable { table, tip, .. }) = self.table.as_ref().filter(|_| self.is_at_mark) else { return };
@@ -24,7 +25,8 @@ impl Replay<'_> {
         }
     }
 
-    /// Skips to a mark. `state` and `hand` are those of its record and its hand.
+    /// Restores the replay from `mark`. `state` and `hand` must come from the record and the hand that the mark refers
+    /// to.
     fn skip_to(&mut self, mark: &TableMark, state: TableState, hand: Hand) {
         let mut chips = TableChips { rake: Chips::new(mark.rake).unwrap_or_default(), ..TableChips::default() };
         for ((_, chips), stack) in chips.seats.iter_mut().zip(mark.stacks) {
@@ -38,7 +40,8 @@ impl Replay<'_> {
         self.table = Some(PlayedTable { id: self.id, table, tip: mark.record.tip() });
     }
 
-    /// Skips to a mark if the row counts nothing after it. Then only the row is left to check, and that needs no hand.
+    /// Restores the replay from `mark` if the table's row shows no activity since then, and returns whether it did.
+    /// Only the row then needs checking, so no hand is read.
     pub(super) fn skip_if_idle(&mut self, mark: &TableMark, row: &StoredTable) -> bool {
         let is_idle = (mark.logged_record.link, mark.logged_hand.link) == (mark.record, mark.hand)
             && row.hands == mark.hand.number
@@ -52,8 +55,8 @@ impl Replay<'_> {
 }
 
 impl Audit<'_> {
-    /// Reads the record and the hand of a mark, and skips to it. If they are not the ones that were checked, the replay
-    /// stays at the start of the table, and so names the damage.
+    /// Reads the record and the hand that `mark` refers to, and resumes the replay there. If they differ from what the
+    /// earlier audit checked, the replay starts from the table's first record, so that it locates the damage.
     pub(super) async fn continue_from(&mut self, replay: &mut Replay<'_>, mark: &TableMark) -> Result<(), StoreError> {
         let (id, at) = (replay.id, Place::table(replay.id));
         let (seq, number) = (mark.record.number, mark.hand.number);
@@ -62,7 +65,8 @@ impl Audit<'_> {
         let (last, previous) = (records.pop(), records.pop().map(|stored| stored.record.tip()));
         let has_record = last.as_ref().is_some_and(|last| last.record.tip() == mark.record.tip());
         let state = last.and_then(|last| marked_state(id, mark, &last.record, previous.unwrap_or_default()));
-        // Without the real hand, the table would believe the time banks and missed turns that the next one claims.
+        // Load the actual hand. Without it, the table would accept any time banks and missed turns that the next hand
+        // claims.
         let (has_hand, hand) =
             if number == 0 { (true, Some(Hand::default())) } else { self.marked_hand(id, mark).await? };
         let at = match (state, hand) {
@@ -74,14 +78,16 @@ impl Audit<'_> {
             }
             _ if !has_record => at.record(Seq(seq)),
             _ if !has_hand => Place::hand(id, number, HandId(mark.hand_id)),
-            // The last check may have seen the same damage, and the auditor may have acknowledged it.
+            // Report nothing, because the last audit may have seen the same damage, and the auditor may have
+            // acknowledged it.
             _ => return Ok(()),
         };
         self.find(Finding::Record { at, what: "the last check ended here, but it is missing or changed".to_owned() });
         Ok(())
     }
 
-    /// Whether the stored hand ends with the hash in the mark, and the hand if it can also be replayed.
+    /// Reads the hand that `mark` refers to. Returns whether its last hash matches the mark, and the hand if it also
+    /// replays.
     async fn marked_hand(&mut self, table: TableId, mark: &TableMark) -> Result<(bool, Option<Hand>), StoreError> {
         let hands = self.store.hands_of(table, mark.hand.number - 1, 1).await;
         let hands = self.readable(&Place::table(table), hands)?.unwrap_or_default();
@@ -92,7 +98,7 @@ impl Audit<'_> {
     }
 }
 
-/// The table in a record, if its bytes give the hash in the mark.
+/// Returns the table state in `record`, if the record is intact and its hash matches `mark`.
 fn marked_state(id: TableId, mark: &TableMark, record: &Sealed, previous: Tip) -> Option<TableState> {
     PlayedTable::read(id, record, previous).ok().filter(|_| record.tip() == mark.record.tip()).map(|it| it.state)
 }

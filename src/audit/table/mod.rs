@@ -1,4 +1,4 @@
-//! The check of a table: its records with the hands in between, its transfers, and the row that says where it stands.
+//! Checks a table: replays its records, hands and transfers in order, and compares the result with the table's row.
 
 mod columns;
 mod mark;
@@ -25,44 +25,48 @@ use crate::store::{
     AuditedHand, LatestHand, StoreError, StoredRecord, StoredTable, StoredTransfer, TransferQuery, TransfersOf,
 };
 
-/// How many hands are read at a time. Each record can cost a read from the disk, and a statement has a timeout.
+/// The number of hands read per page. It is small, because each record can cost a disk read, and statements have a
+/// timeout.
 const HANDS: u32 = 100;
 
-/// All that is stored of a table.
+/// The readers for a table's stored records, hands and transfers.
 struct Source<'a> {
     records: Rows<'a, StoredRecord>,
     hands: Rows<'a, AuditedHand>,
     transfers: Rows<'a, StoredTransfer>,
 }
 
-/// A table as far as it was replayed.
+/// The state of a table's replay.
 struct Replay<'a> {
     id: TableId,
-    /// Where the table stood. `None` if this cannot be read.
+    /// The table's row, as read before the replay. `None` if it is unreadable.
     row: Option<&'a StoredTable>,
-    /// `None` until a record could be read.
+    /// The replayed table. `None` until a readable record is found.
     table: Option<PlayedTable>,
-    /// That of the first record that could be read.
+    /// The currency in the table's first readable record.
     currency: Option<Currency>,
     /// The number of the latest hand.
     hands: u64,
     /// The latest hand, and the hash of its last record.
     latest: Option<(HandId, Hash)>,
-    /// The hash of the last record of the latest hand that was over when the row was read.
+    /// The hash of the last record of the latest hand that had finished when the table's row was read.
     last_hand: Hash,
-    /// The latest hand was open in the row, but has an end. So it has ended since, or the row is wrong.
+    /// Whether the latest hand has ended although the table's row shows it as open. Either it ended after the row was
+    /// read, or the row is wrong.
     has_ended: bool,
-    /// The results of that hand, if the replay includes them. The row does not.
+    /// The results that the replay includes but the table's row does not, because the hand ended after the row was
+    /// read.
     since: Vec<PlayerResult>,
-    /// The number of the hand that was open when the row was read.
+    /// The number of the hand that was open when the table's row was read.
     open: Option<u64>,
-    /// The latest hands, whose decks are read together.
+    /// Recently replayed hands, whose decks are read in one batch.
     unopened: Vec<Unopened>,
     since_deal: SinceDeal,
     wake_times: WakeTimes,
-    /// Where the next audit will start.
+    /// The position at which the next audit will resume.
     mark: TableMark,
-    /// Each step so far has its leaf below the boundary.
+    /// Whether `mark` is still advancing with the replay. It stops at the first record or hand that has no leaf below
+    /// the boundary.
     is_at_mark: bool,
 }
 
@@ -90,8 +94,8 @@ impl Replay<'_> {
 }
 
 impl Audit<'_> {
-    /// Checks a table and its hands up to the moment at which its row was read. If the row cannot be read, everything
-    /// is replayed, and compared with nothing. Returns the last hash.
+    /// Checks a table and its hands up to the point at which its row was read, and returns its last hash. If the row is
+    /// unreadable, everything is still replayed, but the result is not compared.
     pub(super) async fn table(&mut self, id: TableId, row: Option<&StoredTable>) -> Result<Hash, StoreError> {
         let mut replay = Replay::new(id, row);
         if let Some(mark) = self.start().and_then(|start| start.tables.get(&id)).filter(|it| it.record.number > 0) {
@@ -105,7 +109,7 @@ impl Audit<'_> {
         }
         let (seq, number) = (replay.mark.record.number, replay.mark.hand.number);
         let (store, all) = (self.store, TransferQuery::all(TransfersOf::Table(id)));
-        // In a store that is not shared, commits wait for each read of hands. So it is short, and never ahead.
+        // In a store that is not shared, reading hands blocks commits, so use smaller pages and do not prefetch.
         let page = if store.is_shared() { HANDS } else { HANDS / 2 };
         let mut source = Source {
             records: Rows::new(seq, PAGE, record_seq, |after, limit| store.table_records(id, Seq(after), limit)),
@@ -168,7 +172,7 @@ impl Audit<'_> {
         Ok(self.end_table(replay))
     }
 
-    /// Leaves the mark, and returns the last hash.
+    /// Saves the table's mark for the next audit, and returns the table's last hash.
     fn end_table(&mut self, replay: Replay<'_>) -> Hash {
         self.untold.tables += 1;
         self.reached(|reached| reached.tables.insert(replay.id, replay.mark));
@@ -194,7 +198,8 @@ impl Audit<'_> {
         self.take_hand(replay, &stored, played.as_ref());
         replay.wake_times.add(number, played.as_ref());
         let bond = played.as_ref().map(|played| played.hand.opening().bond);
-        // The row says whether the hand had ended, and so whether its leaf was stored, when the audit got here.
+        // Use the table's row to decide whether the hand had ended when the row was read. Only then must it have a
+        // leaf.
         if replay.row.map_or(stored.results.is_empty(), |row| row.latest == Some(LatestHand { id, is_open: true })) {
             replay.open = Some(number);
             self.report.coverage.open_hands += 1;
@@ -217,7 +222,8 @@ impl Audit<'_> {
         Ok(())
     }
 
-    /// Replays the next record, and compares it with its transfer. Returns the record, if it follows.
+    /// Replays the table's next record, and compares it with its transfer. Returns the decoded record if it could be
+    /// replayed.
     fn take_record(
         &mut self,
         replay: &mut Replay<'_>,
@@ -238,7 +244,7 @@ impl Audit<'_> {
                 let named = &record.state.settings.currency;
                 let currency = replay.currency.get_or_insert_with(|| named.clone());
                 self.compare_currency(&at, "its currency", named.as_str(), currency);
-                // The words name the currency, which a stored transfer has from the key of its wallet.
+                // The compared text includes the currency, which a stored transfer takes from its wallet's key.
                 let expected = transfer_in(currency, replay.id, sealed.seq, &record.event);
                 self.compare(&at, "its transfer", &in_words(&moved), &in_words(&expected));
                 self.warn_of_order(&at, replay.since_deal.order.step_at_table(table.table.hand(), &record));
@@ -263,7 +269,7 @@ impl Audit<'_> {
         taken
     }
 
-    /// Lets the table go on with what the next hand leaves. `played` is `None` if the hand cannot be replayed.
+    /// Applies the next hand's outcome to the replayed table. `played` is `None` if the hand cannot be replayed.
     fn take_hand(&mut self, replay: &mut Replay<'_>, stored: &AuditedHand, played: Option<&PlayedHand>) {
         let at = Place::hand(replay.id, stored.number, stored.id);
         let before = std::mem::replace(&mut replay.hands, stored.number);
@@ -306,12 +312,13 @@ fn record_seq(stored: &StoredRecord) -> u64 {
     stored.record.seq.0
 }
 
-/// The record of the table that a transfer belongs to.
+/// Returns the sequence number of the table record that a transfer belongs to.
 fn table_seq(stored: &StoredTransfer) -> u64 {
     stored.transfer.kind.table().map_or(0, |(_, seq)| seq.0)
 }
 
-/// Whether a hand began before a record of its table. If the hand does not say, the time at which it was stored does.
+/// Whether a hand began before the given table record. If the hand's first record is unusable, compares the times at
+/// which they were stored.
 fn begins_before(hand: &AuditedHand, record: &StoredRecord) -> bool {
     let Some(first) = hand.records.first() else { return true };
     let start = HandRecord::decode(&first.record.bytes).ok().and_then(|record| record.start);

@@ -1,4 +1,4 @@
-//! Compares the row of a table with its replay.
+//! Compares a table's row with the result of its replay.
 
 use super::{Replay, Source};
 use crate::audit::walk::Audit;
@@ -9,7 +9,8 @@ use crate::replay::PlayedTable;
 use crate::store::{StoreError, StoredTable};
 
 impl Audit<'_> {
-    /// Whatever comes after the row must have been stored since the row was read.
+    /// Checks that any records, transfers and hands beyond `row` were stored after it was read, by reading the row
+    /// again.
     pub(super) async fn compare_with_now(
         &mut self,
         replay: &mut Replay<'_>,
@@ -39,7 +40,7 @@ impl Audit<'_> {
         Ok(())
     }
 
-    /// Compares the row of the table with the replay.
+    /// Compares the tip, hands, players and balances in the table's row with the replay.
     pub(super) async fn compare_with_row(&mut self, replay: &Replay<'_>, row: &StoredTable) -> Result<(), StoreError> {
         let at = Place::table(replay.id);
         let Some(PlayedTable { table, tip, .. }) = &replay.table else {

@@ -1,4 +1,4 @@
-//! The events of a hand.
+//! Decodes the events of a hand.
 
 use std::sync::Arc;
 
@@ -57,7 +57,7 @@ pub(super) fn event(kind: &Kind) -> Read<Event> {
     })
 }
 
-/// What a player did, or did not do in time.
+/// Decodes a player's action, or an event of the player's clock.
 fn action(kind: &Kind) -> Read<Event> {
     Ok(match kind {
         Kind::TimedOut(out) => Event::TimedOut { seat: seat("timed_out.seat", out.seat)?, away: out.away },

@@ -1,4 +1,4 @@
-//! Reads records from bytes. It is strict, and never panics.
+//! Decodes records from bytes. Decoding is strict, and never panics.
 
 mod hand;
 mod proof;
@@ -16,20 +16,20 @@ use crate::engine::{CardKey, Chips, Currency, Event, PlayerId, PlayerName, Pledg
 use crate::ledger::{Seq, TableId};
 use crate::pb::record as pb;
 
-/// Why bytes are not a record.
+/// An error from decoding a record.
 #[derive(Clone, PartialEq, Eq, Debug, thiserror::Error)]
 pub enum RecordError {
-    /// Not the protobuf of a record.
+    /// The bytes are not a valid protobuf message of the record's type.
     #[error("the bytes are not a record: {0}")]
     Malformed(prost::DecodeError),
-    /// A newer version wrote it. The same fields may have another meaning there.
+    /// The record has a newer format than this version supports. Its fields may have different meanings in that format.
     #[error("the record has format {0}; this version knows formats up to {FORMAT}")]
     NewerFormat(u32),
-    /// A field is absent or out of its range.
+    /// A field is missing or out of range.
     #[error(transparent)]
     Field(#[from] Fault),
-    /// The fields are valid, but encoded differently: an unknown field, a field twice or out of order, or a number with
-    /// too many bytes.
+    /// The fields are valid, but the encoding is not canonical. It has an unknown, duplicate or out-of-order field, or
+    /// a number with too many bytes.
     #[error("the bytes are not the canonical encoding of their record")]
     NotCanonical,
 }
@@ -37,9 +37,9 @@ pub enum RecordError {
 /// A field of a record that is missing or out of range.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct Fault {
-    /// Its path, as in `events[3].card_dealt.seat`.
+    /// The field's path, such as `events[3].card_dealt.seat`.
     pub field: String,
-    /// What would be right.
+    /// A description of the valid values.
     pub expected: &'static str,
 }
 
@@ -54,10 +54,10 @@ impl std::error::Error for Fault {}
 type Read<T> = Result<T, Fault>;
 
 impl HandRecord {
-    /// Reads the bytes of [`HandRecord::encode`].
+    /// Decodes the output of [`HandRecord::encode`].
     ///
     /// # Errors
-    /// [`RecordError`] for all other bytes.
+    /// [`RecordError`] for any other input.
     pub fn decode(bytes: &[u8]) -> Result<HandRecord, RecordError> {
         decode(
             bytes,
@@ -77,10 +77,10 @@ impl HandRecord {
 }
 
 impl TableRecord {
-    /// Reads the bytes of [`TableRecord::encode`].
+    /// Decodes the output of [`TableRecord::encode`].
     ///
     /// # Errors
-    /// [`RecordError`] for all other bytes.
+    /// [`RecordError`] for any other input.
     pub fn decode(bytes: &[u8]) -> Result<TableRecord, RecordError> {
         decode(
             bytes,
@@ -96,10 +96,10 @@ impl TableRecord {
 }
 
 impl WalletRecord {
-    /// Reads the bytes of [`WalletRecord::encode`].
+    /// Decodes the output of [`WalletRecord::encode`].
     ///
     /// # Errors
-    /// [`RecordError`] for all other bytes.
+    /// [`RecordError`] for any other input.
     pub fn decode(bytes: &[u8]) -> Result<WalletRecord, RecordError> {
         decode(
             bytes,
@@ -128,7 +128,7 @@ fn decode<M: Message + Default, T: Record>(
         newer if newer > FORMAT => return Err(RecordError::NewerFormat(newer)),
         _ => {}
     }
-    // Each record has only one encoding, so nothing can hide in the bytes.
+    // Accept only the canonical encoding, so that no extra data can be hidden in the bytes.
     let canonical = message.encode_to_vec() == bytes;
     let record = read(message)?;
     if format != record.format().number {
@@ -163,7 +163,7 @@ fn start(start: &pb::HandStart) -> Read<HandStart> {
     })
 }
 
-/// Reads each item of a list. An error names its index.
+/// Decodes each item of a list, and adds the item's index to the field path of any error.
 fn each<T, U>(list: &str, items: &[T], read: impl Fn(&T) -> Read<U>) -> Read<Vec<U>> {
     let at = |place: usize, inner: Fault| Fault { field: format!("{list}[{place}].{}", inner.field), ..inner };
     items.iter().enumerate().map(|(place, item)| read(item).map_err(|inner| at(place, inner))).collect()
@@ -177,17 +177,17 @@ fn given<T>(field: &'static str, value: Option<T>) -> Read<T> {
     value.ok_or_else(|| fault(field, "set, to a kind that this format has"))
 }
 
-/// A hash, a seed or a key.
+/// Decodes a 32-byte field, such as a hash, a seed or a key.
 fn bytes_32(field: &'static str, bytes: &[u8]) -> Read<[u8; 32]> {
     bytes.try_into().map_err(|_| fault(field, "32 bytes"))
 }
 
-/// Empty for none.
+/// Decodes an optional card key. Empty bytes mean `None`.
 fn key(field: &'static str, bytes: &[u8]) -> Read<Option<CardKey>> {
     if bytes.is_empty() { Ok(None) } else { bytes_32(field, bytes).map(|bytes| Some(CardKey::new(bytes))) }
 }
 
-/// Empty for none.
+/// Decodes an optional pledge. Empty bytes mean `None`.
 fn pledge(field: &'static str, bytes: &[u8]) -> Read<Option<Pledge>> {
     if bytes.is_empty() { Ok(None) } else { bytes_32(field, bytes).map(|bytes| Some(Pledge::new(bytes))) }
 }

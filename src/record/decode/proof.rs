@@ -1,4 +1,4 @@
-//! The proof in a record.
+//! Decodes the card proof in a hand record.
 
 use super::{Read, bytes_32, fault, given};
 use crate::engine::Card;
@@ -6,7 +6,7 @@ use crate::pb::record as pb;
 use crate::pb::record::deck_secret::From;
 use crate::record::{OpenDeck, Proof};
 
-/// `revealed` is how many cards the events reveal.
+/// Decodes a record's card proof. `revealed` is the number of cards that its events reveal.
 pub(super) fn proof(message: &pb::HandRecord, revealed: usize) -> Read<Proof> {
     let salts = chunks("salts", &message.salts)?;
     if salts.len() != revealed {

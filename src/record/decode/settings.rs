@@ -1,4 +1,4 @@
-//! The settings of a table.
+//! Decodes the settings of tables and hands.
 
 use std::sync::Arc;
 
@@ -9,12 +9,12 @@ use crate::engine::{
 };
 use crate::pb::record as pb;
 
-/// The settings in this field.
+/// Decodes a hand's settings, and prefixes the field path of any error with `field`.
 pub(super) fn settings(field: &'static str, settings: &pb::Settings) -> Read<Settings> {
     read(settings).map_err(|inner| Fault { field: format!("{field}.{}", inner.field), ..inner })
 }
 
-/// The settings of a table.
+/// Decodes and validates a table's settings.
 pub(super) fn table_settings(table: &pb::TableSettings) -> Read<TableSettings> {
     let seat_count = u8::try_from(table.seat_count).ok().filter(|count| (2..=Seat::LAST.number()).contains(count));
     if table.cut_time_ms > 0 && table.seat_count > Cut::MAX_SEATS.into() {
@@ -113,7 +113,7 @@ fn rake(rake: &pb::Rake) -> Read<Rake> {
         .map_err(|_| fault("rules.rake.amount", "from 1 to rake.step"))
 }
 
-/// The caps must be sorted by the number of players, so that each list has only one encoding.
+/// Decodes the rake caps. They must be sorted by the number of players, so that each list has only one encoding.
 fn caps(listed: &[pb::RakeCap]) -> Read<[Option<Chips>; 7]> {
     let mut caps = [None; 7];
     let mut next = 2;

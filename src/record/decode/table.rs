@@ -1,4 +1,4 @@
-//! The events of a table, and the table after them.
+//! Decodes table events, and the table state that is stored with them.
 
 use super::settings::table_settings;
 use super::{Read, chips, fault, given, key, name, player, pledge, seat};
@@ -6,7 +6,8 @@ use crate::engine::{Departure, LeaveCause, Micros, Occupant, PerSeat, Seat, Tabl
 use crate::pb::record as pb;
 use crate::pb::record::table_event::Kind;
 
-/// `state` is the table after the event. It holds the new settings, and the player who sat down.
+/// Decodes a table event. New settings and a newly seated player are taken from `state`, the table's state after the
+/// event.
 pub(super) fn event(kind: &Kind, state: &TableState) -> Read<TableEvent> {
     let occupant = |field: &'static str, seat: Seat| {
         state.seats[seat].as_ref().ok_or_else(|| fault(field, "a seat that is occupied in the state"))

@@ -1,4 +1,4 @@
-//! Transfers of wallets.
+//! Decodes the transfers in wallet records.
 
 use super::{Read, chips, currency, fault, given, player, seat, table_id};
 use crate::ledger::{Seq, Transfer, TransferKind};
