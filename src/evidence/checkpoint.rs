@@ -5,7 +5,7 @@ use std::str::FromStr;
 use super::note::{Malformed, Note, SignatureError, Signer, Verifier};
 use super::tree::{Head, TreeHash};
 
-/// A checkpoint as it was read. It proves nothing until [`Checkpoint::verify`] has accepted it.
+/// A parsed checkpoint. It proves nothing until [`Checkpoint::verify`] has accepted it.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct Checkpoint {
     origin: String,
@@ -14,7 +14,7 @@ pub struct Checkpoint {
 }
 
 impl Checkpoint {
-    /// The signed note for this head. Its origin is the name of the first key. `None` without a key.
+    /// Signs `head` and returns the note, or `None` if `signers` is empty. The origin is the name of the first key.
     pub fn sign(head: Head, signers: &[Signer]) -> Option<String> {
         let origin = signers.first()?.verifier().name();
         Some(Note::sign(&format!("{origin}\n{}\n{}\n", head.size, head.root), signers))
@@ -25,21 +25,21 @@ impl Checkpoint {
         &self.origin
     }
 
-    /// The tree that it stands for.
+    /// The size and root of the signed tree.
     pub const fn head(&self) -> Head {
         self.head
     }
 
-    /// The keys that it claims to be signed with, as `NAME+ID`.
+    /// Returns the keys that the checkpoint claims to be signed with, as `NAME+ID`.
     pub(crate) fn named_keys(&self) -> Vec<String> {
         self.note.named_keys()
     }
 
-    /// Checks that one of these keys has signed it, and that no signature of them is false. A key counts only for the
-    /// log that has its name. Returns the first key that has signed.
+    /// Checks that one of `keys` has signed the checkpoint, and that none of their signatures is invalid. Keys whose
+    /// name differs from the origin are ignored. Returns the first key that has signed.
     ///
     /// # Errors
-    /// [`SignatureError`] otherwise.
+    /// [`SignatureError`] if none of the keys has signed, or if a signature is invalid.
     pub fn verify<'a>(&self, keys: impl IntoIterator<Item = &'a Verifier>) -> Result<&'a Verifier, SignatureError> {
         let mut signed_by = None;
         for key in keys.into_iter().filter(|key| key.name() == self.origin) {
@@ -59,7 +59,7 @@ impl FromStr for Checkpoint {
     fn from_str(note: &str) -> Result<Checkpoint, Malformed> {
         let note = Note::parse(note)?;
         let lines: Vec<&str> = note.text.split_terminator('\n').collect();
-        // Further lines are extensions. They are signed, and mean nothing here.
+        // Any further lines are extensions. The signature covers them, but they are ignored here.
         let (&[origin, size, root, ..], false) = (lines.as_slice(), lines.contains(&"")) else {
             return Err(Malformed("a checkpoint with three lines: the origin, the size and the root"));
         };
@@ -69,7 +69,7 @@ impl FromStr for Checkpoint {
     }
 }
 
-/// Reads a number that is written in its only valid way.
+/// Parses a decimal number in canonical form, without a sign or leading zeros.
 pub(super) fn decimal(text: &str) -> Option<u64> {
     text.parse().ok().filter(|number: &u64| number.to_string() == text)
 }

@@ -1,5 +1,5 @@
-//! Reads the fields of a JSON object. A missing or unknown field is an error: an unknown field would look as if it
-//! were checked.
+//! Reads the fields of a JSON object. A missing field is an error. So is an unknown field, because a reader might
+//! assume that it had been verified.
 
 use serde_json::{Map, Value};
 use uuid::Uuid;
@@ -7,7 +7,7 @@ use uuid::Uuid;
 use crate::engine::Card;
 use crate::fairness::{Node, Revealed};
 
-/// What is wrong with the form of a file. It may quote the file.
+/// An error in the format of a file. The message may quote the file.
 #[derive(Clone, PartialEq, Eq, Debug, thiserror::Error)]
 #[error("{0}")]
 pub(crate) struct FormError(pub(super) String);
@@ -22,13 +22,13 @@ pub(super) fn card(value: &Value) -> Read<Card> {
     value.as_str().and_then(|text| text.parse().ok()).ok_or_else(|| expected("a card, such as \"Td\""))
 }
 
-/// The hashes in a list.
+/// Decodes a list of hexadecimal hashes.
 pub(super) fn nodes(list: &[Value], name: &str) -> Read<Vec<Node>> {
     let nodes: Option<Vec<Node>> = list.iter().map(|value| value.as_str().and_then(bytes)).collect();
     nodes.ok_or_else(|| expected(&format!("each of \"{name}\" to be 64 lower-case hexadecimal digits")))
 }
 
-/// Exactly `N` bytes from lower-case hexadecimal digits.
+/// Decodes exactly `N` bytes from lower-case hexadecimal digits.
 fn bytes<const N: usize>(text: &str) -> Option<[u8; N]> {
     let is_lower_case = !text.bytes().any(|letter| letter.is_ascii_uppercase());
     hex::decode(text).ok().filter(|_| is_lower_case)?.try_into().ok()
@@ -52,7 +52,7 @@ impl Fields {
         }
     }
 
-    /// Reads a field that may be left out.
+    /// Reads an optional field.
     pub(super) fn optional<T>(&mut self, name: &str, read: fn(&mut Fields, &str) -> Read<T>) -> Read<Option<T>> {
         self.0.contains_key(name).then(|| read(self, name)).transpose()
     }
@@ -61,7 +61,7 @@ impl Fields {
         self.0.remove(name).ok_or_else(|| expected(&format!("a field \"{name}\"")))
     }
 
-    /// Reads a field that has only one right value.
+    /// Checks that the field `name` has exactly this `value`.
     pub(super) fn constant(&mut self, name: &str, value: &str) -> Read<()> {
         if self.text(name)? == value { Ok(()) } else { Err(expected(&format!("\"{name}\": \"{value}\""))) }
     }
@@ -90,7 +90,7 @@ impl Fields {
         bytes(&text).ok_or_else(|| expected(&format!("\"{name}\" to be {} lower-case hexadecimal digits", 2 * N)))
     }
 
-    /// Accepts only the form that the service uses: lower case, with hyphens.
+    /// Reads a UUID. Accepts only the form that the service writes: lower case, with hyphens.
     pub(super) fn id(&mut self, name: &str) -> Read<[u8; 16]> {
         let text = self.text(name)?;
         let id = Uuid::try_parse(&text).ok().filter(|id| id.to_string() == text);

@@ -12,30 +12,30 @@ use crate::ledger::HandId;
 /// The value of the field `format`.
 pub(crate) const FORMAT: &str = "razz.evidence.v1";
 
-/// All that proves one hand to one viewer.
+/// The data that proves one hand to one viewer.
 #[derive(Clone)]
 pub struct Evidence {
-    /// The hand.
+    /// The ID of the hand.
     pub hand: HandId,
-    /// Whose view it is. `None` for everybody's.
+    /// The player whose view this is. `None` means the public view.
     pub player: Option<PlayerId>,
-    /// The stored bytes of its records, in order.
+    /// The stored bytes of the hand's records, in order.
     pub records: Vec<Vec<u8>>,
-    /// The `tlog-proof` of its leaf.
+    /// The `tlog-proof` of the hand's leaf.
     pub ended: String,
-    /// The cards that the viewer may see, and that the records do not reveal.
+    /// Proofs of the cards that the viewer may see but the records do not reveal.
     pub cards: Vec<CardProof>,
     /// The viewer's down cards, if they are sealed to the viewer's key.
     pub sealed_cards: Option<Vec<u8>>,
-    /// The path of each sealed card, in the order dealt: `commitment.card_proof(position).path`. It says nothing about
-    /// the card, but without it the player cannot check the card against the root.
+    /// The Merkle path of each sealed card, in the order dealt: `commitment.card_proof(position).path`. A path reveals
+    /// nothing about the card, but the player needs it to check the card against the root.
     pub sealed_paths: Vec<[Node; PATH_NODES]>,
     /// The whole deck, if an auditor has opened it.
     pub deck: Option<OpenedDeck>,
 }
 
 impl Evidence {
-    /// The text of the file. `root` is the root of the deck.
+    /// Returns the contents of the evidence file. `root` is the deck root.
     pub fn to_json(&self, root: Root) -> String {
         let (hand, root) = (self.hand.to_string(), root.to_string());
         let proof = |kind: &str| json!({ "format": proof_file::FORMAT, "kind": kind, "hand_id": hand, "root": root });
@@ -75,7 +75,8 @@ impl Evidence {
     }
 }
 
-/// Escapes all other characters, such as the dash of a signature line. Then no code page can damage the file.
+/// Escapes non-ASCII characters, such as the dash of a signature line, so that a code page conversion cannot damage the
+/// file.
 fn in_ascii(json: &str) -> String {
     let mut ascii = String::with_capacity(json.len());
     for unit in json.encode_utf16() {

@@ -12,7 +12,7 @@ use super::tree::{Head, MAX_PROOF_HASHES, TreeHash, inclusion_ranges};
 
 const HEADER: &str = "c2sp.org/tlog-proof@v1";
 
-/// The way from a leaf to a checkpoint. It prints as a `tlog-proof`.
+/// A Merkle path from a leaf to a checkpoint. It is displayed as a `tlog-proof`.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct Inclusion {
     index: u64,
@@ -23,39 +23,39 @@ pub struct Inclusion {
 }
 
 impl Inclusion {
-    /// Puts a proof together.
+    /// Creates a proof from a leaf index, a Merkle path and a signed checkpoint.
     ///
     /// # Errors
-    /// If the note is not a checkpoint.
+    /// If `note` is not a checkpoint.
     pub fn new(index: u64, path: Vec<TreeHash>, note: &str) -> Result<Inclusion, Malformed> {
         Ok(Inclusion { index, path, checkpoint: note.parse()?, note: note.to_owned() })
     }
 
-    /// The position of the leaf in the log, from 0.
+    /// The zero-based index of the leaf in the log.
     pub const fn index(&self) -> u64 {
         self.index
     }
 
-    /// Its checkpoint. Check the signature too.
+    /// The checkpoint that the path leads to. The caller must verify its signature.
     pub const fn checkpoint(&self) -> &Checkpoint {
         &self.checkpoint
     }
 
-    /// Whether the tree of the checkpoint has this leaf.
+    /// Whether the path proves that `leaf` is in the checkpoint's tree.
     pub fn proves(&self, leaf: &[u8]) -> bool {
         self.checkpoint.head().includes(self.index, leaf, &self.path)
     }
 
-    /// The heads that a valid proof of this leaf fixes, the smallest first. `None` if it is not valid.
+    /// Returns the tree heads that this proof of `leaf` determines, smallest first, or `None` if the proof is invalid.
     ///
-    /// The leaf and the hashes divide the tree into ranges, and there is a head where each range ends. So if two proofs
+    /// The leaf and the path divide the tree into ranges, and the end of each range gives a head. So if two proofs
     /// disagree on the hash of any range, they disagree on a head.
     pub(super) fn proved_heads(&self, leaf: &[u8]) -> Option<Vec<Head>> {
         let signed = self.proves(leaf).then(|| self.checkpoint.head())?;
         let mut ranges: Vec<_> = inclusion_ranges(self.index, signed.size).into_iter().zip(self.path.clone()).collect();
         ranges.push((self.index..self.index + 1, TreeHash::of_leaf(leaf)));
         ranges.sort_unstable_by_key(|(range, _)| range.start);
-        // All but the last are full subtrees.
+        // Drop the last range, which is the only one that may not be a full subtree.
         ranges.pop();
         let mut subtrees = Vec::new();
         let heads = ranges.into_iter().map(|(range, hash)| {
@@ -83,7 +83,7 @@ impl FromStr for Inclusion {
         let (proof, note) = text.split_once("\n\n").ok_or(Malformed("a proof, an empty line, and a checkpoint"))?;
         let mut lines = proof.split('\n').peekable();
         lines.next_if_eq(&HEADER).ok_or(Malformed("the first line c2sp.org/tlog-proof@v1"))?;
-        // The format allows extra data. Nothing signs it, so it is ignored.
+        // The format allows a line of extra data. It is unsigned, so it is ignored.
         lines.next_if(|line| line.strip_prefix("extra ").is_some_and(|extra| STANDARD.decode(extra).is_ok()));
         let index = lines.next().and_then(|line| decimal(line.strip_prefix("index ")?));
         let index = index.ok_or(Malformed("a line with `index` and a number"))?;

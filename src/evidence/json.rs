@@ -1,11 +1,13 @@
-//! The JSON of proof files and evidence files: texts, whole numbers, lists, and objects in which no field stands twice.
+//! Parses the JSON subset of proof files and evidence files: strings, whole numbers, arrays, and objects without
+//! duplicate keys.
 
 use std::fmt;
 
 use serde::de::{Deserialize, Deserializer, Error, MapAccess, SeqAccess, Visitor};
 use serde_json::{Map, Value};
 
-/// Decodes a file: UTF-16 if it begins with that byte order mark, and otherwise UTF-8. The mark stays.
+/// Decodes a file as UTF-16 if it begins with a UTF-16 byte order mark, and otherwise as UTF-8. The byte order mark is
+/// not removed.
 pub(crate) fn decode(bytes: Vec<u8>) -> Option<String> {
     let unit = match bytes[..] {
         [0xff, 0xfe, ..] => u16::from_le_bytes,
@@ -16,10 +18,10 @@ pub(crate) fn decode(bytes: Vec<u8>) -> Option<String> {
     char::decode_utf16(pairs.iter().copied().map(unit)).map(Result::ok).collect()
 }
 
-/// Reads a text, which may begin with a byte order mark. `serde_json` limits the nesting.
+/// Parses JSON text, which may begin with a byte order mark. `serde_json` limits the nesting depth.
 ///
 /// # Errors
-/// Where it is no JSON, or holds anything else than the above.
+/// If the text is not JSON, or is outside the subset that this module accepts.
 pub(super) fn parse(text: &str) -> serde_json::Result<Value> {
     serde_json::from_str(text.strip_prefix('\u{feff}').unwrap_or(text)).map(|Strict(value)| value)
 }
@@ -32,7 +34,8 @@ impl<'de> Deserialize<'de> for Strict {
     }
 }
 
-/// Refuses what it has no method for: `null`, `true`, and numbers with a sign, a point or an exponent.
+/// A visitor that rejects `null`, booleans, and numbers with a sign, a decimal point or an exponent, by not
+/// implementing their methods.
 struct StrictVisitor;
 
 impl<'de> Visitor<'de> for StrictVisitor {

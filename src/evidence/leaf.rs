@@ -1,4 +1,4 @@
-//! The leaves of the log. The triggers in `migrations/` write the same bytes.
+//! The leaves of the signed log and their encoding. The triggers in `migrations/` write the same bytes.
 
 use std::fmt;
 
@@ -6,43 +6,44 @@ use crate::engine::PlayerId;
 use crate::ledger::{HandId, Seq, TableId};
 use crate::record::{Hash, Stream};
 
-/// What a leaf is about.
+/// The hand or record that a leaf represents.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Debug)]
 pub enum Subject {
     /// A hand that was settled or voided.
     Hand {
-        /// Its table.
+        /// The ID of the hand's table.
         table: TableId,
-        /// Its number there.
+        /// The hand's number at that table.
         number: u64,
-        /// The hand.
+        /// The ID of the hand.
         hand: HandId,
     },
     /// A record of a table.
     Table {
-        /// The table.
+        /// The ID of the table.
         table: TableId,
-        /// The record.
+        /// The sequence number of the record.
         seq: Seq,
     },
     /// A record of a wallet.
     Wallet {
-        /// The key of the wallet. In the default currency, that is the id of its player.
+        /// The key of the wallet. In the default currency, this is the player's ID.
         player: PlayerId,
-        /// The record.
+        /// The sequence number of the record.
         seq: Seq,
     },
 }
 
 impl Subject {
-    /// The start of its leaf: the letter, the id and the number. An honest log has each key once.
+    /// Returns the prefix of the encoded leaf: the type letter, the ID and the number. Keys are unique in an honest
+    /// log.
     pub fn key(&self) -> Vec<u8> {
         let (letter, id, number) = match self {
             Subject::Hand { table, number, .. } => (b'E', &table.0[..], *number),
             Subject::Table { table, seq } => (b'T', &table.0[..], seq.0),
             Subject::Wallet { player, seq } => (b'W', player.as_str().as_bytes(), seq.0),
         };
-        // No id is longer than 127 bytes.
+        // IDs are at most 127 bytes long, so the length fits in one byte.
         let length = u8::try_from(id.len()).unwrap_or(u8::MAX);
         [&[letter, length], id, &number.to_be_bytes()].concat()
     }
@@ -61,25 +62,25 @@ impl fmt::Display for Subject {
 /// One entry of the log.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct Leaf {
-    /// What it is about.
+    /// The hand or record that the leaf represents.
     pub subject: Subject,
-    /// The hash of that record, or of the hand's last record. It covers all records before it in its stream.
+    /// The hash of the record, or of the hand's last record. It covers all earlier records of the stream.
     pub hash: Hash,
 }
 
-/// Why bytes are not a leaf that this version knows.
+/// An error from decoding a leaf.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, thiserror::Error)]
 pub enum LeafError {
-    /// A newer version may know this letter.
+    /// The type letter is unknown. A newer version may have written the leaf.
     #[error("the leaf is of an unknown kind")]
     UnknownKind,
-    /// No version writes these bytes.
+    /// The bytes are not a valid leaf in any version.
     #[error("the leaf is malformed")]
     Malformed,
 }
 
 impl Leaf {
-    /// The bytes that the tree hashes.
+    /// Encodes the leaf as the bytes that the tree hashes.
     pub fn encode(&self) -> Vec<u8> {
         let mut bytes = self.subject.key();
         bytes.extend(self.hash.0);
@@ -89,10 +90,10 @@ impl Leaf {
         bytes
     }
 
-    /// Reads the bytes of [`Leaf::encode`].
+    /// Decodes the output of [`Leaf::encode`].
     ///
     /// # Errors
-    /// For all other bytes.
+    /// If the bytes are malformed, or the leaf is of an unknown kind.
     pub fn decode(bytes: &[u8]) -> Result<Leaf, LeafError> {
         let malformed = LeafError::Malformed;
         let (&[letter, length], rest) = bytes.split_first_chunk().ok_or(malformed)?;

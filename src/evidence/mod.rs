@@ -1,6 +1,6 @@
-//! What can be checked offline: the signed log's tree, notes and proofs, and the evidence of a hand.
+//! Data that can be verified offline: the signed log's tree, notes and proofs, and the evidence of a hand.
 //!
-//! `docs/audit/log-format.md` and `docs/audit/evidence-format.md` specify the bytes.
+//! `docs/audit/log-format.md` and `docs/audit/evidence-format.md` specify the formats.
 
 mod check;
 mod checkpoint;

@@ -10,33 +10,33 @@ use ring::signature::{ED25519, Ed25519KeyPair, KeyPair, UnparsedPublicKey};
 use sha2::{Digest, Sha256};
 use zeroize::Zeroizing;
 
-/// The first byte of an encoded key.
+/// The first byte of an encoded key, which identifies Ed25519.
 const ALGORITHM: u8 = 1;
 pub(super) const SECRET_PREFIX: &str = "PRIVATE+KEY+";
 pub(super) const SIGNATURE_PREFIX: &str = "\u{2014} ";
 
 const MAX_NAME_BYTES: usize = 255;
 const MAX_SIGNATURES: usize = 100;
-/// Room for large signatures of other algorithms, such as witnesses may add.
+/// The size limit of a note. It leaves room for witnesses to add large signatures that use other algorithms.
 const MAX_NOTE_BYTES: usize = 128 * 1024;
 
-/// A text is not in its format. This says what was expected, and never quotes the text: it may be a secret key.
+/// A parse error that says what was expected. It never quotes the input, which may be a secret key.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, thiserror::Error)]
 #[error("expected {0}")]
 pub struct Malformed(pub &'static str);
 
-/// Why a note is not accepted.
+/// An error from verifying the signatures of a note.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, thiserror::Error)]
 pub enum SignatureError {
-    /// None of the keys has signed it.
+    /// None of the keys has signed the note.
     #[error("it is not signed with this key")]
     UnknownKey,
-    /// It names one of the keys, but the signature is false.
+    /// A signature claims to be from one of the keys, but is invalid.
     #[error("its signature is false")]
     Invalid,
 }
 
-/// The public key of a log. It prints as a verifier key: `NAME+ID+KEY`.
+/// The public key of a log. It is displayed as a verifier key: `NAME+ID+KEY`.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct Verifier {
     name: String,
@@ -58,12 +58,12 @@ impl Verifier {
         &self.name
     }
 
-    /// `NAME+ID`: enough to tell the keys of a house apart.
+    /// Returns `NAME+ID`, which is enough to distinguish the keys of one house.
     pub(crate) fn label(&self) -> String {
         format!("{}+{}", self.name, hex::encode(self.id))
     }
 
-    /// Fails if a key was changed after its id was computed.
+    /// Checks that `id` matches the key, which detects a damaged or altered key.
     fn check_id(&self, id: &str) -> Result<(), Malformed> {
         let matches = hex::encode(self.id).eq_ignore_ascii_case(id);
         if matches { Ok(()) } else { Err(Malformed("a key that matches its id: copy the whole key again")) }
@@ -98,7 +98,7 @@ pub struct Signer {
 }
 
 impl Signer {
-    /// The key for 32 random bytes.
+    /// Derives a key from a seed of 32 random bytes.
     ///
     /// # Errors
     /// If the name is not valid.
@@ -109,12 +109,12 @@ impl Signer {
         Ok(Signer { verifier, seed: Zeroizing::new(*seed), pair: Arc::new(pair) })
     }
 
-    /// Its public part.
+    /// The matching public key.
     pub const fn verifier(&self) -> &Verifier {
         &self.verifier
     }
 
-    /// The line for its key file, without a line feed: `PRIVATE+KEY+NAME+ID+KEY`.
+    /// Returns the line to store in a key file, without a line feed: `PRIVATE+KEY+NAME+ID+KEY`.
     pub fn to_secret_text(&self) -> Zeroizing<String> {
         let (id, key) = (hex::encode(self.verifier.id), encode_key(&self.seed));
         Zeroizing::new([SECRET_PREFIX, &self.verifier.name, "+", &id, "+", &key].concat())
@@ -152,7 +152,7 @@ fn encode_key(key: &[u8; 32]) -> Zeroizing<String> {
     Zeroizing::new(STANDARD.encode(&*Zeroizing::new([&[ALGORITHM], &key[..]].concat())))
 }
 
-/// The name, the id and the key in `NAME+ID+KEY`.
+/// Splits `NAME+ID+KEY` into the name, the ID and the decoded key.
 fn split_key(text: &str) -> Option<(&str, &str, Zeroizing<[u8; 32]>)> {
     let (name, rest) = text.split_once('+')?;
     let (id, key) = rest.split_once('+')?;
@@ -160,10 +160,10 @@ fn split_key(text: &str) -> Option<(&str, &str, Zeroizing<[u8; 32]>)> {
     Some((name, id, Zeroizing::new(bytes.strip_prefix(&[ALGORITHM])?.try_into().ok()?)))
 }
 
-/// A text with signatures that are not checked yet.
+/// A parsed note whose signatures have not been verified yet.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub(super) struct Note {
-    /// It ends with a line feed.
+    /// The signed text, including its final line feed.
     pub text: String,
     signatures: Vec<Signature>,
 }
@@ -176,7 +176,7 @@ struct Signature {
 }
 
 impl Note {
-    /// The text, an empty line, and a signature of each key.
+    /// Returns a signed note: the text, an empty line, and one signature line for each key.
     pub fn sign(text: &str, signers: &[Signer]) -> String {
         let signatures: String = signers.iter().map(|signer| signer.signature_line(text)).collect();
         format!("{text}\n{signatures}")
@@ -199,12 +199,12 @@ impl Note {
         Ok(Note { text: format!("{text}\n"), signatures })
     }
 
-    /// The keys that its signatures name, as `NAME+ID`.
+    /// Returns the keys that the note claims to be signed with, as `NAME+ID`.
     pub fn named_keys(&self) -> Vec<String> {
         self.signatures.iter().map(|it| format!("{}+{}", it.name, hex::encode(it.key_id))).collect()
     }
 
-    /// Checks all signatures that name this key. Those of other keys are ignored.
+    /// Verifies all signatures that claim to be from `verifier`. Signatures from other keys are ignored.
     pub fn verify(&self, verifier: &Verifier) -> Result<(), SignatureError> {
         let is_of_key = |signature: &&Signature| signature.name == verifier.name && signature.key_id == verifier.id;
         let mut signatures = self.signatures.iter().filter(is_of_key).peekable();

@@ -11,12 +11,12 @@ use crate::fairness::{
 
 /// The value of the field `format`.
 pub(crate) const FORMAT: &str = "razz.proof.v1";
-/// The largest proof file. The proof of all 52 cards has less than 10 KiB.
+/// The size limit of a proof file. A proof of all 52 cards takes less than 10 KiB.
 pub(crate) const MAX_KIB: usize = 256;
-/// The most brackets inside each other. A proof has three.
+/// The maximum nesting depth of brackets. A valid proof has a depth of at most three.
 const MAX_DEPTH: usize = 16;
 
-/// The text is not a proof file.
+/// The error for text that is not a valid proof file.
 #[derive(Clone, PartialEq, Eq, Debug, thiserror::Error)]
 #[error("not a valid proof file: {0}")]
 pub struct Unreadable(String);
@@ -31,7 +31,7 @@ pub(crate) struct ProofFile {
 
 #[derive(Clone)]
 pub(crate) enum Proof {
-    /// A path of the wrong length is readable, so that the check can name the error.
+    /// The proof of one card. `path` may have any length, so that verification can report a wrong length specifically.
     Card {
         revealed: Revealed,
         path: Vec<Node>,
@@ -75,7 +75,7 @@ impl ProofFile {
         }
     }
 
-    /// The cards that it claims, each with its position.
+    /// Returns the cards that the file claims to prove, each with its position in the deck.
     pub(crate) fn cards(&self) -> Vec<(u8, Card)> {
         match &self.proof {
             Proof::Card { revealed, .. } => vec![(revealed.position, revealed.card)],
@@ -85,7 +85,8 @@ impl ProofFile {
     }
 }
 
-/// In a proof file there is one way to spell each value, so its texts have no escapes.
+/// Checks the size and depth limits, and parses the JSON. Escapes are rejected, because each value in a proof file has
+/// exactly one spelling.
 fn parse(text: &str) -> Read<Value> {
     if text.len() > MAX_KIB * 1024 {
         return Err(FormError(format!("it is too large; expected at most {MAX_KIB} KiB")));
@@ -99,7 +100,8 @@ fn parse(text: &str) -> Read<Value> {
     json::parse(text).map_err(|error| FormError(error.to_string()))
 }
 
-/// How deeply the brackets are nested. No string of a proof has a bracket, so strings need no care.
+/// Returns the maximum nesting depth of brackets. Strings need no special handling, because those in a valid proof
+/// contain no brackets.
 fn depth(text: &str) -> usize {
     let step = |open: &mut usize, byte| {
         match byte {

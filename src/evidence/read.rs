@@ -1,4 +1,5 @@
-//! Reads an evidence file, or a file that may be one. `docs/audit/evidence-format.md` specifies the format.
+//! Parses evidence files, and distinguishes them from proof files. `docs/audit/evidence-format.md` specifies the
+//! format.
 
 use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
@@ -13,36 +14,36 @@ use crate::engine::{Card, PlayerId};
 use crate::fairness::{Node, PATH_NODES};
 use crate::ledger::HandId;
 
-/// The largest file. An action takes about 150 bytes, so this is enough for some 100,000 in one hand.
+/// The size limit of a file. An action takes about 150 bytes, so this allows about 100,000 actions in one hand.
 pub(crate) const MAX_KIB: usize = 16 * 1024;
-/// Parsed JSON takes many times the memory of its text, and so does a parsed record. These two limits keep that small.
-/// No real file comes near them.
+/// This limit and the next bound memory use, because parsed JSON and parsed records are many times larger than their
+/// input. No real file comes close to either limit.
 const MAX_VALUES: usize = 500_000;
 const MAX_RECORD_KIB: usize = 256;
 /// A seat has at most three down cards.
 const MAX_SEALED_CARDS: usize = 3;
 
-/// What an evidence file claims. Nothing in it is checked yet.
+/// The contents of an evidence file, not yet verified.
 pub(crate) struct EvidenceFile {
     pub(crate) hand: HandId,
     pub(super) records: Vec<Vec<u8>>,
     pub(super) ended: Inclusion,
-    /// Each is of kind `card`.
+    /// Proofs of kind `card`.
     pub(super) cards: Vec<ProofFile>,
     pub(super) player: Option<PlayerId>,
     pub(super) sealed_cards: Option<Vec<u8>>,
     pub(super) sealed_paths: Vec<[Node; PATH_NODES]>,
-    /// It is of kind `deck`.
+    /// A proof of kind `deck`.
     pub(super) deck: Option<ProofFile>,
 }
 
-/// A file that `verify` takes.
+/// A file that the `verify` command accepts.
 pub(crate) enum AnyFile {
     Evidence(Box<EvidenceFile>),
     Proof(ProofFile),
 }
 
-/// Why a file cannot be checked. It may quote the file.
+/// An error from parsing an evidence file or a proof file. The message may quote the file.
 #[derive(Clone, PartialEq, Eq, Debug, thiserror::Error)]
 pub(crate) enum ReadError {
     #[error("neither an evidence file nor a proof file: {0}")]
@@ -54,7 +55,7 @@ pub(crate) enum ReadError {
 }
 
 impl AnyFile {
-    /// Reads the bytes of a file. Its field `format` says what it is.
+    /// Parses a file, using its `format` field to determine the type.
     pub(crate) fn read(bytes: Vec<u8>) -> Result<AnyFile, ReadError> {
         let unknown = |what: &str| ReadError::Unknown(expected(what));
         if bytes.len() > MAX_KIB * 1024 {
@@ -70,14 +71,15 @@ impl AnyFile {
         let value = json::parse(&text).map_err(|error| ReadError::Unknown(FormError(error.to_string())))?;
         match value.get("format").and_then(Value::as_str) {
             Some(FORMAT) => Ok(AnyFile::Evidence(Box::new(evidence(value).map_err(ReadError::Evidence)?))),
-            // A proof file has stricter rules.
+            // Parse the text again, because proof files have stricter rules.
             Some(proof_file::FORMAT) => Ok(AnyFile::Proof(ProofFile::read(&text)?)),
             _ => Err(unknown(&format!("an object with \"format\": \"{FORMAT}\" or \"{}\"", proof_file::FORMAT))),
         }
     }
 }
 
-/// Whether it begins as the files of our cutting programs do. No evidence or proof has this field.
+/// Whether the text begins like a receipts file from one of our cutting programs. Evidence and proof files have no
+/// `table_id` field.
 fn is_receipts(text: &str) -> bool {
     text.trim_start_matches('\u{feff}').starts_with("{\"table_id\"")
 }

@@ -1,6 +1,7 @@
-//! Keys and checkpoints as people save them: in any usual encoding, and changed by editors and mail.
+//! Recovers keys and checkpoints from files that people have saved in any common encoding, and that editors or mail
+//! programs may have altered.
 //!
-//! This only guesses the original text. The id of a key and the signature of a checkpoint decide whether it is right.
+//! This module only guesses the original text. A key's ID or a checkpoint's signature shows whether the guess is right.
 
 use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
@@ -10,16 +11,16 @@ use super::checkpoint::Checkpoint;
 use super::note::{Malformed, SECRET_PREFIX, SIGNATURE_PREFIX, Verifier};
 use super::tree::TreeHash;
 
-/// The bytes 0x80 to 0x9f of Windows-1252. The others are those of Latin-1.
+/// The characters for the bytes 0x80 to 0x9f in Windows-1252. All other bytes are the same as in Latin-1.
 const WINDOWS_1252: &str = "€\u{81}‚ƒ„…†‡ˆ‰Š‹Œ\u{8d}Ž\u{8f}\u{90}‘’“”•–—˜™š›œ\u{9d}žŸ";
-/// Byte order marks that were read as Windows-1252.
+/// Byte order marks as they appear when misread as Windows-1252.
 const MISREAD_MARKS: [&str; 3] = ["ï»¿", "ÿþ", "þÿ"];
-/// A key id and an Ed25519 signature.
+/// The length of a key ID plus an Ed25519 signature.
 const SIGNATURE_BYTES: usize = 68;
 
-/// Decodes UTF-8, UTF-16 or Windows-1252. Lines end with a line feed, and invisible marks are dropped.
+/// Decodes UTF-8, UTF-16 or Windows-1252, converts line endings to line feeds, and drops invisible marks.
 pub(crate) fn text(bytes: &[u8]) -> Zeroizing<String> {
-    // A buffer that grows would leave copies of a secret key in memory.
+    // Allocate enough in advance, because a reallocation could leave a copy of a secret key in memory.
     let mut text = Zeroizing::new(String::with_capacity(3 * bytes.len()));
     let mut previous = ' ';
     let add = |letter| {
@@ -41,8 +42,8 @@ pub(crate) fn text(bytes: &[u8]) -> Zeroizing<String> {
     text
 }
 
-/// Keys and checkpoints are mostly ASCII, so the zeros show the byte order. `None` if the text is not all UTF-16:
-/// PowerShell appends UTF-16 to any file.
+/// Detects the byte order of UTF-16 from the zero bytes, since keys and checkpoints are mostly ASCII. Returns `None`
+/// unless the whole text is UTF-16, because PowerShell appends UTF-16 to files of any encoding.
 fn utf16_order(bytes: &[u8]) -> Option<fn([u8; 2]) -> u16> {
     if !bytes.contains(&0) || bytes.split(|byte| !byte.is_ascii_graphic()).any(|word| word.len() >= 32) {
         return None;
@@ -55,21 +56,22 @@ fn from_windows_1252(byte: u8) -> char {
     WINDOWS_1252.chars().nth(byte.wrapping_sub(0x80).into()).unwrap_or(byte.into())
 }
 
-/// Strips indentation, the marks of a quoted mail, and quotation marks.
+/// Strips indentation, email quote markers and quotation marks.
 fn unquoted(text: &str) -> &str {
     let text = MISREAD_MARKS.iter().fold(text, |text, mark| text.trim_start_matches(mark));
     text.trim_matches(|letter: char| letter.is_whitespace() || "<>|\"'`“”‘’".contains(letter))
 }
 
-/// The verifier keys in a text, at least one. `#` begins a comment.
+/// Extracts one or more verifier keys from `text`. `#` begins a comment.
 ///
 /// # Errors
-/// If a key is damaged or secret. Also if several keys stand among other words, which may say that one was stolen.
+/// If there is no key, or a key is damaged or secret. Several keys mixed with other words are an error too, because the
+/// words might say that one of the keys was stolen.
 pub(crate) fn verifier_keys(text: &str) -> Result<Vec<Verifier>, Malformed> {
     let (mut keys, mut has_other_words) = (Vec::new(), false);
     'lines: for line in text.lines() {
         for word in line.split_whitespace() {
-            // A name can have any punctuation.
+            // Try the whole word first, because a key's name may contain any punctuation.
             if let Ok(key) = word.parse() {
                 keys.push(key);
                 continue;
@@ -93,10 +95,10 @@ pub(crate) fn verifier_keys(text: &str) -> Result<Vec<Verifier>, Malformed> {
     }
 }
 
-/// A checkpoint whose signature is not checked yet.
+/// A recovered checkpoint whose signature has not been verified yet.
 pub(crate) struct Restored {
     pub checkpoint: Checkpoint,
-    /// Its note, in the strict format.
+    /// The signed note, in the strict format.
     pub note: String,
 }
 
@@ -111,7 +113,8 @@ struct Word<'a> {
     line: usize,
 }
 
-/// Each checkpoint in a text, or what is wrong with it. A text without any gives one error.
+/// Finds all checkpoints in `text`, with an error in place of each damaged one. Returns a single error if there are
+/// none.
 pub(crate) fn checkpoints(text: &str) -> Vec<Result<Restored, Malformed>> {
     if let Some(intact) = intact(text) {
         return vec![Ok(intact)];
@@ -133,7 +136,8 @@ pub(crate) fn checkpoints(text: &str) -> Vec<Result<Restored, Malformed>> {
     found
 }
 
-/// A text that is one note needs no guess, whatever its name and its extensions are.
+/// Parses text that is exactly one undamaged note. This needs no guessing, so it works with any origin and any
+/// extension lines.
 fn intact(text: &str) -> Option<Restored> {
     let found = Restored::of(text.trim().lines().flat_map(|line| [line.trim_end(), "\n"]).collect()).ok()?;
     let origin = found.checkpoint.origin();
@@ -150,7 +154,7 @@ fn is_signature(word: &Word<'_>) -> bool {
     STANDARD.decode(word.text).is_ok_and(|bytes| bytes.len() >= SIGNATURE_BYTES)
 }
 
-/// Builds a note from the three words of a head, and the signatures among the words after them.
+/// Rebuilds a note from `words`, which begin with the origin, size and root, and contain the signatures after those.
 fn restore(words: &[Word<'_>], lines: &[&str]) -> Result<Restored, Malformed> {
     let (origin, size, root) = (words[0].text, words[1].text, &words[2]);
     let signatures: Vec<_> = words[3..].windows(2).filter(|pair| is_signature(&pair[1])).collect();
@@ -159,7 +163,7 @@ fn restore(words: &[Word<'_>], lines: &[&str]) -> Result<Restored, Malformed> {
     let mut note: String = [origin, size, root.text].iter().chain(extensions).flat_map(|line| [*line, "\n"]).collect();
     note.push('\n');
     for pair in signatures {
-        // What is left of the dash may touch the name.
+        // A garbled em dash may be attached to the start of the name.
         let is_dash = |start: &str| !start.contains(|letter: char| letter.is_ascii_alphanumeric());
         let name = if pair[0].text.strip_suffix(origin).is_some_and(is_dash) { origin } else { pair[0].text };
         note.extend([SIGNATURE_PREFIX, name, " ", pair[1].text, "\n"]);

@@ -1,7 +1,8 @@
 //! The Merkle tree of RFC 6962, and its proofs.
 //!
-//! A proof is a list of hashes, each of a range of leaves. One function lists those ranges. The prover looks their
-//! hashes up, and the verifier takes from them on which side each hash stands.
+//! A proof is a list of hashes, each covering a range of leaves. The prover and the verifier compute those ranges with
+//! the same function. The prover looks up their hashes, and the verifier uses the ranges to determine whether each hash
+//! is a left or a right sibling.
 
 use std::fmt;
 use std::ops::Range;
@@ -14,10 +15,10 @@ use crate::sha256::sha256;
 /// A stored subtree of level `n` has `2^(n * TILE_HEIGHT)` leaves, as in c2sp.org/tlog-tiles.
 pub const TILE_HEIGHT: u32 = 8;
 
-/// No proof has more hashes.
+/// The maximum number of hashes in a proof.
 pub const MAX_PROOF_HASHES: usize = 65;
 
-/// The hash of a leaf, or of a range of leaves. It prints as base64.
+/// The hash of a leaf, or of a range of leaves. It is displayed as base64.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub struct TreeHash(pub [u8; 32]);
 
@@ -27,18 +28,18 @@ impl TreeHash {
         TreeHash(sha256(&[&[0], leaf]))
     }
 
-    /// The hash of two neighbours.
+    /// Computes the hash of an inner node from its two children.
     pub fn of_pair(left: TreeHash, right: TreeHash) -> TreeHash {
         TreeHash(sha256(&[&[1], &left.0, &right.0]))
     }
 
-    /// The hash of a range, from those of its [`full_subtrees`].
+    /// Computes the hash of a range from the hashes of its [`full_subtrees`].
     pub fn of_subtrees(subtrees: &[TreeHash]) -> TreeHash {
         let root = subtrees.iter().rev().copied().reduce(|right, left| TreeHash::of_pair(left, right));
         root.unwrap_or_else(|| TreeHash(sha256(&[])))
     }
 
-    /// Reads what it prints.
+    /// Parses a hash from base64, the format in which it is displayed.
     pub fn from_base64(text: &str) -> Option<TreeHash> {
         STANDARD.decode(text).ok()?.try_into().ok().map(TreeHash)
     }
@@ -56,12 +57,12 @@ impl fmt::Debug for TreeHash {
     }
 }
 
-/// Identifies a tree. The default is the empty one.
+/// The size and root that identify a tree. The default is the empty tree.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct Head {
-    /// How many leaves it has.
+    /// The number of leaves.
     pub size: u64,
-    /// The hash of all of them.
+    /// The root hash.
     pub root: TreeHash,
 }
 
@@ -72,7 +73,7 @@ impl Default for Head {
 }
 
 impl Head {
-    /// Whether the proof shows that this tree has the leaf at the index.
+    /// Whether `proof` shows that this tree has `leaf` at `index`.
     pub fn includes(&self, index: u64, leaf: &[u8], proof: &[TreeHash]) -> bool {
         let ranges = inclusion_ranges(index, self.size);
         let up = |hash, (range, &sibling): (&Range<u64>, &TreeHash)| {
@@ -83,7 +84,7 @@ impl Head {
             && ranges.iter().zip(proof).fold(TreeHash::of_leaf(leaf), up) == self.root
     }
 
-    /// Whether the proof shows that this tree begins with all leaves of `old`.
+    /// Whether `proof` shows that `old` is a prefix of this tree.
     pub fn extends(&self, old: Head, proof: &[TreeHash]) -> bool {
         let ranges = consistency_ranges(old.size, self.size);
         if old.size > self.size || proof.len() != ranges.len() {
@@ -93,7 +94,8 @@ impl Head {
             return old == Head::default() && (self.size > 0 || *self == old);
         }
         let mut steps = ranges.iter().zip(proof.iter().copied()).peekable();
-        // The way up begins at the last full subtree of the old tree. If that is the whole tree, the proof omits it.
+        // Hashing starts at the last full subtree of the old tree. If that is the whole old tree, the proof omits its
+        // hash.
         let start = steps.next_if(|(range, _)| range.end == old.size).map_or(old.root, |(_, hash)| hash);
         let roots = steps.fold((start, start), |(old_hash, new_hash), (range, sibling)| {
             if range.start >= old.size {
@@ -106,14 +108,14 @@ impl Head {
     }
 }
 
-/// The root of a full subtree that the store keeps.
+/// The root of a full subtree, as saved in the store.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct Subtree {
-    /// From 1. See [`TILE_HEIGHT`].
+    /// The level, starting at 1. See [`TILE_HEIGHT`].
     pub level: u32,
-    /// Its position in that level, from 0.
+    /// The zero-based index of the subtree within its level.
     pub index: u64,
-    /// Its root.
+    /// The root hash of the subtree.
     pub hash: TreeHash,
 }
 
@@ -121,36 +123,36 @@ pub struct Subtree {
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
 pub struct Frontier {
     size: u64,
-    /// One for each bit of `size` that is set, the largest first.
+    /// One subtree root for each bit that is set in `size`, largest subtree first.
     subtrees: Vec<TreeHash>,
 }
 
 impl Frontier {
-    /// From the hashes of the [`full_subtrees`] of `0..size`.
+    /// Creates a frontier from the hashes of the [`full_subtrees`] of `0..size`.
     ///
     /// # Panics
-    /// If there is another number of them.
+    /// If the number of hashes does not match `size`.
     pub fn new(size: u64, subtrees: Vec<TreeHash>) -> Frontier {
         assert_eq!(subtrees.len(), size.count_ones() as usize);
         Frontier { size, subtrees }
     }
 
-    /// How many leaves the tree has.
+    /// The number of leaves in the tree.
     pub const fn size(&self) -> u64 {
         self.size
     }
 
-    /// The hashes that [`Frontier::new`] takes.
+    /// The subtree hashes, in the form that [`Frontier::new`] accepts.
     pub(crate) fn subtrees(&self) -> &[TreeHash] {
         &self.subtrees
     }
 
-    /// Its size and root.
+    /// Computes the size and root of the tree.
     pub fn head(&self) -> Head {
         Head { size: self.size, root: TreeHash::of_subtrees(&self.subtrees) }
     }
 
-    /// Adds a leaf. Returns the subtrees that it fills, and that the store keeps.
+    /// Appends a leaf, and returns the newly completed subtrees that the store must save.
     pub fn push(&mut self, leaf: &[u8]) -> Vec<Subtree> {
         let (mut hash, mut filled) = (TreeHash::of_leaf(leaf), Vec::new());
         let kept = self.subtrees.len() - self.size.trailing_ones() as usize;
@@ -166,7 +168,7 @@ impl Frontier {
     }
 }
 
-/// Divides a range of a proof, or a whole tree, into subtrees whose sizes are powers of two.
+/// Splits a proof's range, or a whole tree, into subtrees whose sizes are powers of two.
 pub fn full_subtrees(mut range: Range<u64>) -> Vec<Range<u64>> {
     let mut subtrees = Vec::new();
     while !range.is_empty() {
@@ -177,12 +179,12 @@ pub fn full_subtrees(mut range: Range<u64>) -> Vec<Range<u64>> {
     subtrees
 }
 
-/// The ranges whose hashes prove the leaf at `index` in a tree of `size` leaves, from the bottom up.
+/// Returns the ranges whose hashes prove the leaf at `index` in a tree of `size` leaves, from the bottom up.
 pub fn inclusion_ranges(index: u64, size: u64) -> Vec<Range<u64>> {
     descend(index, size, |range| range.end - range.start <= 1).1
 }
 
-/// The ranges whose hashes prove that a tree of `size` leaves extends one of `old_size`, from the bottom up.
+/// Returns the ranges whose hashes prove that a tree of `size` leaves extends one of `old_size`, from the bottom up.
 pub fn consistency_ranges(old_size: u64, size: u64) -> Vec<Range<u64>> {
     if old_size == 0 || old_size >= size {
         return Vec::new();
@@ -194,11 +196,12 @@ pub fn consistency_ranges(old_size: u64, size: u64) -> Vec<Range<u64>> {
     ranges
 }
 
-/// Goes from the root towards a leaf. Returns the subtree where it stops, and the siblings on the way back up.
+/// Descends from the root towards the leaf at `index` until `stops_at` returns true. Returns the subtree that was
+/// reached, and the siblings along the path from the bottom up.
 fn descend(index: u64, size: u64, stops_at: impl Fn(&Range<u64>) -> bool) -> (Range<u64>, Vec<Range<u64>>) {
     let (mut here, mut siblings) = (0..size, Vec::new());
     while !stops_at(&here) {
-        // The left half has the largest power of two that leaves something for the right half.
+        // The size of the left child is the largest power of two that is smaller than the range.
         let middle = here.start + (1 << (here.end - here.start - 1).ilog2());
         let (left, right) = (here.start..middle, middle..here.end);
         let sibling;

@@ -1,4 +1,4 @@
-//! Results as CSV (RFC 4180): a line for each player of each hand.
+//! Exports results as CSV (RFC 4180), with one row for each player in each hand.
 
 use std::fmt::Write;
 
@@ -8,21 +8,22 @@ use crate::engine::Chips;
 use crate::ledger;
 use crate::text::for_csv;
 
-/// The first line of a file. `net` is `won` less `paid_in`. `rake` is the player's part, and is not in `won`.
+/// The header row. `net` is `won` minus `paid_in`. `rake` is the player's share of the rake, and is not included in
+/// `won`.
 pub const HEADER: &str = "hand_id,table_id,hand_number,start_time,end_time,status,small_bet,big_bet,ante,bring_in,\
                           total_pot,seat,player_id,paid_in,won,rake,net\r\n";
 
-/// The first line of a file of all currencies.
+/// Returns the header row for a file that covers all currencies.
 pub(crate) fn header_with_currency() -> String {
     format!("{},currency\r\n", HEADER.trim_end())
 }
 
-/// The lines of a hand. In a voided hand, nobody paid or won anything.
+/// Returns the rows for one hand. In a voided hand, all amounts paid and won are zero.
 pub fn write(ended: &EndedHand) -> String {
     lines(ended, "")
 }
 
-/// As [`write()`], with the currency in a last column. It is empty for the default currency.
+/// Like [`write()`], but adds a final column for the currency, which is empty for the default currency.
 pub(crate) fn write_with_currency(ended: &EndedHand) -> String {
     lines(ended, &format!(",{}", for_csv(ended.hand.opening().currency.as_str())))
 }

@@ -1,4 +1,4 @@
-//! A hand that is over, as one viewer may see it. Every export format is written from it.
+//! A finished hand as one viewer may see it. This is the input to every export format.
 
 use std::sync::Arc;
 
@@ -7,31 +7,31 @@ use crate::engine::{Hand, Outcome, PlayerId, Seat, Viewer};
 use crate::ledger::{HandId, TableId};
 use crate::record::Micros;
 
-/// A hand that is over.
+/// A hand that was settled or voided.
 #[derive(Clone, Debug)]
 pub struct EndedHand {
-    /// Its id.
+    /// The ID of the hand.
     pub id: HandId,
-    /// Its table.
+    /// The ID of the hand's table.
     pub table: TableId,
-    /// What people call the table. Empty if it has no name.
+    /// The display name of the table, or empty if it has none.
     pub table_name: Arc<str>,
-    /// When it began.
+    /// The time at which the hand began.
     pub began_at: Micros,
-    /// When it was settled or voided.
+    /// The time at which the hand was settled or voided.
     pub ended_at: Micros,
-    /// The hand.
+    /// The final state of the hand.
     pub hand: Hand,
-    /// What happened, in order.
+    /// The events of the hand, in order.
     pub story: Vec<GameEvent>,
-    /// Who sees it.
+    /// The viewer for whom the history is written.
     pub viewer: Viewer,
     /// The cards that the viewer may see.
     pub known: KnownCards,
 }
 
 impl EndedHand {
-    /// Whether all chips went back to their players.
+    /// Whether the hand was voided, which returns all chips to the players.
     pub const fn is_voided(&self) -> bool {
         matches!(self.hand.outcome(), Some(Outcome::Voided(_)))
     }
@@ -46,7 +46,7 @@ impl EndedHand {
         self.hand.opening().dealt_in.iter().map(|dealt| (dealt.seat, &dealt.player))
     }
 
-    /// Their ids and display names, in seat order.
+    /// The players' IDs and display names, in seat order.
     pub(crate) fn names(&self) -> impl Iterator<Item = Named<'_>> + Clone {
         self.hand.opening().dealt_in.iter().map(Named::from)
     }

@@ -2,12 +2,14 @@
 
 use crate::engine::{Card, Deck, Hand, Sight, Viewer};
 
-/// The cards that a viewer may see, by their position in the deck. Cards that were dealt face up are not needed here.
+/// The down cards that a viewer may see, by their position in the deck. Cards dealt face up are public, so they need no
+/// entry.
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
 pub struct KnownCards(Vec<(u8, Card)>);
 
 impl KnownCards {
-    /// What this viewer may see of the hand as it is now. Without the deck, only hands that were shown.
+    /// Collects the cards that `viewer` may see in the current state of the hand. Without `deck`, only cards that
+    /// players have shown are included.
     pub fn of(hand: &Hand, viewer: &Viewer, deck: Option<&Deck>) -> KnownCards {
         let mut known = Vec::new();
         for (seat, player) in hand.players() {

@@ -1,9 +1,9 @@
-//! What players are called where people read about them. Ids are unique, but display names are not.
+//! Labels for players in human-readable output. IDs are unique, but display names are not.
 
 use crate::engine::{DealtIn, PlayerName};
 use crate::text::{columns, isolate};
 
-/// A player's id and display name. The name is empty if there is none.
+/// A player's ID and display name. The name is empty if there is none.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Named<'a> {
     pub id: &'a str,
@@ -11,22 +11,23 @@ pub(crate) struct Named<'a> {
 }
 
 impl<'a> Named<'a> {
-    /// The display name, unless it adds nothing to the id.
+    /// The display name, or `None` if it is empty or equal to the ID.
     pub fn name(self) -> Option<&'a str> {
         Some(self.name).filter(|name| !name.is_empty() && *name != self.id)
     }
 
-    /// As in `Big C (u17)`, or the id alone. An id has no spaces, so no two players have the same text.
+    /// Returns a label such as `Big C (u17)`, or just the ID if there is no name. IDs contain no spaces, so the label
+    /// is unique.
     pub fn with_id(self) -> String {
         self.name().map_or_else(|| self.id.to_owned(), |name| format!("{name} ({})", self.id))
     }
 
-    /// As [`Named::with_id`], for a terminal. It is not escaped yet.
+    /// Like [`Named::with_id`], but isolates right-to-left names for a terminal. The result is not escaped.
     pub fn isolated_with_id(self) -> String {
         self.name().map_or_else(|| self.id.to_owned(), |name| format!("{} ({})", isolate(name), self.id))
     }
 
-    /// The name alone if it cannot be taken for another of these players. Otherwise as [`Named::with_id`].
+    /// Returns the name alone if it cannot be confused with another of `players`, and otherwise [`Named::with_id`].
     pub fn label<'b>(self, players: impl IntoIterator<Item = Named<'b>>) -> String {
         let Some(name) = self.name() else { return self.id.to_owned() };
         let own = visible(name);
@@ -42,7 +43,8 @@ impl<'a> From<&'a DealtIn> for Named<'a> {
     }
 }
 
-/// A text without what is easily overlooked: case, spaces, and characters without a width.
+/// Normalises text for comparison by removing differences that are easy to overlook: case, whitespace and zero-width
+/// characters.
 fn visible(text: &str) -> String {
     let is_visible = |letter: &char| !letter.is_whitespace() && columns(letter.encode_utf8(&mut [0; 4])) > 0;
     text.chars().filter(is_visible).flat_map(char::to_lowercase).collect()

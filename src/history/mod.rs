@@ -1,4 +1,4 @@
-//! What happened in hands and at tables, step by step, and hand histories in the formats of other software.
+//! Describes hands and tables as sequences of events, and exports hand histories in the formats of other software.
 
 pub mod csv;
 mod ended;

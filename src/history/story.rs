@@ -1,4 +1,4 @@
-//! Turns records into events that people understand, for live updates and hand histories.
+//! Converts records into human-readable events for live updates and hand histories.
 
 use crate::engine::{
     Action, Card, Chips, Due, Event, Hand, Impossible, LeaveCause, Low, PlayerId, PlayerName, Seat, SeatSet, Stakes,
@@ -8,22 +8,22 @@ use crate::ledger::{HandId, Seq};
 use crate::record::{HandRecord, Micros, Sealed};
 use crate::replay::{PlayedHand, Wrong};
 
-/// Something that happened in a hand or at a table. It is the same for every viewer: of a down card, it only has the
+/// An event in a hand or at a table. It is the same for every viewer, because it identifies down cards only by their
 /// position in the deck.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct GameEvent {
-    /// When.
+    /// The time of the event.
     pub at: Micros,
-    /// The seat and the player whom it is about.
+    /// The seat and player that the event concerns, if any.
     pub about: Option<(Seat, PlayerId)>,
-    /// That player's display name.
+    /// The display name of the player in `about`.
     pub name: Option<PlayerName>,
-    /// What.
+    /// The kind of event, and its details.
     pub what: What,
 }
 
 impl What {
-    /// Whether it is a part of a hand, and not of the table.
+    /// Whether the event belongs to a hand rather than to the table.
     pub const fn is_in_hand(&self) -> bool {
         use What::{
             ChipsAdded, ClosesAfterHand, DeckOpened, RanOutOfChips, SatIn, SatOut, SeatLeft, SeatLost, SeatTaken,
@@ -38,74 +38,74 @@ impl What {
 /// A card that was dealt.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct CardDealt {
-    /// Its position in the deck.
+    /// The card's position in the deck.
     pub position: u8,
     /// The card, if it was dealt face up.
     pub card: Option<Card>,
 }
 
-/// Which pot a player won, or won a part of.
+/// The pot that a player won or shared.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum PotPart {
     /// The only pot of the hand.
     Only,
     /// The main pot of several.
     Main,
-    /// A side pot, from 1.
+    /// A side pot, numbered from 1.
     Side(u8),
 }
 
-/// Why the dealer acts for a player (R38).
+/// The reason why the dealer acted for a player (R38).
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum Missing {
-    /// Their time was up.
+    /// The player ran out of time.
     TimedOut,
-    /// They leave after this hand, have missed two turns in a row, or sit out at a tournament table.
+    /// The player is leaving after this hand, has missed two turns in a row, or is sitting out at a tournament table.
     Away,
 }
 
-/// What can happen.
+/// The kinds of game event.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub enum What {
-    /// A hand began: its number and stakes.
+    /// A hand began, with this number and these stakes.
     HandStarted(u64, Stakes),
-    /// A player paid the ante, or had less and is all-in.
+    /// A player paid the ante, or went all-in for less.
     AntePaid {
-        /// How much.
+        /// The amount paid.
         chips: Chips,
-        /// It took the player's last chip.
+        /// Whether the ante put the player all-in.
         all_in: bool,
     },
     /// A new street began. Its cards follow.
     StreetDealt(Street),
-    /// A player got cards. The common card comes without a player.
+    /// A player was dealt cards. For the common card, the event has no player.
     CardsDealt(Vec<CardDealt>),
     /// A player acted.
     Acted {
-        /// What the player did.
+        /// The action taken.
         action: Action,
-        /// The chips that left the stack.
+        /// The chips that this action took from the player's stack.
         chips: Chips,
-        /// The player's bet of this round.
+        /// The player's total bet in this betting round.
         total_bet: Chips,
-        /// It took the player's last chip.
+        /// Whether the action put the player all-in.
         all_in: bool,
-        /// Why the dealer acted for the player. `None` if they did it themselves.
+        /// The reason why the dealer acted for the player, or `None` if the player acted.
         missing: Option<Missing>,
     },
-    /// A player has used so much of the time bank, in milliseconds.
+    /// A player used this many milliseconds of their time bank.
     TimeBankUsed(u32),
-    /// A player gets all their time again, because the dealer could not be reached.
+    /// A player's time to act was reset, because the dealer was unreachable.
     ClockRestarted,
-    /// A player got back what nobody called.
+    /// An uncalled bet was returned to a player.
     BetReturned(Chips),
-    /// A hand was shown: its down cards, and its value if it has five cards.
+    /// A player showed these down cards. The hand's value is included if it has at least five cards.
     HandShown(Vec<CardDealt>, Option<Low>),
     /// A player won a pot, or a part of it.
     PotWon {
-        /// How much.
+        /// The amount won.
         chips: Chips,
-        /// Of which pot.
+        /// The pot that the chips came from.
         pot: PotPart,
         /// The winning hand, if it was shown.
         low: Option<Low>,
@@ -118,46 +118,46 @@ pub enum What {
     DeckOpened(u64),
     /// A player sat down with these chips.
     SeatTaken(Chips),
-    /// A player brought more chips.
+    /// A player added these chips to their stack.
     ChipsAdded(Chips),
     /// A player left with these chips.
     SeatLeft(Chips),
-    /// A player sits out.
+    /// A player began to sit out.
     SatOut,
-    /// A player is back.
+    /// A player returned from sitting out.
     SatIn,
-    /// A player leaves when the hand is over.
+    /// A player will leave when the hand ends.
     LeavesAfterHand,
-    /// A player has lost the connection, or has it back.
+    /// A player disconnected or reconnected.
     ConnectionChanged {
-        /// Has it back.
+        /// Whether the player is connected after the change.
         connected: bool,
     },
-    /// The table has new settings.
+    /// The table's settings changed.
     SettingsChanged,
     /// The table was closed.
     TableClosed,
-    /// A player who did not ask for it left with these chips.
+    /// A player left with these chips without having asked to leave.
     SeatLost(Chips, LeaveCause),
-    /// A player plays the hand to its end, and then leaves.
+    /// A player will play the hand to its end, and then leave.
     LeavesAfterPlay,
-    /// A player has no chips, and may lose the seat.
+    /// A player ran out of chips, and may lose their seat.
     RanOutOfChips,
-    /// The table closes when the hand is over.
+    /// The table will close when the hand ends.
     ClosesAfterHand,
     /// The players' cuts decided the deal.
     DeckCut {
         /// The seats that cut.
         made: SeatSet,
-        /// The seats that had a pledge, and did not cut in time.
+        /// The seats that pledged a cut but did not send it in time.
         missing: SeatSet,
     },
 }
 
-/// What the events of one record did to a hand. `hand` is the hand before them, and then the hand after them.
+/// Applies the events of one record to `hand`, and returns them as game events.
 ///
 /// # Errors
-/// If an event could not have happened in this hand. The hand must then be dropped.
+/// If an event is impossible in the hand's current state. The caller must then discard `hand`.
 pub fn of_hand(hand: &mut Hand, at: Micros, events: &[Event]) -> Result<Vec<GameEvent>, Impossible> {
     let mut story = Story { at, told: Vec::with_capacity(events.len()), dealing: None, missing: None };
     for event in events {
@@ -171,7 +171,7 @@ pub fn of_hand(hand: &mut Hand, at: Micros, events: &[Event]) -> Result<Vec<Game
     Ok(story.told)
 }
 
-/// Everything that happened in a hand, from its records, and the hand as they leave it.
+/// Replays the records of a hand, and returns its resulting state and all its game events.
 ///
 /// # Errors
 /// [`Wrong`] for the first record that does not follow from those before it.
@@ -191,7 +191,7 @@ pub fn of_records(id: HandId, records: &[Sealed]) -> Result<(PlayedHand, Vec<Gam
     Ok((played, story))
 }
 
-/// What is needed of the hand before an event.
+/// The parts of a hand's state that must be captured before an event is applied.
 struct Before {
     due: Due,
     street: Street,
@@ -201,9 +201,9 @@ struct Before {
 struct Story {
     at: Micros,
     told: Vec<GameEvent>,
-    /// The street that is being dealt, and where its cards begin.
+    /// The street being dealt, and the index of its first `CardsDealt` event.
     dealing: Option<(Street, usize)>,
-    /// Why the dealer takes the next action.
+    /// Set if the dealer takes the next action on a player's behalf, with the reason.
     missing: Option<Missing>,
 }
 
@@ -221,7 +221,7 @@ impl Story {
                 self.add(hand, None, What::HandStarted(opening.number, opening.settings.stakes));
             }
             Event::AntePosted { amount, .. } => {
-                // A table may have no ante. Then nobody pays one.
+                // At a table without an ante, the amount is zero and no event is added.
                 if !amount.is_zero() {
                     let all_in =
                         seat.and_then(|seat| hand.player(seat)).is_some_and(|player| player.brought == *amount);
@@ -281,7 +281,7 @@ impl Story {
         self.add(hand, seat, What::Acted { action, chips, total_bet, all_in, missing });
     }
 
-    /// All cards that a player gets on a street are one event.
+    /// Adds a dealt card. All cards that a player receives on one street are merged into one event.
     fn deal(&mut self, hand: &Hand, seat: Option<Seat>, street: Street, position: u8, card: Option<Card>) {
         let from = match self.dealing {
             Some((dealing, from)) if dealing == street => from,
@@ -300,7 +300,7 @@ impl Story {
     }
 }
 
-/// Whom the event is about.
+/// Returns the seat that the event concerns.
 const fn seat_of(event: &Event) -> Option<Seat> {
     match event {
         Event::AntePosted { seat, .. }

@@ -1,17 +1,18 @@
-//! Turns the records of a table into events.
+//! Converts table records into game events.
 
 use super::story::{GameEvent, What};
 use crate::engine::{LeaveCause, TableEvent, TableState};
 use crate::record::TableRecord;
 
-/// What a record did to a table. `None` if it is of no interest to people at the table, or they must not learn of it.
+/// Converts a table record into a game event. Returns `None` if the record is irrelevant to the people at the table, or
+/// must be hidden from them.
 ///
-/// A player who leaves has no display name here, because the record does not have it.
+/// The event for a player who leaves has no display name, because the record does not contain it.
 pub fn of_table(record: &TableRecord) -> Option<GameEvent> {
     of_table_after(None, record)
 }
 
-/// As [`of_table`]. The state before the record has the display name of a player who leaves.
+/// Like [`of_table`], but takes the display name of a leaving player from `before`, the state before the record.
 pub(crate) fn of_table_after(before: Option<&TableState>, record: &TableRecord) -> Option<GameEvent> {
     let player = |seat| Some((seat, record.state.seats[seat].as_ref()?.player.clone()));
     let (about, what) = match &record.event {

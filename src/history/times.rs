@@ -1,4 +1,4 @@
-//! Times as other formats write them.
+//! Time conversions for the export formats.
 
 use jiff::Timestamp;
 use jiff::civil::DateTime;
@@ -6,25 +6,25 @@ use jiff::tz::{TimeZone, offset};
 
 use crate::record::Micros;
 
-/// The date and time in UTC, to the second.
+/// Converts a timestamp to a date and time in UTC, truncated to the second.
 pub fn utc(at: Micros) -> DateTime {
     TimeZone::UTC.to_datetime(timestamp(at))
 }
 
-/// The same in New York, where `PokerStars` has its clocks.
+/// Converts a timestamp to New York time, which `PokerStars` uses, truncated to the second.
 pub fn new_york(at: Micros) -> DateTime {
-    // The database of time zones is compiled in, so the zone is always found.
+    // The time zone database is compiled in, so the lookup always succeeds.
     let zone = TimeZone::get("America/New_York").unwrap_or_else(|_| TimeZone::fixed(offset(-5)));
     zone.to_datetime(timestamp(at))
 }
 
-/// In UTC to the microsecond, as in `2026-12-17T09:05:03.250Z`.
+/// Formats a timestamp in UTC with up to microsecond precision, for example `2026-12-17T09:05:03.250Z`.
 pub fn rfc3339(at: Micros) -> String {
     let nanos = i32::try_from(at.0.rem_euclid(1_000_000) * 1000).unwrap_or_default();
     prost_types::Timestamp { seconds: at.0.div_euclid(1_000_000), nanos }.to_string()
 }
 
-/// A time outside the years -9999 to 9999 is clamped.
+/// Converts a time to whole seconds, clamped to the years -9999 to 9999.
 fn timestamp(at: Micros) -> Timestamp {
     let limit = if at.0 < 0 { Timestamp::MIN } else { Timestamp::MAX };
     Timestamp::from_second(at.0.div_euclid(1_000_000)).unwrap_or(limit)

@@ -1,17 +1,17 @@
-//! Events in words, as a person at the table would say them.
+//! Describes game events in the language used at a poker table.
 
 use super::known::KnownCards;
 use super::story::{CardDealt, GameEvent, Missing, PotPart, What};
 use crate::engine::{Action, Card, Chips, LeaveCause, SeatSet, low_in_words};
 
 impl GameEvent {
-    /// The cards that were dealt or shown. `None` for each card that the viewer may not see.
+    /// Returns the cards that were dealt or shown, with `None` for each card that the viewer may not see.
     pub fn cards(&self, known: &KnownCards) -> Vec<Option<Card>> {
         let (What::CardsDealt(cards) | What::HandShown(cards, _)) = &self.what else { return Vec::new() };
         cards.iter().map(|dealt| dealt.card.or_else(|| known.card(dealt.position))).collect()
     }
 
-    /// The event in words, as in "Seat 3 raises to 40".
+    /// Describes the event, for example "Seat 3 raises to 40".
     pub fn text(&self, known: &KnownCards) -> String {
         match &self.about {
             Some((seat, _)) => format!("Seat {seat} {}", self.deed(known)),
@@ -19,7 +19,7 @@ impl GameEvent {
         }
     }
 
-    /// The event in words, without the player whom it is about: "raises to 40".
+    /// Describes the event without mentioning the player, for example "raises to 40".
     pub fn deed(&self, known: &KnownCards) -> String {
         match &self.what {
             What::HandStarted(number, stakes) => {
@@ -123,7 +123,8 @@ fn spelled(cards: impl Iterator<Item = Card>) -> String {
     cards.map(|card| card.to_string()).collect::<Vec<_>>().join(" ")
 }
 
-/// `gets 8d up and two cards down`, or for those who may see them `gets 8d up and As 4c down`.
+/// Describes dealt cards, for example `gets 8d up and two cards down`, or `gets 8d up and As 4c down` if the viewer may
+/// see them.
 fn dealt(cards: &[CardDealt], known: &KnownCards, to_player: bool) -> String {
     let up = spelled(cards.iter().filter_map(|dealt| dealt.card));
     if !to_player {

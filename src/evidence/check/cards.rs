@@ -1,4 +1,4 @@
-//! Check 9: the hidden cards in the file are those of the deck, and were due to the right seat.
+//! Check 9: the hidden cards in the file match the deck, and were dealt to the right seat.
 
 use super::Failure;
 use super::records::Records;
@@ -7,7 +7,7 @@ use crate::evidence::proof_file::{Proof, ProofFile};
 use crate::evidence::read::EvidenceFile;
 use crate::fairness::{CardProof, CardSecret, Root, take_over};
 
-/// Where the cards of a hand went.
+/// The deck root of a hand, and the seat that received each position of the deck.
 #[derive(Clone, Debug)]
 pub(crate) struct Deal {
     pub(crate) root: Root,
@@ -25,38 +25,38 @@ impl Deal {
         Deal { root: records.root(), dealt: dealt.collect() }
     }
 
-    /// The seat that got this position. `None` for the common card.
+    /// Returns the seat that received the card at `position`, or `None` for the common card.
     pub(crate) fn seat_of(&self, position: u8) -> Result<Option<Seat>, Failure> {
         let found = self.dealt.iter().find(|(dealt, _)| *dealt == position);
         found.map(|(_, seat)| *seat).ok_or(Failure::NotDealt(position))
     }
 
-    /// The positions of a seat, in the order dealt.
+    /// Returns the deck positions dealt to `seat`, in order.
     pub(crate) fn positions(&self, seat: Seat) -> impl Iterator<Item = u8> {
         self.dealt.iter().filter(move |(_, to)| *to == Some(seat)).map(|(position, _)| *position)
     }
 }
 
-/// What became of the sealed cards of a file.
+/// The result of checking the sealed cards of a file.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub(crate) enum SealedCards {
     Absent,
     /// No secret key was given.
     NoKey,
-    /// The secret key is not the one that the first record has for the player.
+    /// The secret key does not match the player's card key in the first record.
     OtherKey,
-    /// They were opened, but the file has no paths to prove them.
+    /// The cards were decrypted, but the file has no paths to prove them.
     Unproved(Vec<Card>),
     Proved,
 }
 
-/// The player whose view the file is, if they were dealt in.
+/// Returns the player whose view the file is, if they were dealt in.
 fn viewer<'a>(file: &EvidenceFile, records: &'a Records) -> Option<&'a DealtIn> {
     records.opening.dealt_in.iter().find(|dealt| Some(&dealt.player) == file.player.as_ref())
 }
 
-/// The seat whose view the file is. A file that names no player is the view of a seat if it has only that seat's
-/// hidden cards.
+/// Returns the seat whose view the file is. If the file specifies no player but all its hidden cards belong to one
+/// seat, it counts as that seat's view.
 pub(super) fn own_seat(file: &EvidenceFile, records: &Records) -> Option<Seat> {
     if file.player.is_some() || file.deck.is_some() || records.opening.settings.open_decks {
         return viewer(file, records).map(|dealt| dealt.seat);
@@ -98,7 +98,7 @@ pub(super) fn prove(file: &EvidenceFile, records: &Records, deal: &Deal) -> Resu
     Ok(proved)
 }
 
-/// Opens the sealed cards, and adds them to `proved` if the file has their paths.
+/// Decrypts the sealed cards, and adds them to `proved` if the file has their paths.
 pub(super) fn open_sealed(
     file: &EvidenceFile,
     records: &Records,

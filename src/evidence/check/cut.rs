@@ -1,4 +1,4 @@
-//! The checks 7a and 7b: the deal follows from the pledged cuts, and record 1 is the one that the player cut for.
+//! Checks 7a and 7b: the deal follows from the pledged cuts, and record 1 is the one that the player cut for.
 
 use super::Failure;
 use super::records::Records;
@@ -19,7 +19,8 @@ pub(super) fn check(file: &EvidenceFile, records: &Records, receipts: &[Receipt]
 
 fn compare(receipt: &Receipt, records: &Records, opening: Hash) -> Result<(), String> {
     let Receipt { table, number, player, seat, .. } = receipt;
-    // Otherwise the house could show many hands without a cut under the id of one good hand.
+    // Compare the table and number too. Otherwise the house could show many uncut hands under the ID of one honest
+    // hand.
     if (records.start.table, records.opening.number) != (*table, *number) {
         return Err(format!("it is not hand {number} of table {table}"));
     }

@@ -1,4 +1,4 @@
-//! Why evidence is false.
+//! The ways in which evidence can fail verification.
 
 use crate::engine::Seat;
 use crate::fairness::{HandoverError, ProofError, Root};
@@ -80,12 +80,12 @@ impl Failure {
         }
     }
 
-    /// Whether a newer version wrote a record. Then the evidence is not false, but this version cannot read it.
+    /// Whether a record was written by a newer version. In that case the evidence is unreadable rather than invalid.
     pub(crate) const fn is_newer_format(&self) -> bool {
         matches!(self, Failure::BadRecord(Wrong { newer: Some(_), .. }))
     }
 
-    /// For `map_err`: names the part of the file whose proof does not hold.
+    /// Returns a closure for `map_err` that attributes a proof error to `part` of the file.
     pub(super) fn of(part: &str) -> impl FnOnce(ProofError) -> Failure {
         move |error| Failure::Proof { part: part.to_owned(), error }
     }

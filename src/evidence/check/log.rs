@@ -1,4 +1,4 @@
-//! The checks 1 and 2: the signed log has the hand, with exactly these records.
+//! Checks 1 and 2: the signed log contains the hand, with exactly these records.
 
 use prost::Message;
 
@@ -11,14 +11,14 @@ use crate::ledger::TableId;
 use crate::pb::record as pb;
 use crate::record::{Hash, Stream, Tip, chain};
 
-/// Where a log has a hand.
+/// The position of a hand in a signed log.
 pub(crate) struct Logged {
     pub(crate) origin: String,
     pub(crate) signers: Vec<String>,
-    /// The log at each size at which the proof fixes it.
+    /// The heads of the log that the inclusion proof determines.
     pub(crate) heads: Vec<Head>,
     pub(crate) index: u64,
-    /// The size of the checkpoint.
+    /// The number of leaves that the checkpoint covers.
     pub(crate) size: u64,
     pub(crate) table: TableId,
     /// The hash of the hand's last record.
@@ -26,7 +26,7 @@ pub(crate) struct Logged {
 }
 
 impl EvidenceFile {
-    /// Check 1. Returns the keys that have signed, as `NAME+ID`. Without any key, nothing is checked.
+    /// Runs check 1, and returns the keys that signed the checkpoint, as `NAME+ID`. Checks nothing if `keys` is empty.
     pub(crate) fn signers(&self, keys: &[Verifier]) -> Result<Vec<String>, Failure> {
         let (checkpoint, mut signers) = (self.ended.checkpoint(), Vec::new());
         for key in keys {
@@ -65,7 +65,8 @@ pub(super) fn check(file: &EvidenceFile, keys: &[Verifier]) -> Result<Logged, Fa
     })
 }
 
-/// Reads only what the leaf needs. So a changed record is `NOT_IN_LOG`, and only a signed one can be `BAD_RECORD`.
+/// Decodes only the fields that the leaf needs. An altered record therefore fails as `NOT_IN_LOG`, and only a signed
+/// record can fail as `BAD_RECORD`.
 fn table_and_number(first: &[u8]) -> Option<(TableId, u64)> {
     let record = pb::HandRecord::decode(first).ok()?;
     let Some(pb::hand_event::Kind::HandOpened(opened)) = &record.events.first()?.kind else { return None };

@@ -1,6 +1,6 @@
-//! The offline check of an evidence file. `docs/audit/evidence-format.md` has the checks and their numbers.
+//! Verifies an evidence file offline. `docs/audit/evidence-format.md` lists and numbers the checks.
 //!
-//! The log comes first. So a wrong record is only reported if the house has signed it.
+//! Inclusion in the log is checked first, so an invalid record is reported only if the house has signed it.
 
 mod cards;
 mod cut;
@@ -23,16 +23,16 @@ use crate::ledger::HandId;
 use crate::record::{HandRecord, HandStart};
 use crate::replay::{KnownDeck, check_play, time_out_in};
 
-/// What the user has from other sources than the file.
+/// Inputs that the user obtained independently of the evidence file.
 #[derive(Clone, Copy, Default)]
 pub(crate) struct Trusted<'a> {
-    /// The keys of the log. Without any, the signature is not checked.
+    /// The log's verifier keys. If empty, the signature is not checked.
     pub(crate) keys: &'a [Verifier],
-    /// The root that the service showed when the hand began.
+    /// The deck root that the service showed when the hand began.
     pub(crate) root: Option<Root>,
-    /// The key that opens sealed cards.
+    /// The secret key that decrypts sealed cards.
     pub(crate) card_secret: Option<&'a CardSecret>,
-    /// What the user's cutting programs have saved.
+    /// The receipts saved by the user's cutting programs.
     pub(crate) receipts: Option<&'a Receipts>,
 }
 
@@ -46,25 +46,27 @@ pub(crate) struct CheckedHand {
     pub(crate) deal: Deal,
     /// The cards that are revealed or proved.
     pub(crate) known: KnownDeck,
-    /// The cards that match the root. If a hand was voided without its key, the revealed ones are missing.
+    /// The cards verified against the deck root. If the hand was voided without its key, this excludes the revealed
+    /// cards.
     pub(crate) proved: KnownDeck,
-    /// Whose view the file says it is.
+    /// The player whose view the file claims to be.
     pub(crate) player: Option<PlayerId>,
-    /// The seat in the user's receipts, or else that of this player.
+    /// The user's seat according to their receipts, or else the seat of `player`.
     pub(crate) own_seat: Option<Seat>,
     pub(crate) sealed: SealedCards,
     pub(crate) warnings: Vec<Warning>,
 }
 
 impl CheckedHand {
-    /// The seats that the dealer has acted for: those that the records call away, or the others.
+    /// Returns the seats that the dealer acted for. `away` selects the seats recorded as away, or else those that ran
+    /// out of time.
     pub(crate) fn timed_out(&self, away: bool) -> SeatSet {
         self.records.iter().filter_map(time_out_in).filter(|it| it.1 == away).map(|it| it.0).collect()
     }
 }
 
 impl EvidenceFile {
-    /// Makes all checks, in their order.
+    /// Runs all checks in their specified order.
     pub(crate) fn check(&self, trusted: Trusted<'_>) -> Result<CheckedHand, Failure> {
         let logged = log::check(self, trusted.keys)?;
         let records = Records::decode(self.hand, &self.records)?;
@@ -80,7 +82,8 @@ impl EvidenceFile {
         let known = KnownDeck::of(records.revealed().chain(proved.iter().copied()))?;
         let hand = check_play(&records.all, &known)?;
         let warnings = check_origins(&records.all)?;
-        // The receipts win. Otherwise the house could show a player the cards of another seat, and give them its file.
+        // The seat in the receipts takes precedence over the file. Otherwise the house could show a player another
+        // seat's cards, and then give them that seat's evidence.
         let named = cards::own_seat(self, &records);
         let receipt = receipts.iter().find(|receipt| Some(receipt.seat) == named).or(receipts.first());
         Ok(CheckedHand {
@@ -100,12 +103,12 @@ impl EvidenceFile {
     }
 }
 
-/// The first word of the answer to the bytes of an evidence file, or `UNREADABLE`. For tests and fuzzers.
+/// Verifies an evidence file, and returns the first word of the verdict, or `UNREADABLE`. For tests and fuzzers.
 pub fn first_word(bytes: Vec<u8>, keys: &[Verifier]) -> &'static str {
     answer(bytes, keys).0
 }
 
-/// As [`first_word`], with the names of the warnings.
+/// Like [`first_word`], but also returns the names of the warnings.
 pub fn answer(bytes: Vec<u8>, keys: &[Verifier]) -> (&'static str, Vec<&'static str>) {
     let Ok(AnyFile::Evidence(file)) = AnyFile::read(bytes) else { return ("UNREADABLE", Vec::new()) };
     match file.check(Trusted { keys, ..Trusted::default() }) {

@@ -1,4 +1,4 @@
-//! The checks 3 to 7: the records are well formed, end the hand, and prove the cards that they reveal.
+//! Checks 3 to 7: the records are well formed, end the hand, and prove the cards that they reveal.
 
 use std::sync::Arc;
 
@@ -9,7 +9,7 @@ use crate::ledger::{HandId, Seq};
 use crate::record::{HandRecord, HandStart};
 use crate::replay::{HandCards, Wrong, check_opening};
 
-/// The records of a hand that has ended. Their play is not checked yet.
+/// The decoded records of a finished hand, not yet checked against the rules.
 pub(super) struct Records {
     pub(super) all: Vec<HandRecord>,
     pub(super) opening: Arc<Opening>,
@@ -64,7 +64,7 @@ impl Records {
         self.check_places()?;
         let mut proved = Vec::new();
         let proof = self.cards.multiproof();
-        // Only a hand that was voided in play can do without its key.
+        // The proof may be missing only if the hand was voided during play, which is possible without the deck's key.
         let is_played_out = |event: &Event| matches!(event, Event::PotAwarded(_) | Event::HandSettled { .. });
         if !proof.nodes.is_empty() || self.events().any(is_played_out) {
             proof.verify(self.of(), self.root()).map_err(Failure::of("the revealed cards"))?;
@@ -84,7 +84,8 @@ impl Records {
         Ok((0..).zip(deck.order.iter().copied()).collect())
     }
 
-    /// The index of the record that ends the play. Without antes, all can fold before there is a pot to award.
+    /// Returns the index of the record that ends the play. Folds are counted too, because without antes a hand can end
+    /// with no pot to award.
     fn end_of_play(&self) -> Option<usize> {
         let mut folds = 0;
         self.all.iter().position(|record| {
@@ -94,7 +95,8 @@ impl Records {
         })
     }
 
-    /// A proof in another record would not be checked, and could hide something.
+    /// Checks that proofs appear only in the expected records. A proof anywhere else would go unverified, and could
+    /// hide data.
     fn check_places(&self) -> Result<(), Failure> {
         let end = self.end_of_play();
         for (index, record) in self.all.iter().enumerate() {

@@ -1,4 +1,4 @@
-//! Facts of a proved hand that can be fraud, and can have an innocent cause.
+//! Warnings about a proved hand: facts that may indicate fraud, but may also have an innocent cause.
 
 use std::fmt;
 
@@ -12,11 +12,11 @@ use crate::replay::{CAME_BACK, CLOCK_SET_BACK, Mistimed, Timeline, Wrong, check_
 pub(crate) enum Warning {
     ScriptedDeck,
     Mistimed(Seq, Mistimed),
-    /// With what each winner had won.
+    /// The hand was voided after a pot was awarded. Lists the amount that each winner had won.
     VoidedWin(Vec<(Seat, Chips)>),
 }
 
-/// Makes check 12 on records whose play is right, and returns their warnings.
+/// Runs check 12, and returns the warnings for the hand. The records must already have passed the check of the play.
 pub(super) fn check_origins(records: &[HandRecord]) -> Result<Vec<Warning>, Failure> {
     let (mut hand, mut moved_at, mut warnings) = (Hand::default(), None, Vec::new());
     let mut timeline = Timeline::default();
@@ -42,7 +42,7 @@ pub(super) fn check_origins(records: &[HandRecord]) -> Result<Vec<Warning>, Fail
 }
 
 impl Warning {
-    /// Its name, which is the same in every verifier.
+    /// The name of the warning, which is the same in every verifier.
     pub(crate) const fn name(&self) -> &'static str {
         match self {
             Warning::ScriptedDeck => "scripted deck",

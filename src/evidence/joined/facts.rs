@@ -1,4 +1,4 @@
-//! What the evidence of a hand says about things that other files can speak of too.
+//! Extracts the claims in a hand's evidence that other files could contradict.
 
 use std::fmt;
 
@@ -8,26 +8,26 @@ use crate::evidence::tree::TreeHash;
 use crate::ledger::{HandId, TableId};
 use crate::record::Hash;
 
-/// Stands for the origin of a log.
+/// A short ID for the origin of a log.
 pub(super) type LogId = usize;
 
-/// A table, and the number of one of its records.
+/// A table, and the sequence number of one of its records.
 type TableAt = (TableId, u64);
 
-/// Something that has one value in a true history.
+/// The subject of a claim. In an honest history, each topic has exactly one value.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
 pub(super) enum Topic {
     Hand(HandId),
-    /// The hand with this number.
+    /// The hand with this number at this table.
     Numbered(TableId, u64),
     Currency(TableId),
     TableRecord(TableAt),
     Stakes(TableAt, Option<u32>),
     Player(TableAt, Seat),
-    /// A seat after the hand with this number. Between two hands, only a record of the table can change it.
+    /// A seat's stack after the hand with this number. Between two hands, only a table record can change it.
     Stack(TableAt, Seat, u64),
     Leaf(LogId, HandId),
-    /// The log at this size.
+    /// The root of the log at this size.
     Root(LogId, u64),
 }
 
@@ -35,17 +35,17 @@ pub(super) enum Topic {
 pub(super) enum Value {
     LastRecord(Hash),
     Currency(Currency),
-    /// Its hash, its settings without the stakes, and whether it has a tournament.
+    /// The record's hash, the table's settings without the stakes, and whether the table is part of a tournament.
     TableRecord(Box<(Hash, Settings, bool)>),
     Stakes(Stakes),
     Player(Box<(PlayerId, Option<CardKey>, Option<PlayerName>)>),
-    /// With the used time bank.
+    /// The stack, and the milliseconds used from the time bank.
     Stack(Chips, u32),
     Index(u64),
     Root(TreeHash),
 }
 
-/// All facts of a hand. Those that say the most come first, because an answer names the first contradiction.
+/// Returns all facts about a hand. The most informative come first, because only the first contradiction is reported.
 pub(super) fn of(checked: &CheckedHand, log: LogId) -> Vec<(Topic, Value)> {
     let CheckedHand { id, logged, start, hand, .. } = checked;
     let (table, opening, number) = (start.table, hand.opening(), hand.number());
@@ -55,7 +55,7 @@ pub(super) fn of(checked: &CheckedHand, log: LogId) -> Vec<(Topic, Value)> {
         (Topic::Numbered(table, number), Value::LastRecord(logged.last_hash)),
     ];
     facts.extend((number > 1).then(|| (Topic::Numbered(table, number - 1), Value::LastRecord(start.previous_hand))));
-    // The stakes of a tournament change without a record of the table.
+    // Compare the stakes separately, because in a tournament they change without a table record.
     let settings = Settings { stakes: *Hand::default().stakes(), ..opening.settings };
     facts.extend([
         (Topic::Currency(table), Value::Currency(opening.currency.clone())),

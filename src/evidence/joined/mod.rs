@@ -1,4 +1,4 @@
-//! Joins what several files say. Each can be proved alone, although they cannot all be true.
+//! Checks several files against each other. Files can each be valid and still contradict one another.
 
 mod facts;
 
@@ -13,25 +13,27 @@ use crate::ledger::{HandId, TableId};
 use crate::record::HandRecord;
 use crate::replay::{KnownDeck, check_play};
 
-/// All that the accepted files say. `F` names a file.
+/// The combined claims of all files accepted so far. `F` identifies a file.
 pub(crate) struct Joined<F> {
     logs: BTreeMap<String, LogId>,
     facts: BTreeMap<Topic, (Value, F)>,
-    /// By the number of a hand, two values that never fall: its index in each log, and without a log its `table_seq`.
+    /// Two values that must not decrease as hand numbers rise: the hand's index in each log, and (under the log `None`)
+    /// its `table_seq`.
     order: BTreeMap<(TableId, Option<LogId>, u64), (u64, F)>,
     decks: BTreeMap<(HandId, [u8; 32]), Cards<F>>,
 }
 
-/// What is known of one deck.
+/// The known cards of one deck.
 struct Cards<F> {
     known: KnownDeck,
-    /// The files that have added to it.
+    /// The files that contributed cards.
     files: Vec<F>,
-    /// The records, if a seat could muck. More cards can show that it had to show.
+    /// The hand's records, stored only if a seat was allowed to muck. Cards from a later file may prove that the seat
+    /// had to show.
     records: Vec<HandRecord>,
 }
 
-/// A file cannot be true together with earlier ones.
+/// A contradiction between a file and earlier files.
 pub(crate) struct Contradiction<F> {
     pub(crate) others: Vec<F>,
     pub(crate) failure: Failure,
@@ -74,7 +76,7 @@ impl<F: Copy> Joined<F> {
         Ok(())
     }
 
-    /// Adds a valid proof file, unless it contradicts an earlier file. Add the evidence of its hand first.
+    /// Adds a valid proof file, unless it contradicts an earlier file. The caller must add the hand's evidence first.
     pub(crate) fn add_proof(&mut self, file: F, proof: &ProofFile) -> Result<(), Contradiction<F>> {
         self.add_cards(file, HandId(proof.of.0), proof.root, proof.cards().into_iter(), &[])
     }

@@ -1,4 +1,4 @@
-//! What the cut of one proved hand is worth to the owner of the receipts.
+//! Grades how well a player's cut protected them in one proved hand.
 
 use super::Receipts;
 use crate::engine::{Outcome, Player, SeatSet};
@@ -7,14 +7,14 @@ use crate::evidence::check::CheckedHand;
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(crate) enum Grade {
     Full,
-    /// The house had up to so many deals to pick from.
+    /// The house could choose from up to `deals` different deals.
     Partial {
         deals: u32,
     },
     None(Uncut),
 }
 
-/// Why a player's cut has not decided the deal.
+/// The reason why a player's cut did not affect the deal.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(crate) enum Uncut {
     NoReceipt,
@@ -24,7 +24,7 @@ pub(crate) enum Uncut {
     NotRecorded,
 }
 
-/// Why a hand does not count as full, in the order of the summary.
+/// The reason why a hand does not count as fully cut. The variants are in the order in which the summary lists them.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
 pub(crate) enum Cause {
     False,
@@ -38,7 +38,7 @@ pub(crate) enum Cause {
 }
 
 impl Cause {
-    /// Its name, which is the same in every verifier.
+    /// The name of the cause, which is the same in every verifier.
     pub const fn name(self) -> &'static str {
         match self {
             Cause::False => "false",
@@ -54,12 +54,13 @@ impl Cause {
 }
 
 impl Receipts {
-    /// The seats of their owner. The file's `player_id` must not decide that: nobody signs it.
+    /// Returns the user's seats according to the receipts. The file's `player_id` must not be used for this, because it
+    /// is unsigned.
     pub fn seats(&self, checked: &CheckedHand) -> SeatSet {
         self.of(checked.id).iter().map(|receipt| receipt.seat).collect()
     }
 
-    /// The hand must have been checked with these receipts.
+    /// Grades the user's cut. The hand must have been checked with these receipts.
     pub fn grade(&self, checked: &CheckedHand) -> Grade {
         let (hand, own) = (&checked.hand, self.seats(checked));
         let sent = || self.of(checked.id).iter().filter_map(|receipt| Some((receipt.seat, receipt.pledge()?)));
@@ -78,8 +79,9 @@ impl Receipts {
         }
     }
 
-    /// Why the hand does not count as full, as far as its file shows. After the cut, the house could still undo a deal
-    /// that it dislikes: by a void, by a time-out, or by showing the player other down cards.
+    /// Returns the reason why the hand does not count as fully cut, judging by this file alone. Even after the cut, the
+    /// house could undo a deal that it dislikes by voiding the hand, timing the player out, or showing the player
+    /// different down cards.
     pub fn cause(&self, checked: &CheckedHand) -> Option<Cause> {
         let (hand, own, grade) = (&checked.hand, self.seats(checked), self.grade(checked));
         let timed_out = [false, true].map(|away| checked.timed_out(away));
@@ -94,7 +96,7 @@ impl Receipts {
         causes.into_iter().find(|(applies, _)| *applies).map(|(_, cause)| cause)
     }
 
-    /// The own seats whose down cards this file does not prove.
+    /// Returns the user's seats whose down cards this file does not prove.
     pub(super) fn unproved(&self, checked: &CheckedHand) -> SeatSet {
         let down = |seat| checked.hand.player(seat).into_iter().flat_map(Player::down);
         self.seats(checked).iter().filter(|seat| down(*seat).any(|at| checked.proved.card(at).is_none())).collect()

@@ -1,4 +1,4 @@
-//! One line of a file of receipts.
+//! Parses and formats one line of a receipts file.
 
 use serde_json::Value;
 
@@ -7,7 +7,7 @@ use crate::evidence::fields::{Fields, Read, expected};
 use crate::ledger::{HandId, TableId};
 use crate::record::Hash;
 
-/// What a cutting program has seen of one hand.
+/// A cutting program's record of one hand.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub(crate) struct Receipt {
     pub table: TableId,
@@ -19,16 +19,16 @@ pub(crate) struct Receipt {
 
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub(crate) enum Seen {
-    /// The hand numbers jumped.
+    /// The hand numbers skipped this hand, so the program never saw it.
     Nothing,
-    /// The program did not cut.
+    /// The program saw the hand, but did not cut.
     Hand(HandId),
-    /// It cut for this opening.
+    /// The program cut for this opening, with this pledge.
     Cut(HandId, Hash, Pledge),
-    /// After its cut, the house showed this second opening.
+    /// The house showed this second opening after the program had cut.
     OtherOpening(HandId, Hash),
-    /// The first and last of some hands in which the house showed the player as not playing. The line repeats the
-    /// number of an earlier one, so that a verifier that does not know these fields counts no extra hand.
+    /// An inclusive range of hand numbers in which the house showed the player as not playing. The line reuses the hand
+    /// number of an earlier line, so that a verifier that ignores ranges counts no extra hand.
     NotCounted(u64, u64),
 }
 
@@ -40,7 +40,7 @@ impl Receipt {
         }
     }
 
-    /// The hash that the house has shown for record 1.
+    /// The hash that the house showed for record 1.
     pub const fn opening(&self) -> Option<Hash> {
         match self.seen {
             Seen::Nothing | Seen::Hand(_) | Seen::NotCounted(..) => None,
@@ -84,7 +84,7 @@ fn hand_number(fields: &mut Fields, name: &str) -> Read<u64> {
     number.ok_or_else(|| expected(&format!("\"{name}\" to be a whole number from 1")))
 }
 
-/// The line, without its end.
+/// Formats the receipt as one line of JSON, without a line feed.
 impl std::fmt::Display for Receipt {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
         write!(f, r#"{{"table_id":"{}","hand_number":{}"#, self.table, self.number)?;

@@ -14,18 +14,18 @@ use crate::engine::{PlayerId, Pledge};
 use crate::ledger::{HandId, TableId};
 use crate::record::Hash;
 
-/// The most that a file of receipts may have, in KiB. That is about 900,000 hands.
+/// The size limit of a receipts file, in KiB. It allows about 900,000 hands.
 pub(crate) const MAX_KIB: usize = 256 * 1024;
 
-/// The lines of one or more files.
+/// The receipts from one or more files.
 #[derive(Default)]
 pub(crate) struct Receipts {
-    /// `None` has those of hands that were not shown.
+    /// The receipts of each hand. The key `None` holds those of hands that the house never showed.
     by_hand: BTreeMap<Option<HandId>, Vec<Receipt>>,
     ids: BTreeMap<Numbered, BTreeSet<HandId>>,
-    /// The opening of each pledge. `None` if it has several.
+    /// The opening that each pledge was used for, or `None` if it was used for several.
     openings: BTreeMap<Pledge, Option<Hash>>,
-    /// The first and last number of each range in which a player was shown as not playing.
+    /// The inclusive ranges of hand numbers in which the house showed a player as not playing.
     not_counted: BTreeMap<(TableId, PlayerId), Vec<(u64, u64)>>,
     torn: usize,
 }
@@ -39,12 +39,13 @@ impl Receipts {
         torn: 0,
     };
 
-    /// Adds the text of a file. The error names the first line that is neither a receipt nor torn.
+    /// Adds the receipts in a file. Fails at the first line that is neither a receipt nor a torn write.
     pub fn add_file(&mut self, text: &str) -> Result<(), String> {
         let lines = text.split('\n').map(|line| line.trim_matches([' ', '\t', '\r', '\u{feff}']));
         for (number, line) in (1_u64..).zip(lines).filter(|(_, line)| !line.is_empty()) {
             match serde_json::from_str(line) {
-                // A torn line must not hide a whole receipt, as after `cat`.
+                // Count a line as torn only if it cannot hide a complete receipt, as it could after files were joined
+                // with `cat`.
                 Err(_) if line.starts_with(['{', '\0']) && line.matches("\"table_id\"").count() < 2 => self.torn += 1,
                 json => {
                     let receipt = json.map_err(|_| expected("one JSON object in each line")).and_then(Receipt::read);
@@ -69,7 +70,7 @@ impl Receipts {
         self.by_hand.entry(receipt.hand()).or_insert_with(|| Vec::with_capacity(1)).push(receipt);
     }
 
-    /// All lines except those with a range.
+    /// Returns all receipts, except the ranges of uncounted hands.
     pub fn all(&self) -> impl Iterator<Item = &Receipt> {
         self.by_hand.values().flatten()
     }
@@ -78,7 +79,7 @@ impl Receipts {
         self.by_hand.get(&Some(hand)).map_or(&[], Vec::as_slice)
     }
 
-    /// The hands whose id is in no receipt.
+    /// Returns the hands that have a receipt, but no hand ID in any receipt.
     pub fn not_shown(&self) -> impl Iterator<Item = Numbered> {
         self.ids.iter().filter(|(_, ids)| ids.is_empty()).map(|(at, _)| *at)
     }
@@ -91,7 +92,7 @@ impl Receipts {
         self.all().map(|receipt| &receipt.player).chain(self.not_counted.keys().map(|(_, player)| player)).collect()
     }
 
-    /// The first and last hand of each range that is not counted.
+    /// Returns the first and last hand of each uncounted range.
     pub fn range_ends(&self) -> impl Iterator<Item = Numbered> {
         self.not_counted.iter().flat_map(|(&(table, _), ranges)| {
             ranges.iter().flat_map(move |&(first, last)| [(table, first), (table, last)])
@@ -107,7 +108,7 @@ impl Receipts {
         self.torn
     }
 
-    /// Whether a receipt has another id under this table and number.
+    /// Whether any receipt has a different hand ID for the same table and hand number.
     fn has_rival(&self, at: Numbered, hand: HandId) -> bool {
         self.ids.get(&at).is_some_and(|ids| ids.iter().any(|id| *id != hand))
     }

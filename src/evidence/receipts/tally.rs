@@ -1,5 +1,5 @@
-//! Counts the hands of all receipts and files. The house chooses which evidence it hands out, so a receipt without any
-//! counts against it.
+//! Counts the hands in all receipts and evidence files. The house chooses which evidence to provide, so a receipt
+//! without evidence counts against the house.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -11,11 +11,11 @@ use crate::ledger::{HandId, TableId};
 /// A table, and the number of one of its hands.
 pub(crate) type Numbered = (TableId, u64);
 
-/// What the evidence files have shown so far.
+/// The results of the evidence files checked so far, by hand.
 #[derive(Default)]
 pub(crate) struct Tally(BTreeMap<HandId, Files>);
 
-/// The files of one hand.
+/// The combined result of all files for one hand.
 #[derive(Default)]
 struct Files {
     is_false: bool,
@@ -25,12 +25,12 @@ struct Files {
 struct Proved {
     at: Numbered,
     cause: Option<Cause>,
-    /// The own seats whose down cards no file proves.
+    /// The user's seats whose down cards no file proves.
     unproved: SeatSet,
 }
 
 impl Tally {
-    /// Adds a file that is false or unchecked.
+    /// Adds a file that failed verification or whose signature was not checked.
     pub fn add_unproved(&mut self, hand: HandId, is_false: bool) {
         self.0.entry(hand).or_default().is_false |= is_false;
     }
@@ -43,9 +43,10 @@ impl Tally {
         proved.cause.take_if(|cause| *cause == Cause::DownCardsNotProved && proved.unproved.is_empty());
     }
 
-    /// Each hand with its cause unless it is full, and with its table and number if they are known.
+    /// Returns one entry for each hand: why it does not count as fully cut (`None` if it does), and its table and
+    /// number if known.
     pub fn hands(&self, receipts: &Receipts) -> Vec<(Option<Cause>, Option<Numbered>)> {
-        // Two proved hands never have the same number: the second would be `TWO_VERSIONS`.
+        // Two proved hands never share a table and number, because the second would fail with `TWO_VERSIONS`.
         let proved: BTreeSet<Numbered> = self.0.values().filter_map(|files| Some(files.proved.as_ref()?.at)).collect();
         let cause = |id: HandId, at: Option<Numbered>| match self.0.get(&id) {
             Some(Files { is_false: true, .. }) => Some(Cause::False),

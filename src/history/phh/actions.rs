@@ -6,7 +6,7 @@ use super::{LineResult, Move, MoveKind, Player, Problem, Show};
 use crate::engine::{Card, Street};
 
 const FORMS: &str = "d dh pN CARDS, d db CARD, pN pb, pN cbr AMOUNT, pN cc, pN f, pN sm, pN sm - or pN sm CARDS";
-/// How many cards a player has on third street, and on seventh.
+/// The number of cards that a player has on third street. The next constant is the number on seventh street.
 const FIRST_STREET: usize = 3;
 const LAST_STREET: usize = 7;
 
@@ -19,32 +19,33 @@ pub struct DealtCard<'a> {
 }
 
 impl DealtCard<'_> {
-    /// The error for an unknown card that must be known.
+    /// Returns the error for this card being unknown where it must be known.
     fn must_be_known(&self, reason: &'static str) -> (usize, Problem) {
         (self.line, Problem::UnknownCard { text: tidied(self.action), reason })
     }
 }
 
-/// All actions of a hand, sorted by kind.
+/// All actions of a hand, grouped by kind.
 #[derive(Debug, Default)]
 pub struct Actions<'a> {
     /// The cards of each player, in the order in which they were dealt.
     pub hands: Vec<Vec<DealtCard<'a>>>,
-    /// For each street after third: the players who got a card.
+    /// The players who were dealt a card on each street after third street.
     pub later_streets: Vec<Vec<usize>>,
     /// The common card of seventh street.
     pub common_card: Option<DealtCard<'a>>,
     pub moves: Vec<Move>,
     pub shows: Vec<Show>,
-    /// The last street of which a card was dealt.
+    /// The last street on which a card was dealt.
     pub street: Street,
     /// Whether several players are still in, but the last cards were not dealt.
     pub lacks_cards: bool,
-    /// The players who reach the showdown with unknown cards, each with the error for the case that these decide.
+    /// The players who reach the showdown with unknown cards, each with the error to report if those cards decide a
+    /// pot.
     pub hidden: Vec<(usize, (usize, Problem))>,
 }
 
-/// Reads the actions. Each has its line in the file.
+/// Parses and checks the actions of a hand, each given with its line number.
 pub fn read<'a>(players: &[Player], unit: Unit, actions: &[(usize, &'a str)]) -> LineResult<Actions<'a>> {
     let hands = vec![Vec::new(); players.len()];
     let mut reader = Reader {
@@ -61,18 +62,18 @@ pub fn read<'a>(players: &[Player], unit: Unit, actions: &[(usize, &'a str)]) ->
     reader.finish()
 }
 
-/// The amount of an action, if it is a `cbr`.
+/// Returns the amount of a `cbr` action, or `None` for any other action.
 pub fn wager(action: &str) -> Option<Decimal> {
     let mut words = words(action).skip(1);
     words.next().filter(|&word| word == "cbr").and_then(|_| Decimal::parse(words.next()?))
 }
 
-/// The words of an action, without its comment.
+/// Splits an action into words, ignoring its comment.
 fn words(action: &str) -> impl Iterator<Item = &str> {
     action.split('#').next().unwrap_or_default().split_whitespace()
 }
 
-/// An action as messages quote it.
+/// Removes the comment and extra whitespace from an action, for quoting in error messages.
 fn tidied(action: &str) -> String {
     words(action).collect::<Vec<_>>().join(" ")
 }
@@ -81,11 +82,11 @@ fn read_cards(action: &str, cards: &str) -> Result<Vec<Written>, Problem> {
     cards::read(cards).map_err(|card| Problem::Card { text: tidied(action), card: card.to_owned() })
 }
 
-/// What an `sm` action does.
+/// The kind of an `sm` action.
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum ShowKind {
     Muck,
-    /// Some cards are unknown. The player neither shows nor mucks.
+    /// Some of the cards are unknown, which counts as neither showing nor mucking.
     Partial,
     Full,
 }
@@ -93,13 +94,13 @@ enum ShowKind {
 struct Reader<'a> {
     actions: Actions<'a>,
     unit: Unit,
-    /// For each player: whether the player has folded.
+    /// Whether each player has folded.
     folded: Vec<bool>,
-    /// For each player: what their `sm` actions amount to so far.
+    /// The combined effect of each player's `sm` actions so far.
     last_shows: Vec<Option<ShowKind>>,
     /// The current street, as the number of cards that each player has once it is dealt.
     street: usize,
-    /// For each known card, by its index: the line on which it was dealt.
+    /// The line on which each known card was dealt, indexed by card.
     first_lines: [Option<usize>; Card::COUNT],
 }
 
@@ -150,7 +151,7 @@ impl<'a> Reader<'a> {
         streets.get(self.street - FIRST_STREET).copied().unwrap_or(Street::Seventh)
     }
 
-    /// The player with a name such as `p1`.
+    /// Converts a name such as `p1` to a player index.
     fn player(&self, text: &str, name: &str) -> Result<usize, Problem> {
         let players = self.folded.len();
         let number = name.strip_prefix('p').filter(|digits| !digits.starts_with('+'));
@@ -178,7 +179,7 @@ impl<'a> Reader<'a> {
         Card::COUNT.saturating_sub(dealt)
     }
 
-    /// Remembers where a known card was dealt, and checks that it was not dealt before.
+    /// Checks that a known card has not been dealt before, and records its line.
     fn check_is_new(&mut self, card: Written, line: usize) -> Result<(), Problem> {
         let Some(card) = card.known() else { return Ok(()) };
         let first = self.first_lines[usize::from(card.index())].replace(line);
@@ -245,7 +246,7 @@ impl<'a> Reader<'a> {
         Ok(())
     }
 
-    /// Hands may be shown before the last cards (R41), but not mucked.
+    /// Checks that no player has mucked yet. A hand may be shown before the last cards are dealt (R41), but not mucked.
     fn check_nobody_has_mucked(&self, text: &str) -> Result<(), Problem> {
         let mucker = self.players_still_in().find(|&player| self.last_shows[player] == Some(ShowKind::Muck));
         mucker.map_or(Ok(()), |player| {
@@ -253,8 +254,8 @@ impl<'a> Reader<'a> {
         })
     }
 
-    /// Checks an `sm` action against the earlier ones of the player. A hand may be shown again, as some programs do
-    /// after an all-in.
+    /// Records an `sm` action, and checks it against the player's earlier ones. A hand may be shown twice, as some
+    /// programs do after an all-in.
     fn note_show(&mut self, action: &str, player: usize, kind: ShowKind) -> Result<(), Problem> {
         let done = match (self.last_shows[player], kind) {
             (Some(ShowKind::Muck), _) => "mucked",
@@ -293,7 +294,7 @@ impl<'a> Reader<'a> {
                 known.retain(|&card| Some(card) != common);
                 let fits = self.fill_in_unknown_cards(line, player, &known)?;
                 if is_partial {
-                    // For the result, that is the same as no action.
+                    // A partial show does not affect the result, so it is not added to `shows`.
                     self.note_show(action, player, ShowKind::Partial)?;
                     let reason = || format!("{name} does not have these cards");
                     return if fits { Ok(()) } else { Err(deal_error(action, reason(), "cards that were dealt")) };
@@ -306,14 +307,14 @@ impl<'a> Reader<'a> {
         Ok(())
     }
 
-    /// Fills in the cards of a player that were unknown until the player showed them. Returns false if the player
-    /// cannot have these cards.
+    /// Replaces a player's unknown cards with the cards that they have shown. Returns false if the shown cards cannot
+    /// be theirs.
     fn fill_in_unknown_cards(&mut self, line: usize, player: usize, shown: &[Card]) -> Result<bool, Problem> {
         let mut hand = self.actions.hands[player].clone();
         let is_new = |card: &Card| hand.iter().all(|dealt| dealt.card.known() != Some(*card));
         let new: Vec<Card> = shown.iter().copied().filter(is_new).collect();
         for &card in &new {
-            // A card that is half known gets the first card that fits it.
+            // Match partly known cards such as `K?` first, so that each gets the first shown card that fits.
             let unknown = hand.iter_mut().filter(|dealt| dealt.card.known().is_none() && dealt.card.fits(card));
             let Some(dealt) = unknown.min_by_key(|dealt| matches!(dealt.card, Written::Unknown)) else {
                 return Ok(false);
@@ -327,7 +328,7 @@ impl<'a> Reader<'a> {
         Ok(true)
     }
 
-    /// Checks that the cards that everybody saw are known, and notes how far the hand got.
+    /// Checks that all public cards are known, and records how far the hand progressed.
     fn finish(mut self) -> LineResult<Actions<'a>> {
         let is_unknown = |dealt: &&DealtCard<'a>| dealt.card.known().is_none();
         let mut up_cards = self.actions.hands.iter().flat_map(|hand| hand.iter().skip(2).take(4));
@@ -347,7 +348,7 @@ impl<'a> Reader<'a> {
         }
         for player in players {
             let mut unknown = self.actions.hands[player].iter().filter(is_unknown);
-            // Any card may be put in for an unknown one, but not for one that is half known.
+            // The replay can substitute any card for `??`, but not for a partly known card.
             if let Some(dealt) = unknown.clone().find(|dealt| !matches!(dealt.card, Written::Unknown)) {
                 return Err(dealt.must_be_known(reason));
             }

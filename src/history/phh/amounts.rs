@@ -1,18 +1,18 @@
-//! Amounts as a file writes them: exact decimals. The engine counts whole chips, so each hand has its own unit.
+//! Converts between the exact decimal amounts of a file and the engine's whole chips. Each hand has its own unit.
 
 use std::fmt::Write;
 
 use crate::engine::{Chips, Legal};
 
-/// How many decimal places an amount may have.
+/// The maximum number of decimal places in an amount.
 const MAX_PLACES: u32 = 9;
 
-/// What an amount must be.
+/// The expected value in the error for an invalid amount.
 pub const AMOUNT: &str = "an amount, such as 25 or 0.25";
-/// What an amount must be, for a number that [`Unit::chips`] refuses.
+/// The expected value in the error for a number that [`Unit::chips`] rejects.
 pub const EXACT_AMOUNT: &str = "an amount with at most 15 digits, of which at most 9 are decimal places";
 
-/// A number that is not negative: `digits` times ten to the power of `exponent`.
+/// A non-negative number: `digits` times ten to the power of `exponent`.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct Decimal {
     digits: i128,
@@ -33,7 +33,7 @@ impl Decimal {
             return None;
         }
         let (mut digits, mut zeros) = (0_i128, 0_u32);
-        // Zeros at the end go into the exponent, so `20.0` needs no decimal place.
+        // Trailing zeros go into the exponent, so `20.0` needs no decimal place.
         for letter in whole.chars().chain(fraction.chars()) {
             let digit = letter.to_digit(10)?;
             zeros += 1;
@@ -48,27 +48,28 @@ impl Decimal {
     }
 }
 
-/// What one chip is in the amounts of a hand: 1, 0.1, 0.01 and so on.
+/// The value of one chip in a hand's amounts: 1, 0.1, 0.01 and so on.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
 pub struct Unit {
     places: u32,
 }
 
 impl Unit {
-    /// The largest unit in which all these amounts are whole. An amount with too many places does not count.
+    /// Returns the largest unit in which all `amounts` are whole numbers. Amounts with too many decimal places are
+    /// ignored.
     pub(super) fn fitting(amounts: impl Iterator<Item = Decimal>) -> Unit {
         let places = amounts.map(|amount| amount.exponent.min(0).unsigned_abs());
         Unit { places: places.filter(|&places| places <= MAX_PLACES).max().unwrap_or(0) }
     }
 
-    /// An amount in chips. `None` if they are not whole, or more than the engine can count.
+    /// Converts an amount to chips. Returns `None` if the result is fractional or too large for the engine.
     pub(super) fn chips(self, amount: Decimal) -> Option<i64> {
         let shift = u32::try_from(amount.exponent.checked_add_unsigned(self.places)?).ok()?;
         let chips = amount.digits.checked_mul(10_i128.checked_pow(shift)?)?;
         Chips::new(chips.try_into().ok()?).map(Chips::units)
     }
 
-    /// Writes chips, which must not be negative, as the file would.
+    /// Formats a non-negative number of chips as an amount in the file's unit.
     pub fn write(self, chips: i64) -> String {
         if self.places == 0 {
             return chips.to_string();
@@ -77,7 +78,7 @@ impl Unit {
         format!("{}.{:0places$}", chips / one, chips % one, places = self.places as usize)
     }
 
-    /// Writes the legal actions as [`Legal`] does, with the amounts of the file.
+    /// Formats the legal actions as [`Legal`] does, but with amounts in the file's unit.
     pub(super) fn write_legal(self, legal: &Legal) -> String {
         let mut text = String::new();
         for offer in legal.offers() {

@@ -1,16 +1,16 @@
-//! Cards in the actions of a file.
+//! Parses the cards in PHH actions.
 
 use crate::engine::Card;
 
-/// A card as an action writes it. Its rank, its suit or both may be `?`.
+/// A card as written in an action. Its rank, its suit or both may be `?`.
 #[derive(Clone, Copy, Debug)]
 pub enum Written {
     Known(Card),
-    /// `??`
+    /// A completely unknown card, written `??`.
     Unknown,
-    /// Such as `K?`: any card of this card's rank.
+    /// A card with an unknown suit, such as `K?`. Only the rank of the inner card is meaningful.
     RankOf(Card),
-    /// Such as `?s`: any card of this card's suit.
+    /// A card with an unknown rank, such as `?s`. Only the suit of the inner card is meaningful.
     SuitOf(Card),
 }
 
@@ -29,7 +29,7 @@ impl Written {
         if let Written::Known(card) = self { Some(card) } else { None }
     }
 
-    /// Whether it may be this card.
+    /// Whether `card` matches the known rank and suit.
     pub fn fits(self, card: Card) -> bool {
         match self {
             Written::Known(known) => known == card,
@@ -40,7 +40,7 @@ impl Written {
     }
 }
 
-/// Reads cards such as `6dKd??`. The error is what stands in place of a card.
+/// Parses cards such as `6dKd??`. On failure, returns the text that is not a card.
 pub fn read(mut cards: &str) -> Result<Vec<Written>, &str> {
     let mut read = Vec::new();
     while !cards.is_empty() {

@@ -20,7 +20,7 @@ pub fn build(players: &[Player], actions: &Actions<'_>) -> LineResult<(Deck, Car
     order.extend(actions.common_card.as_ref().map(|dealt| dealt.card.known()));
     let known: CardSet = order.iter().copied().flatten().collect();
     let deck = Deck::starting_with(&order);
-    // The reader has checked that no card is dealt twice and that there are enough cards, so this is always a deck.
+    // This cannot fail, because the reader has checked that no card is dealt twice and that there are enough cards.
     let deck = deck.ok_or_else(|| (1, Problem::Refused("the cards do not make a deck".to_owned())))?;
     Ok((deck, Card::all().filter(|&card| !known.contains(card)).collect()))
 }

@@ -1,6 +1,6 @@
-//! Turns the bytes of a file into text, one chunk at a time: UTF-8, or UTF-16 in either byte order.
+//! Decodes a file one chunk at a time, from UTF-8 or from UTF-16 in either byte order.
 //!
-//! Invalid bytes become U+FFFD. That is harmless in a name or a comment, and an error in every field that is used.
+//! Invalid bytes become U+FFFD. That is harmless in a name or a comment, and causes an error in any field that is used.
 
 use std::io::{self, ErrorKind, Read};
 
@@ -10,12 +10,13 @@ const BYTE_ORDER_MARK: char = '\u{feff}';
 #[derive(Clone, Copy)]
 enum Encoding {
     Utf8,
-    /// With the function that makes a code unit of two bytes.
+    /// UTF-16, with the function that combines two bytes into a code unit.
     Utf16(fn([u8; 2]) -> u16),
 }
 
 impl Encoding {
-    /// Without a byte order mark, UTF-16 is known by the zero in its first character: TOML begins with ASCII.
+    /// Detects the encoding from the first two bytes. TOML begins with an ASCII character, so a zero byte identifies
+    /// UTF-16 even without a byte order mark.
     fn of(start: &[u8]) -> Encoding {
         match start {
             [0xff, 0xfe, ..] | [1..=0x7f, 0, ..] => Encoding::Utf16(u16::from_le_bytes),
@@ -24,7 +25,7 @@ impl Encoding {
         }
     }
 
-    /// How many of the bytes can be decoded without those that follow.
+    /// Returns the number of bytes that can be decoded without waiting for more input.
     fn whole_bytes(self, bytes: &[u8]) -> usize {
         match self {
             Encoding::Utf8 => {
@@ -42,7 +43,7 @@ impl Encoding {
 
 pub struct Decoder<R> {
     input: R,
-    /// What was read, but not yet decoded.
+    /// Bytes that have been read but not yet decoded.
     bytes: Vec<u8>,
     encoding: Option<Encoding>,
 }
@@ -60,7 +61,7 @@ impl<R: Read> Decoder<R> {
         }
         let encoding = *self.encoding.get_or_insert_with(|| Encoding::of(&self.bytes));
         let end = if has_more { encoding.whole_bytes(&self.bytes) } else { self.bytes.len() };
-        // Files that were joined have a byte order mark in the middle too.
+        // Remove byte order marks everywhere, because concatenated files have them in the middle too.
         match encoding {
             Encoding::Utf8 => text.extend(String::from_utf8_lossy(&self.bytes[..end]).split(BYTE_ORDER_MARK)),
             Encoding::Utf16(unit) => {
@@ -73,7 +74,8 @@ impl<R: Read> Decoder<R> {
         Ok(has_more)
     }
 
-    /// Takes what a pipe has, without waiting for a full chunk.
+    /// Reads the available input, without waiting for a pipe to fill a whole chunk. Returns false at the end of the
+    /// input.
     fn read_chunk(&mut self) -> io::Result<bool> {
         let mut chunk = vec![0; CHUNK_BYTES];
         loop {
@@ -93,7 +95,7 @@ impl<R: Read> Decoder<R> {
 mod tests {
     use super::*;
 
-    /// A pipe that gives one byte at a time.
+    /// A reader that returns one byte at a time.
     struct Trickle<'a>(&'a [u8]);
 
     impl Read for Trickle<'_> {

@@ -1,4 +1,4 @@
-//! Errors in recorded hands. Each one says where it is and what was expected.
+//! Errors in recorded hands. Each error gives the location and what was expected.
 
 use crate::engine::Card;
 
@@ -8,13 +8,13 @@ use crate::engine::Card;
 pub struct PhhError {
     /// The name of the file.
     pub file: String,
-    /// The line, counted from 1.
+    /// The line number, starting at 1.
     pub line: usize,
-    /// What is wrong there.
+    /// The problem on that line.
     pub problem: Problem,
 }
 
-/// What is wrong, and what was expected.
+/// A problem in a PHH file, including what was expected instead.
 #[derive(Clone, PartialEq, Eq, Debug, thiserror::Error)]
 pub enum Problem {
     /// The operating system cannot read the file as text.
@@ -23,19 +23,19 @@ pub enum Problem {
     /// The file is not valid TOML.
     #[error("not valid TOML: {0}")]
     NotToml(String),
-    /// A `.phhs` file without a table.
+    /// A `.phhs` file contains no hands.
     #[error("the file has no hands; expected a table for each hand, such as [1]")]
     NoHands,
-    /// Something in a file of several hands that is not in the table of a hand.
+    /// A file of several hands has a field outside any hand's table.
     #[error("{0} is not a hand; expected a table for each hand, such as [1]")]
     NotAHand(String),
     /// Two hands have the same name.
     #[error("the hand on line {first} has the same name; expected a different name for each hand")]
     DuplicateHand {
-        /// Where the first one begins.
+        /// The line on which the first hand with this name begins.
         first: usize,
     },
-    /// A variant other than Razz.
+    /// The variant is not Razz.
     #[error("variant is {0}; expected 'FR' (fixed-limit Razz)")]
     Variant(String),
     /// A required field is missing.
@@ -43,44 +43,44 @@ pub enum Problem {
     MissingField {
         /// The name of the field.
         field: &'static str,
-        /// What its value should be.
+        /// A description of the expected value.
         expected: &'static str,
     },
-    /// A field has a wrong value, or a hand exceeds a limit, or the file has another format.
+    /// A field has an invalid value, a hand exceeds a limit, or the file is in another format.
     #[error("{field} is {found}; expected {expected}")]
     Field {
-        /// The name of the field, or what else is wrong.
+        /// The name of the field, or a description of the invalid item.
         field: &'static str,
-        /// Its value.
+        /// The value that was found.
         found: String,
-        /// What its value should be.
+        /// A description of the expected value.
         expected: String,
     },
-    /// An action that does not exist in this game.
+    /// An action does not exist in this game.
     #[error("'{text}' is not an action of fixed-limit Razz; expected {expected}")]
     Action {
-        /// The action in the file.
+        /// The text of the action.
         text: String,
-        /// What it should be.
+        /// A description of the valid forms.
         expected: &'static str,
     },
-    /// Something that is not a card.
+    /// An action contains an invalid card.
     #[error(
         "'{text}' has '{card}' in place of a card; expected a rank of A23456789TJQK and a suit of cdhs, such as Td, \
          or ??"
     )]
     Card {
-        /// The action in the file.
+        /// The text of the action.
         text: String,
-        /// What is in place of a card.
+        /// The text that is not a valid card.
         card: String,
     },
-    /// A player who is not in the hand.
+    /// An action refers to a player who is not in the hand.
     #[error("'{text}' names {name}; expected p1 to p{players}")]
     Player {
-        /// The action in the file.
+        /// The text of the action.
         text: String,
-        /// The name of the player there.
+        /// The player's name in the action.
         name: String,
         /// The number of players in the hand.
         players: usize,
@@ -88,38 +88,38 @@ pub enum Problem {
     /// The same card is dealt twice (R3).
     #[error("{card} was already dealt on line {first}; expected each card once")]
     DuplicateCard {
-        /// The card.
+        /// The duplicate card.
         card: Card,
-        /// Where it is dealt first.
+        /// The line on which the card is first dealt.
         first: usize,
     },
     /// A card is missing, or the dealer would not deal it at this point.
     #[error("'{text}': {reason}; expected {expected}")]
     Deal {
-        /// The action in the file.
+        /// The text of the action.
         text: String,
-        /// What is wrong.
+        /// The reason why the action is invalid.
         reason: String,
-        /// What the dealer would do.
+        /// A description of what the dealer would do instead.
         expected: String,
     },
-    /// An unknown card that decides something.
+    /// An unknown card affects the play or the result.
     #[error("'{text}' has an unknown card, but {reason}; expected a known card instead of ??")]
     UnknownCard {
-        /// The action in the file.
+        /// The text of the action.
         text: String,
-        /// Why the card must be known.
+        /// The reason why the card must be known.
         reason: &'static str,
     },
-    /// The service refuses an action.
+    /// The service rejects an action.
     #[error("'{text}' is not legal: {reason}")]
     Illegal {
-        /// The action in the file.
+        /// The text of the action.
         text: String,
         /// The reason that the service gives.
         reason: String,
     },
-    /// The service refuses the stakes, the rules or the stacks.
+    /// The service rejects the stakes, the rules or the stacks.
     #[error("the service refuses this hand: {0}")]
     Refused(String),
 }

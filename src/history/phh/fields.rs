@@ -7,7 +7,7 @@ use super::lines::Lines;
 use super::{Expected, LineResult, Player, Problem, actions};
 use crate::engine::{Seat, SeatSet};
 
-/// The fields that have an amount, or an array of them.
+/// The fields that contain an amount or an array of amounts.
 const AMOUNT_FIELDS: [&str; 11] = [
     "antes",
     "bring_in",
@@ -25,28 +25,28 @@ const AMOUNT_FIELDS: [&str; 11] = [
 const AMOUNTS: &str = "an array of amounts, one for each player";
 const STRINGS: &str = "an array of strings";
 
-/// The fields of a hand: the whole file, or a table of it.
+/// The fields of one hand, from either the top level of a file or one of its tables.
 pub struct Fields<'a> {
     lines: &'a Lines<'a>,
     table: &'a Table,
-    /// Where the table begins.
+    /// The line on which the table begins.
     pub line: usize,
     pub unit: Unit,
 }
 
-/// How the hand begins.
+/// The stakes and players at the start of a hand.
 pub struct Setup {
     pub ante: i64,
     pub bring_in: i64,
     pub small_bet: i64,
     pub players: Vec<Player>,
-    /// Whose stack is `inf`. Such a player has enough chips to be never all-in.
+    /// The seats whose stack is `inf`. These players get enough chips never to be all-in.
     pub unknown_stacks: SeatSet,
-    /// `ante_trimming_status`
+    /// The `ante_trimming_status` field.
     pub trims_antes: bool,
 }
 
-/// One field.
+/// A field's name, value and line number.
 #[derive(Clone, Copy)]
 pub struct Field<'a> {
     name: &'static str,
@@ -59,13 +59,13 @@ impl Field<'_> {
         (line, Problem::Field { field: self.name, found: found.into(), expected: expected.into() })
     }
 
-    /// The error for a field whose whole value is wrong.
+    /// Returns the error for an invalid value of the field as a whole.
     pub fn wrong_value(&self, expected: &str) -> (usize, Problem) {
         self.error(self.line, one_line(self.value), expected)
     }
 }
 
-/// Writes a value on one line, without the comments around it. A long one is cut.
+/// Formats a value on one line, without its surrounding comments. Long values are truncated.
 fn one_line(value: &Value) -> String {
     let value = value.clone().decorated("", "").to_string();
     let mut text: String = value.split_whitespace().collect::<Vec<_>>().join(" ");
@@ -87,7 +87,7 @@ impl<'a> Fields<'a> {
         Fields { unit: Unit::fitting(amounts.chain(wagers)), ..fields }
     }
 
-    /// Reads a number. A float is read from its text, because its value is rounded.
+    /// Reads a number. A float is parsed from its source text, because its binary value is rounded.
     fn decimal(&self, value: &Value) -> Option<Decimal> {
         match value {
             Value::Integer(number) => Decimal::whole(*number.value()),
@@ -96,7 +96,7 @@ impl<'a> Fields<'a> {
         }
     }
 
-    /// Reads an amount in chips. It is the value of the field, or an element of it on this line.
+    /// Converts `value` to chips. `value` is either the field's value or one of its array elements, and is on `line`.
     fn chips(&self, field: Field<'_>, line: usize, value: &Value) -> LineResult<i64> {
         let wrong = |expected| {
             let written = value.span().filter(|_| value.is_float()).and_then(|span| self.lines.text.get(span));
@@ -105,7 +105,7 @@ impl<'a> Fields<'a> {
         self.unit.chips(self.decimal(value).ok_or_else(|| wrong(AMOUNT))?).ok_or_else(|| wrong(EXACT_AMOUNT))
     }
 
-    /// The line of a value, or `default` if the parser does not know it.
+    /// Returns the line number of a value, or `default` if the parser recorded no position.
     fn line_of(&self, value: &Value, default: usize) -> usize {
         value.span().map_or(default, |span| self.lines.line_of(span.start))
     }
@@ -133,13 +133,13 @@ impl<'a> Fields<'a> {
         field.value.as_bool().ok_or_else(|| field.wrong_value("true or false"))
     }
 
-    /// The elements of an array, each with its line.
+    /// Returns the elements of an array, each with its line number.
     fn elements(&self, field: Field<'a>, expected: &str) -> LineResult<Vec<(usize, &'a Value)>> {
         let array = field.value.as_array().ok_or_else(|| field.wrong_value(expected))?;
         Ok(array.iter().map(|value| (self.line_of(value, field.line), value)).collect())
     }
 
-    /// The elements of an array that has one element for each player.
+    /// Returns the elements of an array, and checks that there is one for each player.
     fn one_per_player(&self, field: Field<'a>, players: usize, expected: &str) -> LineResult<Vec<(usize, &'a Value)>> {
         let elements = self.elements(field, expected)?;
         if elements.len() == players {
@@ -154,7 +154,7 @@ impl<'a> Fields<'a> {
         self.one_per_player(field, players, AMOUNTS)?.into_iter().map(read).collect()
     }
 
-    /// As [`Fields::amounts`], but `inf` is an unknown stack.
+    /// Like [`Fields::amounts`], but reads `inf` as an unknown stack.
     fn stacks(&self, field: Field<'a>, players: usize) -> LineResult<Vec<Option<i64>>> {
         let read = |(line, value): (usize, &Value)| {
             let is_unknown = value.as_float() == Some(f64::INFINITY);
@@ -163,7 +163,7 @@ impl<'a> Fields<'a> {
         self.one_per_player(field, players, AMOUNTS)?.into_iter().map(read).collect()
     }
 
-    /// The strings of an array, each with its line.
+    /// Returns the strings in an array, each with its line number.
     fn strings(&self, field: Field<'a>) -> LineResult<Vec<(usize, &'a str)>> {
         let read = |(line, value): (usize, &'a Value)| {
             let text = value.as_str().ok_or_else(|| field.error(line, one_line(value), "a string"))?;
@@ -188,7 +188,8 @@ impl<'a> Fields<'a> {
         if self.amount(big_bet)? != small_bet * 2 {
             return Err(big_bet.wrong_value(&format!("{}, twice small_bet (R5)", self.unit.write(small_bet * 2))));
         }
-        // The ante and each action raise the price by at most a big bet. One more action may be offered.
+        // Compute a stack large enough to replace an unknown one. The ante and each action add at most one big bet, and
+        // the engine may offer one more action after the last.
         let actions = self.table.get("actions").and_then(Item::as_array).map_or(0, toml_edit::Array::len);
         let enough = (small_bet * 2).saturating_mul(i64::try_from(actions + 3).unwrap_or(i64::MAX));
         let seated = seats.into_iter().zip(stacks);
@@ -197,7 +198,8 @@ impl<'a> Fields<'a> {
         Ok(Setup { ante, bring_in, small_bet, players, unknown_stacks, trims_antes })
     }
 
-    /// A player who cannot cover the ante may be listed with what they have (R8).
+    /// Reads the ante, which must be the same for all players. A player who cannot cover it may be listed with their
+    /// whole stack instead (R8).
     fn ante(&self, stacks: &[Option<i64>]) -> LineResult<i64> {
         let field = self.require("antes", AMOUNTS)?;
         let antes = self.amounts(field, stacks.len())?;
@@ -237,12 +239,12 @@ impl<'a> Fields<'a> {
         Ok(seats)
     }
 
-    /// The actions, each with its line.
+    /// Returns the actions, each with its line number.
     pub fn actions(&self) -> LineResult<Vec<(usize, &'a str)>> {
         self.strings(self.require("actions", STRINGS)?)
     }
 
-    /// `finishing_stacks`. A stack is `None` if it is unknown, at the end or at the start.
+    /// Reads `finishing_stacks`. A player's entry is `None` if their starting or finishing stack is unknown.
     pub fn finishing_stacks(&self, setup: &Setup) -> LineResult<Option<Vec<Option<i64>>>> {
         let Some(field) = self.find("finishing_stacks")? else { return Ok(None) };
         let stacks = self.stacks(field, setup.players.len())?.into_iter().zip(&setup.players);
@@ -253,7 +255,7 @@ impl<'a> Fields<'a> {
         self.find("winnings")?.map(|field| self.amounts(field, players)).transpose()
     }
 
-    /// The results to compare with. The stacks are among them if all are known.
+    /// Reads the results that the replay is compared with. The stacks are included only if all are known.
     pub fn expected(&self, stacks: Option<&[Option<i64>]>) -> LineResult<Expected> {
         let legal = self.find("_legal")?.map(|field| self.strings(field)).transpose()?;
         let string =

@@ -1,4 +1,4 @@
-//! Reads the hands of a file, one after the other. The content decides whether it has one hand or several.
+//! Reads the hands of a file in sequence. The file's content determines whether it holds one hand or several.
 
 use std::collections::VecDeque;
 use std::io::Read;
@@ -14,23 +14,22 @@ use super::{LineResult, ParsedHand, PhhError, Problem, RecordedHand, nested, pla
 
 /// The codes of the other games in the specification. Any other code may be a misspelt `FR`.
 const OTHER_GAMES: [&str; 10] = ["FT", "NT", "NS", "PO", "FO/8", "F7S", "F7S/8", "N2L1D", "F2L3D", "FB"];
-/// What the hand histories of poker sites contain.
+/// Phrases that identify a hand history from a poker site.
 const SITE_WORDS: [&str; 7] = ["PokerStars", "Hand #", "Game #", "Hand History", "\nSeat ", "*** ", "<game"];
 
 /// A hand of a file, or an error in the file.
 #[derive(Debug)]
 pub struct Entry {
-    /// The name of the hand: the name of its table, or 1 if its fields are in no table. `None` for an error outside of
-    /// any hand.
+    /// The name of the hand's TOML table, or `1` for a hand at the top level. `None` for an error outside any hand.
     pub name: Option<String>,
     /// The hand, or why it cannot be read.
     pub hand: Result<RecordedHand, PhhError>,
 }
 
 /// Reads the hands of a file in order. Each hand is parsed when the iterator reaches it, so the hands of a long file
-/// are never all in memory. An error in one hand leaves the others readable.
+/// are never all in memory. An error in one hand does not affect the others.
 ///
-/// A hand of another game is an error here, and so is one that ends before its last card.
+/// A hand of another game is returned as an error, and so is a hand that ends before its last card.
 pub fn read<'a>(file: &'a str, text: &'a str) -> Box<dyn Iterator<Item = Entry> + Send + 'a> {
     Box::new(Hands::new(file, text.as_bytes()).map(move |(name, found)| {
         let hand = found.into_result().and_then(play::with_final_deck);
@@ -38,12 +37,12 @@ pub fn read<'a>(file: &'a str, text: &'a str) -> Box<dyn Iterator<Item = Entry> 
     }))
 }
 
-/// What a file has at one place.
+/// The result of parsing one entry of a file.
 pub enum Found {
     Razz(Box<ParsedHand>),
-    /// A hand of another game: the line of its `variant`, and the code.
+    /// A hand of another game, with the line number and value of its `variant` field.
     OtherGame(usize, &'static str),
-    /// An error, and its line.
+    /// An error, with its line number.
     Error(usize, Problem),
 }
 
@@ -75,12 +74,13 @@ fn not_razz(line: usize, code: &str) -> (usize, Problem) {
     (line, Problem::Variant(format!("\"{code}\"")))
 }
 
-/// The hands of a file, each with its name as in [`Entry`].
+/// An iterator over the hands of a file, each with its name as in [`Entry`].
 pub struct Hands<R> {
     parts: Parts<R>,
-    /// Whether the name of the file promises several hands. This only chooses the message for a file without any.
+    /// Whether the file has the extension `.phhs`, which indicates several hands. This only affects how errors are
+    /// handled.
     is_phhs: bool,
-    /// Whether the file begins with the fields of a hand. Its tables may then be user fields.
+    /// Whether the file begins with the fields of a hand. If so, its tables may be user-defined fields of that hand.
     has_top_level_hand: bool,
     has_only_other_games: bool,
     names: Names,
@@ -116,7 +116,7 @@ impl<R: Read> Hands<R> {
         }
     }
 
-    /// Reads what comes before the first header.
+    /// Reads the fields before the first table header.
     fn read_top_level(&mut self, lines: &Lines<'_>, root: &Table) {
         let has_tables = root.iter().any(|(_, item)| item.is_table() || item.is_array_of_tables());
         let is_all = self.parts.is_done();
@@ -132,8 +132,8 @@ impl<R: Read> Hands<R> {
         }
     }
 
-    /// Reads a part that usually has one hand. It can also have fields outside of any hand, or sub-tables of other
-    /// hands.
+    /// Reads the tables in a part, which is usually one hand. A part can also contain fields outside any hand, or
+    /// sub-tables of other hands.
     fn read_tables(&mut self, lines: &Lines<'_>, root: &Table) {
         for (name, item) in root {
             if self.has_top_level_hand && !item.as_table().is_some_and(is_hand) {
@@ -142,7 +142,7 @@ impl<R: Read> Hands<R> {
             }
             let line = lines.line_of(root.key(name).and_then(Key::span).map_or(0, |span| span.start));
             let Some(table) = item.as_table() else {
-                // One error is enough: more fields are usually the same mistake.
+                // Report only the first stray field, because further ones usually have the same cause.
                 let inline = nested::in_field(lines, &[], root, name).filter(|_| item.is_value());
                 self.report(inline.or_else(|| Some((line, Problem::NotAHand(name.to_owned())))));
                 break;
@@ -161,7 +161,7 @@ impl<R: Read> Hands<R> {
         }
     }
 
-    /// Adds an error that belongs to no hand.
+    /// Queues an error that belongs to no hand.
     fn report(&mut self, error: Option<(usize, Problem)>) {
         self.ready.extend(error.map(|error| (None, Found::error(error))));
     }
@@ -186,7 +186,7 @@ impl<R: Read> Iterator for Hands<R> {
             self.has_only_other_games = false;
             return Some((name, found));
         };
-        // A file without any Razz hand is an error. Its last hand carries it.
+        // A file without any Razz hand is an error, which is reported on its last hand.
         let is_error = self.has_only_other_games && !self.fill();
         Some((name, if is_error { Found::error(not_razz(line, code)) } else { found }))
     }
@@ -198,13 +198,14 @@ fn is_hand(table: &Table) -> bool {
 
 fn parse<'a>(lines: &Lines<'a>) -> LineResult<Document<&'a str>> {
     Document::parse(lines.text).map_err(|error| {
-        // An error at the end of the text belongs to the last line that is not empty.
+        // Attribute an error at the end of the text to the last non-empty line.
         let position = error.span().map_or(0, |span| span.start).min(lines.text.trim_end().len());
         (lines.line_of(position), Problem::NotToml(error.message().trim().replace('\n', ", ")))
     })
 }
 
-/// Recognises a file that is something else than broken PHH, by a beginning that cannot be parsed.
+/// Detects a file that is in another format rather than broken PHH. `text` is the start of the file, which failed to
+/// parse.
 fn foreign_format(text: &str) -> Option<Problem> {
     if text.lines().any(|line| line.trim_start().starts_with("variant")) {
         return None;

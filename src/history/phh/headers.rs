@@ -1,4 +1,4 @@
-//! Finds the header of the next hand, without parsing. On the way it checks the limits that keep the parser small.
+//! Finds the header of the next hand using only the lexer, and enforces the limits that bound the parser's memory use.
 
 use toml_parser::Source;
 use toml_parser::lexer::Lexer;
@@ -7,13 +7,14 @@ use toml_parser::lexer::TokenKind::{
     Newline, RightCurlyBracket, RightSquareBracket, Whitespace,
 };
 
-/// The most bytes of one hand, in UTF-8. A hand with 20,000 raises has half as many.
+/// The maximum size of one hand in UTF-8. A hand with 20,000 raises is half this size.
 pub const MAX_BYTES: usize = 1024 * 1024;
-/// The most words, strings, punctuation marks and line ends of one hand. An action is three of them.
+/// The maximum number of tokens (words, strings, punctuation marks and line ends) in one hand. An action takes three.
 const MAX_TOKENS: usize = 150_000;
-/// The most keys of one hand. Each dot counts too: it makes a table, which takes the parser a kilobyte.
+/// The maximum number of keys in one hand. Each dot counts too, because it creates a table, which costs the parser a
+/// kilobyte.
 const MAX_KEYS: usize = 10_000;
-/// The most brackets inside each other, and the most parts of a dotted key.
+/// The maximum nesting depth of brackets, and the maximum number of parts in a dotted key.
 const MAX_DEPTH: usize = 32;
 
 /// A limit that a hand exceeds.
@@ -26,7 +27,7 @@ pub enum Limit {
 }
 
 impl Limit {
-    /// What the hand is, and what it should be.
+    /// Returns the `found` and `expected` texts of the error for this limit.
     pub fn words(self) -> (&'static str, String) {
         match self {
             Limit::Bytes => ("too large", format!("at most {} MiB for one hand", MAX_BYTES >> 20)),
@@ -37,7 +38,7 @@ impl Limit {
     }
 }
 
-/// The position of the first header, such as `[1]`, that is not before `from`.
+/// Returns the byte offset of the first header, such as `[1]`, at or after `from`.
 pub fn find(text: &str, from: usize) -> Result<Option<usize>, Limit> {
     let tokens = Source::new(text).lex();
     let mut headers =
@@ -52,21 +53,22 @@ pub fn find(text: &str, from: usize) -> Result<Option<usize>, Limit> {
 
 struct Headers<'a> {
     tokens: Lexer<'a>,
-    /// How many tokens were read, without spaces.
+    /// The number of tokens read so far, excluding whitespace.
     count: usize,
     keys: usize,
-    /// The kinds of the tokens of the current line, without spaces and comments.
+    /// The token kinds of the current line, excluding whitespace and comments.
     line: Vec<TokenKind>,
-    /// How many arrays are open, one inside the other.
+    /// The nesting depth of open arrays.
     arrays: usize,
-    /// How many inline tables are open.
+    /// The nesting depth of open inline tables.
     tables: usize,
-    /// The last line in an open array that looks like a header. It is one if the array was never closed.
+    /// The offset of the last line inside an open array that looks like a header. It is a real header if the array is
+    /// never closed.
     possible_header: Option<usize>,
 }
 
 impl Headers<'_> {
-    /// Reads the next line, and returns where its first token begins.
+    /// Reads the next line, and returns the offset of its first token.
     fn read_line(&mut self) -> Result<Option<usize>, Limit> {
         self.line.clear();
         let (mut start, mut parts, mut brackets) = (0, 1, 0_usize);
@@ -93,15 +95,16 @@ impl Headers<'_> {
         Ok(None)
     }
 
-    /// The header that the current line is, or reveals. The line begins at `start`.
+    /// Returns the offset of a header if the current line, which begins at `start`, is a header or shows that an
+    /// earlier line was one.
     fn header(&mut self, start: usize) -> Result<Option<usize>, Limit> {
         match self.line[..] {
             [LeftSquareBracket, Atom | LiteralString | BasicString, RightSquareBracket] if self.arrays > 0 => {
                 self.possible_header = Some(start);
                 Ok(None)
             }
-            // A header with a missing bracket begins a hand too, and so does one after an inline table that was not
-            // closed. `[1.notes]` belongs to the hand before it.
+            // A header begins a hand even if it lacks its closing bracket or follows an unclosed inline table. A dotted
+            // header such as `[1.notes]` belongs to the previous hand.
             [LeftSquareBracket, Atom | LiteralString | BasicString, ref rest @ ..]
                 if self.arrays == 0 && rest.first() != Some(&Dot) =>
             {
@@ -111,7 +114,7 @@ impl Headers<'_> {
         }
     }
 
-    /// Counts the brackets of the current line. Returns the possible header if it turns out to be one.
+    /// Counts the brackets of the current line. Returns `possible_header` if the line shows that it is a real header.
     fn count_brackets(&mut self) -> Result<Option<usize>, Limit> {
         for kind in &self.line {
             match kind {

@@ -3,9 +3,9 @@
 /// A text, and an index of its lines.
 pub struct Lines<'a> {
     pub text: &'a str,
-    /// The number of the first line in the file.
+    /// The line number in the file at which the text begins.
     first: usize,
-    /// Where each line after the first begins, in bytes.
+    /// The byte offset of each line after the first.
     starts: Vec<usize>,
 }
 
@@ -15,7 +15,7 @@ impl Lines<'_> {
         Lines { text, first, starts: text.match_indices('\n').map(|(end, _)| end + 1).collect() }
     }
 
-    /// The line in the file of the byte at this position of the text.
+    /// Returns the line number in the file for a byte offset in the text.
     pub fn line_of(&self, position: usize) -> usize {
         self.first + self.starts.partition_point(|&start| start <= position)
     }

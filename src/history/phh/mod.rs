@@ -1,7 +1,8 @@
-//! Reads and writes hands as PHH (Poker Hand History, in TOML) with the variant FR, and plays them in the engine.
+//! Reads and writes hands as PHH (Poker Hand History, a TOML format) with the variant FR, and replays them in the
+//! engine.
 //!
-//! A file has the fields of one hand (`.phh`), or a table for each hand (`.phhs`). Fields that a replay does not need
-//! are ignored.
+//! A file contains either the fields of one hand (`.phh`) or one TOML table for each hand (`.phhs`). Fields that a
+//! replay does not need are ignored.
 
 mod actions;
 mod amounts;
@@ -30,31 +31,31 @@ pub(crate) use write::{write_at_level, write_table_at_level};
 use crate::engine::{Card, CardSet, Deck, HouseRules, Seat, SeatSet, Street};
 use fields::Fields;
 
-/// A recorded hand. All amounts are in minor units: the last decimal place that the hand uses. Players are counted
-/// from 0, in the order of the file.
+/// A hand read from a PHH file. All amounts are in units of the smallest decimal place that the hand uses. Players are
+/// indexed from 0, in file order.
 #[derive(Clone, Debug)]
 pub struct RecordedHand {
-    /// The line on which it begins.
+    /// The line on which the hand begins.
     pub line: usize,
     /// The ante.
     pub ante: i64,
     /// The bring-in.
     pub bring_in: i64,
-    /// The bet of third and fourth street.
+    /// The bet size on third and fourth street.
     pub small_bet: i64,
-    /// The players, 2 to 8.
+    /// The 2 to 8 players.
     pub players: Vec<Player>,
     /// A deck that deals exactly the recorded cards.
     pub deck: Deck,
-    /// The actions of the betting, in order.
+    /// The betting actions, in order.
     pub moves: Vec<Move>,
     /// The hands that were shown or mucked, in order.
     pub shows: Vec<Show>,
-    /// The results to compare with.
+    /// The results that a replay is compared with.
     pub expected: Expected,
-    /// The house rules that the file asks for, without the rake.
+    /// The house rules that the file specifies, without the rake.
     pub rules: Option<HouseRules>,
-    /// The rake that the file asks for.
+    /// The rake rules that the file specifies.
     pub rake: Option<RecordedRake>,
 }
 
@@ -63,33 +64,33 @@ pub struct RecordedHand {
 pub struct Player {
     /// The player's seat.
     pub seat: Seat,
-    /// The chips at the start, at least 1. An unknown stack has enough for every action of the hand.
+    /// The starting stack, at least 1. An unknown stack is set high enough to cover every action of the hand.
     pub stack: i64,
 }
 
-/// An action of the betting.
+/// A betting action.
 #[derive(Clone, Debug)]
 pub struct Move {
-    /// Its line in the file.
+    /// The line number of the action.
     pub line: usize,
-    /// Its text in the file.
+    /// The text of the action.
     pub text: String,
-    /// Who acted.
+    /// The index of the player who acted.
     pub player: usize,
-    /// What the player did.
+    /// The kind of action.
     pub kind: MoveKind,
     /// The street, according to the cards that the file has dealt so far.
     pub street: Street,
 }
 
-/// What a player did.
+/// The kind of a betting action.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum MoveKind {
-    /// `f`
+    /// `f`: fold.
     Fold,
-    /// `pb`
+    /// `pb`: post the bring-in.
     BringIn,
-    /// `cc`
+    /// `cc`: check or call.
     CheckOrCall,
     /// `cbr`: complete, bet or raise to this total for the round.
     WagerTo(i64),
@@ -98,67 +99,68 @@ pub enum MoveKind {
 /// An `sm` action: a player shows or mucks.
 #[derive(Clone, Debug)]
 pub struct Show {
-    /// Its line in the file.
+    /// The line number of the action.
     pub line: usize,
-    /// Who showed or mucked.
+    /// The index of the player who showed or mucked.
     pub player: usize,
-    /// The cards shown. `None` if the player mucked.
+    /// The cards shown, or `None` if the player mucked.
     pub cards: Option<Vec<Card>>,
-    /// How many cards the player had at that time, without the common card.
+    /// The number of cards that the player held at that point, excluding the common card.
     pub held: usize,
 }
 
-/// The results in the file. A field that the file does not have is not compared.
+/// The results recorded in the file. A field that the file omits is not compared.
 #[derive(Clone, Debug, Default)]
 pub struct Expected {
-    /// `finishing_stacks`, in the order of the players, if all are known.
+    /// The `finishing_stacks` field, in player order, if all stacks are known.
     pub stacks: Option<Vec<i64>>,
-    /// `_rake`
+    /// The `_rake` field: the total rake taken.
     pub rake: Option<i64>,
-    /// `_legal`: the legal actions of each decision, each with its line in the file.
+    /// The `_legal` field: the legal actions at each decision, with their line numbers.
     pub legal: Option<Vec<(usize, String)>>,
-    /// `_show_order`: the players who showed or mucked, in order, such as `p1 p3`.
+    /// The `_show_order` field: the players who showed or mucked, in order, such as `p1 p3`.
     pub show_order: Option<String>,
 }
 
-/// The rake in the user fields of the file (R37).
+/// The rake rules in the file's user-defined fields (R37).
 #[derive(Clone, Copy, Debug)]
 pub struct RecordedRake {
-    /// `_rake_amount`
+    /// The `_rake_amount` field.
     pub amount: i64,
-    /// `_rake_step`
+    /// The `_rake_step` field.
     pub step: i64,
-    /// `_rake_cap`, for any number of players.
+    /// The `_rake_cap` field, which applies to any number of players.
     pub cap: Option<i64>,
-    /// `_no_rake_on_third`
+    /// The `_no_rake_on_third` field.
     pub none_on_third_street: bool,
 }
 
-/// Everything that a file says about a hand.
+/// A recorded hand, plus the details that only the replay needs.
 #[derive(Clone, Debug)]
 pub(crate) struct ParsedHand {
     pub recorded: RecordedHand,
     pub unit: Unit,
-    /// Whose stack at the start is `inf`.
+    /// The seats whose starting stack is `inf`.
     pub unknown_stacks: SeatSet,
-    /// `finishing_stacks`, in the order of the players. An unknown one is `None`.
+    /// The `finishing_stacks` field, in player order. Unknown stacks are `None`.
     stacks: Option<Vec<Option<i64>>>,
-    /// `winnings`, in the order of the players.
+    /// The `winnings` field, in player order.
     winnings: Option<Vec<i64>>,
-    /// `ante_trimming_status`. The dealer always trims (R8), so this only explains a difference.
+    /// The `ante_trimming_status` field. The dealer always trims antes (R8), so this is only used to explain a
+    /// difference.
     trims_antes: bool,
-    /// The last street of which the file deals a card.
+    /// The last street on which the file deals a card.
     street: Street,
-    /// Whether several players are still in, but the file ends before the last cards.
+    /// Whether the file ends before the last cards although several players are still in.
     lacks_cards: bool,
-    /// The cards of the deck that the file does not name.
+    /// The cards that the file never mentions, which fill the rest of the deck.
     fillers: CardSet,
-    /// Who reaches the showdown with unknown cards, each with the error for the case that these decide.
+    /// The seats that reach the showdown with unknown cards, each with the error to report if those cards decide a pot.
     hidden: Vec<(Seat, (usize, Problem))>,
 }
 
 impl ParsedHand {
-    /// A hand that is complete, and of which every card and stack is known.
+    /// Wraps a complete hand in which every card and stack is known.
     pub(crate) fn complete(recorded: RecordedHand) -> ParsedHand {
         ParsedHand {
             unit: Unit::default(),
@@ -175,7 +177,7 @@ impl ParsedHand {
     }
 }
 
-/// A result whose error is a line and the problem there.
+/// A result whose error is a line number and the problem on that line.
 type LineResult<T> = Result<T, (usize, Problem)>;
 
 fn read_hand(fields: &Fields<'_>) -> LineResult<ParsedHand> {

@@ -3,10 +3,11 @@
 use std::collections::BTreeMap;
 use std::hash::{DefaultHasher, Hasher};
 
-/// At least so many of the latest names are remembered. A duplicate of an older name is played like any other hand.
+/// The minimum number of recent names that are remembered. A hand that duplicates an older name is played like any
+/// other.
 const REMEMBERED: usize = 50_000;
 
-/// The hashes of the latest names, each with its line.
+/// The hashes of recent hand names, each with its line number.
 #[derive(Default)]
 pub struct Names {
     newer: BTreeMap<u64, usize>,

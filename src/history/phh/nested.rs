@@ -1,16 +1,18 @@
-//! Finds hands in sub-tables and inline tables. They are not read, so they must not pass unnoticed.
+//! Finds hands in sub-tables and inline tables. The reader does not support them, so they are reported rather than
+//! silently skipped.
 
 use toml_edit::{Item, TableLike, Value};
 
 use super::Problem;
 use super::lines::Lines;
 
-/// The error for the first hand in a field of `table`, at any depth. `path` has the names that lead to `table`.
+/// Returns the error for the first hand nested in `table`, at any depth. `path` holds the keys that lead to `table`.
 pub fn in_table(lines: &Lines<'_>, path: &[&str], table: &dyn TableLike) -> Option<(usize, Problem)> {
     table.iter().find_map(|(name, _)| in_field(lines, path, table, name))
 }
 
-/// The same for one field. A user field, whose name begins with `_`, may contain anything.
+/// Returns the error for the first hand nested in the field `name`. User-defined fields, whose names begin with `_`,
+/// may contain anything.
 pub fn in_field(lines: &Lines<'_>, path: &[&str], table: &dyn TableLike, name: &str) -> Option<(usize, Problem)> {
     let (key, item) = table.get_key_value(name).filter(|_| !name.starts_with('_'))?;
     let path = [path, &[name]].concat();

@@ -1,5 +1,5 @@
-//! Splits a file at the headers of its hands while it is read. So only one hand at a time is in memory, and an error
-//! in one hand leaves the others readable.
+//! Splits a file at the headers of its hands while reading it. Only one hand at a time is in memory, and an error in
+//! one hand does not affect the others.
 
 use std::io::{self, Read};
 
@@ -7,19 +7,20 @@ use super::Problem;
 use super::decode::Decoder;
 use super::headers::{self, Limit, MAX_BYTES};
 
-/// How far the next header is looked for, after a hand that exceeds a limit. The input may be endless.
+/// The maximum distance to search for the next header after a hand that exceeds a limit, because the input may be
+/// endless.
 const MAX_SKIPPED_BYTES: usize = 16 * MAX_BYTES;
-/// How much is kept of a part that exceeds a limit.
+/// The number of bytes retained from a part that exceeds a limit.
 const EXCERPT_BYTES: usize = 4096;
 
-/// A part of a file.
+/// The text from one header to the next, or the text before the first header.
 pub struct Part {
     pub text: String,
     /// The line of the file on which the part begins.
     pub line: usize,
-    /// Whether it is the text before the first header.
+    /// Whether this part is the text before the first header.
     pub is_first: bool,
-    /// Why the part must not be parsed. `text` is then only its beginning.
+    /// The reason why the part must not be parsed. If set, `text` holds only the beginning of the part.
     pub problem: Option<Problem>,
 }
 
@@ -27,7 +28,7 @@ pub struct Part {
 /// first header, and may be empty.
 pub struct Parts<R> {
     decoder: Decoder<R>,
-    /// The text that was read last. The next part begins at `start`, on `line`.
+    /// The buffered text. The next part begins at offset `start`, on line `line` of the file.
     window: String,
     start: usize,
     line: usize,
@@ -42,12 +43,12 @@ impl<R: Read> Parts<R> {
         Parts { decoder, window, start: 0, line: 1, has_more_input: true, is_first: true, is_done: false }
     }
 
-    /// Whether no part follows.
+    /// Whether all parts have been returned.
     pub const fn is_done(&self) -> bool {
         self.is_done
     }
 
-    /// Reads no more parts.
+    /// Ends the iteration early.
     pub const fn stop(&mut self) {
         self.is_done = true;
     }
@@ -56,7 +57,7 @@ impl<R: Read> Parts<R> {
         &self.window[self.start..]
     }
 
-    /// The rest of the window, without a last line of which more may follow.
+    /// Returns the rest of the window, excluding a last line that may be incomplete.
     fn whole_lines(&self) -> &str {
         let rest = self.rest();
         if self.has_more_input { &rest[..rest.rfind('\n').map_or(0, |end| end + 1)] } else { rest }
@@ -76,7 +77,7 @@ impl<R: Read> Parts<R> {
     /// Reads until the next part is in the window, and returns its length.
     fn measure(&mut self) -> io::Result<Result<usize, Limit>> {
         loop {
-            // Each part but the first begins with its own header.
+            // Every part except the first begins with its own header, which the search must skip.
             let length = match headers::find(self.whole_lines(), usize::from(!self.is_first)) {
                 Err(limit) => return Ok(Err(limit)),
                 Ok(Some(length)) => length,
@@ -90,7 +91,8 @@ impl<R: Read> Parts<R> {
         }
     }
 
-    /// Drops the text up to the next line that looks like a header. Returns false if it gives up before the end.
+    /// Skips to the next line that looks like a header, or to the end of the file. Returns false if it reaches
+    /// `MAX_SKIPPED_BYTES` first.
     fn skip(&mut self) -> io::Result<bool> {
         let mut skipped = 0;
         while skipped <= MAX_SKIPPED_BYTES {
@@ -103,7 +105,7 @@ impl<R: Read> Parts<R> {
                 self.is_done = true;
                 return Ok(true);
             }
-            // The last line may become a header, unless it is long.
+            // Keep the incomplete last line unless it is long, because it may turn out to be a header.
             let rest = self.rest();
             let dropped = rest.rfind('\n').filter(|end| rest.len() - end <= EXCERPT_BYTES).unwrap_or(rest.len());
             skipped += dropped;

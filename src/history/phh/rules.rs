@@ -1,6 +1,7 @@
-//! The house rules and the rake, in fields of our own. Other software ignores them, but a replay needs them.
+//! Reads and writes the house rules and the rake as user-defined PHH fields. Other software ignores them, but a replay
+//! needs them.
 //!
-//! `_rules` is a preset. The rules that differ from it have fields of their own, named as in the API.
+//! `_rules` specifies a preset. Each rule that differs from the preset has a separate field, named as in the API.
 
 use std::fmt::Write;
 
@@ -11,7 +12,7 @@ use crate::engine::{
     FirstToShow, Hand, HeadsUpCap, HouseRules, LosingHands, MuckedHands, OddChip, Preset, Rake, SuitOrder,
 };
 
-/// The words for the values of a rule.
+/// The name in a PHH file for each value of a rule.
 type Words<T> = [(T, &'static str)];
 
 const SUIT_ORDER: &Words<SuitOrder> = &[(SuitOrder::SpadesHigh, "spades_high"), (SuitOrder::ClubsHigh, "clubs_high")];
@@ -36,7 +37,7 @@ pub fn write(hand: &Hand) -> String {
             lines.push(format!("{name} = {value}"));
         }
     };
-    /// Writes the fields that differ, by way of a function that writes a value.
+    /// Adds each rule that differs from the preset, using `$write` to format its value.
     macro_rules! fields {
         ($($name:literal $field:ident $write:expr;)+) => {
             $(add($name, $write(&rules.$field), $write(&usual.$field));)+
@@ -62,7 +63,7 @@ fn word<T: PartialEq>(words: &Words<T>, value: &T) -> String {
     format!("'{}'", word.copied().unwrap_or_default())
 }
 
-/// Only the cap for the number of players in this hand matters.
+/// Writes the rake fields. Of the caps, only the one for this hand's number of players is written.
 fn write_rake(rake: &Rake, hand: &Hand) -> String {
     let mut text = format!("_rake_amount = {}\n_rake_step = {}\n", rake.amount(), rake.step());
     let players = hand.opening().dealt_in.len();
@@ -112,7 +113,7 @@ fn read_word<T: Copy>(fields: &Fields<'_>, name: &'static str, words: &Words<T>,
     Ok(())
 }
 
-/// Reads the rake. `_rake_amount` and `_rake_step` are both required if there is any of its fields.
+/// Reads the rake rules. If any of their fields is present, both `_rake_amount` and `_rake_step` are required.
 pub fn read_rake(fields: &Fields<'_>) -> LineResult<Option<RecordedRake>> {
     let Some(amount) = fields.find("_rake_amount")? else {
         for name in ["_rake_step", "_rake_cap", "_no_rake_on_third"] {

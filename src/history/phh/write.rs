@@ -1,4 +1,4 @@
-//! Writes hands as PHH. `replay` reads them again, and so does other software.
+//! Writes hands as PHH, which both `replay` and other software can read.
 
 use std::fmt::Write;
 
@@ -10,14 +10,15 @@ use crate::history::times::utc;
 use crate::history::{EndedHand, GameEvent, Missing, Named, What};
 use crate::text::for_json;
 
-/// The fields of a hand: a whole `.phh` file. `None` if the hand was voided, because the format cannot say so.
+/// Writes a hand as a complete `.phh` file. Returns `None` for a voided hand, which the format cannot represent.
 ///
-/// A card that the viewer may not see is `??`. A hand does not know its schedule, so `level` counts breaks too.
+/// A card that the viewer may not see is written as `??`. A hand does not record the tournament's schedule, so `level`
+/// counts breaks as levels too.
 pub fn write(ended: &EndedHand) -> Option<String> {
     write_at_level(ended, ended.hand.opening().level)
 }
 
-/// As [`write()`], with this level of play.
+/// Like [`write()`], but with the given tournament level.
 pub(crate) fn write_at_level(ended: &EndedHand, level: Option<u32>) -> Option<String> {
     if ended.is_voided() {
         return None;
@@ -63,7 +64,7 @@ pub(crate) fn write_at_level(ended: &EndedHand, level: Option<u32>) -> Option<St
     if let Some(level) = level {
         let _ = writeln!(text, "level = {level}");
     }
-    // The field `currency` is only for codes of ISO 4217.
+    // Use `_currency`, because the standard field `currency` only allows ISO 4217 codes.
     if !opening.currency.is_default() {
         let _ = writeln!(text, "_currency = '{}'", opening.currency.as_str());
     }
@@ -77,12 +78,12 @@ pub(crate) fn write_at_level(ended: &EndedHand, level: Option<u32>) -> Option<St
     Some(text)
 }
 
-/// The same hand for a `.phhs` file, which has a table for each hand. The name of the table is the id of the hand.
+/// Writes a hand as one table of a `.phhs` file, named after the hand's ID. Returns `None` for a voided hand.
 pub fn write_table(ended: &EndedHand) -> Option<String> {
     write_table_at_level(ended, ended.hand.opening().level)
 }
 
-/// As [`write_table`], with this level of play.
+/// Like [`write_table`], but with the given tournament level.
 pub(crate) fn write_table_at_level(ended: &EndedHand, level: Option<u32>) -> Option<String> {
     Some(format!("[{}]\n{}\n", ended.id, write_at_level(ended, level)?))
 }
@@ -91,38 +92,39 @@ fn array<T: Into<Value>>(values: impl Iterator<Item = T>) -> String {
     values.collect::<Array>().to_string()
 }
 
-/// What the players are called, as an array. `None` if nobody has a display name.
+/// Returns the players' labels as a TOML array, or `None` if no player has a display name.
 fn display_names(ended: &EndedHand) -> Option<String> {
     ended.names().find_map(Named::name)?;
-    // A string of JSON is also one of TOML, and stays on its line.
+    // Quote the names as JSON strings, which are also valid TOML and never span lines.
     let quoted = ended.names().map(|player| serde_json::Value::from(player.label(ended.names())).to_string());
     Some(format!("[{}]", for_json(&quoted.collect::<Vec<_>>().join(", "))))
 }
 
-/// The name of a player in the actions, such as `p1`.
+/// Returns the name used for a player in actions, such as `p1`.
 fn name(hand: &Hand, seat: Seat) -> String {
     let index = hand.players().position(|(other, _)| other == seat).unwrap_or_default();
     format!("p{}", index + 1)
 }
 
-/// The actions as lines of an array.
+/// Builds the lines of the `actions` array.
 #[derive(Default)]
 struct Actions {
     text: String,
     /// The cards that each player has, in the order dealt.
     held: PerSeat<String>,
-    /// Who has shown or mucked, in order, and whether they have shown.
+    /// The seats that have shown (`true`) or mucked (`false`), in order.
     shows: Vec<(Seat, bool)>,
 }
 
 impl Actions {
-    /// The actions, and who has shown or mucked.
+    /// Returns the lines of the `actions` array, and the value of `_show_order`.
     fn of(ended: &EndedHand) -> (String, String) {
         let mut actions = Actions::default();
         for event in &ended.story {
             actions.add(ended, event);
         }
-        // Other software expects all hands at the end, also those that were shown before the last cards (R41).
+        // Other software expects all `sm` actions at the end, even for hands that were shown before the last cards
+        // (R41).
         let mut show_order = Vec::new();
         for (seat, is_shown) in std::mem::take(&mut actions.shows) {
             let (player, held) = (name(&ended.hand, seat), std::mem::take(&mut actions.held[seat]));
@@ -130,7 +132,8 @@ impl Actions {
             actions.line(&match (is_shown, wins) {
                 (true, _) => format!("{player} sm {held}"),
                 (false, false) => format!("{player} sm"),
-                // The last player in a side pot wins it unseen (R34), but `sm` alone gives up every pot.
+                // The last player in a side pot wins it without showing (R34). Write the cards anyway, because a bare
+                // `sm` forfeits every pot.
                 (false, true) => format!("{player} sm {held} # not shown"),
             });
             show_order.push(player);
@@ -162,7 +165,7 @@ impl Actions {
                     Action::Check | Action::Call => "cc".to_owned(),
                     Action::BringIn => "pb".to_owned(),
                     Action::Complete | Action::Bet | Action::Raise => format!("cbr {total_bet}"),
-                    // The hand that is shown follows.
+                    // The `HandShown` event that follows produces the `sm` action.
                     Action::Show | Action::Muck => return,
                 };
                 let comment = match missing {

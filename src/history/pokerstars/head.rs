@@ -1,4 +1,4 @@
-//! The two lines that begin a hand: the game and the table.
+//! Writes the two header lines of a hand, which describe the game and the table.
 
 use sha2::{Digest, Sha256};
 
@@ -7,7 +7,7 @@ use crate::engine::Currency;
 use crate::history::EndedHand;
 use crate::history::times::new_york;
 
-/// Writes both lines. The currency stands at the end, where trackers do not look.
+/// Writes both header lines. The currency goes at the end, where trackers ignore it.
 pub(super) fn write(ended: &EndedHand, seat_count: u8, level: Option<u32>) -> String {
     let (opening, stakes) = (ended.hand.opening(), ended.hand.stakes());
     let bets = format!("{}/{}", amount(ended, stakes.small_bet()), amount(ended, stakes.big_bet()));
@@ -15,7 +15,7 @@ pub(super) fn write(ended: &EndedHand, seat_count: u8, level: Option<u32>) -> St
     let (game, table) = match level {
         Some(level) => {
             let number = tournament_number(currency);
-            // Trackers take only the word after the number for the table.
+            // Replace spaces, because trackers read only the first word after the number as the table name.
             let table = table.replace(' ', "_");
             (format!("Tournament #{number}, Razz Limit - Level {} ({bets})", roman(level)), format!("{number} {table}"))
         }
@@ -31,12 +31,13 @@ pub(super) fn write(ended: &EndedHand, seat_count: u8, level: Option<u32>) -> St
     )
 }
 
-/// Trackers group hands by this number. Each tournament has its own currency, so all its tables get the same one.
+/// Derives the number by which trackers group a tournament's hands. Each tournament has its own currency, so all its
+/// tables get the same number.
 fn tournament_number(currency: &Currency) -> u64 {
     Sha256::digest(currency.as_str()).iter().take(5).fold(0, |number, &byte| number << 8 | u64::from(byte))
 }
 
-/// Trackers know no numeral above C, so it is repeated.
+/// Formats a Roman numeral. Trackers know no numeral above C, so larger numbers repeat C.
 fn roman(number: u32) -> String {
     const NUMERALS: [(u32, &str); 9] =
         [(100, "C"), (90, "XC"), (50, "L"), (40, "XL"), (10, "X"), (9, "IX"), (5, "V"), (4, "IV"), (1, "I")];

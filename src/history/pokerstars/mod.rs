@@ -1,7 +1,7 @@
-//! Writes hands as the text of `PokerStars`, which trackers read.
+//! Writes hands in the `PokerStars` text format, which poker trackers can import.
 //!
-//! A chip of the default currency is a cent. Trackers know `PokerStars` for dollars, and many leave out hands for play
-//! money. Other currencies are plain chips.
+//! A chip of the default currency is written as one cent, because trackers expect dollars from `PokerStars` and many
+//! skip play-money hands. Other currencies are written as plain chips.
 
 mod head;
 mod names;
@@ -13,15 +13,16 @@ use super::{EndedHand, GameEvent, Missing, PotPart, What};
 use crate::engine::{Action, Card, Chips, Low, LowClass, PerSeat, Rank, Seat, SeatSet, Street};
 use crate::ledger::HandId;
 
-/// The hand as text, with the empty lines that end it. `None` if it was voided, because trackers would count it.
+/// Writes a hand, including its trailing empty lines. Returns `None` for a voided hand, because trackers would count it
+/// as played.
 ///
-/// The table is written with eight seats, and as if nobody sat out at the deal. A hand does not know its
-/// schedule, so the number of its level counts breaks too.
+/// The table is written with eight seats, and as if no player was sitting out at the deal. A hand does not record the
+/// tournament's schedule, so the level number counts breaks as levels too.
 pub fn write(ended: &EndedHand) -> Option<String> {
     write_at_table(ended, Seat::LAST.number(), SeatSet::default(), ended.hand.opening().level)
 }
 
-/// As [`write()`], for a table with this number of seats and this level of play, where these sat out at the deal.
+/// Like [`write()`], but with the given table size, tournament level, and seats that were sitting out at the deal.
 pub(crate) fn write_at_table(
     ended: &EndedHand,
     seat_count: u8,
@@ -48,17 +49,19 @@ pub(crate) fn write_at_table(
     Some(play.text + &play.won + &summary::write(ended, &names, &play.ends) + "\n\n\n")
 }
 
-/// A number that trackers take for the hand's id. They expect it to fit into 63 bits, and the id of a hand has 128.
+/// Derives the number that trackers use to identify a hand. It must fit into 63 bits, whereas a hand ID has 128.
 ///
-/// These are the milliseconds at which the hand began, until the year 2109, and the last 21 random bits of the id. Two
-/// hands have the same number only if they began in the same millisecond, and then once in two million times.
+/// The number combines the hand's start time in milliseconds, which fits until the year 2109, with the last 21 random
+/// bits of the ID. Two hands can collide only if they began in the same millisecond, and then with a chance of one in
+/// two million.
 pub fn hand_number(hand: HandId) -> u64 {
     let id = u128::from_be_bytes(hand.0);
     let (millis, random) = (id >> 80, id & 0x1f_ffff);
     u64::try_from((millis << 21 | random) & u128::from(u64::MAX >> 1)).unwrap_or_default()
 }
 
-/// As in `$0.04`, and `$10` without cents. In a currency other than the default, as in `1000`.
+/// Formats an amount as dollars, such as `$0.04` or `$10`, or as plain chips, such as `1000`, if the currency is not
+/// the default.
 fn amount(ended: &EndedHand, chips: Chips) -> String {
     if !ended.hand.opening().currency.is_default() {
         return chips.to_string();
@@ -73,7 +76,7 @@ fn spelled(cards: &[Card]) -> String {
     cards.iter().map(Card::to_string).collect::<Vec<_>>().join(" ")
 }
 
-/// As in `Lo: 9,7,6,5,A`. Pairs come first.
+/// Formats a low, such as `Lo: 9,7,6,5,A`. Pairs come first.
 fn low_in_letters(low: Low) -> String {
     let counts: &[usize] = match low.class() {
         LowClass::Unpaired => &[],
@@ -88,33 +91,33 @@ fn low_in_letters(low: Low) -> String {
     format!("Lo: {}", ranks.map(|rank: Rank| rank.letter().to_string()).collect::<Vec<_>>().join(","))
 }
 
-/// How the hand ended for a player.
+/// The outcome of the hand for one player.
 #[derive(Clone, Copy, Default)]
 struct End {
     folded_on: Option<Street>,
-    /// The player has put in more than the ante.
+    /// Whether the player has put in more than the ante.
     has_bet: bool,
-    /// The time to show or muck ran out.
+    /// Whether the player ran out of time to show or muck.
     timed_out_at_showdown: bool,
     won: Chips,
 }
 
-/// The hand as far as it is written.
+/// The text of a hand so far, and the state needed to write the rest.
 struct Play<'a> {
     ended: &'a EndedHand,
     names: &'a PerSeat<String>,
     text: String,
-    /// Who has won what. This comes after the showdown.
+    /// The lines that report winnings, which are appended after the showdown.
     won: String,
     street: Option<Street>,
-    /// The cards that the viewer has seen of each player, in the order dealt.
+    /// Each player's cards that the viewer has seen, in the order dealt.
     seen: PerSeat<Vec<Card>>,
     /// The highest bet of the round.
     highest: Chips,
-    /// Who sits out, by the text so far.
+    /// Whether each player is sitting out, according to the text written so far.
     sitting_out: PerSeat<bool>,
     ends: PerSeat<End>,
-    /// Who has shown or mucked, in order.
+    /// The seats that have shown (`true`) or mucked (`false`), in order.
     shown: Vec<(Seat, bool)>,
 }
 
@@ -149,7 +152,8 @@ impl<'a> Play<'a> {
         let player = &self.names[*seat];
         match &event.what {
             What::AntePaid { chips, all_in } => {
-                // What nobody matched goes back before the first card. Trackers only know that of bets.
+                // An unmatched part of the ante is returned before the first card. Subtract it here, because trackers
+                // only understand returned bets.
                 let paid = amount(self.ended, chips.less(self.unmatched_ante(*seat)));
                 self.line(&format!("{player}: posts the ante {paid}{}", all_in_words(*all_in)));
             }
@@ -184,9 +188,11 @@ impl<'a> Play<'a> {
         }
     }
 
-    /// A hand records who is away only at their turn, so that is where the line stands.
+    /// Writes a line if the player has started or stopped sitting out. A hand records absence only on the player's
+    /// turn, so the line appears there.
     fn tell_absence(&mut self, seat: Seat, is_away: bool) {
-        // At a cash table, a player who sits out plays on, and one who is away may be leaving.
+        // Only in tournaments does being away mean sitting out. At a cash table, a player who sits out finishes the
+        // hand, and one who is away may be leaving.
         let is_tournament = self.ended.hand.opening().level.is_some();
         if is_tournament && std::mem::replace(&mut self.sitting_out[seat], is_away) != is_away {
             let words = if is_away { "is sitting out" } else { "has returned" };
@@ -194,19 +200,19 @@ impl<'a> Play<'a> {
         }
     }
 
-    /// The part of a player's ante that nobody matched.
+    /// Returns the part of a player's ante that no opponent matched.
     fn unmatched_ante(&self, seat: Seat) -> Chips {
         let before = self.ended.story.iter().take_while(|event| !matches!(event.what, What::StreetDealt(_)));
         let returned = before.filter(|event| event.about.as_ref().is_some_and(|about| about.0 == seat));
         returned.map(|event| if let What::BetReturned(chips) = event.what { chips } else { Chips::ZERO }).sum()
     }
 
-    /// Everybody sees the up cards. The viewer also sees their own down cards.
+    /// Writes the cards dealt to a player: the up cards, plus the down cards if the player is the viewer.
     fn deal(&mut self, seat: Seat, player: &str, event: &GameEvent) {
         let is_own = self.ended.own_seat() == Some(seat);
         let cards: Vec<Card> = match &event.what {
             _ if is_own => event.cards(&self.ended.known).into_iter().flatten().collect(),
-            // The last card is down, also if it was dealt to a hand that had been shown before.
+            // Skip seventh street, where the card counts as down even if the hand was already shown.
             What::CardsDealt(cards) if self.street != Some(Street::Seventh) => {
                 cards.iter().filter_map(|dealt| dealt.card).collect()
             }
@@ -235,7 +241,7 @@ impl<'a> Play<'a> {
             Action::Complete | Action::Bet | Action::Raise if self.highest.is_zero() => format!("bets {total}"),
             Action::Complete | Action::Bet | Action::Raise => format!("raises {raised_by} to {total}"),
             Action::Muck => return self.shown.push((seat, false)),
-            // The hand that is shown follows.
+            // The `HandShown` event that follows produces the line.
             Action::Show => return,
         };
         self.highest = self.highest.max(to);
@@ -243,7 +249,7 @@ impl<'a> Play<'a> {
         self.line(&format!("{player}: {words}{}", all_in_words(all_in)));
     }
 
-    /// All hands are written here, also those that were shown before the last cards.
+    /// Writes the showdown, including hands that were shown before the last cards.
     fn show_down(&mut self) {
         if self.shown.is_empty() {
             return;
@@ -285,7 +291,7 @@ const fn all_in_words(all_in: bool) -> &'static str {
     if all_in { " and is all-in" } else { "" }
 }
 
-/// All cards of a player in the order dealt, without the common card. `None` if the viewer may not see them.
+/// Returns a player's cards in the order dealt, excluding the common card, or `None` if the viewer may not see them.
 fn all_cards(ended: &EndedHand, seat: Seat) -> Option<Vec<Card>> {
     let player = ended.hand.player(seat)?;
     let down: Vec<Card> = player.down().map(|position| ended.known.card(position)).collect::<Option<_>>()?;

@@ -1,4 +1,4 @@
-//! The names of the table and the players, which users choose.
+//! Escapes user-chosen table and player names, so that trackers cannot misread them.
 
 use sha2::{Digest, Sha256};
 
@@ -6,7 +6,7 @@ use crate::engine::PerSeat;
 use crate::history::{EndedHand, Named};
 use crate::text::for_history;
 
-/// Trackers search the whole text of a hand for these, not only the beginnings of lines. In a name, they would add a
+/// Phrases that trackers search for anywhere in a hand, not only at the start of a line. In a name, they would add a
 /// player, a bet or a street, or make the tracker drop the hand.
 const PHRASES: &[&str] = &[
     "*** 3rd STREET",
@@ -44,19 +44,19 @@ const PHRASES: &[&str] = &[
     "STP added:",
 ];
 
-/// Without a dollar sign, any number after this is a win.
+/// In a hand without dollar signs, trackers read any number after this phrase as winnings.
 const PLAIN_WIN: &str = "collected ";
 
-/// A player's name stands before actions and cards, so it must not have these either.
+/// Further phrases to escape in a player's name, because the name precedes actions and cards.
 const IN_PLAYERS: &[&str] = &[": ", "[", PLAIN_WIN, "has timed out", "sits out", "wins ", "finished the tournament"];
 
-/// A player's name begins lines, so it must not begin as other lines do.
+/// Prefixes of other kinds of line. A player's name also begins lines, so it must not start with any of these.
 const LINE_STARTS: &[&str] = &["Seat ", "Table ", "Board ", "***"];
 
-/// fpdb-3 keeps so many characters of a player's name.
+/// The length to which fpdb-3 truncates a player's name.
 const KEPT_CHARS: usize = 32;
 
-/// The name as it stands between apostrophes, so it cannot have one itself. A table without a name has its id.
+/// Returns the table's escaped name, or its ID if it has none. Apostrophes are replaced, because they delimit the name.
 pub(super) fn table(ended: &EndedHand) -> String {
     if ended.table_name.is_empty() {
         return ended.table.to_string();
@@ -66,7 +66,7 @@ pub(super) fn table(ended: &EndedHand) -> String {
     for_history(&ended.table_name, is_phrase).replace('\'', "’")
 }
 
-/// What the player of each seat is called.
+/// Returns the name to write for the player in each seat.
 pub(super) fn players(ended: &EndedHand) -> PerSeat<String> {
     let mut names = PerSeat::<String>::default();
     for dealt in &ended.hand.opening().dealt_in {
@@ -75,11 +75,11 @@ pub(super) fn players(ended: &EndedHand) -> PerSeat<String> {
     names
 }
 
-/// Puts a hash of the id before a name that would lose its end, and so its id. It depends on no other player, so it is
-/// the same in every hand.
+/// Prefixes a hash of the ID to a name that is so long that truncation would cut off the ID at its end. The result does
+/// not depend on other players, so it is the same in every hand.
 fn distinct(name: String, id: &str) -> String {
-    // The start of a random UUID is as good as the hash, and the player keeps their statistics. A counter in the
-    // form of a UUID has zeros before its last digits.
+    // A random UUID needs no prefix: its start is as unique as the hash, and the player keeps their tracker statistics.
+    // A counter formatted as a UUID is recognised by the zeros before its last digits.
     let is_random = uuid::Uuid::try_parse(id)
         .is_ok_and(|id| matches!(id.get_version_num(), 4 | 7) && id.as_bytes()[10..14] != [0; 4]);
     if name.chars().count() <= KEPT_CHARS || is_random && name == id {
@@ -89,13 +89,14 @@ fn distinct(name: String, id: &str) -> String {
     }
 }
 
-/// As in `Big C <u17>`. A name always comes with its id, because trackers add up all hands of the same name. It is not
-/// in parentheses, where trackers look for a position such as `(button)`.
+/// Formats a player's name, such as `Big C <u17>`. The ID is always included, because trackers combine all hands with
+/// the same name. It is not in parentheses, where trackers look for a position such as `(button)`.
 ///
-/// Ids are written as they are. They are printable ASCII without spaces, so none can pass for a phrase.
+/// IDs are not escaped. They are printable ASCII without spaces, so none can be mistaken for a phrase.
 fn player(player: Named<'_>) -> String {
     let Some(name) = player.name() else { return player.id.to_owned() };
-    // What stands around the name can complete a phrase: `Seat 1: ` before it, and a space after it.
+    // The surrounding text can complete a phrase, so take into account the `Seat 1: ` before the name and the space
+    // after it.
     let name = format!("{name} ");
     let starts_badly = begins_with_any(&name, LINE_STARTS) || begins_with_any(&format!(": {name}"), PHRASES);
     let is_phrase = |rest: &str| {
@@ -110,7 +111,7 @@ fn begins_with_any(text: &str, phrases: &[&str]) -> bool {
     phrases.iter().any(|phrase| begins_with(text, phrase))
 }
 
-/// The patterns of trackers take any kind of space for a space.
+/// Whether `text` begins with `phrase`. Any whitespace character matches a space, as it does in the trackers' patterns.
 fn begins_with(text: &str, phrase: &str) -> bool {
     let mut letters = text.chars().map(|letter| if letter.is_whitespace() { ' ' } else { letter });
     phrase.chars().all(|letter| letters.next() == Some(letter))

@@ -1,4 +1,4 @@
-//! The summary that ends a hand. Trackers read from it who has won what.
+//! Writes the summary at the end of a hand, from which trackers read each player's winnings.
 
 use std::fmt::Write;
 
@@ -6,7 +6,7 @@ use super::{End, all_cards, amount, low_in_letters, spelled};
 use crate::engine::{Award, Chips, PerSeat, Player, Seat, Showing, Street};
 use crate::history::EndedHand;
 
-/// Writes the summary.
+/// Writes the summary section: the pot, the rake and each player's outcome.
 pub fn write(ended: &EndedHand, names: &PerSeat<String>, ends: &PerSeat<End>) -> String {
     let hand = &ended.hand;
     let (pot, rake) = (amount(ended, hand.total_pot()), amount(ended, hand.rake_taken()));
@@ -21,7 +21,7 @@ pub fn write(ended: &EndedHand, names: &PerSeat<String>, ends: &PerSeat<End>) ->
     text
 }
 
-/// The pots without their rake, if there are several. Together with the rake, they add up to the total.
+/// Lists the pots net of rake, if there are several. Together with the rake, they add up to the total.
 fn pots(ended: &EndedHand) -> String {
     let [sides @ .., main] = ended.hand.awards() else { return String::new() };
     if sides.is_empty() {
@@ -49,7 +49,7 @@ fn end_in_words(ended: &EndedHand, seat: Seat, end: &End) -> String {
     let cards = all_cards(ended, seat).map(|cards| spelled(&cards));
     let won = amount(ended, end.won);
     match (showing, cards, ended.hand.shown_low(seat)) {
-        // A side pot can be won without showing, and trackers read it only here.
+        // A side pot can be won without showing, and trackers read that win only from this line.
         (Some(Showing::Mucked), ..) if end.won > Chips::ZERO => format!("collected ({won})"),
         (Some(Showing::Shown), Some(cards), Some(low)) if end.won > Chips::ZERO => {
             format!("showed [{cards}] and won ({won}) with {}", low_in_letters(low))

@@ -16,7 +16,7 @@ pub(super) fn legal_actions(parsed: &ParsedHand, seat: Seat, game: &Game) -> Opt
     }
 }
 
-/// Compares everything but the amounts at the end.
+/// Compares everything except the final amounts.
 pub(super) fn play(parsed: &ParsedHand, game: &Game, is_unfinished: bool, checks_order: bool) -> Option<String> {
     let hand = &parsed.recorded;
     let has_showdown = !is_unfinished && game.hand.live().len() > 1;
@@ -45,7 +45,8 @@ fn show_order(hand: &RecordedHand, showdown: &[Seat]) -> Option<String> {
         .then(|| format!("the order of showing and mucking is {}, the file says {}", words(&order), words(&expected)))
 }
 
-/// In any order of showing, a player may muck unless they win a pot that somebody else is in (R31).
+/// Checks that the player was allowed to muck. If the showdown order is not checked, a player may muck unless they win
+/// a contested pot (R31).
 fn muck(hand: &RecordedHand, game: &Game, show: &Show, checks_order: bool) -> Option<String> {
     let seat = hand.players[show.player].seat;
     let must_show = if checks_order {
@@ -58,17 +59,18 @@ fn muck(hand: &RecordedHand, game: &Game, show: &Show, checks_order: bool) -> Op
     must_show.then(|| format!("seat {seat} shows, the file says it mucks (line {})", show.line))
 }
 
-/// Any player who is still in may show, also after all others have folded.
+/// Compares the shown cards with the player's hand. Any player who has not folded may show, even after all others have
+/// folded.
 fn shown_cards(parsed: &ParsedHand, game: &Game, show: &Show, cards: &[Card]) -> Option<String> {
     let seat = parsed.recorded.players[show.player].seat;
     if !game.hand.live().contains(seat) {
         return Some(format!("seat {seat} does not show, the file says it shows (line {})", show.line));
     }
     let held = cards_in_order(game, seat);
-    // A player who showed early had fewer cards then.
+    // Compare only the cards dealt so far, because the player may have shown early.
     let held = held.get(..show.held).unwrap_or(&held);
     let unordered = |cards: &[Card]| cards.iter().copied().collect::<CardSet>();
-    // A filler is not in the file. So it matches no card, and no message names it.
+    // Filler cards do not come from the file, so they never match and are printed as `??`.
     let is_filler = |card: &Card| parsed.fillers.contains(*card);
     if held.len() == cards.len() && unordered(held) == unordered(cards) && !held.iter().any(is_filler) {
         return None;
@@ -79,7 +81,7 @@ fn shown_cards(parsed: &ParsedHand, game: &Game, show: &Show, cards: &[Card]) ->
     Some(format!("seat {seat} shows {held}, the file says {shown} (line {})", show.line))
 }
 
-/// The cards of a player in dealing order: two down, up to four up, one down. The common card is not among them.
+/// Returns a player's cards in dealing order: two down, up to four up, one down. Excludes the common card.
 fn cards_in_order(game: &Game, seat: Seat) -> Vec<Card> {
     let mut down = game.hand.down_cards(seat, &game.deck).into_iter().map(|(_, card)| card);
     let mut cards: Vec<Card> = down.by_ref().take(2).collect();

@@ -10,31 +10,32 @@ use crate::history::phh::{LineResult, Move, MoveKind, ParsedHand, Problem, Recor
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Turn {
     pub seat: Seat,
-    /// What the engine offered.
+    /// The actions that the engine offered.
     pub legal: Legal,
     pub action: Action,
 }
 
-/// A hand as the engine has played it.
+/// The state and decisions of a hand replayed in the engine.
 #[derive(Debug)]
 pub(crate) struct Game {
     pub deck: Deck,
     pub hand: Hand,
     /// All decisions, including those to show or muck.
     pub turns: Vec<Turn>,
-    /// Who has shown or mucked, in order.
+    /// The seats that have shown or mucked, in order.
     pub showdown: Vec<Seat>,
-    /// The difference in the legal actions at which the game stopped.
+    /// The mismatch with `_legal` that stopped the replay, if any.
     pub(super) difference: Option<String>,
     pub(super) has_played_all_moves: bool,
     /// Whether the file ends before the betting or the dealing does.
     pub(super) is_unfinished: bool,
-    /// The last wager that the file has cut to what the others can call: whose, when, and by how much.
+    /// The last wager that the file reduced to what the opponents can call: its seat, its street and the size of the
+    /// reduction.
     cut_wager: Option<(Seat, Street, i64)>,
 }
 
 impl Game {
-    /// Plays until nobody has to act or the file ends. Stops at the first difference in the legal actions.
+    /// Plays until no player has to act or the file ends. Stops at the first difference in the legal actions.
     pub(super) fn play(parsed: &ParsedHand, opening: &Arc<Opening>, deck: Deck) -> LineResult<Game> {
         let recorded = &parsed.recorded;
         let mut game = Game {
@@ -78,12 +79,13 @@ impl Game {
         Ok(game)
     }
 
-    /// The error for a file that ends while the engine waits for a player.
+    /// Returns the error for a file that ends while the engine is waiting for a player.
     pub(crate) fn missing_action(&self, recorded: &RecordedHand) -> (usize, Problem) {
         (last_line(recorded), Problem::Illegal { text: END.to_owned(), reason: self.waiting(recorded) })
     }
 
-    /// The chips that the engine has taken from a seat, but the file has not. They go back when the round ends (R21).
+    /// Returns the chips that `seat` has wagered in the engine but not in the file. The engine returns them when the
+    /// round ends (R21).
     pub(super) fn overpaid(&self, seat: Seat) -> i64 {
         let is_open = |street| matches!(self.hand.due(), Due::Bet(_)) && street == self.hand.street();
         self.cut_wager.filter(|&(whose, street, _)| whose == seat && is_open(street)).map_or(0, |(_, _, cut)| cut)
@@ -99,7 +101,7 @@ impl Game {
         self.difference.is_some()
     }
 
-    /// The error says why the move is not legal.
+    /// Plays one recorded move, or returns the reason why it is illegal.
     fn play_move(&mut self, parsed: &ParsedHand, seat: Seat, next: &Move) -> Result<(), String> {
         if parsed.recorded.players[next.player].seat != seat || next.street != self.hand.street() {
             return Err(self.waiting(&parsed.recorded));
@@ -119,8 +121,9 @@ impl Game {
         self.act(seat, legal, action).map_err(in_unit)
     }
 
-    /// The most that an opponent can have in this round, if that is more than the highest wager. A wager of this amount
-    /// plays like the full one: nobody can raise it, and the rest of the full one would go back (R18, R21).
+    /// Returns the most that any opponent can wager in this round, if that exceeds the highest wager so far. Wagering
+    /// this amount is equivalent to a full wager, because no opponent can raise it and the excess would be returned
+    /// (R18, R21).
     fn most_callable(&self, seat: Seat) -> Option<i64> {
         let opponents = self.hand.players().filter(|&(other, player)| other != seat && !player.folded);
         let most = opponents.map(|(_, player)| player.wager + player.stack).max()?;
@@ -154,7 +157,8 @@ fn action_of(kind: MoveKind, legal: &Legal) -> Action {
         MoveKind::Fold => Action::Fold,
         MoveKind::BringIn => Action::BringIn,
         MoveKind::CheckOrCall => first_legal(&[Action::Call, Action::Check]).unwrap_or(Action::Call),
-        // Other software lets an opener complete with no more than the bring-in. The same chips go in.
+        // Other software lets the first player "complete" all-in for no more than the bring-in. Treat that as a
+        // bring-in, which costs the same chips.
         MoveKind::WagerTo(_) if legal.offer(Action::BringIn).is_some_and(|offer| offer.all_in) => Action::BringIn,
         MoveKind::WagerTo(_) => first_legal(&[Action::Complete, Action::Bet, Action::Raise]).unwrap_or(Action::Raise),
     }

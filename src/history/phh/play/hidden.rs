@@ -1,14 +1,16 @@
-//! Chooses cards for the hands that reach the showdown unseen. The engine reads all cards (R31), but in a file a hand
-//! that is not shown loses. So it gets cards with which it loses, from those that the file does not name.
+//! Chooses cards for hands that reach the showdown without being shown. The engine evaluates all hands (R31), but in
+//! PHH a hand that is not shown loses. Such a hand is therefore given losing cards, from those that the file never
+//! mentions.
 
 use super::{Game, shows_of};
 use crate::engine::{Card, CardSet, Deck, Low, PerSeat, Player, Rank, Seat, SeatSet};
 use crate::history::phh::{LineResult, ParsedHand, Problem};
 
-/// How many choices the search tries. Eight players use up the deck, and then it may have to go back.
+/// The maximum number of choices that the search tries. Eight players use the whole deck, so the search may have to
+/// backtrack.
 const MAX_STEPS: u32 = 20_000;
 
-/// How many cards there are of each rank, in four bits each. Suits do not matter for a low.
+/// The number of cards of each rank, packed into four bits per rank. Suits do not matter for a low.
 #[derive(Clone, Copy, Default)]
 struct Ranks(u64);
 
@@ -20,15 +22,16 @@ impl Ranks {
         Ranks(self.0 + (1 << (4 * rank.index())))
     }
 
-    /// `None` if there are too few cards of a rank: its count then borrows the spare bit.
+    /// Subtracts `other`. Returns `None` if there are too few cards of a rank, in which case the subtraction borrows
+    /// that rank's spare bit.
     fn without(self, other: Ranks) -> Option<Ranks> {
         let rest = (self.0 | Ranks::SPARE) - other.0;
         (rest & Ranks::SPARE == Ranks::SPARE).then_some(Ranks(rest & !Ranks::SPARE))
     }
 }
 
-/// A deck in which no unknown card decides a pot. If there is none because a player mucks a hand that cannot lose, any
-/// deck: the comparison reports the muck.
+/// Returns a deck in which no unknown card decides a pot. If none exists because a player mucks a hand that cannot
+/// lose, returns an arbitrary deck, and the comparison then reports the muck.
 ///
 /// # Errors
 /// If the file does not say who wins a pot.
@@ -36,7 +39,8 @@ pub(super) fn choose_cards(parsed: &ParsedHand, game: &Game, checks_order: bool)
     let mut showdown = Showdown::of(parsed, game, checks_order);
     let mut chosen = Vec::new();
     if let Some(seat) = showdown.unseen_winner()? {
-        // All others in a pot have mucked. The best cards make it easiest for them to lose.
+        // All other players in a pot have mucked. Give the winner the best cards, so that the others can most easily
+        // lose.
         let best = showdown.losing_choices(seat).into_iter().min_by_key(|(_, low)| *low);
         let Some((ranks, low)) = best else { return Err(showdown.undecided(seat)) };
         showdown.lows[seat] = Some(low);
@@ -59,7 +63,8 @@ pub(super) fn choose_cards(parsed: &ParsedHand, game: &Game, checks_order: bool)
 /// A seat, and the ranks that its unknown cards may have, each with the resulting low.
 type Choices = (Seat, Vec<(Ranks, Low)>);
 
-/// Gives each hand one of its choices, from the free cards. The hand with the fewest choices goes first.
+/// Assigns each hand one of its choices from the `free` cards, by backtracking. Starts with the hand that has the
+/// fewest choices.
 fn search(hands: &[&Choices], free: Ranks, steps: &mut u32) -> Option<Vec<(Seat, Ranks)>> {
     let possible = |hand: &Choices| hand.1.iter().filter(|(ranks, _)| free.without(*ranks).is_some()).count();
     let Some((seat, choices)) = hands.iter().min_by_key(|hand| possible(hand)) else { return Some(Vec::new()) };
@@ -79,12 +84,12 @@ struct Showdown<'a> {
     parsed: &'a ParsedHand,
     game: &'a Game,
     checks_order: bool,
-    /// The players of each pot that has several.
+    /// The seats in each contested pot.
     pots: Vec<SeatSet>,
     muckers: SeatSet,
-    /// The hands that are known and not mucked.
+    /// The low of each hand that is known and not mucked.
     lows: PerSeat<Option<Low>>,
-    /// The cards that the file does not name, from low to high.
+    /// The cards that the file never mentions, from low to high.
     fillers: Vec<Card>,
 }
 
@@ -125,8 +130,8 @@ impl<'a> Showdown<'a> {
         hidden.iter().find(|(other, _)| *other == seat).unwrap_or(&hidden[0]).1.clone()
     }
 
-    /// The player who wins a pot with unknown cards, because all others muck. Each pot has the players of the next one,
-    /// so there is at most one.
+    /// Returns the player who wins a pot with unknown cards because all others muck. There is at most one, because each
+    /// pot includes all players of the next.
     fn unseen_winner(&self) -> LineResult<Option<Seat>> {
         let shows = |seat| shows_of(&self.parsed.recorded, seat).any(|show| show.cards.is_some());
         let mut winner = None;
@@ -142,8 +147,8 @@ impl<'a> Showdown<'a> {
         Ok(winner)
     }
 
-    /// The low that a hand must be worse than, to lose every pot that a known hand claims. Where the order counts, a
-    /// player may only muck against the hands before theirs (R30).
+    /// Returns the low that `seat` must be worse than in order to lose every pot that a known hand claims. If the
+    /// showdown order is checked, a player may muck only against hands shown before theirs (R30).
     fn bound(&self, seat: Seat) -> Option<Low> {
         let earlier: SeatSet = self.game.hand.show_order().take_while(|&other| other != seat).collect();
         let follows_order = self.checks_order && self.muckers.contains(seat);
@@ -155,7 +160,8 @@ impl<'a> Showdown<'a> {
         self.pots.iter().filter(|pot| pot.contains(seat)).filter_map(best).max()
     }
 
-    /// Low cards come first: they are of the least use to the other losers.
+    /// Lists the ranks of unknown cards with which `seat` loses. Low cards come first, because the other losers need
+    /// them least.
     fn losing_choices(&self, seat: Seat) -> Vec<(Ranks, Low)> {
         let (bound, mut choices) = (self.bound(seat), Vec::new());
         add_choices(&self.fillers, self.unknown_positions(seat).len(), self.known_cards(seat), Ranks(0), &mut choices);
@@ -178,7 +184,7 @@ impl<'a> Showdown<'a> {
     }
 }
 
-/// Lists each way to add `count` ranks of the `free` cards to `cards`. `added` has those that were added before.
+/// Lists each way to add `count` ranks from the `free` cards to `cards`. `added` holds the ranks chosen so far.
 fn add_choices(free: &[Card], count: usize, cards: CardSet, added: Ranks, choices: &mut Vec<(Ranks, Low)>) {
     if count == 0 {
         choices.push((added, Low::of(cards)));

@@ -13,12 +13,12 @@ use super::{LineResult, ParsedHand, Problem, RecordedHand, Show};
 use crate::engine::{Preset, Seat, Street};
 use payout::Payout;
 
-/// The rules for a hand that names none.
+/// The rules to use for a hand that specifies none.
 #[derive(Clone, Copy, Debug)]
 pub(crate) enum Fallback {
-    /// The user has chosen these.
+    /// The user chose this preset.
     Named(Preset),
-    /// Nobody knows the rules. The hand is played by these, but the players may show in any order.
+    /// The rules are unknown. The hand is played with this preset, but the players may show in any order.
     Guessed(Preset),
 }
 
@@ -38,9 +38,9 @@ pub(crate) struct Replayed {
     /// Each seat and its stack, in seat order.
     pub stacks: Vec<(Seat, i64)>,
     pub compared: Compared,
-    /// The street on which the actions end, if the hand is not over then.
+    /// The street on which the actions end, if they end before the hand does.
     pub unfinished: Option<Street>,
-    /// A rake that only the results of the file show.
+    /// The rake inferred from the file's results, if the file specifies no rake rules.
     pub implied_rake: Option<i64>,
 }
 
@@ -54,7 +54,7 @@ pub(crate) fn replay(parsed: &ParsedHand, fallback: Fallback) -> LineResult<Repl
     let opening = opening::of(parsed, fallback.preset()).map_err(|reason| (recorded.line, Problem::Refused(reason)))?;
     let mut game = Game::play(parsed, &opening, recorded.deck.clone())?;
     let mut is_unfinished = game.is_unfinished || payout::ends_before_showdown(parsed, &game);
-    // Down cards change nothing before the showdown. So the first game has the right pots and order of showing.
+    // Down cards have no effect before the showdown, so the first run already has the right pots and showdown order.
     if !parsed.hidden.is_empty() && !is_unfinished && game.has_played_all_moves {
         match hidden::choose_cards(parsed, &game, checks_order) {
             Ok(deck) => game = Game::play(parsed, &opening, deck)?,
@@ -77,7 +77,7 @@ pub(crate) fn replay(parsed: &ParsedHand, fallback: Fallback) -> LineResult<Repl
     })
 }
 
-/// The hand alone, with a deck in which its unknown cards decide nothing.
+/// Returns the recorded hand, with a deck in which its unknown cards do not affect the result.
 pub(super) fn with_final_deck(parsed: ParsedHand) -> LineResult<RecordedHand> {
     if parsed.lacks_cards {
         let reason = format!("several players are still in on {}", parsed.street.words());
@@ -92,20 +92,20 @@ pub(super) fn with_final_deck(parsed: ParsedHand) -> LineResult<RecordedHand> {
     Ok(RecordedHand { deck: replayed.game.deck, ..parsed.recorded })
 }
 
-/// What messages quote in place of an action that is missing.
+/// The text that error messages quote in place of a missing action.
 const END: &str = "the end of the actions";
 
 fn last_line(hand: &RecordedHand) -> usize {
     hand.moves.last().map_or(hand.line, |last| last.line)
 }
 
-/// The name that the file has for the player in a seat, such as `p3`.
+/// Returns the file's name for the player in `seat`, such as `p3`.
 fn player_name(hand: &RecordedHand, seat: Seat) -> String {
     let player = hand.players.iter().position(|player| player.seat == seat);
     player.map_or_else(|| format!("seat {seat}"), |player| format!("p{}", player + 1))
 }
 
-/// The `sm` actions of the player in a seat.
+/// Returns the `sm` actions of the player in `seat`.
 fn shows_of(hand: &RecordedHand, seat: Seat) -> impl Iterator<Item = &Show> {
     hand.shows.iter().filter(move |show| hand.players[show.player].seat == seat)
 }

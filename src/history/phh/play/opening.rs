@@ -1,4 +1,4 @@
-//! The stakes, rules and players of a recorded hand, as the engine takes them.
+//! Converts the stakes, rules and players of a recorded hand into the engine's `Opening`.
 
 use std::sync::Arc;
 
@@ -8,7 +8,8 @@ use crate::engine::{
 };
 use crate::history::phh::{ParsedHand, RecordedRake, Unit};
 
-/// The opening of a hand, or why the rules refuse it. `preset` has the rules for a hand that names none.
+/// Builds the hand's `Opening`, or returns the reason why the rules reject it. `preset` applies if the hand specifies
+/// no rules.
 pub(super) fn of(parsed: &ParsedHand, preset: Preset) -> Result<Arc<Opening>, String> {
     let (hand, unit) = (&parsed.recorded, parsed.unit);
     let rake = hand.rake.map(|recorded| rake(recorded, unit)).transpose()?;
@@ -22,7 +23,7 @@ pub(super) fn of(parsed: &ParsedHand, preset: Preset) -> Result<Arc<Opening>, St
             _ => format!("bring_in is {bring_in}; expected more than 0, and {below}"),
         }
     })?;
-    // The sums of the engine rely on this limit.
+    // Check the total of all stacks, because the engine's arithmetic relies on this limit.
     chips(hand.players.iter().fold(0, |sum, player| player.stack.saturating_add(sum)), unit)?;
     let mut dealt_in = Vec::with_capacity(hand.players.len());
     for (number, player) in (1..).zip(&hand.players) {

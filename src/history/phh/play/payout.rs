@@ -1,19 +1,19 @@
-//! What each player has at the end, and whether the file agrees: `finishing_stacks`, `winnings` and `_rake`.
+//! Computes each player's final chips, and compares them with the file's `finishing_stacks`, `winnings` and `_rake`.
 
 use super::{Game, shows_of};
 use crate::engine::{Award, Seat};
 use crate::history::phh::{ParsedHand, Unit};
 
-/// A rake that only the results show is at most the pot divided by this. More is a wrong result.
+/// An implied rake may be at most the pot divided by this. A larger shortfall is reported as a wrong result.
 const RAKE_DIVISOR: i64 = 4;
 
 /// Which of the `finishing_stacks` can be compared.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(crate) enum Compared {
     All,
-    /// Only those that are known, if there are any.
+    /// Some stacks are unknown, so only the known ones, if any, are compared.
     Known,
-    /// The file has none.
+    /// The file has no `finishing_stacks`.
     Nothing,
 }
 
@@ -30,31 +30,33 @@ impl Compared {
 /// The chips of a player.
 struct Account {
     seat: Seat,
-    /// What the player did not put in.
+    /// The chips that the player did not put into the pot.
     kept: i64,
     won: i64,
 }
 
 pub(super) struct Payout {
-    /// In the order of the file.
+    /// One account for each player, in file order.
     accounts: Vec<Account>,
     rake: i64,
     is_unfinished: bool,
     pub implied_rake: Option<i64>,
 }
 
-/// Whether the file ends after the betting, but before everybody has shown: its stacks do not include the pot yet.
+/// Whether the file ends after the betting but before all players have shown, so that its stacks do not include the pot
+/// yet.
 pub(super) fn ends_before_showdown(parsed: &ParsedHand, game: &Game) -> bool {
     let (live, recorded) = (game.hand.live(), &parsed.recorded);
     let lacks_show = live.len() > 1 && live.iter().any(|seat| shows_of(recorded, seat).next().is_none());
     let agree = |is_unfinished| Payout::of(parsed, game, is_unfinished).stacks_agree(parsed);
-    // The pot may also have gone to an unknown stack, or all of it to the rake.
+    // Require that all stacks are known and differ from the full payout, because the pot may have gone to an unknown
+    // stack or entirely to the rake.
     lacks_show && Compared::of(parsed) == Compared::All && agree(true) && !agree(false)
 }
 
 impl Payout {
     pub(super) fn of(parsed: &ParsedHand, game: &Game, is_unfinished: bool) -> Payout {
-        // The engine may have dealt on where the file ends. These cards win nothing.
+        // The engine may have continued dealing after the file ends. Ignore any awards that result from those cards.
         let awards = if is_unfinished { &[] } else { game.hand.awards() };
         let account = |seat| {
             let kept = game.hand.player(seat).map_or(0, |player| player.brought.less(player.put_in).units());
@@ -67,14 +69,14 @@ impl Payout {
         payout.after_implied_rake(parsed, awards).unwrap_or(payout)
     }
 
-    /// The payout of `winnings`, if the file has no rules for the rake, and a rake explains its results.
+    /// Returns the payout according to `winnings`, if the file has no rake rules but a rake would explain its results.
     fn after_implied_rake(&self, parsed: &ParsedHand, awards: &[Award]) -> Option<Payout> {
         let winnings = parsed.winnings.as_ref().filter(|_| parsed.recorded.rake.is_none())?;
         let pot: i64 = self.accounts.iter().map(|account| account.won).sum();
         let rake = pot - winnings.iter().sum::<i64>();
         let paid = || self.accounts.iter().zip(winnings.iter().copied());
         let same_winners = paid().all(|(account, won)| won <= account.won && (won > 0) == (account.won > 0));
-        // Players who split the same pots bear the same rake, but for an odd chip of each pot.
+        // Players who split the same pots must pay the same rake, apart from one odd chip per pot.
         let pots = |seat| awards.iter().map(move |award| award.shares.iter().any(|share| share.0 == seat));
         let splits_evenly = paid().all(|(one, won)| {
             let mut partners = paid().filter(|(other, _)| pots(one.seat).eq(pots(other.seat)));
@@ -88,7 +90,7 @@ impl Payout {
         raked.stacks_agree(parsed).then_some(raked)
     }
 
-    /// Each seat and its stack, in seat order.
+    /// Returns each seat and its final stack, in seat order.
     pub(super) fn stacks(&self) -> Vec<(Seat, i64)> {
         let mut stacks: Vec<_> =
             self.accounts.iter().map(|account| (account.seat, account.kept + account.won)).collect();
