@@ -1,4 +1,4 @@
-//! The settings of commands, from options, environment variables and a file.
+//! Command settings, read from command-line options, environment variables and a configuration file.
 
 mod database_url;
 mod file;
@@ -183,7 +183,7 @@ pub struct LogKeysConfig {
 }
 
 impl LogKeysConfig {
-    /// The files. An empty value means no file, because scripts often pass on unset variables.
+    /// Returns the key file paths. Empty values are skipped, because scripts often pass on unset variables.
     pub(crate) fn files(&self) -> impl Iterator<Item = &Path> {
         self.tlog_key_file.iter().map(PathBuf::as_path).filter(|path| !path.as_os_str().is_empty())
     }
@@ -218,29 +218,29 @@ pub struct PostgresConfig {
     pub database_pooler: bool,
 }
 
-/// Whether an argument has the secret key of a log, of decks or of a webhook. No message may repeat it.
+/// Returns whether `text` contains a log key, a deck key, a webhook secret or a token, which no message may quote.
 pub(crate) fn has_secret_key(text: &str) -> bool {
     ["PRIVATE+KEY+", "razz-dealer-key v"].iter().any(|prefix| text.contains(prefix))
         || webhooks::has_secret(text)
         || is_token(text)
 }
 
-/// The header and the claims of a JWT are JSON objects in base64.
+/// Returns whether `text` looks like a JWT, whose header and claims are base64-encoded JSON objects.
 fn is_token(text: &str) -> bool {
     text.starts_with("eyJ") && text.contains(".eyJ")
 }
 
-/// Refuses a key in the place of its file, because messages name the file.
+/// Rejects a secret key given in place of a key file's path, because error messages quote the path.
 pub(crate) fn key_path(path: PathBuf) -> Result<PathBuf, &'static str> {
     if has_secret_key(&path.to_string_lossy()) { Err("expected the path of a key file, not the key") } else { Ok(path) }
 }
 
-/// Refuses a secret key, which `config print` would show.
+/// Rejects a secret key given in place of a verifier key, because `config print` would show it.
 fn public_key(text: &str) -> Result<String, &'static str> {
     if has_secret_key(text) { Err("expected a verifier key, not the secret key") } else { Ok(text.to_owned()) }
 }
 
-/// Reads a switch from the environment. An empty value means off, because scripts often pass on unset variables.
+/// Parses a boolean from the environment. An empty value means off, because scripts often pass on unset variables.
 pub(crate) fn switch(text: &str) -> Result<bool, String> {
     match text.to_ascii_lowercase().as_str() {
         "1" | "true" | "yes" | "on" => Ok(true),
@@ -249,7 +249,7 @@ pub(crate) fn switch(text: &str) -> Result<bool, String> {
     }
 }
 
-/// Reads an origin as browsers write it: scheme, host, and the port if it is not the usual one.
+/// Parses an origin in the form that browsers send: scheme, host, and the port unless it is the scheme's default.
 pub(crate) fn origin(text: &str) -> Result<String, String> {
     let origin = Url::parse(text).map(|url| url.origin().ascii_serialization());
     match origin {
@@ -259,12 +259,12 @@ pub(crate) fn origin(text: &str) -> Result<String, String> {
     }
 }
 
-/// Reads an address. An empty value means no address, because scripts often pass on unset variables.
+/// Parses an optional listen address. An empty value gives `None`, because scripts often pass on unset variables.
 fn address(text: &str) -> Result<Option<SocketAddr>, &'static str> {
     if text.is_empty() { Ok(None) } else { own_address(text).map(Some) }
 }
 
-/// Reads an address to listen on.
+/// Parses an address to listen on.
 pub(crate) fn own_address(text: &str) -> Result<SocketAddr, &'static str> {
     text.parse().map_err(|_| "expected an IP address and a port, such as 127.0.0.1:50051")
 }

@@ -1,5 +1,5 @@
-//! Reads the small files that users name. Each has a limit, so a wrong file, a pipe or a device is refused quickly.
-//! Text may be in UTF-8 or UTF-16, with or without a byte order mark.
+//! Reads small user-supplied files. Every read has a size limit, so a wrong file, a pipe or a device is rejected
+//! quickly. Text may be UTF-8 or UTF-16, with or without a byte order mark.
 
 use std::fs::File;
 use std::io::{self, ErrorKind, Read};
@@ -9,13 +9,13 @@ use zeroize::Zeroizing;
 
 const BYTE_ORDER_MARK: &[u8] = "\u{feff}".as_bytes();
 
-/// The limit for keys, key sets, tokens and certificates, in KiB. A bundle of all public authorities has about 250.
+/// The size limit for keys, key sets, tokens and certificates, in KiB. A bundle of all public CAs is about 250 KiB.
 const MAX_KIB: usize = 4 * 1024;
 
-/// Reads a file of at most `max_kib` KiB, and no further.
+/// Reads a file, and fails without reading the rest if it is larger than `max_kib` KiB.
 pub(crate) fn read_up_to(path: &Path, max_kib: usize) -> io::Result<Vec<u8>> {
     let (file, max) = (File::open(path)?, max_kib * 1024);
-    // A buffer that grows would leave copies of a secret in memory.
+    // Allocate the buffer once, because growing it would leave copies of a secret in memory.
     let length = usize::try_from(file.metadata()?.len()).map_or(max, |length| length.min(max));
     let mut bytes = Vec::with_capacity(length + 1);
     file.take(max as u64 + 1).read_to_end(&mut bytes)?;
@@ -36,28 +36,28 @@ pub(crate) fn read(path: impl AsRef<Path>) -> io::Result<Vec<u8>> {
     decode(read_raw(path)?)
 }
 
-/// The same for a file that must be valid Unicode.
+/// Like `read`, but fails unless the file is valid Unicode.
 pub(crate) fn read_text(path: impl AsRef<Path>) -> io::Result<String> {
     decode_text(read_raw(path)?)
 }
 
-/// As [`decode`], but refuses other encodings.
+/// Like [`decode`], but fails unless the text is valid UTF-8 or UTF-16.
 pub(crate) fn decode_text(bytes: Vec<u8>) -> io::Result<String> {
     String::from_utf8(decode(bytes)?).map_err(|_| not_unicode())
 }
 
-/// Converts UTF-16 to UTF-8, and removes byte order marks. All other bytes stay, because a password or a comment can be
-/// in any encoding. Line ends stay too: every parser accepts CRLF.
+/// Converts UTF-16 to UTF-8 and removes byte order marks. All other bytes are preserved, because a password or a
+/// comment can be in any encoding. Line endings are preserved too, since every parser accepts CRLF.
 pub(crate) fn decode(bytes: Vec<u8>) -> io::Result<Vec<u8>> {
     let bytes = Zeroizing::new(bytes);
-    // Without a mark, the zero byte of an ASCII character shows the byte order.
+    // Without a byte order mark, infer the order from the zero byte of a leading ASCII character.
     let bytes = match bytes[..] {
         [0xff, 0xfe, ..] | [1..=0x7f, 0, ..] => from_utf16(&bytes, u16::from_le_bytes)?,
         [0xfe, 0xff, ..] | [0, 1..=0x7f, ..] => from_utf16(&bytes, u16::from_be_bytes)?,
         _ => bytes,
     };
     let mut text = Vec::with_capacity(bytes.len());
-    // Concatenated files, such as a certificate chain, have a mark at the start of each part.
+    // Strip byte order marks from every line: a concatenated file, such as a certificate chain, has one per part.
     for mut line in bytes.split_inclusive(|byte| *byte == b'\n') {
         while let Some(rest) = line.strip_prefix(BYTE_ORDER_MARK) {
             line = rest;

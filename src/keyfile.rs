@@ -1,6 +1,8 @@
-//! The file with the sealing keys. Each line is `razz-dealer-key v1 <key id> <key>`, both in hexadecimal. Only its
-//! owner may read it. New decks are sealed with the first key. Whoever has this file and the database can read every
-//! deck. Without the file, open hands cannot go on.
+//! Reads and creates the file with the keys that encrypt decks. Each line is `razz-dealer-key v1 <key id> <key>`, with
+//! the ID and the key in hexadecimal. New decks are encrypted with the first key.
+//!
+//! Only the file's owner may read it, because anyone with this file and the database can read every deck. Without the
+//! file, open hands cannot continue.
 
 pub(crate) mod log;
 
@@ -17,59 +19,59 @@ use crate::world::{NoEntropy, World};
 
 const NAME: &str = "razz-dealer-key";
 const VERSION: &str = "v1";
-/// A longer file is not a key file.
+/// The maximum size of a key file.
 const MAX_BYTES: u64 = 64 * 1024;
 
-/// Why the keys cannot be used.
+/// An error from reading or creating a key file.
 #[derive(Debug, thiserror::Error)]
 pub enum KeyFileError {
-    /// It cannot be read.
+    /// The file cannot be read.
     #[error("key file {path}: it cannot be read")]
     Unreadable {
-        /// Which.
+        /// The path of the key file.
         path: PathBuf,
-        /// Why.
+        /// The underlying I/O error.
         source: std::io::Error,
     },
-    /// There is no file, and it cannot be made.
+    /// The file does not exist and cannot be created.
     #[error("key file {path}: it does not exist and cannot be created")]
     Unwritable {
-        /// Which.
+        /// The path of the key file.
         path: PathBuf,
-        /// Why.
+        /// The underlying I/O error.
         source: std::io::Error,
     },
-    /// Not only its owner may use it.
+    /// Users other than the file's owner can access it.
     #[error("key file {path}: other users can access it (mode {mode:04o}); run chmod 600 on it")]
     TooOpen {
-        /// Which.
+        /// The path of the key file.
         path: PathBuf,
-        /// Its permission bits.
+        /// The file's permission bits.
         mode: u32,
     },
-    /// It was written by a newer version.
+    /// The file was written by a newer version of `razz-dealer`.
     #[error("key file {path}: its version is {found:?}; this version of razz-dealer reads only {VERSION}")]
     UnknownVersion {
-        /// Which.
+        /// The path of the key file.
         path: PathBuf,
-        /// The version in it.
+        /// The format version found in the file.
         found: String,
     },
-    /// It is not a key file, or it is damaged.
+    /// The file is damaged or is not a key file.
     #[error("key file {path}: {what}; restore the right file, because a new key cannot open old decks")]
     Damaged {
-        /// Which.
+        /// The path of the key file.
         path: PathBuf,
-        /// What is wrong. It never quotes the key.
+        /// A description of the problem, which never quotes the key.
         what: &'static str,
     },
-    /// There is no randomness to make a key from.
+    /// No randomness is available to generate a key.
     #[error(transparent)]
     NoEntropy(#[from] NoEntropy),
 }
 
-/// Reads the keys, or makes a file with a new key if there is none. The key is on the disk before it is used. An
-/// existing file is never changed.
+/// Reads the keys, first creating a file with a new key if none exists. A new key is synced to disk before it is used.
+/// An existing file is never changed.
 ///
 /// # Errors
 /// See [`KeyFileError`].
@@ -78,11 +80,11 @@ pub fn load_or_create(path: &Path, world: &World) -> Result<SealingKeys, KeyFile
         return Ok(keys);
     }
     create(path, world)?;
-    // Another process may have made the file first. Its key counts. A link to a missing file is no file at all.
+    // Read the file back, since another process may have created it first. A dangling symlink counts as missing.
     load(path)?.ok_or_else(|| KeyFileError::Unwritable { path: path.to_owned(), source: ErrorKind::NotFound.into() })
 }
 
-/// Reads the keys. `None` if there is no file.
+/// Reads the keys, or returns `None` if the file does not exist.
 ///
 /// # Errors
 /// See [`KeyFileError`].
@@ -92,7 +94,7 @@ pub fn load(path: &Path) -> Result<Option<SealingKeys>, KeyFileError> {
     parse(path, &contents.text).map(Some)
 }
 
-/// What a key file has, and its permission bits.
+/// A key file's raw contents and permission bits.
 struct Contents {
     text: Zeroizing<Vec<u8>>,
     mode: u32,
@@ -105,14 +107,14 @@ impl Contents {
     }
 }
 
-/// Reads a file with keys of any kind. `None` if there is no file.
+/// Reads a deck or log key file without parsing it. Returns `None` if the file does not exist.
 fn read(path: &Path) -> Result<Option<Contents>, KeyFileError> {
     let unreadable = |source| KeyFileError::Unreadable { path: path.to_owned(), source };
     let file = match File::open(path) {
         Err(error) if error.kind() == ErrorKind::NotFound => return Ok(None),
         opened => opened.map_err(unreadable)?,
     };
-    // Check the open file and not the path, which could be replaced in between.
+    // Check the open file rather than the path, which could point to a different file by now.
     let metadata = file.metadata().map_err(unreadable)?;
     let damaged = |what| KeyFileError::Damaged { path: path.to_owned(), what };
     let too_long = || damaged("it is too long for a key file, which has at most 64 KiB");
@@ -123,7 +125,7 @@ fn read(path: &Path) -> Result<Option<Contents>, KeyFileError> {
         return Err(damaged("it is a device"));
     }
     let mut text = Zeroizing::new(Vec::new());
-    // Reserve the whole length: a buffer that grows leaves copies of the key in memory.
+    // Reserve the maximum size up front, because growing the buffer would leave copies of the key in memory.
     text.reserve_exact(usize::try_from(MAX_BYTES).unwrap_or_default() + 2);
     file.take(MAX_BYTES + 1).read_to_end(&mut text).map_err(unreadable)?;
     if text.len() as u64 > MAX_BYTES {
@@ -132,8 +134,8 @@ fn read(path: &Path) -> Result<Option<Contents>, KeyFileError> {
     Ok(Some(Contents { text, mode: metadata.permissions().mode() & 0o7777 }))
 }
 
-/// Reads keys from a text in the form of the file. Lines may also end with a semicolon. `name` stands for the path in
-/// errors.
+/// Parses keys from text in the key file format. Lines may also end with a semicolon. Errors show `name` in place of a
+/// path.
 ///
 /// # Errors
 /// See [`KeyFileError`].
@@ -161,7 +163,7 @@ fn parse_line(path: &Path, line: &str) -> Result<SealingKey, KeyFileError> {
         return Err(damaged("it is not a key file of razz-dealer"));
     }
     let version = words.next().ok_or_else(|| damaged("it ends too early"))?;
-    // Only a real version is quoted. It might be a key in the wrong place.
+    // The error below quotes the version, so first make sure that this word is not a misplaced key.
     let digits = version.strip_prefix('v').filter(|digits| (1..=4).contains(&digits.len()));
     if !digits.is_some_and(|digits| digits.bytes().all(|byte| byte.is_ascii_digit())) {
         return Err(damaged("its version is missing"));
@@ -181,7 +183,7 @@ fn parse_line(path: &Path, line: &str) -> Result<SealingKey, KeyFileError> {
 fn create(path: &Path, world: &World) -> Result<(), KeyFileError> {
     let bytes = Zeroizing::new(world.random::<KEY_BYTES>()?);
     let key = SealingKey::new(*bytes);
-    // Both texts are allocated once with their full length, so no copy of the key is left in freed memory.
+    // Allocate each string once at its final length, so that no copy of the key is left in freed memory.
     let digits = Zeroizing::new(hex::encode(bytes.as_slice()));
     let text = Zeroizing::new([NAME, " ", VERSION, " ", &key.id().to_string(), " ", &digits, "\n"].concat());
     match write_new(path, text.as_bytes()) {
@@ -192,7 +194,7 @@ fn create(path: &Path, world: &World) -> Result<(), KeyFileError> {
     }
 }
 
-/// Write it under another name first, so that a file with this name is always complete.
+/// Creates a file atomically via a temporary name, so `path` is never partly written. Fails if `path` exists.
 fn write_new(path: &Path, text: &[u8]) -> std::io::Result<()> {
     let folder = path.parent().filter(|folder| !folder.as_os_str().is_empty()).unwrap_or(Path::new("."));
     let mut builder = tempfile::Builder::new();

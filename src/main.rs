@@ -4,13 +4,13 @@ use std::process::ExitCode;
 
 use razz_dealer::cli;
 
-/// Each call allocates many small objects. This allocator needs less CPU for them than glibc's.
+/// Each call allocates many small objects, for which mimalloc needs less CPU time than glibc's allocator.
 #[global_allocator]
 static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
 
 #[tokio::main]
 async fn main() -> ExitCode {
-    // After a usage error the process ends here, with exit code 2.
+    // On a usage error, `parse` exits the process with code 2.
     let command = cli::parse();
     let code = match cli::run(command).await {
         Ok(code) => code,

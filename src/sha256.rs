@@ -2,10 +2,10 @@
 
 use sha2::Digest;
 
-/// The hash of these parts, one after the other.
+/// Returns the SHA-256 hash of the concatenation of `parts`.
 ///
-/// `sha2` is faster on short inputs if the processor has SHA instructions. Without them it runs portable code, and the
-/// vector code of `ring` is much faster.
+/// `sha2` is faster on short inputs if the processor has SHA instructions. Without them it falls back to portable code,
+/// and `ring`'s vectorised code is much faster.
 #[inline]
 pub(crate) fn sha256(parts: &[&[u8]]) -> [u8; 32] {
     #[cfg(target_arch = "x86_64")]
@@ -34,7 +34,7 @@ fn with_ring(parts: &[&[u8]]) -> [u8; 32] {
 mod tests {
     use super::*;
 
-    /// All other tests use only the implementation that their processor selects.
+    /// Compares the implementations directly, because other tests exercise only the one chosen for this processor.
     #[test]
     fn both_implementations_agree_at_every_length_and_split() {
         let bytes: Vec<u8> = (0..200).collect();

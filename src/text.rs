@@ -1,59 +1,61 @@
-//! Keeps users' text from acting as anything but text: one function for each kind of output.
+//! Escapes user-supplied text so that it cannot be interpreted as syntax, with one function for each output format.
 //!
-//! Ordinary text, in any script, is not changed. Two names never get the same text. `docs/api/histories.md` says how a
-//! program undoes the escapes.
+//! Ordinary text in any script is unchanged, and two different names never produce the same output.
+//! `docs/api/histories.md` explains how to reverse the escaping.
 
 use std::borrow::Cow;
 use std::fmt::Write;
 
 use unicode_width::UnicodeWidthStr;
 
-/// Whether a character can end a line, command a terminal, or reverse the text behind it.
+/// Returns whether a character can end a line, control a terminal, or reverse the text that follows it.
 ///
-/// Joiners and the marks of direction are not among them: Persian, Hebrew and emoji need them.
+/// Joiners and direction marks are considered safe, because Persian, Hebrew and emoji need them.
 fn is_unsafe(letter: char) -> bool {
     letter.is_control() || matches!(letter, '\u{2028}'..='\u{202e}' | '\u{2066}'..='\u{2069}')
 }
 
-/// A name or other value, for a terminal. Each unsafe character becomes an escape such as `\u{1b}`.
+/// Escapes a name or other value for a terminal. Each unsafe character becomes an escape such as `\u{1b}`.
 ///
-/// A backslash is only escaped before `u{`, so `CORP\ann` stays as it is. Apply it once: it escapes its own escapes.
+/// A backslash is escaped only before `u{`, so `CORP\ann` is unchanged. Apply this only once, because a second call
+/// would escape the escapes.
 pub(crate) fn for_terminal(text: &str) -> Cow<'_, str> {
     for_history(text, |_| false)
 }
 
-/// A whole line for a terminal, whose values may be escaped already. Backslashes stay, so it cannot be undone.
+/// Escapes a whole line, which may contain already escaped values, for a terminal. Backslashes are left alone, so the
+/// result cannot be unescaped.
 pub(crate) fn for_message(line: &str) -> Cow<'_, str> {
     replace(line, |_, letter| is_unsafe(letter), braced)
 }
 
-/// How many columns a text takes in a terminal, once [`for_terminal`] has escaped it.
+/// Returns the width of `text` in terminal columns after [`for_terminal`] has escaped it.
 pub(crate) fn columns(text: &str) -> usize {
     for_terminal(text).width()
 }
 
-/// The longest start of a text that is at most this wide, by this measure.
+/// Returns the longest prefix of `text` that is at most `width` wide according to `measure`.
 pub(crate) fn cut(text: &str, width: usize, measure: fn(&str) -> usize) -> &str {
     if measure(text) <= width {
         return text;
     }
     let starts = text.char_indices().map(|(end, _)| &text[..end]);
-    // A joiner at the end would join what follows.
+    // Drop a trailing zero-width joiner, which would attach to whatever is printed next.
     starts.take_while(|start| measure(start) <= width).last().unwrap_or_default().trim_end_matches('\u{200d}')
 }
 
-/// A name that fills a column of this width: cut off or padded, and isolated. It is not escaped yet.
+/// Truncates or pads a name to `width` columns and isolates right-to-left text. The result is not escaped.
 pub(crate) fn cell(name: &str, width: usize) -> String {
     pad(&isolate(cut(name, width, columns)), width)
 }
 
-/// Adds spaces until a text takes this many [`columns`].
+/// Pads `text` with spaces until it is `width` [`columns`] wide.
 pub(crate) fn pad(text: &str, width: usize) -> String {
     format!("{text}{}", " ".repeat(width.saturating_sub(columns(text))))
 }
 
-/// Puts a name with right-to-left letters between left-to-right marks. Otherwise a terminal would reverse the numbers
-/// and cards beside it, too.
+/// Wraps a name that contains right-to-left letters in left-to-right marks. Otherwise a terminal would also reverse the
+/// numbers and cards next to the name.
 pub(crate) fn isolate(name: &str) -> Cow<'_, str> {
     let is_right_to_left = |letter: char| {
         matches!(
@@ -64,8 +66,8 @@ pub(crate) fn isolate(name: &str) -> Cow<'_, str> {
     if name.contains(is_right_to_left) { format!("\u{200e}{name}\u{200e}").into() } else { name.into() }
 }
 
-/// A name in a line of a history. As [`for_terminal`], and also escapes each character for which `is_syntax` is true.
-/// It gets the text from that character on.
+/// Escapes a name for a hand history. Works like [`for_terminal`], but also escapes a character if `is_syntax` returns
+/// true for the text that starts at that character.
 pub(crate) fn for_history(text: &str, is_syntax: impl Fn(&str) -> bool) -> Cow<'_, str> {
     let must_escape = |at: usize, letter| {
         let rest = &text[at..];
@@ -74,14 +76,15 @@ pub(crate) fn for_history(text: &str, is_syntax: impl Fn(&str) -> bool) -> Cow<'
     replace(text, must_escape, braced)
 }
 
-/// A field of CSV, with its quotes if it needs them.
+/// Escapes a CSV field, and quotes it if necessary.
 ///
-/// A spreadsheet may split at semicolons and then ignores the quotes. So each piece that could be a formula gets an
-/// apostrophe, not only the first. Tabs and line breaks are escaped, so they split nothing.
+/// A spreadsheet may split at semicolons, and then ignores the quotes. Every segment that could be a formula is
+/// therefore prefixed with an apostrophe, not only the first. Tabs and line breaks are escaped, so they cannot split
+/// the field.
 pub(crate) fn for_csv(text: &str) -> String {
     let mut field = String::new();
     for piece in for_terminal(text).split_inclusive([',', ';']) {
-        // Apostrophes are skipped too. Otherwise `=x` and `'=x` would get the same field.
+        // Skip leading apostrophes too. Otherwise `=x` and `'=x` would produce the same field.
         let start = piece.trim_start_matches(|letter: char| letter.is_whitespace() || matches!(letter, '"' | '\''));
         if start.starts_with(['=', '+', '-', '@', '＝', '＋', '－', '＠']) {
             field.push('\'');
@@ -91,9 +94,9 @@ pub(crate) fn for_csv(text: &str) -> String {
     if field.contains([',', ';', '"']) { format!("\"{}\"", field.replace('"', "\"\"")) } else { field }
 }
 
-/// A JSON document with the same value, and without the unsafe characters that JSON allows in a string.
+/// Escapes the unsafe characters that JSON allows in strings, without changing the document's value.
 pub(crate) fn for_json(json: &str) -> Cow<'_, str> {
-    // Inside strings, the characters below the space are escaped already. Outside, they are layout.
+    // Skip characters below U+0020: inside strings they are already escaped, and outside they are whitespace.
     replace(json, |_, letter| letter > ' ' && is_unsafe(letter), four_digits)
 }
 
@@ -101,7 +104,7 @@ fn braced(text: &mut String, letter: char) {
     text.extend(letter.escape_unicode());
 }
 
-/// Four digits are enough for every unsafe character.
+/// Appends a JSON `\uXXXX` escape. Four digits are enough for every unsafe character.
 fn four_digits(text: &mut String, letter: char) {
     // Writing to a string cannot fail.
     let _ = write!(text, "\\u{:04x}", u32::from(letter));

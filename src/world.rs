@@ -1,4 +1,4 @@
-//! The clock and randomness. No other file reads a clock or draws random bytes.
+//! The clock and the source of randomness. No other module reads a clock or generates random bytes.
 
 pub(crate) mod panics;
 
@@ -25,7 +25,7 @@ enum Clock {
     Settable(AtomicI64),
 }
 
-/// The value of a settable clock that shows the real time.
+/// The sentinel value that makes a settable clock report the real time.
 const NOT_SET: i64 = i64::MIN;
 
 enum Entropy {
@@ -34,46 +34,46 @@ enum Entropy {
     Failing,
 }
 
-/// The operating system gave no randomness.
+/// The operating system failed to provide random bytes.
 #[derive(Clone, PartialEq, Eq, Debug, thiserror::Error)]
 #[error("the operating system provides no random numbers: {why}")]
 pub struct NoEntropy {
-    /// The operating system's words.
+    /// The operating system's error message.
     pub why: String,
 }
 
 impl World {
-    /// The operating system's clock and randomness.
+    /// Returns a world that uses the operating system's clock and randomness.
     pub fn system() -> World {
         World(Arc::new(Inner { clock: Clock::System, entropy: Entropy::System }))
     }
 
-    /// A clock and bytes that can be repeated, for demonstrations and tests. The clock begins at `start` and moves on
-    /// by `step` microseconds each time it is read. The bytes follow from the seed and the number of earlier draws, so
-    /// anybody can compute them.
+    /// Returns a deterministic world for demonstrations and tests. The clock begins at `start` and advances by `step`
+    /// microseconds each time it is read. The random bytes depend only on the seed and the number of earlier draws, so
+    /// they are predictable.
     pub fn scripted(start: i64, step: i64, seed: u64) -> World {
         let clock = Clock::Scripted { next: AtomicI64::new(start), step };
         World(Arc::new(Inner { clock, entropy: Entropy::Scripted { seed, draws: AtomicU64::new(0) } }))
     }
 
-    /// The operating system's clock, and randomness that always fails. For tests.
+    /// Returns a world for tests that uses the operating system's clock, and always fails to provide randomness.
     pub fn without_entropy() -> World {
         World(Arc::new(Inner { clock: Clock::System, entropy: Entropy::Failing }))
     }
 
-    /// Like [`World::system`], but [`World::set_clock`] works.
+    /// Like [`World::system`], but the time can be overridden with [`World::set_clock`].
     pub(crate) fn settable() -> World {
         World(Arc::new(Inner { clock: Clock::Settable(AtomicI64::new(NOT_SET)), entropy: Entropy::System }))
     }
 
-    /// Stops a settable clock at this time. With `None`, it shows the real time again. Other clocks do not change.
+    /// Freezes a settable clock at `at`, or restores the real time if `at` is `None`. Has no effect on other clocks.
     pub(crate) fn set_clock(&self, at: Option<i64>) {
         if let Clock::Settable(time) = &self.0.clock {
             time.store(at.unwrap_or(NOT_SET), Ordering::Relaxed);
         }
     }
 
-    /// Microseconds since 1970. This can go back, if the machine's clock is set back.
+    /// Returns the time in microseconds since 1970. The value decreases if the machine's clock is set back.
     pub fn now(&self) -> i64 {
         match &self.0.clock {
             Clock::System => system_now(),
@@ -81,22 +81,22 @@ impl World {
                 NOT_SET => system_now(),
                 at => at,
             },
-            // Wraps after 292,000 years.
+            // The counter wraps around after 292,000 years.
             Clock::Scripted { next, step } => next.fetch_add(*step, Ordering::Relaxed),
         }
     }
 
-    /// Random bytes that nobody can guess, unless the world is [`World::scripted`].
+    /// Returns random bytes, which are unpredictable unless the world is [`World::scripted`].
     ///
     /// # Errors
-    /// If the operating system gives none. There is no fallback.
+    /// If the operating system provides no randomness. There is no fallback.
     pub fn random<const N: usize>(&self) -> Result<[u8; N], NoEntropy> {
         let mut bytes = [0; N];
         match &self.0.entropy {
             Entropy::System => fill_from_system(&mut bytes)?,
             Entropy::Scripted { seed, draws } => {
                 let mut stream = ChaCha20Rng::seed_from_u64(*seed);
-                // Each draw has its own stream, so its length does not change the next draw.
+                // Use a separate stream for each draw, so that one draw's length does not affect the next.
                 stream.set_stream(draws.fetch_add(1, Ordering::Relaxed));
                 stream.fill_bytes(&mut bytes);
             }
@@ -105,10 +105,10 @@ impl World {
         Ok(bytes)
     }
 
-    /// The bytes of a new UUID of version 7, made at this time in microseconds. They sort by time, to the millisecond.
+    /// Generates a version 7 UUID for the time `at`, in microseconds. These UUIDs sort by time, to the millisecond.
     ///
     /// # Errors
-    /// If the operating system gives no randomness.
+    /// If the operating system provides no randomness.
     pub fn uuid_v7(&self, at: i64) -> Result<[u8; 16], NoEntropy> {
         let millis = u64::try_from(at / 1000).unwrap_or(0);
         Ok(uuid::Builder::from_unix_timestamp_millis(millis, &self.random()?).into_uuid().into_bytes())
@@ -125,19 +125,19 @@ impl fmt::Debug for World {
     }
 }
 
-/// Measures how long something takes. Setting the clock of the day does not change it.
+/// Measures elapsed time with a monotonic clock, so changes to the wall clock do not affect it.
 #[derive(Clone, Copy, Debug)]
-// The clock of tokio, so that it agrees with the timers in a test that pauses them.
+// Uses tokio's clock, so that it stays consistent with timers in tests that pause time.
 pub struct Stopwatch(tokio::time::Instant);
 
 impl Stopwatch {
-    /// Begins now.
+    /// Starts a new stopwatch.
     #[expect(clippy::disallowed_methods, reason = "this is the one place that reads the clock")]
     pub fn start() -> Stopwatch {
         Stopwatch(tokio::time::Instant::now())
     }
 
-    /// The time since then.
+    /// Returns the time since the stopwatch was started.
     #[expect(clippy::disallowed_methods, reason = "this is the one place that reads the clock")]
     pub fn elapsed(&self) -> Duration {
         self.0.elapsed()

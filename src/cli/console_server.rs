@@ -1,4 +1,4 @@
-//! Puts the console on a listener.
+//! Serves the console on a TCP listener.
 
 use std::future::pending;
 use std::sync::Arc;
@@ -11,17 +11,17 @@ use tracing::Instrument;
 use crate::console::Console;
 use crate::grpc::Site;
 
-/// The default limit of connections from browsers.
+/// The default maximum number of browser connections.
 pub(super) const MAX_CONNECTIONS: u32 = 1_000;
-/// How long open requests may delay the end. A form that is cut off can be sent again: it has a request id.
+/// How long shutdown waits for in-flight requests. An interrupted form has a request ID, so it is safe to resubmit.
 const GRACE: Duration = Duration::from_secs(2);
 
-/// Serves plain HTTP until it is dropped.
+/// Serves the console over plain HTTP until the future is dropped.
 pub(super) async fn serve(listener: TcpListener, console: Arc<Console>) {
     serve_until(Site::new(listener, MAX_CONNECTIONS), console, pending()).await;
 }
 
-/// Serves until `stop` ends, and then finishes the open requests.
+/// Serves the console until `stop` completes, and then gives in-flight requests a short time to finish.
 pub(super) async fn serve_until(site: Site, console: Arc<Console>, stop: impl Future<Output = ()>) {
     let (stopping, stopped) = oneshot::channel::<()>();
     let serving = site.serve(
@@ -34,7 +34,7 @@ pub(super) async fn serve_until(site: Site, console: Arc<Console>, stop: impl Fu
         tokio::time::sleep(GRACE).await;
     };
     tokio::select! {
-        // The span tells these connections from the dealer's own in the log.
+        // The span distinguishes the console's connections from the dealer's in log lines.
         () = Box::pin(serving).instrument(tracing::warn_span!("console")) => {}
         () = deadline => {}
     }

@@ -1,4 +1,4 @@
-//! The exit codes.
+//! The exit codes, and how errors map to them.
 
 use std::io::ErrorKind;
 
@@ -6,16 +6,16 @@ use crate::dealer::DealerError;
 use crate::store::StoreError;
 use crate::world::NoEntropy;
 
-/// Exit code: everything is right.
+/// Exit code: the command succeeded and found no problems.
 pub const CLEAN: u8 = 0;
-/// Exit code: the command found something wrong.
+/// Exit code: the command found a problem.
 pub const FINDING: u8 = 1;
-/// Exit code: the command line, or a file or folder that it names, cannot be used.
+/// Exit code: the command line is invalid, or a file or folder that it specifies cannot be used.
 pub const UNUSABLE: u8 = 2;
 /// Exit code: something that the command needs is unavailable, such as an address, a database or the service.
 pub const UNAVAILABLE: u8 = 3;
 
-/// An error with a better message, and the exit code of the original. The message is already safe for a terminal.
+/// An error with a replacement message and the original error's exit code. The message is already terminal-safe.
 #[derive(Debug, thiserror::Error)]
 #[error("{message}")]
 pub(super) struct Reworded {
@@ -23,27 +23,27 @@ pub(super) struct Reworded {
     pub code: u8,
 }
 
-/// Whether somebody must correct the database or its setup first, so that a retry does not help.
+/// Returns whether the database or its setup must be fixed first, so that a retry would not help.
 const fn needs_correction(error: &StoreError) -> bool {
     use StoreError::{Corrupt, KeyRetired, NewerFormat, NotCashier, NotMigrated, Unusable};
     matches!(error, Corrupt(_) | KeyRetired | NewerFormat { .. } | NotCashier | NotMigrated { .. } | Unusable(_))
 }
 
-/// Whether a retry may succeed: the address is taken, or the disk is full. If a file is missing or cannot be read or
-/// made, the user must correct that first.
+/// Returns whether a retry may succeed, as when an address is in use or the disk is full. A file that is missing or
+/// cannot be read or created is a permanent error, which the user must fix.
 fn is_temporary(error: &std::io::Error) -> bool {
     use ErrorKind::{AddrInUse, AddrNotAvailable, FileTooLarge, QuotaExceeded, StorageFull};
     matches!(error.kind(), AddrInUse | AddrNotAvailable | FileTooLarge | QuotaExceeded | StorageFull)
 }
 
-/// The exit code for an error: 3 if something is unavailable, 2 if the input cannot be used.
+/// Returns the exit code for an error: 3 if something is unavailable, or 2 if the input cannot be used.
 pub fn exit_code(error: &anyhow::Error) -> u8 {
     if let Some(Reworded { code, .. }) = error.downcast_ref() {
         return *code;
     }
     let unavailable = error.chain().any(|cause| {
         let dealer = cause.downcast_ref::<DealerError>();
-        // The dealer's error stands in for that of the store, which is then not in the chain.
+        // Unwrap `DealerError::Store` here, because the store error inside it does not appear in the chain.
         let store = if let Some(DealerError::Store(error)) = dealer { Some(error) } else { cause.downcast_ref() };
         store.is_some_and(|error| !needs_correction(error))
             || matches!(dealer, Some(DealerError::Busy | DealerError::Crowded { .. } | DealerError::NoEntropy))

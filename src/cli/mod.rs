@@ -1,7 +1,7 @@
-//! The command line. Each folder has the commands of one kind, and `args` has what they share. The folders of commands
-//! do not use each other.
+//! The command-line interface. Each folder holds one group of commands, and `args` holds their shared options. The
+//! command folders do not depend on each other.
 
-/// Prints a line.
+/// Prints a line to standard output.
 macro_rules! say {
     ($($arg:tt)*) => {
         $crate::cli::output::print(format_args!($($arg)*))
@@ -200,12 +200,13 @@ enum TokenCommand {
 /// Runs the command and returns its exit code.
 ///
 /// # Errors
-/// Any error that stops the command. [`exit_code`] returns the exit code for it.
+/// Any error that stops the command. [`exit_code`] maps it to an exit code.
 pub async fn run(cli: Cli) -> anyhow::Result<u8> {
     boxed(cli).await
 }
 
-/// An async body is compiled in each crate that polls it. Behind `dyn`, the commands are compiled only here.
+/// Boxes the command's future so that it is compiled only here. Without `dyn`, an async body is compiled again in each
+/// crate that polls it.
 fn boxed(cli: Cli) -> Pin<Box<dyn Future<Output = anyhow::Result<u8>>>> {
     let Cli { command, inputs, .. } = cli;
     Box::pin(async move { inputs.explain(args::remedy::with_remedies(Box::pin(dispatch(command))).await) })

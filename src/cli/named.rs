@@ -1,4 +1,4 @@
-//! The ids and display names of the players in messages.
+//! Converts the players in API messages to `Named`, an ID with a display name.
 
 use crate::history::Named;
 use crate::pb;

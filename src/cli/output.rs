@@ -1,4 +1,4 @@
-//! What commands print.
+//! Prints the output, warnings and errors of commands.
 
 use std::fmt;
 use std::io::{ErrorKind, Write};
@@ -11,16 +11,16 @@ use super::exit::{Reworded, exit_code};
 use crate::client::answer_in;
 use crate::text::for_message;
 
-/// Whether a line could not be written.
+/// Whether a write to standard output has failed.
 pub(super) static OUTPUT_FAILED: AtomicBool = AtomicBool::new(false);
 
-/// Prints a line. If nobody reads the output any more, as with `| head`, this is not an error and the command
-/// continues. If the line cannot be written, for example because the disk is full, the exit code is 3.
+/// Prints a line to standard output. A closed pipe, as with `| head`, is not an error, and the command continues. Any
+/// other write failure, such as a full disk, makes the exit code 3.
 pub(super) fn print(line: fmt::Arguments<'_>) {
     write(format_args!("{line}\n"));
 }
 
-/// As [`print()`], without the end of the line. Returns whether the text was written.
+/// Like [`print()`], but without a trailing newline. Returns whether the text was written.
 pub(super) fn write(text: fmt::Arguments<'_>) -> bool {
     let Err(error) = std::io::stdout().write_fmt(text) else { return true };
     if error.kind() != ErrorKind::BrokenPipe && !OUTPUT_FAILED.swap(true, Ordering::Relaxed) {
@@ -29,29 +29,29 @@ pub(super) fn write(text: fmt::Arguments<'_>) -> bool {
     false
 }
 
-/// Prints a line to standard error. It may have text from anywhere.
+/// Prints a line to standard error. The line is escaped, so it may contain untrusted text.
 pub(super) fn warn(line: &str) {
-    // There is nowhere to report that this fails.
+    // Ignore a write error, because there is nowhere left to report it.
     let _ = writeln!(std::io::stderr(), "razz-dealer: {}", for_message(line));
 }
 
-/// An error and its causes. Of an answer of a service, only the message.
+/// Formats an error and its causes for the user. For a gRPC status, only the message is shown.
 pub fn in_words(error: &anyhow::Error) -> String {
     let words = error.chain().map(|cause| match answer_in(cause) {
         Some(answer) => for_message(&answer).into_owned(),
         None if cause.is::<Reworded>() => cause.to_string(),
-        // Our own errors can have several lines. They are indented, so that none passes for a message of its own.
+        // Our own errors can span several lines. Indent the later ones so that none looks like a separate message.
         None => cause.to_string().split('\n').map(for_message).collect::<Vec<_>>().join("\n  "),
     });
     words.collect::<Vec<_>>().join(": ")
 }
 
-/// Replaces the message of an error, and keeps its exit code. The caller escapes any text from outside.
+/// Replaces an error's message, but keeps its exit code. The caller must escape any untrusted text.
 pub(super) fn reword(error: &anyhow::Error, message: String) -> anyhow::Error {
     Reworded { message, code: exit_code(error) }.into()
 }
 
-/// Prints the warnings that this work logs, such as why it waits. Only `serve` has log lines otherwise.
+/// Prints any warnings that `work` logs, such as why it is waiting. Without this, only `serve` prints log lines.
 pub(super) fn with_warnings<T>(work: impl Future<Output = T>) -> impl Future<Output = T> {
     let fields = debug_fn(|line, field, value| match field.name() {
         "message" => write!(line, "razz-dealer: warning: {value:?}"),

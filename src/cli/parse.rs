@@ -1,5 +1,5 @@
-//! Reads the options from the command line, the environment and the file of `--config`. Lists all mistakes at once.
-//! Those of `serve` include what only its own checks find, such as a missing certificate.
+//! Parses options from the command line, the environment and the `--config` file, and reports all errors at once. For
+//! `serve`, the report includes the results of its start-up checks, such as a missing certificate.
 
 use std::convert::Infallible;
 use std::ffi::OsString;
@@ -16,14 +16,14 @@ use super::serve::checks;
 use super::{Cli, Command, help};
 use crate::config::{FileOption, has_secret_key, load_file, read_file};
 
-/// Reads the command. A usage error ends the process with code 2. The error message quotes the invalid value, unless it
-/// may contain a password.
+/// Parses the command line, and exits the process with code 2 on a usage error. The error message quotes the invalid
+/// value, unless it may contain a password.
 pub fn parse() -> Cli {
     let arguments: Vec<OsString> = std::env::args_os().collect();
     let command = help::organize(Cli::command());
     let command = if arguments.iter().any(|argument| argument == "-h") { help::shorten(command) } else { command };
     let preview = Cli::command().ignore_errors(true).try_get_matches_from(&arguments).ok();
-    // In a start script, RAZZ_CONFIG can name the file that `init` has yet to write.
+    // `sandbox` and `init` ignore the file. In a start script, `RAZZ_CONFIG` may point to the one `init` will write.
     let ignores_file = matches!(preview.as_ref().and_then(ArgMatches::subcommand_name), Some("sandbox" | "init"));
     let inputs = preview.as_ref().map(Inputs::of).unwrap_or_default();
     let (command, mut errors) = match preview.as_ref().and_then(config_file) {
@@ -31,7 +31,7 @@ pub fn parse() -> Cli {
         Some(path) => with_file(command, &path).unwrap_or_else(|error| exit(vec![error], &[], &inputs)),
         None => (command, Vec::new()),
     };
-    // `clap` stops at the first mistake. To find the next one, each round accepts any value for one more option.
+    // `clap` stops at the first error. To find the rest, parse again with the offending option accepting any value.
     let (mut lenient, mut wrong) = (command.clone(), Vec::new());
     loop {
         let error = match lenient.clone().try_get_matches_from(&arguments) {
@@ -55,7 +55,7 @@ pub fn parse() -> Cli {
     exit(errors, &check_others(command, &arguments, &wrong), &inputs)
 }
 
-/// Prints the errors of `clap` and those of the checks of `serve`, and ends the process.
+/// Prints the errors from `clap` and from the start-up checks of `serve`, and exits the process.
 fn exit(mut errors: Vec<clap::Error>, others: &[String], inputs: &Inputs) -> ! {
     errors.iter_mut().for_each(hide_password);
     errors.iter_mut().for_each(suggest_tls);
@@ -65,7 +65,7 @@ fn exit(mut errors: Vec<clap::Error>, others: &[String], inputs: &Inputs) -> ! {
     }
     eprintln!("error: {} options are wrong:", errors.len() + others.len());
     for text in errors.iter().map(ToString::to_string) {
-        // The usage follows, or a hint to the help.
+        // Keep only the first paragraph. The rest is the usage text or a pointer to `--help`.
         eprintln!("- {}", text.split("\n\n").next().unwrap_or_default().trim_start_matches("error: "));
     }
     for other in others {
@@ -74,7 +74,7 @@ fn exit(mut errors: Vec<clap::Error>, others: &[String], inputs: &Inputs) -> ! {
     std::process::exit(UNUSABLE.into());
 }
 
-/// `health` and the other commands turn TLS on in different ways.
+/// Adds a tip to an unknown `--tls` or `--ca` error, because `health` enables TLS differently from other commands.
 fn suggest_tls(error: &mut clap::Error) {
     if error.kind() == ErrorKind::UnknownArgument && matches!(wrong_option(error).as_deref(), Some("tls" | "ca")) {
         let tip = "to connect with TLS, `health` takes --tls; other commands take --ca FILE or --connect https://...";
@@ -98,20 +98,20 @@ fn may_hold_a_password(given: &str) -> bool {
     ["@", "://", "password", "passwd", "pwd"].iter().any(|sign| given.contains(sign))
 }
 
-/// The option that has a wrong value.
+/// Returns the long name of the option that `error` is about.
 fn wrong_option(error: &clap::Error) -> Option<String> {
-    // The text is like `--cache-mib <MIB>`.
+    // The text has the form `--cache-mib <MIB>`.
     let Some(ContextValue::String(text)) = error.get(ContextKind::InvalidArg) else { return None };
     text.split(' ').next()?.strip_prefix("--").map(str::to_owned)
 }
 
-/// Reads the arguments without these options, and says what the checks of `serve` find.
+/// Parses the arguments again without the `wrong` options, and returns the errors from the start-up checks of `serve`.
 fn check_others(command: clap::Command, arguments: &[OsString], wrong: &[String]) -> Vec<String> {
     let usual = Cli::command();
     let defaults: Vec<&Arg> =
         usual.find_subcommand("serve").into_iter().flat_map(clap::Command::get_arguments).collect();
     let mut command = each_option(command, &|arg| {
-        // These options have their usual values, whatever the environment and the file say.
+        // Reset the invalid options to their built-in defaults, ignoring the environment and the file.
         let is_wrong = wrong.iter().any(|name| arg.get_long() == Some(name));
         match defaults.iter().find(|usual| is_wrong && usual.get_id() == arg.get_id()) {
             Some(usual) => arg.env("").default_values(usual.get_default_values().to_vec()),
@@ -125,7 +125,7 @@ fn check_others(command: clap::Command, arguments: &[OsString], wrong: &[String]
         if !wrong.iter().any(|wrong| name.strip_prefix("--") == Some(wrong)) {
             others.push(argument);
         } else if value.is_none() {
-            // The next argument is the value.
+            // Also skip the option's value, which is the next argument.
             rest.next();
         }
     }
@@ -133,7 +133,7 @@ fn check_others(command: clap::Command, arguments: &[OsString], wrong: &[String]
     match read {
         Ok(Cli { command: Command::Serve(config), .. }) => {
             let mistakes = checks::find(&config).err().into_iter().flatten().map(|mistake| in_words(&mistake.error));
-            // The checks did not see the wrong options, and would call them missing.
+            // Drop errors that mention a removed option, because the checks would report it as missing.
             mistakes.filter(|text| !wrong.iter().any(|name| names_option(text, name))).collect()
         }
         _ => Vec::new(),
@@ -152,18 +152,18 @@ fn accept_any_value(arg: Arg) -> Arg {
     }
 }
 
-/// Changes each option of the command and its subcommands.
+/// Applies `change` to every option of the command and its subcommands.
 fn each_option(command: clap::Command, change: &dyn Fn(Arg) -> Arg) -> clap::Command {
     command.mut_args(change).mut_subcommands(|subcommand| each_option(subcommand, change))
 }
 
-/// The path of the file with options. The file must be read before the other options.
+/// Returns the path of the configuration file, which must be read before the other options are parsed.
 fn config_file(matches: &ArgMatches) -> Option<PathBuf> {
     matches.get_one::<PathBuf>("config").filter(|path| !path.as_os_str().is_empty()).cloned()
 }
 
-/// Makes the values in the file the defaults of their options, and lists the options that do not exist. Other commands
-/// have some of the options of `serve` too.
+/// Uses the values in the configuration file as defaults, and returns an error for each unknown or invalid entry. The
+/// defaults also apply to other commands that share an option with `serve`.
 fn with_file(mut command: clap::Command, path: &Path) -> Result<(clap::Command, Vec<clap::Error>), clap::Error> {
     let wrong = |command: &mut clap::Command, message: String| {
         command.error(ErrorKind::ValueValidation, format!("{}: {message}", path.display()))
@@ -187,7 +187,7 @@ fn with_file(mut command: clap::Command, path: &Path) -> Result<(clap::Command, 
         }
     }
     let command = each_option(command, &|arg| {
-        // `load` has an option `--database` too, but with another meaning. It does not read the variable.
+        // Compare the variable too: `load` has an unrelated `--database` option, which reads no variable.
         let is_same = |known: &Arg| known.get_long() == arg.get_long() && known.get_env() == arg.get_env();
         match found.iter().find(|(known, _)| is_same(known)) {
             Some((_, option)) => arg.required(false).default_values(option.values.clone()),

@@ -1,4 +1,4 @@
-//! What a shell can know about the commands: completions and manual pages.
+//! Generates shell completions and manual pages.
 
 use std::path::PathBuf;
 
@@ -33,7 +33,7 @@ pub struct ManArgs {
     folder: PathBuf,
 }
 
-/// Prints the script for a shell.
+/// Prints the completion script for a shell.
 pub(super) fn completions(args: CompletionsArgs) -> u8 {
     let mut script = Vec::new();
     clap_complete::generate(args.shell, &mut Cli::command(), "razz-dealer", &mut script);
@@ -41,7 +41,7 @@ pub(super) fn completions(args: CompletionsArgs) -> u8 {
     CLEAN
 }
 
-/// Writes a page for each command.
+/// Writes a manual page for each command.
 ///
 /// # Errors
 /// If a file cannot be written.

@@ -1,4 +1,4 @@
-//! The URL of a database. Error messages never show any part of a password.
+//! Parses database URLs. Error messages never show any part of a password.
 
 mod sqlite;
 
@@ -8,7 +8,7 @@ use url::Url;
 
 use crate::postgres_url::{Parts, has_server_words, is_secret};
 
-/// The database that a URL names.
+/// A parsed database URL.
 #[derive(Clone, PartialEq, Eq)]
 pub enum DatabaseUrl {
     /// An SQLite file.
@@ -17,25 +17,24 @@ pub enum DatabaseUrl {
     Postgres(PostgresUrl),
 }
 
-/// Where a Postgres database is. The URLs may contain a password.
+/// The location of a Postgres database. The URLs may contain a password.
 #[derive(Clone, PartialEq, Eq)]
 pub struct PostgresUrl {
-    /// A URL for each server, in the order given: `postgres://dealer@db1,db2/razz` names two.
+    /// One URL per server, in the order given. For example, `postgres://dealer@db1,db2/razz` yields two.
     pub servers: Vec<String>,
-    /// Whether only a primary will do: there are several servers, or `target_session_attrs` is `read-write`.
+    /// Whether the server must be a primary. True with several servers, or if `target_session_attrs` is `read-write`.
     pub needs_primary: bool,
 }
 
-/// A database URL that cannot be used.
+/// The error for an unusable database URL.
 #[derive(Clone, PartialEq, Eq, Debug, thiserror::Error)]
 pub enum NoDatabase {
-    /// The URL names no database, or one of another kind.
+    /// The URL specifies no database, or an unsupported kind of database.
     #[error(
         "unsupported database URL{0}: use sqlite:PATH, such as sqlite:razz-dealer.db, or postgres://ROLE@HOST:PORT/NAME"
     )]
     Kind(String),
-    /// The URL is for Postgres, but it is malformed. The message does not show it, because any part may belong to a
-    /// password.
+    /// The Postgres URL is malformed. The message does not quote it, because any part may belong to a password.
     #[error(
         "invalid URL of a Postgres database: {0}. Use the form \
          postgres://ROLE:PASSWORD@HOST:PORT/NAME. In a role or password, write %3A for :, %2F for /, %3F for ?, \
@@ -45,11 +44,11 @@ pub enum NoDatabase {
 }
 
 impl DatabaseUrl {
-    /// Reads `sqlite:PATH`, `sqlite://PATH`, a path alone, or `postgres://...`. The query of an SQLite URL is no part
-    /// of the path, unless a file of that whole name exists.
+    /// Parses `sqlite:PATH`, `sqlite://PATH`, a bare path, or `postgres://...`. The query of an SQLite URL is not part
+    /// of the path, unless a file exists whose name includes the query.
     ///
     /// # Errors
-    /// If the URL has no path, is malformed, or names another kind of database.
+    /// If the URL has no path, is malformed, or specifies an unsupported kind of database.
     pub fn parse(text: &str) -> Result<DatabaseUrl, NoDatabase> {
         if text.starts_with("postgres://") || text.starts_with("postgresql://") {
             return postgres(text).map(DatabaseUrl::Postgres).map_err(NoDatabase::Postgres);
@@ -62,7 +61,7 @@ impl DatabaseUrl {
         Ok(DatabaseUrl::Sqlite(PathBuf::from(in_url.map_or(Ok(path), sqlite::file)?)))
     }
 
-    /// A warning, if this is an SQLite file that has the query of a URL in its name.
+    /// Returns a warning if this is an existing SQLite file whose name includes a URL query.
     pub(crate) fn name_warning(&self) -> Option<String> {
         let DatabaseUrl::Sqlite(path) = self else { return None };
         let name = path.to_str().filter(|_| path.exists())?;
@@ -73,7 +72,7 @@ impl DatabaseUrl {
         ))
     }
 
-    /// The default path of the key file: next to the SQLite file. `None` for Postgres.
+    /// Returns the default path of the deck key file, next to the SQLite file, or `None` for Postgres.
     pub fn key_path(&self) -> Option<PathBuf> {
         let DatabaseUrl::Sqlite(path) = self else { return None };
         let mut path = path.clone().into_os_string();
@@ -108,27 +107,27 @@ fn postgres(text: &str) -> Result<PostgresUrl, &'static str> {
     Ok(PostgresUrl { needs_primary: asks_for_primary || servers.len() > 1, servers })
 }
 
-/// Whether this text is not a path but the address of a server: a connection string, a URL of another kind, or a URL
-/// with a typing error.
+/// Returns whether `path` looks like a server address rather than a file: a connection string, a URL with another
+/// scheme, or a mistyped URL.
 fn names_a_server(path: &str) -> bool {
     let scheme_or_password = |(before, after): (&str, &str)| !before.contains('/') || after.contains('@');
     path.split_once(':').is_some_and(scheme_or_password) || has_server_words(path)
 }
 
-/// Whether the host is in the expected place. If a password contains `/`, `?` or `#`, its rest and the `@` come after
-/// the host.
+/// Returns whether the URL's host is unambiguous. If a password contains `/`, `?` or `#`, the rest of the password and
+/// the `@` end up after the parsed host.
 fn is_clear(url: &Url) -> bool {
     url.fragment().is_none() && ![url.path(), url.query().unwrap_or_default()].iter().any(|part| part.contains('@'))
 }
 
-/// The text of an option, if it cannot contain a password. Otherwise only the parts of the URL that are safe to show.
+/// Returns an option's value unchanged if it cannot contain a password, and otherwise only the URL's safe parts.
 pub fn without_password(text: &str) -> String {
     if let (Ok(url @ DatabaseUrl::Postgres(_)), Ok(parts)) = (DatabaseUrl::parse(text), Parts::of(text)) {
         return if parts.has_secret() { url.to_string() } else { text.to_owned() };
     }
     let is_safe = match Url::parse(text) {
         Ok(url) => {
-            // The address of a collector can have a key in its query.
+            // Treat any HTTP query as secret, because a collector's URL can carry an API key there.
             let is_web = url.scheme().starts_with("http");
             let is_secret = |name: &str| is_web || is_secret(name);
             is_clear(&url) && url.password().is_none() && !url.query_pairs().any(|(name, _)| is_secret(&name))
@@ -141,15 +140,14 @@ pub fn without_password(text: &str) -> String {
     shown(text).unwrap_or_else(|| "***".to_owned())
 }
 
-/// The URL with only its scheme, role, host, port and database name. `None` if one of them could contain something
-/// else.
+/// Returns only the URL's scheme, role, host, port and database name, or `None` if any of them might hide a secret.
 fn shown(text: &str) -> Option<String> {
     let url = Url::parse(text).ok().filter(|url| url.has_authority() && is_clear(url))?;
     let host = url.host_str().unwrap_or_default();
     let (role, path) = (url.username(), url.path());
     let port = url.port().map(|port| format!(":{port}")).unwrap_or_default();
     let at = if role.is_empty() { "" } else { "@" };
-    // An IPv6 address contains colons. The path of a socket contains %2F.
+    // Allow the colons of an IPv6 address and the `%2F` of a socket path.
     let parts = [role, path, &host.replace("%2F", "/").replace(['[', ']', ':'], "")];
     let is_plain = |text: &&str| text.chars().all(|c| c.is_ascii_alphanumeric() || "-_./".contains(c));
     parts.iter().all(is_plain).then(|| format!("{}://{role}{at}{host}{port}{path}", url.scheme()))

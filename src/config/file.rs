@@ -1,4 +1,4 @@
-//! A TOML file with options. Its keys are the names of the options: `listen = "127.0.0.1:50051"`.
+//! Reads the TOML configuration file. Its keys are option names, as in `listen = "127.0.0.1:50051"`.
 
 use std::io;
 use std::ops::Range;
@@ -8,41 +8,41 @@ use toml_edit::{Document, Item, Value};
 
 use crate::input;
 
-/// The longest file, in KiB. With all options and their comments, it has about 8.
+/// The maximum file size, in KiB. A file with all options and their comments is about 8 KiB.
 const MAX_KIB: usize = 256;
 
-/// The text of a file with options.
+/// Reads a configuration file as text.
 pub(crate) fn load_file(path: &Path) -> io::Result<String> {
     let bytes = input::read_up_to(path, MAX_KIB)?;
     input::decode_text(bytes)
         .map_err(|_| io::Error::other("it is not UTF-8 or UTF-16; expected a TOML file with options"))
 }
 
-/// An option in the file.
+/// An option set in the configuration file.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct FileOption {
-    /// The name, without the two dashes.
+    /// The option's name, without the leading `--`.
     pub name: String,
-    /// The values, as on the command line. Only a list can have several.
+    /// The values, as they would appear on the command line. Only a TOML array gives more than one.
     pub values: Vec<String>,
-    /// The line in the file.
+    /// The line number in the file.
     pub line: usize,
 }
 
-/// Something wrong in the file. It never quotes a value, because that may be a password.
+/// An error in the configuration file. The message never quotes a value, which may be a password.
 #[derive(Clone, PartialEq, Eq, Debug, thiserror::Error)]
 #[error("line {line}: {message}")]
 pub struct FileMistake {
-    /// The line in the file.
+    /// The line number in the file.
     pub line: usize,
-    /// What is wrong.
+    /// A description of the error.
     pub message: String,
 }
 
-/// Reads the options from the text of a file, and lists those that have no possible value.
+/// Parses the text of a configuration file. Returns its options, and an error for each value of an unsupported type.
 ///
 /// # Errors
-/// If the text is not TOML.
+/// If the text is not valid TOML.
 pub fn read_file(text: &str) -> Result<(Vec<FileOption>, Vec<FileMistake>), FileMistake> {
     let line = |span: Option<Range<usize>>| {
         let before = text.get(..span.map_or(0, |span| span.start)).unwrap_or(text);

@@ -1,4 +1,4 @@
-//! Who may call the service.
+//! Authentication options for the service and its clients.
 
 use std::path::PathBuf;
 
@@ -9,7 +9,7 @@ pub struct IdentityConfig {
     /// this JSON Web Key Set: a file, or the https URL of your OIDC identity provider. `razz-dealer tokens new-key`
     /// creates a file. A file is read again when it changes. A URL is read every minute, and when a token names an
     /// unknown key.
-    // An empty value is an error. If it meant no file, an unset variable in a script would let everybody in.
+    // An empty value is an error. If it meant "no keys", an unset variable in a script would disable authentication.
     #[arg(long, env = "RAZZ_TOKEN_KEYS", value_name = "FILE|URL")]
     pub token_keys: Option<PathBuf>,
 
@@ -42,7 +42,7 @@ pub struct TokenConfig {
     pub token_file: std::option::Option<PathBuf>,
 }
 
-/// Reads a path. An empty value means no file, because scripts often pass on unset variables.
+/// Parses a token file path. An empty value gives `None`, because scripts often pass on unset variables.
 fn file(text: &str) -> Result<Option<PathBuf>, String> {
     if super::has_secret_key(text) {
         return Err("expected the path of a file with the token, not the token itself".to_owned());

@@ -1,4 +1,4 @@
-//! What clients may use.
+//! Options that limit each client's connections, calls and streams.
 
 use clap::builder::RangedI64ValueParser;
 

@@ -1,4 +1,4 @@
-//! The route of outgoing HTTPS.
+//! Proxy options for outgoing HTTPS requests.
 
 use std::fmt;
 
@@ -9,7 +9,7 @@ pub struct ProxyConfig {
     /// Reach the https URLs of --webhook-url and --token-keys through this proxy, with CONNECT:
     /// `http://USER:PASSWORD@HOST:PORT`, or the same with https. User and password are optional. The variable
     /// `HTTPS_PROXY` is not used.
-    // It is checked later, because an error of clap would quote it.
+    // The URL is validated later, because a clap error would quote it, including any password.
     #[arg(
         long,
         env = "RAZZ_HTTPS_PROXY",
@@ -27,7 +27,7 @@ pub struct ProxyConfig {
 }
 
 impl fmt::Debug for ProxyConfig {
-    /// Without the URL, because it may hold a password.
+    /// Omits the proxy URL, because it may contain a password.
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.debug_struct("ProxyConfig").field("no_proxy", &self.no_proxy).finish_non_exhaustive()
     }

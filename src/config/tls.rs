@@ -1,4 +1,4 @@
-//! TLS for clients of the service.
+//! TLS options for the service's listener.
 
 use std::path::PathBuf;
 
@@ -23,7 +23,8 @@ pub struct TlsConfig {
 }
 
 impl TlsConfig {
-    /// Which option is missing. `clap` cannot check this, because options from a file are defaults to it.
+    /// Returns an error message if a required TLS option is missing. `clap` cannot check this, because it sees options
+    /// from the configuration file as defaults.
     pub fn missing(&self) -> Option<&'static str> {
         match (&self.tls_certificate, &self.tls_key, &self.client_ca) {
             (Some(_), None, _) => Some("--tls-certificate also needs --tls-key, the file with its private key"),

@@ -1,4 +1,4 @@
-//! Where the feed is posted.
+//! Options for the webhooks that receive the feed.
 
 use std::fmt;
 use std::path::PathBuf;
@@ -41,7 +41,7 @@ pub struct WebhooksConfig {
     pub(crate) webhook_timeout_ms: u32,
 }
 
-/// A value for one webhook.
+/// An option value together with the name of the webhook that it applies to.
 #[derive(Clone)]
 struct Named<T> {
     name: String,
@@ -49,14 +49,14 @@ struct Named<T> {
 }
 
 impl<T> fmt::Debug for Named<T> {
-    /// Any part of a URL can be a credential.
+    /// Shows only the name, because any part of a URL can be a credential.
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.write_str(&self.name)
     }
 }
 
 impl WebhooksConfig {
-    /// The name, the URL and the secret file of each webhook.
+    /// Validates the options, and returns each webhook's name, URL and secret file.
     pub(crate) fn webhooks(&self) -> Result<Vec<(&str, &Url, &PathBuf)>, String> {
         let mut webhooks = Vec::new();
         for Named { name, value: url } in self.webhook_url.iter().flatten() {
@@ -81,7 +81,7 @@ impl WebhooksConfig {
         }
     }
 
-    /// A value of `--webhook-url` with only the name and the server. Many receivers have a token in their path.
+    /// Reduces a `--webhook-url` value to its name and origin, because many receivers have a token in their path.
     pub(crate) fn without_credentials(text: &str) -> Option<String> {
         let Named { name, value } = named_url(text).ok()??;
         Some(format!("{name}={}/...", value.origin().ascii_serialization()))
@@ -96,7 +96,7 @@ fn is_local(url: &Url) -> bool {
     })
 }
 
-/// Reads `[NAME=]VALUE`. An empty text means no value, because scripts often pass on unset variables.
+/// Parses `[NAME=]VALUE`. An empty string gives `None`, because scripts often pass on unset variables.
 fn named<T>(text: &str, read: impl Fn(&str) -> Result<T, &'static str>) -> Result<Option<Named<T>>, String> {
     if text.is_empty() {
         return Ok(None);
@@ -111,7 +111,7 @@ fn named<T>(text: &str, read: impl Fn(&str) -> Result<T, &'static str>) -> Resul
 
 fn named_url(text: &str) -> Result<Option<Named<Url>>, String> {
     named(text.trim(), |text| {
-        // The parser would drop a line break, and so join two URLs.
+        // Reject whitespace, because the URL parser would drop a line break and so join two URLs.
         if text.contains(char::is_whitespace) {
             return Err("expected spaces between the URLs, not line breaks or tabs");
         }
@@ -127,7 +127,7 @@ fn named_file(text: &str) -> Result<Option<Named<PathBuf>>, String> {
     named(text, |path| Ok(path.into()))
 }
 
-/// Whether the text has a secret of a webhook. A file name such as `whsec_books.txt` is none.
+/// Returns whether `text` contains a webhook secret. A file name such as `whsec_books.txt` does not count.
 pub(super) fn has_secret(text: &str) -> bool {
     let is_base64 = |byte: &u8| byte.is_ascii_alphanumeric() || b"+/".contains(byte);
     text.split("whsec_").skip(1).any(|rest| rest.bytes().take_while(is_base64).count() >= 32)

@@ -1,5 +1,5 @@
-//! The file with the keys that sign the log. Each line is `PRIVATE+KEY+<name>+<id>+<key>`, as Go's `sumdb/note` writes
-//! it. Only its owner may read it. Whoever has this file can sign any history.
+//! Reads and creates the file with the keys that sign the log. Each line is `PRIVATE+KEY+<name>+<id>+<key>`, the format
+//! of Go's `sumdb/note`. Only the file's owner may read it, because anyone with this file can sign any history.
 
 use std::io::ErrorKind;
 use std::path::Path;
@@ -13,17 +13,17 @@ use crate::world::World;
 
 pub(super) const PREFIX: &str = "PRIVATE+KEY+";
 
-/// A name that no other log has.
+/// Generates a random, unique name for a log.
 pub(crate) fn random_name(world: &World) -> anyhow::Result<String> {
     Ok(format!("razz-dealer/{}", hex::encode(world.random::<8>()?)))
 }
 
-/// A new key with this name.
+/// Generates a signing key with the given name.
 pub(crate) fn generate(name: &str, world: &World) -> anyhow::Result<Signer> {
     Ok(Signer::new(name, &Zeroizing::new(world.random()?))?)
 }
 
-/// Writes the key to a new file, which is on the disk when this returns. An existing file is never changed.
+/// Writes the key to a new file and syncs it to disk. An existing file is never changed.
 pub(crate) fn create(path: &Path, key: &Signer) -> anyhow::Result<()> {
     let text = Zeroizing::new([&key.to_secret_text(), "\n"].concat());
     match write_new(path, text.as_bytes()) {
@@ -34,16 +34,16 @@ pub(crate) fn create(path: &Path, key: &Signer) -> anyhow::Result<()> {
     }
 }
 
-/// Reads the keys, at least one. `None` if there is no file. No error quotes the file.
+/// Reads one or more keys, or returns `None` if the file does not exist. Errors never quote the file's contents.
 pub(crate) fn load(path: &Path) -> anyhow::Result<Option<Vec<Signer>>> {
     let context = || format!("key file {}", path.display());
     let contents = match read(path) {
-        // The advice in this error is about decks.
+        // Keep only the description, because the advice in `Damaged` applies to deck keys.
         Err(KeyFileError::Damaged { what, .. }) => return Err(anyhow!(what).context(context())),
         read => read?,
     };
     let Some(contents) = contents else { return Ok(None) };
-    // This comes first, because `chmod` is the wrong advice for a wrong file.
+    // Parse before checking permissions, because suggesting `chmod` would be misleading for the wrong file.
     let keys = parse(&contents.text).with_context(context)?;
     contents.check_private(path)?;
     Ok(Some(keys))

@@ -1,5 +1,5 @@
-//! Postgres URLs, in any form that libpq takes. `config` splits one into a URL for each server, and the store reads the
-//! parameters of those.
+//! Parses Postgres URLs in any form that libpq accepts. `config` splits a URL into one URL per server, and the store
+//! reads the parameters of each.
 
 mod parameters;
 mod rules;
@@ -15,16 +15,16 @@ pub(crate) use rules::is_secret;
 /// Words that occur in a connection string, but not in a path.
 const SERVER_WORDS: [&str; 7] = ["password=", "passwd=", "pwd=", "host=", "server=", "user=", "dbname="];
 
-/// The parameters that say which server to use. They are not passed on as they are.
+/// The parameters that select the server. They are resolved here instead of being copied to each server's URL.
 const SERVER_PARAMETERS: [&str; 4] = ["host", "hostaddr", "port", "target_session_attrs"];
 
 /// The parts of a URL, still percent-encoded.
 pub(crate) struct Parts<'a> {
     scheme: &'a str,
-    /// The role, and perhaps a password.
+    /// The role, optionally followed by `:` and a password.
     login: String,
     hosts: &'a str,
-    /// With its slash.
+    /// The database name, including the leading slash.
     path: &'a str,
     query: &'a str,
 }
@@ -38,10 +38,10 @@ impl<'a> Parts<'a> {
         Ok(Parts { scheme, login: login.replace('?', "%3F").replace('#', "%23"), hosts, path, query })
     }
 
-    /// Refuses a URL if a part of its password could be taken for something else. A later error could quote that part.
+    /// Rejects a URL if part of its password could be parsed as something else, which a later error might quote.
     pub fn check(&self) -> Result<(), &'static str> {
         let Parts { hosts, path, query, .. } = *self;
-        // If a password contains `/`, `?` or `#`, its rest and the `@` come after the host.
+        // If a password contains `/`, `?` or `#`, the rest of it and the `@` end up after the host.
         if [hosts, path].concat().contains(['#', '@']) || (path.is_empty() && query.contains('@')) {
             return Err("it contains a #, or an @ after the host");
         }
@@ -59,12 +59,12 @@ impl<'a> Parts<'a> {
         self.login.split_once(':').unwrap_or((&self.login, ""))
     }
 
-    /// The decoded name and the encoded value of each parameter in the query.
+    /// Returns the decoded name and the still encoded value of each query parameter.
     fn parameters(&self) -> impl Iterator<Item = (String, &str)> {
         split_query(self.query).map(|(name, value)| (name, value.unwrap_or_default()))
     }
 
-    /// The same for all parts of the URL of one server. Later ones win.
+    /// Returns all parts of a single-server URL as parameters. Later entries override earlier ones.
     fn as_parameters(&self) -> impl Iterator<Item = (String, &str)> {
         let (host, port) = if self.hosts.contains(',') { (self.hosts, "") } else { host_and_port(self.hosts) };
         let ((user, password), dbname) = (self.role_and_password(), self.path.get(1..).unwrap_or_default());
@@ -77,13 +77,13 @@ impl<'a> Parts<'a> {
         self.login.contains(':') || self.parameters().any(|(name, _)| is_secret(&name))
     }
 
-    /// The last value of a parameter.
+    /// Returns the last value of the query parameter `name`, decoded.
     fn get(&self, name: &str) -> Option<String> {
         self.parameters().filter(|(other, _)| other == name).last().map(|(_, value)| decode(value))
     }
 
-    /// A value for each server: from the query, from before the path, or from a variable. A variable with one value is
-    /// left to [`Parameters`].
+    /// Returns the per-server values of `name` from the query, the URL's host list, or an environment variable. A
+    /// variable with a single value is left to [`Parameters`].
     fn list(&self, name: &str, before_path: &[&str]) -> Vec<String> {
         let variable = || rules::variable(name).filter(|list| list.contains(',') && before_path.concat().is_empty());
         match self.get(name).or_else(variable) {
@@ -101,7 +101,7 @@ impl<'a> Parts<'a> {
         Ok(matches!(target.as_deref(), Some("read-write" | "primary")))
     }
 
-    /// A URL for each server.
+    /// Returns one URL for each server.
     pub fn servers(&self) -> Result<Vec<String>, &'static str> {
         let (hosts, ports): (Vec<_>, Vec<_>) = self.hosts.split(',').map(host_and_port).unzip();
         let (hosts, ports) = (self.list("host", &hosts), self.list("port", &ports));
@@ -120,7 +120,7 @@ impl<'a> Parts<'a> {
         (0..count).map(server).collect()
     }
 
-    /// The URL of one server.
+    /// Builds the URL of one server.
     fn server(&self, host: &str, port: &str, address: &str) -> Result<String, &'static str> {
         if !port.is_empty() && port.parse::<u16>().is_err() {
             return Err("a port is not a number up to 65535");
@@ -129,7 +129,7 @@ impl<'a> Parts<'a> {
         let address = encode(address);
         let mut query = vec![("hostaddr", address.as_str())];
         let authority = if host.is_empty() {
-            // Without a host, a URL cannot have these in their usual places.
+            // A URL without a host has no authority, so pass the role, password and port in the query.
             query.extend([("user", role), ("password", password), ("port", port)]);
             String::new()
         } else {
@@ -148,13 +148,13 @@ impl<'a> Parts<'a> {
     }
 }
 
-/// The login, and what follows its `@`.
+/// Splits `text` into the login and everything after its `@`.
 fn split_login(text: &str) -> (&str, &str) {
     let authority = &text[..text.find(['/', '?', '#']).unwrap_or(text.len())];
     if let Some(at) = authority.rfind('@') {
         return (&text[..at], &text[at + 1..]);
     }
-    // libpq takes `?` and `#` in a password. That is unambiguous unless the start of the password looks like a port.
+    // libpq accepts `?` and `#` in a password. This is unambiguous unless the password's start looks like a port.
     let is_password = |(_, start): (&str, &str)| !start.bytes().all(|byte| byte.is_ascii_digit());
     let is_login = |(login, _): &(&str, &str)| {
         !login.contains('/') && !has_server_words(login) && authority.split_once(':').is_some_and(is_password)
@@ -175,7 +175,7 @@ fn split_query(query: &str) -> impl Iterator<Item = (String, Option<&str>)> {
 }
 
 fn check_query(query: &str) -> Result<(), &'static str> {
-    // Whether the next parameter could be the rest of a password.
+    // Whether the next parameter could be the rest of a password, in which case errors must not name it.
     let mut is_suspect = query.contains('@');
     for (name, value) in split_query(query) {
         let value = value.ok_or("a parameter has no =")?;
@@ -185,7 +185,7 @@ fn check_query(query: &str) -> Result<(), &'static str> {
             if is_suspect || !is_word {
                 return Err("it has an unknown parameter");
             }
-            // The public error holds a static text. A command ends after it, so little is leaked.
+            // The public error type needs a static string. Leaking is harmless, because the command then exits.
             return Err(format!("it has an unknown parameter, {name}").leak());
         }
         let is_secret = is_secret(&name);
@@ -204,7 +204,7 @@ fn host_and_port(text: &str) -> (&str, &str) {
     bracketed.or_else(|| text.split_once(':')).unwrap_or((text, ""))
 }
 
-/// A name, an IP address or the folder of a socket, as the host of a URL.
+/// Encodes a host name, an IP address or a socket folder as the host part of a URL.
 fn encode_host(host: &str) -> Result<String, &'static str> {
     if host.split('%').next().is_some_and(|address| address.parse::<Ipv6Addr>().is_ok()) {
         return Ok(format!("[{}]", host.replace('%', "%25")));
@@ -219,7 +219,7 @@ fn encode(text: &str) -> String {
     form_urlencoded::byte_serialize(text.as_bytes()).collect::<String>().replace('+', "%20")
 }
 
-/// For libpq, a plus sign is no space.
+/// Percent-decodes `text`. As in libpq, a plus sign is not decoded as a space.
 fn decode(text: &str) -> String {
     percent_decode_str(text).decode_utf8_lossy().into_owned()
 }

@@ -1,6 +1,6 @@
-//! The connection parameters of libpq, from the URL of one server and from the environment.
+//! Reads libpq's connection parameters from a single-server URL and from the environment.
 //!
-//! Errors name a parameter, but never show its value: it could be a misplaced password.
+//! Errors name a parameter but never show its value, which could be a misplaced password.
 
 use std::collections::BTreeMap;
 use std::ffi::OsString;
@@ -14,23 +14,23 @@ use super::Parts;
 use super::rules::Rule::{Harmless, Ignored, Number, OneOf, Only, Text};
 use super::rules::{self, PARAMETERS};
 
-/// The parameters that are honoured, and have a valid value.
+/// The validated values of the supported connection parameters.
 #[derive(Default)]
 pub(crate) struct Parameters {
     values: BTreeMap<&'static str, String>,
-    /// It need not be UTF-8.
+    /// The password, which need not be valid UTF-8.
     pub password: Option<Vec<u8>>,
-    /// One for each parameter that is ignored.
+    /// A warning for each ignored parameter.
     pub warnings: Vec<String>,
 }
 
 impl Parameters {
-    /// Reads a URL, and the environment for what it leaves out.
+    /// Reads the parameters from `url`, falling back to environment variables for any that it omits.
     pub fn read(url: &str) -> Result<Parameters, String> {
         let mut given = BTreeMap::new();
         for (name, value) in Parts::of(url)?.as_parameters() {
             let (name, value) = rules::canonical(&name, value);
-            // For libpq, a plus sign is no space. But in `options` it can mean nothing else.
+            // libpq does not decode a plus sign as a space, but in `options` it cannot mean anything else.
             let value = if name == "options" { value.replace('+', " ") } else { value.to_owned() };
             given.insert(name.to_owned(), percent_decode_str(&value).collect::<Vec<u8>>());
         }
@@ -46,7 +46,7 @@ impl Parameters {
                 continue;
             }
             let value = value.map(|value| String::from_utf8_lossy(&value).into_owned());
-            // An empty value stands for the default. But an empty `sslmode` is a mistake that would switch checks off.
+            // An empty value means the default, except for `OneOf`: an empty `sslmode` must not disable checks.
             let Some(mut value) = value.filter(|value| !value.is_empty() || matches!(rule, OneOf(_))) else { continue };
             match rule {
                 Number if value.trim().parse::<i32>().is_err() => return Err(format!("{source} must be a number")),
@@ -89,7 +89,7 @@ impl Parameters {
         self.get(name)?.trim().parse().ok()
     }
 
-    /// A number above zero. Any other one stands for the default.
+    /// Returns the parameter's value if it is a positive number. Any other value gives `None`, meaning the default.
     pub fn positive(&self, name: &str) -> Option<u32> {
         self.number(name).filter(|number| *number > 0).map(i32::unsigned_abs)
     }
@@ -98,7 +98,7 @@ impl Parameters {
         self.positive(name).map(|seconds| Duration::from_secs(seconds.into()))
     }
 
-    /// The file that a parameter names, or else this file in the home folder, if it exists.
+    /// Returns the path in the parameter `name`, or else the file `default` in the home folder if that exists.
     pub fn file(&self, name: &str, default: &str) -> Option<PathBuf> {
         let default = || Some(std::env::home_dir()?.join(default)).filter(|path| path.exists());
         self.get(name).map(PathBuf::from).or_else(default)

@@ -1,21 +1,22 @@
-//! What is done with each parameter and each environment variable of libpq.
+//! Defines how each libpq parameter and environment variable is handled.
 
 use Rule::{Harmless, Ignored, Number, OneOf, Only, Text};
 
-/// What is done with a parameter.
+/// How a connection parameter is handled.
 #[derive(Clone, Copy)]
 pub(super) enum Rule {
-    /// Honoured, with any value.
+    /// Supported, with any value.
     Text,
-    /// Honoured, with a whole number.
+    /// Supported, with an integer value.
     Number,
-    /// Honoured, with one of these values.
+    /// Supported, with one of the listed values.
     OneOf(&'static [&'static str]),
-    /// It makes no difference here.
+    /// Accepted without a warning, because it has no effect here.
     Harmless,
-    /// Ignored with a warning, which gives this reason. It does not concern security.
+    /// Ignored with a warning that gives this reason. Used only for parameters that do not affect security.
     Ignored(&'static str),
-    /// These values ask for nothing. Others are refused with this advice, because to ignore them would be unsafe.
+    /// Only the listed values, which have no effect, are accepted. Ignoring others would be unsafe, so they are
+    /// rejected with this advice.
     Only(&'static [&'static str], &'static str),
 }
 
@@ -51,9 +52,9 @@ pub(super) const PARAMETERS: &[(&str, &str, Rule)] = &[
     ("ssl_min_protocol_version", "PGSSLMINPROTOCOLVERSION", OneOf(&["TLSv1", "TLSv1.1", "TLSv1.2", "TLSv1.3"])),
     ("ssl_max_protocol_version", "PGSSLMAXPROTOCOLVERSION", OneOf(&["TLSv1.2", "TLSv1.3"])),
     ("sslcertmode", "PGSSLCERTMODE", OneOf(&["disable", "allow"])),
-    // This one belongs to the driver.
+    // This parameter comes from the driver, not from libpq.
     ("statement-cache-capacity", "", Number),
-    // `Parts::asks_for_primary` reads this one.
+    // This parameter is handled by `Parts::asks_for_primary`.
     ("target_session_attrs", "PGTARGETSESSIONATTRS", Harmless),
     ("load_balance_hosts", "", Harmless),
     ("client_encoding", "", Harmless),
@@ -87,8 +88,8 @@ const NEGOTIATION: &str = "TLS is negotiated in the way that every Postgres serv
 /// The values of `target_session_attrs` that a primary satisfies.
 pub(super) const TARGETS: &[&str] = &["any", "prefer-standby", "read-write", "primary"];
 
-/// The other variables of libpq 18, the values that are met, and why other values are ignored. They are not refused:
-/// they may be meant for other programs.
+/// The remaining libpq 18 variables, each with the values that the dealer satisfies and the reason for ignoring others.
+/// Other values are not rejected, because they may be meant for other programs.
 const VARIABLES: &[(&str, &[&str], &str)] = &[
     ("PGTARGETSESSIONATTRS", TARGETS, "use any, read-write or primary"),
     ("PGLOADBALANCEHOSTS", &["disable"], "of several servers, only the primary is used"),
@@ -111,7 +112,7 @@ const VARIABLES: &[(&str, &[&str], &str)] = &[
     ("PGLOCALEDIR", &[], "messages are not translated"),
 ];
 
-/// A warning for each variable that asks for something in vain.
+/// Returns a warning for each environment variable whose value is ignored.
 pub(super) fn ignored_variables() -> impl Iterator<Item = String> {
     VARIABLES.iter().filter_map(|(name, met, why)| {
         let value = std::env::var_os(name).filter(|value| !value.is_empty())?;
@@ -119,7 +120,7 @@ pub(super) fn ignored_variables() -> impl Iterator<Item = String> {
     })
 }
 
-/// The value of the variable that stands for a parameter.
+/// Returns the value of the environment variable that corresponds to `parameter`.
 pub(super) fn variable(parameter: &str) -> Option<String> {
     let (_, variable, _) = PARAMETERS.iter().find(|(name, ..)| *name == parameter)?;
     std::env::var(variable).ok()
@@ -133,7 +134,7 @@ pub(crate) fn is_secret(parameter: &str) -> bool {
     ["password", "sslpassword", "oauth_client_secret", "scram_client_key", "scram_server_key"].contains(&parameter)
 }
 
-/// Replaces the other spellings that libpq and the driver accept.
+/// Converts the alternative spellings that libpq and the driver accept to the canonical name and value.
 pub(super) fn canonical<'a>(name: &'a str, value: &'a str) -> (&'a str, &'a str) {
     match (name, value) {
         ("ssl", "true") | ("requiressl", "1") => ("sslmode", "require"),

@@ -1,10 +1,10 @@
-//! Which panics the process survives.
+//! Determines which panics the process survives.
 //!
-//! Work for one call, one connection or one table runs inside [`contain`]: its panic fails only that work. `serve` ends
-//! at any other panic, so a background task cannot die unnoticed. A new task needs no code for this.
+//! Work for one call, connection or table runs inside [`contain`], so a panic fails only that work. Any other panic
+//! makes `serve` exit, so a background task cannot die unnoticed. New tasks get this behaviour automatically.
 //!
-//! Contained work must leave nothing behind when it unwinds. Locks and permits are guards, and a cached table is
-//! replaced as a whole, after its commit.
+//! Contained work must not leave inconsistent state when it unwinds. Locks and permits are released by guards, and a
+//! cached table is replaced as a whole after its commit.
 
 use std::cell::Cell;
 use std::panic::{AssertUnwindSafe, catch_unwind, resume_unwind};
@@ -17,7 +17,7 @@ thread_local! {
     static IS_CONTAINED: Cell<bool> = const { Cell::new(false) };
 }
 
-/// Whether a panic of the running code would be caught and handled.
+/// Returns whether a panic in the current code would be caught and handled.
 pub(crate) fn is_contained() -> bool {
     IS_CONTAINED.get()
 }
@@ -29,23 +29,23 @@ fn run<T>(is_contained: bool, work: impl FnOnce() -> T) -> std::thread::Result<T
     result
 }
 
-/// Runs `work`. `None` if it panics. The panic hook has reported it by then.
+/// Runs `work`, and returns `None` if it panics. The panic hook will already have reported the panic.
 pub(crate) fn catch<T>(work: impl FnOnce() -> T) -> Option<T> {
     run(true, work).ok()
 }
 
-/// The same as [`catch`] for a future.
+/// Like [`catch`], but for a future.
 pub(crate) fn contain<F: Future>(work: F) -> Contained<F> {
     Contained { work }
 }
 
-/// For a task that the running code spawns and waits for. Its panic is contained if that of the running code is.
+/// Wraps a task that the caller spawns and awaits, so that its panics are contained whenever the caller's are.
 pub(crate) fn inherit<F: Future>(work: F) -> Inherited<F> {
     Inherited { is_contained: is_contained(), work }
 }
 
 pin_project! {
-    /// The future of [`contain`].
+    /// The future returned by [`contain`].
     pub(crate) struct Contained<F> {
         #[pin]
         work: F,
@@ -61,7 +61,7 @@ impl<F: Future> Future for Contained<F> {
 }
 
 pin_project! {
-    /// The future of [`inherit`].
+    /// The future returned by [`inherit`].
     pub(crate) struct Inherited<F> {
         is_contained: bool,
         #[pin]

@@ -1,4 +1,4 @@
-//! How commands reach a service that uses TLS or checks who calls.
+//! The TLS and authentication options with which commands connect to a service.
 
 use std::path::{Path, PathBuf};
 
@@ -40,15 +40,15 @@ pub struct CertificateArgs {
 }
 
 impl AccessArgs {
-    /// Connects to a service.
+    /// Connects to the service at `address`.
     ///
     /// # Errors
-    /// If it cannot be reached, or a file cannot be used.
+    /// If the service cannot be reached, or a certificate, key or token file cannot be used.
     pub async fn connect(&self, address: &Address) -> anyhow::Result<Client> {
         Box::pin(Client::connect(self.to(address)?)).await.with_context(|| format!("address {address}"))
     }
 
-    /// The options with which another command reaches the same service, as a user would type them.
+    /// Formats the connection options as a user would type them, so that another command can reach the same service.
     pub fn command_line(&self, address: &Address) -> String {
         let files = [
             ("ca", &self.ca),
@@ -60,15 +60,16 @@ impl AccessArgs {
         format!("--connect {address}{}", files.into_iter().filter_map(option).collect::<String>())
     }
 
-    /// The address with our token, and with the settings for TLS if the service uses it.
+    /// Returns `address` with the token file attached, and with the TLS settings if the service uses TLS.
     ///
     /// # Errors
-    /// If a file cannot be used.
+    /// If a certificate or key file cannot be used.
     pub fn to(&self, address: &Address) -> anyhow::Result<Address> {
         Ok(self.target(address)?.address)
     }
 
-    /// Connects for a command that carries on after a failed call, and would therefore never report a wrong option.
+    /// Connects and checks the connection options up front. Use this for commands that continue after a failed call,
+    /// and would otherwise never report a wrong option.
     pub(in crate::cli) async fn connect_checked(&self, address: &Address) -> anyhow::Result<Client> {
         let target = self.target(address)?;
         let client = Box::pin(Client::connect(target.address.clone())).await;
@@ -85,7 +86,7 @@ impl AccessArgs {
 }
 
 impl CertificateArgs {
-    /// The settings with the client's certificate, if there is one.
+    /// Returns TLS settings that contain the client certificate, if one was given.
     ///
     /// # Errors
     /// If a file cannot be read.

@@ -1,4 +1,4 @@
-//! Opens the database of a command.
+//! Opens or migrates the database that a command uses.
 
 use std::fs::File;
 use std::io::{self, Read};
@@ -16,20 +16,20 @@ use crate::store::postgres::{
 use crate::store::sqlite::SqliteStore;
 use crate::store::{Store, StoreError};
 
-/// What a command does with a database. This matters for SQLite, which has one writer.
+/// How a command accesses the database. This matters for SQLite, which allows only one writer.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(in crate::cli) enum Mode {
-    /// It only reads, so it works beside a dealer.
+    /// Read-only access, which works while a dealer is running.
     Read,
-    /// It writes, so it is refused beside a dealer.
+    /// Write access, which is refused while a dealer is running.
     Write,
-    /// It only reads beside a dealer, and may write otherwise. [`Store::is_shared`] tells which.
+    /// Read-only access while a dealer is running, and write access otherwise. [`Store::is_shared`] reports which.
     WriteIfAlone,
-    /// It writes, and creates a missing file.
+    /// Write access that also creates the file if it is missing.
     Create,
 }
 
-/// Opens a database.
+/// Opens the database at `url` in the given mode.
 pub(in crate::cli) async fn open(
     url: &DatabaseUrl,
     config: &PostgresConfig,
@@ -61,13 +61,13 @@ async fn open_file(path: &Path, mode: Mode) -> anyhow::Result<SqliteStore> {
     })
 }
 
-/// A missing or unreadable file is a wrong input, not an outage. Call it only before the database is opened: closing a
-/// file ends the locks that SQLite has on it in this process.
+/// Checks that the file is readable, so that a missing or unreadable file counts as bad input rather than an outage.
+/// Call this only before opening the database, because closing a file releases this process's SQLite locks on it.
 pub(in crate::cli) fn check_readable(path: &Path) -> io::Result<()> {
     File::open(path).and_then(|mut file| file.read(&mut [0])).map(drop)
 }
 
-/// Reports what is odd about a URL: in the log of `serve`, or on the standard error of another command.
+/// Reports any warnings about the URL: as log lines in `serve`, or on standard error in other commands.
 pub(in crate::cli) fn warn_about(url: &DatabaseUrl) {
     let ignored = match url {
         DatabaseUrl::Postgres(url) => Some(url_warnings(&PostgresSettings::of(&url.servers, url.needs_primary))),
@@ -83,7 +83,7 @@ pub(in crate::cli) fn warn_about(url: &DatabaseUrl) {
     }
 }
 
-/// The settings of a Postgres database.
+/// Builds the Postgres store's settings from the URL and the options.
 pub(in crate::cli) fn settings(url: &PostgresUrl, config: &PostgresConfig) -> PostgresSettings {
     PostgresSettings {
         connections: config.database_connections,
@@ -95,12 +95,12 @@ pub(in crate::cli) fn settings(url: &PostgresUrl, config: &PostgresConfig) -> Po
     }
 }
 
-/// Updates the schema, as its owner.
+/// Migrates the schema. `url` must use the role that owns it.
 pub(in crate::cli) async fn bring_up_to_date(url: &DatabaseUrl) -> anyhow::Result<Migrated> {
     upgrade(url, false).await.map(|upgraded| upgraded.schema)
 }
 
-/// The same. With `finish`, older dealers are shut out.
+/// Migrates the schema as its owner. If `finish` is set, older dealers are also locked out.
 pub(in crate::cli) async fn upgrade(url: &DatabaseUrl, finish: bool) -> anyhow::Result<Upgraded> {
     let DatabaseUrl::Postgres(owner) = url else {
         anyhow::bail!(

@@ -1,4 +1,4 @@
-//! Recognises the product's own files, so that a command that failed on the wrong kind can name the right one.
+//! Recognises the file types that `razz-dealer` uses, so that a command given the wrong type can suggest the right one.
 
 use std::fs::File;
 use std::io::Read;
@@ -12,16 +12,16 @@ use crate::cli::output::{in_words, reword, warn};
 use crate::evidence::{EVIDENCE_FORMAT, Verifier, saved};
 use crate::text::for_terminal;
 
-/// How much of a file is examined.
+/// The number of bytes read from the start of a file to detect its type.
 const HEAD_BYTES: u16 = 32 * 1024;
 const SQLITE: &str = "SQLite format 3";
 
 struct Kind {
     name: &'static str,
-    /// What to do with such a file.
+    /// Advice on how to use a file of this kind.
     usage: &'static str,
-    /// The options that take it, and the commands that take it as an argument. The first kind that lists one is what
-    /// it expects.
+    /// The options that accept this kind of file, and the commands that accept it as an argument. If several kinds list
+    /// the same reader, hints name the first as the expected kind.
     readers: &'static [&'static str],
     matches: fn(&str) -> bool,
 }
@@ -159,12 +159,12 @@ fn has_line(text: &str, start: &str) -> bool {
     text.lines().any(|line| line.starts_with(start))
 }
 
-/// The files that a command was told to read, each with its entry in [`Kind::readers`].
+/// The input files given to a command, each paired with its entry in [`Kind::readers`].
 #[derive(Default)]
 pub(in crate::cli) struct Inputs(Vec<(&'static str, PathBuf)>);
 
 impl std::fmt::Debug for Inputs {
-    /// A value can be a URL with a password.
+    /// Omits the values, because one may be a URL with a password.
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
         f.debug_struct("Inputs").finish_non_exhaustive()
     }
@@ -191,7 +191,7 @@ impl Inputs {
         Inputs(inputs)
     }
 
-    /// Adds the hints to the outcome of a command that has failed.
+    /// Reports the file type hints if the command failed, by appending them to its error or printing them.
     pub fn explain(&self, outcome: anyhow::Result<u8>) -> anyhow::Result<u8> {
         if let Ok(UNUSABLE | UNAVAILABLE) = outcome {
             self.warn();
@@ -201,19 +201,19 @@ impl Inputs {
         })
     }
 
-    /// Prints the hints.
+    /// Prints the file type hints to standard error.
     pub fn warn(&self) {
         self.hints().for_each(|hint| warn(&hint));
     }
 
-    /// A hint for each file of the wrong kind. It never quotes the file.
+    /// Returns a hint for each input file of the wrong kind. Hints never quote a file's contents.
     fn hints(&self) -> impl Iterator<Item = String> {
-        // A pipe cannot be read a second time.
+        // Inspect only regular files, because a pipe cannot be read twice.
         self.0.iter().filter(|(_, path)| path.is_file()).filter_map(|(reader, path)| {
             let mut head = Zeroizing::new(Vec::with_capacity(HEAD_BYTES.into()));
             File::open(path).ok()?.take(HEAD_BYTES.into()).read_to_end(&mut head).ok()?;
             if head.starts_with(SQLITE.as_bytes()) {
-                // Its zeros would pass for UTF-16.
+                // Keep only the magic string, because the header's zero bytes would be mistaken for UTF-16.
                 head.truncate(SQLITE.len());
             }
             let text = saved::text(&head);

@@ -1,7 +1,7 @@
-//! Opens a database that may be new, and never puts an empty house in the place of a lost one.
+//! Opens a database that may be new, without ever replacing a lost database with an empty one.
 //!
-//! A key file does not prove that there was a database: it can be made before the first start. So a start leaves a
-//! marker beside an SQLite file, once the file has its schema.
+//! A key file does not prove that a database existed, because the key can be created before the first start. Start-up
+//! therefore writes a marker file next to an SQLite database once its schema is in place.
 
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
@@ -24,12 +24,12 @@ fn beside(path: &Path, suffix: &str) -> PathBuf {
     path.into()
 }
 
-/// Refuses an SQLite file that is missing or blank, if there are signs that it held a house.
+/// Fails if an SQLite file is missing or blank although its marker or key file shows that it has been used.
 pub(in crate::cli) fn check_not_lost(url: &DatabaseUrl, has_configured_keys: bool) -> anyhow::Result<()> {
     let DatabaseUrl::Sqlite(path) = url else { return Ok(()) };
     let has_key_file = url.key_path().is_some_and(|key| key.exists());
     let marker = beside(path, MARKER);
-    // Whoever has deleted the key too wants a new house.
+    // If the key has been deleted too, assume that the operator wants to start afresh.
     let was_created = marker.exists() && (has_key_file || has_configured_keys);
     let (state, delete) = match (path.exists(), was_created) {
         (false, true) => ("missing", marker.display().to_string()),
@@ -44,7 +44,7 @@ pub(in crate::cli) fn check_not_lost(url: &DatabaseUrl, has_configured_keys: boo
     )
 }
 
-/// Opens the database. A missing SQLite file is created.
+/// Opens the database, creating a missing SQLite file.
 pub(in crate::cli) async fn open(
     url: &DatabaseUrl,
     config: &PostgresConfig,

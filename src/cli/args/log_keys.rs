@@ -1,4 +1,4 @@
-//! Finds the keys with which a command signs the log.
+//! Loads and manages the keys with which a command signs the log.
 
 use std::path::{Path, PathBuf};
 use std::{fs, io};
@@ -11,24 +11,24 @@ use crate::config::{DatabaseUrl, LogKeysConfig};
 use crate::evidence::{Signer, Verifier, saved};
 use crate::{input, keyfile};
 
-/// The keys from `--tlog-key-file`. Empty without the option.
+/// Loads the keys from `--tlog-key-file`. The result is empty if the option is not set.
 pub(in crate::cli) fn configured(config: &LogKeysConfig) -> anyhow::Result<Vec<Signer>> {
     let keys: Vec<_> = config.files().map(load_existing).collect::<Result<_, _>>()?;
     of_one_log(keys.concat())
 }
 
-/// The keys in the file beside an SQLite database. Empty if there is none, and for Postgres.
+/// Loads the keys from the file next to an SQLite database. The result is empty for Postgres or a missing file.
 pub(in crate::cli) fn beside(url: &DatabaseUrl) -> anyhow::Result<Vec<Signer>> {
     DefaultKey::of(url).map_or(Ok(Vec::new()), |default| default.load())
 }
 
-/// The keys in a file that must exist.
+/// Loads the keys from a file, and fails if the file does not exist.
 pub(in crate::cli) fn load_existing(path: &Path) -> anyhow::Result<Vec<Signer>> {
     let advice = "check the path. For a new log, create a key with `razz-dealer tlog new-key`";
     keyfile::log::load(path)?.with_context(|| format!("key file {}: it does not exist: {advice}", path.display()))
 }
 
-/// Checks that all keys have the same name, and drops repeated ones.
+/// Checks that all keys have the same name, and removes duplicates.
 fn of_one_log(keys: Vec<Signer>) -> anyhow::Result<Vec<Signer>> {
     let mut distinct: Vec<Signer> = Vec::new();
     for key in keys {
@@ -45,21 +45,22 @@ fn of_one_log(keys: Vec<Signer>) -> anyhow::Result<Vec<Signer>> {
     Ok(distinct)
 }
 
-/// The files of the key beside an SQLite database.
+/// The default log key files, which are stored next to an SQLite database.
 ///
 /// `serve` may start the log only with a key that has never signed. Otherwise the owner of the database could erase the
-/// checkpoint and get a forgery signed. So the permit to start is a file outside the database. It is written before
-/// the key, names that key, and is removed when the log is started. A lost file can never grant it.
+/// checkpoint and get a forgery signed. Permission to start is therefore a permit file outside the database. The permit
+/// is written before the key, identifies that key, and is removed once the log has started. Losing a file can never
+/// grant permission.
 pub(in crate::cli) struct DefaultKey {
-    /// The secret key.
+    /// The path of the secret key file.
     pub secret: PathBuf,
-    /// The verifier keys of the house: the current ones, and then the older ones.
+    /// The path of the file with the house's verifier keys, current keys first.
     pub public: PathBuf,
     permit: PathBuf,
 }
 
 impl DefaultKey {
-    /// `None` for Postgres.
+    /// Returns the default paths for an SQLite database, or `None` for Postgres.
     pub fn of(url: &DatabaseUrl) -> Option<DefaultKey> {
         let DatabaseUrl::Sqlite(database) = url else { return None };
         let secret = database.with_added_extension("tlog-key");
@@ -67,23 +68,23 @@ impl DefaultKey {
         Some(DefaultKey { secret, public, permit })
     }
 
-    /// The keys. Empty if there is no file.
+    /// Loads the signing keys. The result is empty if the file does not exist.
     pub fn load(&self) -> anyhow::Result<Vec<Signer>> {
         of_one_log(keyfile::log::load(&self.secret)?.unwrap_or_default())
     }
 
-    /// Writes a new key, and the permit to start the log with it.
+    /// Writes a new key, and the permit to start the log with that key.
     pub fn create(&self, key: &Signer) -> anyhow::Result<()> {
         write(&self.permit, &verifier_lines(std::slice::from_ref(key)))?;
         keyfile::log::create(&self.secret, key)
     }
 
-    /// Whether `serve` has created these keys, and has not started the log yet.
+    /// Returns whether `serve` created these keys and has not yet started the log.
     pub fn may_start(&self, keys: &[Signer]) -> bool {
         input::read_text(&self.permit).is_ok_and(|permit| !keys.is_empty() && permit == verifier_lines(keys))
     }
 
-    /// Removes the permit to start, if there is one.
+    /// Records that the log has started by removing the permit file, if it exists.
     pub fn set_started(&self) -> anyhow::Result<()> {
         match fs::remove_file(&self.permit) {
             Err(error) if error.kind() == io::ErrorKind::NotFound => Ok(()),
@@ -93,13 +94,13 @@ impl DefaultKey {
         }
     }
 
-    /// The verifier keys that were ever published here, unless somebody has deleted them.
+    /// Returns all verifier keys ever published next to the database, except any that were deleted by hand.
     pub fn published(&self) -> anyhow::Result<Vec<Verifier>> {
         Ok(verifier_keys::distinct([keys_in(&self.old())?, keys_in(&self.public)?].concat()))
     }
 
-    /// Puts these keys first in the file of verifier keys. The others stay, because older evidence verifies only with
-    /// them. `FILE.old` lists those alone.
+    /// Puts `keys` first in the verifier key file. Older keys are kept, because older evidence verifies only with them.
+    /// `FILE.old` lists just the older keys.
     pub fn publish(&self, keys: &[Signer]) -> anyhow::Result<()> {
         let mut old = self.published()?;
         old.retain(|old| keys.iter().all(|key| key.verifier() != old));
@@ -117,7 +118,7 @@ impl DefaultKey {
     }
 }
 
-/// A damaged line does not cost the other keys.
+/// Reads the verifier keys in a file. Damaged lines are skipped, so that the other keys remain usable.
 fn keys_in(path: &Path) -> anyhow::Result<Vec<Verifier>> {
     let text = verifier_keys::text_if_any(path).with_context(|| format!("file {}", path.display()))?;
     Ok(text.lines().flat_map(saved::verifier_keys).flatten().collect())

@@ -1,4 +1,4 @@
-//! Options that several commands share: the service, the database, the keys, ids, currencies and days.
+//! Options shared by several commands: the service address, the database, keys, IDs, currencies and dates.
 
 pub(super) mod access;
 pub(super) mod database;
@@ -36,7 +36,7 @@ pub(super) fn parse_currency(text: &str) -> Result<Currency, String> {
     Currency::new(text).ok_or_else(|| format!("expected {}", Currency::EXPECTED))
 }
 
-/// A path as one word for a shell.
+/// Quotes a path as a single shell word.
 pub(super) fn quoted(path: &std::path::Path) -> String {
     format!("'{}'", path.to_string_lossy().replace('\'', r"'\''"))
 }

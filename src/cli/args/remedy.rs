@@ -1,4 +1,4 @@
-//! Replaces the error of a failed connection or a refused token with what the user can do about it.
+//! Replaces connection and authentication errors with messages that tell the user how to fix them.
 
 use std::cell::RefCell;
 
@@ -13,21 +13,21 @@ const RIGHT_PORT: &str = "give --connect the address of the dealer's --listen (p
 const NEW_TOKEN: &str = "from your identity provider or `razz-dealer tokens issue`";
 
 tokio::task_local! {
-    /// The service that the running command calls. Any of its calls can fail, so errors are explained in one place.
+    /// The service that the running command calls. Any call can fail, so this lets one place explain all errors.
     static TARGET: RefCell<Option<Target>>;
 }
 
-/// Which connection options a command has.
+/// The set of connection options that a command accepts.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(in crate::cli) enum OptionSet {
     Usual,
-    /// `--tls` instead of `--ca`.
+    /// The options of `health`, which has `--tls` instead of `--ca`.
     Health,
-    /// No client certificate.
+    /// The options of `console`, which has no client certificate.
     Console,
 }
 
-/// A service, and how a command connects to it.
+/// A service's address, and the settings with which a command connects to it.
 #[derive(Clone)]
 pub(in crate::cli) struct Target {
     pub address: Address,
@@ -35,7 +35,7 @@ pub(in crate::cli) struct Target {
     options: OptionSet,
 }
 
-/// Runs a command, and explains its error if it comes from the command's latest [`Target`].
+/// Runs a command, and adds advice to its error if that came from the most recently selected [`Target`].
 pub(in crate::cli) async fn with_remedies<T>(command: impl Future<Output = anyhow::Result<T>>) -> anyhow::Result<T> {
     let explained = async {
         match command.await {
@@ -46,7 +46,7 @@ pub(in crate::cli) async fn with_remedies<T>(command: impl Future<Output = anyho
     TARGET.scope(RefCell::new(None), explained).await
 }
 
-/// The error with its remedy, and with the same exit code. Only for use within [`with_remedies`].
+/// Adds advice to an error's message, keeping its exit code. Call this only within [`with_remedies`].
 pub(in crate::cli) async fn explain(error: anyhow::Error) -> anyhow::Error {
     let target = TARGET.try_with(|target| target.borrow().clone()).ok().flatten();
     let Some((target, failed)) = target.zip(error.chain().find_map(failure_in)) else { return error };
@@ -55,9 +55,9 @@ pub(in crate::cli) async fn explain(error: anyhow::Error) -> anyhow::Error {
         "NOT_ALLOWED" if failed.message.contains("role") => {
             format!("{}: give --token-file a token with a suitable role, {NEW_TOKEN}", in_words(&error))
         }
-        // The last two are what the HTTP statuses 404 and 403 become.
+        // gRPC maps the HTTP statuses 404 and 403 to `Unimplemented` and `PermissionDenied`.
         "NO_ANSWER" | "Unimplemented" | "PermissionDenied" => match diagnose(&target.address, &target.tls).await {
-            // The command may have been carried out, so this must not read as if it had never connected.
+            // Keep the original error: the command may have been executed, so do not imply that it never connected.
             Some((Diagnosis::NotListening, _)) if failed.message.ends_with("was lost") => return error,
             Some((found, _)) => target.about(&target.remedy(&found)),
             None => return error,
@@ -67,7 +67,8 @@ pub(in crate::cli) async fn explain(error: anyhow::Error) -> anyhow::Error {
     reword(&error, message)
 }
 
-/// For commands that retry failed calls. Fails if retrying is useless for all targets, and otherwise only warns.
+/// Diagnoses each target for a command that retries failed calls. Fails if retrying cannot help with any of the
+/// targets, and otherwise only prints warnings.
 pub(in crate::cli) async fn check_before_retrying(targets: &[Target]) -> anyhow::Result<()> {
     let mut mistakes = 0;
     for target in targets {
@@ -83,7 +84,7 @@ pub(in crate::cli) async fn check_before_retrying(targets: &[Target]) -> anyhow:
 }
 
 impl Target {
-    /// Applies the TLS settings, if there are any, and makes this the service that errors are explained for.
+    /// Applies the TLS settings, if any, and records this service as the one that later errors refer to.
     pub fn select(address: Address, tls: Option<Tls>, options: OptionSet) -> anyhow::Result<Target> {
         let address = match &tls {
             None => Ok(address),
@@ -188,7 +189,7 @@ impl Target {
     }
 }
 
-/// The host names of a certificate, in brackets. rustls writes each as `DnsName("name")` or `IpAddress(address)`.
+/// Formats a certificate's host names in parentheses. rustls reports each as `DnsName("name")` or `IpAddress(address)`.
 fn names_in(why: &CertificateError) -> String {
     let CertificateError::NotValidForNameContext { presented, .. } = why else { return String::new() };
     let names = presented.iter().filter_map(|name| name.strip_prefix("DnsName(").or(name.strip_prefix("IpAddress(")));

@@ -1,4 +1,4 @@
-//! Finds the keys with which a command encrypts and decrypts decks.
+//! Loads the keys with which a command encrypts and decrypts decks.
 
 use std::path::Path;
 
@@ -10,19 +10,19 @@ use crate::fairness::SealingKeys;
 use crate::keyfile;
 use crate::world::World;
 
-/// The environment variable for keys. There is no such option, because all users of the machine can read the command
-/// line.
+/// The environment variable that holds deck keys. There is no matching option, because every user of the machine can
+/// read a command line.
 const VARIABLE: &str = "RAZZ_KEYS";
 
-/// What to do if a Postgres database has no key.
+/// The error message for a Postgres database without a deck key.
 pub(in crate::cli) const NEEDS_KEY_FILE: &str =
     "a Postgres database needs --key-file: create one with `razz-dealer keys new` and copy it to every dealer";
 
-/// What to tell whoever has created a deck key.
+/// The advice shown after a deck key is created.
 pub(in crate::cli) const BACK_UP: &str = "back it up now, separately from the database. It cannot be replaced: without \
     it, open hands can only be voided, and the hole cards of past hands are lost";
 
-/// The keys from `--key-file` and the environment. `None` if neither is given.
+/// Loads the keys from `--key-file` and `RAZZ_KEYS`. Returns `None` if neither is set.
 pub(in crate::cli) fn configured_keys(config: &KeysConfig) -> anyhow::Result<Option<SealingKeys>> {
     let mut keys: Option<SealingKeys> = None;
     let mut add = |next| {
@@ -40,7 +40,7 @@ pub(in crate::cli) fn configured_keys(config: &KeysConfig) -> anyhow::Result<Opt
     Ok(keys)
 }
 
-/// The text of the environment variable. `None` if it is not set or empty.
+/// Returns the value of `RAZZ_KEYS`, or `None` if it is unset or empty.
 fn from_environment() -> anyhow::Result<Option<Zeroizing<String>>> {
     match std::env::var(VARIABLE) {
         Ok(text) => Ok(Some(Zeroizing::new(text)).filter(|text| !text.trim().is_empty())),
@@ -49,7 +49,7 @@ fn from_environment() -> anyhow::Result<Option<Zeroizing<String>>> {
     }
 }
 
-/// The keys for a database: those that are configured, or else the key file next to an SQLite file.
+/// Loads the configured deck keys, falling back to the key file next to an SQLite database.
 pub(in crate::cli) fn available_keys(url: &DatabaseUrl, config: &KeysConfig) -> anyhow::Result<Option<SealingKeys>> {
     if let Some(keys) = configured_keys(config)? {
         return Ok(Some(keys));
@@ -57,15 +57,15 @@ pub(in crate::cli) fn available_keys(url: &DatabaseUrl, config: &KeysConfig) -> 
     Ok(url.key_path().map(|path| keyfile::load(&path)).transpose()?.flatten())
 }
 
-/// The keys in a file that must exist.
+/// Loads the keys from a file, and fails if the file does not exist.
 fn load_existing(path: &Path) -> anyhow::Result<SealingKeys> {
     let advice = "check the path. A key from `razz-dealer keys new` cannot open existing decks";
     let missing = || format!("key file {}: it does not exist: {advice}", path.display());
     keyfile::load(path)?.with_context(missing)
 }
 
-/// The keys from the file beside an SQLite database. If the file is missing, it is created. This is safe, because only
-/// the process that writes the database gets here.
+/// Loads the key file next to an SQLite database, creating it if it is missing. This is safe, because only the process
+/// that writes to the database calls this function.
 pub(in crate::cli) fn load_or_create(path: &Path, is_new: bool, world: &World) -> anyhow::Result<SealingKeys> {
     let is_missing = !path.exists();
     if !is_new && is_missing {

@@ -1,4 +1,4 @@
-//! Times as people type them, and the period that they mean in a time zone.
+//! Parses times as users type them, and resolves them to periods in a time zone.
 
 use std::fmt;
 use std::str::FromStr;
@@ -11,12 +11,12 @@ use jiff::{Span, Timestamp, ZonedDateTime};
 use super::zone;
 use crate::world::World;
 
-/// The current time in a zone.
+/// Returns the current time in `zone`.
 pub(in crate::cli) fn now_in(zone: TimeZone) -> anyhow::Result<ZonedDateTime> {
     Ok(Timestamp::from_microsecond(World::system().now())?.to_zoned_datetime(zone))
 }
 
-/// A day of the calendar.
+/// A calendar day, either absolute or relative to today.
 #[derive(Clone, Copy, Debug)]
 pub(in crate::cli) enum Day {
     Today,
@@ -29,7 +29,7 @@ impl Day {
         match text.to_ascii_lowercase().as_str() {
             "today" => Some(Day::Today),
             "yesterday" => Some(Day::Yesterday),
-            // `27-01-31` would be in the year 27.
+            // Require a four-digit year, because `27-01-31` would otherwise parse as the year 27.
             date => Date::strptime("%Y-%m-%d", date).ok().filter(|date| date.year() >= 1000).map(Day::Date),
         }
     }
@@ -43,13 +43,13 @@ impl Day {
     }
 }
 
-/// A time whose meaning may depend on the zone, and on the present time.
+/// A user-supplied time, whose meaning may depend on the time zone and the current time.
 #[derive(Clone, Copy, Debug)]
 pub(in crate::cli) enum Time {
     StartOf(Day),
     Local(DateTime),
     Exact(Timestamp),
-    /// Days and weeks keep the time of day across a change of the clock. Hours and minutes are exact.
+    /// A span before now. Days and weeks keep the time of day across daylight saving; hours and minutes are exact.
     Ago(Span),
 }
 
@@ -73,7 +73,7 @@ impl FromStr for Time {
     }
 }
 
-/// Why a time was refused: it begins with a day that the calendar lacks, or else it is not what is `expected`.
+/// Returns the error message for an invalid time: either that its date does not exist, or else `expected`.
 fn time_error(text: &str, expected: &str) -> String {
     let missing_day = || {
         let date = text.trim().split([' ', 'T', 't']).next()?;
@@ -88,7 +88,7 @@ fn time_error(text: &str, expected: &str) -> String {
     missing_day().map_or_else(|| expected.to_owned(), |why| format!("this day does not exist: {why}"))
 }
 
-/// There is no unit `m`: it could mean minutes or months.
+/// Parses a span such as `7d` or `2 hours ago`. The unit `m` is rejected, because it could mean minutes or months.
 fn span(text: &str) -> Option<Span> {
     if text == "now" {
         return Some(Span::new());
@@ -108,7 +108,7 @@ impl Time {
     pub fn resolve(self, now: &ZonedDateTime) -> anyhow::Result<Timestamp> {
         let (zone, name) = (now.time_zone(), zone::name(now.time_zone()));
         let time = match self {
-            // If the clock skips midnight, this is the first time after the gap.
+            // If a clock change skips midnight, this gives the first time after the gap.
             Time::StartOf(day) => zone.to_timestamp(day.date(now)?.at(0, 0, 0, 0)),
             Time::Exact(time) => Ok(time),
             Time::Ago(span) => now.checked_sub(span).map(|time| time.timestamp()),
@@ -120,12 +120,12 @@ impl Time {
                 AmbiguousOffset::Unambiguous { .. } => zone.to_timestamp(time),
             },
         };
-        // No record is older than 1970.
+        // Clamp to the Unix epoch, since no record is older than 1970.
         Ok(time.ok().context("the time is too far away")?.max(Timestamp::UNIX_EPOCH))
     }
 }
 
-/// The times from `from` on and before `until`, and the zone in which they are shown.
+/// A time range that includes `from` and excludes `until`, with the zone in which it is displayed.
 #[derive(Clone, Debug)]
 pub(in crate::cli) struct Period {
     pub from: Option<Timestamp>,
@@ -145,7 +145,7 @@ impl Period {
         Ok(period)
     }
 
-    /// The whole day that contains a time, however many hours it has.
+    /// Returns the whole calendar day that contains `time`, even if that day is not 24 hours long.
     pub fn of_day(time: Time, now: &ZonedDateTime) -> anyhow::Result<Period> {
         let day = match time {
             Time::StartOf(day) => day,
@@ -155,7 +155,7 @@ impl Period {
         Period::between(Some(Time::StartOf(day)), Some(Time::StartOf(next)), now)
     }
 
-    /// `start_time` and `end_time` of a request.
+    /// Returns the period as the `start_time` and `end_time` of a request.
     pub fn bounds(&self) -> [Option<prost_types::Timestamp>; 2] {
         let convert = |at: Timestamp| prost_types::Timestamp { seconds: at.as_second(), nanos: at.subsec_nanosecond() };
         [self.from.map(convert), self.until.map(convert)]
@@ -174,7 +174,7 @@ impl fmt::Display for Period {
     }
 }
 
-/// As in `2027-01-31 18:00`. A time that the clock shows twice has its offset.
+/// Formats a local time such as `2027-01-31 18:00`. The UTC offset is added if a clock change makes it ambiguous.
 pub(in crate::cli) fn on_the_clock(time: Timestamp, zone: &TimeZone) -> String {
     let is_ambiguous = zone.to_ambiguous_timestamp(zone.to_datetime(time)).is_ambiguous();
     time.to_zoned_datetime(zone.clone()).strftime(if is_ambiguous { "%F %H:%M%:z" } else { "%F %H:%M" }).to_string()
@@ -186,7 +186,7 @@ mod tests {
 
     #[test]
     fn times_count_back_across_a_change_of_the_clock() {
-        // The day before had 23 hours. In UTC, it has not ended.
+        // The previous day in Berlin had only 23 hours, and has not yet ended in UTC.
         let now: ZonedDateTime = "2027-03-29T00:30+02:00[Europe/Berlin]".parse().expect("a time");
         let cases = [
             ("now", "2027-03-28T22:30:00Z"),

@@ -1,4 +1,4 @@
-//! The public keys with which a command checks the log's signature.
+//! Loads the public keys with which a command verifies the log's signatures.
 
 use std::io::{self, ErrorKind};
 use std::path::Path;
@@ -11,25 +11,25 @@ use crate::{input, text};
 pub(in crate::cli) struct VerifierKeys {
     /// The public key of the log, as in `poker.example/razz/1+fb9cc27c+AepK...`, or a file that has it. Take it from
     /// where the house has published it. For several keys, repeat the option, or put spaces between them.
-    // It is parsed later, because clap would repeat a wrong value, and that may be the secret key.
+    // The value is parsed later, because clap would quote an invalid one, which may be the secret key.
     #[arg(long, env = "RAZZ_VERIFIER_KEY", value_name = "KEY", hide_env_values = true)]
     verifier_key: Vec<String>,
 }
 
 impl VerifierKeys {
-    /// The keys. Empty without the option.
+    /// Loads the verifier keys. The result is empty if the option is not set.
     pub fn load(&self) -> anyhow::Result<Vec<Verifier>> {
         load("--verifier-key", &self.verifier_key)
     }
 }
 
-/// The keys in the values of an option. Each value has keys, or names a file with keys.
+/// Loads the keys from the values of `option`. Each value is either a list of keys or the path of a file with keys.
 pub(in crate::cli) fn load<'a>(
     option: &str,
     values: impl IntoIterator<Item = &'a String>,
 ) -> anyhow::Result<Vec<Verifier>> {
     let keys: Result<Vec<_>, _> = values.into_iter().map(|value| read(value)).collect();
-    // Without an error chain: a missing file is wrong usage, not an outage.
+    // Drop the error chain, so that a missing file counts as a usage error rather than an outage.
     Ok(distinct(keys.map_err(|why| anyhow::anyhow!("{option}: {}", text::for_terminal(&why)))?.concat()))
 }
 
@@ -44,7 +44,7 @@ fn read(value: &str) -> Result<Vec<Verifier>, String> {
     }
 }
 
-/// The text of a file with verifier keys. Empty if there is no file.
+/// Reads a verifier key file as text. Returns an empty string if the file does not exist.
 pub(in crate::cli) fn text_if_any(path: &Path) -> io::Result<String> {
     match input::read_raw(path) {
         Err(error) if error.kind() == ErrorKind::NotFound => Ok(String::new()),
@@ -52,12 +52,12 @@ pub(in crate::cli) fn text_if_any(path: &Path) -> io::Result<String> {
     }
 }
 
-/// The text for a file with these keys.
+/// Formats `keys` as the contents of a key file, one per line.
 pub(in crate::cli) fn lines<'a>(keys: impl IntoIterator<Item = &'a Verifier>) -> String {
     keys.into_iter().map(|key| key.to_string() + "\n").collect()
 }
 
-/// Each key once, in the same order.
+/// Removes duplicate keys, preserving their order.
 pub(in crate::cli) fn distinct(keys: impl IntoIterator<Item = Verifier>) -> Vec<Verifier> {
     let mut distinct = Vec::new();
     for key in keys {

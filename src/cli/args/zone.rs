@@ -1,22 +1,22 @@
-//! Finds the time zone. It must have an IANA name, because the service adds up days by that name.
+//! Determines the time zone. The zone must have an IANA name, because the service uses that name for daily totals.
 
 use jiff::tz::TimeZone;
 
 use crate::cli::output::warn;
 use crate::input;
 
-/// Reads the value of `--time-zone`.
+/// Parses the value of `--time-zone`.
 pub(in crate::cli) fn parse(name: &str) -> Result<TimeZone, &'static str> {
     let zone = TimeZone::get(name.trim()).ok().filter(|zone| zone.iana_name().is_some());
     zone.ok_or("expected the name of a time zone, such as Europe/Berlin, America/New_York or UTC")
 }
 
-/// As in `Europe/Berlin`.
+/// Returns the zone's IANA name, such as `Europe/Berlin`.
 pub(in crate::cli) fn name(zone: &TimeZone) -> &str {
     zone.iana_name().unwrap_or("UTC")
 }
 
-/// The zone of this machine. If its name cannot be found, this warns and returns UTC.
+/// Returns this machine's time zone. If its name cannot be determined, prints a warning and returns UTC.
 pub(in crate::cli) fn of_machine() -> TimeZone {
     const LOCAL: &str = "/etc/localtime";
     let setting = std::env::var("TZ").unwrap_or_else(|_| LOCAL.to_owned());
@@ -25,7 +25,7 @@ pub(in crate::cli) fn of_machine() -> TimeZone {
         return TimeZone::UTC;
     }
     let linked = || in_path(std::fs::canonicalize(setting).ok()?.to_str()?);
-    // If the file is a copy and not a link, some systems keep the name beside it.
+    // Where `/etc/localtime` is a copy rather than a link, some systems store the name in `/etc/timezone`.
     let beside = || parse(&input::read_text("/etc/timezone").ok().filter(|_| setting == LOCAL)?).ok();
     in_path(setting).or_else(linked).or_else(beside).unwrap_or_else(|| {
         warn(&format!("warning: {setting} does not name a time zone, so UTC is used: choose one with --time-zone"));
@@ -33,7 +33,7 @@ pub(in crate::cli) fn of_machine() -> TimeZone {
     })
 }
 
-/// The longest end of a path that is the name of a zone.
+/// Returns the zone named by the longest suffix of `path` that is a valid zone name.
 fn in_path(path: &str) -> Option<TimeZone> {
     std::iter::successors(Some(path), |rest| Some(rest.split_once('/')?.1)).find_map(|rest| parse(rest).ok())
 }

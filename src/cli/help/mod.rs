@@ -1,4 +1,4 @@
-//! What `clap` cannot derive for the help: headings for commands and options, examples, and a short `-h`.
+//! The parts of the help that `clap` cannot derive: headings for commands and options, examples, and a short `-h`.
 
 mod options;
 
@@ -6,7 +6,7 @@ use clap::builder::StyledStr;
 
 pub(super) use options::shorten;
 
-/// The headings, each with the first command below it.
+/// The headings of the command list, each paired with the first command under it.
 const HEADINGS: [(&str, &str); 7] = [
     ("demo", "Every day"),
     ("console", "The back office"),
@@ -17,10 +17,10 @@ const HEADINGS: [(&str, &str); 7] = [
     ("completions", "Your shell"),
 ];
 
-/// One command line on each line, without the name of the program.
+/// Example command lines, one per line, without the program name.
 const EXAMPLES: &str = include_str!("examples.txt");
 
-/// Gives each subcommand its headings and examples, and leaves its detailed text to `--help`.
+/// Adds option headings and examples to each subcommand, and moves its detailed text from `-h` to `--help`.
 pub(super) fn organize(root: clap::Command) -> clap::Command {
     root.mut_subcommands(|command| organize_below("", command))
 }
@@ -41,7 +41,7 @@ fn organize_below(parents: &str, command: clap::Command) -> clap::Command {
         .after_long_help(examples + &details)
 }
 
-/// The template of the help text, with the subcommands of this command.
+/// Builds the top-level help template, which lists the subcommands under their headings.
 pub(super) fn template(commands: &clap::Command) -> StyledStr {
     let style = commands.get_styles().get_header().to_owned();
     let literal = commands.get_styles().get_literal().to_owned();

@@ -2,7 +2,8 @@
 
 use clap::{Arg, Command};
 
-/// Each heading, the options that `-h` shows below it, and those that only `--help` shows. Other options come first.
+/// The option groups: a heading, the options that `-h` shows, and the options that only `--help` shows. Ungrouped
+/// options are listed first.
 const GROUPS: [(&str, &str, &str); 10] = [
     ("Connection", "connect ca token-file", "certificate certificate-key timeout"),
     ("Keys", "key-file tlog-key-file", "old-verifier-key"),
@@ -26,7 +27,7 @@ const GROUPS: [(&str, &str, &str); 10] = [
     ),
 ];
 
-/// A command with fewer options needs no headings.
+/// The minimum number of options for which a command's help has headings.
 const MIN_OPTIONS: usize = 6;
 
 pub(super) fn group(mut command: Command) -> Command {
@@ -43,9 +44,9 @@ pub(super) fn group(mut command: Command) -> Command {
             let found = command.get_arguments().find(|arg| arg.get_long() == Some(name));
             let Some(id) = found.map(Arg::get_id).cloned() else { continue };
             let is_common = order < common.split_whitespace().count() || (is_init && name == "owner-database");
-            // This also moves the option to the end, which puts the headings in order.
+            // `mut_arg` also moves the option to the end, which puts the headings in order.
             command = command.mut_arg(id, |arg| {
-                // A manual page describes an option that `-h` hides only if it has a long help.
+                // Set a long help, because manual pages need one to describe an option that `-h` hides.
                 let help = arg.get_long_help().or(arg.get_help()).cloned().unwrap_or_default();
                 arg.help_heading(heading).display_order(order).hide_short_help(!is_common).long_help(help)
             });
@@ -54,7 +55,8 @@ pub(super) fn group(mut command: Command) -> Command {
     command
 }
 
-/// Reduces each option to its first sentence, without its variable. `clap` cannot hide variables in `-h` alone.
+/// Shortens each option's help to its first sentence and hides its environment variable. Use this only for `-h`: `clap`
+/// cannot hide variables in `-h` without also hiding them in `--help`.
 pub(in crate::cli) fn shorten(command: Command) -> Command {
     command.mut_subcommands(shorten).mut_args(|arg| {
         let help = arg.get_help().map(ToString::to_string).unwrap_or_default();

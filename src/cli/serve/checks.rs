@@ -1,4 +1,4 @@
-//! Checks the options of `serve` before anything is opened or listened on.
+//! Validates the options of `serve` before it opens the database or binds a port.
 
 use anyhow::{Context, anyhow};
 
@@ -20,40 +20,40 @@ use crate::world::World;
 /// Options that passed all checks.
 pub(in crate::cli) struct Checked {
     pub database: DatabaseUrl,
-    /// The database of `--migrate`, with the role that owns the schema.
+    /// The database URL for `--migrate`, with the role that owns the schema.
     pub owner: DatabaseUrl,
-    /// The configured keys. `None` if the key file next to the SQLite file is used.
+    /// The configured deck keys, or `None` to use the key file next to the SQLite database.
     pub keys: Option<SealingKeys>,
-    /// The configured keys of the log. Without any, the key file next to an SQLite file is used.
+    /// The configured log keys. If empty, the key file next to an SQLite database is used.
     pub log_keys: Vec<Signer>,
     pub old_verifier_keys: Vec<Verifier>,
     pub callers: Callers,
     pub receivers: Vec<Receiver>,
 }
 
-/// Something that keeps `serve` from starting.
+/// A configuration error that prevents `serve` from starting.
 pub(in crate::cli) struct Mistake {
     pub error: anyhow::Error,
-    /// Whether the same options can work elsewhere: with other files, or with more options from the environment.
+    /// Whether the same options could work on another machine, with different files or environment variables.
     depends_on_machine: bool,
 }
 
-/// Everything that is wrong, in the order of the checks.
+/// The configuration errors found so far, in the order of the checks.
 #[derive(Default)]
 struct Mistakes(Vec<Mistake>);
 
 impl Mistakes {
-    /// The value, if it is right. Otherwise keeps the error.
+    /// Returns the value on success. Otherwise records an error that would occur on any machine.
     fn wrong<T, E: Into<anyhow::Error>>(&mut self, checked: Result<T, E>) -> Option<T> {
         checked.map_err(|error| self.0.push(Mistake { error: error.into(), depends_on_machine: false })).ok()
     }
 
-    /// The same for a check of files, or of an option that needs another one.
+    /// Returns the value on success. Otherwise records a machine-specific error, such as a missing file or option.
     fn missing<T, E: Into<anyhow::Error>>(&mut self, checked: Result<T, E>) -> Option<T> {
         checked.map_err(|error| self.add_missing(error.into())).ok()
     }
 
-    /// Checks that neither the service nor its console is open to other machines by accident.
+    /// Checks that neither the service nor its console is accidentally exposed to other machines.
     fn check_addresses(&mut self, config: &ServeConfig) {
         self.wrong(process::check_trust(config));
         self.missing(process::check_listen(config));
@@ -65,17 +65,19 @@ impl Mistakes {
     }
 }
 
+/// Validates the options of `serve`.
+///
 /// # Errors
-/// All mistakes, in one error.
+/// One error that lists all problems.
 pub(super) fn check(config: &ServeConfig) -> anyhow::Result<Checked> {
     find(config).map_err(in_one_error)
 }
 
-/// The checks of `serve` for `config print`. A file is often written before its keys exist, or for another machine. So
-/// what depends on the machine is only a warning, unless `is_strict`.
+/// Runs the checks of `serve` for `config print`. A configuration file is often written before its keys exist, or for
+/// another machine, so machine-specific errors are only warnings unless `is_strict` is set.
 ///
 /// # Errors
-/// All mistakes, in one error.
+/// One error that lists all problems.
 pub(in crate::cli) fn check_for_print(config: &ServeConfig, is_strict: bool) -> anyhow::Result<()> {
     let mistakes = find(config).err().unwrap_or_default();
     if mistakes.iter().any(|mistake| is_strict || !mistake.depends_on_machine) {
@@ -95,12 +97,14 @@ fn in_one_error(mut mistakes: Vec<Mistake>) -> anyhow::Error {
     anyhow!("{} options are wrong:{}", list.len(), list.concat())
 }
 
+/// Runs every check on the options of `serve`.
+///
 /// # Errors
-/// All mistakes.
+/// A separate error for each problem found.
 pub(in crate::cli) fn find(config: &ServeConfig) -> Result<Checked, Vec<Mistake>> {
     let mut mistakes = Mistakes::default();
     for error in telemetry_settings(config).check() {
-        // The variables `OTEL_*` of the machine have a say in everything but the log filter.
+        // Every telemetry setting except the log filter depends on the machine's `OTEL_*` variables.
         let depends_on_machine = !matches!(error, TelemetryError::Filter { .. } | TelemetryError::NoLevel { .. });
         mistakes.0.push(Mistake { error: error.into(), depends_on_machine });
     }
@@ -121,11 +125,11 @@ pub(in crate::cli) fn find(config: &ServeConfig) -> Result<Checked, Vec<Mistake>
     }
     let keys = mistakes.missing(sealing::configured_keys(&config.keys));
     if let (Some(DatabaseUrl::Postgres(_)), Some(None)) = (&database, &keys) {
-        // Several dealers would create different keys.
+        // Do not create a key automatically, because dealers that share the database would each create their own.
         mistakes.add_missing(anyhow!(sealing::NEEDS_KEY_FILE));
     }
     if let (Some(path), Some(None)) = (database.as_ref().and_then(DatabaseUrl::key_path), &keys) {
-        // If there is no file yet, it is created later.
+        // A missing file is not an error, because it is created later.
         mistakes.missing(keyfile::load(&path));
     }
     let log_keys = mistakes.missing(log_keys::configured(&config.log_keys)).unwrap_or_default();
@@ -139,7 +143,7 @@ pub(in crate::cli) fn find(config: &ServeConfig) -> Result<Checked, Vec<Mistake>
     }
     let proxy = Proxy::new(&config.proxy.https_proxy, &config.proxy.no_proxy);
     let proxy = mistakes.wrong(proxy.map_err(anyhow::Error::msg));
-    // With a wrong proxy, no other route is tried.
+    // Skip the token keys if the proxy setting is invalid, rather than fetching them without the proxy.
     let route = mistakes.wrong(check_key_url(config)).and(proxy.as_ref());
     let callers = route.and_then(|proxy| mistakes.missing(callers(config, proxy.as_ref())));
     let tls = connections::tls(config).map(|files| files.check()).unwrap_or_default();
@@ -156,10 +160,10 @@ pub(in crate::cli) fn find(config: &ServeConfig) -> Result<Checked, Vec<Mistake>
     }
 }
 
-/// The checks of `serve` for the options that `sandbox` has too. They read no variable.
+/// Runs the checks of `serve` that apply to the options of `sandbox`. They read no environment variables.
 ///
 /// # Errors
-/// All mistakes, in one error.
+/// One error that lists all problems.
 pub(super) fn check_sandbox(config: &ServeConfig) -> anyhow::Result<Callers> {
     let mut mistakes = Mistakes::default();
     mistakes.check_addresses(config);
@@ -171,7 +175,7 @@ fn check_key_url(config: &ServeConfig) -> anyhow::Result<()> {
     config.identity.token_keys.as_deref().map_or(Ok(()), Callers::check_key_url).context("--token-keys")
 }
 
-/// Who may call.
+/// Builds the authenticator for callers: tokens, client certificates, or no authentication.
 fn callers(config: &ServeConfig, proxy: Option<&Proxy>) -> anyhow::Result<Callers> {
     let IdentityConfig { token_keys, token_audience, token_issuer, token_roles_claim, token_client_id } =
         config.identity.clone();

@@ -1,13 +1,13 @@
-//! From the options of `serve` to the settings of its connections.
+//! Derives the server's connection settings from the options of `serve`.
 
 use std::time::Duration;
 
 use crate::config::{LimitsConfig, ServeConfig, TlsConfig};
 use crate::grpc::{Allowance, Allowances, ConnectionSettings, TlsFiles};
 
-/// Who may connect, and how.
+/// Builds the connection settings: limits, allowed origins and TLS.
 pub(in crate::cli) fn settings(config: &ServeConfig, max_connections: u32) -> ConnectionSettings {
-    // The long lists of one caller may use three quarters of the reads.
+    // One caller's long list requests may use up to three quarters of the concurrent reads.
     let lists = (reads(config) * 3 / 4).max(1);
     let limits = &config.limits;
     ConnectionSettings {
@@ -20,7 +20,7 @@ pub(in crate::cli) fn settings(config: &ServeConfig, max_connections: u32) -> Co
     }
 }
 
-/// How many things the dealer reads at a time. Half of the connections stay free for commands.
+/// Returns the maximum number of concurrent reads. Half of the database connections are left free for commands.
 pub(super) fn reads(config: &ServeConfig) -> u32 {
     (config.postgres.database_connections / 2).max(1)
 }
@@ -37,7 +37,7 @@ fn allowances(limits: &LimitsConfig, lists: u32) -> Allowances {
     }
 }
 
-/// The files for TLS, if there are any. A client with a token needs no certificate.
+/// Returns the TLS files, if TLS is configured. Client certificates are optional if tokens are accepted.
 pub(in crate::cli) fn tls(config: &ServeConfig) -> Option<TlsFiles> {
     let TlsConfig { tls_certificate, tls_key, client_ca } = config.tls.clone();
     let (certificate, key) = tls_certificate.zip(tls_key)?;

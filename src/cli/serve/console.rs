@@ -1,4 +1,4 @@
-//! Starts the console: by itself as `razz-dealer console`, or inside `serve`.
+//! Starts the console, either standalone as `razz-dealer console` or inside `serve`.
 
 use std::net::SocketAddr;
 use std::path::PathBuf;
@@ -23,8 +23,8 @@ use crate::input;
 use crate::telemetry::{self, Telemetry};
 use crate::world::World;
 
-// It takes no token and no client certificate: its visitors would get their rights. The options of its listener have
-// variables of their own, so that it can share the environment and the file of `--config` with a dealer.
+// There is no token or client certificate option, because every visitor would inherit those rights. The listener
+// options use separate variables, so that the console can share its environment and `--config` file with a dealer.
 #[derive(Debug, clap::Args)]
 pub(in crate::cli) struct ConsoleArgs {
     /// The address of the dealer.
@@ -94,7 +94,7 @@ pub(in crate::cli) async fn run(args: ConsoleArgs) -> anyhow::Result<u8> {
     check_address("--listen", args.listen, &access)?;
     let max_connections = process::fit_open_files(args.max_connections, process::POOL_FILES, 1)?;
     let bound = Bound::new(args.listen, args.tls(), max_connections, pool, access).await?;
-    // A script may stop the console as soon as it reads the URL.
+    // Install the signal handlers first, because a script may stop the console as soon as it reads the URL.
     let stop = stop_signal()?;
     say!("The console is at {}", bound.url);
     bound.serve(verifier_keys, args.time_zone, stop).await;
@@ -102,7 +102,7 @@ pub(in crate::cli) async fn run(args: ConsoleArgs) -> anyhow::Result<u8> {
     Ok(CLEAN)
 }
 
-/// Calls the dealer without a token, to see whether it checks who calls.
+/// Calls the dealer without a token to find out whether it authenticates callers.
 async fn ask_for_access(pool: &Pool, dealer: &Address) -> anyhow::Result<Access> {
     match pool.identify(None).await {
         Ok(caller) if caller.caller_name.is_empty() => Ok(Access::Open),
@@ -130,7 +130,7 @@ const fn access_of(config: &ServeConfig) -> Access {
     if config.identity.token_keys.is_some() { Access::Tokens } else { Access::Open }
 }
 
-/// Checks `serve --console`.
+/// Validates the `--console` option of `serve`.
 pub(super) fn check(config: &ServeConfig) -> anyhow::Result<()> {
     let Some(address) = config.console else { return Ok(()) };
     ensure!(
@@ -141,16 +141,16 @@ pub(super) fn check(config: &ServeConfig) -> anyhow::Result<()> {
     check_address("--console", address, &access_of(config))
 }
 
-/// Opens the port of `serve --console`. That console calls the dealer's listener like any other client.
+/// Binds the listener for `serve --console`. This console calls the dealer's listener like any other client.
 pub(super) async fn bind(config: &ServeConfig, dealer: SocketAddr, limit: u32) -> anyhow::Result<Option<Bound>> {
     let Some(address) = config.console else { return Ok(None) };
-    // A browser must not ask its user for a certificate.
+    // Do not request client certificates, or browsers would prompt their users for one.
     let tls = connections::tls(config).map(|files| TlsFiles { client_ca: None, ..files });
     let dealer = if tls.is_some() { Address::of_own_tls_listener(dealer)? } else { dealer.into() };
     Bound::new(address, tls, limit, Pool::new(dealer), access_of(config)).await.map(Some)
 }
 
-/// A console that has its port, and does not answer yet.
+/// A console that has bound its port but is not serving requests yet.
 pub(super) struct Bound {
     pub url: String,
     site: Site,

@@ -1,4 +1,4 @@
-//! What `serve` does for the signed log at its start and at its end. No problem with the log keeps it from serving.
+//! Prepares the signed log when `serve` starts, and flushes it at shutdown. Log errors never prevent serving.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -15,11 +15,11 @@ use crate::store::Store;
 use crate::tlog::{Log, LogError};
 use crate::world::World;
 
-/// How long the last turn may delay the end of the process.
+/// How long shutdown waits for the final hashing and signing of the log.
 const LAST_TURN: Duration = Duration::from_secs(2);
 
-/// The keys that sign the log: the configured ones, or else those beside an SQLite file. Logs their verifier keys, or
-/// why there are none.
+/// Returns the keys that sign the log: the configured keys, or else those next to an SQLite database. Logs their
+/// verifier keys, or the reason why there are no keys.
 pub(super) async fn prepare(
     url: &DatabaseUrl,
     mut keys: Vec<Signer>,
@@ -28,7 +28,7 @@ pub(super) async fn prepare(
 ) -> Vec<Signer> {
     match DefaultKey::of(url) {
         Some(default) if !keys.is_empty() => {
-            // A key that was given by mistake must not become one of the house.
+            // Publish the keys only if one of them signed the checkpoint, so that a wrong key never becomes trusted.
             let latest = Log::new(Arc::clone(store), Vec::new()).checkpoint(0).await;
             if latest.is_ok_and(|latest| latest.checkpoint.verify(keys.iter().map(Signer::verifier)).is_ok()) {
                 publish(&default, &keys);
@@ -51,7 +51,7 @@ pub(super) async fn prepare(
 }
 
 /// Loads or creates the default key, and starts the log if the key has never signed. Only the process that has the
-/// database open gets here. The start hashes one batch, so a long history does not delay it.
+/// database open calls this. Starting the log hashes only one batch, so a long history does not delay start-up.
 async fn set_up(default: &DefaultKey, store: &Arc<dyn Store>, world: &World) -> anyhow::Result<Vec<Signer>> {
     let mut keys = default.load().context("fix or restore the key file, and restart the dealer")?;
     if keys.is_empty() {
@@ -73,8 +73,8 @@ fn publish(default: &DefaultKey, keys: &[Signer]) {
     }
 }
 
-/// The keys that check the evidence of the house: those that sign, the given old ones, and those that are published
-/// beside an SQLite file. Logs the old ones. None comes from the database, whose owner could add a key.
+/// Returns the keys that verify the house's evidence: the signers' keys, the configured `old` keys, and those published
+/// next to an SQLite database. Logs the old keys. No key is read from the database, whose owner could add one.
 pub(super) fn house_keys(url: &DatabaseUrl, signers: &[Signer], old: Vec<Verifier>) -> Vec<Verifier> {
     let published = DefaultKey::of(url).map_or(Ok(Vec::new()), |default| default.published()).unwrap_or_else(|error| {
         tracing::warn!("the old verifier keys cannot be read: {}", in_words(&error));
@@ -87,7 +87,8 @@ pub(super) fn house_keys(url: &DatabaseUrl, signers: &[Signer], old: Vec<Verifie
     keys
 }
 
-/// Creates a key, unless another one has signed this database. Then a new log must be a person's decision.
+/// Creates a log key. Fails if another key has already signed this database, because only an operator may decide to
+/// start a new log.
 async fn create(default: &DefaultKey, store: &Arc<dyn Store>, world: &World) -> anyhow::Result<Signer> {
     match Log::new(Arc::clone(store), Vec::new()).checkpoint(0).await {
         Err(LogError::NotSigned) => {}
@@ -106,7 +107,7 @@ async fn create(default: &DefaultKey, store: &Arc<dyn Store>, world: &World) -> 
     Ok(key)
 }
 
-/// Hashes and signs what the last calls have committed. Otherwise it would stay unsigned while no dealer runs.
+/// Hashes and signs the last commits before shutdown. They would otherwise stay unsigned until a dealer runs again.
 pub(super) async fn last_turn(log: &Log) {
     let why = match tokio::time::timeout(LAST_TURN, log.catch_up()).await {
         Ok(Ok(())) => return,

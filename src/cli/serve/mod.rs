@@ -47,7 +47,7 @@ pub(super) async fn run(config: &ServeConfig) -> anyhow::Result<u8> {
     if let Err(error) = &ended
         && telemetry.is_sent()
     {
-        // This is for the collector. The error goes to standard error in any case.
+        // Log the error so that it reaches the OTLP collector. `main` prints it to standard error in any case.
         tracing::error!("{error:#}");
     }
     telemetry.end().await;
@@ -88,7 +88,7 @@ async fn serve(config: &ServeConfig, checked: Checked) -> anyhow::Result<u8> {
     // Install the signal handlers before the address is logged. A script may stop the service as soon as it reads that
     // line.
     let stop = stop_signal()?;
-    // The whole path, so that nobody wonders which file it is.
+    // Log the absolute path, so that it is clear which file is in use.
     let database = match &url {
         DatabaseUrl::Sqlite(path) => std::path::absolute(path)?.display().to_string(),
         DatabaseUrl::Postgres(_) => url.to_string(),
@@ -118,7 +118,7 @@ async fn serve(config: &ServeConfig, checked: Checked) -> anyhow::Result<u8> {
     Ok(CLEAN)
 }
 
-/// Opens the ports of the service and of its console.
+/// Binds the listeners of the service and its console.
 async fn listen(
     config: &ServeConfig,
     callers: Callers,
@@ -134,8 +134,8 @@ async fn listen(
     Ok((incoming, address, console))
 }
 
-/// Serves the console until `stop` ends. The dealer stops after this: so it answers the console's last calls, and the
-/// console never sends a token to a port that the dealer has given up.
+/// Serves the console, if any, until `stop` completes. The dealer stops only afterwards, so that it can respond to the
+/// console's last calls, and the console never sends a token to a port that the dealer has released.
 async fn with_console(console: Option<console::Bound>, keys: Vec<Verifier>, stop: impl Future<Output = ()>) {
     match console {
         Some(console) => Box::pin(console.serve(keys, None, stop)).await,

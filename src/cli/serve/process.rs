@@ -1,4 +1,4 @@
-//! Settings and checks of the process at its start.
+//! Process-wide settings and checks that are applied at start-up.
 
 use std::backtrace::{Backtrace, BacktraceStatus};
 use std::io::Write;
@@ -13,33 +13,34 @@ use crate::config::ServeConfig;
 use crate::grpc;
 use crate::world::panics;
 
-/// The number of open files that are not client connections: the database file and its log, the standard streams, and
-/// the files of the runtime.
+/// The number of file descriptors reserved for things other than client connections: the database file and its log, the
+/// standard streams, and the runtime.
 const OTHER_FILES: u64 = 64;
-/// The sockets from a console to its dealer. An old connection may still close while its successor is open.
+/// The sockets reserved for a console's connections to its dealer. The count is doubled, because an old connection may
+/// still be closing when its replacement opens.
 pub(super) const POOL_FILES: u64 = 2 * Pool::MAX_CONNECTIONS as u64;
 
 /// Keeps keys out of core dumps, and hides them from other processes of the same user.
 ///
 /// # Errors
-/// If the system refuses it.
+/// If the operating system rejects the change.
 pub(in crate::cli) fn forbid_core_dumps() -> anyhow::Result<()> {
     let none = Rlimit { current: Some(0), maximum: Some(0) };
     setrlimit(Resource::Core, none).context("core dumps cannot be switched off, and they would contain keys")?;
-    // If the system sends core dumps to a program, it ignores the limit and checks only this.
+    // If core dumps are piped to a program, Linux ignores the size limit and checks only the dumpable flag.
     #[cfg(target_os = "linux")]
     rustix::process::set_dumpable_behavior(rustix::process::DumpableBehavior::NotDumpable)
         .context("core dumps cannot be switched off, and they would contain keys")?;
     Ok(())
 }
 
-/// With a limit on the size of files, a write beyond it must fail as on a full disk. By default, it kills the process.
+/// Makes a write past the file size limit fail as on a full disk. By default, SIGXFSZ would kill the process.
 pub(super) fn survive_file_size_limit() -> std::io::Result<()> {
     signal_hook::flag::register(signal_hook::consts::SIGXFSZ, std::sync::Arc::default()).map(drop)
 }
 
-/// Logs every panic. One that is not contained ends the process, so that its supervisor starts a new one. Nothing is
-/// lost: every acknowledged command is in the database.
+/// Installs a hook that logs every panic. An uncontained panic exits the process, so that its supervisor restarts it.
+/// No data is lost, because every acknowledged command is already in the database.
 pub(super) fn exit_on_panic() {
     std::panic::set_hook(Box::new(|info| {
         let (panic, location) = (info.payload_as_str().unwrap_or_default(), info.location().map(ToString::to_string));
@@ -51,7 +52,7 @@ pub(super) fn exit_on_panic() {
         }
         tracing::error!(panic, location, backtrace, "a background task has panicked, so the dealer ends");
         if !tracing::enabled!(tracing::Level::ERROR) {
-            // `eprintln!` would panic if nobody reads.
+            // `eprintln!` would panic if standard error is a closed pipe.
             _ = writeln!(std::io::stderr(), "razz-dealer: {info}");
         }
         std::process::exit(UNAVAILABLE.into());
@@ -62,19 +63,20 @@ fn checks_callers(config: &ServeConfig) -> bool {
     config.identity.token_keys.is_some() || config.tls.client_ca.is_some()
 }
 
+/// Checks that `--trust-callers` is not combined with authentication.
+///
 /// # Errors
-/// If callers are both checked and trusted.
+/// If `--trust-callers` is set together with `--token-keys` or `--client-ca`.
 pub(super) fn check_trust(config: &ServeConfig) -> anyhow::Result<()> {
     let is_both = checks_callers(config) && config.trust_callers;
     ensure!(!is_both, "--token-keys and --client-ca check all callers: remove --trust-callers");
     Ok(())
 }
 
-/// Checks the address to listen on. If the service does not check who calls, only this machine may connect, unless the
-/// operator allows others.
+/// Checks the listen address. Without authentication it must be a loopback address, unless `--trust-callers` is set.
 ///
 /// # Errors
-/// If unknown callers could connect from other machines, and the operator has not allowed it.
+/// If unauthenticated callers could connect from other machines, and the operator has not allowed that.
 pub(super) fn check_listen(config: &ServeConfig) -> anyhow::Result<()> {
     let listen = config.listen;
     ensure!(
@@ -85,7 +87,7 @@ pub(super) fn check_listen(config: &ServeConfig) -> anyhow::Result<()> {
     Ok(())
 }
 
-/// Reminds the operator of `--trust-callers`.
+/// Logs a warning if `--trust-callers` exposes the service to other machines.
 pub(super) fn warn_about_access(config: &ServeConfig) {
     let listen = config.listen;
     if config.trust_callers && !is_local(listen) {
@@ -98,21 +100,21 @@ pub(super) fn is_local(address: SocketAddr) -> bool {
     address.ip().to_canonical().is_loopback()
 }
 
-/// The limit of connections for the dealer. Its console has the same limit again.
+/// Returns the dealer's connection limit. The console, if enabled, has a separate limit of the same size.
 pub(super) fn max_connections(config: &ServeConfig) -> anyhow::Result<u32> {
     let database = config.postgres.database_connections + config.postgres.database_writers;
     let (pool, listeners) = if config.console.is_some() { (POOL_FILES, 2) } else { (0, 1) };
     fit_open_files(config.max_connections, u64::from(database) + pool, listeners)
 }
 
-/// Raises the limit of open files as far as the system allows. Returns the limit of connections for each listener: the
-/// configured number, or less if there would be too many open files.
+/// Raises the open file limit as far as the system allows, and returns the connection limit for each listener. The
+/// result is `configured`, reduced if necessary to stay within the open file limit.
 ///
 /// # Errors
-/// If the limit leaves no room for a connection.
+/// If the open file limit leaves no room for a connection.
 pub(super) fn fit_open_files(configured: u32, reserved: u64, listeners: u64) -> anyhow::Result<u32> {
     let limit = getrlimit(Resource::Nofile);
-    // Some systems refuse the maximum that they report. Then the old limit stays.
+    // Ignore errors and keep the old limit, because some systems reject the maximum that they report.
     let _ = setrlimit(Resource::Nofile, Rlimit { current: limit.maximum, ..limit });
     let Some(files) = getrlimit(Resource::Nofile).current else { return Ok(configured) };
     let room = grpc::max_connections_for(files.saturating_sub(OTHER_FILES + reserved) / listeners);

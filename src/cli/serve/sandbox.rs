@@ -53,7 +53,7 @@ pub(in crate::cli) struct SandboxArgs {
     identity: IdentityConfig,
 
     /// What to log to standard error: a level, or a filter such as `info,razz_dealer=debug`.
-    // A line for each hand would soon fill a pipe that the tests do not read.
+    // The default is `warn`, because a line per hand would soon fill a pipe that the tests do not read.
     #[arg(long, default_value = "warn", value_name = "FILTER")]
     log: String,
 
@@ -67,7 +67,7 @@ fn without_variable(arg: Arg) -> Arg {
 }
 
 impl SandboxArgs {
-    /// These options, with the built-in defaults of `serve` for all others.
+    /// Builds a `serve` configuration from these options, using the built-in defaults for all others.
     fn serve_config(&self) -> Result<ServeConfig, clap::Error> {
         let serve = ServeConfig::augment_args(clap::Command::new("serve")).mut_args(without_variable);
         Ok(ServeConfig {
@@ -90,13 +90,14 @@ pub(in crate::cli) async fn run(args: &SandboxArgs) -> anyhow::Result<u8> {
     let callers = checks::check_sandbox(&config)?.in_sandbox();
     telemetry::start_local_log(&args.log)?;
     process::exit_on_panic();
-    // The database has a folder until it is open. A signal must not end the process before that is deleted.
+    // Install the signal handlers first. The database's temporary folder exists until the database is open, and a
+    // signal must not kill the process before that folder is deleted.
     let (stop, hangup) = (stop_signal()?, hangup_signal()?);
     let (incoming, address, console) = listen(&config, callers).await?;
     let (dealer, key) = temporary_dealer().await?;
     let url = console.as_ref().map(|console| format!(r#", "console": {}"#, Value::from(console.url.as_str())));
     say!(r#"{{"address": "{address}", "verifier_key": {}{}}}"#, Value::from(key.to_string()), url.unwrap_or_default());
-    // Nothing is kept, so a stop does not wait for open calls or streams.
+    // The sandbox persists nothing, so shutdown does not wait for in-flight calls or streams.
     tokio::select! {
         () = stop => return Ok(CLEAN),
         () = hangup => return Ok(CLEAN),
@@ -109,7 +110,7 @@ pub(in crate::cli) async fn run(args: &SandboxArgs) -> anyhow::Result<u8> {
     Ok(UNAVAILABLE)
 }
 
-/// A dealer whose keys exist only in memory, and the key that verifies its signed log.
+/// Creates a dealer whose keys exist only in memory, and returns it with the verifier key of its signed log.
 async fn temporary_dealer() -> anyhow::Result<(Arc<Dealer>, Verifier)> {
     let world = World::system();
     let store = temporary_store().await.context("the temporary database cannot be created (check TMPDIR)")?;
@@ -121,12 +122,12 @@ async fn temporary_dealer() -> anyhow::Result<(Arc<Dealer>, Verifier)> {
     Ok((Arc::new(dealer), verifier))
 }
 
-/// Discards standard input, and ends when it closes or fails.
+/// Discards standard input, and returns when it is closed or fails.
 async fn stdin_closed() {
     let (sender, closed) = oneshot::channel();
-    // The read cannot be cancelled. In one of tokio's threads, it would keep the runtime from stopping after a signal.
+    // Use a plain thread: the read cannot be cancelled, so a tokio thread would block shutdown after a signal.
     thread::spawn(move || {
-        // The parent may have made the pipe non-blocking.
+        // Retry on `WouldBlock`, because the parent may have made the pipe non-blocking.
         while io::copy(&mut io::stdin(), &mut io::sink()).is_err_and(|error| error.kind() == io::ErrorKind::WouldBlock)
         {
             thread::sleep(Duration::from_millis(50));

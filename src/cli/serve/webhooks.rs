@@ -1,4 +1,4 @@
-//! From the options of `serve` to its webhooks.
+//! Sets up and starts the webhooks configured in the options of `serve`.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -14,7 +14,7 @@ use crate::tlog::feed::Start;
 use crate::webhooks::{Receiver, Render, Webhooks};
 use crate::world::World;
 
-/// Checks the options, and reads the secrets.
+/// Validates the webhook options, and reads each receiver's secrets.
 pub(super) fn receivers(config: &WebhooksConfig, proxy: Option<&Proxy>) -> anyhow::Result<Vec<Receiver>> {
     let timeout = Duration::from_millis(config.webhook_timeout_ms.into());
     let mut receivers = Vec::new();
@@ -31,7 +31,7 @@ pub(super) async fn start(
     log: &Arc<Log>,
 ) -> anyhow::Result<Webhooks> {
     let start = if config.webhook_from_now { Start::Now } else { Start::After(Head::default()) };
-    // A receiver is never an auditor: it must not learn who has opened a deck, or why.
+    // Render the feed as for a platform, not an auditor: a receiver must not learn who opened a deck, or why.
     let as_platform: Render = |entries, cursor| grpc::feed_page(entries, &[], cursor, false);
     Ok(Webhooks::start(receivers, start, log, as_platform, &World::system()).await?)
 }

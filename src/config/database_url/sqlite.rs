@@ -1,15 +1,15 @@
-//! The query of an SQLite URL, as in `sqlite://razz.db?mode=rwc`.
+//! Handles the query of an SQLite URL, as in `sqlite://razz.db?mode=rwc`.
 
 use std::path::Path;
 
 use super::NoDatabase;
 
-/// Parameters that ask for what is done anyway.
+/// Parameters that are accepted because they do not change the dealer's behaviour.
 const HARMLESS: [&str; 5] = ["mode=rwc", "cache=private", "cache=shared", "immutable=false", "immutable=0"];
 
-/// The file that the text after `sqlite:` names.
+/// Returns the file path from the text after `sqlite:`, and rejects unsupported query parameters.
 pub(super) fn file(text: &str) -> Result<&str, NoDatabase> {
-    // The first release took the query for a part of the name. Such a file holds somebody's chips.
+    // The first release treated the query as part of the file name. If such a file exists, use it: it holds real chips.
     let Some((path, query)) = split_query(text).filter(|_| !Path::new(text).exists()) else { return Ok(text) };
     for parameter in query.split('&').filter(|parameter| !parameter.is_empty() && !HARMLESS.contains(parameter)) {
         let why = match parameter.split_once('=').unwrap_or((parameter, "")) {
@@ -23,7 +23,7 @@ pub(super) fn file(text: &str) -> Result<&str, NoDatabase> {
     if path.is_empty() { Err(NoDatabase::Kind(String::new())) } else { Ok(path) }
 }
 
-/// The path and the query. `None` if there is no `?`, or if no parameters follow it.
+/// Splits `text` into its path and query. Returns `None` if there is no `?`, or if the text after it is not a query.
 pub(super) fn split_query(text: &str) -> Option<(&str, &str)> {
     let is_parameter = |query: &str| query.split_once('=').is_some_and(|(name, _)| !name.contains('/'));
     text.split_once('?').filter(|(_, query)| query.is_empty() || is_parameter(query))

@@ -1,4 +1,4 @@
-//! What `init` does in the database. It changes nothing in one that is in use, not even its schema.
+//! The database steps of `init`. A database that is in use is never changed, not even its schema.
 
 use std::sync::Arc;
 
@@ -28,12 +28,12 @@ const ROLE_IS_OWNER: &str = "warning: the dealer's role owns the schema, so whoe
 const ROLE_IS_NO_CASHIER: &str =
     "warning: the dealer's role cannot deposit or withdraw chips. To allow that, run `GRANT razz_cashier TO ROLE`";
 
-/// The states of a database that `init` accepts.
+/// The database states that `init` accepts.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(super) enum Usage {
     NoSchema,
     Empty,
-    /// The key in the folder has signed its log.
+    /// The log has been started and signed with the key in the folder.
     Started,
 }
 
@@ -48,7 +48,7 @@ impl<'a> Database<'a> {
         let url = DatabaseUrl::parse(&config.database)?;
         let owner = owner.map_or(Ok(url.clone()), DatabaseUrl::parse).context("--owner-database")?;
         let may_be_same = match (&url, &owner) {
-            // A pooler can have its own name for the database.
+            // Skip the name check with a pooler, which can expose the database under a different name.
             (DatabaseUrl::Postgres(one), DatabaseUrl::Postgres(other)) => {
                 config.postgres.database_pooler || name(one) == name(other)
             }
@@ -58,7 +58,7 @@ impl<'a> Database<'a> {
         Ok(Database { url, owner, tuning: &config.postgres })
     }
 
-    /// Only reads. `keys` are those of an earlier run.
+    /// Determines the database's state without modifying it. `keys` are the log keys from an earlier run, if any.
     pub async fn inspect(&self, keys: &[Signer]) -> anyhow::Result<Usage> {
         house::check_not_lost(&self.url, true)?;
         let usage = self.inspect_as(&self.url, keys).await?;
@@ -85,7 +85,7 @@ impl<'a> Database<'a> {
         usage.with_context(|| format!("database {url}"))
     }
 
-    /// Creates the schema, and starts the log with the dealer's role, which shows that this role may write.
+    /// Creates the schema, and then starts the log with the dealer's role, which proves that this role can write.
     pub async fn set_up(&self, usage: Usage, checked: &Checked) -> anyhow::Result<()> {
         let context = || format!("database {}", self.url);
         let store = match &self.url {
@@ -127,7 +127,7 @@ fn name(url: &PostgresUrl) -> Option<String> {
     Some(Url::parse(url.servers.first()?).ok()?.path().to_owned())
 }
 
-/// If two folders race for a database, the loser is told that it is in use.
+/// Starts the log if the database is empty. If two `init` runs race for one database, the loser reports it as in use.
 async fn start_log(store: &Arc<dyn Store>, keys: &[Signer]) -> anyhow::Result<()> {
     if usage_of(&**store, keys).await? == Usage::Empty {
         Log::new(Arc::clone(store), keys.to_vec()).start_if_empty().await?;
@@ -136,7 +136,8 @@ async fn start_log(store: &Arc<dyn Store>, keys: &[Signer]) -> anyhow::Result<()
     Ok(())
 }
 
-/// There are decks only if the folder was restored without its configuration file.
+/// Checks that the folder's keys include that of the first stored deck. Decks exist only if the folder was restored
+/// without its configuration file.
 async fn check_deck_key(store: &dyn Store, checked: &Checked) -> anyhow::Result<()> {
     let Some(first) = store.decks(None, 1).await?.pop() else { return Ok(()) };
     let has_key = checked.keys.iter().any(|keys| keys.ids().any(|id| id.to_vec() == first.deck.key_id));
@@ -150,7 +151,7 @@ async fn usage_of(store: &dyn Store, keys: &[Signer]) -> anyhow::Result<Usage> {
     if checkpoint.is_some_and(|checkpoint| checkpoint.verify(keys.iter().map(Signer::verifier)).is_ok()) {
         return Ok(Usage::Started);
     }
-    // The owner of the database could have erased the log, and left the records.
+    // Check for records too, because the owner of the database could have erased only the log.
     let has_records = !store.tables(None, 1).await?.is_empty() || !store.wallets(None, 1).await?.is_empty();
     ensure!(log.is_empty() && !has_records, IN_USE);
     Ok(Usage::Empty)

@@ -1,4 +1,4 @@
-//! The files that `init` creates. None is ever replaced, and each is complete before it gets its name.
+//! The files that `init` creates. Each is written atomically, and an existing file is never replaced.
 
 use std::fs::{DirBuilder, File, TryLockError};
 use std::os::unix::fs::DirBuilderExt;
@@ -30,22 +30,22 @@ pub(super) const TOKEN_KEY: &str = "token-key.pem";
 pub(super) const TOKEN_KEYS: &str = "token-keys.json";
 pub(super) const TOKEN: &str = "platform.token";
 
-/// Whatever the umask is, only the owner may add a public key.
+/// The permissions of public key files. Only the owner may add a key, regardless of the umask.
 const PUBLIC: u32 = 0o644;
 const SECOND: i64 = 1_000_000;
 
 pub(super) struct Folder {
-    /// Absolute, in UTF-8, and safe to print.
+    /// The folder's absolute path, which is valid UTF-8 and safe to print.
     path: PathBuf,
     world: World,
     _lock: File,
 }
 
 impl Folder {
-    /// Creates the folder if it is missing, and waits for any other `init` that uses it.
+    /// Creates the folder if it is missing and locks it, waiting for any other `init` that holds the lock.
     pub fn lock(path: &Path) -> anyhow::Result<Folder> {
         let path = absolute(path)?;
-        // A colon separates the files in `key-file`.
+        // Reject colons, because `key-file` uses them to separate paths.
         let is_usable = path.to_str().is_some_and(|text| !text.contains(|it: char| it == ':' || it.is_control()));
         ensure!(is_usable, "expected a path in UTF-8, without colons or control characters");
         if !path.is_dir() {
@@ -53,7 +53,8 @@ impl Folder {
             files::sync_name(&path)?;
         }
         let lock = File::open(&path)?;
-        // Some network file systems cannot lock a folder. One of two runs may then fail, but it replaces no file.
+        // Ignore lock errors, since some network file systems cannot lock a folder. One of two concurrent runs may then
+        // fail, but no file is overwritten.
         if let Err(TryLockError::WouldBlock) = lock.try_lock() {
             warn("waiting for another `init` of this folder");
             lock.lock()?;
@@ -69,12 +70,12 @@ impl Folder {
         self.path(file).display().to_string()
     }
 
-    /// A link counts even if its target is missing, as on a volume that is not mounted.
+    /// Returns whether `file` exists. A dangling symlink counts, since its target may be on an unmounted volume.
     pub fn has(&self, file: &str) -> bool {
         self.path(file).symlink_metadata().is_ok()
     }
 
-    /// Does nothing if the file exists.
+    /// Writes `file` atomically, unless it already exists.
     pub fn create(&self, file: &str, mode: u32, text: &str) -> anyhow::Result<()> {
         if self.has(file) {
             return Ok(());
@@ -88,11 +89,11 @@ impl Folder {
         input::read_text(self.path(file)).map(Zeroizing::new).with_context(|| format!("file {}", self.name(file)))
     }
 
-    /// Creates the keys of the decks and of the log.
+    /// Creates the deck key and the log key, unless they already exist.
     pub fn create_keys(&self, log_name: Option<&str>) -> anyhow::Result<()> {
         let random_name = keyfile::log::random_name(&self.world)?;
         let new = keyfile::log::generate(log_name.unwrap_or(&random_name), &self.world).context("--tlog-name")?;
-        // The verifier key is written when the log is started.
+        // The verifier key is written only after a log starts, so an existing one belongs to another database.
         ensure!(
             !self.has(VERIFIER_KEY),
             "{} belongs to another database, and one key must never sign two logs: use an empty folder",
@@ -119,7 +120,7 @@ impl Folder {
         self.create(TOKEN_KEYS, PUBLIC, &format!("{:#}\n", json!({ "keys": [self.token_key()?.public()] })))
     }
 
-    /// A new key would not match a file that was made from an earlier one.
+    /// Fails if `file` exists without the `key` that it was derived from, because a new key would not match it.
     fn check_not_orphaned(&self, file: &str, key: &str) -> anyhow::Result<()> {
         let is_orphaned = self.has(file) && !self.has(key);
         ensure!(!is_orphaned, "{} exists without its key: restore {key}, or use an empty folder", self.name(file));
@@ -131,7 +132,7 @@ impl Folder {
         SigningKey::read(self.read(TOKEN_KEY)?.as_bytes()).with_context(expected)
     }
 
-    /// Returns when the token in the file expires, which may be that of an earlier run.
+    /// Writes the first token, unless an earlier run did, and returns the expiry time of the token in the file.
     pub fn create_token(&self, config: &IdentityConfig, days: i64) -> anyhow::Result<String> {
         let issuer = Some(config.token_issuer.clone()).filter(|issuer| !issuer.is_empty());
         let (rules, now) = (TokenRules { audience: config.token_audience.clone(), issuer }, self.world.now());
@@ -142,8 +143,8 @@ impl Folder {
     }
 }
 
-/// Resolves `..`, so that the path outlives the working directory. Links after it stay, because a renewal can point one
-/// at a new certificate.
+/// Makes `path` absolute and resolves `..`, so that it stays valid if the working directory is removed. Symlinks after
+/// the last `..` are kept, because a renewal may point one at a new certificate.
 pub(super) fn absolute(path: &Path) -> std::io::Result<PathBuf> {
     let path = std::path::absolute(path)?;
     let Some(parent) = path.ancestors().find(|prefix| prefix.ends_with("..")) else { return Ok(path) };

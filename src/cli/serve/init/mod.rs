@@ -1,8 +1,8 @@
 //! `razz-dealer init`: sets up a folder and a database for `serve`.
 //!
-//! Every step is atomic, and is skipped if it is done, so a second run finishes the work of a killed one. The order
-//! matters: the keys are on the disk before the database depends on them, and the configuration file comes last, so it
-//! marks the folder as finished.
+//! Every step is atomic and is skipped if already done, so a second run completes an interrupted one. The order
+//! matters: the keys are on disk before the database depends on them, and the configuration file is written last, which
+//! marks the folder as complete.
 
 mod database;
 mod folder;
@@ -27,7 +27,7 @@ pub(in crate::cli) const HELP: &str = "\
 It takes the options of `serve`, and writes them to DIR/razz.toml, with access control on. It never overwrites a file,
 and refuses a database that is in use. After a failure, run it again. With a finished folder, it changes nothing.";
 
-/// These change where and how a URL connects.
+/// The environment variables that affect where and how a Postgres URL connects.
 const POSTGRES_VARIABLES: &str = "PGHOST PGHOSTADDR PGPORT PGDATABASE PGUSER PGPASSWORD PGPASSFILE PGSSLMODE \
                                   PGSSLROOTCERT PGSSLCERT PGSSLKEY PGSSLCRL PGCHANNELBINDING PGREQUIREAUTH";
 
@@ -55,7 +55,7 @@ pub(in crate::cli) struct InitArgs {
 
 pub(in crate::cli) async fn run(args: &InitArgs) -> anyhow::Result<u8> {
     ensure!(args.config.is_none(), "init writes DIR/{CONFIG}, and reads no such file: remove --config");
-    // Later messages name the folder, and a URL can have a password.
+    // Reject a URL given as the folder, because later messages quote the folder and a URL can contain a password.
     ensure!(!args.folder.to_string_lossy().contains(":/"), "expected a folder: `razz-dealer init DIR --database URL`");
     let mut options = args.options.with_absolute_paths()?;
     let owner = options.remove("owner-database");
@@ -93,10 +93,10 @@ async fn set_up(args: &InitArgs, folder: &Folder, mut options: Options, owner: O
     let checked = checks::check(&config)?;
     database.set_up(usage, &checked).await?;
     folder.publish_verifier_key(&checked.log_keys)?;
-    // The token key may have moved to another machine since an earlier run.
+    // The token key may have been moved to another machine since an earlier run.
     let has_token_key = issues_tokens && folder.has(TOKEN_KEY);
     let expiry = has_token_key.then(|| folder.create_token(&config.identity, args.token_days)).transpose()?;
-    // The dealer's URL can have a password.
+    // The file is private, because the database URL in it can contain a password.
     folder.create(CONFIG, PRIVATE, &options.to_toml())?;
     print_summary(folder, &config, &database.url, expiry.as_deref());
     Ok(())

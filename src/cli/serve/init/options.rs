@@ -14,7 +14,7 @@ use super::folder::{CONFIG, DATABASE, DECK_KEY, Folder, LOG_KEY, TOKEN_KEYS, VER
 use crate::cli::output::warn;
 use crate::config::{DatabaseUrl, ServeConfig, load_file, read_file};
 
-/// The options of `serve` that `init` refuses, and why.
+/// The options of `serve` that `init` rejects, each with the reason.
 const REFUSED: [(&str, &str); 4] = [
     ("key-file", "it creates the key, or uses an existing DIR/deck.key"),
     ("tlog-key-file", "it creates the key, or uses an existing DIR/tlog.key"),
@@ -25,16 +25,16 @@ const REFUSED: [(&str, &str); 4] = [
 const DATABASE_HELP: &str = "The database, with the dealer's role. The default is the SQLite file DIR/razz.db";
 const OWNER_HELP: &str = "The same Postgres database, with the role that will own the schema. It is not saved";
 
-/// The parameters of a Postgres URL that name a file.
+/// The Postgres URL parameters whose values are file paths.
 const URL_FILES: [&str; 9] =
     ["sslrootcert", "sslcert", "sslkey", "sslcrl", "passfile", "ssl-root-cert", "ssl-ca", "ssl-cert", "ssl-key"];
 const ESCAPED_IN_URL: &AsciiSet = &NON_ALPHANUMERIC.remove(b'/').remove(b'.').remove(b'-').remove(b'_');
 
-/// The values from the command line and the environment, by the name of their option. A switch that is on has none.
+/// The values from the command line and the environment, keyed by option name. An enabled switch has an empty list.
 pub(super) struct Options(BTreeMap<String, Vec<String>>);
 
 impl std::fmt::Debug for Options {
-    /// Values can have passwords.
+    /// Shows only the option names, because values can contain passwords.
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
         self.0.keys().fmt(f)
     }
@@ -92,7 +92,7 @@ impl Options {
         self.0.remove(name)?.pop()
     }
 
-    /// The dealer may start in another directory.
+    /// Returns a copy with all paths made absolute, because the dealer may start in another directory.
     pub fn with_absolute_paths(&self) -> anyhow::Result<Options> {
         let mut options = self.0.clone();
         for (name, values) in &mut options {
@@ -103,7 +103,7 @@ impl Options {
         Ok(Options(options))
     }
 
-    /// Adds the files of the folder.
+    /// Rejects options that `init` does not support, and adds the paths of the folder's files as defaults.
     pub fn complete(&mut self, folder: &Folder) -> anyhow::Result<()> {
         if let Some((name, why)) = REFUSED.iter().find(|(name, _)| self.has(name)) {
             let variable = name.to_uppercase().replace('-', "_");
@@ -125,7 +125,7 @@ impl Options {
         Ok(())
     }
 
-    /// What `serve` will read from the file.
+    /// Returns the configuration that `serve` will read from the written file.
     pub fn to_config(&self) -> Result<ServeConfig, clap::Error> {
         let arguments = self.0.iter().flat_map(|(name, values)| match &values[..] {
             [] => vec![format!("--{name}")],
@@ -147,7 +147,7 @@ impl Options {
         text
     }
 
-    /// Checks that a finished folder is for the same database, and warns of other options that it lacks.
+    /// Checks that an existing configuration file is for the same database, and warns about other options that differ.
     pub fn compare_with_file(&self, folder: &Folder) -> anyhow::Result<()> {
         let (saved, _) = read_file(&load_file(&folder.path(CONFIG))?)?;
         let saved = |name: &str| saved.iter().find(|option| option.name == name).map_or(&[][..], |it| &it.values);
@@ -185,13 +185,13 @@ fn absolute_value(option: &str, value: &str) -> anyhow::Result<String> {
             None => absolute(value),
         },
         "tls-certificate" | "tls-key" | "client-ca" => absolute(value),
-        // These also take a URL or a key.
+        // These options also accept a URL or a key, so only an existing file is treated as a path.
         "token-keys" | "old-verifier-key" if Path::new(value).exists() => absolute(value),
         _ => Ok(value.to_owned()),
     }
 }
 
-/// The URL can have several hosts, which the crate `url` refuses.
+/// Makes the file paths in a Postgres URL absolute. Parses by hand, because the `url` crate rejects multiple hosts.
 fn absolute_in_url(url: &str) -> anyhow::Result<String> {
     let Some((server, query)) = url.split_once('?') else { return Ok(url.to_owned()) };
     let parameters = query.split('&').map(|parameter| match parameter.split_once('=') {
