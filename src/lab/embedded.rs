@@ -1,4 +1,4 @@
-//! Runs the whole service inside this process, on a free port. For `demo`, `replay`, `load` and tests.
+//! Runs the whole service inside this process, on a free port. Used by `demo`, `replay`, `load` and tests.
 
 use std::io::ErrorKind::NotFound;
 use std::net::SocketAddr;
@@ -18,12 +18,12 @@ use crate::store::Store;
 use crate::store::sqlite::SqliteStore;
 use crate::world::World;
 
-/// A folder that is deleted when this is dropped.
+/// A temporary folder that is deleted on drop.
 struct Temporary(PathBuf);
 
 impl Drop for Temporary {
-    /// If a signal ends the command while the database is being opened, its thread may add a file to the folder at this
-    /// very moment. Then the folder is not empty, and this tries again.
+    /// Deletes the folder, with retries. If a signal ends the command while the database is being opened, the database
+    /// thread may add a file during the deletion, which then fails because the folder is not empty.
     fn drop(&mut self) {
         let is_left = |_: &u32| std::fs::remove_dir_all(&self.0).is_err_and(|error| error.kind() != NotFound);
         if (0..100).take_while(is_left).inspect(|_| thread::sleep(Duration::from_millis(2))).count() == 100 {
@@ -32,7 +32,7 @@ impl Drop for Temporary {
     }
 }
 
-/// An empty store of which nothing is left when the process ends, even if it is killed.
+/// Creates an empty store that leaves no files behind, even if the process is killed.
 pub(crate) async fn temporary_store() -> anyhow::Result<SqliteStore> {
     let folder = Temporary(tempfile::Builder::new().prefix("razz-dealer-").tempdir()?.keep());
     let store = SqliteStore::open(&folder.0.join("razz-dealer.db")).await?;
@@ -58,34 +58,33 @@ pub struct Embedded {
 }
 
 impl Embedded {
-    /// Starts a service with a temporary database. Nothing of the database is left when the process ends, even if the
-    /// process is killed.
+    /// Starts a service with a temporary database, which leaves no files behind even if the process is killed.
     ///
     /// # Errors
-    /// If the database cannot be created, there is no randomness or no free port.
+    /// If the database cannot be created, the random source fails, or no port is free.
     pub async fn start(world: World, decks: Decks) -> anyhow::Result<Embedded> {
         Embedded::start_with_limits(world, decks, Limits::default()).await
     }
 
-    /// Like [`Embedded::start`], with these limits.
+    /// Like [`Embedded::start`], but with custom limits.
     ///
     /// # Errors
-    /// If the database cannot be created, there is no randomness or no free port.
+    /// If the database cannot be created, the random source fails, or no port is free.
     pub async fn start_with_limits(world: World, decks: Decks, limits: Limits) -> anyhow::Result<Embedded> {
         Embedded::serve(Arc::new(temporary_store().await?), world, decks, limits, Reports::OnDemand).await
     }
 
-    /// Starts a service that uses an existing store. The key that seals its decks is new, and is lost when the service
+    /// Starts a service on an existing store. Its decks are encrypted with a new key, which is lost when the service
     /// stops.
     ///
     /// # Errors
-    /// If there is no randomness or no free port.
+    /// If the random source fails or no port is free.
     pub async fn start_with_store(store: Arc<dyn Store>, world: World, decks: Decks) -> anyhow::Result<Embedded> {
         Embedded::serve(store, world, decks, Limits::default(), Reports::OnDemand).await
     }
 
-    /// Like [`Embedded::start_with_store`], but it keeps the reports up to date. It must not take over tables, as
-    /// `serve` does: it would deal their hands with a key that is then lost.
+    /// Like [`Embedded::start_with_store`], but keeps the reports up to date. Unlike `serve`, this service must not
+    /// take over tables, because it would encrypt their decks with a key that is lost when it stops.
     pub(crate) async fn start_with_reports(store: Arc<dyn Store>, world: World) -> anyhow::Result<Embedded> {
         Embedded::serve(store, world, Decks::OsEntropy, Limits::default(), Reports::Updated).await
     }
@@ -104,7 +103,7 @@ impl Embedded {
         let (stop, stopped) = oneshot::channel();
         let server = tokio::spawn(async move {
             let stopped = async move {
-                // An error means that the sender was dropped. The service stops then too.
+                // An error means that the sender was dropped, which also stops the service.
                 let _ = stopped.await;
             };
             tokio::select! {
@@ -120,7 +119,7 @@ impl Embedded {
         self.addr
     }
 
-    /// The store of the service, for checks of the record.
+    /// Returns the service's store, so that callers can check the stored records.
     pub fn store(&self) -> &dyn Store {
         &*self.store
     }
@@ -130,7 +129,7 @@ impl Embedded {
     /// # Errors
     /// If the service had failed.
     pub async fn shut_down(self) -> anyhow::Result<()> {
-        // If nobody receives this, the server has already stopped. Its result says why.
+        // Sending fails only if the server has already stopped. Awaiting the server then returns the reason.
         let _ = self.stop.send(());
         self.server.await??;
         self.store.close().await;

@@ -1,5 +1,5 @@
-//! Experiments with the service: simulated players, load tests, statistics of the shuffle, and replays of recorded
-//! hands. `serve` uses nothing of this.
+//! Experiments with the service: simulated players, load tests, shuffle statistics, and replays of recorded hands.
+//! `serve` does not use this module.
 
 pub mod bots;
 pub(crate) mod club;

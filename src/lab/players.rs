@@ -1,17 +1,17 @@
 //! Simulated players and decks for `demo`, `load`, benchmarks and tests. The same seed gives the same hands on every
 //! machine.
 //!
-//! Whoever knows the seed knows everything here. Never use [`deck`] for a game for money.
+//! Anyone who knows the seed can predict every card and action. Never use [`deck`] in a real-money game.
 
 use chacha20::ChaCha8Rng;
 use rand::{Rng, SeedableRng};
 
 use crate::engine::{Action, Card, CardSet, Deck, Legal, Low, Offer, Seat, SeatView, Standing, Street, View};
 
-/// A seeded random number generator. It has its own code for numbers in a range, so that a new version of a crate
-/// cannot change the numbers of a seed.
+/// A seeded random number generator. It implements range sampling itself, so that a dependency upgrade cannot change
+/// the sequence that a seed produces.
 pub struct Dice {
-    /// While there are bytes here, the numbers are made of them.
+    /// Bytes from which numbers are drawn first. Once they run out, numbers come from `random`.
     script: std::vec::IntoIter<u8>,
     random: ChaCha8Rng,
 }
@@ -22,7 +22,7 @@ impl Dice {
         Dice::labelled(*b"razz sim dice 01", seed, number)
     }
 
-    /// Creates a generator whose first numbers are chosen by these bytes. So a fuzzer decides what happens.
+    /// Creates a generator whose first numbers come from `script`, so that a fuzzer can control them.
     pub fn scripted(script: &[u8]) -> Dice {
         Dice { script: Vec::from(script).into_iter(), ..Dice::new(0, 0) }
     }
@@ -35,15 +35,15 @@ impl Dice {
         Dice { script: Vec::new().into_iter(), random: ChaCha8Rng::from_seed(key) }
     }
 
-    /// Returns a random number below `bound`. All numbers have the same probability. Returns 0 if `bound` is 0.
+    /// Returns a uniformly random number below `bound`, or 0 if `bound` is 0.
     pub fn below(&mut self, bound: u64) -> u64 {
         if let Some(low) = self.script.next() {
-            // A second byte only where one is not enough, so that a change of the script changes little.
+            // Read a second byte only if `bound` needs it, so that a small change to the script has a small effect.
             let high = if bound > 256 { self.script.next() } else { None };
             let drawn = u16::from_le_bytes([low, high.unwrap_or_default()]);
             return u64::from(drawn).checked_rem(bound).unwrap_or_default();
         }
-        // The highest multiple of the bound. Numbers from there on would favour low results, so they are drawn again.
+        // Reject numbers at or above the highest multiple of `bound`, because they would favour low results.
         let limit = u64::MAX - u64::MAX.checked_rem(bound).unwrap_or_default();
         loop {
             let drawn = self.random.next_u64();
@@ -53,18 +53,18 @@ impl Dice {
         }
     }
 
-    /// Returns true with this probability in percent.
+    /// Returns true with a probability of `percent` in 100.
     pub fn chance(&mut self, percent: u64) -> bool {
         self.below(100) < percent
     }
 
-    /// Returns one of the items, all with the same probability. Returns `None` if there are none.
+    /// Returns a uniformly random item, or `None` if `items` is empty.
     pub fn pick<T: Copy>(&mut self, items: &[T]) -> Option<T> {
         let index = self.below(items.len() as u64);
         items.get(usize::try_from(index).ok()?).copied()
     }
 
-    /// Shuffles the items. All orders have the same probability.
+    /// Shuffles the items so that every order is equally likely.
     pub fn shuffle<T>(&mut self, items: &mut [T]) {
         for last in (1..items.len()).rev() {
             let other = usize::try_from(self.below(last as u64 + 1)).unwrap_or(last);
@@ -73,7 +73,8 @@ impl Dice {
     }
 }
 
-/// Returns a deck by its number. Only for tests, `demo` and benchmarks: whoever knows the seed knows every card.
+/// Returns the deck that `seed` and `number` determine. Use it only in tests, `demo` and benchmarks, because anyone who
+/// knows the seed knows every card.
 pub fn deck(seed: u64, number: u64) -> Deck {
     let mut order = std::array::from_fn(|index| index);
     Dice::labelled(*b"razz sim deck 01", seed, number).shuffle::<usize>(&mut order);
@@ -84,7 +85,7 @@ pub fn deck(seed: u64, number: u64) -> Deck {
     }
 }
 
-/// Simulated players for all seats of a table. They are no experts: they play many hands, and often go to showdown.
+/// Simulated players for all seats of a table. They play loosely: they enter many hands and often go to showdown.
 pub struct Bots {
     dice: Dice,
     /// The probability that a player folds instead of calling, in percent.
@@ -97,14 +98,14 @@ impl Bots {
         Bots { dice: Dice::labelled(*b"razz sim bots 01", seed, 0), caution: 0 }
     }
 
-    /// Like [`Bots::new`], for players who do not see their own down cards. They fold more often, so that their hands
-    /// have about as many actions as those of real players.
+    /// Like [`Bots::new`], but for players who do not see their own down cards. These bots fold more often, so that a
+    /// hand has about as many actions as it would with real players.
     pub fn cautious(seed: u64) -> Bots {
         Bots { caution: 48, ..Bots::new(seed) }
     }
 
-    /// Chooses an action for the player to act. Returns `None` if nobody has to act. The view should be the one of that
-    /// player. If it has no down cards, the player acts without knowing them.
+    /// Chooses an action for the player to act, or returns `None` if it is no player's turn. `view` should be that
+    /// player's view. If it has no down cards, the player acts without knowing them.
     pub fn choose(&mut self, view: &View) -> Option<(Seat, Action)> {
         let seat = view.legal.seat?;
         let action = match increase(&view.legal) {
@@ -119,7 +120,7 @@ impl Bots {
         };
         let folds = action == Action::Call && self.caution > 0 && self.dice.chance(self.caution);
         let action = if folds { Action::Fold } else { action };
-        // Only a legal action is chosen.
+        // If the chosen action is not legal, fall back to the first legal action.
         view.legal.offer(action).or_else(|| view.legal.offers().next()).map(|offer| (seat, offer.action))
     }
 
@@ -135,20 +136,20 @@ impl Bots {
         }
     }
 
-    /// Chooses any legal action, all with the same probability. Returns `None` if there is none.
+    /// Chooses a legal action uniformly at random. Returns `None` if there is none.
     pub fn random(&mut self, legal: &Legal) -> Option<Offer> {
         let count = legal.offers().count() as u64;
         legal.offers().nth(usize::try_from(self.dice.below(count)).ok()?)
     }
 }
 
-/// The legal action that raises the stakes of the round, if there is one.
+/// Returns the legal action that increases the bet (complete, bet or raise), if any.
 fn increase(legal: &Legal) -> Option<Action> {
     [Action::Complete, Action::Bet, Action::Raise].into_iter().find(|&action| legal.offer(action).is_some())
 }
 
-/// The probabilities, in percent, that the player raises and folds. A player with more cards that do not help to make
-/// an eight low folds more often. A player with the best board raises more often.
+/// Returns the probabilities, in percent, that the player raises and that they fold. Cards that do not help to make an
+/// eight low make a fold more likely. Having the best board makes a raise more likely.
 fn tendency(view: &View, seat: Seat) -> (u64, u64) {
     let Some(me) = view.seats.iter().find(|other| other.seat == seat) else { return (0, 0) };
     let known: CardSet = me.board.iter().chain(&me.down).copied().collect();

@@ -1,9 +1,10 @@
-//! Says in words who did something. The caller escapes the result for its output.
+//! Describes the actor behind an event in words. The caller must escape the result for its output format.
 
 use crate::pb::{self, ActorType};
 use crate::text::isolate;
 
-/// As in `player ann` or `caller "support"`. A caller's name is quoted, so that it cannot pass for another actor.
+/// Describes an actor, as in `player ann` or `caller "support"`. A caller's name is quoted so that it cannot be
+/// mistaken for another actor.
 pub(crate) fn describe(actor: &pb::Actor) -> String {
     let who = match actor.r#type() {
         ActorType::Player => format!("player {}", actor.name),
@@ -16,7 +17,7 @@ pub(crate) fn describe(actor: &pb::Actor) -> String {
     if actor.indirect { format!("the dealer, after a request by {who}") } else { who }
 }
 
-/// The actors of an event, if it has any.
+/// Describes all actors of an event, or returns `None` if it has none.
 pub(crate) fn of_event(event: &pb::GameEvent) -> Option<String> {
     let all: Vec<_> = event.actor.iter().chain(&event.cut_actors).map(describe).collect();
     (!all.is_empty()).then(|| all.join(", "))

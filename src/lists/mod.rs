@@ -1,5 +1,5 @@
-//! The lists of the office, which the command line prints and the console saves. A cell has a type, so text is always
-//! escaped, and a number never is.
+//! The columns of the back-office lists, which the command line prints and the console exports. Cells are typed, so
+//! that text is always escaped and numbers never are.
 
 pub(crate) mod actors;
 pub(crate) mod records;
@@ -14,21 +14,21 @@ use serde_json::Value;
 
 use crate::text::for_csv;
 
-/// A column of rows of type `R`.
+/// A column of a list whose rows have type `R`.
 pub(crate) struct Column<R> {
-    /// Its name in CSV and JSON. Programs depend on it.
+    /// The column's name in CSV and JSON. Other programs depend on it.
     pub key: &'static str,
-    /// Its name for people. Without one, only CSV and JSON have the column.
+    /// The column's heading in human-readable output. If `None`, the column appears only in CSV and JSON.
     pub heading: Option<&'static str>,
     pub cell: fn(&R) -> Cell,
 }
 
-/// A column of all formats.
+/// Defines a column that appears in all formats.
 pub(crate) const fn shown<R>(key: &'static str, heading: &'static str, cell: fn(&R) -> Cell) -> Column<R> {
     Column { key, heading: Some(heading), cell }
 }
 
-/// A column of CSV and JSON.
+/// Defines a column that appears only in CSV and JSON.
 pub(crate) const fn detail<R>(key: &'static str, cell: fn(&R) -> Cell) -> Column<R> {
     Column { key, heading: None, cell }
 }
@@ -39,9 +39,9 @@ pub(crate) enum Cell {
     Integer(i64),
     Real(f64),
     Time(Timestamp),
-    /// Ids have no spaces, so spaces can separate them.
+    /// A list of IDs. They can be separated by spaces, because no ID contains one.
     Ids(Vec<String>),
-    /// The name of the table with this id.
+    /// A table ID, which is rendered as the table's name.
     TableName(String),
     Currency(String),
 }
@@ -55,7 +55,7 @@ impl Cell {
         time.and_then(|time| Timestamp::new(time.seconds, time.nanos).ok()).map_or(Cell::Absent, Cell::Time)
     }
 
-    /// `names` has the names of tables, by their ids.
+    /// Converts the cell to a JSON value. `names` maps table IDs to table names.
     pub fn to_json(&self, zone: &TimeZone, names: &BTreeMap<String, String>) -> Value {
         match self {
             Cell::Absent => Value::Null,
@@ -80,7 +80,7 @@ impl Cell {
     }
 }
 
-/// It ends as in RFC 4180, like the lines of `export`.
+/// Joins fields into a CSV line that ends with CRLF, as RFC 4180 requires and as `export` does.
 pub(crate) fn csv_line(fields: &[impl Borrow<str>]) -> String {
     fields.join(",") + "\r\n"
 }

@@ -1,4 +1,4 @@
-//! The columns of what the dealer has recorded.
+//! The columns for lists of recorded data, such as tables, hands, wallets and transfers.
 
 use super::Cell::{self, Absent, Currency, Ids, Integer, TableName};
 use super::{Column, actors, detail, shown};
@@ -9,7 +9,8 @@ pub(crate) const TABLES: &[Column<(pb::TableSettings, pb::TableSummary)>] = &[
     shown("table_name", "Name", |(settings, _)| Cell::text(&settings.display_name)),
     shown("status", "Status", |(_, table)| Cell::text(table_status(table))),
     shown("currency", "Currency", |(settings, _)| Currency(settings.currency.clone())),
-    // For a tournament, the list has only the stakes of the first level. They would pass for the present ones.
+    // Omit a tournament's stakes. The list has only those of the first level, which could be mistaken for the current
+    // stakes.
     shown("small_bet", "Small bet", |(settings, _)| {
         small_bet(settings.stakes.filter(|_| settings.tournament.is_none()))
     }),
@@ -41,7 +42,7 @@ pub(crate) const WALLETS: &[Column<pb::Wallet>] = &[
     shown("transfer_count", "Transfers", |wallet| Integer(wallet.seq.into())),
 ];
 
-/// The released CSV has no columns for cases, so it gets them only on request.
+/// Returns the columns of staff records. The case columns are opt-in, because the released CSV format lacks them.
 pub(crate) fn staff_records(with_cases: bool) -> &'static [Column<pb::StaffRecord>] {
     if with_cases { STAFF_RECORDS } else { &STAFF_RECORDS[..STAFF_RECORDS.len() - 2] }
 }

@@ -27,7 +27,7 @@ pub(crate) const SESSIONS: &[Column<pb::PlayerSession>] = &[
     shown("table_name", "Table", |session| TableName(session.table_id.clone())),
     shown("hand_count", "Hands", |session| Integer(session.hand_count)),
     shown("bought_in", "Bought in", |session| Integer(session.bought_in)),
-    // A zero would look as if a player who still sits there had lost everything.
+    // Leave the cell empty while the player is still seated, because a zero would suggest that they lost everything.
     shown("cashed_out", "Cashed out", |session| session.end_time.map_or(Absent, |_| Integer(session.cashed_out))),
     shown("rake", "Rake", |session| Integer(session.rake)),
     shown("result", "Result", |session| Integer(session.result)),
@@ -80,7 +80,7 @@ pub(crate) const SUSPICIONS: &[Column<(pb::PlayerPair, pb::Suspicion)>] = &[
     detail("hand_ids", |(_, suspicion)| Ids(suspicion.hand_ids.clone())),
 ];
 
-/// The rows of [`SUSPICIONS`].
+/// Expands a pair into one row of [`SUSPICIONS`] for each of its suspicions.
 pub(crate) fn suspicions(mut pair: pb::PlayerPair) -> Vec<(pb::PlayerPair, pb::Suspicion)> {
     std::mem::take(&mut pair.suspicions).into_iter().map(|suspicion| (pair.clone(), suspicion)).collect()
 }

@@ -1,4 +1,4 @@
-//! What each entry of the log adds to the reports.
+//! Converts log entries into report rows and sums.
 
 use prost::Message;
 
@@ -20,7 +20,7 @@ pub(crate) fn entry(batch: &mut Batch, index: u64, content: &Content) {
     }
 }
 
-/// Adds a hand with these events, if it was settled.
+/// Adds a finished hand to the batch, unless it was voided.
 pub(crate) fn ended_hand(batch: &mut Batch, index: u64, played: &PlayedHand, events: &[Event]) {
     if played.hand.outcome() == Some(&Outcome::Settled) {
         let (start, facts) = (played.start, Facts::of(&played.hand, events));
@@ -29,7 +29,7 @@ pub(crate) fn ended_hand(batch: &mut Batch, index: u64, played: &PlayedHand, eve
     }
 }
 
-/// Adds a record of a table, if it moves a player's chips.
+/// Adds a table record to the batch, if it moves a player's chips.
 pub(crate) fn table_record(batch: &mut Batch, index: u64, table: TableId, seq: Seq, record: &TableRecord) {
     let (change, player, chips) = match &record.event {
         TableEvent::SeatTaken { player, chips, .. } => (SeatChange::Taken, player, chips),
@@ -42,7 +42,7 @@ pub(crate) fn table_record(batch: &mut Batch, index: u64, table: TableId, seq: S
     batch.seats.push((record.state.settings.currency.clone(), player.clone(), row));
 }
 
-/// Adds a settled hand.
+/// Adds a settled hand and its rake sums to the batch.
 pub fn hand(batch: &mut Batch, currency: &Currency, stamp: Stamp, hand: HandId, number: u64, facts: &Facts) {
     for (scope, name, sum) in sums(stamp.table, facts) {
         for (is_day, unit, name) in [(false, QUARTER, name.clone()), (true, DAY, name)] {
@@ -53,7 +53,7 @@ pub fn hand(batch: &mut Batch, currency: &Currency, stamp: Stamp, hand: HandId, 
     batch.hands.push((currency.clone(), HandRow { stamp, hand, number, facts: facts.encode_to_vec() }));
 }
 
-/// What a hand adds to the room, to its table, and to each of its players.
+/// Returns the sums that a hand contributes to the room, its table and each of its players.
 pub(super) fn sums(table: TableId, facts: &Facts) -> impl Iterator<Item = (Scope, String, Sum)> {
     let whole = Sum { rake: facts.rake().map(|(_, rake)| i128::from(rake)).sum(), hands: 1 };
     let players = facts.rake().map(|(id, rake)| (Scope::Player, id.to_owned(), Sum { rake: rake.into(), hands: 1 }));

@@ -1,4 +1,4 @@
-//! What the reports keep of a settled hand. All of it is public: no deck is opened.
+//! The data that the reports store for each settled hand. It is all public, so no deck has to be opened.
 
 use prost::Message;
 
@@ -8,16 +8,16 @@ use crate::ledger;
 use crate::store::StoreError;
 use crate::store::reports::damaged;
 
-/// The facts of one hand. They are stored in this encoding, so a change needs a new `reports::VERSION`.
+/// The facts of one hand. They are stored in this protobuf encoding, so any change requires a new `reports::VERSION`.
 #[derive(Clone, PartialEq, Eq, Message)]
 pub struct Facts {
-    /// The ids of those who were dealt in, in seat order, with a space between them. No id has a space.
+    /// The IDs of the players who were dealt in, in seat order and separated by spaces. An ID never contains a space.
     #[prost(string, tag = "1")]
     players: String,
-    /// Each player's part of the rake.
+    /// Each player's share of the rake.
     #[prost(int64, repeated, tag = "2")]
     rake: Vec<i64>,
-    /// Three numbers for each [`Flow`].
+    /// Each [`Flow`], flattened into three numbers: `from`, `to` and `chips`.
     #[prost(uint64, repeated, tag = "3")]
     flows: Vec<u64>,
     /// The small bet, in chips.
@@ -34,16 +34,16 @@ pub struct Facts {
 /// Chips that went from one player to another. Players are indexes into [`Facts::players`].
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct Flow {
-    /// Who lost them.
+    /// The player who lost the chips.
     pub from: usize,
-    /// Who won them.
+    /// The player who won the chips.
     pub to: usize,
-    /// How many.
+    /// The number of chips.
     pub chips: i64,
 }
 
 impl Facts {
-    /// The facts of a settled hand with these events.
+    /// Extracts the facts from a settled hand and its events.
     pub fn of(hand: &Hand, events: &[Event]) -> Facts {
         let results = ledger::results(hand);
         let (moved, seats) = (moved(hand), || (0..).zip(results.iter().map(|result| result.seat)));
@@ -63,35 +63,35 @@ impl Facts {
         }
     }
 
-    /// The ids of those who were dealt in, in seat order.
+    /// Returns the IDs of the players who were dealt in, in seat order.
     pub fn players(&self) -> impl Iterator<Item = &str> {
         self.players.split(' ')
     }
 
-    /// Each player with their part of the rake.
+    /// Returns each player with their share of the rake.
     pub fn rake(&self) -> impl Iterator<Item = (&str, i64)> {
         self.players().zip(self.rake.iter().copied())
     }
 
-    /// Each player with their gain and their part of the rake.
+    /// Returns each player with their gain and their share of the rake.
     pub(super) fn results(&self) -> impl Iterator<Item = (&str, i64, i64)> {
         self.rake().zip(&self.gains).map(|((player, rake), gain)| (player, *gain, rake))
     }
 
-    /// Decodes other facts into the memory of these.
+    /// Replaces these facts with those decoded from `bytes`, reusing the allocations.
     pub(super) fn read(&mut self, bytes: &[u8]) -> Result<&Facts, StoreError> {
         self.clear();
         self.merge(bytes).map_err(|_| damaged())?;
         Ok(self)
     }
 
-    /// A player's gain and part of the rake. `None` if they were not dealt in.
+    /// Returns a player's gain and share of the rake, or `None` if they were not dealt in.
     pub fn result(&self, player: &str) -> Option<(i64, i64)> {
         let index = self.players().position(|id| id == player)?;
         Some((*self.gains.get(index)?, *self.rake.get(index)?))
     }
 
-    /// Who lost how much to whom.
+    /// Returns the chips that each loser lost to each winner.
     pub fn flows(&self) -> impl Iterator<Item = Flow> {
         self.flows.as_chunks().0.iter().filter_map(|&[from, to, chips]| {
             Some(Flow { from: from.try_into().ok()?, to: to.try_into().ok()?, chips: chips.try_into().ok()? })
@@ -99,8 +99,8 @@ impl Facts {
     }
 }
 
-/// The chips that went from each seat to each other one. In each pot, a loser's chips go to the winners and the house
-/// in proportion to their shares, rounded down. Nothing goes between those who split a pot.
+/// Computes the chips that went from each seat to each other seat. In each pot, a loser's chips go to the winners and
+/// the house in proportion to their shares, rounded down. No chips move between players who split a pot.
 fn moved(hand: &Hand) -> PerSeat<PerSeat<Chips>> {
     let put_in = PerSeat::from_fn(|seat| hand.player(seat).map_or(Chips::ZERO, |player| player.put_in));
     let pots = pots::parts(&put_in, hand.live());

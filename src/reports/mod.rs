@@ -1,7 +1,7 @@
-//! The reports of the back office: rake, results, sessions, pairs of players, suspicious pairs and quick losses.
+//! The back-office reports: rake, results, sessions, pairs of players, suspicious pairs and quick losses.
 //!
-//! They are derived data. `Reports` reads the feed, and stores what [`count`] makes of each entry. A [`Snapshot`]
-//! answers questions about a prefix of the log. Commands never wait for either.
+//! Reports are derived data. `Reports` reads the feed, and stores the rows that [`count`] derives from each entry. A
+//! [`Snapshot`] runs queries over a prefix of the log. Commands never wait for either.
 
 pub mod count;
 pub mod facts;
@@ -23,5 +23,6 @@ pub use sessions::Session;
 pub use snapshot::{Coverage, Scan, Snapshot};
 pub(crate) use update::Reports;
 
-/// The version of what is stored. Raise it when [`count`] or [`facts`] gives other results: dealers then rebuild.
+/// The version of the stored report data. Increase it when the output of [`count`] or [`facts`] changes, so that
+/// dealers rebuild the reports.
 pub(crate) const VERSION: i64 = 1;

@@ -1,4 +1,4 @@
-//! The hands that two players shared. They are found where the players' sessions overlap.
+//! Reports the hands that two players shared, by searching where their sessions overlap.
 
 use std::cmp::Reverse;
 
@@ -12,29 +12,29 @@ use crate::store::reports::{Stamp, Stretch};
 /// A hand that both players were dealt into.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct SharedHand {
-    /// Its settlement.
+    /// The time, table and log index of the hand's settlement.
     pub stamp: Stamp,
-    /// Its id.
+    /// The ID of the hand.
     pub hand: HandId,
-    /// Its number at the table.
+    /// The hand's number at its table.
     pub number: u64,
-    /// What the first player lost to the second, less what they won.
+    /// The chips that the first player lost to the second, minus those that they won from the second.
     pub net_flow: i128,
 }
 
-/// What two players had to do with each other.
+/// The shared hands of two players, and the chips that moved between them.
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
 pub struct PairReport {
-    /// The newest first.
+    /// The shared hands, newest first.
     pub hands: Vec<SharedHand>,
     /// The chips that went from the first player to the second.
     pub lost: i128,
-    /// The chips that went the other way.
+    /// The chips that went from the second player to the first.
     pub won: i128,
 }
 
 impl Snapshot<'_> {
-    /// What two players had to do with each other in a period.
+    /// Returns the hands that two players shared in a period, and the chips that moved between them.
     ///
     /// # Errors
     /// If the store fails.
@@ -66,7 +66,8 @@ impl Snapshot<'_> {
     }
 }
 
-/// Where the sessions of two players overlap. Those of one player never do.
+/// Returns the ranges of table records in which two players' sessions overlap. One player's sessions never overlap each
+/// other.
 fn overlaps(mut sessions: Vec<Session>) -> Vec<Stretch> {
     sessions.sort_by_key(|session| (session.table, session.seqs.start));
     let mut overlaps = Vec::new();

@@ -1,47 +1,48 @@
-//! Periods of time, and which stored sums cover them.
+//! Time periods, and how they split into the quarter-hours and days for which sums are stored.
 
 use std::ops::Range;
 
 use crate::engine::Micros;
 
-/// In every time zone, a day begins at a full quarter of an hour. So sums by quarter serve them all.
+/// A quarter-hour, in microseconds. In every time zone a day begins on a quarter-hour, so these sums work for all
+/// zones.
 pub(super) const QUARTER: i64 = 15 * 60 * 1_000_000;
-/// Sums by UTC day keep a long period cheap.
+/// A day, in microseconds. Sums by UTC day make long periods cheap to query.
 pub(super) const DAY: i64 = 96 * QUARTER;
-/// A midnight after the year 7000. No arithmetic on earlier times overflows.
+/// The end of an unbounded period: a midnight after the year 7000. Arithmetic on earlier times cannot overflow.
 const END_OF_TIME: i64 = 2_000_000 * DAY;
 
-/// From a time on, and before another one.
+/// A time range that includes its start and excludes its end.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct Period(pub(super) Range<Micros>);
 
 impl Period {
-    /// A missing bound is no limit.
+    /// Creates a period. `None` leaves that side unbounded.
     pub fn new(start: Option<Micros>, end: Option<Micros>) -> Period {
         let start = start.map_or(0, |start| start.0.clamp(0, END_OF_TIME));
         Period(Micros(start)..Micros(end.map_or(END_OF_TIME, |end| end.0.clamp(start, END_OF_TIME))))
     }
 
-    /// The bounds of the whole quarters inside, and between them those of the whole days.
+    /// Returns four bounds: the outer two enclose the period's whole quarter-hours, and the inner two its whole days.
     pub(super) fn bounds(&self) -> [Micros; 4] {
         let quarters = whole(&self.0, QUARTER);
         let days = whole(&quarters, DAY);
         [quarters.start, days.start, days.end, quarters.end]
     }
 
-    /// What the whole quarters leave out, at the start and at the end.
+    /// Returns the partial quarter-hours at the start and end of the period.
     pub(super) fn edges(&self) -> [Period; 2] {
         let quarters = whole(&self.0, QUARTER);
         [Period(self.0.start..quarters.start), Period(quarters.end..self.0.end)]
     }
 }
 
-/// The start of the quarter or day that has this time.
+/// Rounds a time down to the start of its quarter-hour or day.
 pub(super) const fn floor(at: Micros, unit: i64) -> Micros {
     Micros(at.0.saturating_sub(at.0.rem_euclid(unit)))
 }
 
-/// The whole units inside a range. If there is none, this is an empty range inside it.
+/// Shrinks `range` to whole multiples of `unit`. If none fits, returns an empty range inside `range`.
 fn whole(range: &Range<Micros>, unit: i64) -> Range<Micros> {
     let start = floor(Micros(range.start.0 + unit - 1), unit).min(range.end);
     start..floor(range.end, unit).max(start)

@@ -1,4 +1,4 @@
-//! The rake of a period: the stored sums inside it, and the single hands at its edges.
+//! Computes the rake of a period from the stored sums that it covers, plus the individual hands at its edges.
 
 use std::cmp::Reverse;
 use std::collections::BTreeMap;
@@ -14,43 +14,43 @@ use crate::engine::{Currency, Micros};
 use crate::store::StoreError;
 use crate::store::reports::{HandRow, Scope, Sum, Sums};
 
-/// What the rows of a rake report are.
+/// How the rows of a rake report are grouped.
 #[derive(Clone, Debug)]
 pub enum Grouping {
-    /// There are none.
+    /// No rows, only the total.
     Total,
-    /// The days in this time zone.
+    /// One row per day in this time zone.
     Day(TimeZone),
-    /// Tables.
+    /// One row per table.
     Table,
-    /// Players.
+    /// One row per player.
     Player,
 }
 
 /// A row of a rake report.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct RakeRow {
-    /// The date, or the id of the table or player.
+    /// The date, table ID or player ID, depending on the grouping.
     pub name: String,
-    /// Its rake in the period.
+    /// The row's rake and hand count in the period.
     pub sum: Sum,
-    /// The rake that the table holds now.
+    /// The rake that the table currently holds.
     pub uncollected: i64,
 }
 
 /// The rake of a period.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct RakeReport {
-    /// Days in order. Others by rake, the highest first.
+    /// The rows, in date order if grouped by day, and otherwise by descending rake.
     pub rows: Vec<RakeRow>,
-    /// All hands together.
+    /// The total of all hands in the period.
     pub total: Sum,
-    /// The rake that all tables hold now.
+    /// The rake that all tables currently hold.
     pub uncollected: i128,
 }
 
 impl Snapshot<'_> {
-    /// The rake of a period.
+    /// Returns the rake of a period, grouped as `by` specifies.
     ///
     /// # Errors
     /// If the store fails.
@@ -63,14 +63,14 @@ impl Snapshot<'_> {
     async fn sums(&self, currency: &Currency, period: &Period, by: &Grouping) -> Result<Sums, StoreError> {
         let bounds @ [start, .., end] = period.bounds();
         let (scope, bounds) = match by {
-            // UTC days are of no use in another time zone.
+            // Use only quarter-hour sums, because UTC days do not line up with the days of other time zones.
             Grouping::Day(_) => (Scope::Room, [start, end, end, end]),
             Grouping::Total => (Scope::Room, bounds),
             Grouping::Table => (Scope::Table, bounds),
             Grouping::Player => (Scope::Player, bounds),
         };
         let mut sums = self.store.sums(currency, scope, bounds).await?;
-        // The stored sums can be ahead of this snapshot. Their later hands are subtracted.
+        // The stored sums may include hands that are newer than this snapshot, so subtract those hands.
         for first in (self.coverage.entries..sums.size).step_by(HANDS_PER_READ as usize) {
             let indexes = first..sums.size.min(first + u64::from(HANDS_PER_READ));
             let later = self.store.hands_by_index(currency, indexes).await?;
@@ -90,7 +90,7 @@ impl Snapshot<'_> {
     }
 }
 
-/// Adds a hand so many times.
+/// Adds a hand to `sums` with the multiplier `times`, which is -1 to subtract it.
 fn add(sums: &mut Sums, wanted: Scope, row: &HandRow, facts: &Facts, times: i64) {
     for (scope, name, sum) in count::sums(row.stamp.table, facts) {
         let sum = Sum { rake: sum.rake * i128::from(times), hands: times };
@@ -124,6 +124,6 @@ fn report(sums: Sums, by: &Grouping, held: &BTreeMap<String, i64>) -> RakeReport
 }
 
 fn date(at: Micros, zone: &TimeZone) -> String {
-    // Every time of a `Period` is a valid timestamp.
+    // The conversion cannot fail, because every time in a `Period` is a valid timestamp.
     zone.to_datetime(Timestamp::from_microsecond(at.0).unwrap_or_default()).date().to_string()
 }

@@ -1,4 +1,4 @@
-//! What each player brought, took away and won, in a period or at a table.
+//! Reports each player's buy-ins, cash-outs and winnings, for a period or a table.
 
 use std::collections::HashMap;
 use std::sync::Arc;
@@ -10,25 +10,25 @@ use super::facts::Facts;
 use crate::store::StoreError;
 use crate::store::reports::{SeatChange, Selection, Slice, Sum};
 
-/// The figures of one player, or of all.
+/// The totals of one player, or of all players.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
 pub struct Figures {
-    /// The chips that came to seats.
+    /// The chips brought to tables, including top-ups.
     pub bought_in: i128,
-    /// The chips that left seats.
+    /// The chips taken away from tables.
     pub cashed_out: i128,
-    /// The gain in hands, after the rake.
+    /// The net winnings from hands, after rake.
     pub result: i128,
-    /// The hands, and their rake.
+    /// The number of hands played, and their rake.
     pub played: Sum,
 }
 
 /// The results of all players.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct Results {
-    /// The highest result first, and equal ones by id.
+    /// Each player's ID and totals, sorted by descending result and then by ID.
     pub rows: Vec<(String, Figures)>,
-    /// Each hand counts once.
+    /// The totals of all players, in which each hand counts once.
     pub total: Figures,
 }
 
@@ -50,7 +50,7 @@ impl Tally {
                 });
             }
         }
-        // Leaving without chips is no transfer, and gives nobody a row.
+        // Skip changes of zero chips. Leaving with no chips is not a transfer, so it must not create a row.
         for (player, change, chips) in slice.seats()?.into_iter().filter(|(.., chips)| *chips != 0) {
             self.change(player, |own| match change {
                 SeatChange::Taken | SeatChange::ChipsAdded => own.bought_in += i128::from(chips),
@@ -60,7 +60,7 @@ impl Tally {
         Ok(())
     }
 
-    /// Copies the id only for a new player.
+    /// Applies `change` to a player's totals. Allocates the ID only for a new player.
     fn change(&mut self, player: &str, change: impl FnOnce(&mut Figures)) {
         match self.players.get_mut(player) {
             Some(own) => change(own),
@@ -83,7 +83,7 @@ impl Tally {
 }
 
 impl Snapshot<'_> {
-    /// The results of all who played a hand, bought in or cashed out.
+    /// Returns the results of all players who played a hand, bought in or cashed out.
     ///
     /// # Errors
     /// If the store fails.
@@ -92,10 +92,10 @@ impl Snapshot<'_> {
     }
 }
 
-/// What was selected, and from which generation of the reports.
+/// The cache key: a selection, and the generation of the reports that it was read from.
 type Key = (Selection, Option<i64>);
 
-/// The latest results that had a further page. Without them, each page would read all hands again.
+/// A cache of the latest results that had a next page. Without it, each page would read all hands again.
 #[derive(Default)]
 pub(crate) struct KeptResults(Mutex<Option<(Key, Arc<Results>)>>);
 

@@ -1,7 +1,7 @@
-//! A player's stays at tables.
+//! Reports a player's sessions at tables.
 //!
-//! A hand belongs to a session by the records of its table, never by time or by the order of the log: a clock can go
-//! back, and the log orders only each stream by itself.
+//! A hand is assigned to a session by its table's record numbers, never by time or log order. A clock can go backwards,
+//! and the log preserves order only within each stream.
 
 use std::collections::BTreeMap;
 use std::ops::Range;
@@ -13,32 +13,33 @@ use crate::ledger::{Seq, TableId};
 use crate::store::StoreError;
 use crate::store::reports::{SeatChange, SeatRow, Sum};
 
-/// The end of a session that goes on.
+/// The placeholder end of a session that is still open.
 const OPEN: Seq = Seq(u64::MAX);
 
 /// A stay at a table.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct Session {
-    /// The table.
+    /// The ID of the table.
     pub table: TableId,
-    /// The records of the table in which the player has the seat.
+    /// The range of table records during which the player is seated.
     pub seqs: Range<Seq>,
-    /// When they sat down.
+    /// When the player sat down.
     pub began_at: Micros,
-    /// When they left.
+    /// When the player left, or `None` if they are still seated.
     pub ended_at: Option<Micros>,
-    /// All chips that they brought.
+    /// All chips that the player brought to the table.
     pub bought_in: i128,
-    /// The chips that they left with.
+    /// The chips that the player left with.
     pub cashed_out: i64,
-    /// Their hands, and their part of the rake.
+    /// The number of hands played, and the player's share of their rake.
     pub played: Sum,
-    /// Their gain in those hands.
+    /// The player's net winnings in the session.
     pub result: i128,
 }
 
 impl Snapshot<'_> {
-    /// The sessions that touch a period, the newest first. [`Snapshot::add_hands`] sets `played` and `result`.
+    /// Returns a player's sessions that overlap a period, newest first. Call [`Snapshot::add_hands`] to fill in
+    /// `played` and `result`.
     ///
     /// # Errors
     /// If the store fails.
@@ -55,7 +56,7 @@ impl Snapshot<'_> {
         Ok(sessions.into_iter().rev().filter(touches).collect())
     }
 
-    /// Adds up the hands of some of a player's sessions.
+    /// Fills in `played` and `result` for the given sessions of `player`.
     ///
     /// # Errors
     /// If the store fails.
@@ -75,7 +76,8 @@ impl Snapshot<'_> {
     }
 }
 
-/// The sessions of one player, the oldest first. Those of one table never overlap, even if an entry was unreadable.
+/// Builds a player's sessions from their seat changes, oldest first. Sessions at one table never overlap, even if a log
+/// entry was unreadable.
 fn fold(changes: impl Iterator<Item = SeatRow>) -> Vec<Session> {
     let (mut sessions, mut open) = (Vec::<Session>::new(), BTreeMap::<TableId, usize>::new());
     for SeatRow { stamp, change, chips } in changes {

@@ -1,7 +1,7 @@
-//! The reports up to one entry of the log.
+//! A consistent view of the reports, up to one entry of the log.
 //!
-//! An answer takes several reads, and dealers add entries meanwhile. Each row knows the index of its entry, so later
-//! ones can be left out. This needs no transaction, and also holds from one page to the next.
+//! A query takes several reads, and dealers add entries between them. Each row stores the index of its entry, so later
+//! rows can be filtered out. This needs no transaction, and also works across pages.
 
 use prost::Message;
 use tokio::task::spawn_blocking;
@@ -14,31 +14,31 @@ use crate::store::StoreError;
 use crate::store::reports::{HandRow, ReportStore, Selection, Slice, Stretch, damaged};
 use crate::world::panics::catch;
 
-/// How many hands are read at once. Other tasks run between two reads.
+/// The number of hands per read. Other tasks can run between reads.
 pub(super) const HANDS_PER_READ: u32 = 1_000;
-/// The same for stretches, which have about a hundred hands each.
+/// The number of record ranges per read. Each range has about a hundred hands.
 pub(super) const STRETCHES_PER_READ: usize = 16;
 
-/// How much of the log an answer counts.
+/// The part of the log that a report covers.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct Coverage {
-    /// The first so many entries.
+    /// The number of entries covered, from the start of the log.
     pub entries: u64,
-    /// How many more it should count.
+    /// The number of further entries that the report should cover but does not yet.
     pub pending: u64,
-    /// How many could not be read.
+    /// The number of entries that could not be read.
     pub unreadable: u64,
-    /// Which build of the reports. A page token of an older version does not say.
+    /// The generation of the reports, which changes with each rebuild. `None` in a page token from an older version.
     pub generation: Option<i64>,
 }
 
-/// The reports up to one entry of the log.
+/// A consistent view of the reports, up to one entry of the log.
 pub struct Snapshot<'a> {
     pub(super) store: &'a dyn ReportStore,
     pub(super) coverage: Coverage,
 }
 
-/// The hands of a period that are still to be read, in the order of time.
+/// A cursor over the hands of a period, in time order.
 pub struct Scan<'a> {
     snapshot: &'a Snapshot<'a>,
     currency: &'a Currency,
@@ -47,10 +47,10 @@ pub struct Scan<'a> {
 }
 
 impl<'a> Snapshot<'a> {
-    /// What is stored now. It should count `wanted` entries.
+    /// Takes a snapshot of the stored reports. `wanted` is the number of entries that they should cover.
     ///
     /// # Errors
-    /// If the store fails, or has reports of another version.
+    /// If the store fails, or its reports have a different version.
     pub async fn of(store: &'a dyn ReportStore, wanted: u64) -> Result<Snapshot<'a>, StoreError> {
         let cursor = store.report_cursor().await?;
         let (entries, unreadable, generation) = (cursor.head.size, cursor.unreadable, Some(cursor.generation));
@@ -62,36 +62,37 @@ impl<'a> Snapshot<'a> {
         }
     }
 
-    /// Goes back to the coverage of an earlier page. `None` if the reports do not reach that far, or were built again:
-    /// after a repair, the same entries can give other rows.
+    /// Rewinds the snapshot to the coverage of an earlier page. Returns `None` if the reports do not reach that far or
+    /// have been rebuilt, because the same entries can produce different rows after a repair.
     pub fn rewind(self, coverage: Coverage) -> Option<Snapshot<'a>> {
         let coverage = Coverage { generation: coverage.generation.or(self.coverage.generation), ..coverage };
         let is_same = coverage.generation == self.coverage.generation && coverage.entries <= self.coverage.entries;
         is_same.then_some(Snapshot { coverage, ..self })
     }
 
-    /// Ends the reads of an answer.
+    /// Checks that the snapshot is still valid after a query's last read, and returns its coverage.
     ///
     /// # Errors
-    /// `Busy` if the reports were discarded meanwhile: the answer may lack rows.
+    /// `Busy` if the reports were discarded during the query, because rows may be missing.
     pub async fn finish(self) -> Result<Coverage, StoreError> {
         let now = self.store.report_cursor().await?;
         let is_whole = Some(now.generation) == self.coverage.generation && now.head.size >= self.coverage.entries;
         if is_whole { Ok(self.coverage) } else { Err(StoreError::Busy) }
     }
 
-    /// All hands of a period.
+    /// Returns a cursor over all hands of a period.
     pub fn scan(&'a self, currency: &'a Currency, period: &Period) -> Scan<'a> {
         Scan { snapshot: self, currency, first: (period.0.start, 0), end: period.0.end }
     }
 
-    /// The hands and seats of a period. A table must have this currency.
+    /// Selects the hands and seat changes of a period. If `table` is set, it must use `currency`.
     pub fn select(&self, currency: &Currency, table: Option<TableId>, period: &Period) -> Selection {
         let (currency, period) = (currency.clone(), period.0.clone());
         Selection { currency, table, period, entries: self.coverage.entries, has_places: false }
     }
 
-    /// Adds each slice to a sum. That takes milliseconds, so another thread does it while the next slice is read.
+    /// Folds each slice of `selection` into `sum`. Adding a slice takes milliseconds, so it runs on a blocking thread
+    /// while the next slice is read.
     pub(super) async fn fold<T: Send + 'static>(
         &self,
         selection: &Selection,
@@ -125,7 +126,7 @@ impl<'a> Snapshot<'a> {
 }
 
 impl Scan<'_> {
-    /// The next hands. `None` after the last one.
+    /// Reads the next batch of hands, or returns `None` after the last batch.
     ///
     /// # Errors
     /// If the store fails.

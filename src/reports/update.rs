@@ -1,4 +1,5 @@
-//! Keeps the reports up to date. Every dealer does this, without a leader: the store accepts each entry only once.
+//! Keeps the reports up to date. Every dealer does this, and no leader is needed because the store accepts each entry
+//! only once.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -15,28 +16,29 @@ use crate::tlog::{Log, LogError};
 use crate::world::Stopwatch;
 use crate::world::panics::contain;
 
-/// The pause between updates. Hands that share a batch also share the writes of their sums.
+/// The interval between updates. Hands in the same batch share the writes to their sums.
 const PAUSE: Duration = Duration::from_secs(2);
-/// How long a call waits for an update. Then it answers with what is counted.
+/// How long a call waits for an update before it responds with the entries processed so far.
 const UPDATE_TIMEOUT: Duration = Duration::from_secs(2);
-/// About the most entries in one transaction. On SQLite, commands wait for it.
+/// The approximate maximum number of entries per transaction. On SQLite, commands wait for that transaction.
 const BATCH_ENTRIES: u64 = 512;
 
-/// The reports of a database, as one process works on them.
+/// A process's handle for updating and reading the reports of a database.
 #[derive(Clone)]
 pub(crate) struct Reports {
     log: Arc<Log>,
-    /// Held during an update.
+    /// A lock that is held during an update, so that this process runs only one at a time.
     updating: Arc<Mutex<()>>,
     freshness: Arc<parking_lot::Mutex<Freshness>>,
     pub results: Arc<KeptResults>,
 }
 
-/// How old the reports are.
+/// Tracks how far the reports lag behind the log.
 struct Freshness {
-    /// All that was committed before this time is counted.
+    /// The reports include everything that was committed before this time.
     complete_at: Stopwatch,
-    /// The size of the log at the last update, and its time. Another dealer may be the one who gets there.
+    /// The size of the log at the last update, and when it had that size. Another dealer may bring the reports up to
+    /// it.
     goal: Option<(u64, Stopwatch)>,
 }
 
@@ -51,9 +53,9 @@ impl Freshness {
 
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum Updated {
-    /// All that this dealer had seen hashed is counted.
+    /// The reports include every entry that this dealer had seen hashed.
     Done,
-    /// The stored cursor has changed in another way.
+    /// The stored cursor changed unexpectedly, because another dealer advanced it or the reports were cleared.
     Overtaken,
 }
 
@@ -63,7 +65,8 @@ impl Reports {
         Reports { log, updating: Arc::default(), freshness: Arc::new(freshness.into()), results: Arc::default() }
     }
 
-    /// How long ago the reports were complete. It does not ask the store, so it also grows while that hangs.
+    /// Returns how long ago the reports were last complete. This does not query the store, so the lag also grows while
+    /// the store hangs.
     pub fn lag(&self) -> Duration {
         self.freshness.lock().complete_at.elapsed()
     }
@@ -73,7 +76,8 @@ impl Reports {
         store.ok_or_else(|| StoreError::Unusable("this kind of store has no reports".to_owned()))
     }
 
-    /// Updates the reports for ever. A dealer that was overtaken pauses too, so mostly one works on a backlog.
+    /// Updates the reports in an endless loop. A dealer that loses a race also pauses, so usually only one dealer works
+    /// on a backlog.
     pub async fn run(self) {
         let mut has_warned = false;
         loop {
@@ -81,7 +85,8 @@ impl Reports {
             let _updating = self.updating.lock().await;
             match contain(self.update()).await {
                 Some(Ok(_)) => has_warned = false,
-                // Other code reports these, and a panic. A missing right can concern only the reports.
+                // Outages, forks and panics are reported elsewhere. `Unusable` is logged here, because a missing
+                // privilege may affect only the reports.
                 Some(Err(LogError::Store(error))) if error.is_outage() && !matches!(error, StoreError::Unusable(_)) => {
                 }
                 Some(Err(LogError::Forked(_))) | None => {}
@@ -94,15 +99,15 @@ impl Reports {
         }
     }
 
-    /// Discards the reports, if they can be built again. The next update begins at the first entry.
+    /// Discards the reports, after checking that they can be rebuilt. The next update starts from the first entry.
     pub async fn rebuild(&self) -> Result<(), LogError> {
         let store = self.store()?;
         Feed::check(&self.log).await?;
         Ok(store.clear_reports(store.report_cursor().await?.generation, VERSION).await?)
     }
 
-    /// Counts all that is committed now, and returns the size of the log with it. `None` if that fails or takes too
-    /// long. The work goes on then.
+    /// Updates the reports with everything committed so far, and returns the corresponding size of the log. Returns
+    /// `None` if the update fails or times out. After a timeout, the update continues in the background.
     pub async fn catch_up(&self) -> Option<u64> {
         let reports = self.clone();
         let size = timeout(UPDATE_TIMEOUT, async {
@@ -119,7 +124,7 @@ impl Reports {
         size.await.ok()?
     }
 
-    /// What is counted now. `wanted` is the result of [`Reports::catch_up`].
+    /// Takes a snapshot of the reports. `wanted` is the result of [`Reports::catch_up`].
     pub async fn snapshot(&self, wanted: Option<u64>) -> Result<Snapshot<'_>, StoreError> {
         let wanted = match wanted {
             Some(size) => size,
@@ -161,11 +166,11 @@ impl Reports {
         Ok(Updated::Done)
     }
 
-    /// `None` if the stored reports cannot be continued.
+    /// Opens the feed at the stored cursor. Returns `None` if the stored reports must be rebuilt instead.
     async fn resume(&self, cursor: &Cursor) -> Result<Option<Feed>, LogError> {
         match Feed::open(Arc::clone(&self.log), Start::After(cursor.head)).await {
             Ok(feed) if cursor.version == VERSION => Ok(Some(feed)),
-            // Nothing can be built from a forked log, so the old reports stay until it is repaired.
+            // Reports cannot be rebuilt from a forked log, so keep the old ones until the log is repaired.
             Ok(_) | Err(LogError::CursorUnknown) => Feed::check(&self.log).await.map(|()| None),
             Err(error) => Err(error),
         }

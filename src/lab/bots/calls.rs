@@ -1,4 +1,4 @@
-//! The calls of bots. Each is repeated until it is answered.
+//! The API client of the bots, which retries each call until it gets a response.
 
 use std::time::Duration;
 
@@ -6,14 +6,14 @@ use crate::client::{Client, Done, Failed, Request};
 use crate::pb;
 
 const TIMEOUT: Duration = Duration::from_secs(5);
-/// The pause before the first repeat. Each pause is twice as long as the one before, up to the longest.
+/// The delay before the first retry. It doubles with each retry, up to `LONGEST_PAUSE`.
 const FIRST_PAUSE: Duration = Duration::from_millis(50);
 const LONGEST_PAUSE: Duration = Duration::from_secs(2);
 
-/// Calls a service for bots.
+/// A client that generates request IDs and retries failed calls.
 pub(super) struct Calls {
     client: Client,
-    /// Makes the request ids different from those of other runs.
+    /// A prefix that distinguishes this run's request IDs from those of other runs.
     run: u64,
     request_ids: u64,
 }
@@ -27,18 +27,18 @@ impl Calls {
         &self.client
     }
 
-    /// A new request id.
+    /// Returns a new request ID.
     pub fn request_id(&mut self) -> String {
         self.request_ids += 1;
         format!("{:016x}-{}", self.run, self.request_ids)
     }
 
-    /// The request id for something that is done only once in a run.
+    /// Returns a fixed request ID for an operation that must happen only once per run.
     pub fn request_id_of(&self, what: &str) -> String {
         format!("{:016x}-{what}", self.run)
     }
 
-    /// Sends a request until it is answered. The service carries it out once.
+    /// Sends a request, and retries until it gets a response. The service executes the request only once.
     pub async fn send(&mut self, request: &Request) -> Result<Done, Failed> {
         let mut pause = FIRST_PAUSE;
         loop {
@@ -50,8 +50,8 @@ impl Calls {
         }
     }
 
-    /// Sends a request that brings this many chips to the table. If the wallet in the table's currency has too few, it
-    /// first gets a deposit.
+    /// Sends a request that brings `amount` chips to the table. If the player's wallet in `currency` has too few,
+    /// deposits the difference and retries.
     pub async fn buy(
         &mut self,
         player: &str,
@@ -76,7 +76,7 @@ impl Calls {
                     };
                     self.send(&Request::Deposit(deposit)).await?;
                 }
-                // Whoever comes back soon must bring what they left with.
+                // A player who returns soon after leaving must bring at least the chips that they left with.
                 ("BUY_IN_OUT_OF_RANGE", _, Some(min)) if min > amount => amount = min,
                 _ => return Err(failed),
             }

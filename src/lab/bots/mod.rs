@@ -1,4 +1,4 @@
-//! Simple players for a table of a running service. They can share it with real players.
+//! Simple bots that play at a table of a running service, alone or alongside real players.
 
 mod calls;
 pub mod step;
@@ -19,9 +19,9 @@ use calls::Calls;
 use step::{Step, next_step};
 
 const NAMES: [&str; 8] = ["bot-ada", "bot-bela", "bot-chen", "bot-dora", "bot-emil", "bot-fay", "bot-gus", "bot-hana"];
-/// How often bots try to deal while a tournament has a break.
+/// How often the bots retry a deal during a tournament break.
 const BREAK_POLL: Duration = Duration::from_secs(1);
-/// Refusals that only say that somebody else was faster. The next message about the table shows the new state.
+/// Error reasons that only mean that another caller changed the table first. The next table update shows the new state.
 const TOO_LATE: [&str; 13] = [
     "ALREADY_SEATED",
     "HAND_ALREADY_DEALT",
@@ -38,10 +38,10 @@ const TOO_LATE: [&str; 13] = [
     "TABLE_CLOSED",
 ];
 
-/// How many of so many bots can play at a table: those who have a seat there, and others if there are free seats.
+/// Returns how many of the first `bots` bots can play at `table`: those already seated, plus one for each free seat.
 ///
 /// # Errors
-/// A sentence that says why none can.
+/// If the table is closed or has no seat for any bot. The error is a message for the user.
 pub fn room_for(table: &pb::Table, bots: usize) -> Result<usize, String> {
     if table.status() == pb::TableStatus::Closed {
         return Err(format!("table {} is closed: nobody can sit down there", table.table_id));
@@ -58,11 +58,11 @@ pub fn room_for(table: &pb::Table, bots: usize) -> Result<usize, String> {
 /// Where and how bots play.
 #[derive(Clone, Debug)]
 pub struct Plan {
-    /// The table.
+    /// The ID of the table.
     pub table_id: String,
-    /// How many there are, up to 8.
+    /// The number of bots, up to 8.
     pub players: usize,
-    /// How many chips each brings. `None`: fifty big bets, or what the table allows.
+    /// Each bot's buy-in, in chips. `None` means fifty big bets, clamped to the table's limits.
     pub buy_in: Option<i64>,
     /// How long a bot thinks, on average.
     pub pace: Duration,
@@ -78,7 +78,7 @@ pub struct TableBots {
 }
 
 impl TableBots {
-    /// Bots for a table. Each run needs its own random seed.
+    /// Creates the bots for a table. Each run needs a different random seed.
     pub fn new(client: Client, plan: Plan, seed: u64) -> TableBots {
         TableBots {
             calls: Calls::new(client, seed),
@@ -89,13 +89,13 @@ impl TableBots {
         }
     }
 
-    /// Plays until `stop` ends, or the table is closed. Then the bots leave with their chips: those in a hand give it
-    /// up, and are gone when it is over. `lost` hears of lost connections.
+    /// Plays until `stop` completes or the table is closed. The bots then leave with their chips. A bot that is in a
+    /// hand gives it up, and leaves when the hand ends. Calls `lost` whenever the connection is lost.
     ///
     /// # Errors
-    /// If the service refuses something for a reason that does not pass.
+    /// If the service rejects a request with a permanent error.
     pub async fn play(mut self, stop: impl Future<Output = ()>, lost: fn(&Failed)) -> Result<(), Failed> {
-        // Without a seat, they may see the table late.
+        // Watch as the first bot, because a spectator's updates may be delayed.
         let viewer = self.players.first().copied().unwrap_or_default();
         let mut newest = newest(follow(self.calls.client(), &self.plan.table_id, viewer), lost);
         let mut cutters = None;
@@ -114,7 +114,7 @@ impl TableBots {
                     () = tokio::time::sleep(self.pause(&step, &table)) => {}
                 }
                 match self.take(step, &table).await {
-                    // No update says that a break is over.
+                    // Poll during a break, because no table update announces its end.
                     Err(failed) if failed.reason == "TOURNAMENT_PAUSED" => tokio::select! {
                         () = &mut stop => return self.leave().await,
                         () = tokio::time::sleep(BREAK_POLL) => continue,
@@ -122,7 +122,7 @@ impl TableBots {
                     taken => taken?,
                 }
             }
-            // A step changes the table. If it was refused because somebody was faster, then that has changed it.
+            // Wait for the next update. Either this step changed the table, or another caller changed it first.
             tokio::select! {
                 () = &mut stop => return self.leave().await,
                 changed = newest.changed() => if changed.is_err() { return Ok(()) },
@@ -130,7 +130,7 @@ impl TableBots {
         }
     }
 
-    /// Each bot cuts in a task of its own, so that no cut waits while a bot thinks.
+    /// Starts a separate cutting task for each bot, so that a bot's thinking time never delays a cut.
     fn start_cutters(&self) -> Option<JoinSet<anyhow::Result<()>>> {
         let table = TableId(uuid::Uuid::try_parse(&self.plan.table_id).ok()?.into_bytes());
         let players = self.players.iter().copied().filter_map(PlayerId::new).collect();
@@ -153,18 +153,18 @@ impl TableBots {
         Ok(())
     }
 
-    /// How long the bots wait before a step.
+    /// Returns how long the bots wait before `step`.
     fn pause(&mut self, step: &Step, table: &pb::Table) -> Duration {
         let pace = self.plan.pace;
         match step {
-            // From half the pace to one and a half, but never until the time is up.
+            // Think for 0.5 to 1.5 times the pace, but for at most half of the time left to act.
             Step::Act(..) => {
                 let thought = pace / 2 + pace * u32::try_from(self.dice.below(1000)).unwrap_or_default() / 1000;
                 let turn = table.hand.as_ref().and_then(|hand| hand.turn.as_ref());
                 let left = turn.and_then(|turn| Duration::try_from(turn.time_left?).ok());
                 left.map_or(thought, |left| thought.min(left / 2))
             }
-            // Time to read the result.
+            // Give the players time to read the result of the last hand.
             Step::Deal(_) => pace * 3,
             _ => Duration::ZERO,
         }
@@ -189,7 +189,7 @@ impl TableBots {
                 return passed(self.calls.buy(player, currency, buy_in, sit).await);
             }
             Step::Refill(player, hand) => {
-                // One id for each hand: an old message about the table never brings chips twice.
+                // Use one request ID per player and hand, so that a stale table update cannot cause a second rebuy.
                 let request_id = self.calls.request_id_of(&format!("{player}-{hand}"));
                 let add = pb::AddChipsRequest { table_id, player_id: player.to_owned(), amount: 0, request_id };
                 let add = |amount| Request::AddChips(pb::AddChipsRequest { amount, ..add.clone() });
@@ -206,7 +206,7 @@ impl TableBots {
         passed(self.calls.send(&request).await)
     }
 
-    /// Looks at the hand as the player sees it, and acts.
+    /// Fetches the player's view of the hand, and acts if it is their turn.
     async fn act(&mut self, player: &str, hand_id: String) -> Result<Done, Failed> {
         let player_id = player.to_owned();
         let get = pb::GetHandRequest { hand_id: hand_id.clone(), as_player: player_id.clone() };
@@ -221,14 +221,14 @@ impl TableBots {
     }
 }
 
-/// Fifty big bets, or what the table allows.
+/// Returns fifty big bets, clamped to the table's buy-in limits.
 fn usual_buy_in(table: &pb::Table) -> i64 {
     let settings = table.settings.clone().unwrap_or_default();
     let most = if settings.max_buy_in > 0 { settings.max_buy_in } else { i64::MAX };
     settings.stakes.unwrap_or_default().small_bet.saturating_mul(100).min(most).max(settings.min_buy_in)
 }
 
-/// Whether a call ended well. It did if somebody else was faster.
+/// Returns the error of a failed call, unless the call only lost a race with another caller.
 fn passed(answer: Result<Done, Failed>) -> Result<(), Failed> {
     match answer {
         Err(failed) if !TOO_LATE.contains(&failed.reason.as_str()) => Err(failed),
@@ -238,7 +238,7 @@ fn passed(answer: Result<Done, Failed>) -> Result<(), Failed> {
 
 type Newest = watch::Receiver<Result<Arc<pb::Table>, Failed>>;
 
-/// Keeps the newest state of a table, and drops all that came before it.
+/// Turns a stream of table updates into a channel that holds only the latest state.
 fn newest(mut updates: mpsc::Receiver<Result<pb::WatchTableResponse, Failed>>, lost: fn(&Failed)) -> Newest {
     let (sender, newest) = watch::channel(Ok(Arc::default()));
     tokio::spawn(async move {

@@ -1,4 +1,4 @@
-//! What bots do next. It follows from the table alone, so nothing is lost if the service or the bots restart.
+//! Decides the bots' next step from the table's state alone, so nothing is lost if the service or the bots restart.
 
 use crate::pb;
 
@@ -7,17 +7,17 @@ use crate::pb;
 pub enum Step {
     /// This player sits down.
     Sit(&'static str),
-    /// This player has lost everything since the last hand, and brings new chips.
+    /// This player has no chips left, and buys more before the hand with this number.
     Refill(&'static str, i32),
-    /// This player comes back from a break.
+    /// This player stops sitting out.
     SitIn(&'static str),
     /// This player must act in this hand.
     Act(&'static str, String),
-    /// Somebody must deal this hand.
+    /// The bots deal the hand with this number.
     Deal(i32),
 }
 
-/// The next step of these players, or `None` if they wait for somebody else.
+/// Returns the next step for these players, or `None` if they must wait for another player or the dealer.
 pub fn next_step(table: &pb::Table, players: &[&'static str]) -> Option<Step> {
     let hand = table.hand.as_ref();
     if let Some((hand, turn)) = hand.and_then(|hand| Some((hand, hand.turn.as_ref()?)))

@@ -8,7 +8,7 @@ use crate::engine::{
 use crate::lab::room::Style;
 use crate::ledger::TableId;
 
-/// The id of the person at the browser. No bot has it.
+/// The player ID of the person who uses the demo in the browser. No bot has this ID.
 pub(crate) const VISITOR: &str = "you";
 
 /// The skill, looseness and aggression of each bot.
@@ -43,13 +43,13 @@ impl Bot {
         STYLES.into_iter().map(bot)
     }
 
-    /// `None` for the visitor, and for players whom the visitor has added.
+    /// Returns the bot with this player ID, or `None` for the visitor and for players whom the visitor has added.
     pub fn of(player: &PlayerId) -> Option<Bot> {
         Bot::all().find(|bot| player_id(bot.name) == *player)
     }
 }
 
-/// The id of the player with this name.
+/// Returns the player ID for a display name.
 pub(super) fn player_id(name: &str) -> PlayerId {
     PlayerId::new(&name.to_lowercase()).expect("the names of the cast are valid ids")
 }
@@ -58,12 +58,12 @@ pub(super) const fn chips(units: i64) -> Chips {
     Chips::new(units).expect("a small amount")
 }
 
-/// One of the club's own tables.
+/// One of the club's predefined tables.
 pub(crate) struct Venue {
     pub id: TableId,
     pub name: &'static str,
     small_bet: i64,
-    /// Who plays here live.
+    /// The names of the bots that sit at this table during live play.
     pub regulars: &'static [&'static str],
 }
 
@@ -92,13 +92,13 @@ pub(super) const CUP: Venue = Venue {
     small_bet: 20,
     regulars: &["Ada", "Dora", "Gus", "Juno"],
 };
-/// Oldest first. The console offers the newest one to the visitor.
+/// The cash tables, oldest first. The console offers the newest one to the visitor.
 pub(super) const CASH_TABLES: [Venue; 3] = [HIGH, MIDDLE, LOW];
-/// The table whose live hands are cut.
+/// The table at which the bots cut the deck during live play.
 pub(crate) const CUT_TABLE: Venue = HIGH;
 
 const CLOCK: Clock = Clock { time_to_act_ms: 60_000, time_bank_ms: 30_000, reconnect_ms: 0 };
-/// Time to read the result of a hand.
+/// The pause between hands, which gives players time to read the result.
 const PAUSE_MS: u32 = 5000;
 const LEVEL_MS: u32 = 600_000;
 
@@ -120,7 +120,8 @@ impl Venue {
         }
     }
 
-    /// A tournament has its own currency, so that its chips stay out of the books of the cash tables.
+    /// Returns the settings of a tournament that begins at `start`. It has a separate currency, so that its chips stay
+    /// out of the books of the cash tables.
     pub fn tournament(&self, start: Micros) -> TableSettings {
         let level = |times| Level { stakes: Some(stakes(times * self.small_bet)), length_ms: LEVEL_MS };
         let schedule = Tournament::new(start, [1, 2, 3, 5, 8, 12].map(level).into()).expect("valid levels");

@@ -1,4 +1,4 @@
-//! The club's requests to its dealer.
+//! The in-process client through which the club calls its dealer.
 
 use std::sync::Arc;
 
@@ -12,7 +12,7 @@ use crate::world::World;
 
 /// The usual buy-in, in small bets.
 pub(super) const BUY_IN: i64 = 40;
-/// A bot with fewer small bets buys more.
+/// A bot buys more chips when its stack falls below this many small bets.
 const SHORT: i64 = 2;
 
 /// Calls the dealer as a platform does, but without a socket.
@@ -47,7 +47,7 @@ impl Desk {
         Ok(Box::pin(self.dealer.play(table, &self.context()?, &request, viewer)).await?)
     }
 
-    /// Deposits what the wallet lacks of this amount.
+    /// Deposits enough to bring the wallet's balance up to `chips`.
     pub async fn fund(&self, wallet: PlayerId, chips: Chips) -> Result<()> {
         let balance = self.dealer.wallet(&wallet).await?.balance;
         if let Some(lack) = Chips::new(chips.units() - balance).filter(|lack| !lack.is_zero()) {
@@ -56,7 +56,7 @@ impl Desk {
         Ok(())
     }
 
-    /// Seats a bot with about so many small bets.
+    /// Seats a bot with a buy-in of `bets` small bets, clamped to the table's limits.
     pub async fn seat(&self, table: TableId, name: &str, bets: i64) -> Result<()> {
         let settings = self.table(table, &Viewer::Public).await?.state.settings;
         let (player, chips) = (player_id(name), buy_in(&settings, bets));
@@ -65,7 +65,7 @@ impl Desk {
         self.change(table, TableCommand::TakeSeatAs { seat: None, player, chips, name }).await
     }
 
-    /// Between hands: bots who sit out come back, and short ones buy chips at a cash table.
+    /// Prepares the bots for the next hand: sits them back in and, at a cash table, tops up short stacks.
     pub async fn refresh_bots(&self, table: &TableAnswer) -> Result<()> {
         let settings = &table.state.settings;
         for (seat, occupant) in table.state.seats.iter() {
@@ -87,20 +87,20 @@ impl Desk {
     }
 }
 
-/// So many small bets, within the limits of the table.
+/// Returns a buy-in of `bets` small bets, clamped to the table's limits.
 fn buy_in(settings: &TableSettings, bets: i64) -> Chips {
     let small_bet = settings.hand.stakes.small_bet();
     let wanted = Chips::new(small_bet.units().saturating_mul(bets)).unwrap_or(small_bet).max(settings.min_buy_in);
     settings.max_buy_in.map_or(wanted, |most| wanted.min(most))
 }
 
-/// The bot whose turn it is. All actions begin here, so nobody acts for the visitor.
+/// Returns the bot whose turn it is, if any. Every action goes through this check, so no bot acts for the visitor.
 pub(super) fn bot_to_act(view: &View) -> Option<(Bot, &SeatView)> {
     let seat = view.seats.iter().find(|seat| Some(seat.seat) == view.legal.seat)?;
     Some((Bot::of(&seat.player)?, seat))
 }
 
-/// An action that is refused if the hand has moved on.
+/// Builds an action request that the dealer rejects if the hand has changed since it was read.
 pub(super) fn act(hand: &HandAnswer, seat: &SeatView, action: Action) -> TableRequest {
     let (player, expected_seq) = (seat.player.clone(), Some(hand.tip.seq.0));
     TableRequest::Act { hand: hand.view.number, player, action, expected_seq }

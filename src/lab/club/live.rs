@@ -1,7 +1,7 @@
-//! The bots play in real time, wherever they sit.
+//! Plays for the club's bots in real time, at any table where they are seated.
 //!
-//! The visitor is also the staff, and can change anything at any moment. So the bots remember nothing: each step looks
-//! at the table anew, and a refused step is dropped.
+//! The visitor also has staff roles, and can change anything at any moment. The bots therefore keep no state: each step
+//! reads the table again, and a rejected step is dropped.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -24,18 +24,18 @@ use crate::ledger::TableId;
 use crate::world::World;
 
 const VISITOR_CHIPS: Chips = chips(10_000);
-/// The pause between looks at a table. It is part of each thinking time.
+/// The interval at which a table is polled. It adds to each bot's thinking time.
 const LOOK: Duration = Duration::from_millis(200);
-/// The pause between looks for new tables.
+/// The interval at which the store is polled for new tables.
 const ROUND: Duration = Duration::from_secs(2);
 const CUT_TIME_MS: u32 = 1000;
 const MOST_TABLES: u32 = 1000;
 
-/// The club at present.
+/// The club during live play.
 pub(crate) struct Club(Desk);
 
 impl Club {
-    /// Funds the visitor and seats the bots. The dealer's store must hold the club's past.
+    /// Funds the visitor and seats the bots. `play_past` must already have filled the dealer's store.
     pub async fn open(dealer: Arc<Dealer>, world: World) -> Result<Club> {
         let desk = Desk { dealer, world };
         desk.fund(player_id(VISITOR), VISITOR_CHIPS).await?;
@@ -52,8 +52,8 @@ impl Club {
         Ok(Club(desk))
     }
 
-    /// Plays until it is dropped, or the store fails. The seed is for the bots' choices, never for the cards.
-    /// They cut through the client, as a player's program does.
+    /// Plays until the future is dropped or the store fails. `seed` determines the bots' choices, but never the cards.
+    /// The bots cut the deck through `client`, as a player's program does.
     pub async fn play(self, client: Client, seed: u64) -> Result<()> {
         let _cutters = cut_for_bots(&client, CUT_TABLE.id, CUT_TABLE.regulars.iter().copied().map(player_id).collect());
         let (mut known, mut tables, mut random) = (BTreeSet::new(), JoinSet::new(), ChaCha8Rng::seed_from_u64(seed));
@@ -84,7 +84,8 @@ async fn attend(desk: Desk, id: TableId, mut random: ChaCha8Rng) {
     }
 }
 
-/// A bot decides on its own view, so it never sees the visitor's down cards.
+/// Plays one bot's turn, or prepares the table if no hand is open. A bot decides from its own view, so it never sees
+/// the visitor's down cards.
 async fn step(desk: &Desk, table: &TableAnswer, random: &mut ChaCha8Rng) -> Result<()> {
     let Some(hand) = table.hand.as_ref().filter(|hand| hand.ended_at.is_none()) else {
         desk.refresh_bots(table).await?;
@@ -98,7 +99,7 @@ async fn step(desk: &Desk, table: &TableAnswer, random: &mut ChaCha8Rng) -> Resu
     desk.play(table.id, act(hand, seat, action), &Viewer::Public).await.map(drop)
 }
 
-/// A bot who was removed stays away, unless one of the club's cash tables has too few players for a hand.
+/// Reseats a removed bot, but only if its usual cash table has too few players for a hand.
 async fn refill(desk: &Desk, table: &TableAnswer) -> Result<()> {
     let seated: Vec<_> = table.state.seats.iter().filter_map(|(_, it)| Some(it.as_ref()?.player.clone())).collect();
     let regulars = CASH_TABLES.into_iter().find(|venue| venue.id == table.id).map_or(&[][..], |venue| venue.regulars);

@@ -1,6 +1,7 @@
 //! The club of `demo --web`: bots at a real dealer, with three days of past hands.
 //!
-//! `cast` says who plays where, `past` plays the history, and `live` plays on. Both call the dealer through `desk`.
+//! `cast` defines the bots and tables, `past` generates the history, and `live` plays in real time. The last two call
+//! the dealer through `desk`.
 
 mod cast;
 mod desk;

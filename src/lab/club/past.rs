@@ -1,7 +1,7 @@
-//! Plays three days of hands in a few seconds, on a clock that it sets.
+//! Plays three days of hands in a few seconds, on a simulated clock.
 //!
-//! The cards and the actions are always the same, so the cheaters are always found. Each hand delays the start of the
-//! demo, so there are few more than that needs.
+//! The cards and the actions are always the same, so the cheaters are always detected. Each hand delays the start of
+//! the demo, so the history has only slightly more hands than detection needs.
 
 use std::sync::Arc;
 
@@ -20,22 +20,22 @@ use crate::ledger::TableId;
 use crate::store::Store;
 use crate::world::World;
 
-/// Chosen for side pots, and for a clear suspicion. `tests/service/cli/web_demo.rs` checks its margin.
+/// A seed that produces side pots and clearly flags the cheaters. `tests/service/cli/web_demo.rs` checks the margin.
 const SEED: u64 = 3;
 const SECOND: i64 = 1_000_000;
 const MINUTE: i64 = 60 * SECOND;
 const HOUR: i64 = 60 * MINUTE;
 const BANKROLL: Chips = chips(10_000);
-/// The first player of a session brings only so many small bets. That leads to side pots and rebuys.
+/// The buy-in of each session's first player, in small bets. The short stack causes side pots and rebuys.
 const SHORT_BUY_IN: i64 = 5;
 /// The table and the number of the hand that is voided.
 const VOIDED: (TableId, u64) = (MIDDLE.id, 5);
 
-/// Who cheats, how, and with whom.
+/// Each cheater's name, method and partner.
 const CHEATERS: [(&str, Cheat, &str); 2] = [("Max", Cheat::BuildAndFold, "Rita"), ("Rita", Cheat::Collect, "Max")];
 
-/// How long ago each session began, its table, its number of hands, and its players. The cheaters also play apart:
-/// the report compares their hands together with those.
+/// For each session: how long ago it began, its table, its number of hands, and its players. The cheaters also play
+/// apart, because the report compares the hands that they share with their other hands.
 const SESSIONS: [(i64, Venue, u64, &[&str]); 12] = [
     (71 * HOUR, LOW, 16, &["Bela", "Ada", "Max", "Chen"]),
     (66 * HOUR, MIDDLE, 16, &["Emil", "Rita", "Gus", "Juno"]),
@@ -51,8 +51,8 @@ const SESSIONS: [(i64, Venue, u64, &[&str]); 12] = [
     (15 * MINUTE, LOW, 6, &["Bela", "Chen", "Gus", "Ada", "Emil"]),
 ];
 
-/// Fills an empty store, which takes its time from this [`World::settable`]. Afterwards the clock shows the real time.
-/// The records say that the decks were scripted.
+/// Fills an empty store with the club's history. The store must take its time from `world`, a [`World::settable`],
+/// whose clock is reset to real time afterwards. The records mark the decks as scripted.
 pub(crate) async fn play_past(store: Arc<dyn Store>, world: &World, key: SealingKey) -> Result<()> {
     let script = |table: TableId, hand| Some(players::deck(SEED + u64::from(table.0[0]), hand));
     let dealer = Arc::new(Dealer::new(store, world.clone(), key, Decks::Scripted(Arc::new(script))));
@@ -71,13 +71,13 @@ pub(crate) async fn play_past(store: Arc<dyn Store>, world: &World, key: Sealing
 
 struct Past {
     desk: Desk,
-    /// The real time at the start. The clock never passes it, so it never has to go back.
+    /// The real time when the simulation began. The simulated clock stops here, so the reset never moves it backwards.
     end: i64,
     random: ChaCha8Rng,
 }
 
 impl Past {
-    /// Lets about so many seconds pass.
+    /// Advances the clock by a random time that averages `seconds`.
     fn wait(&mut self, seconds: i64) {
         let micros = seconds * self.random.random_range(SECOND / 3..SECOND * 5 / 3);
         self.desk.world.set_clock(Some(self.end.min(self.desk.world.now() + micros)));
@@ -113,8 +113,8 @@ impl Past {
         Ok(())
     }
 
-    /// Scripted decks are no secret, and the auditor's view saves a read for each action. A [`Turn`] takes only the
-    /// player's own down cards from it.
+    /// Plays one hand. Uses the auditor's view, which saves a read per action and is harmless because scripted decks
+    /// are not secret. A [`Turn`] takes only the acting player's down cards from the view.
     async fn hand(&mut self, table: TableId, number: u64) -> Result<()> {
         let mut hand = self.desk.play(table, TableRequest::Deal { hand: number }, &Viewer::Auditor).await?;
         while let Some((bot, seat)) = bot_to_act(&hand.view) {

@@ -1,4 +1,4 @@
-//! Connections to the services. A call goes to any of them, and is repeated at another one if there is no answer.
+//! Connections to the services. Each call goes to a random service, and is retried at another if it gets no response.
 
 use std::time::Duration;
 
@@ -9,14 +9,14 @@ use crate::client::{Address, Client, Done, Failed, Request};
 use crate::lab::players::Dice;
 use crate::world::World;
 
-/// How many callers share a connection to each address. More connections cost both sides more work: with 64 callers,
-/// load and echo are both fastest over a single one.
+/// The number of callers that share one connection to each address. Extra connections cost both sides more work: with
+/// 64 callers, both the load test and the echo test are fastest over a single connection.
 pub(super) const CALLERS_PER_CONNECTION: u32 = 64;
 
 const CALL_TIMEOUT: Duration = Duration::from_secs(10);
 /// How long a request is retried before the run fails, in microseconds.
 const RETRY_TIMEOUT: i64 = 60_000_000;
-/// The pause before the first retry. Each pause is twice as long as the one before, up to the longest.
+/// The delay before the first retry. It doubles with each retry, up to `LONGEST_PAUSE`.
 const FIRST_PAUSE: Duration = Duration::from_millis(20);
 const LONGEST_PAUSE: Duration = Duration::from_millis(500);
 
@@ -29,7 +29,7 @@ pub(super) struct Connections {
 }
 
 impl Connections {
-    /// The connections for this many callers, in the order of the callers.
+    /// Creates the connections for `callers` callers, indexed by caller.
     pub fn for_callers(callers: u32, addresses: &[Address], seed: u64, clock: &World) -> Vec<Connections> {
         let mut clients = Vec::new();
         let mut connections = |caller: u32| {
@@ -41,10 +41,11 @@ impl Connections {
         (0..callers).map(&mut connections).collect()
     }
 
-    /// Sends a request until it is answered. The inner error means that the service refused it.
+    /// Sends a request, and retries until it gets a response. The inner error means that the service rejected the
+    /// request.
     ///
     /// # Errors
-    /// If there is no answer for a minute.
+    /// If there is no response for a minute.
     pub async fn send(&mut self, request: &Request, metrics: &Metrics) -> anyhow::Result<Result<Done, Failed>> {
         let start = self.clock.now();
         let (mut last, mut pause) = (None, FIRST_PAUSE);
@@ -64,13 +65,13 @@ impl Connections {
         }
     }
 
-    /// Chooses a connection at random. It is not the last one, unless there is only one.
+    /// Returns the index of a random connection other than `last`, unless there is only one connection.
     fn choose(&mut self, last: Option<usize>) -> usize {
         let others = self.clients.len() - usize::from(last.is_some());
         if others == 0 {
             return 0;
         }
-        // This always fits, because it is below the number of connections.
+        // The conversion cannot fail, because the result is below the number of connections.
         let drawn = usize::try_from(self.dice.below(others as u64)).unwrap_or_default();
         drawn + usize::from(last.is_some_and(|last| drawn >= last))
     }

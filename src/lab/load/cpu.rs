@@ -1,4 +1,4 @@
-//! The CPU time of the service and of the database, as Linux counts it.
+//! Measures the CPU time of the service and the database, using Linux's `/proc`.
 
 use std::fs;
 use std::path::Path;
@@ -14,21 +14,21 @@ pub(super) struct Cpu {
 }
 
 impl Cpu {
-    /// Adds up all services and databases on this machine: threads of a service in this process, other processes
-    /// of this program that run `serve`, the threads of SQLite, and Postgres servers. `None` if this is not
-    /// Linux.
+    /// Sums the CPU time of all services and databases on this machine: the service threads of this process, other
+    /// processes of this program that run `serve`, SQLite's threads, and Postgres servers. Returns `None` on systems
+    /// other than Linux.
     pub fn now() -> Option<Cpu> {
         let mut cpu = Cpu::default();
         let own_id = std::process::id().to_string();
         let own_name = name(Path::new("/proc/self"))?;
         for process in fs::read_dir("/proc").ok()?.flatten() {
             let (path, id) = (process.path(), process.file_name());
-            // `self` and `thread-self` are this process again.
+            // Skip non-numeric entries, because `self` and `thread-self` would count this process again.
             if !id.as_encoded_bytes().iter().all(u8::is_ascii_digit) {
                 continue;
             }
             let is_own = id.to_str() == Some(&own_id);
-            // A process can end while this reads it. Then it does not count.
+            // Skip a process that has exited since the directory was listed.
             let Some(command) = name(&path) else { continue };
             if !is_own && command != "postgres" && !(command == own_name && is_serving(&path)) {
                 continue;
@@ -46,7 +46,7 @@ impl Cpu {
         Some(cpu)
     }
 
-    /// The time since `before`.
+    /// Returns the CPU time used since `before`.
     pub const fn since(self, before: Cpu) -> Cpu {
         Cpu {
             service: self.service.saturating_sub(before.service),
@@ -55,7 +55,7 @@ impl Cpu {
     }
 }
 
-/// The name of a process or thread.
+/// Reads the name of a process or thread.
 fn name(path: &Path) -> Option<String> {
     fs::read_to_string(path.join("comm")).ok().map(|name| name.trim_end().to_owned())
 }
@@ -65,7 +65,7 @@ fn is_serving(path: &Path) -> bool {
     fs::read_to_string(path.join("cmdline")).is_ok_and(|line| line.split('\0').any(|argument| argument == "serve"))
 }
 
-/// The CPU time of a thread.
+/// Reads the CPU time of a thread, in nanoseconds.
 fn time(path: &Path) -> Option<u64> {
     fs::read_to_string(path.join("schedstat")).ok()?.split(' ').next()?.parse().ok()
 }

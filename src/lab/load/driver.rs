@@ -1,4 +1,4 @@
-//! The driver of one table. It seats six players and plays hand after hand, one call after the other.
+//! The driver of one table, which seats six players and then plays hands with one call in flight at a time.
 
 use std::collections::VecDeque;
 use std::sync::Arc;
@@ -20,20 +20,20 @@ use crate::world::World;
 
 const PLAYERS: i32 = 6;
 const SMALL_BET: i64 = 20;
-/// The chips of a player at the start, and again after losing everything: a hundred big bets.
+/// The chips that a player buys at the start and after losing their stack: a hundred big bets.
 const BUY_IN: i64 = 200 * SMALL_BET;
-/// A driver stops after this many refusals in a row.
+/// A driver stops after this many consecutive rejected requests.
 const MAX_REFUSALS: u32 = 20;
-/// How many drivers create their tables at the same time. The service moves money from wallets one command at a time,
-/// so with more drivers some calls would reach their deadline.
+/// The maximum number of drivers that set up their tables concurrently. The service executes wallet transfers one at a
+/// time, so with more drivers some calls would miss their deadline.
 const MAX_SETUPS: usize = 64;
 
-/// What all drivers of a run share.
+/// State shared by all drivers of a run.
 pub(super) struct Run {
     pub metrics: Metrics,
     pub journal: Option<Journal>,
     pub clock: World,
-    /// A random id. It makes the ids of tables, players and requests different from those of other runs.
+    /// A random ID that distinguishes this run's table, player and request IDs from those of other runs.
     id: [u8; 8],
     /// When the run began, in milliseconds since 1970.
     start: u64,
@@ -76,24 +76,24 @@ pub(super) struct Driver {
     connections: Connections,
     bots: Bots,
     table_id: String,
-    /// How many request ids were used.
+    /// The number of request IDs generated so far.
     request_ids: u64,
-    /// Requests to send before the play goes on.
+    /// Requests that must be sent before play continues.
     queue: VecDeque<Request>,
     /// The latest hand, and its view.
     hand: Option<(pb::Hand, View)>,
     finished_hands: u64,
-    /// How many requests in a row were refused.
+    /// The number of consecutive rejected requests.
     refusals: u32,
-    /// Says when the next action is due, if there is a rate.
+    /// The schedule of this table's actions, if the plan sets a rate.
     pace: Option<Pace>,
-    /// If this is set, the answers to Act are added to it.
+    /// If set, collects the responses to `Act`.
     pub answers: Option<Vec<pb::Hand>>,
 }
 
 impl Driver {
     pub fn new(run: &Arc<Run>, number: u32, seed: u64, connections: Connections) -> Driver {
-        // A UUID of version 7: the time, six bytes of the run's id, and the number of the table.
+        // The table ID is a version 7 UUID made of the time, six bytes of the run's ID, and the table's number.
         let mut random = [0; 10];
         random[..6].copy_from_slice(&run.id[..6]);
         random[6..].copy_from_slice(&number.to_be_bytes());
@@ -120,7 +120,7 @@ impl Driver {
     /// Plays until the goal is reached, and returns the driver.
     ///
     /// # Errors
-    /// If the services do not answer for a minute, or an answer cannot be read.
+    /// If the services do not respond for a minute, or a response cannot be decoded.
     pub async fn play(mut self, goal: Goal) -> anyhow::Result<Driver> {
         let run = Arc::clone(&self.run);
         let _permit = match goal {
@@ -140,7 +140,7 @@ impl Driver {
             let request = self.next_request();
             let is_paced = match request {
                 Request::Act(_) => true,
-                // Real tables do not all deal their first hand at the same moment.
+                // Pace the first deal too, because real tables do not all start at the same moment.
                 Request::Deal(_) => self.hand.is_none(),
                 _ => false,
             };
@@ -183,7 +183,7 @@ impl Driver {
         Ok(())
     }
 
-    /// Replaces the latest hand. If it is over now, players without chips get a new buy-in.
+    /// Replaces the latest hand. If the hand has just ended, queues a new buy-in for each player without chips.
     fn update_hand(&mut self, hand: &pb::Hand) -> anyhow::Result<()> {
         let view = view_of(hand)
             .ok_or_else(|| anyhow!("table {}: the service sent a hand that cannot be read", self.table_id))?;
@@ -200,14 +200,14 @@ impl Driver {
         Ok(())
     }
 
-    /// Loads the current state of the hand, because the driver's state may be wrong.
+    /// Reloads the hand after a rejected request, because the driver's copy may be stale.
     async fn handle_refusal(&mut self, reason: &str) -> anyhow::Result<()> {
         if reason == "NOT_ENOUGH_PLAYERS" {
             (1..=PLAYERS).for_each(|seat| self.top_up(seat));
         }
         let get = pb::GetTableRequest { table_id: self.table_id.clone(), as_player: String::new() };
         match self.connections.send(&Request::GetTable(get), &self.run.metrics).await? {
-            // Before the first hand, there is none.
+            // A table has no hand before its first deal.
             Ok(Done { hand, .. }) => hand.map_or(Ok(()), |hand| self.update_hand(&hand)),
             Err(refusal) if refusal.reason == "TABLE_NOT_FOUND" => Ok(()),
             Err(refusal) => {
@@ -227,8 +227,8 @@ impl Driver {
                 Request::Settle(pb::SettleRequest { hand_id: hand.hand_id.clone(), request_id })
             }
             Some((hand, view)) if view.status == Status::Playing => {
-                // Somebody can always act while a hand is played. If not, the service refuses this action, and the
-                // report shows it.
+                // A hand in play always has a player to act. If this hand does not, the service rejects the action and
+                // the report shows the error.
                 let turn = hand.turn.clone().unwrap_or_default();
                 let action = self.bots.choose(view).map_or(Action::Fold, |(_, action)| action);
                 Request::Act(pb::ActRequest {

@@ -1,5 +1,5 @@
-//! Measures an echo service next to the load: the same callers and the same kind of connections, but a service that
-//! does nothing.
+//! Measures an echo service as a baseline for the load test. It has the same callers and the same kind of connections,
+//! but the service does no work.
 
 use std::net::SocketAddr;
 use std::sync::Arc;
@@ -22,21 +22,21 @@ use crate::world::World;
 pub(super) struct Echo {
     addr: SocketAddr,
     clock: World,
-    /// It commits a record for each call.
+    /// Whether the service commits a record for each call.
     commits: bool,
     request: Request,
-    /// The size of an answer in bytes.
+    /// The size of a response, in bytes.
     answer_bytes: usize,
     metrics: Arc<Metrics>,
-    /// How long it was measured, in microseconds.
+    /// The total time measured so far, in microseconds.
     micros: i64,
     stop: oneshot::Sender<()>,
     server: JoinHandle<anyhow::Result<()>>,
 }
 
 impl Echo {
-    /// Starts an echo service. It always answers with the same hand: the one of median size among `hands`. If it has a
-    /// store, it commits a record for each call.
+    /// Starts an echo service that always responds with the median-sized hand of `hands`. If `store` is set, the
+    /// service commits a record for each call.
     pub async fn start(mut hands: Vec<pb::Hand>, store: Option<Arc<dyn Store>>, clock: World) -> anyhow::Result<Echo> {
         hands.sort_by_key(Message::encoded_len);
         let hand = hands.swap_remove(hands.len() / 2);
@@ -54,7 +54,7 @@ impl Echo {
         let addr = listener.local_addr()?;
         let (stop, stopped) = oneshot::channel();
         let stopped = async move {
-            // An error means that the sender was dropped. The service stops then too.
+            // An error means that the sender was dropped, which also stops the service.
             let _ = stopped.await;
         };
         let server = tokio::spawn(grpc::echo::serve(listener, hand, store, clock.clone(), stopped));
@@ -62,7 +62,7 @@ impl Echo {
         Ok(Echo { addr, clock, commits, request, answer_bytes, metrics, micros: 0, stop, server })
     }
 
-    /// Measures for this many more microseconds.
+    /// Calls the service for `micros` microseconds, and adds the results to the earlier measurements.
     pub async fn measure(&mut self, callers: u32, micros: i64) -> anyhow::Result<()> {
         let start = self.clock.now();
         let end = start + micros;
@@ -89,7 +89,7 @@ impl Echo {
 
     /// Stops the service and returns the measurements.
     pub async fn stop(self) -> anyhow::Result<EchoResult> {
-        // If nobody receives this, the server has already stopped. Its result says why.
+        // Sending fails only if the server has already stopped. Awaiting the server then returns the reason.
         let _ = self.stop.send(());
         self.server.await??;
         let calls = self.metrics.snapshot().acts;

@@ -1,4 +1,4 @@
-//! A file with every acknowledged command. A crash test compares it with the record.
+//! A journal of every acknowledged command, which a crash test compares with the stored records.
 
 use std::fs::{File, OpenOptions};
 use std::io::Write;
@@ -9,19 +9,18 @@ use parking_lot::Mutex;
 
 use crate::client::{Done, Request};
 
-/// A file with a line for each acknowledged command: `hand ID REQUEST_ID`, `table ID REQUEST_ID` or
-/// `wallet PLAYER REQUEST_ID`. The request id counts there.
+/// A file with one line per acknowledged command: `hand ID REQUEST_ID`, `table ID REQUEST_ID` or
+/// `wallet PLAYER REQUEST_ID`. The first two words identify the stream within which the request ID is unique.
 pub(super) struct Journal(Mutex<File>);
 
 impl Journal {
-    /// Opens the file, or creates it. New lines are appended.
+    /// Opens the file for appending, and creates it if necessary.
     pub fn open(path: &Path) -> anyhow::Result<Journal> {
         let file = OpenOptions::new().append(true).create(true).open(path);
         Ok(Journal(Mutex::new(file.with_context(|| format!("journal {}", path.display()))?)))
     }
 
-    /// Writes the line of a command. The operating system has it when this returns, so it is kept even if this process
-    /// is killed.
+    /// Appends the line for a command. The write is unbuffered, so the line survives even if this process is killed.
     pub fn add(&self, request: &Request, done: &Done) -> anyhow::Result<()> {
         let (kind, scope) = match (&done.hand, request) {
             (Some(hand), _) => ("hand", hand.hand_id.as_str()),
@@ -30,7 +29,7 @@ impl Journal {
         };
         let line = format!("{kind} {scope} {}\n", request.id());
         let mut file = self.0.lock();
-        // A single write, so that the file never has half a line.
+        // Write the whole line in one call, so that the file never contains a partial line.
         file.write_all(line.as_bytes()).and_then(|()| file.flush()).context("the journal cannot be written")
     }
 }

@@ -1,4 +1,4 @@
-//! Load tests: plays many tables at once through running services, and measures them.
+//! Load tests that play many tables concurrently against running services, and measure their performance.
 
 mod connections;
 mod cpu;
@@ -27,29 +27,29 @@ use echo::Echo;
 pub use report::Report;
 pub use watchers::{WatchPlan, WatchReport, Watchers};
 
-/// What to play, and against which services.
+/// The configuration of a load test.
 #[derive(Clone)]
 pub struct Plan {
     /// The addresses of the services. Each call goes to one of them, chosen at random.
     pub addresses: Vec<Address>,
     /// The number of tables. Each has six players and one caller, who plays for all of them.
     pub tables: u32,
-    /// Whether players have to act in time. They always do.
+    /// Whether the tables have a time limit for acting. The simulated players always act in time.
     pub timed: bool,
-    /// How many actions a second all tables have together. `None` if each caller acts as soon as it can.
+    /// The target number of actions per second, over all tables. `None` means that each caller acts as fast as it can.
     pub rate: Option<u32>,
     /// How long to play.
     pub length: Length,
-    /// Seeds the random choices: the players' actions, and the service for each call.
+    /// The seed for the random choices: the players' actions, and the service for each call.
     pub seed: u64,
     /// How many seconds to play before the measurement begins. The default is 1 if the length is in seconds, and 0 if
     /// it is in hands.
     pub warm_up: Option<u32>,
-    /// Append each acknowledged command to this file.
+    /// The file to which each acknowledged command is appended.
     pub journal: Option<PathBuf>,
-    /// Also measure a service that does nothing, with the same number of callers and answers of the same size.
+    /// Whether to also measure a no-op service, with the same number of callers and responses of the same size.
     pub echo: bool,
-    /// Also measure a service that only commits a record for each call in this store.
+    /// If set, the test also measures a service that does nothing but commit one record per call to this store.
     pub scratch: Option<Arc<dyn Store>>,
 }
 
@@ -63,9 +63,9 @@ pub enum Length {
 }
 
 const SECOND: i64 = 1_000_000;
-/// How long the threads of a service may take to end.
+/// How long to wait for a service's threads to shut down.
 const CLEAN_UP: Duration = Duration::from_secs(1);
-/// How many hands are played to find the usual size of an answer.
+/// The number of hands played to sample typical responses for the echo services.
 const SAMPLE_HANDS: u64 = 3;
 
 /// The threads of a service in this process. The report shows their CPU time.
@@ -75,19 +75,19 @@ pub struct ServiceThreads {
 }
 
 impl ServiceThreads {
-    /// Starts them.
+    /// Starts the threads.
     ///
     /// # Errors
-    /// If the system refuses.
+    /// If the operating system cannot create the runtime.
     pub fn start() -> std::io::Result<ServiceThreads> {
         let runtime = Builder::new_multi_thread().thread_name(cpu::SERVICE_THREADS).enable_all().build()?;
         Ok(ServiceThreads { handle: runtime.handle().clone(), runtime: Some(runtime) })
     }
 
-    /// Runs this on them, and waits for its result.
+    /// Runs `work` on the service's threads, and waits for its result.
     ///
     /// # Errors
-    /// If it fails or panics.
+    /// If `work` fails or panics.
     pub async fn run<T: Send + 'static>(
         &self,
         work: impl Future<Output = anyhow::Result<T>> + Send + 'static,
@@ -97,11 +97,11 @@ impl ServiceThreads {
 }
 
 impl Drop for ServiceThreads {
-    /// Waits until their work is dropped, so that a service which is just starting removes its temporary files.
-    /// Asynchronous code must not wait for a runtime, but it can wait for a thread that does.
+    /// Waits until the runtime's tasks are dropped, so that a service that is still starting removes its temporary
+    /// files. Async code must not block on a runtime's shutdown, so a separate thread does it.
     fn drop(&mut self) {
         if let Some(runtime) = self.runtime.take() {
-            // It fails only if the work panics. That has been reported.
+            // The join fails only after a panic, which has already been reported.
             let _ = std::thread::spawn(move || runtime.shutdown_timeout(CLEAN_UP)).join();
         }
     }
@@ -118,7 +118,7 @@ impl Players {
     /// Creates the tables and seats the players.
     ///
     /// # Errors
-    /// If the services do not answer for a minute.
+    /// If the services do not respond for a minute.
     pub async fn seat(plan: Plan, clock: World) -> anyhow::Result<Players> {
         let run = Arc::new(Run::new(clock, &plan)?);
         let connections = (0..).zip(Connections::for_callers(plan.tables, &plan.addresses, plan.seed, &run.clock));
@@ -127,10 +127,10 @@ impl Players {
         Ok(Players { plan, run, tables })
     }
 
-    /// Plays and measures. Each table continues where it stopped.
+    /// Plays and measures one run. Each table continues where the previous run stopped.
     ///
     /// # Errors
-    /// If the services do not answer for a minute.
+    /// If the services do not respond for a minute.
     pub async fn measure(&mut self) -> anyhow::Result<Report> {
         let (plan, run, mut tables) = (&self.plan, &self.run, mem::take(&mut self.tables));
         let seconds = if let Length::Seconds(seconds) = plan.length { Some(seconds) } else { None };
@@ -172,14 +172,14 @@ impl Players {
     }
 }
 
-/// Lets all drivers play at once until they reach the goal.
+/// Runs all drivers concurrently until they reach `goal`.
 async fn play(drivers: Vec<Driver>, goal: Goal) -> anyhow::Result<Vec<Driver>> {
     let mut tasks = JoinSet::new();
     for driver in drivers {
         tasks.spawn(driver.play(goal));
     }
     let mut drivers = Vec::new();
-    // The first error ends the run: it drops the other tasks.
+    // The first error ends the run, because returning drops the other tasks.
     while let Some(ended) = tasks.join_next().await {
         drivers.push(ended??);
     }
@@ -187,7 +187,7 @@ async fn play(drivers: Vec<Driver>, goal: Goal) -> anyhow::Result<Vec<Driver>> {
     Ok(drivers)
 }
 
-/// Plays a few hands at one table and returns the answers.
+/// Plays a few hands at one table, and returns the responses to its `Act` calls.
 async fn sample(tables: &mut Vec<Driver>) -> anyhow::Result<Vec<crate::pb::Hand>> {
     let mut driver = tables.remove(0);
     driver.answers = Some(Vec::new());

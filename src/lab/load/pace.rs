@@ -1,4 +1,4 @@
-//! When the players of a table act, if there is a rate.
+//! Schedules a table's actions when the load test has a target rate.
 
 use std::time::Duration;
 
@@ -7,8 +7,8 @@ use tokio::time::sleep;
 use crate::lab::players::Dice;
 use crate::world::World;
 
-/// Random pauses between the actions at a table, as with real players. With equal pauses, many tables could all act at
-/// the same moment.
+/// Spaces a table's actions with random pauses, as real players do. With fixed pauses, many tables could act at the
+/// same moment.
 pub(super) struct Pace {
     dice: Dice,
     clock: World,
@@ -19,14 +19,14 @@ pub(super) struct Pace {
 /// When the next action is due, in microseconds.
 #[derive(Clone, Copy)]
 enum Next {
-    /// At this time.
+    /// The action is due at this time.
     At(i64),
-    /// This long after the table starts to play.
+    /// The action is due this long after the table starts or resumes play.
     After(u64),
 }
 
 impl Pace {
-    /// Pauses of this length on average.
+    /// Creates a schedule whose pauses average `pause`.
     pub fn new(pause: Duration, mut dice: Dice, clock: World) -> Pace {
         let longest = u64::try_from(2 * pause.as_micros()).unwrap_or(u64::MAX);
         // Start partway through a pause, so that the rate is right from the start. The remaining time is distributed
@@ -35,7 +35,7 @@ impl Pace {
         Pace { dice, clock, longest, next }
     }
 
-    /// When the next action is due. Resumes the countdown after `stop`.
+    /// Returns the time at which the next action is due. Resumes the countdown if `stop` suspended it.
     fn due(&mut self) -> i64 {
         let due = match self.next {
             Next::At(due) => due,
@@ -45,20 +45,20 @@ impl Pace {
         due
     }
 
-    /// Keeps the rest of the pause for later. Otherwise all tables would act at once after a break.
+    /// Suspends the countdown and saves the remaining time. Otherwise all tables would act at once when play resumes.
     pub fn stop(&mut self) {
         if let Next::At(due) = self.next {
             self.next = Next::After(u64::try_from(due - self.clock.now()).unwrap_or_default());
         }
     }
 
-    /// Waits until the next action is due, but only until the end. Returns whether the action is due.
+    /// Waits until the next action is due or `end` is reached, whichever is first. Returns whether the action is due.
     pub async fn wait(&mut self, end: i64) -> bool {
         let due = self.due();
         let left = u64::try_from(due.min(end) - self.clock.now()).unwrap_or_default();
         sleep(Duration::from_micros(left)).await;
         if due <= end {
-            // A table that is late does not catch up.
+            // Start the next pause no earlier than the current time, so that a late table does not catch up in a burst.
             self.next = Next::At(due.max(self.clock.now()).saturating_add_unsigned(self.dice.below(self.longest)));
         }
         due <= end

@@ -1,4 +1,4 @@
-//! The measurements of a run, and their report.
+//! Collects the measurements of a load test, and formats them as a report.
 
 use std::collections::BTreeMap;
 
@@ -8,32 +8,32 @@ use parking_lot::Mutex;
 use super::connections::CALLERS_PER_CONNECTION;
 use super::cpu::Cpu;
 
-/// The longest latency that is measured, in microseconds. It is longer than any request is retried.
+/// The highest latency that a histogram can record, in microseconds. It exceeds the retry timeout.
 const LONGEST_LATENCY: u64 = 120_000_000;
 
 /// How often each error reason occurred.
 pub(super) type Reasons = BTreeMap<String, u64>;
 
-/// An empty histogram of latencies in microseconds.
+/// Creates an empty histogram for latencies in microseconds.
 pub(super) fn latencies() -> anyhow::Result<Histogram<u64>> {
     Ok(Histogram::new_with_bounds(1, LONGEST_LATENCY, 3)?)
 }
 
-/// The measurements of all callers together.
+/// The combined measurements of all callers.
 pub(super) struct Metrics(Mutex<Snapshot>);
 
 /// The measurements at one moment.
 #[derive(Clone)]
 pub(super) struct Snapshot {
-    /// The latency of each Act in the measured time, in microseconds.
+    /// The latency of each `Act` call during the measurement, in microseconds.
     pub acts: Histogram<u64>,
-    /// How many commands were carried out in the measured time, with deals and all others.
+    /// The number of commands of any kind, including deals, that succeeded during the measurement.
     pub commands: u64,
-    /// How many hands ended in the measured time.
+    /// The number of hands that ended during the measurement.
     pub hands: u64,
-    /// The refused requests of the whole run.
+    /// The rejected requests of the whole run, by reason.
     pub errors: Reasons,
-    /// The retries of the whole run.
+    /// The retries of the whole run, by reason.
     pub retries: Reasons,
 }
 
@@ -48,9 +48,9 @@ impl Metrics {
         })))
     }
 
-    /// Adds an Act that was answered after this many microseconds.
+    /// Records the latency of an `Act` call, in microseconds.
     pub fn add_act(&self, micros: i64) {
-        // The time is negative if the clock was set back.
+        // The latency is negative if the clock was set back, and is then recorded as 0.
         self.0.lock().acts.saturating_record(u64::try_from(micros).unwrap_or_default());
     }
 
@@ -70,7 +70,7 @@ impl Metrics {
         count(&mut self.0.lock().retries, reason);
     }
 
-    /// Starts the measured time.
+    /// Starts the measurement by resetting the latencies and counters. Errors and retries are kept.
     pub fn begin(&self) {
         let mut metrics = self.0.lock();
         metrics.acts.reset();
@@ -89,25 +89,25 @@ pub(super) fn count(reasons: &mut Reasons, reason: &str) {
 
 /// The measurements of an echo service.
 pub(super) struct EchoResult {
-    /// It commits a record for each call.
+    /// Whether the service committed a record for each call.
     pub commits: bool,
     /// The latency of each call, in microseconds.
     pub calls: Histogram<u64>,
-    /// The measured time, in microseconds.
+    /// The duration of the measurement, in microseconds.
     pub micros: i64,
-    /// The size of an answer in bytes.
+    /// The size of a response, in bytes.
     pub answer_bytes: usize,
 }
 
 /// The report of a run.
 pub struct Report {
     pub(super) tables: u32,
-    /// When the measured time began, in microseconds since 1970.
+    /// When the measurement began, in microseconds since 1970.
     pub(super) start: i64,
-    /// The measured time, in microseconds.
+    /// The duration of the measurement, in microseconds.
     pub(super) micros: i64,
     pub(super) metrics: Snapshot,
-    /// The CPU time of services and databases in the measured time, if it is known.
+    /// The CPU time that services and databases used during the measurement, if available.
     pub(super) cpu: Option<Cpu>,
     pub(super) echoes: Vec<EchoResult>,
 }
@@ -146,13 +146,13 @@ impl Report {
         ratio(self.metrics.acts.len(), self.metrics.hands)
     }
 
-    /// The number of Acts per second, divided by the number of echo calls per second.
+    /// Returns the `Act` calls per second divided by the echo calls per second.
     fn ratio(&self, echo: &EchoResult) -> f64 {
         let calls = per_second(echo.calls.len(), echo.micros);
         if calls > 0.0 { self.acts_per_second() / calls } else { 0.0 }
     }
 
-    /// The CPU time of the service and of the database for each command, in microseconds.
+    /// Returns the CPU time per command of the service and of the database, in microseconds.
     fn cpu_per_command(&self) -> Option<(f64, f64)> {
         let of = |nanos: u64| ratio(nanos, self.metrics.commands) / 1000.0;
         self.cpu.map(|cpu| (of(cpu.service), of(cpu.database)))
@@ -163,7 +163,7 @@ impl Report {
         !self.metrics.errors.is_empty()
     }
 
-    /// The report for people. It does not end with a line break.
+    /// Formats the report as text, without a trailing newline.
     pub fn text(&self) -> String {
         let mut lines = vec![
             format!(
@@ -190,12 +190,13 @@ impl Report {
         lines.join("\n")
     }
 
-    /// Each latency of an Act in microseconds, and how often it occurred. Unlike quantiles, these can be added up.
+    /// Returns each `Act` latency in microseconds, with its count. Unlike quantiles, the histograms of several runs can
+    /// be merged.
     pub fn histogram(&self) -> Vec<(u64, u64)> {
         self.metrics.acts.iter_recorded().map(|step| (step.value_iterated_to(), step.count_at_value())).collect()
     }
 
-    /// The report for programs.
+    /// Formats the report as JSON.
     pub fn json(&self) -> serde_json::Value {
         let echo = |commits: bool| {
             let echo = self.echoes.iter().find(|echo| echo.commits == commits)?;

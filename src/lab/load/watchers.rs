@@ -1,4 +1,4 @@
-//! Watchers of tables at which another process plays. They measure how long an event takes to reach them.
+//! Watches tables at which another process plays, and measures how long events take to reach the watchers.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -16,7 +16,7 @@ use crate::client::{Address, Client, EventTimes, Failed, follow_times};
 use crate::pb;
 use crate::world::World;
 
-/// How many watchers share a connection. A service accepts 100 streams on each.
+/// The number of watchers that share a connection. A service accepts 100 streams per connection.
 const WATCHERS_PER_CONNECTION: usize = 50;
 /// The pause between two attempts to find enough tables.
 const RETRY_PAUSE: Duration = Duration::from_millis(250);
@@ -37,7 +37,7 @@ pub struct WatchPlan {
     pub length: Duration,
 }
 
-/// What the watchers have received.
+/// The measurements of all watchers.
 #[derive(Clone)]
 pub struct WatchReport {
     /// The start and the end of the measurement, in microseconds since 1970.
@@ -47,21 +47,21 @@ pub struct WatchReport {
     delays: Histogram<u64>,
     /// The number of watchers.
     watchers: usize,
-    /// The watchers who have received an update during the measurement, and have not lost their stream since.
+    /// The watchers that have received an update during the measurement, and have not lost their stream since.
     active: BTreeSet<usize>,
-    /// Why streams broke and were resumed.
+    /// The stream failures that were retried, by reason.
     retries: Reasons,
-    /// Why streams ended for good.
+    /// The permanent stream failures, by reason.
     errors: Reasons,
 }
 
 impl WatchReport {
-    /// Whether a watcher had to give up, or all have lost their streams.
+    /// Whether any stream failed permanently, or no watcher is still receiving updates.
     pub fn has_errors(&self) -> bool {
         !self.errors.is_empty() || self.active.is_empty()
     }
 
-    /// The report for people. It does not end with a line break.
+    /// Formats the report as text, without a trailing newline.
     pub fn text(&self) -> String {
         let (updates, delays) = (self.delays.len(), latency_text(&self.delays));
         let (retries, errors) = (reasons_text(&self.retries), reasons_text(&self.errors));
@@ -73,7 +73,7 @@ impl WatchReport {
         )
     }
 
-    /// The report for programs.
+    /// Formats the report as JSON.
     pub fn json(&self) -> serde_json::Value {
         serde_json::json!({
             "start_us": self.period[0],
@@ -89,7 +89,7 @@ impl WatchReport {
     }
 }
 
-/// Watchers whose streams are open. They stop when this is dropped.
+/// A group of watchers with open streams. Dropping it closes the streams.
 pub struct Watchers {
     plan: WatchPlan,
     clock: World,
@@ -128,10 +128,10 @@ impl Watchers {
         Ok(Watchers { plan, clock, report, _tasks: tasks })
     }
 
-    /// Measures how late the updates arrive.
+    /// Measures the delay of table updates.
     ///
     /// # Errors
-    /// If nothing happens at the tables.
+    /// If there is no activity at the tables during the measurement.
     pub async fn measure(&self) -> anyhow::Result<WatchReport> {
         sleep(self.plan.warm_up).await;
         self.report.lock().delays.reset();
@@ -170,7 +170,7 @@ async fn receive(
     }
 }
 
-/// The ids of the newest tables. The players may still be creating them.
+/// Waits until there are enough tables, and returns the IDs of the newest. The players may still be creating them.
 async fn wait_for_tables(plan: &WatchPlan) -> anyhow::Result<Vec<String>> {
     let address = plan.addresses.first().context("the watchers need an address")?;
     let mut client = Client::lazy(address.clone());

@@ -1,4 +1,4 @@
-//! Plays recorded hands again through the real service, and compares the results.
+//! Replays recorded hands through the real service, and compares the results with the recording.
 
 mod play;
 mod service;

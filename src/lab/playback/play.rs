@@ -1,4 +1,4 @@
-//! Plays a recorded hand through the service. The engine has played it before, and the service must agree at each step.
+//! Replays a recorded hand in the engine and then through the service, and checks that the two agree at each step.
 
 use super::service::Service;
 use crate::client::CallError;
@@ -19,20 +19,20 @@ pub struct Played {
 /// Why a hand could not be played to its end.
 #[derive(Debug)]
 pub enum ReplayError {
-    /// The rules do not allow what the file says. The first field is the line.
+    /// The file contains something that the rules do not allow. The first field is the line number.
     File(usize, Problem),
     /// The service failed.
     Service(anyhow::Error),
 }
 
-/// Plays a hand and compares it with the file.
+/// Plays a hand and compares the result with the file.
 ///
 /// # Errors
-/// If the rules do not allow what the file says, or the service fails.
+/// If the recorded hand breaks the rules, or the service fails.
 pub async fn play(service: &mut Service, hand: &RecordedHand) -> Result<Played, ReplayError> {
     let (parsed, fallback) = (ParsedHand::complete(hand.clone()), Fallback::Named(service.default_rules()));
     let replayed = play_parsed(Some(service), &parsed, fallback).await?;
-    // `Played` cannot say that a hand is unfinished.
+    // `Played` cannot represent an unfinished hand, so report the missing action as an error.
     if replayed.unfinished.is_some() && replayed.difference.is_none() {
         let (line, problem) = replayed.game.missing_action(hand);
         return Err(ReplayError::File(line, problem));
@@ -41,7 +41,7 @@ pub async fn play(service: &mut Service, hand: &RecordedHand) -> Result<Played, 
     Ok(Played { difference: replayed.difference, compared: replayed.compared == Compared::All, stacks })
 }
 
-/// Plays a hand in the engine, and then through the service if there is one. Its default rules must be `fallback`.
+/// Plays a hand in the engine, and then through `service` if set. The service's default rules must match `fallback`.
 pub(crate) async fn play_parsed(
     service: Option<&mut Service>,
     parsed: &ParsedHand,
@@ -59,7 +59,8 @@ pub(crate) async fn play_parsed(
     Ok(replayed)
 }
 
-/// Repeats the decisions of a game through the service. Describes the first point at which it disagrees.
+/// Replays the actions of `game` through the service. Returns a description of the first disagreement with the engine,
+/// if any.
 async fn repeat(service: &mut Service, hand: &RecordedHand, game: &Game) -> Result<Option<String>, CallError> {
     let (mut table, mut view) = service.deal(hand).await?;
     for turn in &game.turns {
@@ -74,7 +75,7 @@ async fn repeat(service: &mut Service, hand: &RecordedHand, game: &Game) -> Resu
     let mut stacks = view.seats.iter().map(|seat| (seat.seat.number(), seat.stack.units())).collect();
     if game.hand.is_played_out() {
         view = table.settle().await?;
-        // These come from the table and not from the hand, so the comparison includes the payment.
+        // Read the stacks from the table instead of the hand, so that the comparison also checks the payout.
         stacks = table.stacks().await?;
     }
     let expected: Vec<_> = game.hand.stacks().iter().map(|(seat, stack)| (seat.number(), stack.units())).collect();

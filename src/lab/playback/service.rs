@@ -1,4 +1,4 @@
-//! The service that plays the recorded hands. Each hand has its own table.
+//! The embedded service that replays recorded hands, each at a separate table.
 
 use std::sync::Arc;
 
@@ -17,7 +17,7 @@ use crate::record::HandRecord;
 use crate::store::Store;
 use crate::world::World;
 
-/// The memory for tables. It has room for a few, because each table is used for one hand only.
+/// The size of the table cache. A few tables are enough, because each table is used for only one hand.
 const CACHE_BYTES: usize = 256 * 1024;
 
 /// A running service.
@@ -26,9 +26,9 @@ pub struct Service {
     client: Client,
     /// The deck of the next deal. Only one hand is played at a time.
     deck: Arc<Mutex<Option<Deck>>>,
-    /// The rules for hands that do not name any.
+    /// The rules for hands that do not specify any.
     default_rules: Preset,
-    /// How many tables there are.
+    /// The number of tables created so far.
     tables: u32,
 }
 
@@ -39,12 +39,12 @@ pub struct Table<'a> {
     id: String,
     /// The latest state of the hand.
     hand: pb::Hand,
-    /// How many requests there were.
+    /// The number of request IDs generated so far.
     requests: u32,
 }
 
 impl Service {
-    /// Starts the service. Hands that do not name any rules are played with `default_rules`.
+    /// Starts the service. Hands that do not specify rules are played with `default_rules`.
     ///
     /// # Errors
     /// If the service cannot be started.
@@ -67,7 +67,7 @@ impl Service {
     /// # Errors
     /// If the service had failed.
     pub async fn shut_down(self) -> anyhow::Result<()> {
-        // The server waits until all connections are closed.
+        // Drop the client first, because the server waits for all connections to close.
         drop(self.client);
         self.embedded.shut_down().await
     }
@@ -86,7 +86,7 @@ impl Service {
             stakes: Some(pb::Stakes { small_bet: hand.small_bet, ante: Some(hand.ante), bring_in: hand.bring_in }),
             rules: Some(pb::house_rules(&hand.rules.unwrap_or(self.default_rules.rules()))),
             rake: Some(hand.rake.map_or(pb::Rake { none: true, ..pb::Rake::default() }, rake)),
-            // The stacks are compared before and after the settlement.
+            // Delay automatic settlement, so that the stacks can be compared both before and after it.
             settle_after: Some(prost_types::Duration { seconds: 3600, nanos: 0 }),
             ..pb::TableSettings::default()
         };
@@ -134,7 +134,7 @@ impl Table<'_> {
         Ok(())
     }
 
-    /// Sends a player's action. `to` is the total of a wager, as the file has it.
+    /// Sends a player's action. If `to` is set, first checks that the total wager in the file matches the legal amount.
     pub async fn act(&mut self, hand: &View, seat: Seat, action: Action, to: Option<i64>) -> Result<View, CallError> {
         if let (Some(to), Some(offer)) = (to, hand.legal.offer(action))
             && offer.to.units() != to
@@ -162,7 +162,7 @@ impl Table<'_> {
         self.update(hand)
     }
 
-    /// Who has shown or mucked, in order.
+    /// Returns the seats that have shown or mucked their cards, in the order in which they did so.
     pub async fn showdown(&self) -> Result<Vec<Seat>, CallError> {
         let id = Uuid::try_parse(&self.hand.hand_id).map_err(|error| CallError::Failed(error.into()))?;
         let stored = self.store.hand(HandId(id.into_bytes())).await.map_err(|error| CallError::Failed(error.into()))?;
@@ -177,7 +177,7 @@ impl Table<'_> {
         Ok(seats)
     }
 
-    /// Each seat and its chips after the hand, in seat order.
+    /// Returns each seat and its chips after the hand, in seat order.
     pub async fn stacks(&mut self) -> Result<Vec<(u8, i64)>, CallError> {
         let get = pb::GetTableRequest { table_id: self.id.clone(), as_player: String::new() };
         let players = self.client.tables.get_table(get).await?.into_inner().table.unwrap_or_default().players;

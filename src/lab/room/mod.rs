@@ -1,5 +1,5 @@
-//! A simulated card room on the pure engine: players of different skill, honest friends, and cheaters. It measures
-//! the reports of suspicious pairs and quick losses. The same [`Plan`] gives the same hands.
+//! A simulated card room on the pure engine, with players of different skill, honest friends, and cheaters. It is used
+//! to evaluate the reports of suspicious pairs and quick losses. The same [`Plan`] always produces the same hands.
 
 mod newcomer;
 mod odds;
@@ -15,17 +15,17 @@ pub use newcomer::{Manner, Newcomer};
 pub use player::{Cheat, Style, Turn};
 use session::{Guest, Session};
 
-/// How many hands the same players stay at a table.
+/// The number of hands in a session, during which a table keeps the same players.
 pub const SESSION_HANDS: usize = 50;
 const TABLE_SIZES: [usize; 12] = [2, 3, 4, 5, 6, 6, 7, 7, 8, 8, 8, 8];
 const SMALL_BETS: [i64; 3] = [20, 100, 1000];
 
-/// What two players are to each other.
+/// The relationship between two players.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum Bond {
-    /// They like to sit together, and play honestly.
+    /// The two players often sit together, and play honestly.
     Friends,
-    /// The same, but the first is very weak and the second very strong.
+    /// Like `Friends`, but the first player is very weak and the second is very strong.
     UnequalFriends,
     /// The first dumps chips with [`Cheat::BuildAndFold`].
     DumpByFolding,
@@ -36,7 +36,7 @@ pub enum Bond {
 }
 
 impl Bond {
-    /// What each of the two does in a hand in which they cheat.
+    /// Returns each player's strategy in hands in which the pair cheats, or `None` for an honest pair.
     pub const fn cheats(self) -> Option<[Cheat; 2]> {
         match self {
             Bond::Friends | Bond::UnequalFriends => None,
@@ -50,35 +50,35 @@ impl Bond {
 /// A room to simulate.
 #[derive(Clone, Debug)]
 pub struct Plan {
-    /// Decides the styles, the seats and the cards.
+    /// The seed that determines the styles, the seats and the cards.
     pub seed: u64,
-    /// How many players there are.
+    /// The number of players.
     pub players: usize,
-    /// How many hands are played.
+    /// The total number of hands.
     pub hands: usize,
-    /// Pair `n` is the players `2n` and `2n + 1`.
+    /// The relationship of each pair. Pair `n` consists of players `2n` and `2n + 1`.
     pub pairs: Vec<Bond>,
-    /// How many hands each of these pairs shares, rounded down to whole sessions. Both also play apart.
+    /// The number of hands that each pair plays together, rounded down to whole sessions. Both players also play apart.
     pub shared_hands: usize,
-    /// The share of those hands in which cheaters take their chance, if they get one.
+    /// The fraction of shared hands in which cheaters cheat if they get the opportunity.
     pub cheating: f64,
 }
 
-/// The id of the player with this number.
+/// Returns the ID of the player with this number.
 pub fn player_id(number: usize) -> String {
     format!("player-{number:03}")
 }
 
-/// What stays the same about a player.
+/// The traits of a player that stay the same across sessions.
 struct Regular {
     style: Style,
-    /// The chance that they take a free seat at their usual stakes.
+    /// The probability that the player takes a free seat at their usual stakes.
     activity: f64,
     small_bet: i64,
 }
 
 impl Plan {
-    /// Each settled hand with its events.
+    /// Plays the room, and yields each settled hand with its events.
     ///
     /// # Panics
     /// If the room has too few players or hands for its pairs.
@@ -95,7 +95,7 @@ impl Plan {
         schedule.into_iter().flat_map(session).take(self.hands)
     }
 
-    /// The bond between the players with these ids, in any order.
+    /// Returns the relationship between two players, whose IDs may be given in either order.
     pub fn bond(&self, player: &str, other: &str) -> Option<Bond> {
         let has = |number| [player, other].contains(&player_id(number).as_str());
         (0..self.pairs.len()).find(|pair| has(2 * pair) && has(2 * pair + 1)).map(|pair| self.pairs[pair])
@@ -108,7 +108,7 @@ impl Plan {
         Regular { style: Style::random(skill, random), activity: random.random_range(0.15..1.0), small_bet }
     }
 
-    /// Fills a table. No pair but this one sits together.
+    /// Seats the players of one session, including `pair` if set. No other pair is seated together.
     fn session(&self, pair: Option<usize>, regulars: &[Regular], random: &mut ChaCha8Rng) -> Session {
         let size = TABLE_SIZES[random.random_range(0..TABLE_SIZES.len())].min(self.players - self.pairs.len());
         let small_bet = SMALL_BETS[random.random_range(0..SMALL_BETS.len())];

@@ -1,4 +1,4 @@
-//! The first hands of a new account: an honest novice, or somebody who dumps a deposit.
+//! Simulates the first hands of a new account, played by an honest novice or by someone who dumps a deposit.
 
 use chacha20::ChaCha8Rng;
 use rand::{RngExt, SeedableRng};
@@ -7,17 +7,18 @@ use super::session::{Guest, SHORT_STACK, Session};
 use super::{Cheat, Style};
 use crate::engine::{Chips, Event, Hand};
 
-/// A newcomer leaves a table after so many hands, also with chips.
+/// A newcomer leaves a table after this many hands, even if they still have chips.
 const MAX_HANDS: usize = 120;
 
 /// How a newcomer plays.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum Manner {
-    /// Honest, without skill, and calls too often.
+    /// Plays honestly, but has no skill and calls too often.
     Novice,
-    /// Honest, and never folds.
+    /// Plays honestly, but never folds.
     NeverFolds,
-    /// Honest. Chases every hand to seventh street, and folds there without a low of this rank or better (ace is 1).
+    /// Plays honestly. Chases every hand to seventh street, and folds there without a low of this rank or better (ace
+    /// is 1).
     Chaser(u8),
     /// Dumps with [`Cheat::BuildAndFold`].
     DumpByFolding,
@@ -28,7 +29,8 @@ pub enum Manner {
 }
 
 impl Manner {
-    /// What the newcomer and an accomplice do in a hand in which they cheat.
+    /// Returns the strategies of the newcomer and an accomplice in hands in which they cheat, or `None` if they are
+    /// honest.
     const fn cheats(self) -> Option<[Cheat; 2]> {
         match self {
             Manner::Novice | Manner::NeverFolds | Manner::Chaser(_) => None,
@@ -42,27 +44,28 @@ impl Manner {
 /// A new account that plays until its deposit is gone. It is player 0, and its accomplices have the next numbers.
 #[derive(Clone, Copy, Debug)]
 pub struct Newcomer {
-    /// How it plays.
+    /// How the newcomer plays.
     pub manner: Manner,
-    /// How many players each table has.
+    /// The number of players at each table.
     pub seats: usize,
-    /// How many of them take turns to collect, at least 1. For an honest manner they are honest too.
+    /// The number of players who take turns to collect the chips, at least 1. If `manner` is honest, so are they.
     pub accomplices: usize,
-    /// The small bet of each table that it visits, one after the other.
+    /// The small bet of each table that the newcomer visits, in order.
     pub tables: &'static [i64],
-    /// How often it brings chips to each table.
+    /// The number of times that the newcomer buys in at each table.
     pub buy_ins: u32,
-    /// How much it brings each time, in small bets.
+    /// The size of each buy-in, in small bets.
     pub buy_in_bets: i64,
-    /// The share of hands in which it cheats. The others are cover.
+    /// The fraction of hands in which the newcomer cheats. The rest are played honestly as cover.
     pub cheating: f64,
 }
 
 impl Newcomer {
-    /// Each settled hand with its events. At each table, the numbers of hands begin at 1.
+    /// Plays the newcomer's hands, and returns each settled hand with its events. Hand numbers start at 1 at each
+    /// table.
     ///
     /// # Panics
-    /// If the seats or the amounts are not possible at a table.
+    /// If a table cannot have this number of seats or these amounts.
     pub fn play(&self, seed: u64) -> Vec<(Hand, Vec<Event>)> {
         let (mut random, mut hands) = (ChaCha8Rng::seed_from_u64(seed), Vec::new());
         for (table, &small_bet) in self.tables.iter().enumerate() {
@@ -87,7 +90,8 @@ impl Newcomer {
         hands
     }
 
-    /// Accomplices follow the newcomer to the next table. Others stay.
+    /// Creates the player for a seat. The accomplices follow the newcomer to each table, and the other players differ
+    /// from table to table.
     fn guest(&self, table: usize, seat: usize, random: &mut ChaCha8Rng) -> Guest {
         let (skill, curiosity) = match (seat, self.manner) {
             (0, Manner::Novice) => (0.0, random.random_range(0.1..0.7)),

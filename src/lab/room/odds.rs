@@ -1,4 +1,4 @@
-//! A player's rough idea of who will win. It ignores suits and dead cards.
+//! A simulated player's rough estimate of the odds of winning. It ignores suits and dead cards.
 
 use std::sync::LazyLock;
 
@@ -11,25 +11,26 @@ const PLAYABLE_RANKS: u8 = 10;
 
 /// The mean score at the showdown for each set of ranks. Lower is better.
 struct Scores {
-    /// If these are all of a player's cards.
+    /// The scores if the set contains all of the player's cards.
     known: Vec<f64>,
-    /// If the player also has two playable down cards.
+    /// The scores if the player also has two unknown, playable down cards.
     guessed: Vec<f64>,
 }
 
-/// By the number of cards to come.
+/// The score tables, indexed by the number of cards still to be dealt.
 static SCORES: LazyLock<Vec<Scores>> = LazyLock::new(|| {
     let known = std::iter::successors(Some((0..RANK_SETS).map(score).collect::<Vec<_>>()), |s| Some(draw(s, RANKS)));
     known.take(5).map(|known| Scores { guessed: draw(&draw(&known, PLAYABLE_RANKS), PLAYABLE_RANKS), known }).collect()
 });
 
-/// About the highest rank of the best five cards. A missing rank is worse than a king.
+/// Scores a set of ranks, roughly by the highest rank of its best five cards. A missing rank is worse than a king.
 fn score(ranks: usize) -> f64 {
     let lowest = (0..RANKS).filter(|rank| ranks >> rank & 1 == 1).chain(RANKS..);
     lowest.zip([0.0, 0.01, 0.04, 0.15, 0.9]).map(|(rank, weight)| f64::from(rank) * weight).sum()
 }
 
-/// The mean scores before a card of the lowest `ranks` ranks is drawn.
+/// Computes the mean scores before one more card is drawn from the lowest `ranks` ranks, given the scores `after` the
+/// draw.
 fn draw(after: &[f64], ranks: u8) -> Vec<f64> {
     let mean = |held: usize| {
         let left = |rank: u8| if held >> rank & 1 == 1 { 3.0 } else { 4.0 };
@@ -38,7 +39,7 @@ fn draw(after: &[f64], ranks: u8) -> Vec<f64> {
     (0..RANK_SETS).map(mean).collect()
 }
 
-/// The odds against beating an opponent with this board.
+/// Estimates the odds against beating an opponent who shows `board`.
 pub(super) fn against(street: Street, own: CardSet, board: CardSet) -> f64 {
     let to_come = Street::Seventh as usize - street as usize;
     let own = SCORES[to_come].known[usize::from(own.ranks())];

@@ -1,11 +1,11 @@
-//! How a simulated player decides, honestly or not.
+//! The strategies of simulated players, both honest and cheating.
 
 use rand::{Rng, RngExt};
 
 use super::odds;
 use crate::engine::{Action, CardSet, Chips, Hand, Legal, Low, PerSeat, Seat, Standing, Street, View};
 
-/// What the player to act can see.
+/// The information available to the player to act.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct Turn {
     legal: Legal,
@@ -19,7 +19,7 @@ pub struct Turn {
 }
 
 impl Turn {
-    /// From the view of the player to act. `None` if it is nobody's turn.
+    /// Builds a turn from the view of the player to act. Returns `None` if it is no player's turn.
     pub fn of_view(view: &View) -> Option<Turn> {
         let own = view.seats.iter().find(|seat| Some(seat.seat) == view.legal.seat)?;
         let mut boards = PerSeat::default();
@@ -31,7 +31,8 @@ impl Turn {
         Some(Turn { legal: view.legal, street: view.street, cards, boards, pot, wager: own.wager, small_bet })
     }
 
-    /// The same without the cost of a view. `cards` are all cards of the player to act.
+    /// Builds a turn directly from a hand, which avoids the cost of a view. `cards` must hold all cards of the player
+    /// to act.
     pub fn of_hand(hand: &Hand, cards: CardSet) -> Option<Turn> {
         let legal = hand.legal();
         let own = legal.seat?;
@@ -45,7 +46,7 @@ impl Turn {
         self.boards.iter().filter_map(|(_, board)| *board)
     }
 
-    /// The first of these actions that is legal.
+    /// Returns the first of `actions` that is legal.
     fn first(&self, actions: &[Action]) -> Option<Action> {
         actions.iter().copied().find(|&action| self.legal.offer(action).is_some())
     }
@@ -69,44 +70,45 @@ impl Turn {
     }
 }
 
-/// A player's skill and habits. Each is from 0 to 1.
+/// A player's skill and habits, each from 0 to 1.
 #[derive(Clone, Copy, PartialEq, Debug)]
 pub struct Style {
-    /// How well they judge their hand.
+    /// How accurately the player judges their hand.
     pub skill: f64,
-    /// How much they like to call.
+    /// The player's tendency to call.
     pub looseness: f64,
-    /// How much they like to bet and to bluff.
+    /// The player's tendency to bet and to bluff.
     pub aggression: f64,
 }
 
 impl Style {
-    /// A random style with this skill. Weak players tend to be loose and passive.
+    /// Creates a random style with the given skill. Weak players tend to be loose and passive.
     pub fn random(skill: f64, random: &mut impl Rng) -> Style {
         let looseness = 0.4 * (1.0 - skill) + random.random_range(0.0..0.6);
         Style { skill, looseness, aggression: 0.25 * skill + random.random_range(0.0..0.75) }
     }
 
-    /// The style of one session: moods differ, and now and then a player is on tilt.
+    /// Returns this style with random variation for one session. Occasionally the player is on tilt.
     pub(super) fn in_a_mood(self, random: &mut impl Rng) -> Style {
         let tilt = if random.random_bool(0.05) { 0.3 } else { 0.0 };
         let mut vary = |habit: f64| (habit + tilt + random.random_range(-0.1..0.1)).clamp(0.0, 1.0);
         Style { looseness: vary(self.looseness), aggression: vary(self.aggression), ..self }
     }
 
-    /// Good players know the regulars. They call an aggressive one more often, and push a tight one.
+    /// Adapts this style to an opponent. A skilled player calls an aggressive opponent more often, and bets more often
+    /// against a tight one.
     pub(super) fn against(self, other: Style) -> Style {
         let adapt = |habit: f64, by: f64| (habit + 0.4 * self.skill * by).clamp(0.0, 1.0);
         let looseness = adapt(self.looseness, other.aggression - 0.5);
         Style { looseness, aggression: adapt(self.aggression, 0.5 - other.looseness), ..self }
     }
 
-    /// The honest action. It is always legal.
+    /// Chooses an honest action, which is always legal.
     pub fn act(self, turn: &Turn, random: &mut impl Rng) -> Action {
         let odds = turn.opponents().map(|board| odds::against(turn.street, turn.cards, board));
         let (worst, all) = odds.fold((0.0, 0.0), |(worst, all), odds| (odds.max(worst), all + odds));
         let error = (random.random::<f64>() - random.random::<f64>()) * (0.3 - 0.25 * self.skill);
-        // Most of the other opponents will fold.
+        // Give little weight to all but the strongest opponent, because most of them will fold.
         let equity = 1.0 / (1.0 + worst + 0.1 * (all - worst)) + error;
 
         let price = turn.legal.offer(Action::Call).map_or(Chips::ZERO, |offer| offer.to);
@@ -117,7 +119,7 @@ impl Style {
             return turn.attack();
         }
         let owed = price.less(turn.wager);
-        // An early call also commits to later bets.
+        // An early call needs extra equity, because it also commits the player to later bets.
         let later = [0.3, 0.22, 0.18, 0.12, 0.08][turn.street as usize];
         let needed = 0.8 * ratio(owed, turn.pot + owed) + later * (1.25 - 0.8 * self.looseness);
         if for_value || equity > needed { turn.stay() } else { turn.give_up() }
@@ -129,14 +131,14 @@ fn ratio(part: Chips, whole: Chips) -> f64 {
     part.units() as f64 / whole.units().max(1) as f64
 }
 
-/// What a cheater does for a partner in one hand.
+/// A strategy with which a cheater helps a partner in one hand.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum Cheat {
     /// Follows the partner into the pot, builds it when they are alone, and folds before the showdown.
     BuildAndFold,
-    /// Knows the partner's cards. Calls to the end with the worse hand, and gives up the better one. Never raises.
+    /// Knows the partner's cards, calls to the end when behind, and gives up when ahead. Never raises.
     PayOff,
-    /// Chooses starting hands as usual. Alone with the partner after that, bets and never folds.
+    /// Chooses starting hands as usual. After third street, bets and never folds when alone with the partner.
     Collect,
     /// Neither bets nor raises when alone with the partner.
     Spare,
@@ -147,7 +149,7 @@ pub enum Cheat {
 }
 
 impl Cheat {
-    /// The action in place of the `honest` one. The partner sits at `partner` and holds `cards`.
+    /// Returns the action that replaces the `honest` action. The partner sits at `partner` and holds `cards`.
     pub fn act(self, turn: &Turn, honest: Action, partner: Seat, cards: CardSet, random: &mut impl Rng) -> Action {
         if turn.boards[partner].is_none() {
             return honest;
@@ -160,7 +162,7 @@ impl Cheat {
             Cheat::BuildAndFold if turn.street == Street::Seventh && alone => turn.give_up(),
             Cheat::BuildAndFold if alone && random.random_bool(0.5) => turn.attack(),
             Cheat::PayOff if alone && is_ahead => turn.give_up(),
-            // With a third player in the pot, the big bets might go to the wrong one.
+            // Stay in for the big bets only when alone with the partner, because a third player might win them.
             Cheat::BuildAndFold | Cheat::PayOff if follows && (alone || turn.street < Street::Fifth) => turn.stay(),
             Cheat::Collect if alone && late && turn.legal.offer(Action::Bet).is_some() => Action::Bet,
             Cheat::Collect if alone && late && honest == Action::Fold => turn.stay(),

@@ -1,4 +1,4 @@
-//! The hands that the same players play at one table.
+//! Plays a series of hands among the same players at one table.
 
 use std::sync::Arc;
 
@@ -12,9 +12,9 @@ use crate::engine::{
     PlayerId, Preset, RULES_REVISION, Rake, Seat, Settings, Stakes, decide,
 };
 
-/// The chance that a player misses a turn.
+/// The probability that a player times out on a turn.
 const TIME_OUT: f64 = 0.002;
-/// With fewer small bets, a player buys in again.
+/// A player buys in again when their stack falls below this many small bets.
 pub(super) const SHORT_STACK: i64 = 4;
 
 /// A player at the table.
@@ -23,9 +23,9 @@ pub(super) struct Guest {
     style: Style,
     pub cheat: Option<Cheat>,
     pub stack: Chips,
-    /// The chance that they call where their style would fold.
+    /// The probability that the player calls when their style would fold.
     pub curiosity: f64,
-    /// If set, they ignore their style and play [`Turn::chase`] with this rank.
+    /// If set, the player ignores their style and plays [`Turn::chase`] with this rank.
     pub chases: Option<u8>,
 }
 
@@ -42,9 +42,9 @@ impl Guest {
     }
 }
 
-/// Yields hands without end.
+/// An endless iterator over the hands of one table.
 pub(super) struct Session {
-    /// From seat 1. None or two of them cheat.
+    /// The players, in seat order from seat 1. Either two of them cheat, or none does.
     pub guests: Vec<Guest>,
     settings: Settings,
     cheating: f64,
@@ -61,7 +61,7 @@ impl Session {
         Session { guests, settings: Settings::new(stakes, rules), cheating, hands: 0, random }
     }
 
-    /// Lets short stacks buy in, and opens the next hand.
+    /// Tops up short stacks, and returns the `Opening` of the next hand.
     fn open(&mut self) -> Opening {
         let small_bet = self.settings.stakes.small_bet();
         for guest in self.guests.iter_mut().filter(|guest| guest.stack < small_bet.times(SHORT_STACK)) {
@@ -89,7 +89,7 @@ impl Session {
         }
     }
 
-    /// What the player to act does. `None` when the hand is over.
+    /// Returns the command of the player to act, or `None` if the hand has ended.
     fn command(&mut self, hand: &Hand, deck: &Deck, cheats: bool) -> Option<Command> {
         let seat = hand.waits_for()?;
         if self.random.random_bool(TIME_OUT) {
@@ -139,7 +139,7 @@ impl Iterator for Session {
     }
 }
 
-/// All cards of a seat.
+/// Returns all cards of the player at `seat`.
 fn cards(hand: &Hand, deck: &Deck, seat: Seat) -> CardSet {
     let Some(player) = hand.player(seat) else { return CardSet::default() };
     player.down().filter_map(|position| deck.card(position)).chain(player.board()).chain(hand.common()).collect()

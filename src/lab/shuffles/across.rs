@@ -1,4 +1,4 @@
-//! The first and the last card of a hand are independent of each other, and of the next hand.
+//! Tests that the first and last cards of a hand are independent of each other and of the next hand.
 
 use super::chance::to_float;
 use super::family::{Cards, Family, Outcome};
@@ -34,9 +34,9 @@ fn outcomes(counts: &[u64]) -> Vec<Outcome> {
     ]
 }
 
-/// The correlation of the card indices in a table of pairs, multiplied by the square root of the number of pairs. It
-/// has the standard normal distribution: the mean of an index is exactly 51 / 2 and its variance (52 * 52 - 1) / 12, so
-/// neither is estimated from the sample.
+/// Returns the correlation of the card indices in a table of pairs, multiplied by the square root of the number of
+/// pairs. The result has the standard normal distribution. The mean of an index is exactly 51 / 2 and its variance is
+/// (52 * 52 - 1) / 12, so neither is estimated from the sample.
 fn correlation(table: &[u64]) -> f64 {
     let mut sum = 0.0;
     for row in 0..52 {

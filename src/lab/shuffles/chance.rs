@@ -1,9 +1,9 @@
-//! The probability of a statistic by chance. This is our own code and not a crate, so that everything that judges the
-//! shuffle can be read in one place. Its tests compare it with values from other software.
+//! Computes p-values. The functions are implemented here instead of in a dependency, so that all code that judges the
+//! shuffle can be read in one place. Tests compare them with values from other software.
 
 use std::f64::consts::PI;
 
-/// The most terms of a series. For every statistic of a report the series converge much earlier.
+/// The maximum number of terms in a series. The series converge much sooner for every statistic in a report.
 const MAX_TERMS: u32 = 100_000;
 
 /// Converts a count to a float.
@@ -12,18 +12,18 @@ pub fn to_float(count: u64) -> f64 {
     count as f64
 }
 
-/// The probability that a chi-square statistic with these degrees of freedom is at least this high.
+/// Returns the probability that a chi-square variable with `degrees` degrees of freedom is at least `statistic`.
 pub fn chi_square_tail(statistic: f64, degrees: u32) -> f64 {
     gamma_tail(f64::from(degrees) / 2.0, statistic / 2.0)
 }
 
-/// The probability that a number from the standard normal distribution is at least this high.
+/// Returns the probability that a standard normal variable is at least `deviation`.
 pub fn normal_tail(deviation: f64) -> f64 {
     let tail = gamma_tail(0.5, deviation * deviation / 2.0) / 2.0;
     if deviation < 0.0 { 1.0 - tail } else { tail }
 }
 
-/// The Kolmogorov-Smirnov distance between these numbers and the uniform distribution from 0 to 1.
+/// Returns the Kolmogorov-Smirnov distance between `numbers` and the uniform distribution from 0 to 1.
 pub fn distance(mut numbers: Vec<f64>) -> f64 {
     numbers.sort_by(f64::total_cmp);
     let count = to_float(numbers.len() as u64);
@@ -34,8 +34,8 @@ pub fn distance(mut numbers: Vec<f64>) -> f64 {
     (0..).zip(numbers).map(difference).fold(0.0, f64::max)
 }
 
-/// The probability that the Kolmogorov-Smirnov distance of this many independent numbers is at least this high. It is
-/// Kolmogorov's distribution with the correction of Stephens for small samples.
+/// Returns the probability that `count` independent numbers have a Kolmogorov-Smirnov distance of at least `distance`.
+/// Uses Kolmogorov's distribution with Stephens' correction for small samples.
 pub fn distance_tail(distance: f64, count: u64) -> f64 {
     let root = to_float(count).sqrt();
     let scaled = (root + 0.12 + 0.11 / root) * distance;
@@ -43,7 +43,7 @@ pub fn distance_tail(distance: f64, count: u64) -> f64 {
     if scaled < 0.1 {
         return 1.0;
     }
-    // Two series for the same function. Each converges quickly where the other one is slow.
+    // Both series compute the same function. Each converges quickly in the range where the other is slow.
     if scaled < 1.0 {
         let term = |odd: f64| (-(odd * PI).powi(2) / (8.0 * squared)).exp();
         1.0 - (2.0 * PI).sqrt() / scaled * [1.0, 3.0, 5.0, 7.0].map(term).iter().sum::<f64>()
@@ -53,7 +53,8 @@ pub fn distance_tail(distance: f64, count: u64) -> f64 {
     }
 }
 
-/// The regularised upper incomplete gamma function: a series for low values, a continued fraction for high ones.
+/// Computes the regularised upper incomplete gamma function, with a series for low values and a continued fraction for
+/// high values.
 fn gamma_tail(shape: f64, from: f64) -> f64 {
     if from <= 0.0 {
         return 1.0;
@@ -75,7 +76,7 @@ fn lower_series(shape: f64, to: f64) -> f64 {
     sum
 }
 
-/// The value of the continued fraction, by Lentz's method. `c` and `d` are its usual names.
+/// Evaluates the continued fraction by Lentz's method, in which `c` and `d` are the conventional names.
 fn upper_fraction(shape: f64, from: f64) -> f64 {
     let mut denominator = from + 1.0 - shape;
     let mut c = f64::MAX;
@@ -95,7 +96,8 @@ fn upper_fraction(shape: f64, from: f64) -> f64 {
     value
 }
 
-/// The logarithm of the gamma function for positive numbers: Stirling's series, which is exact enough from 15 on.
+/// Computes the logarithm of the gamma function for a positive number. Uses Stirling's series after shifting the
+/// argument to at least 15, where the series is accurate enough.
 fn ln_gamma(number: f64) -> f64 {
     let (mut high, mut product) = (number, 1.0);
     while high < 15.0 {

@@ -5,14 +5,14 @@ use super::family::{Cards, Family, Outcome};
 use super::table::{certain_count, chi_square};
 use crate::engine::Card;
 
-/// Longer collections are counted together. Only one in 10^11 is that long.
+/// Collections of this many hands or more share one count. Only one in 10^11 is that long.
 const LONGEST: usize = 1500;
-/// The lengths are divided into this many groups, which have about the same probability.
+/// The number of groups into which the lengths are divided. The groups are about equally likely.
 const GROUPS: u32 = 10;
 
 pub(super) const FAMILY: Family = Family { cells: LONGEST + 1, count, outcomes };
 
-/// The mean number of hands, 52 (1 + 1/2 + ... + 1/52), and its standard deviation.
+/// The mean number of hands in a collection, 52 (1 + 1/2 + ... + 1/52), and its standard deviation.
 const MEAN: f64 = 235.978;
 const DEVIATION: f64 = 64.5;
 
@@ -30,14 +30,14 @@ fn count(counts: &mut [u64], block: &[Cards]) {
             (found, hands, seen) = (found + 1, 0, 0);
         }
     }
-    // A collection that is missing was too long for the block.
+    // Count collections that did not finish within the block as having the maximum length.
     counts[LONGEST] += (wanted - found) as u64;
 }
 
-/// For each number of hands, the probability that a collection takes exactly that many. The last element is for
-/// `LONGEST` hands or more.
+/// Returns, for each number of hands, the probability that a collection takes exactly that many. The last element is
+/// for `LONGEST` hands or more.
 fn probabilities() -> Vec<f64> {
-    // For each number of different cards, the probability that exactly that many have been first so far.
+    // `seen[n]` is the probability that exactly `n` distinct cards have appeared as the first card so far.
     let mut seen = [0.0; Card::COUNT];
     seen[0] = 1.0;
     let all = to_float(Card::COUNT as u64);

@@ -1,4 +1,4 @@
-//! Shuffles many hands on all cores, and counts them.
+//! Shuffles many decks on all cores, and runs the statistical tests on them.
 
 use std::num::NonZero;
 use std::sync::atomic::{AtomicU64, Ordering};
@@ -7,8 +7,8 @@ use std::thread;
 use super::family::{Cards, FAMILIES};
 use super::report::Report;
 
-/// The number of hands that one thread shuffles and counts together. Tests that compare one hand with the next do so
-/// only within a block. So the counts do not depend on the number of cores, and long runs need no more memory.
+/// The number of hands that one thread shuffles and counts together. Tests compare consecutive hands only within a
+/// block, so the counts do not depend on the number of cores, and memory use does not grow with the run.
 pub const BLOCK: u64 = 1 << 16;
 
 /// The counts of each family of tests.
@@ -32,11 +32,11 @@ impl Counts {
     }
 }
 
-/// Examines a shuffle with all tests. `deal` returns the cards of a hand by its number, from 0. `progress` is called
-/// with the number of hands after each block.
+/// Runs all tests on `shuffles` hands. `deal` returns the cards of a hand by its number, starting at 0. After each
+/// block, `progress` is called with the number of hands in that block.
 ///
 /// # Errors
-/// The first error of `deal`.
+/// The first error that `deal` returns.
 pub fn examine<E: Send>(
     shuffles: u64,
     deal: impl Fn(u64) -> Result<Cards, E> + Sync,
@@ -52,7 +52,7 @@ pub fn examine<E: Send>(
             }
             block.clear();
             for hand in start..shuffles.min(start + BLOCK) {
-                // After an error no thread begins another block.
+                // On an error, skip to the end so that no thread starts another block.
                 block.push(deal(hand).inspect_err(|_| next_block.store(shuffles, Ordering::Relaxed))?);
             }
             counts.count(&block);

@@ -1,4 +1,4 @@
-//! The families of tests.
+//! The list of statistical tests, grouped into families, and the type of their results.
 
 use super::chance::{chi_square_tail, normal_tail};
 use super::{across, coupons, gaps, neighbours, patterns, poker, positions, repeats, runs};
@@ -7,7 +7,7 @@ use crate::engine::Card;
 /// The deck of a hand: the index of each card, in order.
 pub type Cards = [u8; Card::COUNT];
 
-/// Tests that use the same counts. The counts of all blocks of hands are added up.
+/// A group of tests that share the same counts. The counts are summed over all blocks of hands.
 pub(super) struct Family {
     /// The number of counts.
     pub cells: usize,
@@ -17,7 +17,7 @@ pub(super) struct Family {
     pub outcomes: fn(&[u64]) -> Vec<Outcome>,
 }
 
-/// All families. The picture shows the counts of the first one.
+/// All test families. The heat map shows the counts of the first one.
 pub(super) const FAMILIES: [Family; 9] = [
     positions::FAMILY,
     neighbours::FAMILY,
@@ -37,7 +37,7 @@ pub enum Law {
     ChiSquare(u32),
     /// The standard normal distribution.
     Normal,
-    /// It is 0, except with a negligible probability.
+    /// The statistic is 0, except with negligible probability.
     Never,
 }
 
@@ -64,13 +64,14 @@ impl Outcome {
         Outcome { name: name.to_owned(), statistic, law: Law::Normal, p: normal_tail(statistic) }
     }
 
-    /// A count that should be 0. `probability` is that of any other count.
+    /// Creates the result for a count that should be 0. `probability` is the chance of a non-zero count in a fair
+    /// shuffle.
     pub(super) fn never(name: &str, statistic: f64, probability: f64) -> Outcome {
         let p = if statistic > 0.0 { probability } else { 1.0 };
         Outcome { name: name.to_owned(), statistic, law: Law::Never, p }
     }
 
-    /// The p-value for a difference in either direction, because results that are too good are not random either.
+    /// Returns the two-sided p-value, because a fit that is too good also indicates a lack of randomness.
     pub fn two_sided_p(&self) -> f64 {
         match self.law {
             Law::ChiSquare(_) | Law::Normal => 2.0 * self.p.min(1.0 - self.p),

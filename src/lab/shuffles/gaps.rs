@@ -11,7 +11,7 @@ pub(super) const FAMILY: Family = Family { cells: LONGEST + 1, count, outcomes }
 
 /// The probability of a club.
 const CLUB: f64 = 0.25;
-/// The mean length of a gap with the club that ends it, and its standard deviation, the square root of 12.
+/// The mean length of a gap including the club that ends it, and its standard deviation, the square root of 12.
 const MEAN: f64 = 4.0;
 const DEVIATION: f64 = 3.465;
 
@@ -30,7 +30,7 @@ fn count(counts: &mut [u64], block: &[Cards]) {
             gap += 1;
         }
     }
-    // A gap that is missing was too long for the block.
+    // Count gaps that did not end within the block as having the maximum length.
     counts[LONGEST] += (wanted - found) as u64;
 }
 

@@ -24,13 +24,13 @@ pub use report::{KOLMOGOROV_SMIRNOV_LIMIT, LIMIT, Report};
 use crate::engine::Card;
 use crate::fairness::{self, SEED_BYTES, Seed};
 
-/// The deck that the service makes from this seed.
+/// Returns the deck that the service derives from `seed`.
 pub fn cards(seed: &Seed) -> Cards {
     fairness::order(seed).order().map(Card::index)
 }
 
-/// A different seed for each pair of run and hand. The seed has the two numbers as they are. The shuffle must hide any
-/// pattern in them, and the tests check that.
+/// Returns a distinct seed for each combination of `run` and `hand`. The seed contains both numbers unhashed, so the
+/// tests also check that the shuffle hides patterns in its seeds.
 pub fn numbered_seed(run: u64, hand: u64) -> Seed {
     let mut bytes = [0; SEED_BYTES];
     bytes[..8].copy_from_slice(&run.to_be_bytes());

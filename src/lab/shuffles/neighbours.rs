@@ -1,5 +1,5 @@
-//! Every card follows every other card with the same probability. The first card counts as the one after the last. So
-//! each card has one neighbour on each side in every hand, and the exact distribution of the counts is known.
+//! Tests that every card follows every other card with the same probability. The deck is treated as a cycle, so each
+//! card has one neighbour on each side in every hand, and the exact distribution of the counts is known.
 
 use super::chance::to_float;
 use super::family::{Cards, Family, Outcome};
@@ -17,9 +17,9 @@ fn count(counts: &mut [u64], block: &[Cards]) {
     }
 }
 
-/// Each pair of cards has two counts, one for each order. The sums of the two have 1274 degrees of freedom, and the
-/// variance of independent counts. The differences have 1275 degrees of freedom, and a variance that is higher by the
-/// factor 52/50.
+/// Computes the chi-square statistic of adjacent pairs. Each pair of cards has two counts, one for each order. Their
+/// sums have 1274 degrees of freedom and the variance of independent counts. Their differences have 1275 degrees of
+/// freedom and 52/50 times that variance.
 fn outcomes(counts: &[u64]) -> Vec<Outcome> {
     let expected = to_float(counts.iter().sum()) / (52.0 * 51.0);
     let mut statistic = 0.0;

@@ -1,5 +1,5 @@
-//! Five consecutive cards have each of their 120 possible orders equally often. Each hand is cut into ten groups of
-//! five that do not overlap, so their orders are independent.
+//! Tests that all 120 orders of five consecutive cards are equally frequent. Each deck is split into ten
+//! non-overlapping groups of five, so their orders are independent.
 
 use super::family::{Cards, Family, Outcome};
 use super::table::uniformity;
@@ -14,8 +14,8 @@ fn count(counts: &mut [u64], block: &[Cards]) {
     }
 }
 
-/// A number from 0 to 119 for the order of five cards. Its digits say, for each card, how many of the later ones are
-/// lower.
+/// Maps the relative order of five cards to a number from 0 to 119. Each card contributes one digit: the number of
+/// later cards that are lower.
 fn order_number(cards: &[u8]) -> usize {
     let mut number = 0;
     for (index, card) in cards.iter().enumerate() {

@@ -1,4 +1,4 @@
-//! Draws how often each card was at each position, as a heat map in SVG.
+//! Draws an SVG heat map of how often each card appeared at each position.
 
 use std::fmt::Write;
 
@@ -14,11 +14,12 @@ const MAP: usize = SIDE * Card::COUNT;
 /// The scale goes from minus to plus this many standard deviations.
 const SCALE: i32 = 4;
 
-/// How to read the picture.
+/// A caption that explains how to read the heat map.
 pub const HOW_TO_READ: &str =
     "a fair shuffle looks like noise, and a line or block of one colour shows cards that prefer some positions.";
 
-/// Draws the picture of a report. The colours show how many standard deviations each count is from the expected one.
+/// Draws the heat map of a report. The colours show each count's distance from its expected value, in standard
+/// deviations.
 pub fn svg(report: &Report) -> String {
     let mut picture = String::new();
     draw(&mut picture, report).map_or_else(|_| unreachable!("writing to a string cannot fail"), |()| picture)
@@ -79,7 +80,7 @@ fn scale(to: &mut String) -> std::fmt::Result {
     writeln!(to, "<text x=\"{x}\" y=\"{}\">How to read it: {HOW_TO_READ}</text>", y + 15)
 }
 
-/// White for the expected count, blue below it, red above it.
+/// Returns white for the expected count, blue for lower counts, and red for higher counts.
 fn colour(deviations: f64) -> String {
     let strength = (deviations.abs() / f64::from(SCALE)).min(1.0);
     #[expect(clippy::cast_possible_truncation, clippy::cast_sign_loss, reason = "the result is between 0 and 255")]

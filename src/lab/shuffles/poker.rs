@@ -1,5 +1,6 @@
-//! The poker test: pairs, triplets and so on are as frequent in five cards as they should be. Only five cards of each
-//! hand are counted, because others of the same hand would depend on them. The next hand uses the next five positions.
+//! The poker test, which checks the frequency of pairs, triplets and so on among five cards. Only five cards of each
+//! deck are counted, because its other cards depend on them. Each deck uses the five positions after those of the
+//! previous deck.
 
 use super::family::{Cards, Family, Outcome};
 use super::table::chi_square;
@@ -7,8 +8,9 @@ use super::table::chi_square;
 const FIVE: usize = 5;
 const GROUPS: usize = 10;
 
-/// Five cards make ten pairs of cards. For each number of pairs with the same rank: how many of the 2,598,960 possible
-/// hands have it. The hands are no pair, one pair, two pairs, three of a kind, full house and four of a kind.
+/// Five cards form ten pairs of cards. Each entry is a number of pairs with equal rank, and how many of the 2,598,960
+/// possible hands have that number. The entries are no pair, one pair, two pairs, three of a kind, full house and four
+/// of a kind.
 const HANDS_BY_PAIRS: [(usize, u32); 6] =
     [(0, 1_317_888), (1, 1_098_240), (2, 123_552), (3, 54_912), (4, 3744), (6, 624)];
 

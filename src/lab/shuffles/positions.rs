@@ -1,4 +1,4 @@
-//! Every card has every position with the same probability.
+//! Tests that every card is equally likely at every position.
 
 use super::family::{Cards, Family, Outcome};
 use super::table::{CELLS, cell, independence, uniformity};
@@ -15,8 +15,8 @@ fn count(counts: &mut [u64], block: &[Cards]) {
 }
 
 fn outcomes(counts: &[u64]) -> Vec<Outcome> {
-    // A hand has each position and each card once. So the counts vary a little more than independent counts, by the
-    // factor 52/51.
+    // Each position and each card occurs exactly once per hand, so the counts have 52/51 times the variance of
+    // independent counts. Scale the statistic to correct for this.
     let all = Outcome::chi_square("position by card", independence(counts) * 51.0 / 52.0, 51 * 51);
     let position = |(number, cards): (u32, &[u64])| {
         Outcome::chi_square(&format!("cards at position {number}"), uniformity(cards), 51)

@@ -1,13 +1,13 @@
-//! A hand has no more cards in common positions with the hand before than by chance, and no two hands of a block have
-//! the same order.
+//! Tests that consecutive hands have no more cards in the same positions than chance predicts, and that no two hands in
+//! a block are identical.
 
 use super::chance::to_float;
 use super::family::{Cards, Family, Outcome};
 use super::table::chi_square;
 
-/// Hands with this many cards in common positions, or more, are counted together.
+/// Hands that match the previous hand in at least this many positions share one count.
 const MANY: usize = 6;
-/// Two hands count as identical if their first 20 cards are.
+/// Two hands count as identical if their first 20 cards match.
 const COMPARED_CARDS: usize = 20;
 /// The probability that two hands are identical by chance: 32! / 52!.
 const IDENTICAL: f64 = 3.262_295_934e-33;
@@ -26,12 +26,12 @@ fn count(counts: &mut [u64], block: &[Cards]) {
     counts[MANY + 2] += hands * hands.saturating_sub(1) / 2;
 }
 
-/// The first cards of a hand as one number.
+/// Packs the first `COMPARED_CARDS` cards of a hand into one number.
 fn first_cards(cards: &Cards) -> u128 {
     cards.iter().take(COMPARED_CARDS).fold(0, |all, &card| all << 6 | u128::from(card))
 }
 
-/// The number of cards in common positions has the Poisson distribution with mean 1, up to a difference below 10^-60.
+/// Computes the results. The number of matching positions has a Poisson distribution with mean 1, to within 10^-60.
 fn outcomes(counts: &[u64]) -> Vec<Outcome> {
     let mut expected = vec![(-1.0f64).exp()];
     for cards in 1..6 {

@@ -1,16 +1,16 @@
-//! The results of all tests, and their report.
+//! Combines the results of all tests into a verdict, and formats them as a report.
 
 use serde_json::json;
 
 use super::chance::{distance, distance_tail, to_float};
 use super::family::{Law, Outcome};
 
-/// The probability that a fair shuffle fails any of the tests. Each test has an equal share of it.
+/// The probability that a fair shuffle fails any of the tests. It is divided equally among them.
 pub const LIMIT: f64 = 1e-6;
 /// The probability that the p-values of a fair shuffle fail the Kolmogorov-Smirnov test.
 pub const KOLMOGOROV_SMIRNOV_LIMIT: f64 = 1e-4;
 
-/// Notes on the p-values, line by line.
+/// The lines of the report's footnote on the p-values.
 const NOTES: [&str; 5] = [
     "All tests use the same hands, and some depend on each other. The 52 tests of a single position are parts of",
     "position by card. The serial correlation is a part of first card against the next hand's first. The three tests",
@@ -26,9 +26,10 @@ pub struct Report {
     pub shuffles: u64,
     /// The result of each test.
     pub outcomes: Vec<Outcome>,
-    /// How often each card was at each position: first all cards at position 1, by index, then those at position 2.
+    /// How often each card appeared at each position: the counts for position 1 by card index, then those for position
+    /// 2, and so on.
     pub positions: Vec<u64>,
-    /// Whether the p-values are uniformly distributed.
+    /// The test of whether the p-values are uniformly distributed.
     pub kolmogorov_smirnov: KolmogorovSmirnov,
 }
 
@@ -37,7 +38,7 @@ pub struct Report {
 pub struct KolmogorovSmirnov {
     /// The number of p-values.
     pub count: u64,
-    /// Their distance from the uniform distribution.
+    /// The distance of the p-values from the uniform distribution.
     pub distance: f64,
     /// The probability that the distance is at least this high by chance.
     pub p: f64,
@@ -45,7 +46,7 @@ pub struct KolmogorovSmirnov {
 
 impl Report {
     pub(super) fn new(shuffles: u64, outcomes: Vec<Outcome>, positions: Vec<u64>) -> Report {
-        // The p-value of a count that should be 0 is nearly always 1. So it does not belong to a uniform distribution.
+        // Exclude the `Law::Never` tests, whose p-value is nearly always 1 instead of uniformly distributed.
         let values: Vec<f64> =
             outcomes.iter().filter(|outcome| outcome.law != Law::Never).map(|outcome| outcome.p).collect();
         let (count, distance) = (values.len() as u64, distance(values));
@@ -53,7 +54,7 @@ impl Report {
         Report { shuffles, outcomes, positions, kolmogorov_smirnov }
     }
 
-    /// The tests that failed. The limit for each of them follows Bonferroni's rule.
+    /// Returns the tests that failed, after applying the Bonferroni correction to `LIMIT`.
     pub fn findings(&self) -> impl Iterator<Item = &Outcome> {
         let tests = to_float(self.outcomes.len() as u64);
         self.outcomes.iter().filter(move |outcome| outcome.two_sided_p() * tests < LIMIT)
@@ -64,7 +65,7 @@ impl Report {
         self.findings().next().is_none() && self.kolmogorov_smirnov.p > KOLMOGOROV_SMIRNOV_LIMIT
     }
 
-    /// The report for people. It does not end with a line break.
+    /// Formats the report as text, without a trailing newline.
     pub fn text(&self, seeds: &str) -> String {
         let mut lines = vec![self.verdict(seeds)];
         lines.push(format!("{:<42}{:>12}{:>9}{:>12}", "test", "statistic", "degrees", "p"));
@@ -82,7 +83,7 @@ impl Report {
         lines.join("\n")
     }
 
-    /// The verdict, and what it is based on.
+    /// Formats the verdict, the failed tests, and the limits that were applied.
     fn verdict(&self, seeds: &str) -> String {
         let (shuffles, tests) = (self.shuffles, self.outcomes.len());
         let verdict = if self.passes() { "PASSED: the shuffle looks fair" } else { "FAILED: the shuffle is not fair" };
@@ -101,7 +102,7 @@ impl Report {
         lines.join("\n")
     }
 
-    /// The report for programs.
+    /// Formats the report as JSON.
     pub fn json(&self, seeds: &str) -> serde_json::Value {
         let test = |outcome: &Outcome| {
             let (law, degrees) = match outcome.law {
@@ -132,7 +133,7 @@ impl Report {
     }
 }
 
-/// Writes a p-value. One that is close to 1 is written as its difference from 1.
+/// Formats a p-value. A value close to 1 is written as its difference from 1.
 fn p_text(p: f64) -> String {
     if (1e-4..=0.9999).contains(&p) || p <= 0.0 || p >= 1.0 {
         format!("{p:.4}")

@@ -1,5 +1,5 @@
-//! The runs test: how long the hands rise or fall one after the other. Hands are compared by their first ten cards,
-//! read as the digits of a number. Two hands practically never have the same number.
+//! The runs test, which checks the lengths of rising and falling sequences of hands. Hands are compared by their first
+//! ten cards, read as the digits of a number. Ties practically never occur.
 
 use super::chance::to_float;
 use super::family::{Cards, Family, Outcome};
@@ -7,14 +7,14 @@ use super::table::{certain_count, chi_square};
 
 /// Runs of this length or more are counted together.
 const LONGEST: usize = 6;
-/// The counts are: the rising runs by length, the falling runs by length, the changes of direction, the blocks, the
-/// hands.
+/// Offsets into the counts, which hold in order: rising runs by length, falling runs by length, and the numbers of
+/// direction changes, blocks and hands.
 const FALLING: usize = LONGEST;
 const TURNS: usize = 2 * LONGEST;
 
 pub(super) const FAMILY: Family = Family { cells: TURNS + 3, count, outcomes };
 
-/// The mean length of a run with the hand after it, and its standard deviation, the square root of e (3 - e).
+/// The mean length of a run including the hand that ends it, and its standard deviation, the square root of e (3 - e).
 const MEAN: f64 = std::f64::consts::E;
 const DEVIATION: f64 = 0.876;
 
@@ -33,13 +33,13 @@ fn count(counts: &mut [u64], block: &[Cards]) {
     }
 }
 
-/// The number by which a hand is compared.
+/// Packs the first ten cards of a hand into a number for comparison.
 fn number(cards: &Cards) -> u64 {
     cards.iter().take(10).fold(0, |all, &card| all << 6 | u64::from(card))
 }
 
-/// Counts the rising runs by their length, or the falling ones. The hand that ends a run does not begin the next one.
-/// So the lengths are independent.
+/// Counts the rising or falling runs by length. The hand that ends a run does not begin the next run, which makes the
+/// lengths independent.
 fn lengths(counts: &mut [u64], rises: &[bool], rising: bool) {
     let wanted = certain_count(rises.len() + 1, MEAN, DEVIATION);
     let (mut found, mut length) = (0, 1);
@@ -55,12 +55,12 @@ fn lengths(counts: &mut [u64], rises: &[bool], rising: bool) {
             steps.next();
         }
     }
-    // A run that is missing was too long for the block.
+    // Count runs that did not end within the block as having the maximum length.
     counts[LONGEST - 1] += (wanted - found) as u64;
 }
 
-/// The probability of a run of length r is 1 / r! - 1 / (r + 1)!. The mean number of changes of direction in n hands is
-/// 2 (n - 2) / 3, and the variance (16 n - 29) / 90.
+/// Computes the results. A run has length r with probability 1 / r! - 1 / (r + 1)!. In n hands, the number of direction
+/// changes has mean 2 (n - 2) / 3 and variance (16 n - 29) / 90.
 fn outcomes(counts: &[u64]) -> Vec<Outcome> {
     let mut expected: Vec<f64> = [1.0, 2.0, 6.0, 24.0, 120.0]
         .iter()

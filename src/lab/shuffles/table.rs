@@ -6,12 +6,12 @@ use crate::engine::Card;
 /// The number of cells in a table.
 pub(super) const CELLS: usize = Card::COUNT * Card::COUNT;
 
-/// The index of a cell.
+/// Returns the index of a cell.
 pub(super) fn cell(row: u8, column: u8) -> usize {
     usize::from(row) * Card::COUNT + usize::from(column)
 }
 
-/// The chi-square statistic of counts, each with its probability.
+/// Returns the chi-square statistic of `counts` against their expected `probabilities`.
 pub(super) fn chi_square(counts: &[u64], probabilities: &[f64]) -> f64 {
     let total = to_float(counts.iter().sum());
     let square = |(&count, probability): (&u64, &f64)| {
@@ -21,13 +21,13 @@ pub(super) fn chi_square(counts: &[u64], probabilities: &[f64]) -> f64 {
     counts.iter().zip(probabilities).map(square).sum()
 }
 
-/// The chi-square statistic of counts that should all be the same.
+/// Returns the chi-square statistic of `counts` against the uniform distribution.
 pub(super) fn uniformity(counts: &[u64]) -> f64 {
     chi_square(counts, &vec![1.0 / to_float(counts.len() as u64); counts.len()])
 }
 
-/// The chi-square statistic for the independence of rows and columns, if every cell has the same probability. It has 51
-/// times 51 degrees of freedom.
+/// Returns the chi-square statistic for the independence of rows and columns, assuming that all cells are equally
+/// likely. It has 51 times 51 degrees of freedom.
 pub(super) fn independence(table: &[u64]) -> f64 {
     let sides = to_float(Card::COUNT as u64);
     let expected = to_float(table.iter().sum()) / (sides * sides);
@@ -40,12 +40,12 @@ pub(super) fn independence(table: &[u64]) -> f64 {
     table.iter().enumerate().map(square).sum()
 }
 
-/// A difference of this many standard deviations does not happen by chance.
+/// A difference of this many standard deviations practically never happens by chance.
 const IMPOSSIBLE_DEVIATIONS: f64 = 12.0;
 
-/// How many events are certain to end within this many hands, if one takes `mean` hands with this standard deviation.
-/// Only that many are counted. At the end of the hands there is room for short events but not for long ones, so
-/// counting all of them would favour the short ones.
+/// Returns how many events are practically certain to end within `hands` hands, given the mean and standard deviation
+/// of an event's length. Tests count only that many. Counting all events would favour short ones, because a long event
+/// may not fit at the end of a block.
 pub(super) fn certain_count(hands: usize, mean: f64, deviation: f64) -> usize {
     let slack = IMPOSSIBLE_DEVIATIONS * deviation;
     let root = ((slack * slack + 4.0 * mean * to_float(hands as u64)).sqrt() - slack) / (2.0 * mean);

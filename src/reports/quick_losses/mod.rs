@@ -1,7 +1,7 @@
 //! Finds players who lose their buy-ins quickly and steadily, to a few others.
 //!
-//! `player` separates a player's hands by stakes, and `rule` tests them. `docs/audit/fraud.md` has the limits. After a
-//! change, update the tables there with `cargo bench -p razz-dealer-bench --bench cheaters -- quick-losses`.
+//! `player` separates a player's hands by stakes, and `rule` tests them. `docs/audit/fraud.md` describes the limits.
+//! After a change, update its tables with `cargo bench -p razz-dealer-bench --bench cheaters -- quick-losses`.
 
 mod player;
 mod rule;
@@ -19,42 +19,43 @@ use player::Player;
 use rule::HandLoss;
 pub use rule::Loss;
 
-/// Seatings count from so long before a period. Otherwise two daily reports could both miss a dump at midnight.
+/// How far before a period to look for seatings. Without this, two daily reports could both miss chip dumping at
+/// midnight.
 const LOOK_BACK: i64 = DAY;
 
-/// A player who meets the rule.
+/// A player whose losses meet the quick-loss rule.
 #[derive(Clone, PartialEq, Debug)]
 pub struct QuickLoss {
-    /// Who lost.
+    /// The ID of the player who lost.
     pub player: String,
-    /// The fewest players who got 80% of it, the largest part first.
+    /// The smallest set of players who together received 80% of the loss, largest share first.
     pub receivers: Vec<String>,
     /// The largest loss that met the rule.
     pub loss: Loss,
 }
 
-/// What was found in a period.
+/// The quick losses found in a period.
 #[derive(Clone, PartialEq, Debug)]
 pub struct QuickLosses {
-    /// How many hands the period has.
+    /// The number of hands in the period.
     pub hands: i64,
-    /// The most chips first, and equal ones by id.
+    /// The losses, sorted by descending chips and then by player ID.
     pub losses: Vec<QuickLoss>,
 }
 
-/// Takes hands and changes of seats in the order of time.
+/// Finds quick losses in hands and seat changes, which must be added in time order.
 #[derive(Default)]
 pub struct Finder {
-    /// The rule is tested from this time on.
+    /// The start of the period. Earlier hands are counted in a loss, but the rule is not tested after them.
     start: Micros,
     hands: i64,
-    /// Indexes into `players`.
+    /// Maps each player ID to its index in `players`.
     numbers: HashMap<String, usize>,
     players: Vec<(String, Player)>,
 }
 
 impl Finder {
-    /// Adds a change of a seat.
+    /// Adds a seat change.
     pub fn seat(&mut self, at: Micros, table: TableId, player: &str, change: SeatChange, chips: i64) {
         let number = self.number(player);
         self.players[number].1.change_seat(at, table, change, chips);
@@ -77,7 +78,7 @@ impl Finder {
         }
     }
 
-    /// Who has met the rule.
+    /// Returns the players who met the rule.
     pub fn finish(self) -> QuickLosses {
         let listed = self.players.iter().filter_map(|(id, player)| {
             let mut loss = player.largest.as_deref()?.clone();
@@ -118,7 +119,7 @@ impl Finder {
 }
 
 impl Snapshot<'_> {
-    /// The players who meet the rule after one of their hands in a period.
+    /// Returns the players who meet the quick-loss rule after any of their hands in a period.
     ///
     /// # Errors
     /// If the store fails.

@@ -1,7 +1,8 @@
 //! Sorts one player's hands and buy-ins into ranges of similar stakes, so that the rule tests each range separately.
 //!
-//! Each small bet that the player has played begins a range. A range never depends on a lower one, so play at lower
-//! stakes cannot hide a loss. It has an upper limit, so that many tiny losses cannot make a large one look steady.
+//! Each small bet at which the player has played starts a range. A range never depends on a lower range, so play at
+//! lower stakes cannot hide a loss. Each range also has an upper limit, so that many tiny losses cannot make one large
+//! loss look steady.
 
 use std::collections::BTreeMap;
 
@@ -16,15 +17,15 @@ const MAX_STAKES_RATIO: i64 = 10;
 #[derive(Default)]
 pub(super) struct Player {
     seats: BTreeMap<TableId, Seat>,
-    /// The lowest first.
+    /// The stakes ranges, lowest first.
     ranges: Vec<StakesRange>,
-    /// Of the losses that met the rule, the first one with the most chips.
+    /// The largest loss in chips that met the rule. The earliest wins a tie.
     pub largest: Option<Box<Loss>>,
 }
 
 #[derive(Default)]
 struct Seat {
-    /// `None` if the seat was taken before the rows that the report reads.
+    /// When the seat was taken, or `None` if that was before the first row that the report reads.
     taken_at: Option<Micros>,
     bought_in: i128,
     is_left: bool,
@@ -33,7 +34,8 @@ struct Seat {
 #[derive(Default)]
 struct StakesRange {
     lowest: i64,
-    /// The seats that have had a hand in this range, each with the buy-ins that `windows` has counted.
+    /// The tables at which the player has played a hand in this range, each with the buy-ins already added to
+    /// `windows`.
     counted: BTreeMap<TableId, i128>,
     windows: Windows,
 }
@@ -42,7 +44,8 @@ impl Player {
     pub fn change_seat(&mut self, at: Micros, table: TableId, change: SeatChange, chips: i64) {
         match change {
             SeatChange::Taken => {
-                // A seat is kept until now, because its last hand may be sorted after the departure.
+                // Remove vacated seats only here, because a seat's last hand may be sorted after the player's
+                // departure.
                 self.seats.retain(|id, seat| *id != table && !seat.is_left);
                 for range in &mut self.ranges {
                     range.counted.retain(|id, _| self.seats.contains_key(id));
@@ -61,7 +64,7 @@ impl Player {
         }
         let seat = self.seats.get(&table);
         for range in self.ranges.iter_mut().filter(|range| range.contains(hand.small_bet)) {
-            // Only a hand shows the stakes of a table, so a seating or a buy-in counts from the next hand there.
+            // Only a hand reveals a table's stakes, so a seating or a buy-in is counted at the next hand at that table.
             if let Some(seat) = seat {
                 let counted = range.counted.insert(table, seat.bought_in);
                 if let (None, Some(at)) = (counted, seat.taken_at) {
@@ -75,7 +78,8 @@ impl Player {
 }
 
 impl StakesRange {
-    /// Continues the windows of the next higher range that fit, so that a loss is followed when the stakes go down.
+    /// Creates a range that starts at `lowest`. It inherits the windows of the next higher range that fit it, so that a
+    /// loss is still tracked when the player moves to lower stakes.
     fn new(lowest: i64, higher: Option<&StakesRange>) -> StakesRange {
         let continued = higher.and_then(|higher| {
             let windows = higher.windows.up_to(lowest.saturating_mul(MAX_STAKES_RATIO))?;

@@ -1,28 +1,28 @@
-//! The rule of quick losses, for one player at similar stakes. `bets` are small bets, each at the stakes of its hand.
+//! The quick-loss rule, applied to one player at similar stakes. `bets` are measured in the small bet of each hand.
 
 use std::cmp::Reverse;
 
 use crate::engine::Micros;
 use crate::ledger::HandId;
 
-/// How many hands are followed from each seating.
+/// The number of hands that are tracked after each seating.
 const HANDS: u32 = 100;
 const MIN_BETS: f64 = 50.0;
 const MIN_STEADINESS: f64 = 3.5;
 const MAX_RECEIVERS: usize = 3;
 const MIN_SHARE: f64 = 0.8;
 const EXAMPLES: usize = 5;
-/// A figure that is exactly at its limit counts, however its sum was rounded.
+/// A tolerance, so that a value exactly at its threshold counts despite floating-point rounding.
 const ROUNDING: f64 = 1e-9;
 
 /// A loss that meets the rule.
 #[derive(Clone, PartialEq, Debug)]
 pub struct Loss {
-    /// The seating.
+    /// When the player sat down.
     pub began_at: Micros,
-    /// The settlement of the last hand.
+    /// When the last hand was settled.
     pub ended_at: Micros,
-    /// How many hands it took.
+    /// The number of hands over which the loss occurred.
     pub hands: u32,
     /// The chips brought to the tables of these hands.
     pub bought_in: i128,
@@ -30,20 +30,20 @@ pub struct Loss {
     pub chips: i128,
     /// The loss in small bets.
     pub bets: f64,
-    /// The sum of the losses, divided by the root of the sum of their squares.
+    /// The sum of the losses per hand, divided by the square root of the sum of their squares.
     pub steadiness: f64,
-    /// What the receivers got, as a share of `chips`.
+    /// The fraction of `chips` that went to the receivers.
     pub share: f64,
-    /// The hands with the largest losses in chips, the largest first.
+    /// The hands with the largest losses in chips, largest first.
     pub examples: Vec<HandId>,
-    /// The receivers' numbers, until the finder replaces them with ids.
+    /// The receivers' player indexes, which `Finder::finish` converts to IDs.
     pub(super) receivers: Vec<usize>,
 }
 
-/// What a player lost in one hand. A win is a negative loss.
+/// A player's loss in one hand. A win is a negative loss.
 pub(super) struct HandLoss<'a> {
     pub id: HandId,
-    /// The time of its settlement. `None` before the period, where the rule is not tested.
+    /// When the hand was settled. `None` for a hand before the period, after which the rule is not tested.
     pub at: Option<Micros>,
     pub small_bet: i64,
     pub chips: i64,
@@ -51,7 +51,7 @@ pub(super) struct HandLoss<'a> {
     pub paid: &'a [(usize, i64)],
 }
 
-/// The hands since a seating.
+/// The running totals of a player's hands since one seating.
 #[derive(Clone, Default)]
 struct Window {
     at: Micros,
@@ -61,13 +61,14 @@ struct Window {
     chips: i128,
     bets: f64,
     squares: f64,
-    /// The net chips that each opponent got. It ends where the next window opens, so that a hand is stored only once.
+    /// The net chips that each opponent received. Covers only hands before the next window opens, so that each hand is
+    /// stored once.
     paid: Vec<(usize, i64)>,
-    /// The largest losses, the largest first. It ends there too.
+    /// The largest losses, largest first. Like `paid`, covers only hands before the next window opens.
     examples: Vec<(i64, HandId)>,
 }
 
-/// The windows that are still open, the oldest first.
+/// The windows that are still open, oldest first.
 #[derive(Default)]
 pub(super) struct Windows(Vec<Window>);
 
@@ -77,7 +78,7 @@ impl Windows {
         self.0.push(Window { at, ..Window::default() });
     }
 
-    /// A copy of the windows that have no hand above this small bet, if there are any.
+    /// Returns a copy of the windows that have no hand above `small_bet`, or `None` if there are none.
     pub fn up_to(&self, small_bet: i64) -> Option<Windows> {
         let first = self.0.iter().position(|window| window.highest_small_bet <= small_bet)?;
         Some(Windows(self.0[first..].to_vec()))
@@ -89,7 +90,7 @@ impl Windows {
         }
     }
 
-    /// Adds a hand, and replaces `largest` if a loss of more chips now meets the rule.
+    /// Adds a hand to all windows, and replaces `largest` if a larger loss meets the rule.
     pub fn add_hand(&mut self, hand: &HandLoss, largest: &mut Option<Box<Loss>>) {
         let Some(Window { paid, examples, .. }) = self.0.last_mut() else { return };
         add_payments(paid, hand.paid);
@@ -115,7 +116,7 @@ impl Windows {
     }
 }
 
-/// The loss in the first of these windows, if it meets the rule.
+/// Returns the loss in the first of `windows`, if it meets the rule.
 fn test(windows: &[Window], ended_at: Micros) -> Option<Loss> {
     let &Window { at: began_at, hands, bought_in, chips, bets, squares, .. } = windows.first()?;
     if bets + ROUNDING < MIN_BETS || 2 * chips < bought_in {
@@ -132,7 +133,8 @@ fn test(windows: &[Window], ended_at: Micros) -> Option<Loss> {
     Some(Loss { began_at, ended_at, hands, bought_in, chips, bets, steadiness, share, examples, receivers })
 }
 
-/// The fewest opponents who got enough of a loss, and their share. `None` if it takes too many.
+/// Returns the fewest opponents who together received `MIN_SHARE` of a loss, and their share. Returns `None` if that
+/// takes more than `MAX_RECEIVERS` opponents.
 fn receivers(windows: &[Window], lost: i128) -> Option<(Vec<usize>, f64)> {
     let mut paid = Vec::new();
     for window in windows {
@@ -150,7 +152,8 @@ fn receivers(windows: &[Window], lost: i128) -> Option<(Vec<usize>, f64)> {
     None
 }
 
-/// Keeps opponents in the order of their first payment, so that no hand outside a window decides a tie.
+/// Adds `payments` to `sums`. Opponents stay in the order of their first payment, so that no hand outside a window can
+/// decide a tie.
 fn add_payments(sums: &mut Vec<(usize, i64)>, payments: &[(usize, i64)]) {
     for &(opponent, chips) in payments {
         match sums.iter_mut().find(|(known, _)| *known == opponent) {

@@ -1,4 +1,4 @@
-//! How likely a count is, if its expected rate is itself uncertain.
+//! Computes the probability of a count whose expected rate is itself uncertain.
 
 #[expect(clippy::cast_precision_loss, reason = "counts of hands and pairs are far below 2^52")]
 pub(super) fn real(count: usize) -> f64 {
@@ -9,12 +9,13 @@ pub(super) fn probability(odds: f64) -> f64 {
     odds / (1.0 + odds)
 }
 
-/// The chance of at least `hits` in trials with these odds. All log odds share one normal error with this variance.
+/// Returns the probability of at least `hits` successes in trials with the given `odds`. The log odds of all trials
+/// share one normally distributed error with the given `variance`.
 pub(super) fn at_least(hits: usize, odds: &[f64], variance: f64) -> f64 {
     const STEP: f64 = 0.2;
     let given = |deviations: f64| {
         let factor = (deviations * variance.sqrt()).exp();
-        // Equal chances vary more than unequal ones with the same mean, so this errs in favour of the players.
+        // Use the mean probability for all trials. That overestimates the variance, so it errs in the players' favour.
         let mean = odds.iter().map(|odds| probability(odds * factor)).sum::<f64>() / real(odds.len());
         binomial_tail(hits, odds.len(), mean) * (-deviations * deviations / 2.0).exp()
     };
@@ -23,7 +24,7 @@ pub(super) fn at_least(hits: usize, odds: &[f64], variance: f64) -> f64 {
 
 fn binomial_tail(hits: usize, trials: usize, chance: f64) -> f64 {
     let chance = chance.clamp(1e-12, 1.0 - 1e-12);
-    // In logarithms, because the first terms can be too small for a float.
+    // Compute the terms as logarithms, because the first ones can underflow a float.
     let (mut term, mut sum) = (real(trials) * chance.ln(), 0.0);
     for count in (hits..=trials).rev() {
         sum += term.exp();
@@ -42,9 +43,9 @@ mod tests {
             (0, 5, 1.0, 1.0, 1.0),
             (8, 10, 1.0, 0.0, 56.0 / 1024.0),
             (20, 20, 1.0 / 9.0, 0.0, 1e-20),
-            // By symmetry.
+            // By symmetry, a majority of hits at even odds has probability 1/2.
             (2501, 5001, 1.0, 0.5, 0.5),
-            // For a rare event, the odds times the mean of the lognormal distribution.
+            // For a rare event, the probability is the odds times the mean of the lognormal distribution.
             (1, 1, 1e-8, 2.0, 1e-8 * std::f64::consts::E),
         ] {
             let chance = at_least(hits, &vec![odds; trials], variance);

@@ -1,11 +1,12 @@
-//! The public course of a hand, one byte for each up card and action. It is stored, so a change of the encoding needs
-//! a new `reports::VERSION`. A change of the detector does not.
+//! Encodes the public play of a hand, with one byte per up card and action. The bytes are stored, so changing the
+//! encoding requires a new `reports::VERSION`. Changing the detector does not.
 
 use crate::engine::{Event, Hand, PerSeat};
 
-/// The low bits of a byte are the player's index in seat order. The others are a rank, or one of the codes below.
+/// The number of low bits that hold the player's index in seat order. The high bits hold a rank or one of the codes
+/// below.
 const PLAYER_BITS: u8 = 3;
-/// A street after third begins. It has no player.
+/// Marks the start of a street after third street. This code has no player.
 pub(super) const STREET: u8 = 13;
 pub(super) const FOLD: u8 = 14;
 pub(super) const CHECK: u8 = 15;
@@ -13,7 +14,7 @@ pub(super) const CALL: u8 = 16;
 /// A bet or a completion.
 pub(super) const BET: u8 = 17;
 pub(super) const RAISE: u8 = 18;
-/// The player's next action is the dealer's, and no decision.
+/// Marks the player's next action as a time-out, which the dealer chose for them.
 pub(super) const TIME_OUT: u8 = 19;
 
 /// Encodes the up cards and actions of a hand, up to the showdown.
@@ -45,7 +46,7 @@ pub fn observe(hand: &Hand, events: &[Event]) -> Vec<u8> {
     conduct
 }
 
-/// The player, always below 8, and the code of each byte.
+/// Decodes each byte into a player index, which is always below 8, and a code.
 pub(super) fn read(conduct: &[u8]) -> impl Iterator<Item = (usize, u8)> {
     conduct.iter().map(|byte| (usize::from(byte % (1 << PLAYER_BITS)), byte >> PLAYER_BITS))
 }

@@ -12,29 +12,30 @@ use crate::engine::Seat;
 use crate::ledger::HandId;
 use crate::reports::facts::Facts;
 
-/// A pair with fewer duels is not tested.
+/// The minimum number of heads-up spots for a pair to be tested.
 const FEWEST_DUELS: usize = 10;
 /// The highest [`Suspicion::chance`] that is reported.
 const HIGHEST_CHANCE: f64 = 0.05;
 const EXAMPLES: usize = 5;
 
-/// Takes the hands of a period in time order. It keeps 44 bytes for each duel, and 32 for each pair.
+/// Detects suspicious pairs in the hands of a period, which are added in time order. It stores 44 bytes per heads-up
+/// spot and 32 per pair.
 #[derive(Default)]
 pub struct Detector {
     hands: u64,
-    /// Players are numbered as they appear.
+    /// Maps each player ID to a number, assigned in order of appearance.
     numbers: HashMap<String, u32>,
     ids: Vec<String>,
-    /// The lower number first.
+    /// The totals of each pair, keyed by its player numbers in ascending order.
     totals: HashMap<[u32; 2], Totals>,
     duels: Vec<Duel>,
 }
 
-/// All hands of a pair.
+/// The totals over all hands that a pair shared.
 #[derive(Default)]
 struct Totals {
     hands: u64,
-    /// The chips that each lost to the other.
+    /// The chips that each player lost to the other.
     lost: [i64; 2],
 }
 
@@ -43,7 +44,7 @@ struct Totals {
 struct Test {
     sign: Sign,
     side: usize,
-    /// The lowest [`Duel::magnitude`] that counts. `None` if all duels count.
+    /// The lowest [`Duel::magnitude`] that the test includes. `None` means all stakes.
     floor: Option<u8>,
 }
 
@@ -91,11 +92,11 @@ impl Detector {
         Some(number)
     }
 
-    /// Tests the pairs. The same hands give the same verdict.
+    /// Tests all pairs and returns the verdict, which is deterministic for the same hands.
     pub fn finish(mut self) -> Verdict {
         self.duels.sort_unstable_by_key(|duel| (duel.pair(), duel.hand));
-        // Cheap hands could dilute a pair's signs, or make them look usual for a player. So the tests are repeated
-        // without the lowest stakes, for each order of magnitude.
+        // Low-stakes hands could dilute a pair's signals, or make them look normal for a player. So repeat the tests
+        // for each order of magnitude of the stakes, excluding the hands below it.
         let mut floors = BTreeSet::new();
         floors.extend(self.duels.iter().map(|duel| duel.magnitude));
         let tested: Vec<usize> = floors.iter().map(|&floor| self.testable_pairs(floor)).collect();
@@ -114,29 +115,30 @@ impl Detector {
         self.duels.chunk_by(|one, next| one.pair() == next.pair())
     }
 
-    /// How many pairs have enough duels of this magnitude or a higher one.
+    /// Counts the pairs that have enough heads-up spots at or above the given magnitude of stakes.
     fn testable_pairs(&self, floor: u8) -> usize {
         let counts = self.duels_by_pair().map(|duels| duels.iter().filter(|duel| duel.magnitude >= floor).count());
         counts.filter(|&count| count >= FEWEST_DUELS).count()
     }
 
-    /// Tests the remaining duels. `tests` is the number of tests in the whole report.
+    /// Tests the pairs on the remaining heads-up spots. `tests` is the number of tests in the whole report.
     fn test_pairs(&self, floor: Option<u8>, tests: f64, found: &mut Found) {
         let all: Vec<&[Duel]> = self.duels_by_pair().collect();
         let tested: Vec<&[Duel]> = all.iter().copied().filter(|duels| duels.len() >= FEWEST_DUELS).collect();
         for sign in Sign::ALL {
             let model = Model::fit(sign, &all, self.ids.len());
             for (duels, side) in tested.iter().flat_map(|&duels| (0..sign.sides()).map(move |side| (duels, side))) {
-                // Two wild players lose big pots to each other in turn. That is no dumping.
+                // Test only the net loser for chip dumping, because two reckless players may trade big pots honestly.
                 if sign.kind() == Kind::ChipDumping && !self.is_loser(duels, side) {
                     continue;
                 }
                 let Some(comparison) = model.compare(duels, side) else { continue };
-                // Bonferroni's correction holds even though the tests depend on each other.
+                // Apply the Bonferroni correction, which is valid even though the tests depend on each other.
                 let chance = comparison.chance * tests;
                 if chance <= HIGHEST_CHANCE {
                     let (test, known) = (Test { sign, side, floor }, found.entry(duels[0].pair()).or_default());
-                    // If chips go both ways, the higher stakes decide who is named as the loser.
+                    // If both players appear to dump chips, the result at the higher stakes decides who is reported as
+                    // the loser.
                     known.retain(|(old, _)| old.floor == floor || old.side == side || old.sign.kind() != sign.kind());
                     known.push((test, self.suspicion(test, duels, &comparison, chance)));
                 }
@@ -144,7 +146,7 @@ impl Detector {
         }
     }
 
-    /// Whether this side lost on balance, in chips or in small bets. With mixed stakes, the two can differ.
+    /// Whether this side has a net loss in chips or in small bets. With mixed stakes, the two measures can disagree.
     fn is_loser(&self, duels: &[Duel], side: usize) -> bool {
         let chips = self.totals[&duels[0].pair()].lost;
         let bets = |side: usize| duels.iter().map(|duel| u64::from(duel.sides[side].lost)).sum::<u64>();

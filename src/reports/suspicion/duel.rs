@@ -1,4 +1,4 @@
-//! The part of a hand in which only two players are left. There it is clear whom an action is meant for.
+//! Extracts the part of a hand in which only two players remain, where it is clear which opponent each action targets.
 
 use super::conduct::{self, BET, CALL, CHECK, FOLD, RAISE, STREET, TIME_OUT};
 use crate::engine::{Seat, Street};
@@ -7,41 +7,44 @@ use crate::reports::facts::Facts;
 
 /// Ace to eight are low cards.
 const LOW_RANKS: u8 = 8;
-/// How many values [`Duel::situation`] has.
+/// The number of distinct values that [`Duel::situation`] returns.
 pub(super) const SITUATIONS: usize = 5 * 3 * 3;
 
-/// Two players began a street after third alone, or one raised the other when they were alone on third street.
+/// A heads-up spot: two players began a street after third street alone, or one raised the other when they were alone
+/// on third street.
 pub(super) struct Duel {
     pub hand: HandId,
-    /// The lower player number first.
+    /// The two players, with the lower player number first.
     pub sides: [Side; 2],
-    /// The first street after third that they began alone. Third, if there was none.
+    /// The first street after third street that began heads-up, or third street if there was none.
     pub street: Street,
-    /// 0 for two players dealt in, 1 for up to five, 2 for more.
+    /// The size class of the hand: 0 for two players dealt in, 1 for up to five, and 2 for more.
     table_size: u8,
     /// The order of magnitude of the small bet: 0 for up to 9 chips, 1 for up to 99, and so on.
     pub magnitude: u8,
 }
 
-/// What one player of a duel did.
+/// One player's actions in a heads-up spot.
 #[derive(Clone, Copy, Default)]
 pub(super) struct Side {
     pub player: u32,
-    /// Whole small bets lost to the other one.
+    /// The chips lost to the opponent, in whole small bets.
     pub lost: u8,
-    /// Low cards on the board on [`Duel::street`].
+    /// The number of low cards on the player's board on [`Duel::street`].
     low_cards: u8,
-    /// Calls and raises in the whole hand, with fewer low cards on the board than the other one.
+    /// The number of calls and raises in the whole hand that the player made while showing fewer low cards than the
+    /// opponent.
     pub chases: u8,
-    /// Bet or raised from [`Duel::street`] on.
+    /// Whether the player bet or raised on a street after third street that began heads-up, from [`Duel::street`] on.
     pub bet: bool,
-    /// Raised when they were alone.
+    /// Whether the player raised while heads-up.
     pub raised: bool,
     pub folded: bool,
 }
 
 impl Duel {
-    /// The duel of a hand between the players with these numbers. `None` also if one of the two ran out of time.
+    /// Extracts the heads-up spot from a hand whose players have the given numbers. Returns `None` if there is no such
+    /// spot, or if either player timed out.
     pub fn of(hand: HandId, facts: &Facts, players: &[u32]) -> Option<Duel> {
         let two = last_two(&facts.conduct, players.len())?;
         let mut sides = two.map(|index| Side { player: players[index], ..Side::default() });
@@ -60,14 +63,14 @@ impl Duel {
         self.sides.map(|side| side.player)
     }
 
-    /// How the duel began for one side: the street, the size of the table, and who had the better board.
+    /// Encodes how the spot began for one side: the street, the table size, and which player had the better board.
     pub fn situation(&self, side: usize) -> u8 {
         let (own, other) = (self.sides[side].low_cards, self.sides[1 - side].low_cards);
         (self.street as u8 * 3 + self.table_size) * 3 + u8::from(own >= other) + u8::from(own > other)
     }
 }
 
-/// The indexes of the two who were left when all others had folded.
+/// Returns the indexes of the two players who remained after all others had folded.
 fn last_two(conduct: &[u8], players: usize) -> Option<[usize; 2]> {
     let mut folded = [false; Seat::COUNT];
     for (index, _) in conduct::read(conduct).filter(|&(_, code)| code == FOLD).take(players.checked_sub(2)?) {
@@ -77,7 +80,7 @@ fn last_two(conduct: &[u8], players: usize) -> Option<[usize; 2]> {
     Some([left.next()?, left.next()?]).filter(|_| left.next().is_none())
 }
 
-/// Records the actions of the last two in `sides`. Returns [`Duel::street`], if they had a duel.
+/// Records the actions of the last two players in `sides`. Returns [`Duel::street`] if they had a heads-up spot.
 fn follow(conduct: &[u8], mut live: usize, two: [usize; 2], sides: &mut [Side; 2]) -> Option<Street> {
     let (mut street, mut began_alone, mut first) = (Street::Third, false, None);
     let (mut ranks, mut low_cards) = ([0_u8; 2], [0_u8; 2]);

@@ -1,9 +1,10 @@
-//! Finds pairs of players who treat each other unlike everybody else, from public actions alone.
+//! Finds pairs of players who play differently against each other than against everyone else, using only public
+//! actions.
 //!
-//! `conduct` is what is stored of a hand, and `duel` its part between the last two players. `sign` says what is counted
-//! in duels, `model` what count to expect, and `chance` how unlikely the real one is. `docs/audit/fraud.md`
-//! has the method and its limits. After a change, update its table with
-//! `cargo bench -p razz-dealer-bench --bench cheaters`.
+//! `conduct` encodes the stored actions of a hand, and `duel` extracts the heads-up spot between the last two players.
+//! `sign` defines the signals that are counted in those spots, `model` predicts the counts, and `chance` computes how
+//! unlikely the actual counts are. `docs/audit/fraud.md` describes the method and its limits. After a change, update
+//! its table with `cargo bench -p razz-dealer-bench --bench cheaters`.
 
 mod chance;
 mod conduct;
@@ -16,58 +17,58 @@ use crate::ledger::HandId;
 pub use conduct::observe;
 pub use detector::Detector;
 
-/// What the detector has found in a period.
+/// The detector's results for a period.
 #[derive(Clone, PartialEq, Debug, Default)]
 pub struct Verdict {
     /// How many hands were examined.
     pub hands: u64,
-    /// How many pairs met often enough to be tested.
+    /// The number of pairs that played heads-up often enough to be tested.
     pub tested_pairs: u64,
-    /// The most suspicious first.
+    /// The suspicious pairs, most suspicious first.
     pub pairs: Vec<SuspiciousPair>,
 }
 
-/// Two players who treat each other unlike everybody else.
+/// Two players who play differently against each other than against everyone else.
 #[derive(Clone, PartialEq, Debug)]
 pub struct SuspiciousPair {
-    /// The one who lost more chips to the other.
+    /// The ID of the player who lost more chips to the other.
     pub player: String,
-    /// The other one.
+    /// The ID of the other player.
     pub other: String,
-    /// How many hands both were dealt into.
+    /// The number of hands that both players were dealt into.
     pub hands: u64,
     /// The chips that went from `player` to `other`.
     pub lost: i64,
-    /// The chips that went the other way.
+    /// The chips that went from `other` to `player`.
     pub won: i64,
-    /// At most one of each kind, the strongest first.
+    /// The suspicions against the pair, strongest first, with at most one of each kind.
     pub suspicions: Vec<Suspicion>,
 }
 
-/// Something unusual about two players. A reason to look, never a proof.
+/// An unusual pattern in the play of two players. It is a reason to investigate, never proof of cheating.
 #[derive(Clone, PartialEq, Debug)]
 pub struct Suspicion {
-    /// What it suggests.
+    /// The kind of cheating that the pattern suggests.
     pub kind: Kind,
-    /// The suspicion in words, with its numbers.
+    /// A description of the pattern, including its numbers.
     pub text: String,
-    /// The share of `hands` that show what the text says, from 0 to 1.
+    /// The fraction of `hands` that show the pattern, from 0 to 1.
     pub value: f64,
-    /// The share that their play against others predicts.
+    /// The fraction predicted from the two players' play against others.
     pub usual: f64,
-    /// How many hands it rests on.
+    /// The number of hands on which the suspicion is based.
     pub hands: u64,
-    /// The estimated chance that any of the tested pairs looks this unusual if all are honest.
+    /// The estimated probability that any tested pair would look this unusual if all pairs were honest.
     pub chance: f64,
-    /// The hands to look at first.
+    /// The hands to review first.
     pub examples: Vec<HandId>,
 }
 
-/// How players can help each other.
+/// A kind of collusion between two players.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum Kind {
-    /// One loses to the other on purpose.
+    /// One player deliberately loses to the other.
     ChipDumping,
-    /// They bet less against each other than against others.
+    /// The players bet less against each other than against others.
     SoftPlay,
 }

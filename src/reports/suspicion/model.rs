@@ -1,36 +1,37 @@
-//! How often honest players show a sign. It is a logistic regression: the odds are the product of three factors, for
-//! the situation, the player and the opponent.
+//! A logistic regression that predicts how often honest players show a signal. The odds are the product of three
+//! factors, for the situation, the player and the opponent.
 
 use super::chance::{self, probability, real};
 use super::duel::{Duel, SITUATIONS};
 use super::sign::Sign;
 
-/// The variance of the logarithm of a player's factor, before any hand is known.
+/// The prior variance of the logarithm of a player's factor.
 const PLAYER_VARIANCE: f64 = 1.0;
-/// The same for a situation, of which next to nothing is assumed.
+/// The prior variance of the logarithm of a situation's factor. It is large, so the prior assumes almost nothing.
 const SITUATION_VARIANCE: f64 = 25.0;
-/// Honest players have moods, and adapt to each other. So the log odds of a pair differ from the model with this
-/// variance. Without it, every pair would become suspicious after enough hands.
+/// The variance by which an honest pair's log odds differ from the model, because players have moods and adapt to each
+/// other. Without it, every pair would become suspicious after enough hands.
 const PAIR_VARIANCE: f64 = 0.06;
-/// No opponent counts as more duels than this. So one partner cannot define what is usual for a player.
+/// The maximum weight of one opponent, in heads-up spots, so that one partner cannot define what is normal for a
+/// player.
 const MOST_DUELS: f64 = 100.0;
 const ROUNDS: usize = 5;
 
-/// The roles in which a trial has a factor.
+/// The indexes of a trial's three factors.
 const SITUATION: usize = 0;
 const PLAYER: usize = 1;
 const OPPONENT: usize = 2;
 
-/// One side of one duel.
+/// One player's side of one heads-up spot.
 #[derive(Clone, Copy)]
 struct Trial {
-    /// The index of its factor in each role.
+    /// The index of the trial's factor in each role: situation, player and opponent.
     keys: [u32; 3],
     hit: bool,
     weight: f64,
 }
 
-/// The trials of one side of a pair, from all its duels.
+/// Returns the trials for one side of a pair, from all of the pair's heads-up spots.
 fn trials(sign: Sign, duels: &[Duel], side: usize) -> impl Iterator<Item = Trial> {
     let weight = 1.0 / (1.0 + real(duels.len()) / MOST_DUELS);
     duels.iter().filter_map(move |duel| {
@@ -57,7 +58,7 @@ impl Fit {
         1.0 / (self.information + 1.0 / prior)
     }
 
-    /// The step is limited, because a full one can overshoot.
+    /// Returns `factor` after one Newton step. The step is clamped, because a full step can overshoot.
     fn improve(self, factor: f64, prior: f64) -> f64 {
         factor * ((self.excess - factor.ln() / prior) * self.variance(prior)).clamp(-1.0, 1.0).exp()
     }
@@ -67,24 +68,24 @@ impl Fit {
 pub(super) struct Comparison {
     pub hits: usize,
     pub trials: usize,
-    /// The expected share of hits.
+    /// The expected fraction of hits.
     pub usual: f64,
-    /// The chance of so many hits for this one pair, if it is honest.
+    /// The probability of at least this many hits if the pair is honest, before correcting for multiple tests.
     pub chance: f64,
 }
 
-/// The model of one sign in one room.
+/// The model of one signal in one room.
 pub(super) struct Model<'a> {
     sign: Sign,
     factors: [Vec<f64>; 3],
-    /// For each player, the duels with each opponent.
+    /// For each player, their heads-up spots grouped by opponent.
     duels: Vec<Vec<&'a [Duel]>>,
-    /// For each player, the number of all duels.
+    /// For each player, their total number of heads-up spots.
     counts: Vec<usize>,
 }
 
 impl<'a> Model<'a> {
-    /// Fits the model to the duels of each pair.
+    /// Fits the model to the heads-up spots of all pairs.
     pub fn fit(sign: Sign, pairs: &[&'a [Duel]], players: usize) -> Model<'a> {
         let factors = [SITUATIONS, players, players].map(|count| vec![1.0; count]);
         let mut model = Model { sign, factors, duels: vec![Vec::new(); players], counts: vec![0; players] };
@@ -96,7 +97,7 @@ impl<'a> Model<'a> {
                 all.extend(trials(sign, duels, side));
             }
         }
-        // Each situation starts at its odds in the whole room, so that a factor of 1 is an average player.
+        // Initialise each situation with its odds in the whole room, so that a factor of 1 means an average player.
         let mut seen = [[0.5; 2]; SITUATIONS];
         for trial in &all {
             seen[trial.keys[SITUATION] as usize][usize::from(trial.hit)] += trial.weight;
@@ -119,12 +120,14 @@ impl<'a> Model<'a> {
         self.factors.iter().zip(trial.keys).map(|(factors, key)| factors[key as usize]).product()
     }
 
-    /// Compares one side of a pair with the play of both against others. `None` if it is plainly ordinary.
+    /// Compares one side of a pair with both players' play against others. Returns `None` if the pair is clearly
+    /// ordinary.
     pub fn compare(&self, duels: &[Duel], side: usize) -> Option<Comparison> {
         let (pair, own) = (duels[0].pair(), || trials(self.sign, duels, side));
         let mut fit = Fit::default();
         own().for_each(|trial| fit.add(Trial { weight: 1.0, ..trial }, self.odds(trial)));
-        // This only saves time. A pair with a large part of a player's duels has pulled the model towards itself.
+        // Skip clearly ordinary pairs, only to save time. A pair with a large share of a player's spots has pulled the
+        // model towards itself, so it is skipped only if it has no excess hits.
         let is_large = pair.iter().any(|&player| 10 * duels.len() > self.counts[player as usize]);
         if fit.excess <= if is_large { 0.0 } else { 1.0 + 2.5 * fit.information.sqrt() } {
             return None;
@@ -141,7 +144,8 @@ impl<'a> Model<'a> {
         })
     }
 
-    /// Fits a player's factor again without this pair. Returns its ratio to the old one, and its log variance.
+    /// Refits a player's factor without this pair. Returns the ratio of the new factor to the old, and the variance of
+    /// its logarithm.
     fn refit_without(&self, pair: [u32; 2], role: usize, player: u32) -> (f64, f64) {
         let others = self.duels[player as usize].iter().filter(|duels| duels[0].pair() != pair);
         let side = |duels: &[Duel]| usize::from((duels[0].sides[1].player == player) == (role == PLAYER));

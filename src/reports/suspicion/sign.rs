@@ -1,13 +1,14 @@
-//! What is counted. The actions of a hand depend on each other, so a sign is one yes or no for a whole duel.
+//! The signals that the detector counts. The actions within a hand depend on each other, so a signal is a single yes or
+//! no for a whole heads-up spot.
 
 use super::Kind;
 use super::duel::Duel;
 use crate::engine::Street;
 
-/// A bet on each street up to sixth costs this many small bets.
+/// The threshold for a big loss, in small bets. It is the cost of one bet on each street up to sixth street.
 const BIG_LOSS: u8 = 6;
 
-/// Something that honest players do too, but cheaters more often.
+/// A pattern of play that honest players also show, but cheaters show more often.
 #[derive(Clone, Copy)]
 pub(super) enum Sign {
     Loss,
@@ -27,7 +28,7 @@ impl Sign {
         }
     }
 
-    /// How many sides of a pair are tested. Soft play is the same from both.
+    /// Returns how many sides of a pair are tested. Soft play is symmetric, so it needs only one.
     pub const fn sides(self) -> usize {
         match self.kind() {
             Kind::ChipDumping => 2,
@@ -35,7 +36,7 @@ impl Sign {
         }
     }
 
-    /// Whether this side of the duel shows the sign. `None` if the duel does not count.
+    /// Whether this side shows the signal in a heads-up spot. Returns `None` if the signal does not apply to the spot.
     pub fn shown(self, duel: &Duel, side: usize) -> Option<bool> {
         let (own, other) = (duel.sides[side], duel.sides[1 - side]);
         match self {
@@ -49,7 +50,7 @@ impl Sign {
         }
     }
 
-    /// The start of a sentence.
+    /// Describes the signal, as the start of a sentence about the two players.
     pub fn words(self, player: &str, other: &str) -> String {
         match self {
             Sign::Loss => format!("{player} lost to {other}"),
