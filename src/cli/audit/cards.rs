@@ -1,4 +1,4 @@
-//! `razz-dealer cards`: creates the key of a player, and decrypts the cards for it.
+//! `razz-dealer cards`: creates a player's card key, and decrypts the cards that were sealed to it.
 
 use std::path::{Path, PathBuf};
 use std::str::FromStr;
@@ -48,7 +48,7 @@ pub struct Open {
     pub sealed: String,
 }
 
-/// Accepts a value only in the form that the service uses.
+/// Parses a value, accepting only the canonical form that the service uses.
 fn spelled<T: FromStr + ToString>(text: &str) -> Result<T, String> {
     let value = text.parse().ok().filter(|value: &T| value.to_string() == text);
     value.ok_or_else(|| "expected a plain number, or a lower-case UUID with hyphens".to_owned())
@@ -77,7 +77,7 @@ fn new_key(path: &Path) -> anyhow::Result<u8> {
     Ok(CLEAN)
 }
 
-/// Reads the file with a player's secret key.
+/// Reads a player's secret key from a file.
 pub(super) fn read_secret(path: &Path) -> anyhow::Result<CardSecret> {
     let context = || format!("key file {}", path.display());
     let text = saved::text(&Zeroizing::new(input::read_raw(path).with_context(context)?));

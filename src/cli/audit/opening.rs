@@ -1,4 +1,4 @@
-//! The options with which an auditor opens a deck.
+//! The options with which an auditor opens a deck, and the `OpenDeck` call.
 
 use uuid::Uuid;
 
@@ -26,12 +26,13 @@ pub struct OpeningArgs {
 }
 
 impl OpeningArgs {
-    /// How to open a database. An opening is recorded, so it needs to write.
+    /// Returns `Mode::Write` if a deck will be opened, because the opening must be recorded, and `otherwise` if not.
     pub(super) const fn mode_or(&self, otherwise: Mode) -> Mode {
         if self.open { Mode::Write } else { otherwise }
     }
 
-    /// What the record will say. `None` without `--open`. Keep it for retries, so that there is only one record.
+    /// Builds the options for opening the deck, or returns `None` without `--open`. Reuse the result for retries: it
+    /// contains the idempotency key, so the opening is recorded only once.
     pub(super) async fn options(&self, source: &mut Source) -> anyhow::Result<Option<pb::OpenDeckOptions>> {
         let Some(reason) = self.reason.clone().filter(|_| self.open) else { return Ok(None) };
         let opened_by = match &self.auditor {
@@ -51,8 +52,8 @@ pub(super) async fn open_deck(
 ) -> anyhow::Result<pb::OpenDeckResponse> {
     let (pb::OpenDeckOptions { opened_by, reason, request_id, quiet }, hand_id) = (options, hand.to_string());
     if quiet {
-        // A dealer of schema 1 would ignore `quiet`, and tell the watchers. Behind a load balancer, each call can
-        // reach another dealer. So this asks about all of them.
+        // A dealer on schema 1 would ignore `quiet` and notify the table's watchers. Behind a load balancer, each call
+        // may reach a different dealer, so first check that all dealers support the option.
         let ask = pb::ListDeckOpeningsRequest { hand_id: hand_id.clone(), page_size: 1, ..Default::default() };
         if !source.list_deck_openings(ask).await?.quiet_available {
             return Err(DealerError::UpgradeNotFinished("--quiet").into());
@@ -61,7 +62,7 @@ pub(super) async fn open_deck(
     source.open_deck(pb::OpenDeckRequest { hand_id, opened_by, reason, request_id, quiet }).await
 }
 
-/// The user who runs this command. Containers often set no name.
+/// Returns the login name of the current user, or the UID if no name is set, as is common in containers.
 fn login_name() -> String {
     let named = ["USER", "LOGNAME"].into_iter().find_map(|name| std::env::var(name).ok().filter(|it| !it.is_empty()));
     named.unwrap_or_else(|| format!("uid {}", rustix::process::getuid().as_raw()))

@@ -30,7 +30,7 @@ pub(in crate::cli) struct OpeningsArgs {
     hand: Option<Uuid>,
 }
 
-/// Prints the openings.
+/// Prints the deck openings, and returns the exit code.
 pub(in crate::cli) async fn run(args: &OpeningsArgs) -> anyhow::Result<u8> {
     let mut source = args.source.open(Mode::Read).await?;
     let listed = list(args, &mut source).await;
@@ -45,7 +45,7 @@ pub(in crate::cli) async fn run(args: &OpeningsArgs) -> anyhow::Result<u8> {
     Ok(if damaged.is_empty() { CLEAN } else { FINDING })
 }
 
-/// Prints all pages. Returns how many openings they had, and the tables with damaged records.
+/// Prints the openings on all pages. Returns the number of openings, and the IDs of the tables with damaged records.
 async fn list(args: &OpeningsArgs, source: &mut Source) -> anyhow::Result<(usize, BTreeSet<String>)> {
     let id = |id: Option<Uuid>| id.map(|id| id.to_string()).unwrap_or_default();
     let mut ask =
@@ -65,7 +65,7 @@ async fn list(args: &OpeningsArgs, source: &mut Source) -> anyhow::Result<(usize
     }
 }
 
-/// Texts of users are in quotes, so that a name cannot pass for a checked caller.
+/// Formats an opening as one line. User-supplied text is quoted, so that a name cannot pose as an authenticated caller.
 fn line(opening: &pb::DeckOpening) -> String {
     let pb::DeckOpening { hand_id, table_id, hand_number, opened_by, caller_name, reason, .. } = opening;
     let time = prost_types::Timestamp { nanos: 0, ..opening.time.unwrap_or_default() };

@@ -1,4 +1,5 @@
-//! Where hands are written. Files get their names when they are complete, and are removed if they are not.
+//! Writes hands to a stream, a file or a folder. Files get their final names only once they are complete, and
+//! incomplete files are removed.
 
 use std::fs::{File, OpenOptions};
 use std::io::{ErrorKind, Write};
@@ -11,10 +12,10 @@ use crate::cli::files::Draft;
 use crate::ledger::HandId;
 
 pub(super) enum Output {
-    /// Standard output, a pipe or a device. What is written there cannot be taken back.
+    /// Standard output, a pipe or a device. Writes to a stream cannot be undone.
     Stream(Box<dyn Write + Send>),
     File(Draft, File),
-    /// A `.phh` file for each hand.
+    /// A folder with one `.phh` file for each hand.
     Folder {
         path: PathBuf,
         mode: u32,
@@ -23,7 +24,7 @@ pub(super) enum Output {
 }
 
 impl Output {
-    /// An output for one text.
+    /// Opens a stream or a single file for writing.
     pub fn open(path: &Path, mode: u32) -> anyhow::Result<Output> {
         let name = || path.display().to_string();
         if matches!(path.to_str(), Some("-" | "/dev/stdout")) {
@@ -36,7 +37,7 @@ impl Output {
         Ok(Output::File(draft, file))
     }
 
-    /// Adds the text of a hand. Returns false if nobody reads the output any more, as with `| head`.
+    /// Writes the text of a hand. Returns `false` if the reader has closed the pipe, as with `| head`.
     pub fn add_hand(&mut self, hand: HandId, text: &str) -> anyhow::Result<bool> {
         let Output::Folder { path, mode, drafts } = self else { return self.append(text) };
         let path = path.join(format!("{hand}.phh"));
@@ -47,7 +48,7 @@ impl Output {
         Ok(true)
     }
 
-    /// Adds to the one text. Returns false if nobody reads the output any more.
+    /// Appends `text` to the stream or single file. Returns `false` if the reader has closed the pipe.
     pub fn append(&mut self, text: &str) -> anyhow::Result<bool> {
         match self {
             Output::Stream(stream) => match stream.write_all(text.as_bytes()).and_then(|()| stream.flush()) {
@@ -62,12 +63,12 @@ impl Output {
         Ok(true)
     }
 
-    /// Gives the files their names.
+    /// Renames the temporary files to their final names.
     pub fn publish(self) -> anyhow::Result<()> {
         let drafts = match self {
             Output::Stream(_) => Vec::new(),
             Output::File(draft, file) => {
-                // Some file systems report a full disk only here.
+                // Some file systems do not report a full disk until the file is synced.
                 file.sync_all().with_context(|| draft.path().display().to_string())?;
                 vec![draft]
             }

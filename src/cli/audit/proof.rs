@@ -106,7 +106,7 @@ pub async fn run(args: &ProofArgs) -> anyhow::Result<u8> {
         return Ok(FINDING);
     };
     std::fs::create_dir_all(&args.out).with_context(|| format!("folder {}", args.out.display()))?;
-    // Check all of them first, so that no part of the proofs is written.
+    // Check all paths before writing any file, so that a name clash does not leave a partial set of proofs.
     proofs.iter().try_for_each(|(name, _)| must_be_new(&args.out.join(name)))?;
     let drafts = proofs.iter().map(|(name, proof)| draft(&args.out.join(name), proof));
     for draft in drafts.collect::<anyhow::Result<Vec<_>>>()? {
@@ -123,7 +123,7 @@ pub async fn run(args: &ProofArgs) -> anyhow::Result<u8> {
 
 type Proofs = Vec<(String, Value)>;
 
-/// The proofs from the record alone. `None` if no card was dealt.
+/// Builds the proofs from the hand's records alone. Returns `None` if no card was dealt.
 async fn recorded(args: &ProofArgs, url: &str) -> anyhow::Result<Option<Proofs>> {
     let url = DatabaseUrl::parse(url)?;
     let store = database::open(&url, &args.postgres, database::Mode::Read).await?;
@@ -136,7 +136,7 @@ async fn recorded(args: &ProofArgs, url: &str) -> anyhow::Result<Option<Proofs>>
     Ok(cards.has_cards().then(|| hand.into_iter().chain(deck).collect()))
 }
 
-/// The hand that is asked for, as it is stored.
+/// Loads the requested hand from the store.
 async fn stored(args: &ProofArgs, store: &dyn Store) -> anyhow::Result<(HandId, HandCards)> {
     let id = match (args.hand, args.table.map(|table| TableId(table.into_bytes())), args.number) {
         (Some(hand), ..) => Some(HandId(hand.into_bytes())),
@@ -152,7 +152,7 @@ async fn stored(args: &ProofArgs, store: &dyn Store) -> anyhow::Result<(HandId, 
     Ok((id, HandCards::of(id, &hand.records)?))
 }
 
-/// The hand that is asked for, at a service.
+/// Returns the ID of the requested hand. With `--table`, asks the service for the table's latest hand.
 async fn known(args: &ProofArgs, client: &mut Client) -> anyhow::Result<Uuid> {
     let Some(table) = args.table else { return args.hand.context("expected --hand or --table") };
     let get = pb::GetTableRequest { table_id: table.to_string(), as_player: String::new() };
@@ -166,7 +166,7 @@ async fn known(args: &ProofArgs, client: &mut Client) -> anyhow::Result<Uuid> {
     }
 }
 
-/// A deck that was opened in the record.
+/// Builds the proof file for a deck whose opening is part of the hand's records.
 fn whole_deck(head: &Head, deck: &OpenedDeck) -> Value {
     let order: Vec<String> = deck.order.iter().map(ToString::to_string).collect();
     let rest = match &deck.from {
@@ -185,7 +185,7 @@ fn multiproof(head: &Head, proof: &Multiproof) -> Value {
     head.proof("hand", json!({ "cards": proof.cards.iter().map(card).collect::<Vec<_>>(), "nodes": nodes }))
 }
 
-/// The proofs that the service gives to a viewer. `None` if no card was dealt.
+/// Fetches the proofs of the cards that the viewer may see. Returns `None` if no card was dealt.
 async fn asked(args: &ProofArgs, address: &Address) -> anyhow::Result<Option<Proofs>> {
     let as_player = args.player.clone().unwrap_or_default();
     let mut client = args.access.connect(address).await?;
@@ -206,9 +206,9 @@ async fn asked(args: &ProofArgs, address: &Address) -> anyhow::Result<Option<Pro
     Ok((!told.cards.is_empty()).then_some(proofs))
 }
 
-/// The whole deck, opened for an audit.
+/// Opens the whole deck for an audit, and returns its proof.
 async fn opened(args: &ProofArgs, address: &Address) -> anyhow::Result<Proofs> {
-    // Check this first, because the record of an opened deck is permanent.
+    // Check the output path before opening the deck, because an opening is recorded permanently.
     must_be_new(&args.out.join("deck.json"))?;
     let name: [u8; 16] = World::system().random()?;
     let mut client = args.access.connect(address).await?;
@@ -241,6 +241,6 @@ fn must_be_new(path: &Path) -> anyhow::Result<()> {
 }
 
 fn draft(path: &Path, proof: &Value) -> anyhow::Result<Draft> {
-    // It can have cards that others must not see.
+    // Make the file private, because a proof may contain hidden cards.
     Draft::with(path, PRIVATE, format!("{proof:#}\n").as_bytes()).with_context(|| format!("file {}", path.display()))
 }

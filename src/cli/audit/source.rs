@@ -1,4 +1,4 @@
-//! Where a command gets hands from: a service, or a database that it opens itself.
+//! The source from which a command reads hands: a running service, or a database that the command opens directly.
 
 use std::sync::Arc;
 
@@ -37,13 +37,13 @@ pub(super) struct SourceArgs {
     pub keys: KeysConfig,
 }
 
-/// Answers the same calls in both cases.
+/// A service or a database, behind the same set of calls.
 pub(super) enum Source {
     Service { client: Box<Client>, address: Box<Address> },
     Database { direct: Direct, url: DatabaseUrl, has_deck_keys: bool },
 }
 
-/// A dealer over a database. It does nothing without a request. Close its store at the end.
+/// Creates a dealer on a database, without background jobs. The caller must close the dealer's store when done.
 pub(super) async fn dealer(
     url: &DatabaseUrl,
     postgres: &PostgresConfig,
@@ -53,7 +53,7 @@ pub(super) async fn dealer(
     let world = World::system();
     let keys = match sealing::available_keys(url, keys)? {
         Some(keys) => keys,
-        // No deck is encrypted here, and what everybody may see is in the records.
+        // A throwaway key is enough: this dealer encrypts no decks, and all public cards are in the records.
         None => SealingKey::new(world.random()?).into(),
     };
     let store = match database::open(url, postgres, mode).await {
@@ -66,12 +66,13 @@ pub(super) async fn dealer(
 }
 
 impl SourceArgs {
-    /// Connects to the service, or opens the database. Call [`Source::close`] at the end.
+    /// Connects to the service, or opens the database. Call [`Source::close`] when done.
     pub async fn open(&self, mode: Mode) -> anyhow::Result<Source> {
         self.open_with(mode, |_| Ok(Vec::new())).await
     }
 
-    /// The same for a command that may have to sign the log of a database.
+    /// Like `open`, but also loads signing keys with `log_keys`, for a command that may have to sign the database's
+    /// log.
     pub async fn open_with(
         &self,
         mode: Mode,
@@ -89,7 +90,7 @@ impl SourceArgs {
     }
 }
 
-/// Defines a method for each call, which asks the service or the database.
+/// Defines a method for each API call that dispatches it to the service or the database.
 macro_rules! calls {
     ($($service:ident.$call:ident($request:ident) -> $response:ident;)+) => {
         $(pub async fn $call(&mut self, ask: pb::$request) -> anyhow::Result<pb::$response> {
@@ -113,7 +114,7 @@ impl Source {
         audits.list_deck_openings(ListDeckOpeningsRequest) -> ListDeckOpeningsResponse;
     }
 
-    /// The name in the caller's token or certificate. `None` if nobody checks who calls.
+    /// Returns the name in the caller's token or certificate, or `None` if the caller is not authenticated.
     pub async fn caller_name(&mut self) -> anyhow::Result<Option<String>> {
         let Source::Service { client, .. } = self else { return Ok(None) };
         let info = client.server.get_server_info(pb::GetServerInfoRequest {}).await.context("the service")?;
@@ -126,14 +127,14 @@ impl Source {
         }
     }
 
-    /// Adds what a user of the command line can do about an error.
+    /// Adds context to an error, and a hint if the user can fix the problem.
     fn explain(&self, error: anyhow::Error) -> anyhow::Error {
         match (self, reason(&error).as_str()) {
             (Source::Service { address, .. }, "METHOD_NOT_FOUND") => {
                 anyhow::anyhow!("the service at {address} is too old for this: upgrade all its dealers")
             }
             (Source::Service { .. }, _) => error,
-            // The error would name the random key of `dealer`.
+            // Replace the error, because it would mention the throwaway key that `dealer` generated.
             (Source::Database { url, has_deck_keys: false, .. }, "DECK_UNREADABLE") => {
                 anyhow::anyhow!("database {url}: hidden cards need the key of their deck: add --key-file")
             }
@@ -145,7 +146,7 @@ impl Source {
     }
 }
 
-/// The reason of the status in an error. Empty if there is none.
+/// Returns the error reason of the gRPC status in `error`, or an empty string if there is none.
 pub(super) fn reason(error: &anyhow::Error) -> String {
     error.downcast_ref().map(client::reason).unwrap_or_default()
 }

@@ -160,7 +160,7 @@ pub async fn run(args: LoadArgs) -> anyhow::Result<u8> {
     if let Some(scratch) = scratch {
         scratch.close().await;
     }
-    // If both failed, the first error is the cause.
+    // If both the run and the shutdown failed, return the run's error, which is the cause.
     code.and_then(|code| stopped.map(|()| code))
 }
 
@@ -200,7 +200,7 @@ async fn run_watchers(args: &LoadArgs, watchers: u32, clock: World) -> anyhow::R
     Ok(code)
 }
 
-/// How often to measure.
+/// Whether to measure once, or once for each line of standard input.
 enum Rounds {
     Once,
     Done,
@@ -229,7 +229,7 @@ impl Rounds {
 async fn addresses(args: &LoadArgs) -> anyhow::Result<Vec<Address>> {
     let targets = args.connect.iter().map(|address| args.access.target(address)).collect::<Result<Vec<_>, _>>()?;
     match remedy::check_before_retrying(&targets).await {
-        // The players count a refusal in their report, which has its own exit code.
+        // Only warn here: the players count rejected calls in their report, which determines the exit code.
         Err(error) if args.watchers.is_none() && exit_code(&error) == UNUSABLE => warn(&in_words(&error)),
         checked => checked?,
     }

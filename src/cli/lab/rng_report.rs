@@ -52,7 +52,7 @@ fn svg_path(path: &str) -> Result<PathBuf, String> {
 /// # Errors
 /// If there is no randomness, or the picture cannot be written.
 pub fn run(args: &RngReportArgs) -> anyhow::Result<u8> {
-    // The shuffles take a while, so a file that cannot be written is reported before them.
+    // Check the output file first, because the shuffles take a while.
     if let Some(path) = &args.picture {
         files::check_writable(path).with_context(|| describe(path))?;
     }
@@ -79,7 +79,7 @@ pub fn run(args: &RngReportArgs) -> anyhow::Result<u8> {
     Ok(report_code(&report))
 }
 
-/// The exit code of a report.
+/// Returns the exit code for a report: 0 if the shuffle passes all tests, and 1 otherwise.
 pub fn report_code(report: &Report) -> u8 {
     if report.passes() { CLEAN } else { FINDING }
 }

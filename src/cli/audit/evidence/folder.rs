@@ -18,18 +18,18 @@ use crate::cli::output::{in_words, warn};
 use crate::evidence::receipts::Receipts;
 use crate::pb;
 
-/// What is escaped in the name of a file. A player's id can have slashes.
+/// The characters that are percent-encoded in file names, because a player ID can contain slashes.
 const ESCAPED: &AsciiSet = &NON_ALPHANUMERIC.remove(b'-').remove(b'_');
-/// After so many hands in a row that are unavailable, the rest is only named.
+/// After this many consecutive hands are unavailable, the remaining hands are reported as missing without a request.
 const MAX_UNAVAILABLE: u32 = 3;
 
 #[derive(Default)]
 struct Counts {
     written: usize,
     kept: usize,
-    /// A later run may get these.
+    /// The number of missing hands that a later run may be able to fetch.
     postponed: usize,
-    /// Refused, or without an id.
+    /// The number of hands that the dealer refused, or whose ID is not in the receipts.
     lacking: usize,
 }
 
@@ -44,7 +44,7 @@ pub(super) async fn run(args: &EvidenceArgs) -> anyhow::Result<u8> {
 }
 
 async fn write_all(args: &EvidenceArgs, source: &mut Source, receipts: &Receipts) -> anyhow::Result<u8> {
-    // The player was dealt into these hands after all, so the summary must count them.
+    // Also fetch hands that the player was dealt into although the receipts say otherwise: the summary must count them.
     let mut dealt_in = Box::pin(without_receipt::find(source, receipts, &args.out)).await?;
     dealt_in.retain(|(at, _, player)| receipts.was_shown_as_not_playing(player, *at));
     let hands = receipts.all().filter_map(|it| Some(((it.table, it.number), it.hand()?, &it.player))).chain(dealt_in);
@@ -74,7 +74,7 @@ async fn write_all(args: &EvidenceArgs, source: &mut Source, receipts: &Receipts
                 draft.and_then(Draft::publish).with_context(|| path.display().to_string())?;
                 counts.written += 1;
             }
-            // An unknown hand gets NOT_ALLOWED, so that must not end the run.
+            // Only an authentication failure ends the run. `NOT_ALLOWED` must not, because an unknown hand gets it too.
             Err(error) if reason(&error) == "NOT_AUTHENTICATED" => return Err(error),
             Err(error) => {
                 let may_come = is_unavailable || reason(&error) == "HAND_IN_PROGRESS";
@@ -90,7 +90,7 @@ async fn write_all(args: &EvidenceArgs, source: &mut Source, receipts: &Receipts
     }
     let files: Vec<String> = args.receipts.iter().map(|path| format!("--receipts {}", quoted(path))).collect();
     let arguments = format!("{} {}", quoted(&args.out), files.join(" "));
-    // This is only a hint.
+    // Ignore a timeout, because the message is only a hint.
     let _ = timeout(PATIENCE, say_how_to_check(source, &arguments)).await;
     Ok(match (lacking, postponed) {
         (0, 0) => CLEAN,
@@ -99,7 +99,7 @@ async fn write_all(args: &EvidenceArgs, source: &mut Source, receipts: &Receipts
     })
 }
 
-/// Names the hands whose id is in no receipt, and returns how many there are.
+/// Warns about each hand whose ID is in no receipt. Returns the number of such hands, including torn receipt lines.
 fn name_unknown(receipts: &Receipts) -> usize {
     for (table, number) in receipts.not_shown() {
         warn(&format!("no evidence for hand {number} of table {table}: it was not shown, so no receipt has its id"));
@@ -110,7 +110,7 @@ fn name_unknown(receipts: &Receipts) -> usize {
     receipts.not_shown().count() + receipts.torn()
 }
 
-/// Many hands soon reach a player's rate limit.
+/// Fetches the evidence of a hand, retrying while rate-limited. Fetching many hands soon hits a player's rate limit.
 async fn fetch(
     args: &EvidenceArgs,
     source: &mut Source,

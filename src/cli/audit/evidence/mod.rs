@@ -1,4 +1,4 @@
-//! `razz-dealer evidence`: writes the file that proves a hand.
+//! `razz-dealer evidence`: writes the evidence file of a hand.
 
 mod folder;
 mod without_receipt;
@@ -25,13 +25,13 @@ use crate::evidence::Signer;
 use crate::pb;
 use crate::store::sqlite;
 
-/// How long one hand or one page of a list may take, with --receipts.
+/// The timeout for fetching one hand or one page of hands, with `--receipts`.
 const PATIENCE: Duration = Duration::from_secs(30);
-/// The pause while the hand is not in the signed log.
+/// The delay before retrying a request that was rate-limited, or whose hand is not in the signed log yet.
 const PAUSE: Duration = Duration::from_millis(250);
-/// After so many pauses the user is told why the command waits.
+/// The number of retries after which the command tells the user why it is waiting.
 const PAUSES_IN_SILENCE: u32 = 8;
-/// After so many pauses it gives up: 15 seconds.
+/// The number of retries after which the command gives up. They take 15 seconds in total.
 const MAX_PAUSES: u32 = 60;
 
 /// Options of `evidence`.
@@ -79,17 +79,17 @@ pub(in crate::cli) struct EvidenceArgs {
 }
 
 impl EvidenceArgs {
-    /// The keys that `serve` would sign this database's log with.
+    /// Returns the keys with which `serve` would sign this database's log.
     fn log_keys(&self, url: &DatabaseUrl) -> anyhow::Result<Vec<Signer>> {
         let configured = log_keys::configured(&self.log_keys)?;
         if configured.is_empty() { log_keys::beside(url) } else { Ok(configured) }
     }
 }
 
-/// Writes the file, or the folder.
+/// Writes the evidence file, or a folder of them with `--receipts`, and returns the exit code.
 pub(in crate::cli) async fn run(args: &EvidenceArgs) -> anyhow::Result<u8> {
     let Some(hand) = args.hand else { return Box::pin(folder::run(args)).await };
-    // The file comes first, because the record of an opened deck is permanent.
+    // Open the output first, because a deck opening is recorded permanently even if the file cannot be written.
     let output = Output::open(&args.out, PRIVATE)?;
     let mut source = args.source.open_with(args.opening.mode_or(Mode::Read), |url| args.log_keys(url)).await?;
     let written = write(args, hand, &mut source, output).await;
@@ -128,14 +128,14 @@ async fn write(args: &EvidenceArgs, hand: Uuid, source: &mut Source, mut output:
 async fn say_how_to_check(source: &mut Source, arguments: &str) {
     warn(&format!("check it with: razz-dealer verify {arguments} --verifier-key KEY"));
     warn("KEY is the verifier key that the house has published");
-    // This is only a hint, and the file is written.
+    // Ignore errors: the evidence is already written, and the keys are only a hint.
     let latest = source.get_checkpoint(pb::GetCheckpointRequest::default()).await.unwrap_or_default();
     for key in latest.verifier_keys {
         warn(&format!("the dealer says that it is {key}"));
     }
 }
 
-/// The evidence, as soon as a checkpoint covers the hand.
+/// Fetches the evidence, waiting until a signed checkpoint covers the hand.
 async fn when_logged(
     args: &EvidenceArgs,
     source: &mut Source,
@@ -153,12 +153,12 @@ async fn when_logged(
         if is_alone && !has_key && is_refused(&answer, "LOG_NOT_SIGNED") {
             anyhow::bail!("database {url}: its log is not signed: run `razz-dealer serve` once, which starts the log");
         }
-        // Only one process writes an SQLite file.
+        // Sign the log here if possible. With SQLite, only the one process that writes to the file can do so.
         if has_key && (is_writer || !is_sqlite) && is_early(&answer) {
             direct.catch_up_log().await?;
             answer = source.get_evidence(ask.clone()).await;
         }
-        // No dealer is running, so waiting does not help.
+        // No dealer is running that could sign the log, so waiting would not help.
         if is_alone && is_early(&answer) {
             return answer.context("the key of the log is missing: name it with --tlog-key-file");
         }
@@ -176,13 +176,13 @@ async fn when_logged(
     answer
 }
 
-/// Becomes the writer of an SQLite file, if the command has the key of the log and no dealer signs.
+/// Reopens an SQLite database for writing, if this command has the log's signing key and no dealer is using the file.
 async fn reopen_to_sign(args: &EvidenceArgs, source: &mut Source) -> anyhow::Result<()> {
     let Source::Database { direct, url: DatabaseUrl::Sqlite(path), .. } = source else { return Ok(()) };
     if direct.0.log().verifiers().count() == 0 || sqlite::has_writer(path) {
         return Ok(());
     }
-    // Root could write it all the same.
+    // Check the read-only flag explicitly, because root could write to the file regardless.
     if path.metadata()?.permissions().readonly() {
         return Err(sqlite::read_only(path).into());
     }

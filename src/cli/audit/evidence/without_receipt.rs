@@ -1,4 +1,4 @@
-//! Asks the house for a player's hands that no cutting program has seen, such as those after a move to another table.
+//! Asks the dealer for a player's hands that have no receipt, such as hands played after a move to another table.
 
 use std::collections::BTreeSet;
 use std::path::Path;
@@ -17,15 +17,16 @@ use crate::evidence::receipts::{Numbered, Receipt, Receipts};
 use crate::ledger::{HandId, TableId};
 use crate::pb;
 
-/// The search begins this long before the first receipt, because the player may have started the program late.
+/// How long before the first receipt the search starts. The player may have started the cutting program late.
 const LOOK_BACK_SECONDS: i64 = 24 * 60 * 60;
 const PAGE_SIZE: i32 = 1000;
-/// A dishonest house could send pages for ever.
+/// The maximum number of pages to fetch, because a dishonest house could send pages forever.
 const MAX_PAGES: usize = 200;
 
 pub(super) type PlayedHand<'a> = (Numbered, HandId, &'a PlayerId);
 
-/// Finds these hands, names them, and lists them in the folder. An incomplete search gets a warning.
+/// Finds the hands that have no receipt, prints them, and lists them in a file in `folder`. Warns if the search is
+/// incomplete.
 pub(super) async fn find<'a>(
     source: &mut Source,
     receipts: &'a Receipts,

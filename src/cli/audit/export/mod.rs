@@ -108,18 +108,18 @@ impl ExportArgs {
         if self.all_currencies { Currencies::All } else { Currencies::One(self.currency.clone().unwrap_or_default()) }
     }
 
-    /// The currency that is asked for by its name, or an empty text.
+    /// Returns the name given with `--currency`, or an empty string if there is none.
     fn currency_name(&self) -> &str {
         self.currency.as_ref().map_or("", Currency::as_str)
     }
 
-    /// Whether each hand gets a file of its own.
+    /// Whether each hand is written to a separate file in a folder.
     fn is_folder(&self) -> bool {
         self.format == Format::Phh && self.out.is_dir()
     }
 
     fn output(&self) -> anyhow::Result<Output> {
-        // Only the owner can read a file that shows what one player may see.
+        // Make the files private if they show a player's hidden cards.
         let mode = if self.as_player.is_some() { PRIVATE } else { SHARED };
         if self.is_folder() {
             return Ok(Output::Folder { path: self.out.clone(), mode, drafts: Vec::new() });
@@ -156,10 +156,7 @@ impl From<Format> for ExportFormat {
     }
 }
 
-/// Writes the hands.
-///
-/// # Errors
-/// If the database cannot be opened or read, or a file cannot be written.
+/// Exports the hands, and returns the exit code.
 pub async fn run(args: ExportArgs) -> anyhow::Result<u8> {
     let Some(url) = &args.database else { return ask(&args).await };
     let url = DatabaseUrl::parse(url)?;
@@ -208,7 +205,7 @@ async fn export(dealer: &Dealer, url: &DatabaseUrl, args: &ExportArgs) -> anyhow
     finish(output, counts, args)
 }
 
-/// Writes what a service exports.
+/// Streams an export from the service to the output.
 async fn ask(args: &ExportArgs) -> anyhow::Result<u8> {
     anyhow::ensure!(
         !args.is_folder(),
@@ -224,7 +221,7 @@ async fn ask(args: &ExportArgs) -> anyhow::Result<u8> {
             Ok(Some(part)) => part,
             ended => break ended.err(),
         };
-        // An older service ignores the currency. Its hands would pass for those that were asked for.
+        // An older service ignores the currency filter, and its hands would be mistaken for the requested ones.
         anyhow::ensure!(
             part.currency == args.currency_name(),
             "the service at {} is too old to know currencies: upgrade it, or use --database",
@@ -237,7 +234,7 @@ async fn ask(args: &ExportArgs) -> anyhow::Result<u8> {
         is_empty = false;
     };
     if let Some(status) = failure {
-        // Only an export that has sent all other hands names the damaged ones.
+        // The error lists the IDs of damaged hands only if the service has sent all other hands.
         let Some(ids) = client::fact(&status, "hand_ids") else { return Err(explain(status).into()) };
         for id in ids.split(',') {
             warn(&format!("hand {id} is left out"));
@@ -245,7 +242,7 @@ async fn ask(args: &ExportArgs) -> anyhow::Result<u8> {
         }
         warn(status.message());
     } else if is_empty {
-        // An older service sends nothing if there are no hands.
+        // An older service sends nothing if there are no hands, so write the header here.
         output.append(&ExportFormat::from(args.format).head(&args.currencies()))?;
     }
     finish(output, counts, args)
@@ -275,7 +272,7 @@ fn request(args: &ExportArgs) -> pb::ExportHandsRequest {
     }
 }
 
-/// Numbers of hands.
+/// The numbers of exported and of damaged hands.
 #[derive(Clone, Copy, Default)]
 struct Counts {
     written: usize,
@@ -290,7 +287,7 @@ impl Counts {
 
 fn finish(output: Output, counts: Counts, args: &ExportArgs) -> anyhow::Result<u8> {
     let Counts { written, damaged } = counts;
-    // The cause may be a missing key. An empty file would be in the way of the next attempt.
+    // Fail if every hand was unreadable, perhaps for lack of a key. An empty file would block the next attempt.
     anyhow::ensure!(written > 0 || damaged == 0, "no hand was exported");
     if !matches!(output, Output::Stream(_)) {
         output.publish()?;

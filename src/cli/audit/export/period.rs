@@ -1,4 +1,5 @@
-//! The period of an export. Unlike the lists, it is in UTC by default, which released scripts rely on.
+//! Resolves the time range of an export. Unlike the list commands, `export` defaults to UTC, because existing scripts
+//! rely on that.
 
 use anyhow::Context;
 use clap::{Arg, ArgMatches, Args, Command, FromArgMatches, value_parser};
@@ -43,7 +44,7 @@ fn micros(time: Timestamp) -> Micros {
     Micros(time.as_microsecond())
 }
 
-/// Reads a time in UTC. Protobuf's parser knows some further forms, such as the year 9999.
+/// Parses a time, in UTC by default. Falls back to protobuf's parser, which accepts more values, such as the year 9999.
 pub(super) fn parse_time(text: &str) -> Result<Micros, String> {
     in_utc(text).map(|(_, time)| time).or_else(|why| {
         let time = text.parse::<prost_types::Timestamp>().ok();

@@ -1,4 +1,4 @@
-//! Reads the checkpoints that an auditor has kept, and verifies their signatures.
+//! Reads the checkpoints that an auditor has saved, and verifies their signatures.
 
 use std::path::{Path, PathBuf};
 
@@ -10,15 +10,15 @@ use crate::cli::output::warn;
 use crate::evidence::{Head, Verifier};
 use crate::text::for_terminal;
 
-/// How much of a request of 64 KiB the checkpoints may fill.
+/// The space available for checkpoints in a request, whose size limit is 64 KiB.
 const REQUEST_BYTES: usize = 60 * 1024;
 
-/// What the files and folders of `--checkpoint` have.
+/// The checkpoints read from the files and folders given with `--checkpoint`.
 #[derive(Default)]
 pub(super) struct Checkpoints {
-    /// Those with a valid signature, the smallest first, and each tree once.
+    /// The checkpoints with a valid signature, sorted by tree size and without duplicates.
     pub kept: Vec<Kept>,
-    /// A line for each file that is left out.
+    /// A warning for each file that was skipped.
     pub skipped: Vec<String>,
 }
 
@@ -48,7 +48,8 @@ impl Checkpoints {
             if path.parent() == Some(folder) && files::is_named_checkpoint(&path) {
                 self.add_all(&path, files::read_listed(&path), keys)?;
             } else if files::is_of_alarm(folder, &path) {
-                // The watcher has refused the dealer's note. It would confirm the rewritten log.
+                // Skip the notes of an alarm: the watcher rejected the dealer's note, which would confirm the rewritten
+                // log.
                 self.skipped.push(format!("{} is skipped: it belongs to a log watcher's alarm", files::about(&path)));
             } else {
                 let (kept, skipped) = files::sift(&path, |checkpoint| Ok(checkpoint.verify(keys).map(drop)?));
@@ -64,7 +65,7 @@ impl Checkpoints {
         Ok(())
     }
 
-    /// Adds what was read from a file that must have only valid checkpoints.
+    /// Adds the checkpoints read from a file, and fails if any of them is invalid.
     fn add_all(&mut self, path: &Path, read: Vec<anyhow::Result<Kept>>, keys: &[Verifier]) -> anyhow::Result<()> {
         let context = || format!("checkpoint {}", for_terminal(&path.to_string_lossy()));
         for kept in read {
@@ -79,10 +80,10 @@ impl Checkpoints {
         self.kept.iter().map(|kept| kept.checkpoint.head()).collect()
     }
 
-    /// The notes that fit into a request. A watcher's newest checkpoint vouches for its older ones, but not for files
-    /// that somebody has added. So those get room first.
+    /// Selects as many notes as fit into a request. Checkpoints that were added to a folder by hand take priority,
+    /// because a watcher's newest checkpoint vouches only for the watcher's own older ones.
     pub fn for_request(&self) -> Vec<String> {
-        // Each has a tag and a length too.
+        // Allow 4 bytes for each note's protobuf tag and length.
         let longest = self.kept.iter().map(|kept| kept.note.len() + 4).max().unwrap_or(1);
         let room = REQUEST_BYTES / longest;
         let size = |kept: &Kept| kept.checkpoint.head().size;
@@ -99,7 +100,7 @@ impl Checkpoints {
     }
 }
 
-/// The note of the largest tree, and others at even distances, up to `count` in all.
+/// Selects up to `count` evenly spaced notes, starting with the note of the largest tree.
 fn spread(kept: &[&Kept], count: usize) -> Vec<String> {
     let step = kept.len().div_ceil(count.max(1)).max(1);
     kept.iter().rev().step_by(step).map(|kept| kept.note.clone()).collect()

@@ -1,5 +1,5 @@
-//! The hash by which a finding is acknowledged. It covers the text of the finding, which has its place and values, and
-//! the records at that place. State files keep these hashes, so the encoding must not change.
+//! Computes the hash that identifies an acknowledged finding. It covers the finding's text, which includes its location
+//! and values, and the records at that location. State files store these hashes, so the encoding must not change.
 
 use sha2::{Digest, Sha256};
 
@@ -11,7 +11,7 @@ use crate::record::{Sealed, Seq};
 use crate::replay::PlayedHand;
 use crate::store::{Store, StoreError, StoredRecord, TransferQuery, TransfersOf};
 
-/// The hash in hex, for the records as they are stored now. `None` if they cannot be read.
+/// Returns the hex hash of a finding and its currently stored records, or `None` if those records are corrupt.
 pub(super) async fn of(store: &dyn Store, finding: &pb::Finding) -> Result<Option<String>, StoreError> {
     let mut hasher = Hasher { store, hash: Sha256::new() };
     hasher.add(&finding.text);
@@ -41,7 +41,7 @@ impl Hasher<'_> {
             (_, Some((player, currency)), Some(before)) => {
                 self.add_transfer(TransfersOf::wallet(player.wallet_key(&currency)), before).await
             }
-            // The finding is about no record, as with a balance or a total.
+            // The finding does not refer to a record. It may be about a balance or a total, for example.
             _ => Ok(()),
         }
     }
@@ -50,8 +50,8 @@ impl Hasher<'_> {
         let hands = self.store.hands_of(table, finding.hand_number.unsigned_abs().saturating_sub(1), 1).await?;
         let Some(hand) = hands.iter().find(|hand| hand.id.to_string() == finding.hand_id) else { return Ok(()) };
         let sealed: Vec<Sealed> = hand.records.iter().map(|row| row.record.clone()).collect();
-        // An audit stops reading a hand at a damaged record, so then only this hash notices a change to the rest.
-        // Otherwise the later records are left out, because the hand may still be open.
+        // If the hand is damaged, hash all of it: an audit stops at the damaged record, so only this hash would detect
+        // a change after it. Otherwise leave out the records after the finding, because the hand may still be open.
         let is_whole = finding.seq == 0 || PlayedHand::replay(hand.id, &sealed).is_err();
         for row in hand.records.iter().filter(|row| is_whole || row.record.seq.0 <= finding.seq.unsigned_abs().into()) {
             self.add_record(row);
@@ -59,7 +59,7 @@ impl Hasher<'_> {
         for PlayerResult { player, seat, put_in, won, rake } in hand.results.iter().filter(|_| is_whole) {
             self.add(format!("{player} {seat} {put_in} {won} {rake}"));
         }
-        // Other findings leave the deck out, because a key rotation encrypts it again.
+        // Hash the deck only for findings about the deck, because a key rotation re-encrypts it.
         if finding.r#type() == FindingType::Deck
             && let Some(deck) = self.store.deck(hand.id).await?
         {
@@ -69,7 +69,7 @@ impl Hasher<'_> {
         Ok(())
     }
 
-    /// Adds the transfer of the record after `before`, if it has one.
+    /// Hashes the transfer of the record that follows `before`, if that record has one.
     async fn add_transfer(&mut self, of: TransfersOf, before: Seq) -> Result<(), StoreError> {
         let query = TransferQuery::all(of);
         let rows = self.store.transfers(&query, Some(before), 1).await?;
@@ -80,7 +80,7 @@ impl Hasher<'_> {
         Ok(())
     }
 
-    /// The stored hash is not enough: whoever changes the bytes can leave it as it is.
+    /// Hashes a record's bytes as well as its stored hash, because an attacker can change the bytes and leave the hash.
     fn add_record(&mut self, StoredRecord { record, stored_at, request }: &StoredRecord) {
         self.add(format!("{} {} {}", record.seq.0, record.hash, stored_at.0));
         self.add(&record.bytes);

@@ -1,5 +1,5 @@
-//! The findings in a state file. Each stays there until a full check clears it, and fails every run until then, unless
-//! the auditor has acknowledged it.
+//! The findings saved in a state file. A finding stays there until a full check clears it. Until then it fails every
+//! run, unless the auditor has acknowledged it.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -13,13 +13,14 @@ use crate::audit::{Extent, REBUILD_REPORTS, Scope};
 use crate::pb::{self, FindingType};
 use crate::store::{Store, StoreError};
 
-/// How many unacknowledged findings are kept. A lost month has one per hand, and the file must not grow with those.
+/// The maximum number of unacknowledged findings to save. This bounds the file's size, since losing a month of records
+/// causes one finding for each hand.
 pub(super) const MAX_FINDINGS: usize = 1_000;
 
-/// Stands for the findings beyond the limit, so that acknowledging the others does not make a run pass.
+/// The placeholder for findings beyond the limit, so that acknowledging all saved findings does not make a run pass.
 const OVERFLOW: &str = "database: there were more findings than the state file keeps";
 
-/// The id of a finding is the beginning of its hash.
+/// The length of a finding's ID, which is a prefix of its hex hash.
 const ID_DIGITS: usize = 16;
 const MAX_REASON_CHARS: usize = 500;
 
@@ -34,27 +35,28 @@ pub(super) struct KeptFinding {
     finding: pb::Finding,
     #[serde(default, skip_serializing_if = "Option::is_none")]
     acknowledgement: Option<Acknowledgement>,
-    /// Every run computes it again, so even an incremental check notices a change to an acknowledged record.
+    /// The finding's current hash. Every run recomputes it, so that even an incremental check detects a change to an
+    /// acknowledged record.
     #[serde(skip)]
     hash: Option<String>,
 }
 
 #[derive(Clone, Serialize, Deserialize)]
 struct Acknowledgement {
-    /// The hash of the finding at that time.
+    /// The hash of the finding when it was acknowledged.
     hash: String,
     time: String,
     reason: String,
 }
 
-/// What a full check must cover to clear a finding. With less, it might only have overlooked it.
+/// The coverage that a full check needs to clear a finding. A check with less coverage could simply have missed it.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 enum Needs {
     Records,
     AllDecks,
     Reports,
-    /// One of at least this size that matches.
+    /// A matching checkpoint of at least this size.
     Checkpoint(u64),
 }
 
@@ -75,7 +77,8 @@ impl KeptFindings {
     /// Drops the findings that this run has cleared, and adds its new ones.
     pub fn update(&mut self, run: &Run<'_>, outcome: &Outcome) {
         let mut new: BTreeSet<&str> = outcome.findings.iter().map(|finding| finding.text.as_str()).collect();
-        // An incremental check does not read old leaves, so it cannot tell a repair from a rewritten record and leaf.
+        // Only a full check clears findings. An incremental check does not read old leaves, so it cannot distinguish a
+        // repair from a record that was rewritten together with its leaf.
         let is_covered = |needs: Needs| run.extent == Extent::Full && needs.are_met(&outcome.summary);
         self.0.retain(|kept| new.remove(kept.finding.text.as_str()) || !is_covered(kept.needs));
         let room = MAX_FINDINGS.saturating_sub(self.0.iter().filter(|kept| kept.acknowledgement.is_none()).count());
@@ -86,7 +89,8 @@ impl KeptFindings {
         self.add_overflow(added.map(|finding| Needs::of(finding, run.scope)).collect(), &run.began_at);
     }
 
-    /// Version 1 of the file did not record whether findings were dropped, so a full list must count as incomplete.
+    /// Marks a full list of findings as incomplete, because version 1 of the file did not record whether any were
+    /// dropped.
     pub fn upgrade_from_version_1(&mut self) {
         if let Some(found_at) = self.0.get(MAX_FINDINGS - 1).map(|last| last.found_at.clone()) {
             self.add_overflow(self.0.iter().map(|kept| kept.needs).collect(), &found_at);
@@ -110,7 +114,7 @@ impl KeptFindings {
         self.0.push(KeptFinding { found_at: found_at.to_owned(), needs, finding, acknowledgement: None, hash: None });
     }
 
-    /// Hashes each finding with its records as they are stored now.
+    /// Hashes each finding together with its currently stored records.
     pub async fn compute_hashes(&mut self, store: &dyn Store) -> Result<(), StoreError> {
         for kept in self.0.iter_mut().filter(|kept| !kept.is_overflow()) {
             kept.hash = finding_hash::of(store, &kept.finding).await?;
@@ -118,7 +122,7 @@ impl KeptFindings {
         Ok(())
     }
 
-    /// Acknowledges either all of these findings or none.
+    /// Acknowledges the findings with the given IDs. If any of them cannot be acknowledged, none is.
     pub fn acknowledge(&mut self, ids: &[String], reason: &str, run: &Run<'_>) -> anyhow::Result<()> {
         for id in ids {
             let kept = self.0.iter().find(|kept| kept.id() == Some(id)).with_context(|| {
@@ -133,8 +137,8 @@ impl KeptFindings {
         Ok(())
     }
 
-    /// Gives the findings of a run their ids, sets the acknowledged ones apart, and adds those of earlier runs. Returns
-    /// how many it has added.
+    /// Assigns IDs to the findings in `outcome`, separates the acknowledged ones, and adds the findings of earlier
+    /// runs. Returns the number of findings added.
     pub fn apply_to(&self, outcome: &mut Outcome) -> usize {
         let found = std::mem::take(&mut outcome.findings);
         let by_text: BTreeMap<&str, &KeptFinding> = self.0.iter().map(|kept| (&*kept.finding.text, kept)).collect();
@@ -168,13 +172,14 @@ impl KeptFinding {
             bail!("it is about the signed log or a checkpoint, and all later checks rely on those");
         }
         ensure!(self.needs != Needs::Reports, "it is about the reports. {REBUILD_REPORTS}");
-        // An unreadable hash of the log is a finding of the type `record`, without a place.
+        // An unreadable hash in the signed log is reported as a `record` finding without a table or player.
         let has_place = !(self.finding.table_id.is_empty() && self.finding.player_id.is_empty());
         ensure!(has_place || run.marks.is_some(), "the hashes of the signed log have a finding: resolve that first");
         Ok(())
     }
 
-    /// `note` is appended to the text if the finding fails the run.
+    /// Adds this finding to `outcome`, as either acknowledged or failing. Appends `note` to the text of a failing
+    /// finding.
     fn add_to(&self, outcome: &mut Outcome, note: &str) {
         let text = &self.finding.text;
         let text = match self.acknowledgement.clone() {

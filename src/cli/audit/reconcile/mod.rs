@@ -85,7 +85,7 @@ Exit codes: 0 no findings, 1 findings, 2 wrong usage, a checkpoint or state file
 service that is not set up for this, 3 the database or the service is unavailable."
 )]
 pub(in crate::cli) struct Options {
-    // First, because the other fields take their values out of the matches.
+    // This field must come first, because parsing the other fields removes their values from `ArgMatches`.
     #[command(flatten)]
     typed: Typed,
     #[command(flatten)]
@@ -129,7 +129,8 @@ pub(in crate::cli) struct Options {
 const KEY_FILE_HELP: &str = "Open each deck with the keys in this file, and compare it with its commitment. No card is \
                              shown. For more files, repeat the option. With --connect, the service uses its own keys";
 
-/// These variables are shared with other commands. An empty one must not stop a check that does not read its file.
+/// Accepts an empty path for `--key-file` and `--ca`. Their environment variables are shared with other
+/// commands, and an empty value must not fail a check that does not need the file.
 fn allow_empty_path(arg: clap::Arg) -> clap::Arg {
     if ["key_file", "ca"].contains(&arg.get_id().as_str()) {
         arg.value_parser(OsStringValueParser::new().map(PathBuf::from))
@@ -174,7 +175,7 @@ pub async fn run(args: ReconcileArgs) -> anyhow::Result<u8> {
     check_database(&args, &Checkpoints::default(), None, None).await
 }
 
-/// As [`run`], with all options.
+/// Like [`run`], but with all command-line options.
 pub(in crate::cli) async fn run_with(options: Options) -> anyhow::Result<u8> {
     match (&options.connect, options.args.database.is_empty()) {
         (None, true) => anyhow::bail!("expected --database <URL>, or --connect <HOST:PORT> for a running service"),
@@ -190,7 +191,7 @@ pub(in crate::cli) async fn run_with(options: Options) -> anyhow::Result<u8> {
         }
         None => None,
     };
-    // Before the audit begins, so that the log has all leaves that they cover.
+    // Read the checkpoints before the audit starts, so that the audited log has every leaf that they cover.
     let outside = Checkpoints::read(&options.checkpoint, &options.verifier_keys)?;
     match &options.connect {
         Some(address) => ask_service(address, &options, &outside).await,
@@ -199,7 +200,7 @@ pub(in crate::cli) async fn run_with(options: Options) -> anyhow::Result<u8> {
 }
 
 impl Options {
-    /// Whether the command line asks for the check of the decks.
+    /// Whether the command line explicitly requests a check of the decks.
     const fn insists_on_decks(&self) -> bool {
         self.check_decks || self.typed.key_file
     }
@@ -210,7 +211,7 @@ impl Options {
             return keys.context("--check-decks needs the keys of the decks: add --key-file").map(Some);
         }
         match sealing::configured_keys(&self.keys) {
-            // Keys in the environment are meant for `serve`. Whoever reconciles may have no right to read them.
+            // Keys in the environment are meant for `serve`, and this user may not be allowed to read them.
             Err(error) if !self.insists_on_decks() => {
                 warn(&format!("the decks are not opened: {}", in_words(&error)));
                 Ok(None)
@@ -220,7 +221,7 @@ impl Options {
     }
 }
 
-/// The state file, and the options that need it.
+/// The open state file, its contents, and the options that apply only with `--state`.
 struct Saved {
     file: StateFile,
     state: State,
@@ -250,7 +251,7 @@ async fn check_database(
     let mut outcome = Outcome::default();
     let ended = Box::pin(check_store(&*store, &url, &scope, saved, &mut outcome)).await;
     store.close().await;
-    // If the database failed on the way, the findings so far are still printed.
+    // Print the findings so far, even if the database failed during the check.
     outcome.print_findings(args.json);
     let has_lost_reports = ended?;
     let code = outcome.print_summary(args, outside, scope.keys.is_some());
@@ -261,8 +262,8 @@ async fn check_database(
     Ok(code)
 }
 
-/// Runs the audit, and saves the state if there is one. `outcome` gets what was found, also before an error.
-/// Returns [`State::has_lost_reports`].
+/// Runs the audit, and updates the state file if there is one. Stores the findings in `outcome`, even if the audit
+/// fails partway. Returns [`State::has_lost_reports`].
 async fn check_store(
     store: &dyn Store,
     url: &DatabaseUrl,
@@ -289,7 +290,7 @@ async fn check_store(
     state.findings.update(&run, outcome);
     state.findings.compute_hashes(store).await.with_context(database)?;
     let accepted = state.findings.acknowledge(&acknowledge, &reason, &run);
-    // Even after a wrong id, the findings are printed with their right ones.
+    // Update the outcome before failing on an unknown ID, so that the findings are printed with their correct IDs.
     state.update(run, outcome);
     accepted.with_context(|| format!("{} is unchanged", file.name))?;
     file.save(&state)?;
@@ -326,7 +327,7 @@ async fn ask_service(address: &Address, options: &Options, outside: &Checkpoints
     let chips = summary.total_chips.into();
     let outcome = Outcome { summary, records, chips, ..outcome };
     let code = outcome.print_summary(&options.args, outside, check_decks);
-    // An older service ignores what it does not know. Exit code 0 would claim checks that nobody made.
+    // An older service ignores unknown request fields. Exit code 0 would then claim checks that were never run.
     let compared = summary.coverage.map(|coverage| coverage.checkpoint_count);
     let is_ignored =
         (compared.unwrap_or(0) == 0 && !outside.kept.is_empty()) || (compared.is_none() && options.insists_on_decks());

@@ -1,4 +1,5 @@
-//! Prints the result of a check. It works on the messages of the API, so a database and a service give the same output.
+//! Prints the result of a check. The result uses the API's message types, so that checking a database and checking
+//! through a service produce the same output.
 
 use std::collections::BTreeMap;
 
@@ -20,41 +21,41 @@ pub(super) struct Outcome {
     pub warnings: Vec<String>,
     pub summary: pb::ReconcileSummary,
     pub records: u64,
-    /// The message has only 64 bits for them.
+    /// The total chips in the default currency. The same total in `summary` is limited to 64 bits.
     pub chips: i128,
-    /// The chips of each currency but the default one.
+    /// The total chips in each currency other than the default.
     pub currencies: BTreeMap<String, i128>,
-    /// With `--state`.
+    /// The results of earlier runs. Set only with `--state`.
     pub earlier: Option<Earlier>,
-    /// These are not among `findings`, and do not fail the run.
+    /// The acknowledged findings. They are not included in `findings`, and do not fail the run.
     pub acknowledged: Vec<Acknowledged>,
-    /// The ids for `--acknowledge`, by the text of their findings.
+    /// The IDs for `--acknowledge`, keyed by the text of the finding.
     pub ids: BTreeMap<String, String>,
 }
 
 pub(super) struct Acknowledged {
     pub finding: pb::Finding,
-    /// In RFC 3339.
+    /// When the finding was acknowledged, in RFC 3339 format.
     pub time: String,
     pub reason: String,
 }
 
-/// What the earlier runs with the same state file have checked and found.
+/// A summary of the earlier runs that used the same state file.
 pub(super) struct Earlier {
-    /// That of this run.
+    /// Whether the current run is full or incremental.
     pub extent: Extent,
-    /// There was no earlier run.
+    /// Whether the current run is the first.
     pub is_first: bool,
-    /// The hashes of the log have no finding, so it begins with the `leaves` of the earlier runs.
+    /// Whether the log's hashes have no finding, which proves that the log extends the `leaves` of earlier runs.
     pub has_only_grown: bool,
     pub last_full_check: String,
     pub leaves: u64,
     pub hands: u64,
     pub unopened_decks: u64,
     pub staff_records: usize,
-    /// How many staff records this run is the first to see.
+    /// The number of staff records that no earlier run has seen.
     pub new_staff_records: usize,
-    /// How many of their findings are repeated.
+    /// The number of findings carried over from earlier runs.
     pub findings: usize,
     pub has_dropped_findings: bool,
 }
@@ -154,7 +155,7 @@ impl Outcome {
         format!("{}{id}", for_terminal(&finding.text))
     }
 
-    /// Prints the summary, and returns the exit code. `checkpoints` and `has_keys` say what the check was given.
+    /// Prints the summary, and returns the exit code. `checkpoints` and `has_keys` describe the inputs of the check.
     pub fn print_summary(&self, args: &ReconcileArgs, checkpoints: &Checkpoints, has_keys: bool) -> u8 {
         let pb::ReconcileSummary { table_count, hand_count, wallet_count, finding_count, .. } = self.summary;
         let is_one_table = args.table.is_some();
@@ -195,7 +196,7 @@ impl Outcome {
             for (currency, chips) in &self.currencies {
                 say!("currency {}: {chips} chips", for_terminal(currency));
             }
-            // Programs read this line, and expect it last.
+            // Scripts parse the totals line, and expect it to be the last line of output.
             let records = i64::try_from(self.records).unwrap_or(i64::MAX);
             let counts = [(table_count, "table"), (hand_count, "hand"), (wallet_count, "wallet"), (records, "record")];
             let counts = counts.map(|(number, name)| count(number, name)).join(", ");

@@ -1,4 +1,4 @@
-//! Shows on standard error how far a check is: a bar on a terminal, and else a line now and then.
+//! Shows the progress of a check on standard error: as a bar on a terminal, and as an occasional line otherwise.
 
 use std::time::Duration;
 
@@ -6,7 +6,8 @@ use indicatif::{ProgressBar, ProgressDrawTarget, ProgressStyle};
 
 use crate::cli::output::warn;
 
-/// The time until the first line. Each pause is twice as long as the one before, so a long run fills no log.
+/// The delay before the first progress line. The delay doubles after each line, so that a long run does not flood a
+/// log.
 const FIRST_PAUSE: Duration = Duration::from_secs(2);
 const LONGEST_PAUSE: Duration = Duration::from_mins(1);
 
@@ -24,7 +25,7 @@ impl Meter {
         self.0.set_position(records);
     }
 
-    /// Runs the work, and shows its progress meanwhile.
+    /// Awaits `work`, and shows its progress in the meantime.
     pub async fn show_during<T>(&self, work: impl Future<Output = T>) -> T {
         let (mut work, mut pause) = (std::pin::pin!(work), FIRST_PAUSE);
         loop {

@@ -1,4 +1,5 @@
-//! What `--state` carries from one run to the next: the marks, and the findings that no full check has cleared.
+//! The state that `--state` carries between runs: how far the audit got, and the findings that no full check has
+//! cleared.
 
 use anyhow::ensure;
 use serde::{Deserialize, Serialize};
@@ -12,7 +13,7 @@ use crate::store::{Store, StoreError};
 #[derive(Default)]
 pub(super) struct State {
     pub house: House,
-    /// In RFC 3339. Empty before the first.
+    /// When the last full check started, in RFC 3339 format. Empty if there has been none.
     pub last_full_check: String,
     /// Whether any full check has compared the reports.
     pub has_compared_reports: bool,
@@ -20,18 +21,19 @@ pub(super) struct State {
     pub findings: KeptFindings,
 }
 
-/// What tells one house from another. A new key can change the name of its log, and fraud its first leaf.
+/// Identifies the house that a state file belongs to. Either field may match, because a new key can change the log's
+/// name, and tampering can change its first leaf.
 #[derive(Clone, Default, Serialize, Deserialize)]
 pub(super) struct House {
     origin: Option<String>,
     first_leaf: Option<String>,
 }
 
-/// A run that has ended.
+/// A completed run of `reconcile`.
 pub(super) struct Run<'a> {
     pub extent: Extent,
     pub scope: &'a Scope,
-    /// In RFC 3339.
+    /// When the run started, in RFC 3339 format.
     pub began_at: String,
     pub house: House,
     pub marks: Option<Marks>,
@@ -41,7 +43,7 @@ impl House {
     pub async fn of(store: &dyn Store) -> Result<House, StoreError> {
         let Some(log) = store.log() else { return Ok(House::default()) };
         let note = match log.state().await {
-            // The audit names it.
+            // Ignore the corruption here, because the audit reports it as a finding.
             Err(StoreError::Corrupt(_)) => None,
             state => state?.checkpoint,
         };
@@ -63,13 +65,14 @@ impl State {
         Ok(())
     }
 
-    /// Whether a full check has skipped the reports that an earlier one compared. A warning is not enough for that:
-    /// the house could switch the comparison off by revoking a grant, and the job would still pass.
+    /// Whether this full check skipped the reports although an earlier check compared them. This must fail the run:
+    /// with only a warning, the house could disable the comparison by revoking a grant, and the job would still pass.
     pub fn has_lost_reports(&self, extent: Extent, outcome: &Outcome) -> bool {
         self.has_compared_reports && extent == Extent::Full && !compares_reports(outcome)
     }
 
-    /// Takes the marks of a run, and adds the results of earlier runs to its outcome. Update the findings first.
+    /// Stores the marks of `run`, and adds the results of earlier runs to `outcome`. Update `findings` before this
+    /// call.
     pub fn update(&mut self, run: Run<'_>, outcome: &mut Outcome) {
         let repeated = self.findings.apply_to(outcome);
         let Run { extent, began_at, house, marks, .. } = run;
@@ -96,7 +99,7 @@ impl State {
         if is_first || marks.is_some() {
             self.house = house;
         }
-        // A log with a finding must not become the one that later logs are compared with.
+        // Keep the old marks if the log has a finding, so that a bad log never becomes the baseline for later checks.
         if let Some(marks) = marks {
             self.marks = marks;
         }

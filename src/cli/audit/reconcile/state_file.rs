@@ -1,4 +1,5 @@
-//! The file of `--state`: JSON lines, of which the first is a header and the last a checksum.
+//! Reads and writes the file of `--state`. It consists of JSON lines: the first is a header, and the last is a
+//! checksum.
 
 use std::fs::{File, TryLockError};
 use std::io::ErrorKind;
@@ -24,7 +25,8 @@ use crate::text::for_terminal;
 const MISSING: &str = "it does not exist. If this is the first check, add --full";
 const LOCK_RETRY: Duration = Duration::from_millis(200);
 
-/// Only `Table` and `Wallet` may change with the version of the checks: `--full` reads the other lines of any version.
+/// A line of the state file. Only `Table` and `Wallet` may change between versions of the checks, because `--full` must
+/// be able to read the other lines of any version.
 #[derive(Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 enum Line {
@@ -44,24 +46,26 @@ enum Line {
     Sha256(String),
 }
 
-/// A state file that no other run uses.
+/// A state file, locked against concurrent runs.
 pub(super) struct StateFile {
     path: PathBuf,
-    /// For errors.
+    /// The file's description in error messages.
     pub name: String,
     _lock: File,
 }
 
 impl StateFile {
-    /// Waits for other runs, and reads the file. Only a full check can do without one.
+    /// Locks the file, waiting for other runs if necessary, and reads it. The file may be missing only for a full
+    /// check.
     pub async fn open(path: &Path, extent: Extent) -> anyhow::Result<(StateFile, State)> {
         let name = format!("state file {}", for_terminal(&path.to_string_lossy()));
         let opened = async {
-            // `replace` would write through a link in place, and a killed run would leave half a file.
+            // Resolve symlinks, because `replace` writes through a link in place, and a killed run would leave a
+            // partial file.
             let path = path.canonicalize().unwrap_or_else(|_| path.to_owned());
             match path.symlink_metadata() {
                 Ok(found) => ensure!(found.is_file(), "expected a regular file"),
-                // With a lock file, the first check may be running.
+                // If a lock file exists, the first check may still be running, so wait for it instead of failing.
                 Err(error) if error.kind() == ErrorKind::NotFound => {
                     ensure!(extent == Extent::Full || path.with_added_extension("lock").exists(), MISSING);
                 }
@@ -85,7 +89,8 @@ impl StateFile {
     }
 }
 
-/// Without the lock, a night that ends after a full check would overwrite the findings of that.
+/// Waits for an exclusive lock on `path`. Without the lock, an incremental check that finishes after a concurrent full
+/// check would overwrite the full check's findings.
 async fn lock(path: &Path, name: &str) -> std::io::Result<File> {
     let (file, mut has_warned) = (File::options().append(true).create(true).open(path)?, false);
     loop {
@@ -165,7 +170,7 @@ fn decode(text: &str, extent: Extent) -> anyhow::Result<State> {
     Ok(state)
 }
 
-/// It does not depend on the kind of line ends, which a copy may change.
+/// Computes a checksum of the lines without their line endings, which may be converted when the file is copied.
 fn checksum<'a>(lines: impl Iterator<Item = &'a str>) -> String {
     hex::encode(lines.fold(Sha256::new(), |sum, line| sum.chain_update(line).chain_update("\n")).finalize())
 }

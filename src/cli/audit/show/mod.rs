@@ -66,19 +66,19 @@ pub async fn run(args: &ShowArgs) -> anyhow::Result<u8> {
 }
 
 async fn describe(args: &ShowArgs, source: &mut Source) -> anyhow::Result<String> {
-    // The history comes first, because the record of an opened deck is permanent.
+    // Fetch the history first, because a deck opening is recorded permanently even if a later call fails.
     let mut history = history_of(args, source).await?;
     let settings = tournament_settings(&history, source).await.unwrap_or_default();
     let Some(options) = args.opening.options(source).await? else { return Ok(text::of_hand(&history, &settings)) };
     let opened = open_deck(source, args.hand, options).await?;
     if history.hand.as_ref().is_none_or(|hand| hand.end_time.is_none()) {
-        // The hand has ended between the two calls.
+        // The hand ended between the two calls, so fetch its complete history.
         history = history_of(args, source).await?;
     }
     Ok(text::of_opened_hand(history.events, &opened, &settings))
 }
 
-/// The settings of a tournament hand's table. The hand is shown even if they cannot be read.
+/// Fetches the table's settings for a tournament hand. Returns `None` on error, so that the hand is still shown.
 async fn tournament_settings(history: &pb::GetHandHistoryResponse, source: &mut Source) -> Option<pb::TableSettings> {
     let table_id = history.hand.as_ref().filter(|hand| hand.tournament_level > 0)?.table_id.clone();
     match source {

@@ -1,4 +1,4 @@
-//! A hand as text: the players, each street with its boards and bets, and who won what.
+//! Renders a hand as text: the players, each street with its boards and bets, and the result.
 
 use std::collections::BTreeMap;
 use std::fmt::Write as _;
@@ -9,10 +9,11 @@ use crate::lists::actors;
 use crate::pb::{self, Coded, GameEventType as Type};
 use crate::text::{columns, for_terminal, isolate, pad};
 
-/// Longer ids would break the columns. Then players without a display name are called by their seats.
+/// The longest player ID that fits the columns. If an ID to be shown is longer, all players without a display name are
+/// labelled by seat.
 const LONGEST_ID: usize = 16;
 
-/// The players, and what they have in front and on the table at some moment.
+/// Renders a hand event by event, tracking the players' stacks and cards and the pot.
 struct Table<'a> {
     hand: &'a pb::Hand,
     names: BTreeMap<i32, String>,
@@ -22,17 +23,17 @@ struct Table<'a> {
     folded: Vec<i32>,
     common: String,
     pot: i64,
-    /// When the hand began, in seconds.
+    /// The start time of the hand, in Unix seconds.
     began: i64,
     text: String,
 }
 
-/// The whole hand as text, without a line break at the end.
+/// Renders the whole hand, without a trailing newline.
 pub(super) fn of_hand(history: &pb::GetHandHistoryResponse, settings: &pb::TableSettings) -> String {
     write(&history.hand.clone().unwrap_or_default(), &history.events, None, settings)
 }
 
-/// The same with all cards, and a list of them at the end.
+/// Renders a hand whose deck was opened: all cards are visible, and are listed again at the end.
 pub(super) fn of_opened_hand(
     mut events: Vec<pb::GameEvent>,
     opened: &pb::OpenDeckResponse,
@@ -40,7 +41,7 @@ pub(super) fn of_opened_hand(
 ) -> String {
     let hand = opened.hand.clone().unwrap_or_default();
     for player in &hand.players {
-        // Both have the cards of a player in the order in which they were dealt.
+        // The events and the opened hand both list a player's cards in the order of dealing.
         let deals = events.iter_mut().filter(|event| event.r#type() == Type::CardsDealt && event.seat == player.seat);
         for (shown, card) in deals.flat_map(|event| &mut event.cards).zip(&player.cards) {
             shown.clone_from(card);
@@ -49,14 +50,14 @@ pub(super) fn of_opened_hand(
     write(&hand, &events, Some(opened), settings)
 }
 
-/// The cards of a player in three groups: down, up, and down again.
+/// Formats a player's cards in three groups: the first two down cards, the up cards, and the last down card.
 fn in_groups(cards: &[String]) -> String {
     let (down, rest) = cards.split_at(cards.len().min(2));
     let (up, last) = rest.split_at(rest.len().min(4));
     [down, up, last].map(|group| group.join(" ")).join("  ").trim_end().to_owned()
 }
 
-/// What the player of each seat is called during the play. The head has the ids.
+/// Returns the label of each seat's player for the lines of play. The header shows the full IDs.
 fn names(hand: &pb::Hand) -> BTreeMap<i32, String> {
     let players = hand.players.iter().map(Named::from);
     let is_short = players.clone().all(|player| player.name().is_some() || player.id.len() <= LONGEST_ID);
@@ -65,7 +66,7 @@ fn names(hand: &pb::Hand) -> BTreeMap<i32, String> {
         match named.name() {
             None if is_short => player.player_id.clone(),
             None => format!("Seat {}", player.seat),
-            // It must not pass for a seat either.
+            // Add the ID if the name is ambiguous or could be mistaken for a seat label.
             Some(name) if name.starts_with("Seat") || named.label(players.clone()) != name => named.isolated_with_id(),
             Some(name) => isolate(name).into_owned(),
         }
@@ -96,7 +97,7 @@ fn write(
     let mut events = events.iter().peekable();
     while let Some(event) = events.next() {
         table.tell(event);
-        // The boards of a street are shown when all its cards are dealt.
+        // Show the boards once all cards of the street have been dealt.
         let deals = |event: &pb::GameEvent| event.r#type() == Type::CardsDealt;
         if deals(event) && !events.peek().is_some_and(|next| deals(next)) {
             table.boards();
@@ -118,7 +119,7 @@ impl Table<'_> {
         self.text.push('\n');
     }
 
-    /// Leaves one line empty.
+    /// Writes a blank line, unless the text already ends with one.
     fn gap(&mut self) {
         if !self.text.ends_with("\n\n") {
             self.text.push('\n');
@@ -148,7 +149,7 @@ impl Table<'_> {
 
     fn tell(&mut self, event: &pb::GameEvent) {
         match event.r#type() {
-            // The head says everything but the actor.
+            // Without an actor, this event adds nothing to the header.
             Type::HandStarted if event.actor.is_none() => return,
             Type::StreetDealt => {
                 let words = Street::of_code(event.street).map(Street::words).unwrap_or_default();
@@ -164,7 +165,7 @@ impl Table<'_> {
                 self.cards.entry(event.seat).or_default().extend(event.cards.iter().cloned());
                 return;
             }
-            // The ante stands in the head.
+            // The header already shows the ante, so only an all-in ante gets a line.
             Type::AntePaid if !event.all_in => return self.pay(event.seat, event.chips),
             Type::AntePaid | Type::Acted => self.pay(event.seat, event.chips),
             Type::BetReturned => self.pay(event.seat, -event.chips),
@@ -192,7 +193,7 @@ impl Table<'_> {
         self.pot += chips;
     }
 
-    /// Who is still in, with their cards and what they have left.
+    /// Writes the cards and remaining stack of each player who has not folded.
     fn boards(&mut self) {
         for player in &self.hand.players {
             let seat = player.seat;
@@ -209,7 +210,7 @@ impl Table<'_> {
         self.gap();
     }
 
-    /// The cards of every player, also of those who folded.
+    /// Writes the cards of all players, including those who folded.
     fn all_cards(&mut self) {
         self.gap();
         self.line("ALL CARDS");
@@ -226,7 +227,7 @@ impl Table<'_> {
         }
     }
 
-    /// The whole deck. After a cut, also the position that each card was dealt from.
+    /// Writes the whole deck. If the deck was cut, also writes the position from which each card was dealt.
     fn deck(&mut self, opened: &pb::OpenDeckResponse) {
         self.gap();
         let Some(dealt) = opened.cut_positions() else {

@@ -1,4 +1,5 @@
-//! The checkpoints in a watcher's folder that it has yet to compare with the log. Anybody may have put them there.
+//! Tracks the checkpoints in a watcher's folder that have not been compared with the log yet. They may have been added
+//! by hand, so they are not trusted.
 
 use std::cmp::Reverse;
 use std::collections::{BTreeSet, HashMap};
@@ -12,30 +13,30 @@ use crate::cli::audit::checkpoint_files::{self, Kept};
 use crate::cli::output::warn;
 use crate::evidence::{Checkpoint, Verifier};
 
-/// Each comparison is a call. After so many, the folder gets a list of them for the next start.
+/// After this many comparisons, the results are saved in the folder for the next start, because each one costs a call.
 const WORTH_A_LIST: usize = 10;
 
-/// The length of a file, and when it was written.
+/// A file's length and modification time, used to detect changes.
 type Stamp = Option<(u64, SystemTime)>;
 
 #[derive(Default)]
 pub(super) struct Backlog {
-    /// A file is read, and named if it is skipped, only once for each change.
+    /// The files seen so far, so that a file is read, and reported if skipped, only when it changes.
     seen: HashMap<PathBuf, Stamp>,
-    /// The smallest is the last.
+    /// The checkpoints that still have to be compared, largest first.
     waiting: Vec<Kept>,
-    /// The trees that the newest checkpoint extends, once none is waiting.
+    /// The trees found so far. Once `waiting` is empty, the newest checkpoint is known to extend all of them.
     compared: BTreeSet<String>,
     unlisted: usize,
 }
 
 impl Backlog {
-    /// Notes a file that the watcher has just written.
+    /// Marks a file that the watcher has just written as seen.
     pub fn add_own(&mut self, path: &Path) {
         self.seen.insert(path.to_owned(), stamp(path));
     }
 
-    /// Reads the files that are new or changed, and names those that have no valid checkpoint of this log.
+    /// Reads the new and changed files, and warns about those that contain no valid checkpoint of this log.
     pub fn scan(&mut self, folder: &Folder, origin: &str, keys: &[Verifier]) -> anyhow::Result<()> {
         let check = |checkpoint: &Checkpoint| {
             ensure!(checkpoint.origin() == origin, "it is of the log {}, not of {origin}", checkpoint.origin());
@@ -55,7 +56,8 @@ impl Backlog {
         }
         found.retain(|kept| self.compared.insert(tree_of(kept)));
         if !found.is_empty() {
-            // The listed trees are of one history. The list may be another watcher's, so its largest tree is compared.
+            // The cached trees share one history. Still compare the largest, because the cache may be another
+            // watcher's.
             let list = folder.compared();
             let (listed, others): (Vec<_>, _) = found.into_iter().partition(|kept| list.contains(&tree_of(kept)));
             self.unlisted += others.len();
@@ -66,12 +68,12 @@ impl Backlog {
         Ok(())
     }
 
-    /// The next one to compare.
+    /// Returns the next checkpoint to compare.
     pub fn first(&self) -> Option<&Kept> {
         self.waiting.last()
     }
 
-    /// Notes that the newest checkpoint extends [`Backlog::first`].
+    /// Records that the newest checkpoint extends [`Backlog::first`].
     pub fn confirm_first(&mut self, folder: &Folder) -> anyhow::Result<()> {
         self.waiting.pop();
         if self.waiting.is_empty() && self.unlisted >= WORTH_A_LIST {

@@ -24,7 +24,7 @@ pub(super) async fn run(args: &CheckpointArgs) -> anyhow::Result<u8> {
     let problem = match Service::new(&args.service)?.ask(0).await?.answer {
         Answer::Signed { note, .. } => match check(&note, &keys) {
             Ok(()) => {
-                // A note ends with exactly one line feed.
+                // `say!` adds a newline, and a note must end with exactly one.
                 say!("{}", note.trim_end_matches('\n'));
                 return Ok(CLEAN);
             }
@@ -37,7 +37,7 @@ pub(super) async fn run(args: &CheckpointArgs) -> anyhow::Result<u8> {
     Ok(FINDING)
 }
 
-/// Checks the form of the note, and its signature if there are keys.
+/// Parses the note, and verifies its signature if any keys are given.
 fn check(note: &str, keys: &[Verifier]) -> Result<(), Alarm> {
     let checkpoint: Checkpoint = note.parse()?;
     if !keys.is_empty() {

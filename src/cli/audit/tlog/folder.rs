@@ -1,4 +1,4 @@
-//! The folder of a watcher: the checkpoints that it has accepted, the keys that have signed them, and its alarms.
+//! A log watcher's folder, which stores the accepted checkpoints, the keys that signed them, and any alarms.
 
 use std::collections::BTreeSet;
 use std::fs::{self, File, TryLockError};
@@ -16,24 +16,25 @@ use crate::input;
 use crate::text::for_message;
 use crate::tlog::watcher::Alarm;
 
-/// So many of the newest checkpoints stay. Each one vouches for all before it, so of the older ones only one in each
-/// [`SPACING`] stays. Those show when an entry was first signed.
+/// The number of recent checkpoints that are always kept. A checkpoint vouches for all earlier ones, so older
+/// checkpoints are pruned to one per [`SPACING`]. These remain to show when an entry was first signed.
 const RECENT: usize = 100;
 const SPACING: Duration = Duration::from_hours(1);
 
-/// A folder that no other watcher uses.
+/// A watcher's folder, locked against other watchers.
 pub(super) struct Folder {
     path: PathBuf,
     _lock: File,
 }
 
 impl Folder {
-    /// Opens the folder, and creates it if it does not exist. `None` if another watcher is using it.
+    /// Opens and locks the folder, creating it if necessary. Returns `None` if another watcher is using it.
     pub fn open(path: &Path) -> anyhow::Result<Option<Folder>> {
         let context = || format!("folder {}", path.display());
         create_folder(path).with_context(context)?;
         let lock = File::open(path).with_context(context)?;
-        // Two watchers could each accept another branch of a fork. Some network file systems have no locks.
+        // Lock the folder, because two watchers could accept different branches of a fork. Ignore other errors, because
+        // some network file systems do not support locks.
         if let Err(TryLockError::WouldBlock) = lock.try_lock() {
             return Ok(None);
         }
@@ -46,7 +47,7 @@ impl Folder {
         self.path.join(KEYS)
     }
 
-    /// Where the alarms are. It exists only after the first one.
+    /// Returns the path of the alarms folder, which is created at the first alarm.
     pub fn alarms_path(&self) -> PathBuf {
         self.path.join(ALARMS)
     }
@@ -55,7 +56,7 @@ impl Folder {
         self.path.join(checkpoint_files::name_of(size))
     }
 
-    /// The keys that have signed accepted checkpoints.
+    /// Reads the keys that have signed accepted checkpoints.
     pub fn keys(&self) -> anyhow::Result<Vec<Verifier>> {
         let path = self.keys_path();
         let text = verifier_keys::text_if_any(&path).with_context(|| about(&path))?;
@@ -66,7 +67,8 @@ impl Folder {
         write(&self.keys_path(), &verifier_keys::lines(keys))
     }
 
-    /// The trees that an earlier run has found to be of one history. Without this list, they are compared again.
+    /// Reads the cache of trees that an earlier run found to share one history. If the cache is missing, the trees are
+    /// compared again.
     pub fn compared(&self) -> BTreeSet<String> {
         input::read_text(self.path.join(COMPARED)).unwrap_or_default().lines().map(str::to_owned).collect()
     }
@@ -75,7 +77,7 @@ impl Folder {
         write(&self.path.join(COMPARED), &trees.iter().flat_map(|tree| [tree, "\n"]).collect::<String>())
     }
 
-    /// All files that may have checkpoints.
+    /// Lists all files that may contain checkpoints, except the files of alarms.
     pub fn files(&self) -> anyhow::Result<Vec<PathBuf>> {
         let mut paths =
             checkpoint_files::list(&self.path).with_context(|| format!("folder {}", self.path.display()))?;
@@ -83,8 +85,9 @@ impl Folder {
         Ok(paths)
     }
 
-    /// The checkpoint to continue from: that in the file with the largest number, whose signature is not checked. If no
-    /// file has a number, the largest one of these keys outside subfolders.
+    /// Returns the checkpoint to resume from, which is in the file with the largest number. Its signature is not
+    /// verified. If no file is numbered, returns the largest checkpoint outside subfolders that is signed by one of
+    /// `keys`.
     pub fn newest(&self, keys: &[Verifier]) -> anyhow::Result<Option<Kept>> {
         let found: Vec<Kept> = if let Some((_, path)) = self.numbered()?.pop() {
             let read: anyhow::Result<_> = checkpoint_files::read_listed(&path).into_iter().collect();
@@ -97,7 +100,7 @@ impl Folder {
         Ok(found.into_iter().max_by_key(|kept| kept.checkpoint.head().size))
     }
 
-    /// The files named `NUMBER.checkpoint` with their numbers, the smallest first.
+    /// Lists the files named `NUMBER.checkpoint` with their numbers, in ascending order.
     fn numbered(&self) -> anyhow::Result<Vec<(u64, PathBuf)>> {
         let mut paths = self.files()?;
         paths.retain(|path| path.parent() == Some(&self.path) && checkpoint_files::is_named_checkpoint(path));
@@ -107,7 +110,7 @@ impl Folder {
         Ok(found)
     }
 
-    /// Adds a checkpoint. A file that somebody else has put under its name stays: it may prove a fork.
+    /// Saves a checkpoint. Never overwrites a different file of the same name, because that file may prove a fork.
     pub fn keep(&self, checkpoint: Checkpoint, note: &str) -> anyhow::Result<Kept> {
         let mut path = self.checkpoint_path(checkpoint.head().size);
         if path.exists() && !input::read_raw(&path).is_ok_and(|there| there == note.as_bytes()) {
@@ -117,9 +120,10 @@ impl Folder {
         Ok(Kept { checkpoint, note: note.to_owned(), path })
     }
 
-    /// Deletes old checkpoints after `added` new ones. The newest one must extend all others.
+    /// Prunes old checkpoints after `added` new ones were saved. The newest checkpoint must extend all others.
     pub fn thin_out(&self, added: usize) -> anyhow::Result<()> {
-        // Only those that have just stopped being recent can go. So wrong times of files cannot thin out the past.
+        // Consider only checkpoints that have just left the recent set, so that wrong file times cannot prune older
+        // history.
         for newer in (RECENT..RECENT + added).rev() {
             let all = self.numbered()?;
             if let [.., (_, before), (_, candidate)] = &all[..all.len().saturating_sub(newer)]
@@ -131,8 +135,8 @@ impl Folder {
         Ok(())
     }
 
-    /// Keeps both notes of an alarm, and returns their folder. A repeated alarm only replaces its latest note, so a
-    /// watcher that is started again and again does not fill the disk.
+    /// Saves both notes of an alarm, and returns their folder. A repeated alarm only replaces its latest note, so that
+    /// a watcher in a restart loop does not fill the disk.
     pub fn keep_alarm(&self, alarm: &Alarm, kept: Option<&Kept>, offered: Option<&str>) -> anyhow::Result<PathBuf> {
         let size = kept.map_or(0, |kept| kept.checkpoint.head().size);
         let folder = self.alarms_path().join(format!("{size:020}-{}", alarm.name()));
@@ -161,7 +165,7 @@ fn write(path: &Path, text: &str) -> anyhow::Result<()> {
     files::replace(path, text.as_bytes()).and_then(|()| files::sync_name(path)).with_context(|| about(path))
 }
 
-/// How much later the second file was written. `None` if it was earlier, or if that is not known.
+/// Returns how long after `first` the file `second` was modified, or `None` if it is older or a time is unavailable.
 fn time_between(first: &Path, second: &Path) -> Option<Duration> {
     let modified = |path: &Path| path.metadata().and_then(|metadata| metadata.modified()).ok();
     modified(second)?.duration_since(modified(first)?).ok()

@@ -1,4 +1,4 @@
-//! `razz-dealer tlog`: the key, the start and the checkpoints of the signed log.
+//! `razz-dealer tlog`: creates keys for the signed log, starts the log, and fetches and watches its checkpoints.
 
 mod backlog;
 mod checkpoint;

@@ -1,4 +1,4 @@
-//! Asks a running service for its checkpoint.
+//! Fetches the latest checkpoint from a running service.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -11,9 +11,9 @@ use crate::evidence::Verifier;
 use crate::pb;
 use crate::tlog::watcher::Answer;
 
-/// How long the service may take to answer.
+/// How long to wait for a response from the service.
 const TIMEOUT: Duration = Duration::from_secs(10);
-/// The service is not trusted, and its answer may be written to the disk.
+/// The maximum size of a response, because the service is untrusted and its response may be written to disk.
 const MAX_ANSWER_BYTES: usize = 256 * 1024;
 
 /// Where the service is.
@@ -27,16 +27,16 @@ pub(super) struct ServiceArgs {
     access: AccessArgs,
 }
 
-/// A service. It is connected at the first call, and again after a lost connection.
+/// A client of the service. It connects on the first call, and reconnects if the connection is lost.
 pub(super) struct Service {
     address: Address,
     client: Client,
 }
 
-/// What a service has answered.
+/// The service's response to a checkpoint request.
 pub(super) struct Reply {
     pub answer: Answer,
-    /// The keys that the dealer says it has.
+    /// The verifier keys that the dealer claims to have.
     pub named_keys: Vec<Verifier>,
 }
 
@@ -45,7 +45,7 @@ impl Service {
         Ok(Service { address: args.connect.clone(), client: Client::lazy(args.access.to(&args.connect)?) })
     }
 
-    /// Asks for the checkpoint, and for the proof that it extends the tree of `old_size` leaves.
+    /// Fetches the latest checkpoint, with a proof that it extends the tree of `old_size` leaves.
     pub async fn ask(&self, old_size: u64) -> anyhow::Result<Reply> {
         let (answer, named_keys) = match self.call(old_size).await {
             Ok(response) => (

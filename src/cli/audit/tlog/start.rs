@@ -68,14 +68,15 @@ pub(super) async fn run(args: &StartArgs) -> anyhow::Result<u8> {
             warn("find out why with `razz-dealer reconcile`. To go on, use a key of a new name, and add --repair");
             return Ok(FINDING);
         }
-        // The exit code depends on the error of the store, which a transparent variant would hide.
+        // Unwrap the store error, because the exit code depends on it and the transparent variant would hide it.
         Err(LogError::Store(error)) => return Err(error).context(format!("database {url}")),
         Err(error) => return Err(error).context(format!("database {url}")),
     }
     if let Some(default) = DefaultKey::of(&url) {
         default.set_started()?;
         match default.publish(&keys) {
-            // The option is also for a folder that takes no new files.
+            // Only warn if the key was given with `--tlog-key-file`, because that option also supports read-only
+            // folders.
             Err(error) if args.keys.files().next().is_some() => {
                 warn(&format!("warning: the verifier key cannot be written: {}", in_words(&error)));
             }

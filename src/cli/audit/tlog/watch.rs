@@ -1,4 +1,5 @@
-//! `razz-dealer tlog watch`: the watcher outside. [`judge`] decides, and this asks, waits and writes.
+//! `razz-dealer tlog watch`: the external log watcher. [`judge`] evaluates each response, and this module does the
+//! polling and the file I/O.
 
 use std::path::PathBuf;
 use std::time::Duration;
@@ -19,9 +20,9 @@ use crate::evidence::{Checkpoint, Verifier};
 use crate::tlog::LogError;
 use crate::tlog::watcher::{Alarm, Answer, Verdict, judge};
 
-/// The pause between two questions while the log seems to be behind.
+/// The delay between requests while the log appears to be behind, or after a failed comparison request.
 const RETRY: Duration = Duration::from_secs(1);
-/// How often one poll tries to compare a file with the log.
+/// The maximum number of attempts to compare a file with the log during one poll.
 const ATTEMPTS: usize = 10;
 
 /// Options of `tlog watch`.
@@ -56,7 +57,7 @@ pub(super) async fn run(args: &WatchArgs) -> anyhow::Result<u8> {
     };
     let mut watcher = Watcher::new(args, keys, service, folder)?;
     if args.once {
-        // An interrupted check must not end with 0.
+        // With `--once`, an interrupted check must not exit with code 0.
         return run_until_signal(watcher.run()).await;
     }
     let stop = stop_signal()?;
@@ -67,12 +68,12 @@ pub(super) async fn run(args: &WatchArgs) -> anyhow::Result<u8> {
     }
 }
 
-/// How a poll has ended.
+/// The result of one poll.
 enum Polled {
     InOrder,
-    /// A file could not be compared with the log, for this reason.
+    /// A file could not be compared with the log. Contains the reason.
     Unfinished(String),
-    /// The answer does not continue this checkpoint.
+    /// The dealer's response is inconsistent with the saved checkpoint.
     Alarm(Alarm, Answer, Option<Box<Kept>>),
 }
 
@@ -80,19 +81,20 @@ struct Watcher<'a> {
     args: &'a WatchArgs,
     service: Service,
     folder: Folder,
-    /// The keys that may sign a new checkpoint. Empty until first use, if neither the options nor the folder have any.
+    /// The keys that may sign a new checkpoint. If neither the options nor the folder provide any, this is empty until
+    /// the dealer's keys are trusted on first use.
     trusted: Vec<Verifier>,
-    /// The keys in the folder.
+    /// The keys that are saved in the folder.
     remembered: Vec<Verifier>,
-    /// Another key that has signed the last answer.
+    /// An unknown key that also signed the last response.
     unknown_signer: Option<Verifier>,
     kept: Option<Kept>,
     backlog: Backlog,
-    /// How many checkpoints were written since the log was last in order.
+    /// The number of checkpoints saved since the last successful poll.
     added: usize,
-    /// Whether the last answer was in order. If so, an unchanged log is not worth a line.
+    /// Whether the last poll was successful. If so, nothing is printed for an unchanged log.
     is_in_order: bool,
-    /// The last warning. It is not repeated while its cause lasts.
+    /// The last warning, which is not repeated while its cause persists.
     warned: Option<String>,
 }
 
@@ -123,7 +125,7 @@ impl<'a> Watcher<'a> {
         Ok(watcher)
     }
 
-    /// A damaged file in the folder must not pass for a fork of the log.
+    /// Verifies the signature of the saved checkpoint, so that a damaged file is not mistaken for a fork of the log.
     fn check_kept(&self, keys: &[Verifier]) -> anyhow::Result<()> {
         let Some(Kept { checkpoint, path, .. }) = &self.kept else { return Ok(()) };
         let advice = "give its --verifier-key, or watch another log in another folder";
@@ -136,7 +138,8 @@ impl<'a> Watcher<'a> {
         loop {
             let mut pause = Duration::from_secs(self.args.interval.into());
             match self.service.ask(self.kept_size()).await {
-                // A refusal of the first call is a mistake in the options. A later one may be an expired token.
+                // A rejected first call means that the options are wrong. Retry later rejections: a token may have
+                // expired.
                 Err(error) if self.args.once || !(has_answered || error.chain().any(is_unavailable)) => {
                     return Err(error);
                 }
@@ -151,7 +154,8 @@ impl<'a> Watcher<'a> {
                             return Ok(UNAVAILABLE);
                         }
                         Polled::Unfinished(why) => self.report_trouble(&why),
-                        // Only answers use up the grace: the outage of a failover does not.
+                        // Only responses count against the grace period, so the outage during a failover does not use
+                        // it up.
                         Polled::Alarm(alarm, ..) if alarm.may_be_transient() && waited_seconds < self.args.grace => {
                             self.report_trouble(&format!("{alarm}. A failover can cause this for a moment"));
                             (pause, waited_seconds) = (RETRY, waited_seconds + 1);
@@ -174,7 +178,8 @@ impl<'a> Watcher<'a> {
         self.kept.as_ref().is_some_and(|kept| kept.checkpoint.head() == checkpoint.head())
     }
 
-    /// Takes a reply, and compares the other checkpoints in the folder with the log. Only then is the log in order.
+    /// Processes a reply, and then compares the folder's other checkpoints with the log. The poll succeeds only if both
+    /// are consistent.
     async fn poll(&mut self, reply: Reply) -> anyhow::Result<Polled> {
         let is_first = self.kept.is_none();
         if let Some(alarm) = self.take(&reply)? {
@@ -193,15 +198,15 @@ impl<'a> Watcher<'a> {
         Ok(Polled::InOrder)
     }
 
-    /// Has the dealer prove that the newest checkpoint extends another one. A proof that leads anywhere else is not
-    /// enough: a dealer with two histories could answer each question from the one that fits.
+    /// Asks the dealer to prove that the newest checkpoint extends `other`. A proof that leads to any other checkpoint
+    /// is not enough, because a dealer with two histories could answer each request from whichever one fits.
     async fn compare(&mut self, other: Kept) -> anyhow::Result<Polled> {
         if self.is_newest(&other.checkpoint) {
             return Ok(Polled::InOrder);
         }
         let mut why = String::new();
         for attempt in 0..ATTEMPTS {
-            // If the log grows meanwhile, two questions at the same moment get the same checkpoint.
+            // If the log is growing, send both requests concurrently, so that they get the same checkpoint.
             let newest = async { if attempt == 0 { None } else { self.service.ask(self.kept_size()).await.ok() } };
             let (reply, newest) = tokio::join!(self.service.ask(other.checkpoint.head().size), newest);
             if let Some(newest) = newest
@@ -215,7 +220,7 @@ impl<'a> Watcher<'a> {
                     return Ok(Polled::InOrder);
                 }
                 Ok(_) => "the dealer shows different checkpoints at the same time".to_owned(),
-                // It may limit the calls per second.
+                // Wait before retrying, because the dealer may be rate-limiting calls.
                 Err(error) => {
                     sleep(RETRY).await;
                     in_words(&error)
@@ -225,7 +230,7 @@ impl<'a> Watcher<'a> {
         Ok(Polled::Unfinished(format!("{} cannot be compared with the log: {why}", about(&other.path))))
     }
 
-    /// Judges a reply, and keeps its checkpoint if it is new. Returns what is wrong with it.
+    /// Verifies a reply, and saves its checkpoint if it is new. Returns an alarm if the reply fails verification.
     fn take(&mut self, reply: &Reply) -> anyhow::Result<Option<Alarm>> {
         let keys = if self.trusted.is_empty() { &reply.named_keys } else { &self.trusted };
         if self.trusted.is_empty() && matches!(reply.answer, Answer::Signed { .. }) {
@@ -248,8 +253,8 @@ impl<'a> Watcher<'a> {
         Ok(None)
     }
 
-    /// Adds the trusted keys that have signed an accepted checkpoint to the folder. Only at first use does the word of
-    /// the dealer make a key trusted.
+    /// Saves the trusted keys that signed an accepted checkpoint to the folder. Keys that the dealer reports are
+    /// trusted only on first use.
     fn remember_signers(&mut self, checkpoint: &Checkpoint, named: &[Verifier]) -> anyhow::Result<()> {
         let has_signed = |key: &&Verifier| checkpoint.verify([*key]).is_ok();
         if self.trusted.is_empty() {
@@ -303,13 +308,13 @@ impl<'a> Watcher<'a> {
         }
     }
 
-    /// Reports an alarm and keeps its notes. Returns the exit code, which a full disk must not change.
+    /// Reports an alarm and saves its notes. Returns the exit code for a finding, even if the notes cannot be saved.
     async fn raise(&self, alarm: &Alarm, mut answer: Answer, kept: Option<&Kept>) -> u8 {
         warn(&format!("ALARM: {alarm}"));
         if let Some(kept) = kept {
             warn(&format!("the kept checkpoint is in {}", about(&kept.path)));
         }
-        // A dealer that cannot make the proof may still show its checkpoint.
+        // A dealer that cannot produce the consistency proof may still return its checkpoint.
         if let Answer::Forked(_) = answer
             && let Ok(reply) = self.service.ask(0).await
         {

@@ -1,4 +1,4 @@
-//! Checks several files, prints an answer for each, and sums them up.
+//! Verifies several files, and prints a verdict for each and a summary.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::Display;
@@ -32,7 +32,7 @@ const NEEDS_FOLDER: &str = "\
 For the summary of all your hands, fetch them with `razz-dealer evidence --receipts FILE --out FOLDER`, and verify \
 that folder.";
 
-/// Checks these files and folders, and returns the exit code.
+/// Verifies the given files and folders, and returns the exit code.
 pub(super) fn run(paths: &[PathBuf], receipt_files: &[PathBuf], trusted: Trusted<'_>) -> u8 {
     let found = Found::of(paths, receipt_files);
     let mut batch = Batch { trusted, ..Batch::default() };
@@ -42,7 +42,7 @@ pub(super) fn run(paths: &[PathBuf], receipt_files: &[PathBuf], trusted: Trusted
     for path in &found.skipped {
         warn(&format!("{}: skipped, because it is not a JSON file", name(path)));
     }
-    // Proof files wait for the evidence of their hand.
+    // Verify proof files last, because they are compared with the evidence of their hand.
     let mut proofs = Vec::new();
     for path in &found.files {
         match input::read_up_to(path, MAX_FILE_KIB).map(AnyFile::read) {
@@ -84,11 +84,11 @@ pub(super) fn run(paths: &[PathBuf], receipt_files: &[PathBuf], trusted: Trusted
 struct Batch<'a> {
     trusted: Trusted<'a>,
     counts: Counts,
-    /// The hands whose evidence is proved, with the keys that have signed it.
+    /// The deal of each hand whose evidence is proved, and the keys that signed the evidence.
     deals: BTreeMap<HandId, (Deal, Vec<String>)>,
     joined: Joined<&'a Path>,
     tally: Tally,
-    /// Whether a proved hand has one.
+    /// Whether any proved hand contains a pledge.
     has_pledge: bool,
 }
 
@@ -184,7 +184,7 @@ impl<'a> Batch<'a> {
     }
 }
 
-/// Says who got each card of a proof file.
+/// Returns a line for each card of a proof file that says which seat the card was due to.
 fn seats(file: &ProofFile, deal: &Deal) -> Result<Vec<String>, Failure> {
     let cards = if matches!(file.proof, Proof::Deck(_)) { Vec::new() } else { file.cards() };
     let line = |(position, card)| match deal.seat_of(position)? {

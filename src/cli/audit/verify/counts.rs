@@ -1,4 +1,4 @@
-//! The summary of several answers, and their exit code.
+//! Counts the verdicts of `verify`, and derives the summary line and the exit code from them.
 
 use std::collections::BTreeMap;
 
@@ -7,15 +7,16 @@ use crate::cli::exit::{CLEAN, FINDING, UNUSABLE};
 #[derive(Default)]
 pub(super) struct Counts {
     pub proved: usize,
-    /// Of the proved ones.
+    /// The number of proved files that had no root to be compared with.
     pub without_root: usize,
     pub refused: usize,
-    /// Evidence without a key.
+    /// The number of evidence files that are unchecked because no verifier key was given.
     pub unchecked: usize,
-    /// Proof files that the key cannot vouch for.
+    /// The number of proof files that are unchecked because they have no trusted root. The verifier key does not cover
+    /// them.
     pub unsigned: usize,
     pub unreadable: usize,
-    /// By name.
+    /// The number of warnings of each kind, keyed by the warning's name.
     pub warnings: BTreeMap<&'static str, usize>,
 }
 

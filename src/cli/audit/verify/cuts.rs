@@ -1,4 +1,4 @@
-//! What a player's cuts prove, in their words: for one hand, and for all.
+//! Explains to a player what their cuts prove, both for a single hand and across all their hands.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::PathBuf;
@@ -13,10 +13,10 @@ use crate::input;
 use crate::ledger::TableId;
 use crate::text::for_terminal;
 
-/// How many hands the summary names for each cause.
+/// The maximum number of hands that the summary lists for each cause.
 const MAX_NAMED: usize = 20;
 
-/// Reads files of receipts.
+/// Reads and merges receipt files.
 pub(in crate::cli) fn read_receipts(paths: &[PathBuf]) -> anyhow::Result<Receipts> {
     let mut receipts = Receipts::default();
     for path in paths {
@@ -31,7 +31,7 @@ pub(in crate::cli) fn read_receipts(paths: &[PathBuf]) -> anyhow::Result<Receipt
     Ok(receipts)
 }
 
-/// The grade of one hand.
+/// Returns the line that explains whether a hand's cut is full, partial or none.
 pub(super) fn line(checked: &CheckedHand, receipts: &Receipts) -> String {
     let own = receipts.seats(checked).in_words().unwrap_or_default();
     match receipts.grade(checked) {
@@ -66,7 +66,8 @@ const fn uncut(why: Uncut) -> &'static str {
     }
 }
 
-/// The counts, and how far the house can have moved the results. `listed` has the hands of all lists in the folders.
+/// Summarises the cuts of all hands, with a bound on how far the house could have shifted the results. `listed`
+/// contains the hands from the `hands-without-receipts.txt` files.
 pub(super) fn summary(
     hands: &[(Option<Cause>, Option<Numbered>)],
     receipts: &Receipts,
@@ -87,7 +88,7 @@ pub(super) fn summary(
     lines.push(if others == all {
         "No hand counts as full, so nothing limits how far the house can have moved your results.".to_owned()
     } else {
-        // A bound is rounded up.
+        // Round up, because the result is an upper bound.
         let tenths = (others * 1000).div_ceil(all);
         format!(
             "By picking among deals, the house can have moved your expected chance in an average hand by at most \
@@ -100,7 +101,8 @@ pub(super) fn summary(
     lines.join("\n")
 }
 
-/// The house could hide hands from the program. Only the player knows whether they sat these out.
+/// Describes the hands that the summary does not count. The house could have hidden them from the cutting program, and
+/// only the player knows whether they took part.
 fn not_counted(counted: &BTreeSet<Numbered>, receipts: &Receipts, listed: &BTreeSet<Numbered>) -> Vec<String> {
     let (mut lines, known) = (Vec::new(), counted | listed);
     let count = listed.difference(counted).count() as u64;
@@ -134,7 +136,7 @@ fn not_counted(counted: &BTreeSet<Numbered>, receipts: &Receipts, listed: &BTree
     lines
 }
 
-/// For each table, the lowest number and the one after the highest.
+/// Returns the half-open range of hand numbers for each table.
 fn spans(hands: impl Iterator<Item = Numbered>) -> BTreeMap<TableId, (u64, u64)> {
     let mut spans = BTreeMap::new();
     for (table, number) in hands {
@@ -144,7 +146,7 @@ fn spans(hands: impl Iterator<Item = Numbered>) -> BTreeMap<TableId, (u64, u64)>
     spans
 }
 
-/// `: hands 7, 8 of table ID; and 1 more`. Empty if no table is known.
+/// Formats hands as `: hands 7, 8 of table ID; and 1 more`. Returns an empty string if `sorted` is empty.
 pub(in crate::cli) fn named(sorted: impl Iterator<Item = Numbered>, count: u64) -> String {
     let known: Vec<Numbered> = sorted.take(MAX_NAMED).collect();
     let more = count - known.len() as u64;

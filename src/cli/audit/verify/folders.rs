@@ -1,4 +1,4 @@
-//! Finds the files to check in the folders that the user names.
+//! Expands the paths given to `verify` into the files to check.
 
 use std::fs::{self, File};
 use std::io::{self, Read};
@@ -6,21 +6,22 @@ use std::path::{Path, PathBuf};
 
 use super::hand_list;
 
-/// The files to check.
+/// The files found under the given paths, grouped by kind.
 #[derive(Default)]
 pub(super) struct Found {
     pub(super) files: Vec<PathBuf>,
-    /// Folders that cannot be listed, or have nothing to check.
+    /// The folders that cannot be listed, or that contain nothing to check.
     pub(super) errors: Vec<(PathBuf, io::Error)>,
-    /// The entries of the folders that are something else.
+    /// The folder entries that are skipped because they are not JSON files.
     pub(super) skipped: Vec<PathBuf>,
-    /// The lists of hands without receipts.
+    /// The `hands-without-receipts.txt` files.
     pub(super) lists: Vec<PathBuf>,
     receipts: Vec<PathBuf>,
 }
 
 impl Found {
-    /// A path that is no folder is taken as it is. It may be a pipe. The user's receipts may lie among the files.
+    /// Collects the files in `paths`. A path that is not a folder is used as given, since it may be a pipe. The user's
+    /// `receipts` files are ignored if they are inside a folder.
     pub(super) fn of(paths: &[PathBuf], receipts: &[PathBuf]) -> Found {
         let receipts = receipts.iter().filter_map(|path| path.canonicalize().ok()).collect();
         let mut found = Found { receipts, ..Found::default() };
@@ -53,11 +54,11 @@ impl Found {
         paths.sort();
         for path in paths {
             match fs::metadata(&path) {
-                // A link to a folder could lead in a circle.
+                // Do not follow symlinks to folders, which could form a cycle.
                 Ok(found) if found.is_dir() && !path.is_symlink() => self.add_folder(&path),
                 _ if !self.receipts.is_empty() && path.canonicalize().is_ok_and(|it| self.receipts.contains(&it)) => {}
                 _ if is_list(&path) => self.lists.push(path),
-                // Reading a pipe or a device could take for ever.
+                // Skip pipes and devices too, because reading them could block forever.
                 Ok(found) if !found.is_file() || !may_be_json(&path) => self.skipped.push(path),
                 _ => self.files.push(path),
             }
@@ -69,11 +70,11 @@ fn is_list(path: &Path) -> bool {
     path.ends_with(hand_list::FILE_NAME) && path.is_file() && !may_be_json(path)
 }
 
-/// Whether a file is named like JSON, or begins like an object. So false evidence is found under any name.
+/// Whether a file has a `.json` extension or starts like a JSON object, so that false evidence is found under any name.
 fn may_be_json(path: &Path) -> bool {
     let mut start = Vec::new();
     let is_unreadable = File::open(path).and_then(|file| file.take(1024).read_to_end(&mut start)).is_err();
-    // White space, the byte order marks, and the zeros of UTF-16.
+    // Skip whitespace, byte order marks and the zero bytes of UTF-16.
     let first = start.iter().find(|byte| !b" \t\r\n\xef\xbb\xbf\xfe\xff\0".contains(byte));
     is_unreadable || first == Some(&b'{') || path.extension().is_some_and(|end| end.eq_ignore_ascii_case("json"))
 }

@@ -13,7 +13,7 @@ use crate::ledger::TableId;
 
 pub(in crate::cli) const FILE_NAME: &str = "hands-without-receipts.txt";
 
-/// Replaces the list in this folder. An empty list has no file.
+/// Replaces the list in `folder`, or removes the file if `hands` is empty.
 pub(in crate::cli) fn write(folder: &Path, hands: &BTreeSet<Numbered>) -> anyhow::Result<()> {
     let path = folder.join(FILE_NAME);
     let lines: Vec<String> = hands.iter().map(|(table, number)| format!("hand {number} of table {table}\n")).collect();

@@ -88,10 +88,10 @@ fn root(text: &str) -> Result<Root, String> {
     bytes.map(Root).ok_or_else(|| "expected the deck_root: 64 hexadecimal digits, or 32 bytes in base64".to_owned())
 }
 
-/// How much of an error is printed.
+/// The maximum number of characters of an error that are printed.
 const MAX_CAUSE_CHARS: usize = 300;
 
-/// An error may quote a file.
+/// Truncates an error message, which may quote any amount of a file.
 fn shorten(cause: &dyn Display) -> String {
     cause.to_string().chars().take(MAX_CAUSE_CHARS).collect()
 }
@@ -99,13 +99,13 @@ fn shorten(cause: &dyn Display) -> String {
 /// The result of a check.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub enum Verdict {
-    /// The proof is valid, and this is what it shows.
+    /// The proof is valid. Contains the lines that describe what it proves.
     Proved(Vec<String>),
     /// The proof is not valid.
     Refused(ProofError),
 }
 
-/// Checks the text of a proof file against this root, or else against the root in the file.
+/// Verifies the text of a proof file against `root`, or against the file's own root if `root` is `None`.
 ///
 /// # Errors
 /// If the text is not a proof file.
@@ -149,7 +149,7 @@ pub fn run(args: &VerifyArgs) -> anyhow::Result<u8> {
     Ok(CLEAN)
 }
 
-/// As [`run`], with all options.
+/// Like [`run`], but with all command-line options.
 pub(in crate::cli) fn run_with(options: Options) -> anyhow::Result<u8> {
     if let Some(proof) = options.proof {
         return run(&VerifyArgs { proof, root: options.root });

@@ -1,11 +1,11 @@
-//! What a valid proof file shows, and what it does not.
+//! Describes what a valid proof file does and does not prove.
 
 use uuid::Uuid;
 
 use crate::evidence::{Proof, ProofFile};
 use crate::fairness::OpenedFrom;
 
-/// Follows `PROVED` if there is no root to compare with.
+/// The caveat that is printed after `PROVED` if there is no root to compare with.
 pub(super) const ONLY_ITSELF: &str = "\
 but the file was only checked against itself, and anybody can write such a file.
 To check the real hand, add --root with the deck_root that the service showed when the hand began.";
@@ -32,7 +32,7 @@ pub(super) fn shown(file: &ProofFile) -> Vec<String> {
     lines
 }
 
-/// A proof of cards is valid for any position of the deck, also for one that nobody got.
+/// Returns the caveat for a proof of cards, which is valid for any position in the deck, even one that was never dealt.
 pub(super) fn seats_not_checked(file: &ProofFile) -> Option<String> {
     let what = match file.proof {
         Proof::Card { .. } => "The seat was not checked: this does not show who got the card, or that it was dealt.",

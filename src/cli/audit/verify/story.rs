@@ -1,4 +1,4 @@
-//! What evidence proves, and what it does not, in the words of a player.
+//! Explains to a player what an evidence file does and does not prove.
 
 use jiff::Timestamp;
 
@@ -13,14 +13,14 @@ use crate::history::Named;
 use crate::ledger::results;
 use crate::text::for_terminal;
 
-/// The lines for a hand that has passed all checks.
+/// Returns the report for a hand that has passed all checks, line by line.
 pub(super) fn lines(checked: &CheckedHand, trusted: Trusted<'_>) -> Vec<String> {
     let mut lines: Vec<String> = checked.warnings.iter().map(|warning| format!("WARNING: {warning}")).collect();
     let receipts = trusted.receipts.unwrap_or(Receipts::NONE);
     if trusted.receipts.is_some() || checked.hand.pledges().next().is_some() {
         lines.push(cuts::line(checked, receipts));
     }
-    // The opening in a receipt fixes the root too.
+    // A receipt that contains the hand's opening hash also commits to the deck root.
     let has_root = trusted.root.is_some() || receipts.of(checked.id).iter().any(|it| it.opening().is_some());
     let limits = limits(checked, has_root, receipts.grade(checked));
     lines.push(own_cards(checked));
@@ -39,7 +39,7 @@ pub(super) fn lines(checked: &CheckedHand, trusted: Trusted<'_>) -> Vec<String> 
     lines
 }
 
-/// Names the keys of a valid signature. One of them may be stolen, so the reader must know.
+/// Lists the keys that signed the checkpoint, so that the reader can notice a key that is known to be stolen.
 pub(super) fn signed_with(signers: &[String]) -> String {
     let line = |key: &String| format!("The checkpoint is signed with the key {}.", for_terminal(key));
     signers.iter().map(line).collect::<Vec<_>>().join("\n")
@@ -49,7 +49,7 @@ fn name(dealt: &DealtIn) -> String {
     for_terminal(&Named::from(dealt).isolated_with_id()).into_owned()
 }
 
-/// `None` for the default currency.
+/// Returns the line about the hand's currency and tournament level, or `None` for the default currency.
 fn currency(hand: &Hand) -> Option<String> {
     let opening = hand.opening();
     let level =
@@ -62,7 +62,7 @@ fn cards(cards: impl IntoIterator<Item = Card>) -> String {
     cards.into_iter().map(|card| card.to_string()).collect::<Vec<_>>().join(" ")
 }
 
-/// Whether all of these positions match the root.
+/// Whether the cards at all `positions` are proved against the deck root.
 fn are_proved(checked: &CheckedHand, mut positions: impl Iterator<Item = u8>) -> bool {
     positions.all(|position| checked.proved.card(position).is_some())
 }
@@ -109,7 +109,7 @@ fn payments(hand: &Hand) -> Vec<String> {
     lines
 }
 
-/// The house writes the rule into the record, so the player must see it.
+/// Describes the rake rule. The house writes the rule into the record, so the player must be able to check it.
 fn rake_rule(hand: &Hand) -> Option<String> {
     let rake = hand.rules().rake?;
     let cap = rake.caps().get(hand.players().count().checked_sub(2)?)?.map(|cap| format!(", at most {cap}"));
@@ -151,7 +151,7 @@ fn seat_line(checked: &CheckedHand, dealt: &DealtIn) -> Option<String> {
     let low = || low_in_words(Low::of(known.chain(player.board()).chain(hand.common()).collect()));
     let end = match player.showing() {
         _ if player.folded => "; folded".to_owned(),
-        // A void can come before the last cards.
+        // Only a settled hand has a low to show, because a hand can be voided before its last cards are dealt.
         Showing::Shown if hand.outcome() == Some(&Outcome::Settled) => format!("; showed {}", low()),
         Showing::Shown => "; showed".to_owned(),
         Showing::Mucked => "; mucked".to_owned(),
@@ -171,7 +171,7 @@ fn seat_line(checked: &CheckedHand, dealt: &DealtIn) -> Option<String> {
     Some(format!("  Seat {seat}, {}: {held}{timed_out}{end}; stack {} -> {stack}", name(dealt), dealt.stack))
 }
 
-/// What this file does not prove, but another one could.
+/// Lists the claims that this file does not prove, but that another file could.
 fn gaps(checked: &CheckedHand) -> Vec<String> {
     let hand = &checked.hand;
     let mut gaps = Vec::new();
@@ -206,7 +206,7 @@ fn why_hidden(sealed: &SealedCards) -> String {
     }
 }
 
-/// What no file can prove.
+/// Lists the claims that no evidence file can prove.
 fn limits(checked: &CheckedHand, has_root: bool, grade: Grade) -> Vec<String> {
     let hand = &checked.hand;
     let random = match hand.opening().bond.origin {

@@ -74,7 +74,7 @@ pub struct ReplayArgs {
 /// All options of `replay`.
 #[derive(Clone, Debug, clap::Args)]
 pub(in crate::cli) struct Options {
-    // First, because `args` takes its values out of the matches.
+    // This field must come first, because parsing `args` removes its values from `ArgMatches`.
     #[command(flatten)]
     rules_source: RulesSource,
     #[command(flatten)]
@@ -115,16 +115,16 @@ fn parse_preset(name: &str) -> Result<Preset, String> {
     Preset::named(name).ok_or_else(expected)
 }
 
-/// Plays every hand of the files in the engine, prints the results, and returns the exit code. The order of showing is
-/// checked, as with `--rules`.
+/// Plays every hand of the files in the engine, prints the results, and returns the exit code. The showdown order is
+/// checked, as if `--rules` had been given.
 ///
 /// # Errors
-/// None: a file that cannot be read is reported like a hand.
+/// Never fails. An unreadable file is reported in the output, like an invalid hand.
 pub async fn run(args: ReplayArgs) -> anyhow::Result<u8> {
     run_with(Options { args, service: false, rules_source: RulesSource { is_default: false } }).await
 }
 
-/// As [`run`]. Fails if the service cannot be started, or fails.
+/// Like [`run`], but with all command-line options. Returns an error if the service fails to start or fails later.
 pub(in crate::cli) async fn run_with(options: Options) -> anyhow::Result<u8> {
     let ReplayArgs { files, rules, json } = options.args;
     let fallback = if options.rules_source.is_default { Fallback::Guessed(rules) } else { Fallback::Named(rules) };
@@ -140,7 +140,7 @@ pub(in crate::cli) async fn run_with(options: Options) -> anyhow::Result<u8> {
     Ok(code)
 }
 
-/// Each hand is played and reported before the next one is read, so only one is in memory.
+/// Plays and reports the hands of a file one at a time, so that only one hand is in memory.
 async fn play_file(
     path: &Path,
     mut service: Option<&mut Service>,
@@ -155,7 +155,7 @@ async fn play_file(
             return Ok(());
         }
     };
-    // The service is slow, and a pipe may stall. Lines must not wait in the buffer then.
+    // Flush after each hand if the service is used or the input is a pipe, because the next hand may take a while.
     let is_slow = service.is_some() || !input.metadata().is_ok_and(|metadata| metadata.is_file());
     for (name, found) in Hands::new(&file, input) {
         let outcome = match found {
@@ -171,7 +171,7 @@ async fn play_file(
         if is_slow {
             report.flush();
         }
-        // Without the service nothing else yields, and a signal would have to wait.
+        // Yield to the runtime so that signals are handled. Without the service, nothing else in this loop yields.
         tokio::task::consume_budget().await;
     }
     Ok(())

@@ -1,4 +1,4 @@
-//! What `replay` prints: a line for each hand, and the totals.
+//! Prints the output of `replay`: a line for each hand, and the totals.
 
 use std::borrow::Cow;
 
@@ -9,17 +9,17 @@ use crate::history::phh::play::{Compared, Replayed};
 use crate::history::phh::{ParsedHand, Problem, Unit};
 use crate::text;
 
-/// Lines are printed once there are so many bytes.
+/// The buffer size at which the buffered lines are printed.
 const BUFFER_BYTES: usize = 16 * 1024;
-/// The most bytes of a name or a message. Both can quote any amount of a file.
+/// The maximum length of a hand name or a message, in bytes. Both can quote any amount of a file.
 const MAX_QUOTE_BYTES: usize = 600;
 
 /// The result of a hand, or of a file that cannot be read.
 pub enum Outcome {
     Played(Box<ParsedHand>, Box<Replayed>),
-    /// A hand of this other variant.
+    /// The hand is not Razz. Contains the name of its variant.
     Skipped(&'static str),
-    /// An error, and its line.
+    /// A line number, and the error on that line.
     Error(usize, Problem),
 }
 
@@ -63,7 +63,7 @@ impl Outcome {
     }
 }
 
-/// Describes a hand without a difference.
+/// Describes a hand whose replay agrees with the file.
 fn agreement(unit: Unit, replayed: &Replayed) -> String {
     let end = replayed.unfinished.map(|street| format!("the actions end on {}", street.words()));
     let rake = replayed.implied_rake.map(|rake| format!("the results show a rake of {}", unit.write(rake)));
@@ -77,7 +77,7 @@ fn agreement(unit: Unit, replayed: &Replayed) -> String {
     if remarks.is_empty() { word.to_owned() } else { format!("{word} ({})", remarks.join("; ")) }
 }
 
-/// Leaves out the middle of a long text. The end of a message says what was expected.
+/// Shortens a long text by removing its middle, because the end of a message says what was expected.
 fn shortened(text: &str) -> Cow<'_, str> {
     if text.len() <= MAX_QUOTE_BYTES {
         return Cow::Borrowed(text);
@@ -90,13 +90,13 @@ fn shortened(text: &str) -> Cow<'_, str> {
 #[derive(Default)]
 pub struct Report {
     is_json: bool,
-    /// The lines that are not printed yet.
+    /// The lines that have not been printed yet.
     buffer: String,
     ok: usize,
     unfinished: usize,
     skipped: usize,
     different: usize,
-    /// Errors in hands and files.
+    /// The number of hands and files with an error.
     unreadable: usize,
 }
 
@@ -158,7 +158,7 @@ impl Report {
     }
 }
 
-/// A signal or a failure of the service loses no result.
+/// Flushes the buffer, so that no result is lost after a signal or a failure of the service.
 impl Drop for Report {
     fn drop(&mut self) {
         self.flush();
