@@ -21,6 +21,6 @@ pub fn build(players: &[Player], actions: &Actions<'_>) -> LineResult<(Deck, Car
     let known: CardSet = order.iter().copied().flatten().collect();
     let deck = Deck::starting_with(&order);
     // This cannot fail, because the reader has checked that no card is dealt twice and that there are enough cards.
-    let deck = deck.ok_or_else(|| (1, Problem::Refused("the cards do not make a deck".to_owned())))?;
+    let deck = deck.ok_or_else(|| (1, Problem::Refused("the cards do not form a valid deck".to_owned())))?;
     Ok((deck, Card::all().filter(|&card| !known.contains(card)).collect()))
 }

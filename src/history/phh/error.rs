@@ -76,7 +76,7 @@ pub enum Problem {
         card: String,
     },
     /// An action refers to a player who is not in the hand.
-    #[error("'{text}' names {name}; expected p1 to p{players}")]
+    #[error("'{text}' refers to the unknown player {name}; expected p1 to p{players}")]
     Player {
         /// The text of the action.
         text: String,
@@ -120,6 +120,6 @@ pub enum Problem {
         reason: String,
     },
     /// The service rejects the stakes, the rules or the stacks.
-    #[error("the service refuses this hand: {0}")]
+    #[error("the service rejects this hand: {0}")]
     Refused(String),
 }

@@ -145,7 +145,7 @@ impl<'a> Fields<'a> {
         if elements.len() == players {
             return Ok(elements);
         }
-        let found = format!("an array with {} values", elements.len());
+        let found = format!("an array of length {}", elements.len());
         Err(field.error(field.line, found, format!("{players} values, one for each player")))
     }
 
@@ -217,7 +217,7 @@ impl<'a> Fields<'a> {
         let field = self.require("starting_stacks", AMOUNTS)?;
         let count = self.elements(field, AMOUNTS)?.len();
         if !(2..=Seat::COUNT).contains(&count) {
-            return Err(field.error(field.line, format!("an array with {count} values"), "2 to 8 players (R1)"));
+            return Err(field.error(field.line, format!("an array of length {count}"), "2 to 8 players (R1)"));
         }
         let stacks = self.stacks(field, count)?;
         if let Some(player) = stacks.iter().position(|&stack| stack == Some(0)) {

@@ -211,7 +211,7 @@ fn foreign_format(text: &str) -> Option<Problem> {
         return None;
     }
     if text.contains('\0') {
-        return Some(Problem::NotReadable("it is a binary file".to_owned()));
+        return Some(Problem::NotReadable("the file is binary".to_owned()));
     }
     SITE_WORDS.iter().any(|word| text.contains(word)).then(|| Problem::Field {
         field: "this",

@@ -27,7 +27,7 @@ pub fn in_field(lines: &Lines<'_>, path: &[&str], table: &dyn TableLike, name: &
             return in_table(lines, &path, table);
         }
         let found = format!("in the {kind} {}", path.join("."));
-        let expected = "a header of its own for each hand, such as [1]".to_owned();
+        let expected = "a separate header for each hand, such as [1]".to_owned();
         let line = lines.line_of(key.span().map_or(0, |span| span.start));
         Some((line, Problem::Field { field: "a hand", found, expected }))
     })

@@ -118,7 +118,7 @@ pub fn read_rake(fields: &Fields<'_>) -> LineResult<Option<RecordedRake>> {
     let Some(amount) = fields.find("_rake_amount")? else {
         for name in ["_rake_step", "_rake_cap", "_no_rake_on_third"] {
             if let Some(field) = fields.find(name)? {
-                let expected = "it together with the other fields of the rake";
+                let expected = "an amount, because other rake fields are present";
                 return Err((field.line, Problem::MissingField { field: "_rake_amount", expected }));
             }
         }

@@ -93,7 +93,7 @@ impl Game {
 
     fn waiting(&self, recorded: &RecordedHand) -> String {
         let seat = self.hand.waits_for().map(|seat| format!("{} (seat {seat})", player_name(recorded, seat)));
-        format!("the service waits for {} on {}", seat.as_deref().unwrap_or("nobody"), self.hand.street().words())
+        format!("the service is waiting for {} on {}", seat.as_deref().unwrap_or("nobody"), self.hand.street().words())
     }
 
     fn differs_in_offer(&mut self, parsed: &ParsedHand, seat: Seat) -> bool {

@@ -27,7 +27,7 @@ pub(super) fn of(parsed: &ParsedHand, preset: Preset) -> Result<Arc<Opening>, St
     chips(hand.players.iter().fold(0, |sum, player| player.stack.saturating_add(sum)), unit)?;
     let mut dealt_in = Vec::with_capacity(hand.players.len());
     for (number, player) in (1..).zip(&hand.players) {
-        let id = PlayerId::new(&format!("p{number}")).ok_or("a player has no valid id")?;
+        let id = PlayerId::new(&format!("p{number}")).ok_or("a player has an invalid ID")?;
         dealt_in.push(DealtIn {
             seat: player.seat,
             player: id,
