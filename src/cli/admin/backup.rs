@@ -22,16 +22,17 @@ use crate::world::World;
 /// Options of `backup`.
 #[derive(Clone, Debug, clap::Args)]
 #[command(after_help = "\
-The dealer can keep running. The copy is one file, and has every command that was acknowledged before the backup began.
-It has no keys: the command names the key files that you must keep too.
+The dealer can keep running. The copy is a single file that contains every command acknowledged before the backup began.
+It contains no keys, so this command lists the key files that you must also back up.
 
-Exit codes: 0 the copy is written and right, 1 it is written, but does not reconcile, 2 wrong usage, a file that exists,
-or a damaged database, 3 the database is unavailable or the disk is full. With 2 and 3, there is no copy.")]
+Exit codes: 0 the copy was written and verified, 1 the copy was written but does not reconcile, 2 wrong usage, the
+output file exists or the database is damaged, 3 the database is unavailable or the disk is full. With exit code 2 or 3,
+no copy is written.")]
 pub(in crate::cli) struct BackupArgs {
-    /// The SQLite database, as for `serve`.
+    /// The SQLite database to copy, in the same format as for `serve`.
     #[arg(long, env = "RAZZ_DATABASE", value_name = "URL", hide_env_values = true)]
     database: String,
-    /// The file to write. Only its owner can read it. An existing file is not overwritten.
+    /// The file to write, readable only by its owner. An existing file is never overwritten.
     #[arg(long, value_name = "FILE")]
     out: PathBuf,
     #[command(flatten)]
@@ -90,7 +91,7 @@ async fn write(source: &Path, out: &Path) -> anyhow::Result<(Copied, Option<Repo
     // Delete the journal on drop, because a signal ends the process before SQLite can delete it.
     let _journal = TempPath::try_from_path(sqlite::beside(draft.temporary(), sqlite::JOURNAL))?;
     let copied = match sqlite::copy(source, draft.temporary()).await {
-        Err(held @ StoreError::Held) => return Err(held).context("stop the dealer if it is of an older version"),
+        Err(held @ StoreError::Held) => return Err(held).context("stop the dealer if it runs an older version"),
         copied => copied?,
     };
     let report = match copied.schema {
@@ -100,18 +101,18 @@ async fn write(source: &Path, out: &Path) -> anyhow::Result<(Copied, Option<Repo
     file.sync_all()?;
     draft.publish()?;
     if let Err(error) = files::sync_name(out) {
-        warn(&format!("warning: the folder of the copy cannot be synced: {error}"));
+        warn(&format!("warning: the copy's folder cannot be synced to disk: {error}"));
     }
     Ok((copied, report))
 }
 
 /// Rejects a file name that would later get the copy deleted, or mixed with another database's changes.
 fn check_name(out: &Path) -> anyhow::Result<()> {
-    ensure!(out != Path::new("-"), "expected the name of a file, because the copy is read again for its check");
-    ensure!(!out.exists(), "it already exists; expected the name of a new file");
+    ensure!(out != Path::new("-"), "expected the name of a file, because the copy must be read back to verify it");
+    ensure!(!out.exists(), "the output file already exists; expected the name of a new file");
     for suffix in sqlite::SUFFIXES {
         let is_reserved = out.as_os_str().as_encoded_bytes().ends_with(suffix.as_bytes());
-        ensure!(!is_reserved, "names that end in {suffix} are for temporary files of a database; choose another");
+        ensure!(!is_reserved, "the suffix {suffix} is reserved for a database's temporary files; choose another name");
         let left = sqlite::beside(out, suffix);
         ensure!(!left.exists(), "{} belongs to another database; choose another name", left.display());
     }
@@ -162,7 +163,7 @@ fn read_keys<K>(
     let default = default.filter(|path| path.exists() && !paths.contains(path));
     paths.extend(default);
     let read = |path: PathBuf| {
-        let missing = || format!("key file {}: it does not exist: give the file that `serve` uses", path.display());
+        let missing = || format!("key file {} does not exist: specify the file that `serve` uses", path.display());
         let keys = load(&path).and_then(|keys| keys.with_context(missing));
         let keys = keys.inspect_err(|error| warn(&format!("warning: {}", in_words(error)))).ok()?;
         Some((path.display().to_string(), keys))

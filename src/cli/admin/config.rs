@@ -19,11 +19,11 @@ const STRICT: &str = "strict";
 /// Show the options of `serve`.
 #[derive(Debug, clap::Subcommand)]
 pub enum ConfigCommand {
-    /// Print all options of `serve` with their current values and where these come from. The output is a file for
-    /// `--config`. It never contains a password.
+    /// Print every option of `serve` with its current value and where that value comes from. The output can be used as
+    /// a `--config` file, and never contains a password.
     ///
-    /// The options pass the checks of `serve`. A wrong value is refused. What the dealer's machine may still supply,
-    /// such as a key file or another option, only gets a warning.
+    /// The options are validated as `serve` would validate them, and an invalid value is an error. Anything that the
+    /// dealer's machine could still supply, such as a key file or another option, only causes a warning.
     Print(Options),
 }
 
@@ -42,7 +42,7 @@ pub(in crate::cli) fn print(options: &Options) -> u8 {
 }
 
 fn strict() -> Arg {
-    let help = "Refuse everything that `serve` would refuse on this machine, such as a missing key file";
+    let help = "Fail on anything that `serve` would reject on this machine, such as a missing key file";
     Arg::new(STRICT).long(STRICT).action(ArgAction::SetTrue).help(help)
 }
 

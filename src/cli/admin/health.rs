@@ -17,21 +17,20 @@ const PATIENCE: Duration = Duration::from_secs(2);
 /// Options of `health`.
 #[derive(Clone, Debug, clap::Args)]
 pub struct HealthArgs {
-    /// The address of the service, as in `localhost:50051`. If `serve` gets its address from `RAZZ_LISTEN`, this
-    /// command finds it there too.
+    /// The address of the service, such as `localhost:50051`. Like `serve`, this command reads `RAZZ_LISTEN`.
     #[arg(long, env = "RAZZ_LISTEN", default_value = "127.0.0.1:50051", value_name = "HOST:PORT")]
     connect: Address,
 
-    /// Check only liveness, without the database. Restart a service if this fails.
+    /// Check only that the service is alive, ignoring its database. If this check fails, restart the service.
     #[arg(long)]
     live: bool,
 
-    /// Use TLS. The server certificate is not verified, because this command sends no secrets. If `serve` gets its
-    /// certificate from `RAZZ_TLS_CERTIFICATE`, this command uses TLS too.
+    /// Use TLS. The server's certificate is not verified, because this command sends no secrets. TLS is also used if
+    /// `RAZZ_TLS_CERTIFICATE` is set, as it may be for `serve`.
     #[arg(long, env = "RAZZ_TLS_CERTIFICATE", value_parser = FalseyValueParser::new(), hide_env_values = true)]
     tls: bool,
 
-    /// The certificate of the client.
+    /// The client certificate options.
     #[command(flatten)]
     certificate: CertificateArgs,
 }
@@ -46,7 +45,7 @@ pub(in crate::cli) async fn run(args: &HealthArgs) -> u8 {
         check_health(&target.address, None, health).await.with_context(|| args.connect.to_string())
     };
     let answer = tokio::time::timeout(PATIENCE, Box::pin(remedy::with_remedies(asked))).await;
-    let overdue = format!("no answer within {} seconds: check --connect and the dealer's log", PATIENCE.as_secs());
+    let overdue = format!("no response within {} seconds: check --connect and the dealer's log", PATIENCE.as_secs());
     match answer.unwrap_or_else(|_| Err(anyhow!("{}: {overdue}", args.connect))) {
         Ok(()) => {
             say!("SERVING");

@@ -20,51 +20,51 @@ use crate::world::World;
 /// The number of decks to read per query.
 const PAGE_SIZE: u32 = 500;
 
-/// The commands for keys.
+/// The subcommands of `keys`.
 #[derive(Clone, Debug, clap::Subcommand)]
 pub enum Keys {
-    /// Create a deck key in a file that only its owner can read. Back it up, because it cannot be replaced. An existing
-    /// file is never changed.
+    /// Create a deck key in a file readable only by its owner. Back up the file, because a lost key cannot be
+    /// recreated. An existing file is never overwritten.
     New {
-        /// The file.
+        /// The key file to create.
         #[arg(value_name = "PATH")]
         path: PathBuf,
     },
-    /// List the keys of the decks in a database, and how many decks each key has.
+    /// List the deck keys of a database, and how many decks use each key.
     List {
-        /// The database, and the available keys.
+        /// The database and the available keys.
         #[command(flatten)]
         place: Place,
         /// Print a JSON object.
         #[arg(long)]
         json: bool,
     },
-    /// Encrypt all decks with the first key, if they have another one. Dealers can keep running. You can interrupt and
-    /// repeat this command.
+    /// Re-encrypt all decks that use another key with the first key. Dealers can keep running, and it is safe to
+    /// interrupt and rerun this command.
     Rewrap {
-        /// The database and the keys. The first key encrypts, and all of them can decrypt.
+        /// The database and the keys. The first key is used to encrypt, and any of them to decrypt.
         #[command(flatten)]
         place: Place,
     },
-    /// Retire a key, as the owner of the schema. This fails while a deck needs the key. Afterwards the database rejects
-    /// decks with this key. Only older backups need its file.
+    /// Retire a key, so that the database rejects decks encrypted with it. Run this as the schema owner. It fails while
+    /// any deck uses the key. Afterwards, only older backups need the key file.
     Retire {
         /// The database.
         #[command(flatten)]
         place: Place,
-        /// The id of the key, as shown by `keys list`: 32 hexadecimal digits.
+        /// The ID of the key, as shown by `keys list`: 32 hexadecimal digits.
         #[arg(value_name = "KEY_ID")]
         key_id: String,
     },
 }
 
-/// A database, and the keys for it.
+/// The options that select a database and its deck keys.
 #[derive(Clone, Debug, clap::Args)]
 pub struct Place {
-    /// The database. For `rewrap` and `retire`, a Postgres URL must have the role that owns the schema.
+    /// The database URL. For `rewrap` and `retire`, a Postgres URL must use the role that owns the schema.
     #[arg(long, env = "RAZZ_DATABASE", value_name = "URL", hide_env_values = true)]
     pub database: String,
-    /// How to use a Postgres database.
+    /// The Postgres connection options.
     #[command(flatten)]
     pub postgres: PostgresConfig,
     /// The available keys.
@@ -98,7 +98,7 @@ impl Place {
 pub async fn run(keys: &Keys) -> anyhow::Result<u8> {
     match keys {
         Keys::New { path } => {
-            anyhow::ensure!(!path.exists(), "key file {}: it already exists, and was not changed", path.display());
+            anyhow::ensure!(!path.exists(), "key file {} already exists and was not changed", path.display());
             let keys = keyfile::load_or_create(path, &World::system())?;
             say!("{}: key {}", path.display(), keys.current().id());
             warn(&format!("created a deck key: {}", sealing::BACK_UP));
@@ -109,12 +109,12 @@ pub async fn run(keys: &Keys) -> anyhow::Result<u8> {
             place.with_store(Mode::Read, async |store| list(store, keys.as_ref(), *json).await).await
         }
         Keys::Rewrap { place } => {
-            let keys = place.keys()?.context("there is no key to encrypt with; expected --key-file")?;
+            let keys = place.keys()?.context("there is no key to encrypt with; specify one with --key-file")?;
             place.with_store(Mode::Write, async |store| rewrap(store, &keys).await).await
         }
         Keys::Retire { place, key_id } => {
             // Do not echo the argument in the error, because the user may have pasted a secret key instead of an ID.
-            let id = parse_id(key_id).context("this is not the id of a key; expected 32 hexadecimal digits")?;
+            let id = parse_id(key_id).context("the key ID is invalid; expected 32 hexadecimal digits")?;
             // The keys are used only to improve the advice on failure, so ignore any error in loading them.
             let is_current = place.keys().ok().flatten().is_some_and(|keys| keys.current().id() == id);
             place.with_store(Mode::Write, async |store| retire(store, id, is_current).await).await

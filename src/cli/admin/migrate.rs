@@ -11,16 +11,17 @@ use crate::store::postgres::{Migrated, PostgresSettings, Upgraded, wait_for_old_
 /// Options of `migrate`.
 #[derive(Clone, Debug, clap::Args)]
 pub struct MigrateArgs {
-    /// The Postgres database, with the role that owns its schema: `postgres://OWNER@HOST/NAME?sslmode=verify-full`.
+    /// The Postgres URL, using the role that owns the schema: `postgres://OWNER@HOST/NAME?sslmode=verify-full`.
     #[arg(long, env = "RAZZ_OWNER_DATABASE", value_name = "URL", hide_env_values = true)]
     pub database: String,
-    /// Also shut out all older dealers, and put the rules and formats of this version in force. Use it when the last
-    /// old dealer has stopped. There is no way back to the older version afterwards.
+    /// Also finish the upgrade: lock out all older dealers, and enable this version's rules and formats. Use this
+    /// option once the last old dealer has stopped. You cannot roll back to the older version afterwards.
     #[arg(long)]
     pub finish: bool,
     /// Before finishing, wait until no old dealer has been connected for this many seconds. Give this command and the
-    /// new dealers the same `PGAPPNAME`, such as `razz-dealer-v3`. A session counts as old if its role can write, and
-    /// its name is the default, `razz-dealer`, or has another suffix. There is no time limit.
+    /// new dealers the same `PGAPPNAME`, such as `razz-dealer-v3`. A session counts as an old dealer if its role can
+    /// write and its application name is either the default, `razz-dealer`, or has a different suffix. The wait has no
+    /// timeout.
     #[arg(long, env = "RAZZ_WAIT_FOR_OLD_DEALERS", value_name = "SECONDS", requires = "finish")]
     pub wait_for_old_dealers: Option<u32>,
 }

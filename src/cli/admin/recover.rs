@@ -16,24 +16,24 @@ use crate::world::World;
 /// Options of `recover`.
 #[derive(Clone, Debug, clap::Args)]
 #[command(after_help = "\
-Lists every open hand by its id, and says what it waits for. Then settles the hands that are due: their play is over,
-and the time in `settle_after` of their table has passed. With --dry-run nothing is settled. A running service does the
-same automatically, and each hand is settled only once. A table with damaged records is reported, and the others are
-still settled.
+Lists each open hand with its ID and what it is waiting for, and then settles the hands that are due. A hand is due once
+play has ended and its table's `settle_after` time has passed. With --dry-run, nothing is settled. A running service
+settles due hands automatically, and no hand is ever settled twice. A table with damaged records is reported, and hands
+at the other tables are still settled.
 
-Exit codes: 0 everything is right, 1 a table cannot be read or settled, 2 wrong usage or a database that is not set up
-for this, 3 the database is unavailable.")]
+Exit codes: 0 success, 1 a table cannot be read or settled, 2 wrong usage or the database is not set up for this
+command, 3 the database is unavailable.")]
 pub struct RecoverArgs {
-    /// The database, as for `serve`.
+    /// The database, in the same format as for `serve`.
     #[arg(long, env = "RAZZ_DATABASE", value_name = "URL", hide_env_values = true)]
     pub database: String,
-    /// How to use a Postgres database.
+    /// The Postgres connection options.
     #[command(flatten)]
     pub postgres: PostgresConfig,
-    /// The keys that encrypt the decks. Only tables with `open_decks` need them.
+    /// The deck keys, which are needed only for tables with `open_decks`.
     #[command(flatten)]
     pub keys: KeysConfig,
-    /// Only list the hands, and settle nothing.
+    /// List the open hands without settling any.
     #[arg(long)]
     pub dry_run: bool,
 }

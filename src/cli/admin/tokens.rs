@@ -19,37 +19,39 @@ use crate::world::World;
 /// The length of a day in microseconds.
 const DAY: i64 = 24 * 60 * 60 * 1_000_000;
 
-/// The commands for tokens.
+/// The subcommands of `tokens` that need no running service.
 #[derive(Clone, Debug, clap::Subcommand)]
 pub enum Tokens {
-    /// Create a key that signs tokens. Keep it secret: whoever has it can issue tokens.
+    /// Create a key for signing tokens. Keep the key secret, because anyone who has it can issue tokens.
     NewKey {
-        /// The new file with the secret key. An existing file is not changed.
+        /// The file to create for the secret key. An existing file is never overwritten.
         #[arg(value_name = "PRIVATE.pem")]
         path: PathBuf,
-        /// Add the public key to this file, a JSON Web Key Set. `serve --token-keys` reads it, also while it runs.
+        /// Add the public key to this JSON Web Key Set file. `serve --token-keys` reads the file, and picks up changes
+        /// while running.
         #[arg(long, value_name = "FILE")]
         jwks: PathBuf,
     },
-    /// Print a new token. `tokens revoke` ends those of one name. To end all of a key, remove it from the key set.
+    /// Print a new token. To invalidate one caller's tokens, run `tokens revoke`. To invalidate all tokens signed by a
+    /// key, remove the key from the key set.
     Issue(Issue),
 }
 
 /// Options of `tokens issue`.
 #[derive(Clone, Debug, clap::Args)]
 pub struct Issue {
-    /// The file with the secret key.
+    /// The file that contains the secret signing key.
     #[arg(long, value_name = "PRIVATE.pem")]
     key: PathBuf,
-    /// What the caller may do. Repeat the option for several roles. A player has no other role. Give staff
-    /// table-manager, and platform only to programs: it can see all cards.
+    /// The caller's role. Repeat the option to grant several roles. A player cannot have any other role. Give
+    /// table-manager to staff, and give platform only to programs, because that role can see all cards.
     #[arg(long, value_name = "ROLE", required = true, value_parser = clap::builder::PossibleValuesParser::new(
         Role::every().map(|(_, name)| name)))]
     role: Vec<String>,
-    /// The name of the caller. It appears in every record that the caller makes. For a player, it is the `player_id`.
+    /// The caller's name, which is stored in every record that the caller creates. For a player, use the `player_id`.
     #[arg(long, value_name = "NAME")]
     name: String,
-    /// How many days the token is valid.
+    /// The number of days until the token expires.
     #[arg(long, value_name = "N", default_value_t = 30, value_parser = clap::value_parser!(i64).range(1..=3650))]
     days: i64,
     #[command(flatten)]
@@ -59,10 +61,10 @@ pub struct Issue {
 // The options shared by `tokens issue` and `tokens invite`.
 #[derive(Clone, Debug, clap::Args)]
 pub(super) struct Claims {
-    /// The audience of the token (`aud`). It must be the --token-audience of the service.
+    /// The token's audience (`aud`). It must match the service's --token-audience.
     #[arg(long, env = "RAZZ_TOKEN_AUDIENCE", value_name = "AUDIENCE", default_value = "razz-dealer")]
     audience: String,
-    /// The issuer (`iss`): the --token-issuer of the service, if it has one.
+    /// The token's issuer (`iss`). It must match the service's --token-issuer, if that is set.
     #[arg(long, env = "RAZZ_TOKEN_ISSUER", value_name = "ISSUER", default_value = "", hide_default_value = true)]
     issuer: String,
 }
@@ -82,13 +84,13 @@ pub fn run(tokens: &Tokens) -> anyhow::Result<u8> {
 }
 
 fn new_key(path: &Path, jwks: &Path) -> anyhow::Result<u8> {
-    let key = SigningKey::new(&Zeroizing::new(World::system().random()?)).context("the key cannot be made")?;
+    let key = SigningKey::new(&Zeroizing::new(World::system().random()?)).context("the key cannot be generated")?;
     let mut set = key_set(jwks).with_context(|| format!("key set {}", jwks.display()))?;
     let keys = set.get_mut("keys").and_then(Value::as_array_mut).context("the key set has no keys")?;
     keys.push(key.public());
     let written = Draft::with(path, PRIVATE, key.pem().as_bytes()).and_then(Draft::publish);
     if written.as_ref().is_err_and(|error| error.kind() == ErrorKind::AlreadyExists) {
-        anyhow::bail!("key file {} already exists: go on with that key, or name another file", path.display());
+        anyhow::bail!("key file {} already exists: use that key, or specify another file", path.display());
     }
     written.with_context(|| format!("key file {}", path.display()))?;
     write_whole(jwks, &format!("{set:#}\n")).with_context(|| format!("key set {}", jwks.display()))?;
@@ -132,7 +134,7 @@ pub(super) const fn after_days(now: Micros, days: i64) -> Micros {
 pub(super) fn caller(name: &str, roles: Vec<Role>, expires: Micros) -> anyhow::Result<Caller> {
     ensure!(
         name != HOUSE || roles != [Role::Player],
-        "the name {HOUSE} is reserved for the wallet that takes the rake: give the player another name"
+        "the name {HOUSE} is reserved for the wallet that receives the rake: give the player another name"
     );
     Ok(Caller::new(name, roles, Some(expires))?)
 }

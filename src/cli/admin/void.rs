@@ -12,24 +12,24 @@ use crate::world::World;
 /// Options of `void`.
 #[derive(Clone, Debug, clap::Args)]
 #[command(after_help = "\
-Every player gets back the chips that they began the hand with. A hand that is already paid cannot be voided. If the
-service requires authentication, the token needs the role `operator`.
+Every player gets back the chips that they started the hand with. A hand that is already settled cannot be voided. If
+the service requires authentication, the token needs the role `operator`.
 
-`GetTable` has the id of a table's open hand, and `ListHands` has those of all tables. With Postgres,
-`razz-dealer recover --dry-run` lists them too.
+To find the ID of an open hand, call `GetTable` for one table or `ListHands` for all tables. With Postgres,
+`razz-dealer recover --dry-run` also lists the open hands.
 
-Exit codes: 0 the hand is void, 2 wrong usage or the service refuses it, 3 the service is unavailable.")]
+Exit codes: 0 the hand is void, 2 wrong usage or the service rejected the request, 3 the service is unavailable.")]
 pub struct VoidArgs {
-    /// The hand's id.
+    /// The ID of the hand to void.
     #[arg(value_name = "HAND_ID", value_parser = crate::cli::args::parse_hand)]
     pub hand: Uuid,
-    /// The reason. Everybody can read it in the hand.
+    /// The reason for voiding the hand. It is shown to everyone who views the hand.
     #[arg(long, value_name = "TEXT")]
     pub reason: String,
-    /// The service to ask.
+    /// The address of the service.
     #[arg(long, value_name = "HOST:PORT", default_value = "127.0.0.1:50051")]
     pub connect: Address,
-    /// How to reach a service that uses TLS or checks who calls.
+    /// The TLS and authentication options.
     #[command(flatten)]
     pub access: AccessArgs,
 }

@@ -101,10 +101,10 @@ pub(in crate::cli) async fn tables(args: &TablesArgs) -> anyhow::Result<u8> {
 /// Options of `hands`.
 #[derive(Clone, Debug, clap::Args)]
 #[command(after_help = "\
-A hand counts at the time when it began. Without --limit, the text has the newest 50 hands, and CSV and JSON have all.
-`razz-dealer show HAND_ID` shows one of them. `razz-dealer report --help` explains times and exit codes.")]
+Hands are selected by their start time. Without --limit, text output lists the newest 50 hands, and CSV and JSON list
+all hands. `razz-dealer show HAND_ID` shows one hand. `razz-dealer report --help` explains times and exit codes.")]
 pub(in crate::cli) struct HandsArgs {
-    /// Filter by the id or name of a table. It needs no --currency.
+    /// Filter by table ID or name. The table may be in any currency, so --currency is not needed.
     #[arg(long, value_name = "TABLE")]
     table: Option<String>,
     #[command(flatten)]
@@ -142,7 +142,7 @@ pub(in crate::cli) async fn hands(args: &HandsArgs) -> anyhow::Result<u8> {
 
 /// Options of `wallets`.
 #[derive(Clone, Debug, clap::Args)]
-#[command(after_help = "Chips at a seat are not in the wallet. `razz-dealer report books` adds up all chips.")]
+#[command(after_help = "A balance excludes the player's chips at tables. `razz-dealer report books` totals all chips.")]
 pub(in crate::cli) struct WalletsArgs {
     #[command(flatten)]
     filter: FilterArgs,
@@ -169,10 +169,10 @@ pub(in crate::cli) async fn wallets(args: &WalletsArgs) -> anyhow::Result<u8> {
 #[derive(Clone, Debug, clap::Args)]
 #[command(group(clap::ArgGroup::new("subject").args(["player", "table"]).required(true).multiple(true)))]
 #[command(after_help = "\
-The newest transfer comes first. Amount and Balance are those of the wallet, without the chips at a seat.
-By is empty unless you have the role auditor or operator, and the service is version 0.3.0 or later.")]
+Transfers are listed newest first. The Amount and Balance columns refer to the wallet, and exclude chips at tables.
+The By column is filled in only if you have the role auditor or operator and the service is version 0.3.0 or later.")]
 pub(in crate::cli) struct TransfersArgs {
-    /// Filter by the id or name of a table. It needs no --currency.
+    /// Filter by table ID or name. The table may be in any currency, so --currency is not needed.
     #[arg(long, value_name = "TABLE")]
     table: Option<String>,
     #[command(flatten)]
@@ -209,12 +209,12 @@ pub(in crate::cli) async fn transfers(args: &TransfersArgs) -> anyhow::Result<u8
 
 /// Options of `table-history`.
 #[derive(Clone, Debug, clap::Args)]
-#[command(after_help = "It needs the role auditor or operator. `razz-dealer hands --table TABLE` lists the hands.")]
+#[command(after_help = "Requires the role auditor or operator. `razz-dealer hands --table TABLE` lists the hands.")]
 pub(in crate::cli) struct TableHistoryArgs {
-    /// The id or name of the table.
+    /// The ID or name of the table.
     #[arg(value_name = "TABLE")]
     table: String,
-    /// The zone of all times, such as Europe/Berlin. The default is this machine's zone.
+    /// The time zone for all times, such as Europe/Berlin. The default is this machine's time zone.
     #[arg(long, value_name = "ZONE", value_parser = zone::parse)]
     time_zone: Option<TimeZone>,
     #[command(flatten)]

@@ -76,10 +76,10 @@ impl TableNames {
         match ids[..] {
             [id] => Ok(id.to_owned()),
             [] => bail!(
-                "no table is named \"{name}\": `razz-dealer tables --include-closed` lists names and ids. \
-                 With --all-currencies, it also lists those of tournaments and other currencies"
+                "no table is named \"{name}\": `razz-dealer tables --include-closed` lists names and IDs. \
+                 Add --all-currencies to include tournament tables and other currencies"
             ),
-            _ => bail!("{} tables are named \"{name}\". Give one of their ids:\n{}", ids.len(), ids.join("\n")),
+            _ => bail!("{} tables are named \"{name}\". Specify one by its ID:\n{}", ids.len(), ids.join("\n")),
         }
     }
 }

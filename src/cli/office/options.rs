@@ -9,16 +9,16 @@ use crate::engine::Currency;
 
 #[derive(Clone, Debug, clap::Args)]
 pub(super) struct PeriodArgs {
-    /// Only from this time on: 2027-01-31, "2027-01-31 18:00", today, yesterday, 7d, 12h, or RFC 3339.
+    /// The start of the period: 2027-01-31, "2027-01-31 18:00", today, yesterday, 7d, 12h, or RFC 3339.
     #[arg(long, value_name = "TIME")]
     from: Option<Time>,
-    /// Only before this time. A day means its beginning, so that day is left out.
+    /// The end of the period, exclusive. A date means the start of that day, so the day itself is excluded.
     #[arg(long, value_name = "TIME")]
     until: Option<Time>,
-    /// Only this whole day: 2027-01-31, today or yesterday. Any other time, such as 7d, selects the day it falls on.
+    /// Select one whole day: 2027-01-31, today or yesterday. Any other time, such as 7d, selects the day it falls on.
     #[arg(long, value_name = "DAY", conflicts_with_all = ["from", "until"])]
     day: Option<Time>,
-    /// The zone of all times and days, such as Europe/Berlin. The default is this machine's zone.
+    /// The time zone for all times and dates, such as Europe/Berlin. The default is this machine's time zone.
     #[arg(long, value_name = "ZONE", value_parser = zone::parse)]
     time_zone: Option<TimeZone>,
 }
@@ -41,7 +41,7 @@ impl PeriodArgs {
 
 #[derive(Clone, Debug, clap::Args)]
 pub(super) struct CurrencyArgs {
-    /// The currency. The default currency is used if this is omitted.
+    /// The currency to show. If omitted, the default currency is used.
     #[arg(long, value_name = "CURRENCY", value_parser = parse_currency)]
     currency: Option<Currency>,
 }
@@ -62,10 +62,10 @@ pub(super) enum Format {
 
 #[derive(Clone, Debug, clap::Args)]
 pub(super) struct FormatArgs {
-    /// Print CSV, for a spreadsheet.
+    /// Print CSV, for use in a spreadsheet.
     #[arg(long)]
     csv: bool,
-    /// Print a JSON object, for a program.
+    /// Print a JSON object, for use by a program.
     #[arg(long, conflicts_with = "csv")]
     json: bool,
 }
@@ -88,7 +88,7 @@ const RECENT_HANDS: usize = 50;
 
 #[derive(Clone, Debug, clap::Args)]
 pub(super) struct ListArgs {
-    /// Print at most this many rows, or `all`.
+    /// The maximum number of rows to print, or `all`.
     #[arg(long, value_name = "N", value_parser = parse_limit)]
     limit: Option<usize>,
     #[command(flatten)]
@@ -113,5 +113,5 @@ impl ListArgs {
 
 fn parse_limit(text: &str) -> Result<usize, &'static str> {
     let limit = if text == "all" { Some(ALL) } else { text.parse().ok() };
-    limit.filter(|limit| *limit > 0).ok_or("expected a number from 1, or `all`")
+    limit.filter(|limit| *limit > 0).ok_or("expected a positive number or `all`")
 }

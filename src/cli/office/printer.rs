@@ -63,9 +63,9 @@ impl Frame {
 
     /// Adds the hints for a list that is filtered by player.
     pub fn of_players(mut self) -> Frame {
-        self.hints.insert(0, "the spelling of each player's id (case matters)");
+        self.hints.insert(0, "the spelling of each player's ID (case matters)");
         if self.fields.contains(&("currency", "".into())) {
-            self.hints.push("the currency (without --currency, only the default one counts)");
+            self.hints.push("the currency (without --currency, only the default currency is included)");
         }
         self
     }
@@ -124,7 +124,7 @@ impl Frame {
         printer.finish(pages.has_more());
         warn_if_cut(&pages);
         for id in &pages.damaged {
-            warn(&format!("{id} is left out, because it cannot be read: `razz-dealer reconcile` says why"));
+            warn(&format!("{id} is omitted because it cannot be read: run `razz-dealer reconcile` for details"));
         }
         Ok(if pages.damaged.is_empty() { CLEAN } else { FINDING })
     }

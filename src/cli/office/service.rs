@@ -19,10 +19,11 @@ const USUAL_TIMEOUT: Duration = Duration::from_mins(1);
 #[derive(Clone, Debug, clap::Args)]
 #[command(next_help_heading = "Connection")]
 pub(in crate::cli) struct ServiceArgs {
-    /// The service to ask.
+    /// The address of the service.
     #[arg(long, value_name = "HOST:PORT", default_value = "127.0.0.1:50051")]
     connect: Address,
-    /// How long to wait for each answer. The default is 60, and 900 for results, suspicious pairs and quick losses.
+    /// How many seconds to wait for each response. The default is 60, or 900 for `report results`, `report suspicious`
+    /// and `report quick-losses`.
     #[arg(long, value_name = "SECONDS", value_parser = clap::value_parser!(u64).range(1..=86_400))]
     timeout: Option<u64>,
     #[command(flatten)]
@@ -44,7 +45,7 @@ impl ServiceArgs {
 }
 
 fn overdue(address: &impl std::fmt::Display, within: Duration) -> Failed {
-    let message = format!("the service at {address} has not answered within {within:?}: --timeout gives it more time");
+    let message = format!("the service at {address} did not respond within {within:?}: try a longer --timeout");
     Failed { reason: "DEADLINE_EXCEEDED".to_owned(), again: true, message, facts: [].into() }
 }
 
@@ -92,7 +93,7 @@ impl Service {
     /// could be mistaken for the requested ones.
     pub fn check_currency(&self, asked: &str, answered: &str) -> anyhow::Result<()> {
         let is_right = asked.is_empty() || asked == answered;
-        ensure!(is_right, "the service at {} is too old to know currencies: upgrade it", self.address);
+        ensure!(is_right, "the service at {} is too old to support currencies: upgrade it", self.address);
         Ok(())
     }
 }

@@ -16,33 +16,36 @@ use crate::world::World;
 
 fn help(effect: &str, roles: &str) -> String {
     format!(
-        "{effect}\n\nThis needs the role {roles}. `razz-dealer staff-records` lists who did it, and why.\n\n\
-         Exit codes: 0 it is done, 2 wrong usage or the service refuses it, 3 the service is unavailable. After 3 it\n\
-         may have been done. It is safe to retry."
+        "{effect}\n\nRequires the role {roles}. `razz-dealer staff-records` shows who made each change and why.\n\n\
+         Exit codes: 0 success, 2 wrong usage or the service rejected the request, 3 the service is unavailable.\n\
+         After exit code 3, the change may or may not have been made, and it is safe to retry."
     )
 }
 
 const SUSPEND: &str = "\
-It covers all currencies. At a cash table, the player finishes the hand and leaves. In a tournament they sit out, and
-pay the antes.
+A suspension applies to all currencies. At a cash table, the player finishes the current hand and then leaves. In a
+tournament, the player sits out and keeps paying antes.
 
-The player is suspended while any of their cases is open, and withdrawals are blocked while any case blocks them.
-A second suspension in the same case replaces the first.";
+Each suspension belongs to a case, and all suspensions without --case-id share one case. The player is suspended while
+any of their cases is open, and withdrawals are blocked while any case blocks them. A second suspension in the same case
+replaces the first.";
 const REINSTATE: &str = "\
-It ends one case, and lists those that keep the player suspended. The exit code is 0 even if there are some.
-No seat changes. In a tournament, the player must sit in again.";
-const PAUSE: &str = "It covers all tables with the currency and the start time of this one. Open hands play on.";
-const RESUME: &str = "The level or break goes on with the time that it had left.";
+Ends one case, and lists any other open cases that keep the player suspended. The exit code is 0 even if some remain.
+Seats are not changed, so a tournament player must sit in again.";
+const PAUSE: &str = "\
+The pause applies to all tables with the same currency and start time as this table. Hands in progress continue.";
+const RESUME: &str = "The current level or break continues with its remaining time.";
 const REVOKE: &str = "\
-Their open calls and streams end. Tokens that are issued afterwards work, so disable the account at your identity
-provider too. Certificates, and tokens without `iat`, are refused until `tokens restore`.
+The caller's open calls and streams are ended. Tokens issued afterwards are accepted, so also disable the account at
+your identity provider. Certificates, and tokens without an `iat` claim, are rejected until you run `tokens restore`.
 
-The service has no list of names, so it accepts a misspelt one.";
-const RESTORE: &str = "Revoked tokens with `iat`, such as those of `tokens issue`, stay revoked. Issue a new one.";
+The service has no list of callers, so it cannot detect a misspelt name.";
+const RESTORE: &str = "\
+Revoked tokens with an `iat` claim, such as those from `tokens issue`, stay revoked. Issue a new token instead.";
 
 #[derive(Clone, Debug, clap::Args)]
 pub(in crate::cli) struct StopArgs {
-    /// The reason, in up to 200 characters. Only staff can read it.
+    /// The reason, up to 200 characters. Only staff can read it.
     #[arg(long, value_name = "TEXT")]
     reason: String,
     #[command(flatten)]
@@ -51,7 +54,7 @@ pub(in crate::cli) struct StopArgs {
 
 #[derive(Clone, Debug, clap::Args)]
 pub(in crate::cli) struct UndoArgs {
-    /// The reason, in up to 200 characters. Only staff can read it.
+    /// The reason, up to 200 characters. Only staff can read it.
     #[arg(long, value_name = "TEXT", default_value = "", hide_default_value = true)]
     reason: String,
     #[command(flatten)]
@@ -60,48 +63,49 @@ pub(in crate::cli) struct UndoArgs {
 
 #[derive(Clone, Debug, clap::Subcommand)]
 pub(in crate::cli) enum Change {
-    /// Stop a player from playing.
+    /// Suspend a player from play.
     #[command(after_help = help(SUSPEND, "operator or platform"))]
     Suspend {
-        /// The player.
+        /// The ID of the player to suspend.
         #[arg(value_name = "PLAYER_ID", value_parser = parse_player)]
         player: PlayerId,
-        /// Refuse their withdrawals too.
+        /// Also block the player's withdrawals.
         #[arg(long)]
         block_withdrawals: bool,
-        /// Your id for the case, in up to 64 ASCII characters without spaces. The default is the shared case.
+        /// Your ID for this case, up to 64 ASCII characters without spaces. Without an ID, the player's shared case is
+        /// used.
         #[arg(long, value_name = "ID", value_parser = NonEmptyStringValueParser::new())]
         case_id: Option<String>,
-        /// Accept a player who has no wallet yet. A misspelt id then succeeds too.
+        /// Allow suspending a player who has no wallet yet. With this option, a misspelt player ID is not detected.
         #[arg(long)]
         allow_no_wallet: bool,
         #[command(flatten)]
         args: StopArgs,
     },
-    /// End a suspension of a player.
+    /// End a player's suspension.
     #[command(after_help = help(REINSTATE, "operator or platform"))]
     Reinstate {
-        /// The player.
+        /// The ID of the player to reinstate.
         #[arg(value_name = "PLAYER_ID", value_parser = parse_player)]
         player: PlayerId,
-        /// The case to end. The default is the shared case, and no other.
+        /// The ID of the case to end. Without an ID, only the player's shared case ends.
         #[arg(long, value_name = "ID", value_parser = NonEmptyStringValueParser::new())]
         case_id: Option<String>,
         #[command(flatten)]
         args: UndoArgs,
     },
-    /// Stop the clock and the deals of a tournament.
+    /// Pause a tournament: stop its clock and deal no new hands.
     #[command(after_help = help(PAUSE, "table-manager or platform"))]
     Pause {
-        /// The id or name of any of its tables.
+        /// The ID or name of any table in the tournament.
         table: String,
         #[command(flatten)]
         args: StopArgs,
     },
-    /// End the pause of a tournament.
+    /// Resume a paused tournament.
     #[command(after_help = help(RESUME, "table-manager or platform"))]
     Resume {
-        /// The id or name of any of its tables.
+        /// The ID or name of any table in the tournament.
         table: String,
         #[command(flatten)]
         args: UndoArgs,
@@ -110,18 +114,18 @@ pub(in crate::cli) enum Change {
 
 #[derive(Clone, Debug, clap::Subcommand)]
 pub(in crate::cli) enum TokenChange {
-    /// Make a running service refuse all existing tokens and certificates of a name.
+    /// Make a running service reject a caller's existing tokens and certificates.
     #[command(after_help = help(REVOKE, "operator"))]
     Revoke {
-        /// The name of the caller. For a player, it is their id.
+        /// The caller's name. For a player, use the player ID.
         name: String,
         #[command(flatten)]
         args: StopArgs,
     },
-    /// Make a running service accept the certificates of a name again, and its tokens without `iat`.
+    /// Make a running service accept a revoked caller's certificates again, as well as their tokens without `iat`.
     #[command(after_help = help(RESTORE, "operator"))]
     Restore {
-        /// The name of the caller. For a player, it is their id.
+        /// The caller's name. For a player, use the player ID.
         name: String,
         #[command(flatten)]
         args: UndoArgs,
@@ -180,7 +184,7 @@ async fn suspend(service: &Service, request: pb::SuspendPlayerRequest) -> anyhow
     let (player, record) = (request.player_id, answer.record.unwrap_or_default());
     ensure!(
         record.case_id == request.case_id,
-        "the service is too old to know cases: it has suspended {player} in the shared case instead, which replaces \
+        "the service is too old to support cases: it suspended {player} in the shared case instead, which replaces \
          any earlier suspension"
     );
     let can = match (record.block_withdrawals, record.case_id.as_str()) {

@@ -12,18 +12,18 @@ use crate::pb;
 /// Options of `staff-records`.
 #[derive(Clone, Debug, clap::Args)]
 #[command(after_help = "\
-A player's kind and withdrawals are the result over all their cases. The case status says what was requested:
-open, blocking (open, and blocks withdrawals) or ended.
+For a player, the Kind and Withdrawals columns show the combined effect of all their cases. The Case status column shows
+what was requested for that case: open, blocking (open, with withdrawals blocked) or ended.
 
-These records are not in the signed log. Only `reconcile --state` notices if one changes or disappears.")]
+Staff records are not in the signed log. Only `reconcile --state` detects a changed or deleted record.")]
 pub(in crate::cli) struct StaffRecordsArgs {
-    /// Only those about this player, this name of a caller, or the table with this id.
+    /// Filter by subject: a player ID, a caller's name or a table ID.
     #[arg(long)]
     subject: Option<String>,
-    /// The zone of all times, such as Europe/Berlin. The default is this machine's zone.
+    /// The time zone for all times, such as Europe/Berlin. The default is this machine's time zone.
     #[arg(long, value_name = "ZONE", value_parser = zone::parse)]
     time_zone: Option<TimeZone>,
-    /// Add the case and its status to CSV. Text and JSON always have them.
+    /// Add the case ID and status columns to CSV output. Text and JSON output always include them.
     #[arg(long)]
     with_cases: bool,
     #[command(flatten)]
@@ -36,7 +36,7 @@ pub(in crate::cli) struct StaffRecordsArgs {
 pub(in crate::cli) async fn run(args: &StaffRecordsArgs) -> anyhow::Result<u8> {
     let frame = match &args.subject {
         Some(subject) => Frame::new(&format!("Staff records of {subject}"), None)
-            .hint("the spelling of the subject (case matters, and that of a pause is the id of its table)"),
+            .hint("the spelling of the subject (case matters, and a pause's subject is its table ID)"),
         None => Frame::new("Staff records", None),
     };
     let service = args.service.connect().await?;

@@ -20,26 +20,26 @@ const INTERRUPTED: i32 = 130;
 /// Options of `bots`.
 #[derive(Clone, Debug, clap::Args)]
 pub struct BotsArgs {
-    /// The id of the table. Without it, a new table is made.
+    /// The ID of the table to join. If omitted, a new table is created.
     #[arg(value_name = "TABLE")]
     table: Option<String>,
-    /// The number of bots. Bots from an earlier run that still have a seat are included. The others take free seats.
+    /// The number of bots, including any still seated from an earlier run. The rest take free seats.
     #[arg(long, value_name = "N", default_value_t = 5, value_parser = clap::value_parser!(u8).range(1..=8))]
     players: u8,
-    /// How many chips each bot brings. If its wallet has too few, it gets a deposit. The default is 50 big bets.
+    /// The buy-in of each bot. A bot whose wallet is short gets a deposit first. The default is 50 big bets.
     #[arg(long, value_name = "CHIPS", value_parser = clap::value_parser!(i64).range(1..))]
     buy_in: Option<i64>,
-    /// How long a bot thinks, in seconds. 0 is as fast as possible.
+    /// How long a bot thinks before acting, in seconds. Use 0 to play as fast as possible.
     #[arg(long, value_name = "SECONDS", default_value = "1.5", value_parser = seconds)]
     pace: Duration,
-    /// Let the players of the new table cut the deck. A hand waits up to this long for them: 0.1 to 10 seconds. The
-    /// table then has seven seats. The bots cut at any table that allows it.
+    /// Let players cut the deck at the new table, and wait up to this long for their cuts (0.1 to 10 seconds). Such a
+    /// table has seven seats. The bots cut at any table that allows it.
     #[arg(long, value_name = "SECONDS", value_parser = cut_time, conflicts_with = "table")]
     cut_time: Option<prost_types::Duration>,
-    /// The address of the service, as in `localhost:50051`.
+    /// The address of the service, such as `localhost:50051`.
     #[arg(long, env = "RAZZ_LISTEN", default_value = "127.0.0.1:50051", value_name = "HOST:PORT")]
     connect: Address,
-    /// How to reach a service that uses TLS.
+    /// The TLS and authentication options.
     #[command(flatten)]
     access: AccessArgs,
 }

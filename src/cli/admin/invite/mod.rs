@@ -25,26 +25,26 @@ const MAX_PLAYERS: usize = TableSettings::MAX_GUESTS;
 
 #[derive(Debug, clap::Args)]
 pub(in crate::cli) struct InviteArgs {
-    /// The file with the secret key, from `tokens new-key`.
+    /// The file that contains the secret signing key, as created by `tokens new-key`.
     #[arg(long, value_name = "PRIVATE.pem")]
     key: PathBuf,
-    /// The address of the console as the players reach it, such as `https://poker.example`.
+    /// The URL at which the players reach the console, such as `https://poker.example`.
     #[arg(long, value_name = "URL", value_parser = console_url)]
     url: Url,
-    /// Also invite the person who runs the game, as table-manager, cashier and operator. A host who plays needs a
-    /// second name among the players.
+    /// Also invite the person who runs the game, with the roles table-manager, cashier and operator. To play as well,
+    /// the host needs a second name in the list of players.
     #[arg(long, value_name = "NAME")]
     host: Option<String>,
-    /// The names of the players, with spaces between them. The same name always has the same wallet.
+    /// The players' names, separated by spaces. A name always refers to the same wallet.
     #[arg(value_name = "PLAYER", required_unless_present = "host")]
     players: Vec<String>,
-    /// Allow an address without TLS. Others on the network can then read the links and the cards.
+    /// Allow an http:// URL. Without TLS, anyone on the network can read the links and the cards.
     #[arg(long)]
     plain_http: bool,
-    /// The new file. An existing file is not changed.
+    /// The HTML file to create. An existing file is never overwritten.
     #[arg(long, value_name = "FILE", default_value = "invitations.html")]
     out: PathBuf,
-    /// How many days the links are valid.
+    /// The number of days until the links expire.
     #[arg(long, value_name = "N", default_value_t = 7, value_parser = clap::value_parser!(i64).range(1..=365))]
     days: i64,
     #[command(flatten)]
@@ -60,13 +60,13 @@ pub(in crate::cli) fn run(args: &InviteArgs) -> anyhow::Result<u8> {
     let (page, file) = (page::draw(&args.invitations(now, expires)?, &until)?, args.out.display());
     match Draft::with(&args.out, PRIVATE, page.as_bytes()).and_then(Draft::publish) {
         Err(error) if error.kind() == ErrorKind::AlreadyExists => {
-            bail!("{file} already exists: delete it, or name another file with --out")
+            bail!("{file} already exists: delete it, or specify another file with --out")
         }
         written => written.with_context(|| format!("--out {file}"))?,
     }
     say!("Open {file} in your browser. Keep the file to yourself: each link is a password until {until}.");
     if is_loopback(&args.url) {
-        warn("warning: these links work only on this machine. For phones, give --url its address in the network");
+        warn("warning: these links work only on this machine. For phones, set --url to its network address");
     }
     Ok(CLEAN)
 }
@@ -76,17 +76,17 @@ impl InviteArgs {
         ensure!(
             self.url.scheme() == "https" || self.plain_http || is_loopback(&self.url),
             "--url: with http://, others on the network can read the links and the cards. Use https://, or add \
-             --plain-http if you trust them all"
+             --plain-http if you trust everyone on the network"
         );
         ensure!(self.players.len() <= MAX_PLAYERS, "expected at most {MAX_PLAYERS} players");
         for (index, name) in self.players.iter().enumerate() {
             // Reject commas, because the console's "New game" form treats them as separators between names.
             ensure!(
                 PlayerId::new(name).is_some() && !name.contains(','),
-                "the name {name:?} cannot be used: expected 1 to 64 letters from A to Z, digits or signs, without \
+                "the name {name:?} cannot be used: expected 1 to 64 letters from A to Z, digits or symbols, without \
                  accents, spaces or commas"
             );
-            ensure!(!self.players[..index].contains(name), "{name} is named twice: give each player their own name");
+            ensure!(!self.players[..index].contains(name), "{name} is listed twice: give each player a unique name");
             ensure!(
                 self.host.as_ref() != Some(name),
                 "{name} is both the host and a player. A host who plays needs two names: try --host {name}-host"
@@ -118,10 +118,10 @@ fn console_url(text: &str) -> Result<Url, &'static str> {
     let url = Url::parse(text).ok().filter(|url| ["http", "https"].contains(&url.scheme()));
     let url = url.ok_or("expected an address such as https://poker.example or http://192.168.1.20:8080")?;
     if url.as_str() != url.origin().ascii_serialization() + "/" {
-        return Err("expected only a host and a port, as in https://poker.example: the console has no path or user");
+        return Err("expected only a host and a port, as in https://poker.example, without a path or user name");
     }
     if ip(&url).is_some_and(|ip| ip.is_unspecified()) || url.port() == Some(0) {
-        return Err("no phone can open this: expected this machine's address, such as http://192.168.1.20:8080");
+        return Err("no phone can open this URL: expected this machine's address, such as http://192.168.1.20:8080");
     }
     Ok(url)
 }

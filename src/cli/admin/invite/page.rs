@@ -45,7 +45,8 @@ pub fn draw(invitations: &[Invitation<'_>], until: &str) -> anyhow::Result<Strin
 }
 
 fn invitation(Invitation { name, is_host, link }: &Invitation<'_>) -> anyhow::Result<Markup> {
-    let code = qr_code(link).with_context(|| format!("the link of {name} fits no QR code: invite fewer at a time"))?;
+    let code =
+        qr_code(link).with_context(|| format!("{name}'s link is too long for a QR code: invite fewer players"))?;
     let open = |label: &str| html! { a.open href=(link) target="_blank" rel="noreferrer" { (label) } };
     Ok(html! {
         h2 { bdi { (name) } }

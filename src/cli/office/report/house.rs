@@ -91,6 +91,6 @@ pub(super) async fn books(args: &BooksArgs) -> anyhow::Result<u8> {
     if books.difference == 0 {
         return Ok(CLEAN);
     }
-    warn(&format!("the books differ by {}: `razz-dealer reconcile` finds where", grouped(books.difference)));
+    warn(&format!("the books differ by {}: run `razz-dealer reconcile` to find the cause", grouped(books.difference)));
     Ok(FINDING)
 }

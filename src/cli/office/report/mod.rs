@@ -15,67 +15,69 @@ use crate::cli::output::{in_words, warn};
 use crate::client::Failed;
 use crate::pb;
 
-/// The commands of `report`.
+/// The subcommands of `report`.
 #[derive(Clone, Debug, clap::Subcommand)]
 #[command(after_help = "\
-A report has one currency. A hand counts at the time when it was settled, and voided hands do not count.
+Each report covers one currency. Hands are selected by their settlement time, and voided hands are excluded.
 
 The rest of this text also applies to lists such as `hands` and `transfers`.
 
-A period includes --from and excludes --until. Without them, it covers all time. A time can be:
+A period includes --from and excludes --until. Without these options, it covers all time. A time can be:
 * 2027-01-31, today or yesterday: the start of that day. --day selects a whole day, even one of 23 or 25 hours.
-* '2027-01-31 18:00', with optional seconds: a local time. It is refused if a clock change skips or repeats it.
+* '2027-01-31 18:00', with optional seconds: a local time. It is rejected if a clock change skips or repeats it.
 * 2027-01-31T18:00:00+01:00: an exact time in RFC 3339.
 * 7d or 2w: that many days or weeks ago, at the current time of day. The period then begins with a partial day.
 * 12h, 30min or now: exactly that long ago.
 
 The time zone comes from --time-zone, or else from TZ, /etc/localtime or /etc/timezone. If the machine's zone has no
-IANA name, the command warns and uses UTC. Text and JSON name the zone. For CSV, standard error names the machine's.
+IANA name, the command prints a warning and uses UTC. Text and JSON output state the time zone. For CSV without
+--time-zone, the zone is printed to standard error.
 
-Totals cover the whole period even with --limit, and standard error says if rows are left out. The 5,000 newest tables
-are shown by name, followed by the id if the name is ambiguous. Older tables are shown by id. An unknown player or
-currency gives an empty result and a hint. If the service is busy or the connection fails, a call is retried 3 times.
+Totals cover the whole period even with --limit, and a note on standard error reports any omitted rows. The 5,000 newest
+tables are shown by name, followed by the ID if the name is ambiguous. Older tables are shown by ID. An unknown player
+or currency gives an empty result and a hint. If the service is busy or the connection fails, a call is retried 3 times.
 
 Exit codes:
-* 0: the output is printed, even if it is empty, lists suspects, or is cut short by a reader such as `head`. This
-  includes a report that warns on standard error and has `(incomplete)` in its title.
-* 1: the books differ, `rebuild` finds a fork, or a list omits an unreadable row, which standard error names. Run
-  `razz-dealer reconcile`.
-* 2: wrong usage, or the service refuses the call or is too old for it.
-* 3: the service is unavailable, or the disk is full. CSV and JSON are written page by page, so discard the output.")]
+* 0: the output was printed, even if it is empty, lists suspects, or was cut short by a reader such as `head`. This
+  includes an incomplete report, which prints a warning to standard error and has `(incomplete)` in its title.
+* 1: the books do not balance, `rebuild` found a fork, or a list omitted an unreadable row and reported it on standard
+  error. Run `razz-dealer reconcile`.
+* 2: wrong usage, or the service rejected the call or is too old to support it.
+* 3: the service is unavailable, or the disk is full. Discard any output: CSV and JSON are written page by page, so they
+  may be incomplete.")]
 pub(in crate::cli) enum Report {
-    /// The rake by day, table or player.
+    /// Show the rake by day, table or player.
     Rake(house::RakeArgs),
-    /// Each player's buy-ins, cash-outs and result, in a period or at a table.
+    /// Show each player's buy-ins, cash-outs and result, for a period or a table.
     #[command(after_help = "\
-A result comes from the hands, and is after the rake. It differs from cash-outs less buy-ins if the player had a seat
-at the start or the end of the period.")]
+A player's result is computed from their hands, net of rake. It differs from cash-outs minus buy-ins if the player was
+seated at the start or the end of the period.")]
     Results(results::ResultsArgs),
-    /// A player's sessions, with buy-in, result, hands and rake.
-    #[command(after_help = "A session that overlaps the period counts as a whole. Its result is after the rake.")]
+    /// List a player's sessions, with their buy-in, result, hands and rake.
+    #[command(after_help = "A session that overlaps the period is included in full. Its result is net of rake.")]
     Sessions(players::SessionsArgs),
-    /// The hands that two players shared, and the chips that went between them.
-    #[command(
-        after_help = "Without --limit, the text lists the newest 50 hands, and CSV and JSON list all. The totals \
-                            count the whole period."
-    )]
+    /// List the hands that two players shared, and the chips that moved between them.
+    #[command(after_help = "\
+Without --limit, text output lists the newest 50 hands, and CSV and JSON list all hands. The totals always cover the
+whole period.")]
     Pair(players::PairArgs),
-    /// Pairs who may be dumping chips or playing softly. A reason to look, never a proof.
-    #[command(after_help = "The service reads every hand of the period, which can take a while. --limit counts pairs.")]
+    /// List pairs who may be chip dumping or soft playing. A listing is a lead to investigate, not proof.
+    #[command(after_help = "The service reads every hand in the period, which can be slow. --limit applies to pairs.")]
     Suspicious(scope::ScopeArgs),
-    /// Players who lost their buy-ins quickly and steadily, to at most three others. A reason to look, never a proof.
+    /// List players who lost their buy-ins quickly and steadily to at most three others. A listing is a lead to
+    /// investigate, not proof.
     #[command(after_help = "\
-A loss may begin up to 24 hours before the period.
-Losses in 12 hands or fewer, and those that look like normal play, are missed.")]
+A reported loss may have begun up to 24 hours before the period.
+The report does not detect losses over 12 hands or fewer, or losses that look like normal play.")]
     QuickLosses(scope::ScopeArgs),
-    /// Deposits less withdrawals, against wallets, seats and rake. If they differ, the exit code is 1.
+    /// Compare deposits minus withdrawals with the chips in wallets, at seats and in rake. Exits with 1 if they differ.
     Books(house::BooksArgs),
-    /// Discard the stored reports, so that the service builds them again from the signed log.
+    /// Discard the stored reports, so that the service rebuilds them from the signed log.
     #[command(after_help = "\
-This needs the role operator. No record and no chip changes, and play goes on.
+Requires the role operator. Records and balances are not changed, and play continues.
 
-The service first checks all leaves of the log, so the default of --timeout is an hour. If the log has forked, the
-reports are kept, and the exit code is 1.")]
+The service first verifies every leaf of the signed log, so --timeout defaults to one hour. If the log has forked, the
+existing reports are kept and the exit code is 1.")]
     Rebuild(ServiceArgs),
 }
 
@@ -101,7 +103,7 @@ async fn rebuild(service: &ServiceArgs) -> anyhow::Result<u8> {
             Ok(CLEAN)
         }
         Err(error) if error.downcast_ref::<Failed>().is_some_and(|failed| failed.reason == "LOG_FORKED") => {
-            warn(&format!("the reports are kept, because they cannot be built again: {}", in_words(&error)));
+            warn(&format!("the reports are kept, because they cannot be rebuilt: {}", in_words(&error)));
             warn("run `razz-dealer reconcile`. Then restore the log, or start a new one with `razz-dealer tlog start`");
             Ok(FINDING)
         }

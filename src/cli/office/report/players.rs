@@ -10,7 +10,7 @@ use crate::pb;
 /// Options of `report sessions`.
 #[derive(Clone, Debug, clap::Args)]
 pub(in crate::cli) struct SessionsArgs {
-    /// Whose sessions.
+    /// The ID of the player whose sessions to list.
     #[arg(value_name = "PLAYER_ID", value_parser = parse_player)]
     player: PlayerId,
     #[command(flatten)]
@@ -31,10 +31,11 @@ pub(super) async fn sessions(SessionsArgs { player, scope }: &SessionsArgs) -> a
 /// Options of `report pair`.
 #[derive(Clone, Debug, clap::Args)]
 pub(in crate::cli) struct PairArgs {
-    /// One player. The net flow counts from this player to the other. Below zero, the chips went the other way.
+    /// The first player. The net flow is measured from this player to the other, so it is negative if the chips went
+    /// the other way.
     #[arg(value_name = "PLAYER_ID", value_parser = parse_player)]
     player: PlayerId,
-    /// The other player.
+    /// The second player.
     #[arg(value_name = "OTHER_PLAYER_ID", value_parser = parse_player)]
     other: PlayerId,
     #[command(flatten)]

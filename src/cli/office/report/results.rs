@@ -10,7 +10,7 @@ use crate::pb;
 /// Options of `report results`.
 #[derive(Clone, Debug, clap::Args)]
 pub(in crate::cli) struct ResultsArgs {
-    /// Only at the table with this id or name, which may be closed. It needs no --currency.
+    /// Filter by table ID or name. The table may be closed or in any currency, so --currency is not needed.
     #[arg(long, value_name = "TABLE")]
     table: Option<String>,
     #[command(flatten)]

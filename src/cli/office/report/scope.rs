@@ -47,7 +47,7 @@ impl ScopeArgs {
         let pb::ReportCoverage { entry_count, pending_count, unreadable_count } = coverage.unwrap_or_default();
         let gaps = [
             (pending_count, "are not counted yet", "Try again later"),
-            (unreadable_count, "cannot be read", "Run `razz-dealer reconcile`, and after a repair `report rebuild`"),
+            (unreadable_count, "cannot be read", "Run `razz-dealer reconcile`, repair them, then run `report rebuild`"),
         ];
         let mut mark = "";
         for (count, why, advice) in gaps.into_iter().filter(|(count, ..)| *count > 0) {

@@ -21,25 +21,26 @@ use printer::Printer;
 /// Options of `cut`.
 #[derive(Clone, Debug, clap::Args)]
 #[command(after_help = "\
-Start it before you sit down, on one device, and keep it running while you play. It waits until you have a seat and the
-table has a cut_time. It never acts for you, and prints no card. If the connection is lost, it connects again.
+Start this command on one device before you sit down, and keep it running while you play. It waits until you have a seat
+and the table has a cut_time. It never acts for you and never prints cards. It reconnects if the connection is lost.
 
 Afterwards, `razz-dealer evidence --receipts` fetches your hands, and `razz-dealer verify --receipts` checks them. Only
 that check shows whether your cuts were used.
 
-Exit codes: 0 after Ctrl-C or when the table is closed, 2 wrong usage, a file that cannot be used, or the house refuses
-to show the table or skips over 10,000 hands, 3 the service is unavailable at the start, or the disk is full.")]
+Exit codes: 0 stopped by Ctrl-C or the table was closed, 2 wrong usage, an unusable file, or the house refused to show
+the table or skipped more than 10,000 hands, 3 the service is unavailable at startup or the disk is full.")]
 pub(in crate::cli) struct CutArgs {
-    /// The table's id.
+    /// The ID of the table.
     #[arg(value_name = "TABLE_ID", value_parser = parse_table)]
     table: TableId,
-    /// Add a line for each hand to this file. It holds no secret. Keep it: without it, your cuts prove nothing.
+    /// Append a receipt for each hand to this file. The file contains no secrets. Keep it, because your cuts prove
+    /// nothing without it.
     #[arg(long, value_name = "FILE")]
     receipts: PathBuf,
-    /// Who cuts. A player's own token implies it.
+    /// The ID of the player to cut for. Not needed if you use that player's token.
     #[arg(long, value_name = "PLAYER_ID", value_parser = parse_player)]
     player: Option<PlayerId>,
-    /// The address of the service, as in `localhost:50051`.
+    /// The address of the service, such as `localhost:50051`.
     #[arg(long, default_value = "127.0.0.1:50051", value_name = "HOST:PORT")]
     connect: Address,
     #[command(flatten)]
@@ -48,10 +49,7 @@ pub(in crate::cli) struct CutArgs {
 
 /// Cuts each deck until a signal stops the command or the table is closed.
 pub(in crate::cli) async fn run(args: &CutArgs) -> anyhow::Result<u8> {
-    anyhow::ensure!(
-        args.receipts.as_os_str() != "-",
-        "--receipts must name a file, because each line is synced to disk"
-    );
+    anyhow::ensure!(args.receipts.as_os_str() != "-", "--receipts must be a file, because each line is synced to disk");
     let (stop, printer) = (stop_signal()?, Printer::start());
     let ended = tokio::select! {
         ended = Box::pin(cut(args, &printer)) => ended.map(|()| "The table is closed."),
@@ -84,5 +82,5 @@ async fn cut(args: &CutArgs, printer: &Printer) -> anyhow::Result<()> {
 /// Returns the ID of the player that the token or client certificate identifies.
 async fn caller(client: &mut Client) -> anyhow::Result<PlayerId> {
     let info = client.server.get_server_info(pb::GetServerInfoRequest {}).await?.into_inner();
-    PlayerId::new(&info.player_id).context("expected a player's token in --token-file, or --player")
+    PlayerId::new(&info.player_id).context("no player was specified: use --player, or a player's token in --token-file")
 }

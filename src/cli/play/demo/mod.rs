@@ -22,14 +22,14 @@ use crate::world::World;
 /// Options of `demo`.
 #[derive(Clone, Copy, Debug, clap::Args)]
 pub struct DemoArgs {
-    /// Always play the same cards and actions for this number. Without it, the deck is random. With --web,
-    /// it seeds only the choices of the live bots.
+    /// Seed the demo, so that the same number always gives the same cards and actions. Without a seed, the deck is
+    /// random. With --web, the seed affects only the decisions of the live bots.
     #[arg(long, value_name = "N")]
     seed: Option<u64>,
-    /// Run a club with bots and three days of past hands, and serve its console until Ctrl-C.
+    /// Run a club with bots and three days of hand history, and serve its console until you press Ctrl-C.
     #[arg(long)]
     web: bool,
-    /// The loopback address of the console. Without it, a free port of 127.0.0.1.
+    /// The loopback address to serve the console on. The default is a free port on 127.0.0.1.
     #[arg(long, value_name = "ADDR", requires = "web", value_parser = web::loopback)]
     listen: Option<SocketAddr>,
 }
@@ -94,7 +94,7 @@ impl Demo {
         let (table_id, request_id) = (TABLE.to_owned(), self.request_id());
         let create = pb::CreateTableRequest { table_id, settings: Some(settings), request_id };
         let table =
-            self.client.tables.create_table(create).await?.into_inner().table.context("the answer has no table")?;
+            self.client.tables.create_table(create).await?.into_inner().table.context("the response has no table")?;
         story::table(&table);
         for (seat, (name, chips)) in (1..).zip(PLAYERS) {
             let (player_id, request_id) = (name.to_lowercase(), self.request_id());
@@ -119,7 +119,7 @@ impl Demo {
     async fn play(&mut self) -> anyhow::Result<()> {
         let (table_id, request_id) = (TABLE.to_owned(), self.request_id());
         let deal = pb::DealRequest { table_id, hand_number: 1, request_id, during_pause: false };
-        let mut hand = self.client.dealer.deal(deal).await?.into_inner().hand.context("the answer has no hand")?;
+        let mut hand = self.client.dealer.deal(deal).await?.into_inner().hand.context("the response has no hand")?;
         let mut view = read(&hand)?;
         story::dealt(&view);
         while let Some(turn) = hand.turn.take() {
@@ -134,7 +134,7 @@ impl Demo {
                 request_id: self.request_id(),
                 as_player: String::new(),
             };
-            hand = self.client.dealer.act(act).await?.into_inner().hand.context("the answer has no hand")?;
+            hand = self.client.dealer.act(act).await?.into_inner().hand.context("the response has no hand")?;
             let next = read(&hand)?;
             story::action(&view, seat, offer, &next);
             view = next;
@@ -146,7 +146,7 @@ impl Demo {
     /// Loads the hand as one of its players sees it.
     async fn hand_of(&mut self, hand: &str, player: &str) -> anyhow::Result<View> {
         let get = pb::GetHandRequest { hand_id: hand.to_owned(), as_player: player.to_owned() };
-        read(&self.client.dealer.get_hand(get).await?.into_inner().hand.context("the answer has no hand")?)
+        read(&self.client.dealer.get_hand(get).await?.into_inner().hand.context("the response has no hand")?)
     }
 
     /// Collects the rake and prints all balances. Returns whether they add up to the total deposited.

@@ -37,7 +37,7 @@ pub(super) async fn run(listen: Option<SocketAddr>, seed: Option<u64>) -> anyhow
 
     let dealer = Box::pin(dealer_with_past(&world)).await?;
     let club = Box::pin(Club::open(Arc::clone(&dealer), world.clone())).await?;
-    ensure!(dealer.count_reports().await, "the reports of the demo could not be counted");
+    ensure!(dealer.count_reports().await, "the demo's reports could not be built");
     let console = Console {
         pool: Pool::new(calls.local_addr()?.into()),
         roles: grpc::ROLES,
@@ -61,7 +61,7 @@ pub(super) async fn run(listen: Option<SocketAddr>, seed: Option<u64>) -> anyhow
         () = dealer.run(pending()) => {}
         () = console_server::serve(pages, Arc::new(console)) => {}
     }
-    bail!("the demo has stopped")
+    bail!("the demo stopped unexpectedly")
 }
 
 async fn dealer_with_past(world: &World) -> anyhow::Result<Arc<Dealer>> {

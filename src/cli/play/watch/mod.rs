@@ -35,16 +35,16 @@ const EVENTS: usize = 200;
 /// Options of `watch`.
 #[derive(Clone, Debug, clap::Args)]
 pub struct WatchArgs {
-    /// The id of the table. The default is the newest open one. Tables of the default currency come first.
+    /// The ID of the table to watch. The default is the newest open table, preferring those in the default currency.
     #[arg(value_name = "TABLE")]
     table: Option<String>,
     /// Also show the hole cards that this player may see.
     #[arg(long, value_name = "PLAYER", default_value = "", hide_default_value = true)]
     as_player: String,
-    /// The address of the service, as in `localhost:50051`.
+    /// The address of the service, such as `localhost:50051`.
     #[arg(long, env = "RAZZ_LISTEN", default_value = "127.0.0.1:50051", value_name = "HOST:PORT")]
     connect: Address,
-    /// How to reach a service that uses TLS.
+    /// The TLS and authentication options.
     #[command(flatten)]
     access: AccessArgs,
 }
@@ -78,7 +78,7 @@ async fn newest_table(client: &mut Client, as_player: &str) -> anyhow::Result<St
             return Ok(table.table_id);
         }
     }
-    anyhow::bail!("there is no open table: `razz-dealer bots` makes one")
+    anyhow::bail!("there is no open table: run `razz-dealer bots` to create one")
 }
 
 /// Draws the table on the screen, and redraws it after each change.
