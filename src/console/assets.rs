@@ -1,4 +1,4 @@
-//! The files that are compiled into the binary. They need no token.
+//! Serves the static files that are compiled into the binary. Fetching them requires no token.
 
 use super::http::{self, Response};
 use super::verify;

@@ -1,4 +1,4 @@
-//! The open cases of a suspended player, for their page and its forms.
+//! Reads and renders the open cases of a suspended player, for the player's page and the suspension forms.
 
 use maud::{Markup, html};
 
@@ -11,7 +11,7 @@ pub fn is_about_player(record: &pb::StaffRecord) -> bool {
     matches!(record.kind(), Kind::PlayerSuspended | Kind::PlayerReinstated)
 }
 
-/// Newest first.
+/// Returns the player's open cases, newest first.
 pub async fn open(visit: &Visit, player: &str) -> Answer<Vec<pb::OpenCase>> {
     // An empty subject would list the records of all players.
     if player.is_empty() {
@@ -21,7 +21,7 @@ pub async fn open(visit: &Visit, player: &str) -> Answer<Vec<pb::OpenCase>> {
     loop {
         let page = call!(visit, staff.list_staff_records(request.clone()))?;
         match page.records.into_iter().find(is_about_player) {
-            // A dealer of release 0.2.0 lists no cases. Its newest suspension is the shared case.
+            // A dealer of release 0.2.0 does not list cases, so treat its newest suspension as the shared case.
             Some(record)
                 if (record.kind(), record.case_status()) == (Kind::PlayerSuspended, pb::CaseStatus::Unspecified) =>
             {

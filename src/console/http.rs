@@ -1,4 +1,4 @@
-//! Parameters of requests, links, and kinds of responses.
+//! HTTP helpers that parse request parameters, and build URLs and responses.
 
 use std::convert::Infallible;
 use std::time::Duration;
@@ -13,7 +13,8 @@ use url::form_urlencoded;
 
 use crate::client::{Problem, ProblemKind};
 
-/// What pages call the currency without a name. No other one can be called so.
+/// The label that pages show for the default currency, which has no name. It is not a valid name for any other
+/// currency.
 pub(super) const DEFAULT_CURRENCY: &str = "(default)";
 const MAX_FORM_BYTES: usize = 32 * 1024;
 const FORM_TIMEOUT: Duration = Duration::from_secs(10);
@@ -21,7 +22,7 @@ const FORM_TIMEOUT: Duration = Duration::from_secs(10);
 pub(super) type Response = hyper::Response<Body>;
 pub(super) type Answer<T = Response> = Result<T, Problem>;
 
-/// The values of a query or a form.
+/// The parameters of a query string or a submitted form.
 #[derive(Clone, Default)]
 pub(super) struct Params(Vec<(String, String)>);
 
@@ -37,7 +38,8 @@ impl Params {
         }
     }
 
-    /// Empty if it is missing. Pasted values often have spaces around them, so those are dropped.
+    /// Returns the value of `name`, or an empty string if it is missing. The value is trimmed, because pasted text
+    /// often has spaces around it.
     pub fn get(&self, name: &str) -> &str {
         let value = self.0.iter().find(|(key, _)| key == name).map_or("", |(_, value)| value.trim());
         if name.ends_with("currency") && value == DEFAULT_CURRENCY { "" } else { value }
@@ -62,7 +64,7 @@ pub(super) fn encode(pairs: &[(&str, &str)]) -> String {
     form_urlencoded::Serializer::new(String::new()).extend_pairs(given).finish()
 }
 
-/// A path with a query. Users' text belongs only in the query: a player can be called `..`.
+/// Builds a URL from a path and a query. Put user input only in the query, because a player's ID can be `..`.
 pub(super) fn url(path: &str, query: &[(&str, &str)]) -> String {
     let query = encode(query);
     if query.is_empty() { path.to_owned() } else { format!("{path}?{query}") }
@@ -76,14 +78,14 @@ pub(super) fn file(content_type: &'static str, body: impl Into<Body>) -> Respons
     ([(CONTENT_TYPE, content_type)], body.into()).into_response()
 }
 
-/// `name` is never users' text.
+/// Builds a response that the browser saves as a file. `name` is not escaped, so it must never contain user input.
 pub(super) fn download(name: &str, content_type: &'static str, body: impl Into<Body>) -> Response {
     ([(CONTENT_DISPOSITION, format!("attachment; filename=\"{name}\""))], file(content_type, body)).into_response()
 }
 
 pub(super) fn stream(content_type: &'static str, parts: impl Stream<Item = String> + Send + 'static) -> Response {
     let body = Body::from_stream(parts.map(Ok::<_, Infallible>));
-    // Without this header, nginx would hold the parts back.
+    // Without this header, nginx would buffer the stream.
     ([("x-accel-buffering", "no")], file(content_type, body)).into_response()
 }
 

@@ -1,18 +1,19 @@
-//! The players and currencies that a form or a filter offers. If they cannot be read, the visitor can still type.
+//! Loads the players and currencies that forms and filters suggest. If loading fails, the visitor can still type a
+//! value.
 
 use super::visit::Visit;
 use crate::identity::Role;
 use crate::pb;
 
-/// One call's worth. The API cannot search wallets, and has no list of currencies.
+/// The number of wallets to read, in a single call. The API can neither search wallets nor list currencies.
 const WALLETS: i32 = 1000;
 
 #[derive(Default)]
 pub(super) struct Known {
-    /// In order, with the house. Empty for a player.
+    /// The sorted player IDs, including the house. Empty if the visitor is a player.
     pub players: Vec<String>,
     pub has_more_players: bool,
-    /// Whether a currency with a name is in use, or is asked for.
+    /// Whether a named currency is in use, or is specified in the request's parameters.
     pub has_currencies: bool,
 }
 
@@ -20,7 +21,7 @@ impl Known {
     pub async fn read(visit: &Visit) -> Known {
         let request = pb::ListWalletsRequest { all_currencies: true, page_size: WALLETS, ..Default::default() };
         let Ok(page) = call!(visit, wallets.list_wallets(request)) else {
-            // A hidden field could send chips to the wrong wallet.
+            // Show the currency field to be safe: hiding it could send chips to the wrong wallet.
             return Known { has_currencies: true, ..Known::default() };
         };
         let has_currencies = ["currency", "settings.currency"].iter().any(|name| visit.params.has(name))

@@ -1,4 +1,4 @@
-//! What is around every page.
+//! The layout that all pages share: header, navigation and footer. Also renders the error page.
 
 use hyper::StatusCode;
 use maud::{DOCTYPE, Markup, html};
@@ -10,7 +10,7 @@ use crate::client::{Problem, ProblemKind};
 use crate::identity::Role;
 use crate::text;
 
-/// What a page says after a form has led to it.
+/// The success notice that a page shows after a form redirects to it, keyed by the `done` parameter.
 const DONE: [(&str, &str); 20] = [
     ("new-game", "The game is ready. Go back to the invitations, and show each player their code."),
     ("create-table", "The table is open."),

@@ -1,11 +1,12 @@
-//! The console: pages for people.
+//! The console: the web interface for staff and players.
 //!
-//! It is a client of the API, and has no rights of its own. Each call carries the token of its visitor, so the dealer's
-//! table of roles is the only access control. It stores nothing.
+//! The console is an API client and has no rights of its own. Each call carries the visitor's token, so the dealer's
+//! table of roles is the only access control. The console stores nothing.
 //!
-//! A request passes `routes` and `guard`. It becomes a `visit`, and ends in `pages` or `forms`.
+//! A request passes through `routes` and `guard`, gets a `Visit`, and is handled in `pages` or `forms`.
 
-/// Makes a call for a visitor. It is retried if the dealer asks for a short wait: a command has its request id by then.
+/// Calls the dealer on behalf of a visitor, and retries if the dealer requests a short wait. Retrying a command is
+/// safe, because it already has its request ID.
 macro_rules! call {
     ($visit:expr, $service:ident.$method:ident($request:expr)) => {{
         let (request, mut retries) = ($request, $crate::console::visit::Retries::default());
@@ -42,26 +43,27 @@ use crate::evidence::Verifier;
 use crate::identity::Role;
 use crate::world::World;
 
-/// The console of one dealer.
+/// The configuration and connections that the console uses to serve pages for one dealer.
 pub(crate) struct Console {
     pub pool: Pool,
-    /// The roles of each method. They decide only what is offered: the dealer decides what is allowed.
+    /// The roles that may call each API method. The console uses them only to choose which links and forms to show; the
+    /// dealer enforces them.
     pub roles: &'static [(&'static str, &'static [Role])],
     pub access: Access,
-    /// The keys that evidence is checked with.
+    /// The keys used to verify evidence.
     pub verifier_keys: Vec<Verifier>,
-    /// The zone of all times and days.
+    /// The time zone in which the console shows and parses all times and dates.
     pub time_zone: TimeZone,
     pub world: World,
 }
 
-/// Who may visit. Unless it is `Tokens`, the console must listen on loopback.
+/// The console's access control mode. In any mode but `Tokens`, the console must listen on loopback.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub(crate) enum Access {
-    /// Whoever has a token.
+    /// Visitors must sign in with a token.
     Tokens,
-    /// Everybody on this machine, because the dealer does not check who calls.
+    /// Anyone on this machine may use the console, because the dealer does not authenticate callers.
     Open,
-    /// The same, and they play as this player.
+    /// Like `Open`, but every visitor plays as `player`.
     Demo { player: String },
 }

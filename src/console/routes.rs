@@ -1,4 +1,4 @@
-//! Which page answers which request. No GET sends a command.
+//! Routes each request to its page or form. A GET request never sends a command.
 
 use std::sync::Arc;
 
@@ -86,7 +86,8 @@ fn refusal(visit: Option<&Visit>, request: &Parts, problem: &Problem) -> Respons
     if problem.kind == ProblemKind::NotAuthenticated {
         return sign_in::ask(request);
     }
-    // A reload sends the same request id. A form that is filled in again has a new one.
+    // Suggest a reload, which is safe because it resends the same request ID. Filling in the form again would generate
+    // a new ID.
     let may_reload = problem.kind == ProblemKind::Failed && request.method == Method::POST;
     layout::problem_page(visit, problem, may_reload)
 }

@@ -1,5 +1,6 @@
-//! A hand, step by step. Each step is a `Hand` as the API would have shown it, so one drawing serves the live table and
-//! the replayer. It uses only the history that the visitor got, and so cannot show more.
+//! Splits a hand into steps for the replayer. The state after each step is a `Hand` as the API would have returned it,
+//! so the live table and the replayer share their rendering code. The steps are built only from the history that the
+//! visitor received, so they cannot reveal anything more.
 
 use prost_types::Timestamp;
 
@@ -9,9 +10,9 @@ use crate::pb::{self, ActionType, GameEventType as Type, HandPlayerStatus as Sta
 /// Events that are shown together.
 pub(super) struct Step<'a> {
     pub events: &'a [pb::GameEvent],
-    /// The one that names the step.
+    /// The main event, which gives the step its label.
     pub event: &'a pb::GameEvent,
-    /// How long the player thought, in milliseconds.
+    /// The time that the player took to act, in milliseconds.
     pub thinking_ms: Option<i64>,
 }
 
@@ -31,7 +32,7 @@ pub(super) fn steps(events: &[pb::GameEvent]) -> Vec<Step<'_>> {
     steps
 }
 
-/// The hand after the step with this index. `last` is the hand after all of them.
+/// Returns the state of the hand after the step at `index`. `last` is the state after the final step.
 pub(super) fn hand_after(last: &pb::Hand, steps: &[Step<'_>], index: usize) -> pb::Hand {
     let Some(next) = steps.get(index + 1).map(|step| step.event) else { return last.clone() };
     let seated = |player: &pb::HandPlayer| pb::HandPlayer {
@@ -95,7 +96,7 @@ fn apply(hand: &mut pb::Hand, event: &pb::GameEvent) {
     }
 }
 
-/// For each pot, what each player of the hand has put into it (R34).
+/// Returns each player's contribution to each pot, indexed by pot and then by player (R34).
 pub(super) fn contributions(hand: &pb::Hand) -> Vec<Vec<i64>> {
     let seat = |player: &pb::HandPlayer| u8::try_from(player.seat).ok().and_then(Seat::new);
     let is_playing = hand.status() == pb::HandStatus::Playing;

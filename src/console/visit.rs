@@ -1,4 +1,5 @@
-//! One request of a visitor whom the dealer has identified. Pages reach the dealer only through it.
+//! The context of one request from a visitor whom the dealer has identified. Pages make all their calls to the dealer
+//! through this context.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -14,19 +15,19 @@ use crate::identity::Role;
 use crate::pb::{self, CallerRole};
 
 const CALL_TIMEOUT: Duration = Duration::from_secs(20);
-/// These read every hand of their period.
+/// The methods that get `SEARCH_TIMEOUT`, because they read every hand in the requested period.
 const SEARCHES: [&str; 3] = ["list_quick_losses", "list_results", "list_suspicious_pairs"];
 const SEARCH_TIMEOUT: Duration = Duration::from_mins(5);
-/// How long the retries of one call may wait in all.
+/// The maximum total time to wait between the retries of one call.
 const RETRY_BUDGET: Duration = Duration::from_secs(2);
 
 pub(super) struct Visit {
     pub console: Arc<Console>,
     pub caller: pb::GetServerInfoResponse,
-    /// A new UUID. The request ids of the forms on its page are made from it.
+    /// A fresh UUID, from which the forms on the page derive their request IDs.
     pub id: String,
     pub path: String,
-    /// The query of a GET, or the form of a POST.
+    /// The query parameters of a GET, or the form fields of a POST.
     pub params: Params,
     token: Option<String>,
     lease: Lease,
@@ -41,19 +42,20 @@ impl Visit {
         Ok(Visit { console, caller, id, path: path.to_owned(), params, token, lease })
     }
 
-    /// The same visitor at another page, with room for one more stream.
+    /// Creates a context for the same visitor at another path. It has its own lease, so it can open one more stream.
     pub fn fork(&self, id: String, path: String) -> Answer<Visit> {
         let (console, caller, token) = (Arc::clone(&self.console), self.caller.clone(), self.token.clone());
         let lease = console.pool.lease(token.as_deref())?;
         Ok(Visit { console, caller, id, path, params: Params::default(), token, lease })
     }
 
-    /// By the console's clock, because that of a browser may be wrong. Negative for the past.
+    /// Returns the milliseconds until `time`, which are negative if it has passed. Uses the console's clock, because
+    /// the browser's clock may be wrong.
     pub fn millis_until(&self, time: prost_types::Timestamp) -> i64 {
         time.seconds.saturating_mul(1000) - self.console.world.now() / 1000 + i64::from(time.nanos / 1_000_000)
     }
 
-    /// It has room for one call or stream at a time.
+    /// Returns the visitor's API client, which has capacity for one call or stream at a time.
     pub const fn client(&self) -> &Client {
         &self.lease.client
     }
@@ -62,7 +64,7 @@ impl Visit {
         self.params.get(name).to_owned()
     }
 
-    /// This page with one other value in its query.
+    /// Returns the URL of this page with the query parameter `name` set to `value`.
     pub fn url_with(&self, name: &str, value: &str) -> String {
         let mut params = self.params.clone();
         params.set("done", "");
@@ -86,12 +88,14 @@ impl Visit {
         self.roles().any(|own| own == role)
     }
 
-    /// Whether to offer what needs this method, such as `Deposit`.
+    /// Returns whether the visitor's roles allow the API method, such as `Deposit`. Pages use this to choose what to
+    /// show.
     pub fn may(&self, method: &str) -> bool {
         self.roles_for(method).iter().any(|role| self.is(*role))
     }
 
-    /// Refuses a page that is of no use without this method.
+    /// Returns an error if the visitor may not call `method`. Pages that are useless without the method call this
+    /// first.
     pub fn require(&self, method: &str) -> Answer<()> {
         let roles: Vec<_> = self.roles_for(method).iter().map(|role| role.name()).collect();
         let why = format!("this page needs the role {}", roles.join(" or "));
@@ -103,12 +107,13 @@ impl Visit {
         self.console.roles.iter().find(|(name, _)| is_meant(name)).map_or(&[], |(_, roles)| roles)
     }
 
-    /// Whether to offer what belongs to a player.
+    /// Returns whether to show the visitor links and data that belong to `player`.
     pub fn may_see(&self, player: &str) -> bool {
         !self.is(Role::Player) || self.caller.player_id == player
     }
 
-    /// The only source of `as_player`. It never comes from a request, so staff see no down cards (promise 3).
+    /// Returns the `as_player` value for API calls, and is its only source. The value never comes from the HTTP
+    /// request, so staff cannot see down cards (promise 3 in `docs/guarantees.md`).
     pub fn as_player(&self) -> String {
         if let Access::Demo { player } = &self.console.access { player.clone() } else { String::new() }
     }
@@ -117,7 +122,7 @@ impl Visit {
         matches!(self.console.access, Access::Demo { .. })
     }
 
-    /// Who the visitor is at a table. Empty for staff.
+    /// Returns the visitor's player ID, which is empty for staff.
     pub fn player(&self) -> &str {
         if let Access::Demo { player } = &self.console.access { player } else { &self.caller.player_id }
     }
@@ -132,7 +137,7 @@ impl Visit {
     }
 }
 
-/// Asks the dealer who has this token.
+/// Calls the dealer to identify the holder of `token`.
 pub(super) async fn identify(console: &Console, token: Option<&str>) -> Answer<pb::GetServerInfoResponse> {
     let needs_token = console.access == Access::Tokens;
     let sign_in = || Err(Problem::new(ProblemKind::NotAuthenticated, "sign in first"));
@@ -146,13 +151,14 @@ pub(super) async fn identify(console: &Console, token: Option<&str>) -> Answer<p
             answer => break answer?,
         }
     };
-    // The dealer can have been restarted with other options. Only one that checks nobody gives no name.
+    // Check on every request, because the dealer may have been restarted with other options. The name is empty only if
+    // the dealer does not authenticate callers.
     match (caller.caller_name.is_empty(), token) {
         (true, _) if needs_token => {
             let why = "the dealer does not check tokens: give it --token-keys, or restart the console on loopback";
             Err(Problem::new(ProblemKind::NotAllowed, why))
         }
-        // A proxy has lent its own certificate.
+        // A name without a token comes from a proxy's own client certificate, and does not identify the visitor.
         (false, None) => sign_in(),
         _ => Ok(caller),
     }
@@ -164,12 +170,12 @@ pub(super) async fn in_time<T, E: Into<Problem>>(method: &str, call: impl Future
     timeout(limit, call).await.map_err(late)?.map_err(Into::into)
 }
 
-/// How long the retries of a call have waited.
+/// The total time that one call has waited between retries.
 #[derive(Default)]
 pub(super) struct Retries(Duration);
 
 impl Retries {
-    /// Waits, and returns whether to retry.
+    /// Returns whether to retry the call. If so, first waits for the delay that the dealer requested.
     pub async fn wait(&mut self, problem: &Problem) -> bool {
         let Some(pause) = problem.retry_after else { return false };
         let pause = pause.max(Duration::from_millis(50));

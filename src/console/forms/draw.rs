@@ -1,4 +1,4 @@
-//! The two pages of a form: its fields, and the question.
+//! Renders the two pages of a form: the input page and the confirmation page.
 
 use maud::{Markup, html};
 
@@ -16,7 +16,7 @@ const LEVELS_WARNING: &str = "This form does not change the levels. Take care if
     change only the coming levels, pause the tournament, keep the start time and all levels and breaks up to and \
     including the current one, send the same new list to every table, and resume.";
 
-/// A form without fields is its own question.
+/// Renders the input page. For a form without fields, this page also serves as the confirmation.
 pub fn fields(visit: &Visit, form: &Form, about: &About, values: &Params, problem: Option<&Problem>) -> Response {
     let errors: Vec<_> = form.fields.iter().map(|field| field.error(problem?)).collect();
     let (first_error, placed) = (errors.iter().position(Option::is_some), errors.iter().flatten().count());
@@ -33,7 +33,7 @@ pub fn fields(visit: &Visit, form: &Form, about: &About, values: &Params, proble
         }
     };
     let unplaced = problem.filter(|problem| placed < problem.fields.len().max(1));
-    // The settings that a table has are not hidden.
+    // Expand "More" for an existing table, so that none of its settings are hidden.
     let is_open = about.settings.is_some()
         || unplaced.is_some()
         || form.fields.iter().zip(&errors).any(|(field, error)| field.is_more && error.is_some());

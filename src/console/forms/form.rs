@@ -1,5 +1,5 @@
-//! What a form is made of, and how its values are read. A field has the name of its field in the API, so the dealer's
-//! refusals find their place.
+//! Defines forms and their fields, and parses submitted values. Each field has the same name as its API field, so that
+//! the dealer's validation errors can be shown next to the right input.
 
 use futures_util::future::BoxFuture;
 
@@ -10,38 +10,38 @@ use crate::console::http::{self, Answer, Params, Response};
 use crate::console::visit::Visit;
 
 pub struct Form {
-    /// The end of its path.
+    /// The last segment of the form's URL path.
     pub name: &'static str,
-    /// Also the label of its last button.
+    /// The title of the page, which is also the label of the final submit button.
     pub title: &'static str,
-    /// What it will do.
+    /// A description of what submitting the form will do.
     pub effect: &'static str,
     pub method: &'static str,
     pub subject: Subject,
     pub fields: &'static [Field],
-    /// Everything that moves chips does.
+    /// Whether the form shows a confirmation page. Every form that moves chips does.
     pub asks_first: bool,
-    /// Makes the call. All values are well-formed by then.
+    /// Calls the dealer. All values have been checked for well-formedness before this runs.
     pub run: for<'a> fn(&'a Visit) -> BoxFuture<'a, Answer>,
 }
 
-/// What a form is about.
+/// The kind of object that a form acts on.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub enum Subject {
     Room,
-    /// Whoever has tokens with this `name`.
+    /// The caller whose tokens have the name in the `name` parameter.
     Name,
-    /// That of `player_id`.
+    /// The player identified by `player_id`.
     Player,
-    /// That of `player_id` and `currency`.
+    /// The wallet identified by `player_id` and `currency`.
     Wallet,
-    /// That of `table_id`.
+    /// The table identified by `table_id`.
     Table,
-    /// That of `player_id` at `table_id`.
+    /// The seat of `player_id` at `table_id`.
     Seat,
-    /// The table of `table_id`, and the wallet of `player_id` in its currency.
+    /// The table identified by `table_id`, and the wallet of `player_id` in that table's currency.
     BuyIn,
-    /// That of `hand_id`.
+    /// The hand identified by `hand_id`.
     Hand,
 }
 
@@ -52,25 +52,25 @@ pub struct Field {
     pub kind: Kind,
     pub hint: &'static str,
     pub is_required: bool,
-    /// Whether it is under "More".
+    /// Whether the field is in the collapsible "More" section.
     pub is_more: bool,
-    /// The dealer's reasons that are about this field.
+    /// The dealer's error reasons that are shown next to this field.
     pub reasons: &'static [&'static str],
 }
 
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub enum Kind {
     Text,
-    /// An id, typed or picked from a list.
+    /// A player ID, typed or picked from a list.
     Player,
-    /// Several of them. A form has at most one such field.
+    /// Several player IDs. A form has at most one such field.
     Players,
-    /// It is left out in a house with one currency.
+    /// A currency. The field is hidden if the room has only the default currency.
     Currency,
     Number,
     Seconds,
     Checkbox,
-    /// Values and their labels.
+    /// A drop-down list, given as pairs of value and label.
     Choice(&'static [(&'static str, &'static str)]),
 }
 
@@ -83,7 +83,7 @@ impl Field {
         Field { is_required: true, ..Field::optional(name, label, kind, hint) }
     }
 
-    /// An optional field under "More".
+    /// Creates an optional field in the "More" section.
     pub const fn more(name: &'static str, label: &'static str, kind: Kind, hint: &'static str) -> Field {
         Field { is_more: true, ..Field::optional(name, label, kind, hint) }
     }
@@ -92,7 +92,7 @@ impl Field {
         Field { reasons, ..self }
     }
 
-    /// What a problem says about this field.
+    /// Returns the error message for this field, if `problem` concerns it.
     pub fn error(&self, problem: &Problem) -> Option<String> {
         let own = problem.fields.iter().find(|wrong| wrong.path.starts_with(self.name));
         let own = own.map(|wrong| refusals::of_field(problem, wrong));
@@ -115,7 +115,7 @@ impl Field {
 }
 
 impl Form {
-    /// Refuses values that are missing or not well-formed. The dealer checks all else.
+    /// Rejects missing and malformed values. The dealer validates everything else.
     pub fn check(&self, values: &Params) -> Answer<()> {
         let wrong: Vec<_> = self.fields.iter().filter_map(|field| Some((field.name, field.check(values)?))).collect();
         if wrong.is_empty() { Ok(()) } else { Err(refusal(&wrong)) }
@@ -133,7 +133,8 @@ pub fn number(values: &Params, name: &str) -> Option<i64> {
     if name.ends_with("small_bet") { typed::small_bet(values.get(name)) } else { typed::whole(values.get(name)) }
 }
 
-/// 0 if it is missing. One that is too large stays too large.
+/// Parses a field as an `i32`, or returns 0 if it is missing. An oversized value saturates, so that the dealer still
+/// rejects it.
 pub fn small_number(values: &Params, name: &str) -> i32 {
     number(values, name).map_or(0, |number| number.try_into().unwrap_or(i32::MAX))
 }
@@ -142,7 +143,7 @@ pub fn seconds(values: &Params, name: &str) -> Option<prost_types::Duration> {
     typed::duration(values.get(name))
 }
 
-/// Leads to the page that shows what the form has done. A reload of that page repeats nothing.
+/// Redirects to the page that shows the form's result, so that a reload does not submit the form again.
 pub fn done(visit: &Visit, path: &str, query: &[(&str, &str)]) -> Response {
     let form = visit.path.rsplit('/').next().unwrap_or_default();
     http::redirect(&http::url(path, &[query, &[("done", form)]].concat()))

@@ -1,4 +1,4 @@
-//! "New game": a private table at which friends seat themselves, and their chips.
+//! The "New game" form, which creates a private self-service table for friends and deposits their chips.
 
 use maud::{Markup, html};
 use prost_types::Duration;
@@ -16,9 +16,9 @@ use crate::pb;
 
 const NAME: &str = "settings.display_name";
 const STAKES: &str = "settings.stakes.small_bet";
-/// With less, the usual ante would be no whole chip.
+/// With a smaller bet, the default ante would be less than one chip.
 const MIN_SMALL_BET: i64 = 5;
-/// These two keep a deposit far below what a wallet can hold.
+/// Together with `MAX_REBUYS`, this limit keeps a deposit far below a wallet's maximum balance.
 const MAX_CHIPS: i64 = 1_000_000_000;
 const MAX_REBUYS: i64 = 100;
 const MAX_PLAYERS: usize = TableSettings::MAX_GUESTS;
@@ -47,7 +47,7 @@ struct Game {
     players: Vec<String>,
     small_bet: i64,
     chips: i64,
-    /// For each player. It does not depend on a balance, so a repeat sends the same requests.
+    /// The amount to deposit for each player. It does not depend on any balance, so a retry sends identical requests.
     deposit: i64,
 }
 
@@ -60,7 +60,7 @@ pub fn fill(visit: &Visit, values: &mut Params) {
     }
 }
 
-/// Refuses a wrong game before the question, and adds the deposit to the question.
+/// Validates the game before the confirmation page is shown, and adds the deposit to that page.
 pub fn describe(values: &Params, about: &mut About) {
     about.heading = Some("New game");
     match read(values) {
@@ -71,7 +71,8 @@ pub fn describe(values: &Params, about: &mut About) {
     }
 }
 
-/// The host's link always leads to this form, also in the middle of the game.
+/// Returns a warning if any of the players is already a guest at an open table. The host's link always leads to this
+/// form, even in the middle of a game.
 pub async fn already_open(visit: &Visit) -> Option<Markup> {
     let players = players(visit.params.get("players")).ok()?;
     let newest = call!(visit, tables.list_tables(pb::ListTablesRequest::default())).ok()?.tables;
@@ -122,8 +123,8 @@ fn players(typed: &str) -> Result<Vec<String>, String> {
     Ok(names)
 }
 
-/// The table comes first: if the dealer refuses it, no chip has moved. A request id counts only for its table or
-/// wallet, so all calls take that of the form.
+/// Creates the table and then deposits the chips, so that no chips have moved if the dealer rejects the table. Request
+/// IDs are scoped to one table or wallet, so all calls can share the form's ID.
 async fn start(visit: &Visit) -> Answer {
     let game = read(&visit.params)?;
     let settings = pb::TableSettings {
@@ -152,7 +153,8 @@ async fn start(visit: &Visit) -> Answer {
     Ok(done(visit, &format!("/tables/{id}"), &[]))
 }
 
-/// Any other refusal means that nothing was done.
+/// Rewrites a rejected deposit's error to say that the table exists and who still lacks chips. Without this, a
+/// rejection would suggest that nothing was done.
 fn unfinished(why: Problem, players: &[String]) -> Problem {
     if !matches!(why.kind, ProblemKind::Refused | ProblemKind::NotAllowed) || why.reason == "REQUEST_ID_REUSED" {
         return why;

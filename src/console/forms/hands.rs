@@ -42,12 +42,13 @@ async fn void(visit: &Visit) -> Answer {
     call!(visit, dealer.void_hand(pb::VoidHandRequest { hand_id, reason, request_id })).map(|_| done(visit, &path, &[]))
 }
 
-/// The cards are only in the answer to the POST. No URL shows them without a record.
+/// Opens the deck, and shows the cards directly in the response to the POST. There is no redirect, so that no URL can
+/// reveal the cards without recording an opening.
 async fn open_deck(visit: &Visit) -> Answer {
     let [hand_id, opened_by, reason, request_id] =
         ["hand_id", "opened_by", "reason", "request_id"].map(|name| visit.param(name));
     let quiet = visit.params.has("quiet");
-    // A dealer of schema 1 would ignore the field, and tell the table.
+    // Check for support first: a dealer on schema 1 would ignore `quiet` and notify the table.
     let probe = pb::ListDeckOpeningsRequest { hand_id: hand_id.clone(), page_size: 1, ..Default::default() };
     if quiet && !call!(visit, audits.list_deck_openings(probe))?.quiet_available {
         return Err(refusal(&[("quiet", "this needs `razz-dealer migrate --finish`")]));
@@ -65,7 +66,7 @@ async fn open_deck(visit: &Visit) -> Answer {
     Ok(layout::page(visit, &title, &content))
 }
 
-/// After a cut, it also says which position each card was dealt from.
+/// Renders the opened deck. If the deck was cut, also shows the position from which each card was dealt.
 fn deck(opened: &pb::OpenDeckResponse) -> Markup {
     let Some(dealt) = opened.cut_positions() else {
         let deck = html! { div.deck { @for card in &opened.deck { (cards::card(card)) } } };
@@ -83,7 +84,7 @@ fn deck(opened: &pb::OpenDeckResponse) -> Markup {
     }
 }
 
-/// Cards, each above its position.
+/// Renders cards, each with its position in the deck below it.
 fn placed(cards: &[String], positions: impl IntoIterator<Item = i32>) -> Markup {
     html! {
         div.deck {

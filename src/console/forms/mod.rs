@@ -1,5 +1,5 @@
-//! Forms that change something. A form gets its request id when it is first shown, and keeps it through the question
-//! and all refusals. So a double click, a reload or a retry does nothing twice.
+//! Forms that send commands to the dealer. A form gets its request ID when it is first shown, and keeps it through the
+//! confirmation page and any errors. A double click, a reload or a retry therefore never repeats a command.
 
 mod draw;
 mod form;

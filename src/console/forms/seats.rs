@@ -68,7 +68,7 @@ pub const REMOVE: Form = Form {
     run: |visit| Box::pin(remove(visit, false)),
 };
 
-/// It replaces [`REMOVE`] for visitors who may not act for the player.
+/// Replaces [`REMOVE`] for visitors who may not act for the player.
 const REMOVE_AFTER_PLAY: Form = Form {
     effect: "The player's chips go to their wallet. A player who is in a hand first plays it to its end.",
     run: |visit| Box::pin(remove(visit, true)),
@@ -93,7 +93,7 @@ pub const CLOSE: Form = Form {
     run: |visit| Box::pin(close(visit)),
 };
 
-/// The form of this name that fits the visitor.
+/// Returns the variant of `form` that suits the visitor's role and the form's values.
 pub fn variant(visit: &Visit, values: &Params, form: &'static Form) -> &'static Form {
     match form.name {
         "seat" if visit.is(Role::Player) => &OWN_SEAT,
@@ -106,7 +106,8 @@ pub fn variant(visit: &Visit, values: &Params, form: &'static Form) -> &'static 
     }
 }
 
-/// Decides whether the player will sit out. Without access control, nobody could sign in to end that.
+/// Sets whether the newly seated player starts by sitting out. This requires tokens, because without them the player
+/// could not sign in to sit in.
 pub fn fill(visit: &Visit, values: &mut Params, table: Option<&pb::TableSettings>) {
     let is_cash = table.is_some_and(|table| table.tournament.is_none());
     let sits_out = is_cash && visit.console.access == Access::Tokens && !visit.is(Role::Player);
@@ -140,7 +141,7 @@ async fn remove(visit: &Visit, play_on: bool) -> Answer {
     let [table_id, player_id, request_id] = ids(visit);
     let request = pb::LeaveSeatRequest { table_id, player_id, request_id, after_hand: !play_on, play_on };
     let guests = call!(visit, tables.leave_seat(request))?.table.and_then(|table| table.settings?.guests);
-    // Without the seat, a player who is no guest cannot see the table.
+    // After leaving, a player who is not a guest can no longer see the private table, so redirect to the room.
     let is_stranger =
         visit.is(Role::Player) && guests.is_some_and(|it| !it.player_ids.contains(&visit.caller.player_id));
     Ok(if is_stranger { done(visit, "/", &[]) } else { done_at_table(visit) })

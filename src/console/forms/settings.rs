@@ -47,11 +47,11 @@ const FIELDS: &[Field] = &[
     Field::more("settings.deal_after", "Pause between hands", Seconds, "Such as 5 s. Empty: staff click Deal."),
     Field::more("settings.spectator_delay", "Delay for spectators", Seconds, "Such as 2 min. Empty: none."),
     Field::more("settings.rake.none_on_third_street", "No rake on third street", Checkbox, "If a hand ends there."),
-    // It is the last one, because it cannot be changed.
+    // Keep this field last: the currency cannot be changed, so `CHANGE` omits the last field.
     Field::more("settings.currency", "Currency", Currency, "Empty: the default. It never changes."),
 ];
 
-/// What the form for a new table begins with.
+/// The initial values of the form for a new table.
 const USUAL: [(&str, &str); 3] = [("stakes.small_bet", "20"), ("time_to_act", "30 s"), ("deal_after", "5 s")];
 
 pub const CREATE: Form = Form {
@@ -81,14 +81,15 @@ async fn create(visit: &Visit) -> Answer {
     Ok(done(visit, &format!("/tables/{id}"), &[]))
 }
 
-/// Returns the id of the table. It is the request id of the form, so a repeat cannot make a second one.
+/// Creates the table and returns its ID. The ID is the form's request ID, so a retry cannot create a second table.
 pub async fn open_table(visit: &Visit, settings: pb::TableSettings) -> Answer<String> {
     let id = visit.param("request_id");
     let is_new = |settings: &pb::TableSettings| settings.self_service || settings.guests.is_some();
     let needs_new = is_new(&settings);
     let request = pb::CreateTableRequest { table_id: id.clone(), settings: Some(settings), request_id: id.clone() };
     let made = call!(visit, tables.create_table(request))?.table.unwrap_or_default();
-    // An older dealer ignores these settings. After the first record, staff may have changed them.
+    // An older dealer ignores these settings, so check that they were applied. Check only at the table's first record,
+    // because staff may have changed them afterwards.
     if needs_new && made.seq <= 1 && !made.settings.as_ref().is_some_and(is_new) {
         let why = "the table is open, but it is public and has no self-service: those need a newer dealer";
         return Err(Problem::new(ProblemKind::Refused, why));
@@ -96,8 +97,8 @@ pub async fn open_table(visit: &Visit, settings: pb::TableSettings) -> Answer<St
     Ok(id)
 }
 
-/// Names only what differs from the values that the form began with. So a colleague's change stays, and so do house
-/// rules that the form does not show.
+/// Updates only the settings that differ from the form's initial values. This preserves a colleague's concurrent
+/// change, and any house rules that the form does not show.
 async fn change(visit: &Visit) -> Answer {
     let before = Params::parse(visit.params.get("before").as_bytes());
     let changed = FIELDS.iter().filter(|field| visit.params.get(field.name) != before.get(field.name));
@@ -157,7 +158,8 @@ fn read(values: &Params) -> Answer<pb::TableSettings> {
     })
 }
 
-/// An id can have a comma. So those that the table has already are taken as they are.
+/// Parses the guest list. Trailing commas are dropped, but an ID may contain a comma, so the IDs of existing guests are
+/// accepted unchanged.
 fn guests(values: &Params) -> Answer<Option<pb::Guests>> {
     let (typed, before) = (values.get(GUESTS), Params::parse(values.get("before").as_bytes()));
     if !values.has(PRIVATE) {
@@ -189,7 +191,7 @@ fn caps(text: &str) -> Option<Vec<pb::RakeCap>> {
     text.split_whitespace().map(cap).collect()
 }
 
-/// Fills the form with the settings of a table, or with the usual ones.
+/// Fills the form with a table's settings, or with the defaults for a new table.
 pub fn fill(values: &mut Params, settings: Option<&pb::TableSettings>) {
     let mut before = Params::default();
     for (name, value) in settings.map_or_else(|| USUAL.map(|(name, value)| (name, value.to_owned())).into(), written) {

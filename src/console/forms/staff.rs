@@ -122,7 +122,8 @@ pub fn variant(visit: &Visit, form: &'static Form) -> &'static Form {
     if form.name == SUSPEND.name && names_case(visit) { &CHANGE_CASE } else { form }
 }
 
-/// A saved link to the reinstatement may name no case. If only one is open, it leads to the form for that one.
+/// Redirects a reinstatement link that specifies no case, such as a bookmark, to the form for the player's only open
+/// case. Returns `None` if no redirect applies.
 pub async fn redirect_to_only_case(visit: &Visit, form: &Form) -> Answer<Option<Response>> {
     if form.name != REINSTATE.name || names_case(visit) {
         return Ok(None);
@@ -132,7 +133,7 @@ pub async fn redirect_to_only_case(visit: &Visit, form: &Form) -> Answer<Option<
     Ok(only.map(|case| http::redirect(&visit.url_with("case_id", &case.case_id))))
 }
 
-/// Shows which case a form changes, and which others are open.
+/// Adds the case that the form changes, and the player's other open cases, to `about`.
 pub async fn describe_case(visit: &Visit, form: &Form, about: &mut About) -> Answer<()> {
     let mut others = cases::open(visit, visit.params.get("player_id")).await?;
     if form.name == REINSTATE.name || names_case(visit) {
@@ -152,7 +153,7 @@ async fn suspend(visit: &Visit) -> Answer {
     let [player_id, reason, request_id] = values(visit, "player_id");
     let [block_withdrawals, allow_no_wallet] = [BLOCK, NO_WALLET].map(|field| visit.params.has(field.name));
     let is_new = !names_case(visit);
-    // The id of a new case follows from the request id, so that a double click opens only one.
+    // Derive a new case's ID from the request ID, so that a double click opens only one case.
     let case_id = if is_new {
         format!("console-{}", hex::encode(&Sha256::digest(request_id.as_bytes())[..6]))
     } else {
@@ -161,7 +162,8 @@ async fn suspend(visit: &Visit) -> Answer {
     let mut request =
         pb::SuspendPlayerRequest { player_id, reason, block_withdrawals, request_id, case_id, allow_no_wallet };
     let answer = match call!(visit, staff.suspend_player(request.clone())) {
-        // The second reason is for a form that used the shared case, and is sent again after the upgrade.
+        // Fall back to the shared case. `REQUEST_ID_REUSED` occurs if a form that used the shared case is submitted
+        // again after the upgrade.
         Err(problem) if is_new && ["UPGRADE_NOT_FINISHED", "REQUEST_ID_REUSED"].contains(&&*problem.reason) => {
             request.case_id.clear();
             call!(visit, staff.suspend_player(request))?

@@ -1,4 +1,4 @@
-//! Looks up what a form is about, so that people confirm names and not ids.
+//! Looks up the table, player, wallet or hand that a form acts on, so that visitors confirm names rather than IDs.
 
 use maud::{Markup, html};
 
@@ -14,19 +14,20 @@ use crate::pb;
 
 #[derive(Default)]
 pub struct About {
-    /// Above the fields, if not the title of the form.
+    /// The heading above the fields. Defaults to the form's title.
     pub heading: Option<&'static str>,
     pub facts: Vec<(&'static str, Markup)>,
-    /// Only for the question: beside the fields, it would be wrong as soon as somebody types another player.
+    /// The wallet's balance, shown only on the confirmation page. Next to the fields, it would be wrong as soon as the
+    /// visitor typed another player's ID.
     pub balance: Option<Markup>,
-    /// The parameters that name the subject, and are no fields.
+    /// The hidden parameters that identify the subject. They are not input fields.
     pub keys: &'static [&'static str],
-    /// Where "Cancel" leads, if not to the room.
+    /// The target of the "Cancel" link. Defaults to the room.
     pub back: Option<String>,
     pub settings: Option<pb::TableSettings>,
-    /// What is wrong with the fields that name the subject.
+    /// An error in the fields that identify the subject.
     pub problem: Option<Problem>,
-    /// What looks like a mistake, but is allowed.
+    /// A warning about input that is allowed but looks like a mistake.
     pub warning: Option<Markup>,
     pub known: Known,
 }
@@ -40,7 +41,7 @@ pub async fn read(visit: &Visit, form: &Form) -> Answer<About> {
     Ok(about)
 }
 
-/// The player whom the form names, or else the one who is signed in.
+/// Returns the player specified in the form, or else the signed-in player.
 pub fn player(visit: &Visit) -> String {
     if visit.params.has("player_id") { visit.param("player_id") } else { visit.caller.player_id.clone() }
 }
@@ -72,7 +73,8 @@ async fn look_up(visit: &Visit, subject: Subject) -> Answer<About> {
     }
 }
 
-/// The dealer has no list of names. But each player has a wallet.
+/// Returns a warning if no player has the given name. The dealer has no list of names, but every player has a wallet,
+/// so this looks for one.
 async fn unknown_name(visit: &Visit) -> Option<Markup> {
     let name = Some(visit.param("name")).filter(|name| !name.is_empty())?;
     let request = pb::ListWalletsRequest { player_id: name.clone(), all_currencies: true, ..Default::default() };
@@ -107,7 +109,8 @@ async fn table(visit: &Visit, id: &str) -> Answer<About> {
     Ok(About { facts, keys: &["table_id"], back: Some(format!("/tables/{id}")), settings, ..About::default() })
 }
 
-/// Adds the wallet of the player in the form, in the currency of the table or of the form.
+/// Adds the balance of the form's player to `about`. Uses the table's currency if there is a table, and the form's
+/// otherwise.
 async fn with_wallet(visit: &Visit, mut about: About) -> About {
     let player_id = player(visit);
     if player_id.is_empty() {

@@ -1,8 +1,9 @@
-//! Reads amounts and times as the console prints them. What means two things in two countries is refused.
+//! Parses amounts and durations in the format that the console prints. Input whose meaning depends on the locale is
+//! rejected.
 
 use prost_types::Duration;
 
-/// The spellings of each unit, and its seconds.
+/// The accepted spellings of each unit, and its length in seconds.
 const UNITS: [(&[&str], u32); 4] = [
     (&["s", "sec", "secs", "second", "seconds"], 1),
     (&["m", "min", "mins", "minute", "minutes"], 60),
@@ -10,7 +11,8 @@ const UNITS: [(&[&str], u32); 4] = [
     (&["d", "day", "days"], 86_400),
 ];
 
-/// `1500`, `1,500` or `1,500 chips`. There are no fractions, so a comma before three digits can only group them.
+/// Parses a whole number such as `1500`, `1,500` or `1,500 chips`. Amounts have no fractions, so a comma before three
+/// digits can only be a thousands separator.
 pub fn whole(text: &str) -> Option<i64> {
     let text = text.strip_suffix(" chips").or_else(|| text.strip_suffix(" chip")).unwrap_or(text);
     let is_grouped = text.trim_start_matches('+').split_once(',').is_none_or(|(first, rest)| {
@@ -19,14 +21,14 @@ pub fn whole(text: &str) -> Option<i64> {
     text.replace(',', "").parse().ok().filter(|number| is_grouped && *number >= 0)
 }
 
-/// `20`, or the stakes `20/40`.
+/// Parses a small bet, written as `20` or as the stakes `20/40`.
 pub fn small_bet(text: &str) -> Option<i64> {
     let Some((small, big)) = text.split_once('/') else { return whole(text) };
     let (small, big) = (whole(small.trim())?, whole(big.trim())?);
     (small.checked_mul(2)? == big).then_some(small)
 }
 
-/// `30`, `2.5 s` or `1 h 30 min`.
+/// Parses a duration such as `30`, `2.5 s` or `1 h 30 min`.
 pub fn duration(text: &str) -> Option<Duration> {
     let seconds = |number: &str| format!("{number}s").parse::<Duration>().ok();
     if !text.contains(char::is_alphabetic) {
@@ -39,7 +41,8 @@ pub fn duration(text: &str) -> Option<Duration> {
         rest = tail.trim_start_matches(char::is_alphabetic);
         let (number, name) = (number.trim(), tail.strip_suffix(rest)?);
         let &(_, unit) = UNITS.iter().find(|(names, unit)| names.contains(&name) && *unit < last_unit)?;
-        // Only seconds are ever printed with three decimals.
+        // Reject `1.500 min`, where the point could be a thousands separator. The console prints three decimals only
+        // for seconds.
         if unit > 1 && number.split_once('.').is_some_and(|(_, decimals)| decimals.len() == 3) {
             return None;
         }

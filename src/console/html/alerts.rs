@@ -1,4 +1,5 @@
-//! What every page can announce: the player's turns, and the end of the token. `alerts.js` shows it.
+//! The markup and data with which `alerts.js` notifies the visitor, on any page, of their turn and of their token's
+//! expiry.
 
 use maud::{Markup, html};
 use serde_json::{Value, json};
@@ -7,7 +8,7 @@ use super::words;
 use crate::console::visit::Visit;
 use crate::pb;
 
-/// For the footer of a page.
+/// Renders the alert elements for the page footer.
 pub fn markup(visit: &Visit) -> Markup {
     let plays = !visit.player().is_empty();
     html! {
@@ -23,7 +24,8 @@ pub fn markup(visit: &Visit) -> Markup {
     }
 }
 
-/// Only tabs with the same value share a stream. It is no secret.
+/// Returns a key that identifies the visitor's sign-in. Tabs share a stream only if their keys match. The key is not
+/// secret.
 pub fn sign_in(visit: &Visit) -> String {
     let caller = &visit.caller;
     let end = caller.expire_time.unwrap_or_default().seconds;
@@ -34,10 +36,11 @@ pub fn millis_left(visit: &Visit) -> Option<i64> {
     visit.caller.expire_time.map(|time| visit.millis_until(time))
 }
 
-/// The deck root and the turn, while the visitor plays a hand at this table.
+/// Returns the deck root and the visitor's turn as JSON, or an empty object if the visitor is not playing a hand at
+/// this table.
 pub fn seat(visit: &Visit, table: &pb::Table) -> Value {
     let is_open = |hand: &&pb::Hand| hand.end_time.is_none() && hand.status() != pb::HandStatus::PlayedOut;
-    // Without a seat, the visitor may see a hand as open that is over.
+    // Require a seat, because a visitor without one may still see a finished hand as open.
     let is_seated = table.players.iter().any(|player| player.player_id == visit.player());
     let Some(hand) = table.hand.as_ref().filter(is_open).filter(|hand| is_seated && visit.plays_in(hand)) else {
         return json!({});

@@ -1,13 +1,14 @@
-//! Cards and lows, drawn or as text. A ten is always "10".
+//! Renders cards and low hands as HTML or text. A ten is always shown as "10".
 
 use maud::{Markup, html};
 
 use crate::pb;
 
-/// The places of a hand that are dealt face down.
+/// The indices of a player's cards that are dealt face down.
 const DOWN: [usize; 3] = [0, 1, 6];
 
-/// A player's cards. In a hand that was shown, the five that count are marked. One of them can be the common card.
+/// Renders a player's cards. If the hand was shown, highlights the five cards that count, which may include the common
+/// card.
 pub fn of_player(player: &pb::HandPlayer, common_card: &str) -> Markup {
     let is_shown = player.status() == pb::HandPlayerStatus::Shown && low(player).is_some();
     let counts = |code: &str| is_shown && player.low_cards.iter().any(|card| card == code);
@@ -19,7 +20,7 @@ pub fn of_player(player: &pb::HandPlayer, common_card: &str) -> Markup {
     }
 }
 
-/// A card such as `Td`. Any other text is the back of a card.
+/// Renders a card from its code, such as `Td`. Any other text renders as the back of a card.
 pub fn card(code: &str) -> Markup {
     draw(code, false, false)
 }
@@ -43,7 +44,8 @@ fn draw(code: &str, is_down: bool, counts: bool) -> Markup {
     }
 }
 
-/// The face, the suit and its sign. The selector after a sign keeps phones from drawing it as an emoji.
+/// Splits a card code into its face, suit name and suit symbol. The variation selector after the symbol keeps phones
+/// from drawing it as an emoji.
 fn parts(code: &str) -> Option<(&str, &'static str, &'static str)> {
     let (rank, suit) = code.split_at_checked(1)?;
     let face = if rank == "T" { "10" } else { rank };
@@ -56,19 +58,20 @@ fn parts(code: &str) -> Option<(&str, &'static str, &'static str)> {
     }
 }
 
-/// As in `10♦`.
+/// Formats a card as text, such as `10♦`.
 pub fn in_text(code: &str) -> String {
     parts(code).map_or_else(|| code.to_owned(), |(face, _, sign)| [face, sign].concat())
 }
 
-/// As in `10-7-4-2-A (ten-seven low)`. With a common card, the API names the low of five up cards too. That is not the
-/// player's hand.
+/// Formats the player's low, such as `10-7-4-2-A (ten-seven low)`. Returns `None` if any card is hidden: with a common
+/// card, the API also reports the low of the five up cards, which is not the player's hand.
 pub fn low(player: &pb::HandPlayer) -> Option<String> {
     let is_known = !player.best_hand.is_empty() && player.cards.iter().all(|card| card != "??");
     is_known.then(|| player.best_hand.replace("T-", "10-"))
 }
 
-/// As in `10-7-4-2-A`. Older dealers send only the words.
+/// Formats only the ranks of the player's low, such as `10-7-4-2-A`. Falls back to the description, because older
+/// dealers do not send `low_cards`.
 pub fn short_low(player: &pb::HandPlayer) -> Option<String> {
     let words = low(player)?;
     let faces: Vec<&str> = player.low_cards.iter().filter_map(|code| Some(parts(code)?.0)).collect();

@@ -1,16 +1,16 @@
-//! Charts in SVG. They stretch to any width, so their labels are HTML.
+//! Renders SVG charts. The charts stretch to any width, so their labels are HTML to avoid distortion.
 
 use maud::{Markup, html};
 
 use super::words::number;
 
-/// Where a value lies between `low` and `high`: from 100 at the bottom to 0 at the top.
+/// Maps a value to a y coordinate, from 100 for `low` (the bottom) to 0 for `high` (the top).
 fn height(value: i64, low: i64, high: i64) -> i128 {
     let [value, low, high] = [value, low, high].map(i128::from);
     100 - (value - low) * 100 / (high - low).max(1)
 }
 
-/// A bar for each label.
+/// Renders a bar chart from pairs of label and value.
 pub fn bars(bars: &[(String, i64)]) -> Markup {
     let high = bars.iter().map(|bar| bar.1).max().unwrap_or_default();
     html! {
@@ -28,7 +28,7 @@ pub fn bars(bars: &[(String, i64)]) -> Markup {
     }
 }
 
-/// The running total of some gains, from 0.
+/// Renders a line chart of the running total of `gains`, starting at 0.
 pub fn running_total(gains: impl Iterator<Item = i64>, caption: &str) -> Markup {
     let (mut totals, mut total) = (vec![0], 0_i64);
     for gain in gains {

@@ -1,4 +1,4 @@
-//! The drawing of a table, for the live view and the replayer.
+//! Renders a poker table, for the live view and the replayer.
 
 use maud::{Markup, html};
 
@@ -8,10 +8,11 @@ use super::{cards, rules};
 use crate::engine::Street;
 use crate::pb::{self, Coded, HandPlayerStatus as Status, HandStatus};
 
-/// For each number of seats, their positions: clockwise, from 0 at the bottom.
+/// The screen positions of the seats, indexed by the number of seats. Positions run clockwise from 0 at the bottom.
 const POSITIONS: [&str; 9] = ["", "0", "04", "035", "0246", "02356", "013457", "0123567", "01234567"];
 
-/// A live table. The seat of the player `own` is at the bottom. A free seat is drawn only if `button` offers it.
+/// Renders a live table, with the seat of the player `own` at the bottom. A free seat is drawn only if `button` returns
+/// a button for it.
 pub fn table(table: &pb::Table, actions: &LastActions, own: &str, button: &dyn Fn(i32) -> Option<Markup>) -> Markup {
     let hand = table.hand.as_ref();
     let dealt_in = hand.map_or(&[][..], |hand| &hand.players);
@@ -20,7 +21,8 @@ pub fn table(table: &pb::Table, actions: &LastActions, own: &str, button: &dyn F
     let is_closing = table.closing || table.status() == pb::TableStatus::Closed;
     let seat = |number| {
         let seated = table.players.iter().find(|player| player.seat == number);
-        // A showdown stays until the next hand, even if its players leave. Only visitors must see their own seats.
+        // Keep showing a showdown until the next hand, even if its players leave. The exception is a seat that the
+        // visitor has since taken, which must show the visitor.
         let dealt = dealt_in.iter().find(|player| player.seat == number).filter(|dealt| match seated {
             Some(seated) if seated.player_id == dealt.player_id => true,
             Some(seated) => seated.player_id != own && is_in_showdown(dealt),
@@ -36,7 +38,7 @@ pub fn table(table: &pb::Table, actions: &LastActions, own: &str, button: &dyn F
     draw(&(1..=8).filter_map(seat).collect::<Vec<_>>(), hand, actions, own, &middle)
 }
 
-/// A hand, with only its own players.
+/// Renders a hand with only the players who were dealt in.
 pub fn hand(hand: &pb::Hand, actions: &LastActions, own: &str, shows_id: bool) -> Markup {
     let seats = hand.players.iter().take(8).map(|dealt| Seat {
         number: dealt.seat,
@@ -51,7 +53,8 @@ fn is_in_showdown(player: &pb::HandPlayer) -> bool {
     matches!(player.status(), Status::Shown | Status::Mucked)
 }
 
-/// Hands that are all-in can be shown before the last street.
+/// Returns whether the hand has reached a showdown. The street is checked too, because all-in hands can be shown before
+/// the last street.
 pub fn has_showdown(hand: &pb::Hand) -> bool {
     hand.street() == pb::Street::Seventh && hand.players.iter().any(is_in_showdown)
 }
@@ -61,15 +64,16 @@ struct Seat<'a> {
     number: i32,
     seated: Option<&'a pb::TablePlayer>,
     dealt: Option<&'a pb::HandPlayer>,
-    /// Players who choose their own names could pose as each other.
+    /// Whether to show the player's ID next to their name. Players who choose their own names could otherwise
+    /// impersonate each other.
     shows_id: bool,
-    /// On a live table, players must remember the folded cards.
+    /// Whether the table is live. A live table hides folded cards, because players must remember them.
     is_live: bool,
     button: Option<Markup>,
 }
 
 impl Seat<'_> {
-    /// The id, the name and the chips of who is there.
+    /// Returns the ID, display name and chips of the player in this seat.
     fn player(&self) -> Option<(&str, &str, i64)> {
         let seated = self.seated.map(|it| (it.player_id.as_str(), it.display_name.as_str(), it.chips));
         seated.or(self.dealt.map(|it| (it.player_id.as_str(), it.display_name.as_str(), it.stack)))
@@ -174,12 +178,13 @@ fn clock(turn: &pb::Turn) -> Markup {
     html! { " " (timer(left.seconds * 1000 + i64::from(left.nanos / 1_000_000))) }
 }
 
-/// A script counts it down from `data-ms`, because the clock of the browser may be wrong.
+/// Renders a countdown. A script counts down from `data-ms` rather than to a deadline, because the browser's clock may
+/// be wrong.
 pub fn timer(left_ms: i64) -> Markup {
     html! { span role="timer" data-ms=(left_ms.max(0)) { (minutes(left_ms.max(0) / 1000)) } }
 }
 
-/// As in `9:05` and `1:09:05`.
+/// Formats a number of seconds as `9:05` or `1:09:05`.
 pub fn minutes(seconds: i64) -> String {
     match (seconds / 3600, seconds / 60 % 60, seconds % 60) {
         (0, minutes, seconds) => format!("{minutes}:{seconds:02}"),

@@ -1,4 +1,4 @@
-//! What each seat did last. A hand has only the amounts, so this follows its events.
+//! Tracks each seat's last action. A `Hand` contains only the amounts, so the actions are derived from its events.
 
 use std::collections::BTreeMap;
 
@@ -10,7 +10,8 @@ use crate::pb::{self, ActionType, GameEventType as Type};
 #[derive(Default)]
 pub struct LastActions {
     by_seat: BTreeMap<i32, pb::LegalAction>,
-    /// The next street comes together with the action that ends a round. So the old actions stay until somebody acts.
+    /// Whether the betting round has ended. The next street arrives together with the round's last action, so the old
+    /// actions stay visible until the next player acts.
     is_round_over: bool,
 }
 
@@ -38,9 +39,9 @@ impl LastActions {
         }
     }
 
-    /// For a visitor who has missed the action, it shows only the amount.
+    /// Renders the player's last action. If the visitor missed that action, shows only the amount bet.
     pub fn label(&self, player: &pb::HandPlayer, is_playing: bool) -> Markup {
-        // A finished hand keeps the bets of its last round.
+        // A finished hand still contains the bets of its last round, so ignore them.
         let bet = if is_playing { player.bet } else { 0 };
         let last = self.by_seat.get(&player.seat).filter(|last| last.action() != ActionType::Fold);
         match last {

@@ -1,4 +1,4 @@
-//! The level and the clock of a tournament.
+//! Renders a tournament's current level and clock.
 
 use maud::{Markup, html};
 
@@ -6,7 +6,7 @@ use super::felt::{minutes, timer};
 use super::words::{self, number};
 use crate::pb;
 
-/// As in `Level 1 ends in 9:59 · next 40/80, ante 8`. Empty at a cash table.
+/// Renders a line such as `Level 1 ends in 9:59 · next 40/80, ante 8`, or nothing at a cash table.
 pub fn line(table: &pb::Table, now_us: i64) -> Markup {
     let Some(settings) = &table.settings else { return html! {} };
     let Some((level, tournament)) = table.level.as_ref().zip(settings.tournament.as_ref()) else { return html! {} };

@@ -1,4 +1,4 @@
-//! Links between pages. A visitor gets none to what their role cannot open.
+//! Renders links between pages. Links to pages that the visitor's role cannot open are omitted.
 
 use maud::{Markup, html};
 
@@ -22,7 +22,7 @@ pub fn hand(id: &str, number: i32) -> Markup {
     html! { a.nowrap href={ "/hands/" (id) } { "Hand " (number) } }
 }
 
-/// The hands behind a suspicion.
+/// Renders links to the example hands that support a suspicion.
 pub fn examples(ids: &[String]) -> Markup {
     html! {
         p.names {
@@ -32,18 +32,18 @@ pub fn examples(ids: &[String]) -> Markup {
     }
 }
 
-/// A button that opens a form with these values, if the visitor may call its method.
+/// Renders a button that opens a form prefilled with `values`, if the visitor may call `method`.
 pub fn form(visit: &Visit, method: &str, form: &str, label: &str, values: &[(&str, &str)]) -> Markup {
     html! { @if visit.may(method) { a.button href=(url(&format!("/do/{form}"), values)) { (label) } } }
 }
 
-/// The players' page, with the keys of the house.
+/// Returns the URL of the players' page, with the house's verifier keys in the fragment.
 pub fn verify(console: &Console) -> String {
     let keys: Vec<String> = console.verifier_keys.iter().map(|key| encode(&[("key", &key.to_string())])).collect();
     if keys.is_empty() { "/verify".to_owned() } else { format!("/verify#{}", keys.join("&")) }
 }
 
-/// Links to the first and the next page of a list whose token is in the parameter `name`.
+/// Renders links to the first and next pages of a list. `name` is the parameter that holds the page token.
 pub fn pager(visit: &Visit, name: &str, next: &str) -> Markup {
     html! {
         @if visit.params.has(name) || !next.is_empty() {
@@ -55,12 +55,12 @@ pub fn pager(visit: &Visit, name: &str, next: &str) -> Markup {
     }
 }
 
-/// The button that saves a whole list.
+/// Renders a button that downloads a whole list as CSV.
 pub fn csv(list: &str, query: &[(&str, &str)]) -> Markup {
     html! { p.buttons.save { a.button href=(url(&format!("/{list}.csv"), query)) { "Download CSV" } } }
 }
 
-/// The same, for a list that these parameters of the page select.
+/// Renders a CSV download button that copies the parameters in `names` from the current page.
 pub fn csv_of(visit: &Visit, list: &str, names: &[&str]) -> Markup {
     csv(list, &names.iter().map(|name| (*name, visit.params.get(name))).collect::<Vec<_>>())
 }

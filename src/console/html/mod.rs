@@ -1,4 +1,5 @@
-//! Pieces of pages. None of them makes a call. `maud` escapes every value, and nothing here turns that off.
+//! Reusable HTML components. None of them calls the dealer. `maud` escapes every value, and no component bypasses that
+//! escaping.
 
 pub(super) mod alerts;
 pub(super) mod cards;

@@ -1,4 +1,4 @@
-//! Who won each pot, and why. It uses only the hand, so no later change of the seats affects it.
+//! Describes who won each pot, and why. The text depends only on the hand, so later seat changes do not affect it.
 
 use maud::{Markup, html};
 
@@ -6,7 +6,7 @@ use super::cards;
 use super::words::{self, number};
 use crate::pb::{self, HandPlayerStatus as Status, HandStatus};
 
-/// Empty while the hand is being played.
+/// Renders the outcome of a hand, or nothing while the hand is being played.
 pub fn line(hand: &pb::Hand, shows_id: bool) -> Markup {
     html! {
         @if hand.status() == HandStatus::Voided { p { "Hand " (hand.hand_number) " was voided. All chips went back." } }
@@ -24,7 +24,7 @@ fn pot(hand: &pb::Hand, index: usize, shows_id: bool) -> Markup {
     let shares = &hand.pots[index].winners;
     let winners: Vec<_> = hand.players.iter().filter(|it| shares.iter().any(|share| share.seat == it.seat)).collect();
     let amount = number(shares.iter().map(|share| share.amount).sum());
-    // A winner knows their own low even if nobody else has seen it.
+    // Use only shown hands, because a winner's view includes their own low even if they did not show it.
     let low = winners.iter().filter(|it| it.status() == Status::Shown).find_map(|it| cards::short_low(it));
     html! {
         @for (place, winner) in winners.iter().enumerate() {

@@ -7,7 +7,8 @@ use crate::client::Problem;
 use crate::console::http::Answer;
 use crate::pb;
 
-/// A part of a page. If its call has failed, the rest of the page still appears. Its id is its title in lower case.
+/// Renders a titled section of a page. If `content` is an error, the panel shows it, so the rest of the page still
+/// appears. The element's ID is the title in lower case.
 pub fn panel(title: &str, content: Answer<Markup>) -> Markup {
     html! {
         section.panel id=(title.to_lowercase().replace(' ', "-")) {
@@ -21,7 +22,7 @@ pub fn problem(problem: &Problem) -> Markup {
     html! { p.notice.bad role="alert" { (words::text(&refusals::explain(problem))) } }
 }
 
-/// Names the hands or tables that a list could not read.
+/// Renders a notice for each hand or table that is missing from a list because it could not be read.
 pub fn damaged(noun: &str, ids: &[String]) -> Markup {
     html! {
         @for id in ids {
@@ -30,7 +31,8 @@ pub fn damaged(noun: &str, ids: &[String]) -> Markup {
     }
 }
 
-/// A table of rows, or the words for none. A heading that begins with `#` is that of numbers.
+/// Renders `rows` as a table, or the text `none` if there are no rows. A heading that starts with `#` marks a numeric
+/// column.
 pub fn list<const N: usize>(headings: [&str; N], rows: impl Iterator<Item = [Markup; N]>, none: &str) -> Markup {
     let rows: Vec<_> = rows.collect();
     let class = |heading: &str| heading.starts_with('#').then_some("n");
@@ -56,12 +58,12 @@ pub fn amount(number: i64) -> Markup {
     plain(&words::number(number))
 }
 
-/// Large figures, side by side.
+/// Renders labelled figures in large type, side by side.
 pub fn figures(figures: &[(&str, Markup)]) -> Markup {
     html! { dl.figures { @for (name, value) in figures { div { dt { (name) } dd { (value) } } } } }
 }
 
-/// Names and values, one below the other.
+/// Renders a vertical list of labels and values.
 pub fn facts(facts: &[(&str, Markup)]) -> Markup {
     html! { dl.facts { @for (name, value) in facts { div { dt { (name) } dd { (value) } } } } }
 }
@@ -70,12 +72,12 @@ pub fn hidden(name: &str, value: &str) -> Markup {
     html! { input type="hidden" name=(name) value=(value); }
 }
 
-/// The choices of each field with `list="known-players"`.
+/// Renders the suggestions for inputs with `list="known-players"`.
 pub fn known_players(ids: &[String]) -> Markup {
     html! { @if !ids.is_empty() { datalist id="known-players" { @for id in ids { option value=(id) {} } } } }
 }
 
-/// Says so if a report is incomplete.
+/// Renders a warning if a report is incomplete.
 pub fn coverage(coverage: Option<pb::ReportCoverage>) -> Markup {
     let pb::ReportCoverage { pending_count, unreadable_count, .. } = coverage.unwrap_or_default();
     html! {

@@ -1,10 +1,10 @@
-//! Explains an error from its reason and metadata. The dealer's own message is written for programmers, and is shown
-//! only if nothing here fits.
+//! Turns an error's reason and metadata into a message for visitors. The dealer's own message is written for
+//! programmers, and is shown only as a fallback.
 
 use super::words;
 use crate::client::{Problem, WrongField};
 
-/// By `ErrorReason`.
+/// Messages by `ErrorReason`. A key may list several reasons, separated by spaces.
 const REASONS: &[(&str, &str)] = &[
     ("REQUEST_ID_REUSED", "This form was already carried out, with other values. Open a new one."),
     ("DATABASE_UNAVAILABLE", "The dealer cannot use its database. Try again in a moment."),
@@ -55,7 +55,7 @@ const REASONS: &[(&str, &str)] = &[
     ("NOT_A_TOURNAMENT", "This is a cash table. To stop its deals, empty “Pause between hands” in its settings."),
 ];
 
-/// By the `cause` in the metadata, which is more specific than the reason.
+/// Messages by the `cause` in the error's metadata, which is more specific than the reason.
 const CAUSES: &[(&str, &str)] = &[
     ("OTHER_PLAYER", "You can only see and change what is your own."),
     ("NOT_OWN_HAND", "You may only ask for hands that you were dealt into."),
@@ -71,7 +71,7 @@ const CAUSES: &[(&str, &str)] = &[
     ("ALREADY_LEAVING", "This player is already leaving after the hand."),
 ];
 
-/// By the reason of a field violation.
+/// Messages by the reason of a field violation.
 const FIELD_REASONS: &[(&str, &str)] = &[
     ("TOURNAMENT_STAKES", "expected nothing at a tournament table: its levels set the stakes"),
     ("TOURNAMENT_RAKE", "expected no rake at a tournament table"),
@@ -82,7 +82,7 @@ const FIELD_REASONS: &[(&str, &str)] = &[
 
 pub const NO_SELF_SERVICE: &str = "At this table, only staff can seat you or add chips.";
 
-/// Fields that nobody types.
+/// Messages for errors in hidden fields, which the visitor does not type.
 const HIDDEN_FIELDS: &[(&str, &str)] = &[
     ("table_id", "This link names no table. Check that it is complete."),
     ("hand_id", "This link names no hand. Check that it is complete."),
@@ -91,7 +91,7 @@ const HIDDEN_FIELDS: &[(&str, &str)] = &[
     ("update_mask", "This setting needs a newer dealer."),
 ];
 
-/// Plain words for technical terms and field names in a text that is shown. They are replaced in this order.
+/// Plain replacements for technical terms and field names in displayed messages, applied in this order.
 const TERMS: &[(&str, &str)] = &[
     ("printable ASCII characters without spaces", "letters, digits or signs, without spaces or accents"),
     ("control characters", "tabs or line breaks"),
@@ -107,14 +107,14 @@ const TERMS: &[(&str, &str)] = &[
     ("end_time", "the last day"),
 ];
 
-/// What went wrong, in whole sentences.
+/// Returns an explanation of `problem` in full sentences.
 pub fn explain(problem: &Problem) -> String {
     if !problem.fields.is_empty() {
         let mut all: Vec<_> = problem.fields.iter().map(|field| named_field(problem, field)).collect();
         all.dedup();
         return all.join(" ");
     }
-    // The console's own problems have no reason.
+    // Errors that the console itself raises have no reason.
     if problem.reason.is_empty() {
         return words::as_sentence(&problem.message);
     }
@@ -129,7 +129,7 @@ pub fn explain(problem: &Problem) -> String {
         .unwrap_or_else(|| sentence(&problem.message))
 }
 
-/// An explanation that quotes values of the metadata, if they are there.
+/// Returns an explanation that includes values from the error's metadata, or `None` if those are missing.
 fn with_values(problem: &Problem) -> Option<String> {
     let number = |key: &str| problem.fact(key)?.parse::<i64>().ok();
     let chips = |amount| words::count(amount, "chip");
@@ -159,7 +159,7 @@ fn with_values(problem: &Problem) -> Option<String> {
     })
 }
 
-/// What one of the problem's fields needs, for the place below its label.
+/// Returns the message for one invalid field, to be shown below its label.
 pub fn of_field(problem: &Problem, field: &WrongField) -> String {
     if problem.reason.is_empty() { words::as_sentence(&field.description) } else { sentence(expected(field)) }
 }
@@ -190,7 +190,8 @@ fn sentence(message: &str) -> String {
     sentence
 }
 
-/// Groups the digits of a number, and takes apart the name of a field that [`TERMS`] lacks.
+/// Formats one word of a message. Adds thousands separators to a number, and replaces the underscores in a field name
+/// that [`TERMS`] does not cover.
 fn word(word: &str) -> String {
     let (start, end) = word.split_at(word.trim_end_matches([',', '.', ':', ';']).len());
     match start.parse() {

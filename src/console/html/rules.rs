@@ -1,11 +1,11 @@
-//! Explains Razz to somebody who has never played it.
+//! Explains the rules of Razz to new players.
 
 use maud::{Markup, html};
 
 use super::{cards, words};
 use crate::pb::{self, ActionType};
 
-/// The place of the first up card.
+/// The index of the door card, which is a player's first up card.
 const DOOR: usize = 2;
 const RANKS: &str = "A23456789TJQK";
 
@@ -31,7 +31,7 @@ pub fn offers(turn: &pb::Turn, action: ActionType) -> bool {
     turn.legal_actions.iter().any(|legal| legal.action() == action)
 }
 
-/// Why the player to act must open the betting (R10 to R13), if they must.
+/// Explains why the player to act must open the betting (R10 to R13). Returns `None` if no bring-in is due.
 pub fn why_opens(hand: &pb::Hand, own: &str) -> Option<Markup> {
     let turn = hand.turn.as_ref().filter(|turn| offers(turn, ActionType::BringIn))?;
     let opener = hand.players.iter().find(|player| player.seat == turn.seat)?;

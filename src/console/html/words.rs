@@ -1,4 +1,4 @@
-//! Names, numbers, times and events, as people read them.
+//! Formats names, numbers, times and events for display.
 
 use jiff::Timestamp;
 use maud::{Markup, html};
@@ -9,22 +9,23 @@ use crate::console::visit::Visit;
 use crate::lists::actors;
 use crate::pb::{self, ActionType, GameEventType};
 
-/// Users' text. It cannot change the direction of what stands around it.
+/// Renders user-supplied text, isolated so that it cannot change the writing direction of the surrounding text.
 pub fn text(text: &str) -> Markup {
     html! { @if !text.is_empty() { bdi { (crate::text::for_message(text)) } } }
 }
 
-/// A display name, or the id if there is none.
+/// Renders the display name, or the ID if the name is blank.
 pub fn name(display_name: &str, id: &str) -> Markup {
     text(if display_name.trim().is_empty() { id } else { display_name })
 }
 
-/// A message as a sentence. For a problem, use [`super::refusals::explain`].
+/// Renders a message as a sentence. For a `Problem`, use [`super::refusals::explain`].
 pub fn sentence(message: &str) -> Markup {
     text(&as_sentence(message))
 }
 
-/// A first word that can be an id keeps its case.
+/// Adds a full stop and capitalises the first word. Only known words are capitalised, because any other could be a
+/// case-sensitive ID.
 pub fn as_sentence(message: &str) -> String {
     const STARTS: [&str; 12] =
         ["a", "another", "expected", "hand", "no", "only", "seat", "the", "there", "this", "too", "you"];
@@ -35,19 +36,19 @@ pub fn as_sentence(message: &str) -> String {
     sentence
 }
 
-/// As in `12,500`.
+/// Formats a number with thousands separators, such as `12,500`.
 pub fn number(number: i64) -> String {
     let digits = number.unsigned_abs().to_string();
     let groups: Vec<_> = digits.as_bytes().rchunks(3).rev().map(String::from_utf8_lossy).collect();
     format!("{}{}", if number < 0 { "−" } else { "" }, groups.join(","))
 }
 
-/// As in `1 hand` and `2 hands`.
+/// Formats a count with a singular or plural noun, such as `1 hand` or `2 hands`.
 pub fn count(how_many: i64, noun: &str) -> String {
     format!("{} {noun}{}", number(how_many), if how_many == 1 { "" } else { "s" })
 }
 
-/// A gain or a loss, with its sign.
+/// Renders a gain or a loss with its sign.
 pub fn gain(chips: i64) -> Markup {
     html! { span.gain[chips > 0].loss[chips < 0] { @if chips > 0 { "+" } (number(chips)) } }
 }
@@ -66,7 +67,7 @@ pub fn stakes(stakes: Option<pb::Stakes>) -> String {
     stakes.map(|it| format!("{}/{}", number(it.small_bet), number(it.small_bet.saturating_mul(2)))).unwrap_or_default()
 }
 
-/// The stakes of a table, with the level of a tournament.
+/// Formats a table's stakes, and its current level if it is a tournament table.
 pub fn game(settings: &pb::TableSettings, level: Option<&pb::CurrentLevel>) -> String {
     let game = match level {
         None => stakes(settings.stakes),
@@ -77,7 +78,8 @@ pub fn game(settings: &pb::TableSettings, level: Option<&pb::CurrentLevel>) -> S
     if level.is_some_and(|level| level.paused) { game + ", paused" } else { game }
 }
 
-/// A table without a name is called by the end of its id: many ids begin with a time.
+/// Returns the table's display name. An unnamed table is labelled with the end of its ID, because many IDs start with a
+/// timestamp.
 pub fn table_name(id: &str, settings: Option<&pb::TableSettings>) -> String {
     let name = settings.map(|settings| settings.display_name.clone()).filter(|name| !name.trim().is_empty());
     name.unwrap_or_else(|| format!("Table {}", id.get(28..).unwrap_or(id)))
@@ -95,14 +97,14 @@ pub fn is_alias(display_name: &str, id: &str) -> bool {
     !display_name.trim().is_empty() && display_name != id
 }
 
-/// For self-service tables, where players choose their own names.
+/// Appends the player's ID to each display name. Used at self-service tables, where players choose their own names.
 pub fn add_ids(events: &mut [pb::GameEvent]) {
     for event in events.iter_mut().filter(|event| is_alias(&event.display_name, &event.player_id)) {
         event.display_name = format!("{} ({})", event.display_name, event.player_id);
     }
 }
 
-/// As in `Big C raises to 40`.
+/// Renders an event as a line such as `Big C raises to 40`.
 pub fn event(event: &pb::GameEvent) -> Markup {
     let line = as_on_the_table(event);
     match line.strip_prefix(&format!("Seat {} ", event.seat)) {
@@ -111,9 +113,9 @@ pub fn event(event: &pb::GameEvent) -> Markup {
     }
 }
 
-/// The text of an event, with its cards, lows and amounts written as on the table.
+/// Returns an event's text, with cards, lows and amounts formatted as they appear on the table.
 fn as_on_the_table(event: &pb::GameEvent) -> String {
-    // Its reason is somebody's own text.
+    // The reason for voiding is user-supplied text, so leave it unchanged.
     if event.r#type() == GameEventType::HandVoided {
         return event.text.clone();
     }
@@ -138,12 +140,12 @@ pub const fn raises(action: ActionType) -> bool {
     matches!(action, ActionType::Complete | ActionType::Bet | ActionType::Raise)
 }
 
-/// A note such as `by player ann`, if the visitor may know the actor.
+/// Renders a note such as `by player ann`, if the visitor is allowed to know the actor.
 pub fn by(actor: Option<&pb::Actor>) -> Markup {
     html! { @if let Some(actor) = actor { " " small.actor { "by " (text(&actors::describe(actor))) } } }
 }
 
-/// As on a button.
+/// Returns the button label for an action.
 pub fn action(legal: &pb::LegalAction) -> String {
     let (chips, total) = (number(legal.chips), number(legal.total_bet));
     match legal.action() {

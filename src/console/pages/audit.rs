@@ -1,4 +1,4 @@
-//! The audit: `Reconcile` with its progress, and the opened decks.
+//! The audit page, which runs `Reconcile`, shows its progress, and lists the opened decks.
 
 use std::sync::Arc;
 
@@ -42,7 +42,7 @@ async fn openings(visit: &Visit) -> Answer<Markup> {
         pb::ListDeckOpeningsRequest { page_size: 25, page_token: visit.param("opened-decks"), ..Default::default() };
     let (page, names) = (call!(visit, audits.list_deck_openings(request))?, TableNames::read(visit).await);
     let row = |opening: &pb::DeckOpening| {
-        // A missing hand has no id.
+        // The ID is empty if the hand is missing, so there is nothing to link to.
         let (id, number) = (&opening.hand_id, opening.hand_number);
         [
             html! { @if id.is_empty() { "Hand " (number) } @else { (links::hand(id, number)) } },
@@ -67,7 +67,7 @@ async fn openings(visit: &Visit) -> Answer<Markup> {
     })
 }
 
-/// Answers with lines of JSON: the progress, and at last the outcome.
+/// Runs `Reconcile`, and streams JSON lines with its progress and finally its outcome.
 pub async fn reconcile(visit: &Arc<Visit>) -> Answer {
     const LINES: &str = "application/x-ndjson";
     let last = |outcome: Markup| format!("{}\n", json!({ "outcome": outcome.0 }));

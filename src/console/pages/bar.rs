@@ -1,4 +1,4 @@
-//! The bar below a table: what the visitor can do now.
+//! The action bar below a table, which shows what the visitor can currently do.
 
 use maud::{Markup, html};
 
@@ -61,7 +61,8 @@ pub fn actions(visit: &Visit, table: &pb::Table, settings: &pb::TableSettings, o
     play::form(visit, table, &content)
 }
 
-/// Each kind of action has its own place, whichever others are legal.
+/// Renders the buttons for the visitor's turn. Each kind of action has a fixed position, regardless of which other
+/// actions are legal.
 fn choices(hand: &pb::Hand, turn: &pb::Turn) -> Markup {
     let class = |action| match action {
         ActionType::Fold | ActionType::Muck => "quit",
@@ -88,7 +89,8 @@ fn choices(hand: &pb::Hand, turn: &pb::Turn) -> Markup {
     }
 }
 
-/// The buttons of `advance.js`. They send nothing, and are where the actions that they stand for will be.
+/// Renders the buttons with which `advance.js` lets a player choose an action before their turn. They submit nothing,
+/// and each has the same position as the button of the real action.
 fn in_advance(hand: &pb::Hand, own: &pb::HandPlayer) -> Markup {
     let to_call = (price(hand) - own.bet).min(own.stack);
     html! {
@@ -107,25 +109,26 @@ fn in_advance(hand: &pb::Hand, own: &pb::HandPlayer) -> Markup {
     }
 }
 
-/// Changes with the hand, with the street, and when this seat pays, even from another device.
+/// Returns a key for the current betting round. It changes with the hand, with the street, and whenever this seat pays,
+/// even from another device.
 fn round(hand: &pb::Hand, seat: i32) -> String {
     let paid = hand.players.iter().find(|player| player.seat == seat).map_or(0, |player| player.paid_in);
     format!("{} {} {paid}", hand.hand_id, hand.street)
 }
 
-/// The bet to match. After a short bring-in, that is still the full one (R14).
+/// Returns the bet that a player must match. After a short bring-in, this is still the full bring-in (R14).
 fn price(hand: &pb::Hand) -> i64 {
     let highest = hand.players.iter().map(|player| player.bet).max().unwrap_or_default();
     let is_opened = highest > 0 && hand.street() == pb::Street::Third;
     if is_opened { highest.max(hand.stakes.unwrap_or_default().bring_in) } else { highest }
 }
 
-/// A tournament also deals to those who sit out.
+/// Returns whether at least two players can be dealt in. In a tournament, this includes players who are sitting out.
 fn has_two_players(table: &pb::Table) -> bool {
     table.players.iter().filter(|player| player.chips > 0 && (!player.sitting_out || table.level.is_some())).count() > 1
 }
 
-/// Why a tournament deals no hand now.
+/// Returns the reason why a tournament is not dealing hands, if there is one.
 fn halt(table: &pb::Table) -> Option<&'static str> {
     match table.level.as_ref()? {
         _ if pause(table).is_some() => Some("Play is paused."),

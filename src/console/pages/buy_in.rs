@@ -1,4 +1,4 @@
-//! The buttons with which players seat themselves and rebuy, and the amounts on them.
+//! The self-service buttons for sitting down and rebuying, and the amounts that they suggest.
 
 use maud::{Markup, html};
 
@@ -9,14 +9,15 @@ use crate::console::html::words::number;
 use crate::console::visit::Visit;
 use crate::pb;
 
-/// The buy-in at a table without a largest one, in small bets.
+/// The default buy-in, in small bets, at a table that has no maximum buy-in.
 const USUAL_BETS: i64 = 20;
-/// A stack is short below so many small bets, if it is also below half of the usual buy-in.
+/// A stack counts as short if it is below this many small bets and also below half of the default buy-in.
 const SHORT_BETS: i64 = 10;
-/// No update of a table reports a deposit. So a stream reads the wallet again, but not for each action.
+/// How long a stream caches the wallet's balance. Table updates do not report deposits, so the wallet must be read
+/// again, but not on every action.
 const FRESH_US: i64 = 3_000_000;
 
-/// Whether the visitor moves their own chips to this table.
+/// Returns whether the visitor can buy in and rebuy at this table without staff.
 pub fn serves_self(visit: &Visit, settings: &pb::TableSettings) -> bool {
     !visit.player().is_empty() && settings.tournament.is_none() && (settings.self_service || visit.is_demo())
 }
@@ -24,7 +25,7 @@ pub fn serves_self(visit: &Visit, settings: &pb::TableSettings) -> bool {
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub enum Need {
     Seat,
-    /// The player has `held` chips that count against the largest buy-in.
+    /// A rebuy. The player already has `held` chips, which count towards the maximum buy-in.
     Chips {
         held: i64,
     },
@@ -34,9 +35,9 @@ fn need(visit: &Visit, table: &pb::Table) -> Option<Need> {
     let settings = table.settings.as_ref().filter(|settings| serves_self(visit, settings) && is_open(table))?;
     let Some(own) = own_seat(visit, table) else { return has_free_seat(table, settings).then_some(Need::Seat) };
     let dealt = open_hand(table).and_then(|hand| hand.players.iter().find(|it| it.player_id == own.player_id));
-    // A turn would put a bet under the finger that aims at the rebuy.
+    // Offer no rebuy during a hand: if the player's turn began as they tapped, they could hit a bet button instead.
     let is_in_hand = dealt.is_some_and(|dealt| dealt.status() != pb::HandPlayerStatus::Folded);
-    // A void would give back what was paid in.
+    // Count the chips in the pot too, because voiding the hand would return them.
     let held = own.chips + dealt.map_or(0, |dealt| dealt.paid_in);
     let is_short = held < bets(settings, SHORT_BETS) && held.saturating_mul(2) < usual(settings);
     (is_short && !is_in_hand && !own.leaving).then_some(Need::Chips { held })
@@ -53,12 +54,12 @@ fn usual(settings: &pb::TableSettings) -> i64 {
 pub struct Offer {
     pub need: Need,
     pub amount: i64,
-    /// What to do if the wallet has too little. The button stays, because a deposit can come at any moment.
+    /// The advice to show if the balance is too low. The button remains, because a deposit can arrive at any moment.
     pub advice: Option<String>,
 }
 
 impl Offer {
-    /// For a [`play::form`].
+    /// Renders the offer's button, for use inside a [`play::form`].
     pub fn button(&self) -> Markup {
         let (name, label) = if self.need == Need::Seat { ("sit-down", "Sit down with") } else { ("rebuy", "Rebuy") };
         html! {
@@ -68,7 +69,8 @@ impl Offer {
     }
 }
 
-/// What the visitor can and must bring to one table. If a call fails, the usual amount is offered.
+/// The cached amounts that determine how much the visitor can and must bring to one table. If a call fails, the default
+/// buy-in is offered.
 #[derive(Default)]
 pub struct Funds {
     balance: Option<i64>,
@@ -78,7 +80,7 @@ pub struct Funds {
 }
 
 impl Funds {
-    /// Makes calls only while the table has something to offer.
+    /// Reloads the amounts if they are stale. Calls the dealer only while a seat or a rebuy can be offered.
     pub async fn refresh(&mut self, visit: &Visit, table: &pb::Table) {
         let now = visit.console.world.now();
         let is_fresh = self.read_at.is_some_and(|(seq, at)| seq == table.seq && (0..FRESH_US).contains(&(now - at)));
@@ -112,7 +114,7 @@ pub async fn balance(visit: &Visit, currency: &str) -> Option<i64> {
     Some(call!(visit, wallets.get_wallet(request)).ok()?.wallet?.balance)
 }
 
-/// What the visitor took from the table within its `return_window`.
+/// Returns the chips with which the visitor left the table within its `return_window`, or 0.
 async fn left_with(visit: &Visit, table_id: &str, settings: &pb::TableSettings) -> i64 {
     let Some(window) = settings.return_window else { return 0 };
     let seconds = visit.console.world.now() / 1_000_000 - window.seconds - i64::from(window.nanos > 0);
@@ -127,7 +129,8 @@ async fn left_with(visit: &Visit, table_id: &str, settings: &pb::TableSettings) 
     newest.first().map_or(0, |transfer| transfer.amount.max(0))
 }
 
-/// "Sit down with 1,000" for a table in a list, if the visitor can. It needs no script, and leads to the table.
+/// Renders a "Sit down with 1,000" button for a table in a list, if the visitor can sit down there. The button works
+/// without JavaScript, and leads to the table.
 pub async fn sit_down(visit: &Visit, table: &pb::TableSummary, balance: Option<i64>) -> Option<Markup> {
     let settings = table.settings.as_ref().filter(|settings| serves_self(visit, settings))?;
     let has_room = i32::try_from(table.player_ids.len()).is_ok_and(|taken| taken < settings.seat_count);

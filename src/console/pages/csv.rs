@@ -1,5 +1,5 @@
-//! Lists as CSV files, with the columns of the command line. All pages are read first, so that a failure never leaves
-//! a file that looks whole.
+//! Exports lists as CSV files, with the same columns as the command line. All pages are read before the response
+//! starts, so that a failure never leaves a truncated file that looks complete.
 
 use std::collections::BTreeMap;
 
@@ -15,10 +15,11 @@ use crate::pb;
 
 const PAGE_SIZE: i32 = 1000;
 const MAX_BYTES: usize = 64 << 20;
-/// As on the command line, the newest 5,000 tables are named.
+/// The number of pages of table names to load. As on the command line, this covers the newest 5,000 tables.
 const PAGES_OF_NAMES: usize = 5;
 
-/// Defines `file`. Each list has a name, its columns, its call, and what a page gives: rows, and whether it is whole.
+/// Defines the function `file`. Each entry gives a list's name, its columns, its API call, and an expression for a
+/// page's rows and whether they are complete.
 macro_rules! lists {
     (
         $visit:ident, $page:ident;

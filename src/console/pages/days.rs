@@ -1,4 +1,4 @@
-//! Days in the console's time zone.
+//! Converts between calendar days in the console's time zone and timestamps.
 
 use jiff::civil::Date;
 use prost_types::Timestamp;
@@ -12,14 +12,14 @@ pub fn start_of(visit: &Visit, day: Date) -> Option<Timestamp> {
     Some(Timestamp { seconds: start.as_second(), nanos: 0 })
 }
 
-/// The last so many days, up to today.
+/// Returns the last `count` days, oldest first and ending with today.
 pub fn last(visit: &Visit, count: usize) -> Vec<Date> {
     let mut days: Vec<_> = std::iter::successors(Some(visit.today()), |day| day.yesterday().ok()).take(count).collect();
     days.reverse();
     days
 }
 
-/// The start and the end of the days in the parameters `from` and `to`, both included.
+/// Returns the start and end of the period given by the date parameters `from` and `to`. Both days are included.
 pub fn period(visit: &Visit) -> Answer<(Option<Timestamp>, Option<Timestamp>)> {
     let wrong = |why| Problem::new(ProblemKind::Refused, why);
     let day = |name| {

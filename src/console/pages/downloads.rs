@@ -1,4 +1,4 @@
-//! The files of a hand: its evidence and its exports.
+//! Serves a hand's evidence file and exports as downloads.
 
 use crate::client::{Problem, ProblemKind};
 use crate::console::http::{self, Answer};
@@ -10,7 +10,7 @@ use crate::pb::{self, ExportFormat};
 pub struct Export {
     pub label: &'static str,
     pub file: &'static str,
-    /// Whether the format can hold a voided hand.
+    /// Whether the format can represent a voided hand.
     pub has_voided: bool,
     format: ExportFormat,
 }
@@ -33,7 +33,7 @@ pub async fn file(visit: &Visit, id: &str, name: &str) -> Answer {
     Ok(http::download(&name.replace('.', &format!("-{}.", hand.hand_id)), "application/octet-stream", text))
 }
 
-/// The visitor of the demo sees the hands of others as staff do.
+/// Returns the `as_player` value for this hand. In the demo, the visitor sees other players' hands as staff do.
 fn viewer(visit: &Visit, hand: &pb::Hand) -> String {
     if visit.plays_in(hand) { visit.as_player() } else { String::new() }
 }
@@ -44,7 +44,7 @@ pub async fn evidence(visit: &Visit, hand: &pb::Hand) -> Answer<String> {
     Ok(call!(visit, log.get_evidence(request))?.evidence)
 }
 
-/// Exports what the table has dealt in the millisecond of the hand's id.
+/// Exports one hand, by requesting the hands that its table dealt in the millisecond encoded in the hand's ID.
 async fn export(visit: &Visit, hand: &pb::Hand, format: ExportFormat) -> Answer<String> {
     let began = HandId(uuid::Uuid::try_parse(&hand.hand_id).unwrap_or_default().into_bytes()).began_at();
     let [start_time, end_time] = [began, Micros(began.0 + 1000)].map(|time| Some(pb::timestamp(time)));

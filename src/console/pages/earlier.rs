@@ -1,18 +1,20 @@
-//! What happened at a table before the visitor's page or stream began.
+//! Loads what happened at a table before the visitor opened the page or stream.
 
 use crate::console::visit::Visit;
 use crate::pb::{self, GameEventType as Type};
 
-/// A page shows no more.
+/// The maximum number of events that a page shows.
 const MAX_EVENTS: usize = 300;
 
-/// For staff, `spectator_delay` applies only to streams, so other calls would show them too much.
+/// Returns whether the visitor watches with a spectator delay. For staff, `spectator_delay` applies only to streams, so
+/// other calls would reveal too much.
 fn is_delayed(visit: &Visit, table: &pb::Table) -> bool {
     table.settings.as_ref().is_some_and(|settings| settings.spectator_delay.is_some())
         && !table.players.iter().any(|player| player.player_id == visit.player())
 }
 
-/// The events that led to the table's hand, if the visitor may read them. `None` if the hand has moved on.
+/// Returns the events of the table's current hand so far, or an empty list if the visitor may not read them. Returns
+/// `None` if the hand has changed since `table` was read.
 pub async fn events(visit: &Visit, table: &pb::Table) -> Option<Vec<pb::GameEvent>> {
     let may_read =
         |hand: &&pb::Hand| !is_delayed(visit, table) && hand.players.iter().any(|it| visit.may_see(&it.player_id));
@@ -24,7 +26,7 @@ pub async fn events(visit: &Visit, table: &pb::Table) -> Option<Vec<pb::GameEven
     is_same.then(|| history.events.split_off(history.events.len().saturating_sub(MAX_EVENTS)))
 }
 
-/// The hand before the table's, if the visitor may list it.
+/// Returns the hand before the table's current one, if the visitor may list it.
 pub async fn previous_hand(visit: &Visit, table: &pb::Table) -> Option<pb::Hand> {
     let current = table.hand.as_ref().filter(|hand| hand.hand_number > 1 && !is_delayed(visit, table))?;
     let filter = Some(pb::HandFilter { table_id: table.table_id.clone(), ..Default::default() });

@@ -1,4 +1,4 @@
-//! Whether the evidence of a hand verifies. The checks are those of `razz-dealer verify`.
+//! Verifies a hand's evidence and renders the verdict. The checks are the same as in `razz-dealer verify`.
 
 use maud::{Markup, html};
 
@@ -12,13 +12,13 @@ use crate::pb;
 pub enum Verdict {
     Proved {
         claim: &'static str,
-        /// The most important thing that is not proved.
+        /// The most important caveat about what the evidence does not prove.
         limit: &'static str,
     },
-    /// All holds, but the console has no key for the signature.
+    /// All other checks pass, but the console has no key to verify the signature.
     Unchecked,
     False(String),
-    /// There is no evidence to check, for this reason.
+    /// No evidence could be checked. Holds the reason.
     Missing(String),
 }
 

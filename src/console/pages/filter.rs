@@ -1,4 +1,4 @@
-//! The form above a list, which opens its page with other values.
+//! The filter form above a list, which reloads the page with new query parameters.
 
 use maud::{Markup, html};
 
@@ -7,7 +7,7 @@ use crate::console::http::DEFAULT_CURRENCY;
 use crate::console::known::Known;
 use crate::console::visit::Visit;
 
-/// Each field is a parameter and its label.
+/// Renders the filter form. Each entry of `fields` is a parameter name and its label.
 pub async fn form(visit: &Visit, fields: &[(&str, &str)], kept: &[&str]) -> Markup {
     let is_day = |name: &str| matches!(name, "from" | "to");
     let known = if fields.iter().all(|(name, _)| is_day(name)) { Known::default() } else { Known::read(visit).await };

@@ -13,9 +13,9 @@ use crate::console::visit::Visit;
 use crate::lists::actors;
 use crate::pb::{self, GameEventType as Type, HandPlayerStatus, HandStatus};
 
-/// How many drawings the script gets at once. All of them would make the page too large.
+/// The number of frames that the script fetches at once. Including all frames would make the page too large.
 const FRAMES_PER_FETCH: usize = 10;
-/// With uncapped raises, a hand can have thousands of steps.
+/// The maximum number of steps listed on one page. With uncapped raises, a hand can have thousands.
 const LISTED_STEPS: usize = 250;
 
 async fn history(visit: &Visit, id: &str) -> Answer<(pb::Hand, Vec<pb::GameEvent>, pb::TableSettings)> {
@@ -68,7 +68,7 @@ pub async fn page(visit: &Visit, id: &str) -> Answer {
     Ok(layout::page(visit, &format!("Hand {} at {table}", hand.hand_number), &content))
 }
 
-/// The drawings around the step in the query, as JSON.
+/// Returns, as JSON, the batch of rendered frames that contains the step in the query.
 pub async fn frames(visit: &Visit, id: &str) -> Answer {
     let (hand, events, settings) = history(visit, id).await?;
     let steps = steps(&events);
@@ -79,7 +79,7 @@ pub async fn frames(visit: &Visit, id: &str) -> Answer {
     Ok(http::file("application/json", serde_json::json!(frames.collect::<Vec<_>>()).to_string()))
 }
 
-/// Without a step in the query, the replay begins with the first cards.
+/// Returns the index of the step in the query. Defaults to the step that deals the first cards.
 fn current(visit: &Visit, steps: &[Step<'_>]) -> usize {
     let is_cut = steps.get(1).is_some_and(|step| step.event.r#type() == Type::DeckCut);
     visit.params.get("step").parse::<usize>().unwrap_or(1 + usize::from(is_cut)).min(steps.len().saturating_sub(1))

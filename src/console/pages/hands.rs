@@ -30,7 +30,8 @@ pub fn wanted(visit: &Visit) -> Answer<pb::HandFilter> {
     Ok(pb::HandFilter { player_id, table_id, start_time, end_time, all_currencies: true, ..Default::default() })
 }
 
-/// The hands of one player show their result. Others show the rake.
+/// Renders a list of hands. The last column is the player's result if the list is for one player, and the rake
+/// otherwise.
 pub async fn list(visit: &Visit, names: &TableNames, filter: pb::HandFilter, page_size: i32) -> Answer<Markup> {
     let player = if filter.player_id.is_empty() { &visit.caller.player_id } else { &filter.player_id }.clone();
     let request = pb::ListHandsRequest { filter: Some(filter), page_size, page_token: visit.param("hands") };

@@ -1,4 +1,4 @@
-//! The first page of a player: their balance and their tables.
+//! A player's home page, which shows their balance and their tables.
 
 use maud::{Markup, html};
 
@@ -10,7 +10,7 @@ use crate::console::layout;
 use crate::console::visit::Visit;
 use crate::pb;
 
-/// How many public tables are offered. The list of all tables has the rest.
+/// The maximum number of public tables to suggest. The rest appear in the full list of tables.
 const MAX_OPEN: usize = 10;
 
 #[derive(Default)]
@@ -79,7 +79,8 @@ fn can_join(table: &pb::TableSummary) -> bool {
     !table.closing && table.settings.as_ref().is_some_and(|it| it.self_service && taken < it.seat_count)
 }
 
-/// Each past tournament leaves an empty wallet. Those are only on the page of the account.
+/// Renders the player's balances. Each past tournament leaves an empty wallet, so empty wallets in named currencies
+/// appear only on the account page.
 fn balances(wallets: &[pb::Wallet]) -> Markup {
     let shown: Vec<_> = wallets.iter().filter(|wallet| wallet.currency.is_empty() || wallet.balance > 0).collect();
     html! {

@@ -1,5 +1,6 @@
-//! Answers `sign-in.js`, which posts the token of a link. Status 204 means "signed in". Of any other answer the script
-//! shows the section, whose button posts the token again with the button's name.
+//! Handles the token that `sign-in.js` posts from an invitation link. Status 204 means that the visitor is signed in.
+//! For any other response, the script shows the `section` element, whose button posts the token again together with the
+//! button's name.
 
 use axum::response::IntoResponse;
 use hyper::StatusCode;
@@ -32,12 +33,12 @@ async fn sign_in(console: &Console, request: &Parts, params: &Params) -> Answer 
     if let Some(other) = other.filter(|_| !params.has("switch")) {
         return Ok(panel(&question(&other.caller_name, &invited.caller_name)));
     }
-    // A phone closes its browser at any time, so the cookie must outlive it.
+    // Keep the cookie until the token expires, because a phone may close its browser at any time.
     let seconds = invited.expire_time.map(|end| end.seconds.saturating_sub(console.world.now() / 1_000_000));
     Ok((StatusCode::NO_CONTENT, [(SET_COOKIE, guard::cookie(request, token, seconds))]).into_response())
 }
 
-/// Whose valid cookie the request has.
+/// Returns the caller identified by the request's cookie, or `None` if there is no valid cookie.
 async fn signed_in(console: &Console, request: &Parts) -> Answer<Option<pb::GetServerInfoResponse>> {
     let Some(token) = guard::token(request) else { return Ok(None) };
     match visit::identify(console, Some(&token)).await {

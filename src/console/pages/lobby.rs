@@ -1,4 +1,4 @@
-//! Lists of tables, and their names.
+//! Renders lists of tables, and looks up table names.
 
 use maud::{Markup, html};
 
@@ -6,13 +6,13 @@ use crate::console::html::{links, parts, words};
 use crate::console::visit::Visit;
 use crate::pb;
 
-/// The names of the newest tables. Others are called by their ids.
+/// The names of the newest tables. Other tables are labelled with their IDs.
 pub struct TableNames(Vec<pb::TableSummary>);
 
 impl TableNames {
     pub async fn read(visit: &Visit) -> TableNames {
         let mut tables = Vec::new();
-        // Many closed tables must not crowd out the open ones.
+        // If the first page is full, also list only the open tables, so that closed ones cannot crowd them out.
         for include_closed in [true, false] {
             if visit.may("ListTables") && (include_closed || tables.len() == 100) {
                 let request = pb::ListTablesRequest { include_closed, all_currencies: true, ..Default::default() };
@@ -33,7 +33,7 @@ pub fn request(visit: &Visit) -> pb::ListTablesRequest {
     pb::ListTablesRequest { page_token, include_closed, all_currencies: true, page_size: 25, ..Default::default() }
 }
 
-/// The name of a table as a link, with its marks.
+/// Renders a table's name as a link, followed by tags such as "private" and "closed".
 pub fn title(visit: &Visit, table: &pb::TableSummary) -> Markup {
     let settings = table.settings.as_ref();
     html! {

@@ -1,4 +1,4 @@
-//! The pages. Each makes its calls, and draws their answers.
+//! The console's pages. Each page calls the dealer and renders the responses.
 
 pub(super) mod audit;
 mod bar;

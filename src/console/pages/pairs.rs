@@ -1,4 +1,4 @@
-//! Two players, and the suspicious pairs.
+//! The report on a pair of players, and the list of suspicious pairs.
 
 use maud::{Markup, html};
 
@@ -13,7 +13,7 @@ use crate::pb;
 
 const FILTER: [(&str, &str); 5] =
     [("a", "Player"), ("b", "Other player"), ("from", "First day"), ("to", "Last day"), ("currency", "Currency")];
-/// The period of a search, unless the visitor names one.
+/// The number of days to search if the visitor does not specify a period.
 const SEARCH_DAYS: usize = 30;
 
 pub async fn pair(visit: &Visit) -> Answer {
@@ -65,7 +65,7 @@ fn summary(visit: &Visit, pair: &pb::PlayerPair) -> Markup {
 pub async fn suspicious(visit: &Visit) -> Answer {
     visit.require("ListSuspiciousPairs")?;
     if !visit.params.has("from") && !visit.params.has("to") {
-        // With the date in it, the URL means the same period tomorrow.
+        // Redirect to an explicit start date, so that a saved URL keeps the same start on later days.
         return Ok(http::redirect(&visit.url_with("from", &days::last(visit, SEARCH_DAYS)[0].to_string())));
     }
     let content = html! {

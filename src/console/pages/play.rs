@@ -1,4 +1,4 @@
-//! The visitor's moves at a table.
+//! Handles the visitor's moves at a table.
 
 use maud::{Markup, html};
 
@@ -15,19 +15,20 @@ pub fn path(table_id: &str) -> String {
     format!("/tables/{table_id}/play")
 }
 
-/// One visit can draw several tables. The ids are cut, so that what is appended fits into 64 characters.
+/// Returns the prefix of the request IDs for one table's forms, since a page can show several tables. The page and
+/// table IDs are truncated, so that the result still fits into 64 characters once suffixes are added.
 pub fn request_id(visit: &Visit, table_id: &str) -> String {
     format!("{:.23}-{}", visit.id, table_id.get(24..).unwrap_or_default())
 }
 
-/// A form for [`submit`].
+/// Renders a form that posts to [`submit`].
 pub fn form(visit: &Visit, table: &pb::Table, content: &Markup) -> Markup {
-    // The id stays the same until the table changes, so the form is not drawn again under the visitor's finger.
+    // The ID stays the same until the table changes, so that the form is not redrawn while the visitor taps it.
     let request_id = format!("{}-{}-{}", request_id(visit, &table.table_id), table.seq, table.next_hand_number);
     html! { form method="post" action=(path(&table.table_id)) { (hidden("request_id", &request_id)) (content) } }
 }
 
-/// A click at the table. The player is always the visitor.
+/// Handles a button press at a table. The move is always made as the visitor's own player.
 pub async fn submit(visit: &Visit, id: &str) -> Answer {
     let (table_id, player_id, request_id) = (id.to_owned(), visit.player().to_owned(), visit.param("request_id"));
     let number = |name| visit.params.get(name).parse::<i32>().unwrap_or_default();
@@ -64,7 +65,8 @@ pub async fn submit(visit: &Visit, id: &str) -> Answer {
     }))
 }
 
-/// Moves the amount on the button to the table. If the wallet has less by now, it moves that.
+/// Buys in or rebuys for the amount on the button. If the wallet's balance has since dropped below that amount, uses
+/// the whole balance.
 async fn buy(visit: &Visit, id: &str) -> Answer<()> {
     let amount = visit.params.get("amount").parse().unwrap_or_default();
     let request = pb::GetTableRequest { table_id: id.to_owned(), as_player: visit.as_player() };
@@ -92,7 +94,7 @@ async fn buy(visit: &Visit, id: &str) -> Answer<()> {
 
 async fn bring(visit: &Visit, id: &str, is_rebuy: bool, amount: i64) -> Answer<()> {
     let (table_id, player_id) = (id.to_owned(), visit.player().to_owned());
-    // "Sit in" can be in the same form. Without an id, the dealer must refuse.
+    // Add a suffix, because "Sit in" can share this form's ID. A missing ID stays empty, so the dealer rejects it.
     let request_id = visit.param("request_id") + if visit.params.has("request_id") { "-buy" } else { "" };
     let done = if is_rebuy {
         call!(visit, tables.add_chips(pb::AddChipsRequest { table_id, player_id, amount, request_id })).map(drop)
@@ -109,7 +111,7 @@ async fn bring(visit: &Visit, id: &str, is_rebuy: bool, amount: i64) -> Answer<(
         call!(visit, tables.take_seat(request)).map(drop)
     };
     match done {
-        // An earlier tap has done it, with another seat or amount.
+        // An earlier tap has already succeeded, with a different seat or amount.
         Err(problem) if matches!(problem.reason.as_str(), "ALREADY_SEATED" | "REQUEST_ID_REUSED") => Ok(()),
         done => done,
     }

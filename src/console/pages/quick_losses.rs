@@ -1,4 +1,4 @@
-//! The quick losses, on the page of the suspicious pairs.
+//! The quick losses report, which is a panel on the suspicious pairs page.
 
 use maud::{Markup, html};
 

@@ -1,4 +1,4 @@
-//! The results of all players, as a page and as CSV.
+//! The report of all players' results, as a page and as CSV.
 
 use maud::{Markup, html};
 
@@ -11,7 +11,7 @@ use crate::console::visit::Visit;
 use crate::pb;
 
 const FILTER: [(&str, &str); 3] = [("from", "First day"), ("to", "Last day"), ("currency", "Currency")];
-/// The period, unless the visitor names one or a table.
+/// The number of days to report if the visitor specifies neither a period nor a table.
 const USUAL_DAYS: usize = 7;
 
 pub async fn page(visit: &Visit) -> Answer {

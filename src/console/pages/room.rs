@@ -1,4 +1,4 @@
-//! The start page: tables, rake, the books and the log.
+//! The start page, which shows the tables, the rake, the books and the newest checkpoint.
 
 use jiff::civil::Date;
 use maud::{Markup, html};
@@ -77,7 +77,7 @@ async fn welcome(visit: &Visit, tables: &[pb::TableSummary]) -> Markup {
     }
 }
 
-/// The rake of all days.
+/// Builds the request for the daily rake report, with no limit on the period.
 pub fn rake_request(visit: &Visit) -> pb::GetRakeReportRequest {
     pb::GetRakeReportRequest {
         group_by: pb::RakeGrouping::Day.into(),

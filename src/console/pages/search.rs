@@ -1,4 +1,4 @@
-//! One field that finds a hand, a table or a player.
+//! The search page, which finds a hand, a table or a player from a single query.
 
 use maud::html;
 
@@ -48,7 +48,7 @@ pub async fn page(visit: &Visit) -> Answer {
     Ok(layout::page(visit, "Search", &html! { h1 { "Search for “" (words::text(text)) "”" } (content) }))
 }
 
-/// `None` for what does not exist, is no valid id, or is not the visitor's to see.
+/// Maps an error to `None` if the item does not exist, its ID is invalid, or the visitor may not see it.
 fn found<T>(answer: Answer<T>) -> Answer<Option<T>> {
     match answer {
         Err(problem) if matches!(problem.kind, ProblemKind::Failed | ProblemKind::NotAuthenticated) => Err(problem),

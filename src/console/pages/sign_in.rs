@@ -11,7 +11,7 @@ use crate::console::html::{parts, words};
 use crate::console::http::{self, Params, Response};
 use crate::console::{Console, guard, layout, visit};
 
-/// Sends a visitor to the form, and from there back to the page that they asked for.
+/// Redirects to the sign-in form, which then returns the visitor to the page that they requested.
 pub fn ask(request: &Parts) -> Response {
     let next = request.uri.path_and_query().filter(|_| request.method == Method::GET).map_or("", |path| path.as_str());
     let has_ended = if guard::token(request).is_some() { "1" } else { "" };
@@ -23,12 +23,13 @@ pub fn page(request: &Parts, params: &Params) -> Response {
     draw(request, params, params.has("ended").then_some("the token has expired, or is no longer accepted"))
 }
 
-/// Only the script can see whether the address has an invitation, so it decides whether the form is shown.
+/// Renders the sign-in page with the form hidden. The script decides whether to show the form, because only the script
+/// can see an invitation in the URL's fragment.
 fn draw(request: &Parts, params: &Params, error: Option<&str>) -> Response {
     let form = form(params, error);
     let (site, next) = (guard::header(request, "sec-fetch-site"), next(params));
-    // A link from another site comes without the cookie, and over plain HTTP without a sign of where it is from.
-    // A second request from here has the cookie.
+    // The browser omits the cookie when it follows a link from another site, and over plain HTTP it omits
+    // `Sec-Fetch-Site` too. The visitor may still be signed in: a second request from this page has the cookie.
     let may_be_signed_in = guard::token(request).is_none() && ["", "cross-site"].contains(&site);
     let content = html! {
         script type="module" src="/assets/sign-in.js" {}
@@ -47,7 +48,8 @@ fn draw(request: &Parts, params: &Params, error: Option<&str>) -> Response {
     layout::document(None, "Sign in", &html! { noscript { (without_script) } (content) })
 }
 
-/// The invitation of a host brings the names for a new game.
+/// Returns the URL to open after signing in. A host's invitation includes the players' names, and leads to the "New
+/// game" form.
 fn next(params: &Params) -> String {
     match params.get("players") {
         "" => guard::own_path(params.get("next")).to_owned(),

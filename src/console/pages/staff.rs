@@ -1,4 +1,4 @@
-//! The staff records, and what they say about a player.
+//! The staff records page, and the panel that shows a player's suspension status.
 
 use maud::{Markup, html};
 
@@ -72,7 +72,7 @@ fn kind(record: &pb::StaffRecord) -> &'static str {
     }
 }
 
-/// Whether a player is suspended and why, with the forms that change it.
+/// Renders whether and why a player is suspended, with links to the forms that change the suspension.
 pub async fn standing(visit: &Visit, player: &str) -> Answer<Markup> {
     let (open, id) = (cases::open(visit, player).await?, ("player_id", player));
     let end = if open.len() > 1 { "End this case" } else { "Reinstate" };

@@ -1,4 +1,4 @@
-//! The page of a table.
+//! The page of a live table.
 
 use maud::{Markup, html};
 
@@ -53,16 +53,17 @@ pub async fn page(visit: &Visit, id: &str) -> Answer {
 
 async fn first_view(visit: &Visit, id: &str) -> Answer<Option<pb::Table>> {
     let (table_id, as_player) = (id.to_owned(), visit.as_player());
-    // The end of a player's stream would report them as disconnected.
+    // Use `GetTable` for a player, because closing their stream would report them as disconnected.
     if !visit.player().is_empty() {
         return Ok(call!(visit, tables.get_table(pb::GetTableRequest { table_id, as_player }))?.table);
     }
-    // For staff, `spectator_delay` applies only to streams.
+    // Use a stream for staff, because their `spectator_delay` applies only to streams.
     let mut stream = call!(visit, watch.watch_table(pb::WatchTableRequest { table_id, ..Default::default() }))?;
     Ok(in_time("watch_table", stream.message()).await?.and_then(|message| message.table))
 }
 
-/// The parts of the page that follow the table, by their ids. An empty one keeps what it has.
+/// Renders the parts of the page that update with the table, keyed by element ID. If a region is empty, the page keeps
+/// its previous content.
 pub fn regions(visit: &Visit, table: &pb::Table, actions: &LastActions, funds: &Funds) -> [(&'static str, Markup); 6] {
     let (settings, offer) = (&table.settings.clone().unwrap_or_default(), funds.offer(visit, table));
     [
@@ -90,7 +91,8 @@ pub fn live_felt(visit: &Visit, table: &pb::Table, actions: &LastActions, funds:
         };
         Some(play::form(visit, table, &button))
     };
-    // The clock changes with each update. In the title, it would draw the buttons again under the visitor's finger.
+    // The level clock changes with every update. If it were in the title region, the buttons there would be redrawn
+    // while the visitor taps them.
     html! {
         @if is_open(table) { (level::line(table, visit.console.world.now())) }
         (felt::table(table, actions, visit.player(), &free_seat))
@@ -101,7 +103,8 @@ pub fn is_open(table: &pb::Table) -> bool {
     table.status() == pb::TableStatus::Open && !table.closing
 }
 
-/// The level, if the tournament is paused. A closed table keeps the clock that it closed with.
+/// Returns the current level if the tournament is paused. Closed tables are excluded, because their clock is frozen as
+/// it was at closing.
 pub fn pause(table: &pb::Table) -> Option<&pb::CurrentLevel> {
     table.level.as_ref().filter(|level| level.paused && is_open(table))
 }
@@ -161,7 +164,7 @@ fn title(visit: &Visit, table: &pb::Table, settings: &pb::TableSettings) -> Mark
                     "In hand-for-hand play, the director stops the clock but goes on dealing. "
                     "“Pause again” stops that too, until you resume. "
                 }
-                // The record may name another table of the tournament.
+                // Link to all records, because the pause may be recorded under another table of the tournament.
                 @if visit.may("ListStaffRecords") { a href="/staff-records" { "Who paused it, and why" } }
             }
         }

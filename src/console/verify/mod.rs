@@ -1,6 +1,6 @@
-//! The players' page, which checks evidence in the browser with no code of the service.
+//! The players' page, which verifies evidence in the browser and shares no code with the service.
 //!
-//! The same sources are served one by one, and joined into one file that works offline.
+//! The same sources are served as separate modules, and also bundled into one file that works offline.
 
 use std::sync::LazyLock;
 
@@ -13,8 +13,9 @@ const ICON: &str = include_str!("../assets/icon.svg");
 const STYLE: &str =
     concat!(include_str!("../assets/page.css"), include_str!("../assets/table.css"), include_str!("page.css"));
 
-/// The offline file has all of these in one scope. So each comes after those that it imports, an import is one line
-/// and renames nothing, and no two modules declare the same name.
+/// The page's JavaScript modules. The offline file concatenates them into one scope, so each must come after the
+/// modules that it imports, each import must be a single line that renames nothing, and no two modules may declare the
+/// same name.
 const MODULES: &[(&str, &str)] = &[
     ("faults.js", include_str!("faults.js")),
     ("bytes.js", include_str!("bytes.js")),
@@ -66,7 +67,8 @@ static OFFLINE: LazyLock<String> = LazyLock::new(|| {
     page(&head, "This copy works offline, and you can read all its code.")
 });
 
-/// The text of an inline element, and its hash. A browser hashes it with plain line feeds.
+/// Returns the text of an inline element and its CSP hash. The lines are joined with plain line feeds, which is the
+/// form that a browser hashes.
 fn inline<'a>(lines: impl Iterator<Item = &'a str>) -> (String, String) {
     let text = lines.collect::<Vec<_>>().join("\n");
     let hash = format!("sha256-{}", STANDARD.encode(Sha256::digest(&text)));
@@ -79,12 +81,12 @@ fn page(head: &str, about_copy: &str) -> String {
     page.replace("<!-- head -->", &head)
 }
 
-/// The served page with more in its footer.
+/// Returns the served page with `more` appended to its footer.
 pub(super) fn with_footer(more: &str) -> String {
     SERVED.replace("</footer>", &format!("{more}</footer>"))
 }
 
-/// The content type and the body of the file at this path.
+/// Returns the content type and body of the file at `path`.
 pub(super) fn file(path: &str) -> Option<(&'static str, &'static str)> {
     match path {
         "/verify" => Some((HTML, SERVED.as_str())),

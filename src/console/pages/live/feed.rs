@@ -1,4 +1,5 @@
-//! Follows one table for the shared stream. It resumes by itself, so that one table's trouble stops no other.
+//! Watches one table for the shared stream. Each watcher resumes automatically, so that an error at one table does not
+//! interrupt the others.
 
 use std::time::Duration;
 
@@ -16,24 +17,24 @@ use crate::console::pages::earlier;
 use crate::console::visit::Visit;
 use crate::pb::{self, GameEventType as Type};
 
-/// The dealer sends something every 15 seconds.
+/// The longest wait for a message before reconnecting. The dealer sends one at least every 15 seconds.
 const SILENCE: Duration = Duration::from_secs(45);
 const PAUSE: Duration = Duration::from_secs(1);
-/// How often a new page begins again because the hand has moved on while its history was read.
+/// The maximum number of times that a new page's stream restarts because the hand changed while its history was read.
 const HISTORY_RETRIES: u8 = 3;
 
-/// What a table has to say.
+/// An item from one table's stream.
 pub enum News {
-    /// `seat` is for all pages, and `update` for that of the table.
+    /// The table has changed. `seat` goes to all pages, and `update` only to the table's own page.
     Table { seat: Option<Value>, update: Option<Value> },
-    /// The token is no longer accepted.
+    /// The dealer has stopped accepting the visitor's token.
     SignedOut,
 }
 
 struct Feed {
     visit: Visit,
     table: String,
-    /// Without a page, only the player's turns matter.
+    /// Whether a tab shows this table. If not, only the player's turns are reported.
     has_page: bool,
     resume: String,
     stream: Option<Messages>,
@@ -43,7 +44,8 @@ struct Feed {
     history_retries: u8,
 }
 
-/// `resume` is that of the table's page, if it has one.
+/// Returns a stream of updates for one table. `resume` is the resume token of the table's page, or `None` if no page
+/// shows the table.
 pub fn follow(visit: Visit, table: &str, resume: Option<&str>) -> BoxStream<'static, News> {
     let feed = Feed {
         visit,
@@ -87,14 +89,14 @@ impl Feed {
             self.failures = self.failures.saturating_add(1);
             match problem.kind {
                 ProblemKind::Refused | ProblemKind::NotFound if !self.resume.is_empty() => self.resume.clear(),
-                // The dealer ends each stream after some minutes. Only a failed retry is worth a warning.
+                // The dealer ends each stream after a few minutes, so report a failure only if the retry fails too.
                 ProblemKind::Failed if self.failures == 1 => {}
                 _ => return Err(problem),
             }
         }
     }
 
-    /// The dealer's stream is kept only if it has brought news.
+    /// Reads one message from the dealer. If that yields no update, drops the stream so that the next call reconnects.
     async fn read(&mut self) -> Answer<Option<News>> {
         let is_resumed = self.stream.is_none() && !self.resume.is_empty();
         let mut stream = match self.stream.take() {
@@ -108,9 +110,9 @@ impl Feed {
                 self.failures = 0;
                 self.take(message).await
             }
-            // A spectator's next change is still hidden.
+            // The resumed stream is silent while a spectator's next change is delayed, so send an empty update.
             Err(_) if is_resumed => Some(News::Table { seat: None, update: Some(no_change(&self.resume)) }),
-            // A new level is no event, but a new stream begins with it.
+            // Reconnect. A level change sends no event, but the first message of a new stream has the new level.
             Err(_) => None,
         };
         self.stream = news.is_some().then_some(stream);
@@ -133,7 +135,7 @@ impl Feed {
                 events => message.events = events.unwrap_or_default(),
             }
         }
-        // From where a reload gets the same events of this hand.
+        // `rewind` is the resume token from which a reloaded page receives this hand's events again.
         let starts_hand = message.events.iter().any(|event| event.r#type() == Type::HandStarted);
         let rewind =
             if starts_hand { Some(self.resume.clone()) } else { is_first.then(|| message.resume_token.clone()) };
@@ -150,7 +152,8 @@ impl Feed {
     }
 }
 
-/// How long to wait for a message. The dealer's clock may be a few seconds behind ours.
+/// Returns how long to wait for a message, which is less if a level is about to start. Allows for the dealer's clock
+/// being a few seconds behind the console's.
 fn patience(until_level_ms: Option<i64>) -> Duration {
     match until_level_ms {
         Some(millis @ 1..) => SILENCE.min(Duration::from_millis(millis.unsigned_abs() + 50)),
@@ -159,7 +162,7 @@ fn patience(until_level_ms: Option<i64>) -> Duration {
     }
 }
 
-/// What takes the place of a table that the visitor cannot follow any more.
+/// Renders the notice that replaces a table when the visitor loses access to it.
 fn end(problem: &Problem) -> String {
     let page = html! {
         section.panel.narrow role="alert" {

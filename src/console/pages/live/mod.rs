@@ -1,4 +1,4 @@
-//! The updates of live tables, as server-sent events.
+//! Streams live table updates to the browser as server-sent events.
 
 mod feed;
 pub mod players_page;
@@ -23,7 +23,8 @@ use crate::console::http::{self, Answer};
 use crate::console::visit::Visit;
 use crate::pb::{self, GameEventType as Type};
 
-/// One table alone. The response ends with the dealer's stream. Its reader then asks again, with the last resume token.
+/// Streams the updates of a single table. The response ends when the dealer's stream does, and the client then
+/// reconnects with the last resume token.
 pub async fn events(visit: &Arc<Visit>, id: &str) -> Answer {
     let stream = match watch(visit, id, visit.params.get("resume")).await {
         Err(problem) if problem.kind == ProblemKind::Refused => watch(visit, id, "").await?,
@@ -33,7 +34,7 @@ pub async fn events(visit: &Arc<Visit>, id: &str) -> Answer {
         let (visit, mut stream, mut sent) = state?;
         match stream.try_next().await {
             Ok(message) => Some((encode(&update(&visit, message?, &mut sent).await), Some((visit, stream, sent)))),
-            // The token is of no use any more.
+            // The resume token is unusable, so clear the client's copy.
             Err(problem) if matches!(problem.kind, ProblemKind::Refused | ProblemKind::NotFound) => {
                 Some((encode(&no_change("")), None))
             }
@@ -51,7 +52,7 @@ async fn watch(visit: &Visit, id: &str, resume: &str) -> Answer<Messages> {
     Ok(call!(visit, watch.watch_table(request))?.map_err(Problem::from).boxed())
 }
 
-/// JSON has no line breaks, so no text can end the event.
+/// Encodes a server-sent event. Compact JSON contains no line breaks, so the content cannot end the event early.
 fn encode(message: &Value) -> String {
     format!("data: {message}\n\n")
 }
@@ -60,18 +61,18 @@ fn no_change(resume: &str) -> Value {
     json!({ "regions": {}, "events": "", "resume": resume })
 }
 
-/// The regions as they were last sent. Only changed ones are sent again.
+/// The state that was last sent to the browser. A region is sent again only if it has changed.
 #[derive(Default)]
 struct Sent {
     regions: HashMap<&'static str, String>,
     funds: Funds,
-    /// The hand that `actions` are from. `None` before the first update.
+    /// The ID of the hand that `actions` belong to, or `None` before the first update.
     hand_id: Option<String>,
     actions: LastActions,
 }
 
 impl Sent {
-    /// `events` are those of the table's hand.
+    /// Updates the seats' last actions from `events`, which must belong to the table's current hand.
     async fn follow(&mut self, visit: &Visit, table: &pb::Table, events: &[pb::GameEvent]) {
         let hand_id = table.hand.as_ref().map(|hand| hand.hand_id.clone()).unwrap_or_default();
         let before = self.hand_id.replace(hand_id);
@@ -89,7 +90,7 @@ impl Sent {
 async fn update(visit: &Visit, mut message: pb::WatchTableResponse, sent: &mut Sent) -> Value {
     let (table, mut changed) = (message.table.unwrap_or_default(), Map::new());
     sent.funds.refresh(visit, &table).await;
-    // While a stream catches up, its table can be at a later hand than its events.
+    // While a stream catches up, the message's table can be at a later hand than its events.
     let of_hand = message.events_hand_id;
     let is_behind = !of_hand.is_empty() && table.hand.as_ref().is_some_and(|hand| hand.hand_id != of_hand);
     let current = if is_behind { &[][..] } else { &message.events };
@@ -128,7 +129,7 @@ fn line(visit: &Visit, table: &pb::Table, event: &pb::GameEvent) -> Markup {
             && hand.players.iter().any(|player| visit.may_see(&player.player_id))
     });
     let is_heading = matches!(kind, Type::HandStarted | Type::StreetDealt);
-    // With these, the page hides the cards of a player who folds.
+    // The page's script uses these attributes to hide the cards of a player who folds.
     let [dealt, folds] =
         [kind == Type::CardsDealt, event.action() == pb::ActionType::Fold].map(|it| it.then_some(event.seat));
     html! {

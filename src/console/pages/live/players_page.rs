@@ -1,4 +1,4 @@
-//! The players' page with the console's alerts.
+//! Serves the players' page (`/verify`) with the console's alerts added.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -11,10 +11,11 @@ use crate::console::http::{self, Params, Response};
 use crate::console::visit::Visit;
 use crate::console::{Console, guard, verify};
 
-/// The page works without a dealer, so it waits no longer for one.
+/// How long to wait for the dealer to identify the visitor. The timeout is short, because the page also works without a
+/// dealer.
 const IDENTIFY_TIMEOUT: Duration = Duration::from_secs(3);
 
-/// `/verify` with the alerts, if the visitor is a player.
+/// Returns the `/verify` page with alerts in its footer, or `None` if the visitor is not a player.
 pub async fn page(console: Arc<Console>, request: &Parts) -> Option<Response> {
     let token = guard::token(request);
     let begin = Visit::begin(console, token.as_deref(), "/verify", Params::default());

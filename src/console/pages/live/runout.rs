@@ -1,4 +1,4 @@
-//! After an all-in, the dealer deals all remaining streets at once. The page shows them one by one.
+//! Animates an all-in runout. The dealer deals all remaining streets at once, and the page shows them one by one.
 
 use crate::console::html::felt;
 use crate::pb::{self, GameEventType as Type, HandPlayerStatus as Status};
@@ -6,7 +6,8 @@ use crate::pb::{self, GameEventType as Type, HandPlayerStatus as Status};
 const THIRD: i32 = pb::Street::Third as i32;
 const SEVENTH: i32 = pb::Street::Seventh as i32;
 
-/// The table before each street that these events dealt after the last bet. They have only cards that `table` has.
+/// Returns a snapshot of the table before each street that `events` dealt after the last bet. The snapshots contain
+/// only cards that are in `table`.
 pub fn tables(table: &pb::Table, events: &[pb::GameEvent], own: &str) -> Vec<pb::Table> {
     let has_showdown = table.hand.as_ref().is_some_and(felt::has_showdown);
     let is_bet = |it: &&pb::GameEvent| {
@@ -14,7 +15,8 @@ pub fn tables(table: &pb::Table, events: &[pb::GameEvent], own: &str) -> Vec<pb:
     };
     let streets = events.iter().rev().take_while(|it| !is_bet(it)).filter(|it| it.r#type() == Type::StreetDealt);
     let Some(first) = streets.last().filter(|_| has_showdown) else { return Vec::new() };
-    // Unless the rules turn the hands up first (R41), seeing who has shown would give the result away.
+    // Hide opponents' down cards unless the rules turn the hands up first (R41), because seeing who has shown would
+    // give the result away.
     let last_shown = events.iter().rposition(|it| it.r#type() == Type::HandShown);
     let are_open = last_shown < events.iter().rposition(|it| it.r#type() == Type::StreetDealt);
     let mut table = table.clone();
@@ -25,7 +27,7 @@ pub fn tables(table: &pb::Table, events: &[pb::GameEvent], own: &str) -> Vec<pb:
     ((first.street - 1).max(THIRD)..SEVENTH).map(|street| on_street(table.clone(), street)).collect()
 }
 
-/// Removes the later cards, and everything that would give the result away.
+/// Rewinds the table to `street`, by removing the later cards and everything that would give the result away.
 fn on_street(mut table: pb::Table, street: i32) -> pb::Table {
     let Some(hand) = &mut table.hand else { return table };
     (hand.street, hand.turn, hand.end_time, hand.common_card) = (street, None, None, String::new());
@@ -36,7 +38,7 @@ fn on_street(mut table: pb::Table, street: i32) -> pb::Table {
         if player.status() != Status::Folded {
             player.set_status(Status::In);
         }
-        // A tournament has already removed those who lost.
+        // Seat the player again, because a tournament table has already removed the eliminated players.
         let pb::HandPlayer { seat, player_id, display_name, stack: chips, .. } = player.clone();
         table.players.retain(|seated| seated.seat != seat);
         table.players.push(pb::TablePlayer { seat, player_id, display_name, chips, ..Default::default() });

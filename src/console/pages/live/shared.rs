@@ -1,6 +1,7 @@
-//! One stream for all tabs of a browser, which has only six connections over HTTP/1.1.
+//! The event stream that all tabs of a browser share, because a browser allows only six connections to a host over
+//! HTTP/1.1.
 //!
-//! It has the updates of each page in the query, and the player's turns at all their tables.
+//! The stream carries the updates for each page listed in the query, and the player's turns at all their tables.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -21,25 +22,27 @@ use crate::console::visit::Visit;
 use crate::pb;
 
 const MAX_PAGES: usize = 32;
-/// Tables without a page are followed up to this many streams. The other half of a player's 32 is for a second device.
+/// Tables without an open page are watched only while there are fewer streams than this. It is half of a player's limit
+/// of 32, which leaves room for a second device.
 const MAX_STREAMS: usize = 16;
-/// `stream.js` gives up after 10 seconds of silence.
+/// The interval between heartbeats. `stream.js` gives up after 10 seconds of silence.
 const HEARTBEAT: Duration = Duration::from_secs(3);
 
 struct Shared {
     visit: Arc<Visit>,
-    /// By table and page. The page is empty if the table has none.
+    /// The table streams, keyed by table ID and page ID. The page ID is empty if no page shows the table.
     feeds: StreamMap<(String, String), BoxStream<'static, News>>,
-    /// What [`alerts::seat`] says of each table. Null until its first message.
+    /// The result of [`alerts::seat`] for each table, or null until the table's first message arrives.
     seats: BTreeMap<String, Value>,
-    /// Until the player's tables are listed, `seats` lacks some.
+    /// Whether the player's tables have been listed. Until then, `seats` may be incomplete.
     is_listed: bool,
     lists: BoxStream<'static, Answer<Vec<String>>>,
-    /// Whether the dealer still answers this visitor.
+    /// Reports at each heartbeat whether the dealer still responds to this visitor.
     heartbeats: BoxStream<'static, bool>,
 }
 
-/// Each `watch` in the query is `PAGE.TABLE.RESUME`. A page keeps its id, so its forms keep their request ids.
+/// Opens the shared stream. Each `watch` parameter in the query has the form `PAGE.TABLE.RESUME`. A page keeps its ID,
+/// so that its forms keep their request IDs.
 pub fn events(visit: &Arc<Visit>) -> Answer {
     visit.require("WatchTable")?;
     let (mut feeds, mut seats) = (StreamMap::new(), BTreeMap::new());
@@ -57,7 +60,7 @@ pub fn events(visit: &Arc<Visit>) -> Answer {
     });
     let lists = repeat(visit, Duration::ZERO, own_tables);
     let shared = Shared { visit: Arc::clone(visit), feeds, seats, is_listed: false, lists, heartbeats };
-    // The status comes first, so that a page sees whose stream it is.
+    // Send the status first, so that each page can check which sign-in the stream belongs to.
     let first = tokio_stream::once(shared.status());
     let rest = unfold(shared, |mut shared| async { Some((shared.next().await?, shared)) });
     Ok(http::stream("text/event-stream", first.chain(rest)))
@@ -68,7 +71,7 @@ fn parse(watch: &str) -> Option<[&str; 3]> {
     parts[..2].iter().all(|id| uuid::Uuid::try_parse(id).is_ok()).then_some(parts)
 }
 
-/// Makes a call after `first`, and then once for each heartbeat.
+/// Returns a stream that runs `call` after the delay `first`, and then once per heartbeat interval.
 fn repeat<F>(visit: &Arc<Visit>, first: Duration, call: fn(Arc<Visit>) -> F) -> BoxStream<'static, F::Output>
 where
     F: Future + Send + 'static,
@@ -97,7 +100,7 @@ impl Shared {
             tokio::select! {
                 is_alive = self.heartbeats.next() => return is_alive?.then(|| self.status()),
                 tables = self.lists.next() => {
-                    // The open tables go on without the list.
+                    // Ignore a failed listing, because the existing table streams can continue without it.
                     if let Ok(tables) = tables? {
                         self.follow(&tables);
                     }
@@ -117,7 +120,7 @@ impl Shared {
         }
     }
 
-    /// Follows these tables of the player, and no others without a page.
+    /// Starts watching the player's `tables`, and stops watching any other table that has no open page.
     fn follow(&mut self, tables: &[String]) {
         let left = self.feeds.keys().filter(|(table, page)| page.is_empty() && !tables.contains(table));
         let left: Vec<_> = left.cloned().collect();
