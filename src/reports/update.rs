@@ -145,7 +145,9 @@ impl Reports {
             return Ok(Updated::Done);
         }
         let Some(mut feed) = self.resume(&cursor).await? else {
-            tracing::warn!("the reports are from another log or an older version, so they are built again");
+            tracing::warn!(
+                "rebuilding the reports, because they were built from a different log or by an older version"
+            );
             store.clear_reports(cursor.generation, VERSION).await?;
             return Ok(Updated::Overtaken);
         };

@@ -44,7 +44,7 @@ const TOO_LATE: [&str; 13] = [
 /// If the table is closed or has no seat for any bot. The error is a message for the user.
 pub fn room_for(table: &pb::Table, bots: usize) -> Result<usize, String> {
     if table.status() == pb::TableStatus::Closed {
-        return Err(format!("table {} is closed: nobody can sit down there", table.table_id));
+        return Err(format!("table {} is closed and accepts no new players", table.table_id));
     }
     let seat_count = table.settings.as_ref().map_or(0, |settings| usize::try_from(settings.seat_count).unwrap_or(0));
     let names = &NAMES[..bots.min(NAMES.len())];

@@ -51,7 +51,7 @@ impl Bot {
 
 /// Returns the player ID for a display name.
 pub(super) fn player_id(name: &str) -> PlayerId {
-    PlayerId::new(&name.to_lowercase()).expect("the names of the cast are valid ids")
+    PlayerId::new(&name.to_lowercase()).expect("bot names are valid player IDs")
 }
 
 pub(super) const fn chips(units: i64) -> Chips {

@@ -24,7 +24,8 @@ pub(super) struct Desk {
 
 impl Desk {
     fn context(&self) -> Result<RequestContext> {
-        let request_id = RequestId::new(&hex::encode(self.world.random::<12>()?)).context("not a request id")?;
+        let request_id =
+            RequestId::new(&hex::encode(self.world.random::<12>()?)).context("the generated request ID is invalid")?;
         let (actor, caller) = ("platform".to_owned(), "demo".to_owned());
         Ok(RequestContext { request_id, actor, caller, trace: String::new(), hand: None })
     }
@@ -61,7 +62,7 @@ impl Desk {
         let settings = self.table(table, &Viewer::Public).await?.state.settings;
         let (player, chips) = (player_id(name), buy_in(&settings, bets));
         self.fund(player.wallet_key(&settings.currency), chips).await?;
-        let name = PlayerName::new(name).context("not a name")?;
+        let name = PlayerName::new(name).context("the bot's name is invalid")?;
         self.change(table, TableCommand::TakeSeatAs { seat: None, player, chips, name }).await
     }
 

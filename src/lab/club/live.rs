@@ -93,7 +93,7 @@ async fn step(desk: &Desk, table: &TableAnswer, random: &mut ChaCha8Rng) -> Resu
     };
     let Some((bot, seat)) = bot_to_act(&hand.view) else { return Ok(()) };
     let own = Box::pin(desk.dealer.hand(hand.id, &Viewer::Player(seat.player.clone()))).await?;
-    let action = bot.style.act(&Turn::of_view(&own.view).context("it is nobody's turn")?, random);
+    let action = bot.style.act(&Turn::of_view(&own.view).context("the hand has no player to act")?, random);
     let millis = random.random_range(if table.id == LOW.id { 150..450 } else { 400..1300 });
     sleep(Duration::from_millis(millis)).await;
     desk.play(table.id, act(hand, seat, action), &Viewer::Public).await.map(drop)

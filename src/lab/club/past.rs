@@ -122,7 +122,7 @@ impl Past {
                 self.wait(20);
                 TableRequest::Void { hand: number, reason: "A player's app did not show the cards.".into() }
             } else {
-                let action = self.decide(bot, &hand.view).context("it is nobody's turn")?;
+                let action = self.decide(bot, &hand.view).context("the hand has no player to act")?;
                 let is_hard = hand.view.street >= Street::Fifth && action != Action::Check;
                 self.wait(if is_hard { 6 } else { 2 });
                 act(&hand, seat, action)

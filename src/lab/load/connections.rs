@@ -57,7 +57,7 @@ impl Connections {
             };
             metrics.add_retry(&failed.reason);
             if self.clock.now() - start > RETRY_TIMEOUT {
-                return Err(failed).context("the service has not answered for a minute");
+                return Err(failed).context("the service has not responded for a minute");
             }
             tokio::time::sleep(pause).await;
             last = Some(index);

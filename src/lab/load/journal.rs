@@ -30,6 +30,6 @@ impl Journal {
         let line = format!("{kind} {scope} {}\n", request.id());
         let mut file = self.0.lock();
         // Write the whole line in one call, so that the file never contains a partial line.
-        file.write_all(line.as_bytes()).and_then(|()| file.flush()).context("the journal cannot be written")
+        file.write_all(line.as_bytes()).and_then(|()| file.flush()).context("cannot write to the journal")
     }
 }

@@ -194,6 +194,6 @@ async fn sample(tables: &mut Vec<Driver>) -> anyhow::Result<Vec<crate::pb::Hand>
     let mut driver = driver.play(Goal::Hands(SAMPLE_HANDS)).await?;
     let answers = driver.answers.take().unwrap_or_default();
     tables.insert(0, driver);
-    anyhow::ensure!(!answers.is_empty(), "no action was answered, so there is nothing to echo");
+    anyhow::ensure!(!answers.is_empty(), "no action succeeded, so the echo service has no sample response");
     Ok(answers)
 }

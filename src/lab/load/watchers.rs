@@ -140,7 +140,7 @@ impl Watchers {
         sleep(self.plan.length).await;
         let report = WatchReport { period: [start, self.clock.now()], ..self.report.lock().clone() };
         let is_silent = report.delays.is_empty() && report.errors.is_empty() && report.retries.is_empty();
-        anyhow::ensure!(!is_silent, "nothing has happened at the newest tables: first start another `load` that plays");
+        anyhow::ensure!(!is_silent, "the newest tables are idle: first start another `load` process to play at them");
         Ok(report)
     }
 }
@@ -184,7 +184,7 @@ async fn wait_for_tables(plan: &WatchPlan) -> anyhow::Result<Vec<String>> {
         most = most.max(tables.len());
         sleep(RETRY_PAUSE).await;
     }
-    anyhow::bail!("the service has only {most} of {} tables: start another `load` that plays at them", plan.tables)
+    anyhow::bail!("the service has only {most} of {} tables: start another `load` process to create them", plan.tables)
 }
 
 async fn newest_tables(client: &mut Client, limit: usize) -> anyhow::Result<Vec<String>> {

@@ -121,7 +121,7 @@ impl Iterator for Session {
     fn next(&mut self) -> Option<Self::Item> {
         let mut order: Vec<Card> = Card::all().collect();
         order.shuffle(&mut self.random);
-        let deck = order.try_into().ok().and_then(Deck::new).expect("each card once");
+        let deck = order.try_into().ok().and_then(Deck::new).expect("a shuffled deck has each card once");
         let cheats = self.random.random::<f64>() < self.cheating;
         let (mut hand, mut events) = (Hand::default(), Vec::with_capacity(80));
         let mut next = Some(Command::Deal(Arc::new(self.open())));
