@@ -17,33 +17,33 @@ use crate::input;
 use crate::text::for_terminal;
 use crate::world::World;
 
-/// The commands for the cards of a player.
+/// The subcommands of `cards`.
 #[derive(Clone, Debug, clap::Subcommand)]
 pub enum Cards {
-    /// Create the key of a player. The secret key is written to a file that only its owner can read. The public key is
-    /// printed: use it as `card_key` in `SetCardKey`.
+    /// Create a player's card key. The secret key is written to a file that only its owner can read. The public key is
+    /// printed: pass it as `card_key` to `SetCardKey`.
     NewKey {
-        /// The new file. An existing file is not changed.
+        /// The key file to create. An existing file is never overwritten.
         #[arg(value_name = "PATH")]
         path: PathBuf,
     },
-    /// Decrypt hole cards with the secret key of the player.
+    /// Decrypt sealed hole cards with the player's secret key.
     Open(Open),
 }
 
 /// Options of `cards open`.
 #[derive(Clone, Debug, clap::Args)]
 pub struct Open {
-    /// The file with the secret key.
+    /// The file that contains the player's secret key.
     #[arg(long, value_name = "FILE")]
     pub key: PathBuf,
-    /// The id of the hand.
+    /// The ID of the hand.
     #[arg(long, value_name = "ID", value_parser = spelled::<Uuid>)]
     pub hand: Uuid,
-    /// The seat with these cards, 1 to 8.
+    /// The seat that the cards were dealt to, from 1 to 8.
     #[arg(long, value_name = "N", value_parser = spelled::<u8>)]
     pub seat: u8,
-    /// The `sealed_cards` of `GetHand` or `GetCardProofs`, in hexadecimal or in base64.
+    /// The `sealed_cards` value from `GetHand` or `GetCardProofs`, in hexadecimal or base64.
     #[arg(long, value_name = "BYTES")]
     pub sealed: String,
 }

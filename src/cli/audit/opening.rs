@@ -8,19 +8,21 @@ use crate::dealer::DealerError;
 use crate::pb;
 use crate::world::World;
 
-/// Whether the deck is opened, by whom, and why.
+/// Options for opening a hand's deck.
 #[derive(Clone, Debug, clap::Args)]
 pub struct OpeningArgs {
-    /// Open the whole deck of a hand that is over. This needs the role auditor. Who does it, when and why is recorded.
+    /// Open the whole deck of a finished hand. Requires the auditor role. Your name, the time and the reason are
+    /// recorded.
     #[arg(long, visible_alias = "deck", requires = "reason")]
     open: bool,
-    /// Why the deck is opened. Up to 200 characters.
+    /// The reason for opening the deck, in up to 200 characters.
     #[arg(long, value_name = "TEXT", requires = "open")]
     reason: Option<String>,
-    /// Who opens the deck. The default is the name in the token or certificate, or else your login name.
+    /// The name of the person who opens the deck. Defaults to the name in the token or certificate, or else to your
+    /// login name.
     #[arg(long, value_name = "NAME", requires = "open")]
     auditor: Option<String>,
-    /// Do not tell the watchers of the table that the deck is opened. It is still recorded.
+    /// Do not notify the table's watchers that the deck was opened. The opening is still recorded.
     #[arg(long, requires = "open")]
     quiet: bool,
 }

@@ -14,18 +14,18 @@ use crate::text::{for_history, for_message};
 /// Options of `openings`.
 #[derive(Clone, Debug, clap::Args)]
 #[command(after_help = "\
-This needs the role auditor. Each opening is one line, the newest first. `by` is the person whom the request has named.
-`caller` is the name in its token or certificate, if the service has checked it.
+Requires the auditor role. Prints one line for each opening, newest first. `by` is the name given in the request.
+`caller` is the name in the request's token or certificate, if the service authenticated the request.
 
-Exit codes: 0 all are listed, 1 a record is damaged, 2 wrong usage or no such table or hand,
+Exit codes: 0 all openings are listed, 1 a record is damaged, 2 wrong usage or no such table or hand,
 3 the service or the database is unavailable.")]
 pub(in crate::cli) struct OpeningsArgs {
     #[command(flatten)]
     source: SourceArgs,
-    /// Only decks of this table.
+    /// List only the openings at this table.
     #[arg(long, value_name = "TABLE_ID")]
     table: Option<Uuid>,
-    /// Only the deck of this hand.
+    /// List only the openings of this hand's deck.
     #[arg(long, value_name = "HAND_ID")]
     hand: Option<Uuid>,
 }
@@ -37,7 +37,7 @@ pub(in crate::cli) async fn run(args: &OpeningsArgs) -> anyhow::Result<u8> {
     source.close().await;
     let (count, damaged) = listed?;
     if count == 0 {
-        warn("no opening of a deck was found");
+        warn("no deck openings were found");
     }
     for table in &damaged {
         warn(&format!("table {table} has a damaged record, so an opening may be missing"));

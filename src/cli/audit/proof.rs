@@ -26,40 +26,42 @@ use crate::world::World;
 #[command(group = clap::ArgGroup::new("source").required(true).args(["connect", "database"]))]
 #[command(group = clap::ArgGroup::new("which").required(true).args(["hand", "table"]))]
 pub struct ProofArgs {
-    /// The address of a service, as in `localhost:50051`. It gives proofs of all cards that the viewer may see.
+    /// The address of a service, such as `localhost:50051`. The service provides proofs of all cards that the viewer
+    /// may see.
     #[arg(long, value_name = "HOST:PORT")]
     pub connect: Option<Address>,
-    /// How to reach a service that uses TLS.
+    /// TLS and authentication options for the service.
     #[command(flatten)]
     pub access: AccessArgs,
-    /// The URL of a database. It gives proofs of the cards that everybody may see. No key is needed.
+    /// The URL of a database to read instead of a service. This provides proofs of the public cards only, and needs no
+    /// key.
     #[arg(long, value_name = "URL", conflicts_with_all = ["player", "deck"])]
     pub database: Option<String>,
-    /// How to use a Postgres database.
+    /// Postgres connection options.
     #[command(flatten)]
     pub postgres: PostgresConfig,
-    /// The hand's id.
+    /// The ID of the hand.
     #[arg(long, value_name = "ID")]
     pub hand: Option<Uuid>,
-    /// Take the latest hand of the table with this id.
+    /// Use the latest hand of the table with this ID.
     #[arg(long, value_name = "ID")]
     pub table: Option<Uuid>,
-    /// Take the hand with this number at the table. Only with --database.
+    /// Use the table's hand with this number instead of the latest. Requires --database.
     #[arg(long, value_name = "N", requires = "table", conflicts_with = "connect")]
     pub number: Option<u64>,
-    /// The viewer: a player's id. By default, the proofs are for the public.
+    /// Include the cards that this player may see. By default, only public cards are proved.
     #[arg(long, value_name = "ID", conflicts_with = "deck")]
     pub player: Option<String>,
     /// Open the whole deck for an audit. The auditor and the reason are recorded.
     #[arg(long, requires = "auditor", requires = "reason")]
     pub deck: bool,
-    /// The auditor's id.
+    /// The ID of the auditor who opens the deck.
     #[arg(long, value_name = "ID", requires = "deck")]
     pub auditor: Option<String>,
     /// The reason for the audit.
     #[arg(long, value_name = "TEXT", requires = "deck")]
     pub reason: Option<String>,
-    /// The folder for the files. Existing files are not overwritten.
+    /// The folder to write the proof files to. Existing files are not overwritten.
     #[arg(long, value_name = "DIR")]
     pub out: PathBuf,
 }
@@ -160,7 +162,7 @@ async fn known(args: &ProofArgs, client: &mut Client) -> anyhow::Result<Uuid> {
     match found.hand {
         Some(hand) => Ok(hand.hand_id.parse()?),
         None if found.next_hand_number > 1 => anyhow::bail!(
-            "the last hand of table {table} is not available. If it is missing, `razz-dealer reconcile` says why"
+            "the last hand of table {table} is not available. If it is missing, `razz-dealer reconcile` reports why"
         ),
         None => anyhow::bail!("table {table} has no hand yet"),
     }
@@ -236,7 +238,7 @@ fn nodes(nodes: &[Vec<u8>]) -> Vec<String> {
 }
 
 fn must_be_new(path: &Path) -> anyhow::Result<()> {
-    anyhow::ensure!(!path.exists(), "file {}: it already exists, and is not overwritten", path.display());
+    anyhow::ensure!(!path.exists(), "file {} already exists, and will not be overwritten", path.display());
     Ok(())
 }
 

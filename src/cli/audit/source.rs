@@ -17,22 +17,22 @@ use crate::pb;
 use crate::store::StoreError;
 use crate::world::World;
 
-/// The service or the database.
+/// Options that select a service or a database to read from.
 #[derive(Clone, Debug, clap::Args)]
 pub(super) struct SourceArgs {
-    /// The service to ask.
+    /// The address of the service.
     #[arg(long, value_name = "HOST:PORT", default_value = "127.0.0.1:50051")]
     pub connect: Address,
-    /// How to reach a service that uses TLS.
+    /// TLS and authentication options for the service.
     #[command(flatten)]
     pub access: AccessArgs,
-    /// Use this database instead, as for `serve`.
+    /// Use this database directly instead of a service. The URL has the same format as for `serve`.
     #[arg(long, value_name = "URL", conflicts_with = "connect")]
     pub database: Option<String>,
-    /// How to use a Postgres database.
+    /// Postgres connection options.
     #[command(flatten)]
     pub postgres: PostgresConfig,
-    /// The keys that encrypt the decks. Only hidden cards need them.
+    /// The keys that encrypt the decks. They are needed only to read hidden cards.
     #[command(flatten)]
     pub keys: KeysConfig,
 }
@@ -58,7 +58,7 @@ pub(super) async fn dealer(
     };
     let store = match database::open(url, postgres, mode).await {
         Err(error) if matches!(error.downcast_ref(), Some(StoreError::Held)) => {
-            return Err(error.context("if a service is running, name it with --connect instead"));
+            return Err(error.context("if a service is using this database, use --connect instead"));
         }
         opened => opened?,
     };
@@ -117,7 +117,11 @@ impl Source {
     /// Returns the name in the caller's token or certificate, or `None` if the caller is not authenticated.
     pub async fn caller_name(&mut self) -> anyhow::Result<Option<String>> {
         let Source::Service { client, .. } = self else { return Ok(None) };
-        let info = client.server.get_server_info(pb::GetServerInfoRequest {}).await.context("the service")?;
+        let info = client
+            .server
+            .get_server_info(pb::GetServerInfoRequest {})
+            .await
+            .context("cannot get the caller's name from the service")?;
         Ok(Some(info.into_inner().caller_name).filter(|name| !name.is_empty()))
     }
 
@@ -131,16 +135,15 @@ impl Source {
     fn explain(&self, error: anyhow::Error) -> anyhow::Error {
         match (self, reason(&error).as_str()) {
             (Source::Service { address, .. }, "METHOD_NOT_FOUND") => {
-                anyhow::anyhow!("the service at {address} is too old for this: upgrade all its dealers")
+                anyhow::anyhow!("the service at {address} is too old for this command: upgrade all its dealers")
             }
             (Source::Service { .. }, _) => error,
             // Replace the error, because it would mention the throwaway key that `dealer` generated.
             (Source::Database { url, has_deck_keys: false, .. }, "DECK_UNREADABLE") => {
-                anyhow::anyhow!("database {url}: hidden cards need the key of their deck: add --key-file")
+                anyhow::anyhow!("database {url}: reading hidden cards requires the deck's key: add --key-file")
             }
-            (Source::Database { url, .. }, "DECK_UNREADABLE") => {
-                error.context(format!("database {url}: hidden cards need its key in --key-file"))
-            }
+            (Source::Database { url, .. }, "DECK_UNREADABLE") => error
+                .context(format!("database {url}: reading hidden cards requires this database's key in --key-file")),
             (Source::Database { url, .. }, _) => error.context(format!("database {url}")),
         }
     }

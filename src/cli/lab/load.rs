@@ -26,44 +26,43 @@ use crate::world::World;
 #[command(group(clap::ArgGroup::new("length").required(true)))]
 #[expect(clippy::struct_excessive_bools, reason = "each is an option of the command")]
 pub struct LoadArgs {
-    /// The services to call, which must not be in production. Each call goes to one of them, chosen at random. Never
-    /// use a production service: the tables and chips stay in its database forever. Without this option, a service is
-    /// started in this process.
+    /// The services to call. Each call goes to a randomly chosen one. Never use a production service: the tables and
+    /// chips stay in its database forever. Without this option, a service is started in this process.
     #[arg(long, value_name = "HOST:PORT", value_delimiter = ',', conflicts_with = "database")]
     connect: Vec<Address>,
 
-    /// How to reach a service that uses TLS.
+    /// TLS and authentication options for the service.
     #[command(flatten)]
     access: AccessArgs,
 
-    /// The database of the service in this process: `sqlite:PATH` or `postgres://...`. The default is a temporary one.
+    /// The database of the in-process service: `sqlite:PATH` or `postgres://...`. Defaults to a temporary database.
     #[arg(long, value_name = "URL")]
     database: Option<String>,
 
-    /// How to use a Postgres database.
+    /// Postgres connection options.
     #[command(flatten)]
     postgres: PostgresConfig,
 
-    /// Use a separate Postgres transaction for each command, to compare with the usual shared ones.
+    /// Commit each command in a separate Postgres transaction, for comparison with the default batching.
     #[arg(long, requires = "database")]
     one_by_one: bool,
 
-    /// The number of tables. Each has six players and one caller, who plays for all of them.
+    /// The number of tables. Each table has six players, and one caller that acts for all of them.
     #[arg(long, value_name = "N", value_parser = clap::value_parser!(u32).range(1..=1_000_000))]
     tables: u32,
 
-    /// Give the players 30 seconds to act, and a time bank, so that the service has a clock to keep for each table.
+    /// Give the players 30 seconds to act and a time bank, so that the service runs a clock for each table.
     #[arg(long)]
     timed: bool,
 
-    /// Play this many actions a second, at all tables together. Without it, each caller acts as soon as it can.
+    /// The number of actions per second across all tables. By default, each caller acts as fast as it can.
     #[arg(long, value_name = "N", value_parser = clap::value_parser!(u32).range(1..=1_000_000))]
     rate: Option<u32>,
 
-    /// Do not play, but let this many table watchers follow the newest tables, and measure how late they get each
-    /// update. Run it beside a `load` that plays, ideally on another machine whose clock agrees with the database's. It
-    /// uses the options --connect, --tables, --seconds, --warm-up and --repeat. If there are too few tables, it waits a
-    /// minute for more.
+    /// Instead of playing, connect this many table watchers to the newest tables, and measure the latency of their
+    /// updates. Run this alongside a `load` that plays, ideally on another machine whose clock agrees with the
+    /// database's. This mode uses --connect, --tables, --seconds, --warm-up and --repeat. If there are too few tables,
+    /// it waits up to a minute for more.
     #[arg(long, value_name = "N", value_parser = clap::value_parser!(u32).range(1..=1_000_000))]
     #[arg(requires = "connect", conflicts_with_all = ["database", "one_by_one", "hands", "timed", "rate"])]
     #[arg(conflicts_with_all = ["seed", "journal", "echo", "scratch"])]
@@ -77,7 +76,7 @@ pub struct LoadArgs {
     #[arg(long, value_name = "H", group = "length", value_parser = clap::value_parser!(u64).range(1..))]
     hands: Option<u64>,
 
-    /// Seeds the random choices: the players' actions, and the service for each call.
+    /// The seed for the random choices: the players' actions, and the service for each call.
     #[arg(long, value_name = "N", default_value_t = 1)]
     seed: u64,
 
@@ -85,9 +84,9 @@ pub struct LoadArgs {
     #[arg(long, value_name = "S", value_parser = clap::value_parser!(u32).range(0..=86_400))]
     warm_up: Option<u32>,
 
-    /// Measure once for each line on the standard input, always at the same tables. Each measurement has its own
-    /// warm-up. Nobody plays in between, but the clocks of --timed keep running. Errors and retries are counted from
-    /// the start. With --json, each report of the players also has a histogram.
+    /// Run one measurement for each line of standard input, always at the same tables. Each measurement has its own
+    /// warm-up. Play pauses between measurements, but the clocks of --timed keep running. Error and retry counts are
+    /// cumulative. With --json, each report of the players also includes a latency histogram.
     #[arg(long, conflicts_with_all = ["echo", "scratch"])]
     repeat: bool,
 
@@ -95,12 +94,12 @@ pub struct LoadArgs {
     #[arg(long, value_name = "FILE")]
     journal: Option<PathBuf>,
 
-    /// Also measure a service that does nothing, with the same number of callers and responses of the same size.
+    /// Also measure a baseline service that does no work, with the same number of callers and the same response size.
     #[arg(long, conflicts_with = "hands")]
     echo: bool,
 
-    /// Also measure a service that only commits a record for each call, in this database. Use an empty one, because the
-    /// records stay, and the role that owns its schema.
+    /// Also measure a baseline service that only commits one record per call to this database. Use an empty database,
+    /// because the records are not removed, and connect as the role that owns its schema.
     #[arg(long, value_name = "URL", conflicts_with = "hands")]
     scratch: Option<String>,
 

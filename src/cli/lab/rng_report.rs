@@ -14,11 +14,11 @@ use crate::world::{NoEntropy, World};
 /// Options of `rng-report`.
 #[derive(Clone, Debug, clap::Args)]
 pub struct RngReportArgs {
-    /// The number of shuffles, at least 100,000. Fewer are not enough for the tests.
+    /// The number of shuffles. The tests need at least 100,000.
     #[arg(long, value_name = "N", default_value_t = 10_000_000, value_parser = at_least(MIN_SHUFFLES))]
     shuffles: u64,
 
-    /// Use seeds that are made from this number, so that the report can be repeated.
+    /// Derive the seeds from this number, so that the report is reproducible.
     #[arg(long, value_name = "N", conflicts_with = "os")]
     seed: Option<u64>,
 
@@ -26,7 +26,7 @@ pub struct RngReportArgs {
     #[arg(long)]
     os: bool,
 
-    /// Draw how often each card was at each position, and write the picture to this SVG file.
+    /// Write a chart of how often each card appeared at each position to this SVG file.
     #[arg(long, value_name = "FILE.svg", value_parser = svg_path)]
     picture: Option<PathBuf>,
 

@@ -34,7 +34,7 @@ struct Counts {
 }
 
 pub(super) async fn run(args: &EvidenceArgs) -> anyhow::Result<u8> {
-    anyhow::ensure!(args.out != Path::new("-"), "with --receipts, --out must name a folder");
+    anyhow::ensure!(args.out != Path::new("-"), "with --receipts, --out must be a folder");
     let receipts = read_receipts(&args.receipts)?;
     std::fs::create_dir_all(&args.out).with_context(|| format!("folder {}", args.out.display()))?;
     let mut source = args.source.open_with(Mode::Read, |url| args.log_keys(url)).await?;
@@ -58,12 +58,12 @@ async fn write_all(args: &EvidenceArgs, source: &mut Source, receipts: &Receipts
             continue;
         }
         if unavailable == MAX_UNAVAILABLE {
-            name("not asked for, because the hands before it were unavailable");
+            name("not requested, because the previous hands were unavailable");
             counts.postponed += 1;
             continue;
         }
         let ask = pb::GetEvidenceRequest { hand_id: id.to_string(), as_player: player.to_owned(), open_deck: None };
-        let answer = timeout(PATIENCE, fetch(args, source, &ask)).await.context("no answer").flatten();
+        let answer = timeout(PATIENCE, fetch(args, source, &ask)).await.context("the request timed out").flatten();
         let is_unavailable =
             answer.as_ref().is_err_and(|error| error.is::<Elapsed>() || exit_code(error) == UNAVAILABLE);
         unavailable = if is_unavailable { unavailable + 1 } else { 0 };
@@ -86,7 +86,7 @@ async fn write_all(args: &EvidenceArgs, source: &mut Source, receipts: &Receipts
     let Counts { written, kept, postponed, lacking } = counts;
     say!("Evidence: {written} written, {kept} already there, {} missing.", postponed + lacking);
     if postponed > 0 {
-        warn(&format!("run this command again later, for {postponed} of the missing hands"));
+        warn(&format!("run this command again later to retry {postponed} of the missing hands"));
     }
     let files: Vec<String> = args.receipts.iter().map(|path| format!("--receipts {}", quoted(path))).collect();
     let arguments = format!("{} {}", quoted(&args.out), files.join(" "));
@@ -102,10 +102,16 @@ async fn write_all(args: &EvidenceArgs, source: &mut Source, receipts: &Receipts
 /// Warns about each hand whose ID is in no receipt. Returns the number of such hands, including torn receipt lines.
 fn name_unknown(receipts: &Receipts) -> usize {
     for (table, number) in receipts.not_shown() {
-        warn(&format!("no evidence for hand {number} of table {table}: it was not shown, so no receipt has its id"));
+        warn(&format!(
+            "no evidence for hand {number} of table {table}: it was not shown to your cutting program, so no receipt \
+             has its ID"
+        ));
     }
     if receipts.not_shown().next().is_some() {
-        warn("`razz-dealer hands --table TABLE_ID` lists their ids. They were not cut, so none can count as full");
+        warn(
+            "`razz-dealer hands --table TABLE_ID` lists the IDs of these hands. You did not cut them, so none can \
+             count as full",
+        );
     }
     receipts.not_shown().count() + receipts.torn()
 }

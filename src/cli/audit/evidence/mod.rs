@@ -39,35 +39,38 @@ const MAX_PAUSES: u32 = 60;
 #[command(override_usage = "razz-dealer evidence [OPTIONS] --out <FILE> <HAND_ID>
        razz-dealer evidence [OPTIONS] --out <FOLDER> --receipts <FILE>...")]
 #[command(after_help = "\
-The file has the records of the hand, the proof that they are in the signed log, and proofs of the hidden cards that the
-viewer may see. `razz-dealer verify` checks it. If it has hidden cards, only its owner can read it.
+An evidence file contains the hand's records, a proof that they are in the signed log, and proofs of the hidden cards
+that the viewer may see. Check it with `razz-dealer verify`. A file with hidden cards is readable only by its owner.
 
-A hand reaches the signed log within a second of its end. The command waits up to 15 seconds for that. With --database,
-it signs the log itself if it has the key: that of --tlog-key-file, or the one beside an SQLite file. If a dealer is
-using that file, the dealer signs, and --open needs --connect.
+A hand reaches the signed log within a second of its end, and the command waits up to 15 seconds for that. With
+--database, the command signs the log itself if it has the signing key, either from --tlog-key-file or from the key
+file beside an SQLite database. If a dealer is using the SQLite database, the dealer signs instead, and --open requires
+--connect.
 
-Exit codes: 0 the file is written, 1 the records or the log were changed, 2 wrong usage, a file that exists, a hand
-that is unknown or not over, or a log that was never started, 3 the service or the database is unavailable, or the hand
-does not reach the log in time.
+Exit codes: 0 the file was written, 1 the records or the log were changed, 2 wrong usage, the file already exists, the
+hand is unknown or still open, or the log was never started, 3 the service or the database is unavailable, or the hand
+did not reach the log in time.
 
-With --receipts, it writes a file for each hand, as its player sees it. It keeps the files that are there, and names
-each hand that it does not get. It also names the player's hands that have no receipt, at any table, from a day before
-the first receipt on, and lists them for `verify` in hands-without-receipts.txt.
-Exit codes: 0 no hand is missing, 1 a hand is refused or its receipt has no id, 2 wrong usage or files, or an invalid
-token, 3 the missing hands are still open or unavailable, so run it again later.")]
+With --receipts, the command writes one file for each hand, as the receipt's player sees it. It skips existing files,
+and reports each hand that it cannot fetch. It also searches all tables for the player's hands without a receipt,
+starting one day before the first receipt. It prints those hands, and lists them for `verify` in
+hands-without-receipts.txt.
+Exit codes: 0 no hand is missing, 1 a hand was refused or its receipt has no ID, 2 wrong usage, unusable files or an
+invalid token, 3 the missing hands are still open or unavailable, so run the command again later.")]
 pub(in crate::cli) struct EvidenceArgs {
-    /// The hand's id.
+    /// The ID of the hand.
     #[arg(value_name = "HAND_ID", value_parser = parse_hand, required_unless_present = "receipts")]
     hand: Option<Uuid>,
-    /// Fetch all hands in these files of receipts, such as that of `razz-dealer cut`. --out then names a folder.
+    /// Fetch the evidence of all hands in these receipt files, as written by `razz-dealer cut`, for example. --out must
+    /// then be a folder.
     #[arg(long, value_name = "FILE", num_args = 1..)]
     #[arg(conflicts_with_all = ["hand", "as_player", "open", "reason", "auditor", "quiet"])]
     receipts: Vec<PathBuf>,
     /// The file to write, or `-` for standard output. An existing file is not overwritten.
     #[arg(long, value_name = "FILE")]
     out: PathBuf,
-    /// Include the hidden cards that this player of the hand may see. This needs the role platform. A player's own
-    /// token implies it.
+    /// Include the hidden cards that this player may see. Requires the platform role. With a player's token, that
+    /// player's cards are included automatically.
     #[arg(long, value_name = "PLAYER_ID", value_parser = parse_player)]
     as_player: Option<PlayerId>,
     #[command(flatten)]
@@ -119,7 +122,7 @@ async fn write(args: &EvidenceArgs, hand: Uuid, source: &mut Source, mut output:
 
     let file = if is_file { args.out.display().to_string() } else { "FILE".to_owned() };
     if answer.confidential {
-        warn("the evidence has cards that not everybody may see");
+        warn("the evidence contains hidden cards");
     }
     say_how_to_check(source, &file).await;
     Ok(())
@@ -131,7 +134,7 @@ async fn say_how_to_check(source: &mut Source, arguments: &str) {
     // Ignore errors: the evidence is already written, and the keys are only a hint.
     let latest = source.get_checkpoint(pb::GetCheckpointRequest::default()).await.unwrap_or_default();
     for key in latest.verifier_keys {
-        warn(&format!("the dealer says that it is {key}"));
+        warn(&format!("the dealer reports its verifier key as {key}"));
     }
 }
 
@@ -160,7 +163,7 @@ async fn when_logged(
         }
         // No dealer is running that could sign the log, so waiting would not help.
         if is_alone && is_early(&answer) {
-            return answer.context("the key of the log is missing: name it with --tlog-key-file");
+            return answer.context("the log's signing key is missing: pass it with --tlog-key-file");
         }
     }
     for pauses in 0..MAX_PAUSES {

@@ -75,7 +75,7 @@ async fn search<'a>(
     let mut ask = pb::ListHandsRequest { filter: Some(filter), page_size: PAGE_SIZE, page_token: String::new() };
     let mut damaged = 0;
     for _ in 0..MAX_PAGES {
-        let page = timeout(PATIENCE, fetch_page(source, &ask)).await.context("no answer")??;
+        let page = timeout(PATIENCE, fetch_page(source, &ask)).await.context("the request timed out")??;
         damaged += page.damaged_hand_ids.len();
         for hand in &page.hands {
             match identify(hand) {

@@ -32,73 +32,76 @@ use crate::text::for_terminal;
 #[command(after_help = "\
 Formats:
   phh         Poker Hand History, which PokerKit and `razz-dealer replay` read.
-  pokerstars  The text of PokerStars, which trackers such as fpdb-3 read. The smallest chip is a cent.
+  pokerstars  PokerStars hand history text, which trackers such as fpdb-3 read. One chip is written as one cent.
   json        One JSON object per line for each hand, like the response of HistoryService/GetHandHistory.
   csv         A line for each player of each hand: what they paid in, won, and paid as rake.
 
-fpdb-3 imports only the limits that it knows. These are the small bets, in chips: 2, 4, 5, 10, 20, 25, 50, 100, 200,
+fpdb-3 imports only the limits that it knows, with these small bets in chips: 2, 4, 5, 10, 20, 25, 50, 100, 200,
 300, 400, 500, 800, 1000, 1500, 2000, 2500, 3000, 4000, 5000, 7500, 10000, 20000, 25000, 30000, 40000, 50000, 100000,
 200000, 500000, 1000000 and 2000000.
 
-Hands come in the order in which they ended. Those that are still played are left out. PHH and PokerStars text also
-leave out voided hands.
+Hands are exported in the order in which they ended. Open hands are left out. The phh and pokerstars formats also leave
+out voided hands.
 
-An export has one currency: that of --currency or --table, or else the default one. With --all-currencies it has all of
-them, and CSV gets the last column `currency`. The other formats name any currency but the default one in each hand.
+An export covers one currency: the one given with --currency, the currency of --table, or else the default currency.
+With --all-currencies it covers all of them, and CSV gets a final `currency` column. The other formats state the
+currency in each hand, unless it is the default.
 
-The files show what the viewer may see, and `??` for other cards. Only --as-player and tables with `open_decks` need
-the keys of the database.
+Cards that the viewer may not see are written as `??`. The database's deck keys are needed only for --as-player and for
+tables with `open_decks`.
 
-Times are written as for `hands`: see `razz-dealer report --help`. Without --time-zone, however, they are in UTC.
+The time options accept the same formats as those of `hands` (see `razz-dealer report --help`), but are in UTC unless
+you add --time-zone.
 
 The output can also be a pipe or a device. A file is written as .razz-dealer-*.part in the same folder, and renamed when
-it is complete, so an interrupted export leaves no file. Only a crash or SIGKILL leaves the partial one, which you can
-delete. A hand that is damaged, or whose deck key is missing, is named on standard error, and all others are written.
+it is complete, so an interrupted export leaves no file. Only a crash or SIGKILL leaves a partial file, which you can
+delete. A hand that is damaged, or whose deck key is missing, is reported on standard error and skipped.
 
-Exit codes: 0 everything is written, 2 wrong usage, a file that exists, or a hand that cannot be read, 3 the service or
+Exit codes: 0 all hands were written, 2 wrong usage, the file already exists, or a hand cannot be read, 3 the service or
 the database is unavailable, or the disk is full, 130 SIGINT, 143 SIGTERM.")]
 pub struct ExportArgs {
-    /// The service to ask.
+    /// The address of the service.
     #[arg(long, value_name = "HOST:PORT", default_value = "127.0.0.1:50051")]
     pub connect: Address,
-    /// How to reach a service that uses TLS.
+    /// TLS and authentication options for the service.
     #[command(flatten)]
     pub access: AccessArgs,
-    /// Read this database instead, as for `serve`.
+    /// Read this database directly instead of a service. The URL has the same format as for `serve`.
     #[arg(long, value_name = "URL", conflicts_with = "connect")]
     pub database: Option<String>,
-    /// How to use a Postgres database.
+    /// Postgres connection options.
     #[command(flatten)]
     pub postgres: PostgresConfig,
     /// The keys that encrypt the decks.
     #[command(flatten)]
     pub keys: KeysConfig,
-    /// How to write the hands.
+    /// The output format.
     #[arg(long)]
     pub format: Format,
-    /// The file to write, or `-` for standard output. For PHH with --database, this can be an existing folder: each
-    /// hand then gets a `.phh` file. A file with several hands is named `.phhs`. Existing files are not overwritten.
+    /// The file to write, or `-` for standard output. For PHH with --database, this can also be an existing folder,
+    /// which gets one `.phh` file for each hand. Use the extension `.phhs` for a PHH file with several hands. Existing
+    /// files are not overwritten.
     #[arg(long, value_name = "PATH")]
     pub out: PathBuf,
-    /// Only hands that this player was dealt into.
+    /// Export only hands that this player was dealt into.
     #[arg(long, value_name = "PLAYER_ID", value_parser = parse_player)]
     pub player: Option<PlayerId>,
-    /// Only hands of this table.
+    /// Export only hands of this table.
     #[arg(long, value_name = "TABLE_ID", value_parser = parse_table)]
     pub table: Option<TableId>,
-    /// Only hands that began at this time or later: 2027-01-31, "2027-01-31 18:00", yesterday, 7d, or RFC 3339.
+    /// Export only hands that began at or after this time: 2027-01-31, "2027-01-31 18:00", yesterday, 7d, or RFC 3339.
     #[arg(long, value_name = "TIME", value_parser = parse_time)]
     pub from: Option<Micros>,
-    /// Only hands that began before this time.
+    /// Export only hands that began before this time.
     #[arg(long, value_name = "TIME", value_parser = parse_time)]
     pub until: Option<Micros>,
-    /// Only hands in this currency. The default is the currency of --table, or else the default one.
+    /// Export only hands in this currency. Defaults to the currency of --table, or else to the default currency.
     #[arg(long, value_name = "CURRENCY", value_parser = parse_currency)]
     pub currency: Option<Currency>,
-    /// Hands in all currencies.
+    /// Export hands in all currencies.
     #[arg(long, conflicts_with = "currency")]
     pub all_currencies: bool,
-    /// The viewer. By default, the files show what everybody may see.
+    /// Include the cards that this player may see. By default, the export shows only public cards.
     #[arg(long, value_name = "PLAYER_ID", value_parser = parse_player)]
     pub as_player: Option<PlayerId>,
 }
@@ -128,7 +131,7 @@ impl ExportArgs {
         let is_stream = self.out.metadata().is_ok_and(|found| !found.is_file());
         anyhow::ensure!(
             !is_single || is_stream,
-            "{}: a .phh file has one hand; expected a .phhs file or an existing folder",
+            "{}: a .phh file holds only one hand; expected a .phhs file or an existing folder",
             self.out.display()
         );
         Output::open(&self.out, mode)
@@ -209,7 +212,7 @@ async fn export(dealer: &Dealer, url: &DatabaseUrl, args: &ExportArgs) -> anyhow
 async fn ask(args: &ExportArgs) -> anyhow::Result<u8> {
     anyhow::ensure!(
         !args.is_folder(),
-        "{}: a service exports all hands as one text; expected a .phhs file",
+        "{}: exporting to a folder requires --database; expected a .phhs file",
         args.out.display()
     );
     let (mut output, mut counts, mut is_empty) = (args.output()?, Counts::default(), true);
@@ -224,7 +227,7 @@ async fn ask(args: &ExportArgs) -> anyhow::Result<u8> {
         // An older service ignores the currency filter, and its hands would be mistaken for the requested ones.
         anyhow::ensure!(
             part.currency == args.currency_name(),
-            "the service at {} is too old to know currencies: upgrade it, or use --database",
+            "the service at {} is too old to support currencies: upgrade it, or use --database",
             args.connect
         );
         if !output.append(&part.text)? {

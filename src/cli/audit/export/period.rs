@@ -64,8 +64,11 @@ impl Args for Options {
         let day = Arg::new("day").long("day").value_name("DAY").value_parser(value_parser!(Time));
         let zone = Arg::new("time_zone").long("time-zone").value_name("ZONE").value_parser(zone::parse);
         ExportArgs::augment_args(command)
-            .arg(day.conflicts_with_all(["from", "until"]).help("Only hands that began on this day, such as yesterday"))
-            .arg(zone.help("The zone of --from, --until and --day, or else UTC. Times in the file do not change"))
+            .arg(
+                day.conflicts_with_all(["from", "until"])
+                    .help("Export only hands that began on this day, e.g. yesterday"),
+            )
+            .arg(zone.help("The time zone of --from, --until and --day. Defaults to UTC. Does not affect the output"))
     }
 
     fn augment_args_for_update(command: Command) -> Command {

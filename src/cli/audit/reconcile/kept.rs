@@ -126,7 +126,7 @@ impl KeptFindings {
     pub fn acknowledge(&mut self, ids: &[String], reason: &str, run: &Run<'_>) -> anyhow::Result<()> {
         for id in ids {
             let kept = self.0.iter().find(|kept| kept.id() == Some(id)).with_context(|| {
-                format!("no finding has the id {id}. An id changes with its record: take it from the latest run")
+                format!("no finding has the ID {id}. IDs change when their records do, so use one from the latest run")
             })?;
             kept.check_acknowledgeable(run).with_context(|| format!("finding {id} cannot be acknowledged"))?;
         }
@@ -169,12 +169,12 @@ impl KeptFinding {
 
     fn check_acknowledgeable(&self, run: &Run<'_>) -> anyhow::Result<()> {
         if matches!(self.finding.r#type(), FindingType::Log | FindingType::Checkpoint) {
-            bail!("it is about the signed log or a checkpoint, and all later checks rely on those");
+            bail!("it is about the signed log or a checkpoint, on which all later checks rely");
         }
         ensure!(self.needs != Needs::Reports, "it is about the reports. {REBUILD_REPORTS}");
         // An unreadable hash in the signed log is reported as a `record` finding without a table or player.
         let has_place = !(self.finding.table_id.is_empty() && self.finding.player_id.is_empty());
-        ensure!(has_place || run.marks.is_some(), "the hashes of the signed log have a finding: resolve that first");
+        ensure!(has_place || run.marks.is_some(), "a finding about the signed log's hashes must be resolved first");
         Ok(())
     }
 

@@ -34,13 +34,13 @@ use crate::record::Micros;
 use crate::store::{Store, StoreError};
 use crate::world::World;
 
-/// Options of `reconcile` for a database.
+/// Options of `reconcile` for checking a database directly.
 #[derive(Clone, Debug, clap::Args)]
 pub struct ReconcileArgs {
-    /// The database, as for `serve`.
+    /// The database to check. The URL has the same format as for `serve`.
     #[arg(long, env = "RAZZ_DATABASE", value_name = "URL", hide_env_values = true)]
     pub database: String,
-    /// How to use a Postgres database.
+    /// Postgres connection options.
     #[command(flatten)]
     pub postgres: PostgresConfig,
     /// Check only this table and its hands.
@@ -61,20 +61,20 @@ pub struct ReconcileArgs {
     mut_args(allow_empty_path),
     after_help = "\
 Checks that:
-- every record is there and unchanged, and the rules allow what it says,
+- every record is present, unchanged and allowed by the rules,
 - the proofs of all revealed cards are valid,
 - the chips at each table and in each wallet match the records,
 - every buy-in and cash-out is recorded both at the table and in the wallet,
-- no chip was created or lost, or has changed its currency,
-- every ended hand, table record and transfer is in the log exactly once, and the log has nothing else,
+- no chip was created, lost or moved to another currency,
+- every finished hand, table record and transfer is in the log exactly once, and the log contains nothing else,
 - the reports of rake, results and sessions match the records,
-- with the keys, every deck matches its commitment, and no seed is repeated,
+- with the deck keys, every deck matches its commitment, and no seed was used twice,
 - with --state, no staff record has changed.
-Each finding is printed on a line. The summary says what was not checked. The database is not changed.
-The chips in the last line are those of the default currency. Each other currency has a line of its own.
+Each finding is printed on one line. The summary lists what was not checked. The database is not modified.
+The chip total in the last line covers the default currency. Each other currency gets a separate line.
 
-The owner of the database can rewrite the records and the log together. --checkpoint finds that, and --state does
-if the records are older than the last check.
+The owner of the database can rewrite the records and the log together. --checkpoint detects such a rewrite. So does
+--state, if the rewritten records are older than the last check.
 
 For incremental checks, run once with --state FILE --full, and then with --state FILE. Repeat --full each month.
 If a finding has an explanation but cannot be fixed, run once with --acknowledge ID --reason TEXT.
@@ -82,7 +82,7 @@ If a finding has an explanation but cannot be fixed, run once with --acknowledge
 An SQLite file can be checked while a service is using it.
 
 Exit codes: 0 no findings, 1 findings, 2 wrong usage, a checkpoint or state file that cannot be used, or a database or
-service that is not set up for this, 3 the database or the service is unavailable."
+service that is not set up for this check, 3 the database or the service is unavailable."
 )]
 pub(in crate::cli) struct Options {
     // This field must come first, because parsing the other fields removes their values from `ArgMatches`.
@@ -90,44 +90,44 @@ pub(in crate::cli) struct Options {
     typed: Typed,
     #[command(flatten)]
     args: ReconcileArgs,
-    /// Ask this service to check its database. `RAZZ_DATABASE` is then ignored.
+    /// Ask the service at this address to check its database. `RAZZ_DATABASE` is then ignored.
     #[arg(long, value_name = "HOST:PORT")]
     connect: Option<Address>,
     #[command(flatten)]
     access: AccessArgs,
-    /// Compare the log with this checkpoint, which was kept outside the database. It can also be a folder, as of
-    /// `tlog watch`: all files in it are read. The option can be repeated. It needs --verifier-key.
+    /// Compare the log with a checkpoint that was saved outside the database. If PATH is a folder, such as one written
+    /// by `tlog watch`, all files in it are read. Can be repeated. Requires --verifier-key.
     #[arg(long, value_name = "PATH")]
     checkpoint: Vec<PathBuf>,
     #[command(flatten)]
     verifier_keys: VerifierKeys,
     #[command(flatten)]
     keys: KeysConfig,
-    /// Check the decks with the keys of the service, or with the key file beside an SQLite database.
+    /// Also check the decks, using the service's keys or the key file beside an SQLite database.
     #[arg(long)]
     check_decks: bool,
-    /// Check only what is new since the run that wrote this file, and that the log only grew. Then update the file.
-    /// Keep it where the house cannot write.
+    /// Check only what is new since the run that wrote this state file, verify that the log has only grown, and update
+    /// the file. Keep the file where the house cannot modify it.
     #[arg(long, value_name = "FILE", conflicts_with_all = ["connect", "table"])]
     state: Option<PathBuf>,
-    /// With --state, check everything. Only this creates the file, finds a change to an old row, and clears the
-    /// findings of earlier runs.
+    /// With --state, check everything. Only a full check creates the state file, detects changes to old rows, and
+    /// clears the findings of earlier runs.
     #[arg(long, requires = "state", conflicts_with_all = ["connect", "table"])]
     full: bool,
-    /// With --state, accept the finding with this id. It is still listed and counted, but no longer fails a run, unless
-    /// its record changes again. The option can be repeated. Findings about the signed log, a checkpoint or the reports
-    /// cannot be acknowledged.
+    /// With --state, acknowledge the finding with this ID. The finding is still listed and counted, but no longer fails
+    /// a run unless its record changes again. Can be repeated. Findings about the signed log, a checkpoint or the
+    /// reports cannot be acknowledged.
     #[arg(long, value_name = "ID", value_delimiter = ',', value_parser = kept::parse_id)]
     #[arg(requires_all = ["state", "reason"], conflicts_with_all = ["connect", "table"])]
     acknowledge: Vec<String>,
-    /// Why you acknowledge these findings. It is saved in the state file.
+    /// The reason for acknowledging the findings, which is saved in the state file.
     #[arg(long, value_name = "TEXT", value_parser = kept::parse_reason)]
     #[arg(requires = "acknowledge", conflicts_with_all = ["connect", "table"])]
     reason: Option<String>,
 }
 
-const KEY_FILE_HELP: &str = "Open each deck with the keys in this file, and compare it with its commitment. No card is \
-                             shown. For more files, repeat the option. With --connect, the service uses its own keys";
+const KEY_FILE_HELP: &str = "Decrypt each deck with the keys in this file, and compare it with its commitment. No \
+                             card is shown. Can be repeated. With --connect, the service uses its own keys";
 
 /// Accepts an empty path for `--key-file` and `--ca`. Their environment variables are shared with other
 /// commands, and an empty value must not fail a check that does not need the file.
@@ -139,7 +139,8 @@ fn allow_empty_path(arg: clap::Arg) -> clap::Arg {
     }
 }
 
-/// Which options are on the command line, and not in the environment or the file of `--config`. This adds no option.
+/// Records which options were given on the command line, rather than in the environment or the `--config` file. It
+/// defines no options itself.
 #[derive(Clone, Copy, Debug)]
 struct Typed {
     database: bool,
@@ -208,12 +209,12 @@ impl Options {
     fn deck_keys(&self) -> anyhow::Result<Option<SealingKeys>> {
         if self.check_decks {
             let keys = sealing::available_keys(&DatabaseUrl::parse(&self.args.database)?, &self.keys)?;
-            return keys.context("--check-decks needs the keys of the decks: add --key-file").map(Some);
+            return keys.context("--check-decks needs the deck keys: add --key-file").map(Some);
         }
         match sealing::configured_keys(&self.keys) {
             // Keys in the environment are meant for `serve`, and this user may not be allowed to read them.
             Err(error) if !self.insists_on_decks() => {
-                warn(&format!("the decks are not opened: {}", in_words(&error)));
+                warn(&format!("the decks will not be checked: {}", in_words(&error)));
                 Ok(None)
             }
             keys => keys,
@@ -257,7 +258,8 @@ async fn check_database(
     let code = outcome.print_summary(args, outside, scope.keys.is_some());
     anyhow::ensure!(
         !has_lost_reports || !outcome.findings.is_empty(),
-        "an earlier check compared the reports, but this one could not: fix the cause in its warning, and run it again"
+        "an earlier check compared the reports, but this one could not: fix the cause given in the warning, and run \
+         the check again"
     );
     Ok(code)
 }

@@ -58,9 +58,9 @@ impl State {
         let House { origin, first_leaf } = &self.house;
         ensure!(
             first_leaf.is_none() || *first_leaf == found.first_leaf || origin.is_some() && *origin == found.origin,
-            "it is of another house: the log of this database lacks its first leaf. Give each database its own file, \
-             and begin that with --full. If both are the right ones, the whole log was replaced: keep the file as \
-             evidence"
+            "the file belongs to another house: its first leaf is not in this database's log. Use a separate state \
+             file for each database, and create it with --full. If both the file and the database are the right ones, \
+             the whole log was replaced: keep the file as evidence"
         );
         Ok(())
     }

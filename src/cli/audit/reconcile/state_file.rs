@@ -22,7 +22,7 @@ use crate::input;
 use crate::ledger::TableId;
 use crate::text::for_terminal;
 
-const MISSING: &str = "it does not exist. If this is the first check, add --full";
+const MISSING: &str = "the file does not exist. If this is the first check, add --full";
 const LOCK_RETRY: Duration = Duration::from_millis(200);
 
 /// A line of the state file. Only `Table` and `Wallet` may change between versions of the checks, because `--full` must
@@ -71,8 +71,8 @@ impl StateFile {
                 }
                 Err(error) => return Err(error.into()),
             }
-            Draft::beside(&path, files::SHARED).context("expected a folder in which it can be written")?;
-            let lock = lock(&path.with_added_extension("lock"), &name).await.context("its lock file")?;
+            Draft::beside(&path, files::SHARED).context("expected a path in a writable folder")?;
+            let lock = lock(&path.with_added_extension("lock"), &name).await.context("cannot acquire the lock file")?;
             let state = match std::fs::read(&path) {
                 Err(error) if error.kind() == ErrorKind::NotFound => None,
                 bytes => Some(decode(&input::decode_text(bytes?).unwrap_or_default(), extent)?),
@@ -99,7 +99,7 @@ async fn lock(path: &Path, name: &str) -> std::io::Result<File> {
             Err(TryLockError::Error(error)) => return Err(error),
             Err(TryLockError::WouldBlock) if has_warned => tokio::time::sleep(LOCK_RETRY).await,
             Err(TryLockError::WouldBlock) => {
-                warn(&format!("{name}: waiting for another check that uses it"));
+                warn(&format!("{name}: waiting for another check that is using the file"));
                 has_warned = true;
             }
         }
@@ -131,7 +131,10 @@ fn encode(
 
 fn decode(text: &str, extent: Extent) -> anyhow::Result<State> {
     let damaged = || {
-        anyhow!("it is cut short, changed, or not a state file. Put back a whole copy, or move it away and run --full")
+        anyhow!(
+            "the file is truncated, modified, or not a state file. Restore an intact copy, or move the file away and \
+             run with --full"
+        )
     };
     let parse = |line: &str| serde_json::from_str::<Line>(line).ok();
     let mut lines = text.trim().lines();
@@ -144,7 +147,8 @@ fn decode(text: &str, extent: Extent) -> anyhow::Result<State> {
     let is_current = (OLDEST_MARKS..=VERSION_OF_CHECKS).contains(&checks);
     ensure!(
         is_current || extent == Extent::Full,
-        "it was made by version {checks} of the checks, and this program has version {VERSION_OF_CHECKS}: add --full"
+        "the file was written by version {checks} of the checks, but this program has version {VERSION_OF_CHECKS}: \
+         add --full"
     );
     let subtrees: Option<Vec<TreeHash>> = subtrees.iter().map(|text| TreeHash::from_base64(text)).collect();
     let subtrees = subtrees.filter(|all| all.len() == leaves.count_ones() as usize).ok_or_else(damaged)?;

@@ -20,24 +20,24 @@ use crate::{grpc, pb};
 /// Options of `show`.
 #[derive(Clone, Debug, clap::Args)]
 #[command(after_help = "\
-Without --as-player and --open, you see what everybody may see. A card that the viewer may not see is ??.
+Without --as-player or --open, only public cards are shown. Cards that the viewer may not see appear as ??.
 Auditors, operators and users of --database also see who requested each action, unless they add --as-player.
 
 Exit codes: 0 the hand is shown, 2 wrong usage or no such hand, 3 the service or the database is unavailable.")]
 pub struct ShowArgs {
-    /// The hand's id.
+    /// The ID of the hand.
     #[arg(value_name = "HAND_ID", value_parser = crate::cli::args::parse_hand)]
     pub hand: Uuid,
-    /// The service to ask.
+    /// The address of the service.
     #[arg(long, value_name = "HOST:PORT", default_value = "127.0.0.1:50051")]
     pub connect: Address,
-    /// How to reach a service that uses TLS.
+    /// TLS and authentication options for the service.
     #[command(flatten)]
     pub access: AccessArgs,
-    /// Read this database instead, as for `serve`.
+    /// Read this database directly instead of a service. The URL has the same format as for `serve`.
     #[arg(long, value_name = "URL", conflicts_with = "connect")]
     pub database: Option<String>,
-    /// How to use a Postgres database.
+    /// Postgres connection options.
     #[command(flatten)]
     pub postgres: PostgresConfig,
     /// The keys that encrypt the decks. Only --as-player and --open need them.
@@ -46,7 +46,7 @@ pub struct ShowArgs {
     /// Show the hand as this player may see it.
     #[arg(long, value_name = "PLAYER_ID", value_parser = parse_player, conflicts_with = "open")]
     pub as_player: Option<PlayerId>,
-    /// Whether an auditor opens the deck, and sees all cards.
+    /// Options for opening the deck, which shows all cards to an auditor.
     #[command(flatten)]
     pub opening: OpeningArgs,
 }

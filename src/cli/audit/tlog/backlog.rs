@@ -39,7 +39,7 @@ impl Backlog {
     /// Reads the new and changed files, and warns about those that contain no valid checkpoint of this log.
     pub fn scan(&mut self, folder: &Folder, origin: &str, keys: &[Verifier]) -> anyhow::Result<()> {
         let check = |checkpoint: &Checkpoint| {
-            ensure!(checkpoint.origin() == origin, "it is of the log {}, not of {origin}", checkpoint.origin());
+            ensure!(checkpoint.origin() == origin, "it belongs to the log {}, not to {origin}", checkpoint.origin());
             Ok(checkpoint.verify(keys).map(drop)?)
         };
         let (before, mut found) = (std::mem::take(&mut self.seen), Vec::new());

@@ -11,10 +11,10 @@ use crate::tlog::watcher::{Alarm, Answer};
 /// Options of `tlog checkpoint`.
 #[derive(Clone, Debug, clap::Args)]
 pub(in crate::cli) struct CheckpointArgs {
-    /// The service.
+    /// The service to query.
     #[command(flatten)]
     service: ServiceArgs,
-    /// The keys that check the signature.
+    /// The keys with which to verify the signature.
     #[command(flatten)]
     keys: VerifierKeys,
 }

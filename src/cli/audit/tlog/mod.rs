@@ -18,21 +18,21 @@ use crate::config::key_path;
 use crate::keyfile;
 use crate::world::World;
 
-/// The commands of `tlog`.
+/// The subcommands of `tlog`.
 #[derive(Clone, Debug, clap::Subcommand)]
 pub(in crate::cli) enum Tlog {
-    /// Create a key that signs the log, in a file that only its owner can read, and print its verifier key. An existing
-    /// file is never changed.
+    /// Create a signing key for the log, and print its verifier key. Only the owner can read the key file. An existing
+    /// file is never overwritten.
     NewKey {
-        /// The file. Keep it away from the owner of the database.
+        /// The key file to create. The owner of the database must not have access to it.
         #[arg(value_name = "FILE", value_parser = PathBufValueParser::new().try_map(key_path))]
         file: PathBuf,
-        /// The name of the log, such as `poker.example/razz/1`. No other log may have it. To rotate the key of a log,
-        /// give the name that it has.
+        /// The name of the log, such as `poker.example/razz/1`. It must be unique to this log. To rotate a log's key,
+        /// use the log's current name.
         #[arg(long, value_name = "NAME")]
         name: String,
     },
-    /// Print the verifier key of a key file. It is public: players and auditors need it.
+    /// Print the verifier key of a key file. The verifier key is public, and players and auditors need it.
     VerifierKey {
         /// The key file.
         #[arg(value_name = "FILE", value_parser = PathBufValueParser::new().try_map(key_path))]
@@ -40,24 +40,27 @@ pub(in crate::cli) enum Tlog {
     },
     /// Sign the first checkpoint of a log. Dealers with the key then sign all later ones.
     #[command(
-        after_help = "Run it once for each name of a key, and never at each start of a dealer: it signs whatever \
-                            is in the database. If the key has signed the stored checkpoint, nothing changes. With \
-                            Postgres, dealers can keep running. With SQLite, stop the service first."
+        after_help = "Run this command once for each log name. Never run it at every start of a dealer, because it \
+                      signs whatever is in the database. If the key has already signed the stored checkpoint, nothing \
+                      changes. With Postgres, dealers can keep running. With SQLite, stop the service first."
     )]
     Start(Box<start::StartArgs>),
-    /// Print the latest checkpoint of a running service: a signed note.
-    #[command(after_help = "With --verifier-key, it checks the signature. If that is bad, it prints no note, and the \
-                            exit code is 1.")]
+    /// Print the latest checkpoint of a running service, as a signed note.
+    #[command(
+        after_help = "With --verifier-key, the signature is verified. If it is invalid, no note is printed, and \
+                            the exit code is 1."
+    )]
     Checkpoint(Box<checkpoint::CheckpointArgs>),
-    /// Keep the checkpoints of a running service in a folder, and check that its log only grows.
+    /// Save the checkpoints of a running service to a folder, and check that its log only grows.
     #[command(after_help = "\
-Run it on a machine that the house does not control. If the log has forked or shrunk, or has another origin or a bad
-signature, it raises an alarm and keeps both notes. `razz-dealer reconcile --checkpoint FOLDER` compares the records
-with what it has kept.
+Run the watcher on a machine that the house does not control. If the log forks, shrinks, changes its origin or has an
+invalid signature, the watcher raises an alarm and saves both notes. To compare the records with the saved checkpoints,
+run `razz-dealer reconcile --checkpoint FOLDER`.
 
-Exit codes: 0 the log has only grown, or SIGINT or SIGTERM arrived, 1 an alarm, 2 wrong usage, a refused token, or a
-damaged newest checkpoint or key file, 3 another watcher uses the folder, or the disk is full. With --once also: 2 the
-log was never started, 3 the dealer does not answer, or a file could not be compared with the log.")]
+Exit codes: 0 the log has only grown, or the watcher was stopped by SIGINT or SIGTERM, 1 an alarm was raised, 2 wrong
+usage, the token was rejected, or the newest checkpoint or the key file is damaged, 3 another watcher is using the
+folder, or the disk is full. Additional cases with --once: 2 the log was never started, 3 the dealer does not respond,
+or a file could not be compared with the log.")]
     Watch(Box<watch::WatchArgs>),
 }
 

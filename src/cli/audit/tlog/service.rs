@@ -16,13 +16,13 @@ const TIMEOUT: Duration = Duration::from_secs(10);
 /// The maximum size of a response, because the service is untrusted and its response may be written to disk.
 const MAX_ANSWER_BYTES: usize = 256 * 1024;
 
-/// Where the service is.
+/// Options for connecting to the service.
 #[derive(Clone, Debug, clap::Args)]
 pub(super) struct ServiceArgs {
-    /// The address of the service, as in `localhost:50051`.
+    /// The address of the service, such as `localhost:50051`.
     #[arg(long, default_value = "127.0.0.1:50051", value_name = "HOST:PORT")]
     connect: Address,
-    /// How to reach it.
+    /// TLS and authentication options for the service.
     #[command(flatten)]
     access: AccessArgs,
 }
@@ -65,7 +65,7 @@ impl Service {
         let answered = tokio::time::timeout(TIMEOUT, log.get_checkpoint(request)).await.map_err(|_| Failed {
             reason: "DEADLINE_EXCEEDED".to_owned(),
             again: true,
-            message: format!("no answer within {} seconds", TIMEOUT.as_secs()),
+            message: format!("no response within {} seconds", TIMEOUT.as_secs()),
             facts: BTreeMap::new(),
         })?;
         Ok(answered?.into_inner())

@@ -13,17 +13,18 @@ use crate::tlog::{Log, LogError};
 /// Options of `tlog start`.
 #[derive(Clone, Debug, clap::Args)]
 pub(in crate::cli) struct StartArgs {
-    /// The database, as for `serve`. The role of the dealers is enough. An SQLite file is created if it does not exist.
+    /// The database URL, in the same format as for `serve`. The dealers' Postgres role is sufficient. An SQLite file is
+    /// created if it does not exist.
     #[arg(long, env = "RAZZ_DATABASE", value_name = "URL", hide_env_values = true)]
     database: String,
-    /// The key.
+    /// The log's signing key.
     #[command(flatten)]
     keys: LogKeysConfig,
-    /// If the leaves do not match their stored hashes, hash them again as they are, and close gaps between them. Stop
-    /// all dealers, and keep a copy of the database first. It needs a key of a new name, and the owner of the schema.
+    /// If the leaves do not match their stored hashes, rehash the leaves as they are and close any gaps between them.
+    /// Stop all dealers and copy the database first. Requires a key with a new name, and the role that owns the schema.
     #[arg(long)]
     repair: bool,
-    /// How to use a Postgres database.
+    /// Postgres connection options.
     #[command(flatten)]
     postgres: PostgresConfig,
 }
@@ -34,7 +35,7 @@ pub(super) async fn run(args: &StartArgs) -> anyhow::Result<u8> {
     if keys.is_empty() {
         keys = log_keys::beside(&url)?;
     }
-    let no_key = "there is no key to sign with: create one with `razz-dealer tlog new-key`, and give --tlog-key-file";
+    let no_key = "there is no key to sign with: create one with `razz-dealer tlog new-key`, and add --tlog-key-file";
     let origin = keys.first().context(no_key)?.verifier().name().to_owned();
     let is_new = matches!(&url, DatabaseUrl::Sqlite(path) if !path.exists());
     house::check_not_lost(&url, true)?;
@@ -65,7 +66,7 @@ pub(super) async fn run(args: &StartArgs) -> anyhow::Result<u8> {
         Ok(false) => say!("{url}: the log {origin} was already started"),
         Err(error @ LogError::Forked(_)) => {
             warn(&format!("database {url}: {error}"));
-            warn("find out why with `razz-dealer reconcile`. To go on, use a key of a new name, and add --repair");
+            warn("find out why with `razz-dealer reconcile`. To continue, use a key with a new name, and add --repair");
             return Ok(FINDING);
         }
         // Unwrap the store error, because the exit code depends on it and the transparent variant would hide it.

@@ -28,23 +28,23 @@ const ATTEMPTS: usize = 10;
 /// Options of `tlog watch`.
 #[derive(Clone, Debug, clap::Args)]
 pub(in crate::cli) struct WatchArgs {
-    /// The folder for the checkpoints of this log. It is created if it does not exist. Without --verifier-key, the
-    /// watcher trusts the key that the dealer names at first use, and keeps it here.
+    /// The folder for this log's checkpoints, which is created if it does not exist. Without --verifier-key, the
+    /// watcher trusts the key that the dealer reports on first use, and saves it in this folder.
     #[arg(long, value_name = "FOLDER")]
     out: PathBuf,
-    /// The service.
+    /// The service to watch.
     #[command(flatten)]
     service: ServiceArgs,
-    /// The keys that check the signatures.
+    /// The keys with which to verify the signatures.
     #[command(flatten)]
     keys: VerifierKeys,
-    /// The time between two checks, in seconds.
+    /// The interval between checks, in seconds.
     #[arg(long, default_value = "5", value_name = "SECONDS", value_parser = clap::value_parser!(u32).range(1..=86_400))]
     interval: u32,
-    /// How long the dealer may show an older checkpoint or none, as after a failover, in seconds.
+    /// How many seconds to tolerate an older or missing checkpoint before raising an alarm, such as after a failover.
     #[arg(long, default_value = "10", value_name = "SECONDS")]
     grace: u32,
-    /// Check once and end, as for cron. If the service does not answer, the exit code is 3.
+    /// Check once and exit, for example in a cron job. If the service does not respond, the exit code is 3.
     #[arg(long)]
     once: bool,
 }
@@ -52,7 +52,7 @@ pub(in crate::cli) struct WatchArgs {
 pub(super) async fn run(args: &WatchArgs) -> anyhow::Result<u8> {
     let (keys, service) = (args.keys.load()?, Service::new(&args.service)?);
     let Some(folder) = Folder::open(&args.out)? else {
-        warn(&format!("folder {}: another watcher is using it: stop that one, or give another", args.out.display()));
+        warn(&format!("another watcher is using folder {}: stop it, or use a different folder", args.out.display()));
         return Ok(UNAVAILABLE);
     };
     let mut watcher = Watcher::new(args, keys, service, folder)?;
@@ -104,7 +104,7 @@ impl<'a> Watcher<'a> {
         let trusted = if given.is_empty() { remembered.clone() } else { given };
         let kept = folder.newest(&trusted)?;
         if folder.alarms_path().exists() {
-            warn(&format!("warning: {} has the alarms of earlier runs", folder.alarms_path().display()));
+            warn(&format!("warning: {} contains alarms from earlier runs", folder.alarms_path().display()));
         }
         let watcher = Watcher {
             args,
@@ -128,7 +128,7 @@ impl<'a> Watcher<'a> {
     /// Verifies the signature of the saved checkpoint, so that a damaged file is not mistaken for a fork of the log.
     fn check_kept(&self, keys: &[Verifier]) -> anyhow::Result<()> {
         let Some(Kept { checkpoint, path, .. }) = &self.kept else { return Ok(()) };
-        let advice = "give its --verifier-key, or watch another log in another folder";
+        let advice = "pass its key with --verifier-key, or use a separate folder for each log";
         let context = || format!("{} cannot be verified ({advice})", about(path));
         checkpoint.verify(keys.iter().chain(&self.remembered)).map(drop).with_context(context)
     }
@@ -157,7 +157,7 @@ impl<'a> Watcher<'a> {
                         // Only responses count against the grace period, so the outage during a failover does not use
                         // it up.
                         Polled::Alarm(alarm, ..) if alarm.may_be_transient() && waited_seconds < self.args.grace => {
-                            self.report_trouble(&format!("{alarm}. A failover can cause this for a moment"));
+                            self.report_trouble(&format!("{alarm}. A failover can cause this temporarily"));
                             (pause, waited_seconds) = (RETRY, waited_seconds + 1);
                         }
                         Polled::Alarm(alarm, answer, kept) => {
@@ -219,7 +219,7 @@ impl<'a> Watcher<'a> {
                 Ok((Ok(Verdict::Grown(offered) | Verdict::Unchanged(offered)), _)) if self.is_newest(&offered) => {
                     return Ok(Polled::InOrder);
                 }
-                Ok(_) => "the dealer shows different checkpoints at the same time".to_owned(),
+                Ok(_) => "the dealer returns different checkpoints for concurrent requests".to_owned(),
                 // Wait before retrying, because the dealer may be rate-limiting calls.
                 Err(error) => {
                     sleep(RETRY).await;
@@ -234,7 +234,10 @@ impl<'a> Watcher<'a> {
     fn take(&mut self, reply: &Reply) -> anyhow::Result<Option<Alarm>> {
         let keys = if self.trusted.is_empty() { &reply.named_keys } else { &self.trusted };
         if self.trusted.is_empty() && matches!(reply.answer, Answer::Signed { .. }) {
-            ensure!(!keys.is_empty(), "this dealer has no key of the log, so it names none: give --verifier-key");
+            ensure!(
+                !keys.is_empty(),
+                "this dealer has no signing key, so it reports no verifier key: add --verifier-key"
+            );
             self.check_kept(keys)?;
         }
         match (judge(self.kept.as_ref().map(|kept| &kept.checkpoint), keys, &reply.answer), &reply.answer) {
@@ -261,8 +264,8 @@ impl<'a> Watcher<'a> {
             self.trusted = named.iter().filter(has_signed).cloned().collect();
             for key in &self.trusted {
                 warn(&format!(
-                    "WARNING: there is no --verifier-key, so this watcher trusts the key that the dealer names: {key} \
-                     (kept in {}). Compare it with the key that the house has published",
+                    "WARNING: there is no --verifier-key, so this watcher trusts the key that the dealer reports: \
+                     {key} (saved in {}). Compare it with the key that the house has published",
                     self.folder.keys_path().display()
                 ));
             }
@@ -312,7 +315,7 @@ impl<'a> Watcher<'a> {
     async fn raise(&self, alarm: &Alarm, mut answer: Answer, kept: Option<&Kept>) -> u8 {
         warn(&format!("ALARM: {alarm}"));
         if let Some(kept) = kept {
-            warn(&format!("the kept checkpoint is in {}", about(&kept.path)));
+            warn(&format!("the saved checkpoint is in {}", about(&kept.path)));
         }
         // A dealer that cannot produce the consistency proof may still return its checkpoint.
         if let Answer::Forked(_) = answer
@@ -323,7 +326,7 @@ impl<'a> Watcher<'a> {
         let offered = if let Answer::Signed { note, .. } = &answer { Some(note.as_str()) } else { None };
         match self.folder.keep_alarm(alarm, kept, offered) {
             Ok(folder) => warn(&format!("the proof is in {}. Keep it, and ask the house to explain", folder.display())),
-            Err(error) => warn(&format!("the proof cannot be kept: {}", in_words(&error))),
+            Err(error) => warn(&format!("the proof cannot be saved: {}", in_words(&error))),
         }
         FINDING
     }

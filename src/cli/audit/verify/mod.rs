@@ -33,38 +33,39 @@ razz-dealer verify [OPTIONS] --proof <FILE>
        razz-dealer verify [OPTIONS] <FILE>... --verifier-key <KEY>")]
 #[command(after_help = "\
 An evidence file proves a whole hand: that the house has signed it, and that each card, action and payment follows the
-rules. It needs --verifier-key. `razz-dealer evidence` writes one.
+rules. Checking it requires --verifier-key. `razz-dealer evidence` writes evidence files.
 
-A proof file contains one card, the cards that a finished hand revealed, or a whole deck. It does not say who got them.
-Use --root with the deck_root that the service showed when the hand began, or name the evidence of the hand too.
-Otherwise the file is only checked against itself, and anybody can write such a file: with a key, it is UNCHECKED.
+A proof file proves one card, the cards that a finished hand revealed, or a whole deck, but not who received the cards.
+Pass --root with the deck_root that the service showed when the hand began, or also pass the hand's evidence file.
+Otherwise the proof file is only checked against itself, and anybody can write such a file. If you gave a verifier key,
+it is then reported as UNCHECKED.
 
-Files are also compared with each other. A line that begins with WARNING states a fact that can be fraud, such as an
-early time-out. It does not change the exit code.
+Files are also compared with each other. A line that begins with WARNING reports a possible sign of fraud, such as an
+early time-out. Warnings do not change the exit code.
 
-With --receipts, each hand's cut is full, partial or none. For a folder or several files, a summary says how far the
-house can have moved your results, and names the hands that it does not count. A receipt without evidence counts against
-the house. docs/audit/cut-the-deck.md explains it.
+With --receipts, each hand's cut is graded as full, partial or none. For a folder or several files, a summary states how
+far the house could have shifted your results, and lists the hands that were not counted. A receipt without evidence
+counts against the house. See docs/audit/cut-the-deck.md for details.
 
-Files are JSON in UTF-8, or in UTF-16 with a byte order mark. An evidence file has at most 16 MiB. A proof file has at
-most 256 KiB and 16 levels of nesting.
+Files are JSON in UTF-8, or in UTF-16 with a byte order mark. An evidence file is limited to 16 MiB, and a proof file to
+256 KiB and 16 levels of nesting.
 
-Exit codes: 0 all files are valid, 1 one is false (the first word is the reason), 2 wrong usage, a file cannot be read,
-or a file is UNCHECKED.
+Exit codes: 0 all files are valid, 1 a file is false (the first word of its line is the reason), 2 wrong usage, a file
+cannot be read, or a file is UNCHECKED.
 docs/audit/check-a-deal.md explains what is proved. There is also an independent verifier in Python.")]
 pub(in crate::cli) struct Options {
-    /// Evidence files, proof files, and folders with such files.
+    /// The evidence files and proof files to check, or folders that contain them.
     #[arg(value_name = "FILE")]
     files: Vec<PathBuf>,
     #[command(flatten)]
     keys: VerifierKeys,
-    /// The `deck_root` of the hand, as the service showed it: in hexadecimal or in base64. It applies to all files.
+    /// The hand's `deck_root` as the service showed it, in hexadecimal or base64. It applies to all files.
     #[arg(long, value_name = "ROOT", value_parser = root)]
     root: Option<Root>,
-    /// The file with your secret key, from `cards new-key`. It opens sealed cards in evidence.
+    /// The file with your secret key, from `cards new-key`. It is used to decrypt sealed cards in evidence files.
     #[arg(long, value_name = "FILE", conflicts_with = "proof")]
     card_key: Option<PathBuf>,
-    /// The receipts of your cutting program, such as `razz-dealer cut`. Repeat it for each device.
+    /// A receipt file from your cutting program, such as `razz-dealer cut`. Repeat the option for each of your devices.
     #[arg(long, value_name = "FILE", conflicts_with = "proof")]
     receipts: Vec<PathBuf>,
     /// Check one proof file.
@@ -78,7 +79,7 @@ pub struct VerifyArgs {
     /// The proof file.
     #[arg(long, value_name = "FILE")]
     pub proof: PathBuf,
-    /// The `deck_root` of the hand, as the service showed it: in hexadecimal or in base64.
+    /// The hand's `deck_root` as the service showed it, in hexadecimal or base64.
     #[arg(long, value_name = "ROOT", value_parser = root)]
     pub root: Option<Root>,
 }

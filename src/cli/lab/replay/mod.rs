@@ -20,8 +20,8 @@ use crate::lab::playback::{ReplayError, Service, play_parsed};
 Reads PHH (Poker Hand History, variant FR), but not the text formats of poker sites. Each hand is dealt and played as
 recorded, and the outcome is compared with the file's finishing_stacks and winnings.
 
-Each hand gets one line, in which text from the file is escaped:
-* ok: the hand ends as recorded. A remark says what could not be compared.
+Prints one line for each hand, with any text from the file escaped:
+* ok: the hand ends as recorded. Anything that could not be compared is noted in parentheses.
 * unfinished: the actions end before the hand does. finishing_stacks are compared with the stacks at that point.
 * skipped: the hand is from another game. A file without any Razz hand is an error.
 * A difference in the stacks, the winnings, the rake or the showdown.
@@ -37,15 +37,15 @@ Input:
   chip. A stack of inf covers every bet, and is not compared. winnings exclude the rake and uncalled bets.
 * Seats are 1 to 8. Everybody has the same ante, and the big bet is twice the small bet. A short ante is always treated
   as with ante_trimming_status = true. A bet or raise has its full size, or is the most that an opponent can call.
-* Up cards must be known. Hole cards can be ?? if the hand folds, mucks or is shown later.
+* Up cards must be known. Hole cards can be ?? if the player folds, mucks or shows them later.
 * `sm -` shows the cards that were dealt. A player without sm, or with ?? in it, mucks if the rules allow that. Unknown
   cards lose to any hand that is shown. Nobody may both show and muck, or muck the best hand of a contested pot.
-* sm comes after all betting, and a muck after the last card. An all-in hand may be shown before the last cards, and
+* sm must follow all betting, and a muck the last card. An all-in hand may be shown before the last cards are dealt, and
   again after them. The winner may show after all others have folded.
 
 Optional user fields:
-* _rules names a preset, and overrides --rules. Fields such as _max_raises override single rules. Without _rules or
-  the option, players may show in any order.
+* _rules selects a preset, and overrides --rules. Fields such as _max_raises override individual rules. If neither
+  _rules nor --rules is given, players may show in any order.
 * _rake_amount, _rake_step, _rake_cap and _no_rake_on_third set the rake. Without _rake_amount, any shortfall in
   winnings is reported as rake, provided that it is at most a quarter of the pots, the same players win, split pots stay
   even, and finishing_stacks agree.
@@ -55,18 +55,18 @@ Optional user fields:
 Limits: a file or pipe may have any number of hands, which are read in constant memory. A hand is an error if it exceeds
 1 MiB, 150,000 TOML tokens (about 45,000 actions), 10,000 keys, or 32 levels of brackets or dotted keys. If no other
 hand begins within the next 16 MiB, the rest of the file is not read. A duplicate TOML table name is detected only
-within the last 50,000 hands. Beyond that, both hands are played.
+within the last 50,000 hands. If the duplicates are further apart, both hands are played.
 
 Exit codes: 0 every hand ends as recorded, 1 there is a difference, 2 a file or hand cannot be read or played (the
 other hands are still played; this code is used even if there is a difference too), 3 the service cannot be started.")]
 pub struct ReplayArgs {
-    /// The files.
+    /// The PHH files to replay.
     #[arg(required = true, value_name = "FILE")]
     pub files: Vec<PathBuf>,
-    /// The house rules for hands that do not name any: `full_tilt`, `pokerstars`, `club`, `romanian` or `wsop`.
+    /// The house rules for hands that do not specify any: `full_tilt`, `pokerstars`, `club`, `romanian` or `wsop`.
     #[arg(long, value_name = "PRESET", default_value = "pokerstars", value_parser = parse_preset)]
     pub rules: Preset,
-    /// Print one JSON object per line for each hand: file, hand, ok, difference, error, seats.
+    /// Print one line of JSON for each hand, with the fields file, hand, ok, difference, error and seats.
     #[arg(long)]
     pub json: bool,
 }
@@ -84,7 +84,7 @@ pub(in crate::cli) struct Options {
     service: bool,
 }
 
-/// Whether `--rules` has its default value. This adds no option.
+/// Records whether `--rules` has its default value. It defines no options itself.
 #[derive(Clone, Copy, Debug)]
 struct RulesSource {
     is_default: bool,
