@@ -43,13 +43,13 @@ pub(crate) enum HttpsError {
     Tls(String),
     #[error("the server cannot be reached: {0}")]
     Unreachable(String),
-    #[error("the server did not answer within {0}")]
+    #[error("the server did not respond within {0}")]
     Timeout(String),
-    #[error("the answer is longer than {0} bytes")]
+    #[error("the response is longer than {0} bytes")]
     TooLong(usize),
-    #[error("the server answered with HTTP status {0}")]
+    #[error("the server responded with HTTP status {0}")]
     Status(StatusCode),
-    #[error("the server redirects more than {MAX_REDIRECTS} times, or to a URL that is not https")]
+    #[error("the server redirected more than {MAX_REDIRECTS} times, or to a URL that is not https")]
     Redirect,
 }
 
@@ -81,10 +81,10 @@ fn tls_advice(error: &rustls::Error) -> &'static str {
     if text.contains("UnsupportedSignatureAlgorithm") {
         SIGNATURE_ADVICE
     } else if ["UnsupportedCertVersion", "CaUsedAsEndEntity", "not valid for name"].iter().any(|it| text.contains(it)) {
-        "The server needs an X.509 version 3 certificate with its host name in subjectAltName. If that is marked as a \
-         CA, it must itself be in SSL_CERT_FILE"
+        "The server needs an X.509 version 3 certificate with its host name in subjectAltName. If the certificate is \
+         marked as a CA, it must itself be in SSL_CERT_FILE"
     } else {
-        "If the server has a private authority, name its PEM file in SSL_CERT_FILE"
+        "If the server uses a private CA, set SSL_CERT_FILE to the CA's PEM file"
     }
 }
 
@@ -130,7 +130,7 @@ impl HttpsClient {
     }
 
     fn timed_out(&self) -> HttpsError {
-        HttpsError::Timeout(format!("{} seconds", self.timeout.as_secs()))
+        HttpsError::Timeout(format!("{}s", self.timeout.as_secs()))
     }
 
     /// Appends a hint about the proxy settings to a connection error.

@@ -85,13 +85,13 @@ pub struct Caller {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum NotACaller {
     /// The caller has no role that this service recognises.
-    #[error("it has none of the roles platform, player, auditor, operator, cashier and table-manager")]
+    #[error("the caller has none of the roles platform, player, auditor, operator, cashier and table-manager")]
     NoRole,
     /// The role `player` is combined with another role, which could let the player see other players' cards.
     #[error("a player cannot have another role")]
     PlayerAndMore,
     /// The caller is a player, but their name is not a valid player ID.
-    #[error("the name of a player must be the player_id: 1 to 64 printable ASCII characters without spaces")]
+    #[error("a player's name must be the player_id: 1 to 64 printable ASCII characters without spaces")]
     NotAPlayer,
     /// The name is empty, is too long, or contains control characters.
     #[error("the name must have 1 to {NAME_MAX} characters, without control characters")]

@@ -75,7 +75,7 @@ impl DealerService for Echo {
 }
 
 fn only_act() -> Status {
-    Status::unimplemented("the echo only answers Act")
+    Status::unimplemented("the echo service implements only Act")
 }
 
 /// Responds to every `Act` on `listener` with `hand`, until `stop` completes. If there is a store, each call first

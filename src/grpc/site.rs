@@ -64,7 +64,7 @@ async fn answer(pages: Pages, mut request: Request<Body>) -> Response<Body> {
         return response;
     }
     let Some(response) = panics::contain(async move { pages(request).await }).await else {
-        return refusal(StatusCode::INTERNAL_SERVER_ERROR, "This page has failed. The server's log lines say why.\n");
+        return refusal(StatusCode::INTERNAL_SERVER_ERROR, "Internal error. See the server's log for details.\n");
     };
     let kind = response.headers().get(CONTENT_TYPE);
     let is_endless = kind.is_some_and(|kind| kind.as_bytes().starts_with(b"text/event-stream"));
@@ -97,7 +97,7 @@ impl HttpBody for Guarded {
             self.body = Body::empty();
         }
         let Some(polled) = panics::catch(|| Pin::new(&mut self.body).poll_frame(cx)) else {
-            return Poll::Ready(Some(Err(axum::Error::new("the response has panicked"))));
+            return Poll::Ready(Some(Err(axum::Error::new("the response body panicked"))));
         };
         let count = |frame: Frame<Bytes>| frame.map_data(|bytes| self.budget.add_unread(bytes, None));
         Poll::Ready(ready!(polled).map(|frame| frame.map(count)))

@@ -10,8 +10,8 @@ use url::{Position, Url};
 
 const VARIABLES: [&str; 4] = ["HTTPS_PROXY", "https_proxy", "ALL_PROXY", "all_proxy"];
 
-const BAD_URL: &str = "--https-proxy: expected http://HOST:PORT or https://HOST:PORT, perhaps with USER:PASSWORD@ \
-    before the host. In a user or password, write %2F for /, %3F for ?, %23 for # and %25 for %";
+const BAD_URL: &str = "--https-proxy: expected http://HOST:PORT or https://HOST:PORT, optionally with USER:PASSWORD@ \
+    before the host. In a user name or password, write %2F for /, %3F for ?, %23 for # and %25 for %";
 const BAD_HOST: &str = "--no-proxy: expected domains such as corp.example, IP addresses, networks such as 10.0.0.0/8, \
     or * alone, without a scheme or port";
 
@@ -59,10 +59,10 @@ impl Proxy {
 /// Returns a hint about the proxy settings, to append to the error of a failed request to `target`.
 pub(super) fn hint(proxy: Option<&Proxy>, target: &Uri) -> Option<String> {
     if let Some(proxy) = proxy {
-        return proxy.is_for(target).then(|| format!("The route is through --https-proxy {}", proxy.server.uri()));
+        return proxy.is_for(target).then(|| format!("The request used --https-proxy {}", proxy.server.uri()));
     }
     let set = VARIABLES.iter().find(|name| std::env::var_os(name).is_some_and(|value| !value.is_empty()))?;
-    let hint = format!("{set} is set, but is not used: name the proxy in --https-proxy (RAZZ_HTTPS_PROXY)");
+    let hint = format!("{set} is set, but is not used: specify the proxy with --https-proxy (RAZZ_HTTPS_PROXY)");
     (target.scheme_str() == Some("https")).then_some(hint)
 }
 

@@ -24,7 +24,7 @@ pub enum BadCertificate {
     #[error("the client certificate has the unknown role {0:?}")]
     UnknownRole(String),
     /// The name and roles in the URI do not form a valid caller.
-    #[error("the client certificate is of no use here: {0}")]
+    #[error("the client certificate does not identify a valid caller: {0}")]
     NotACaller(#[from] NotACaller),
 }
 

@@ -51,13 +51,13 @@ struct SkippedKey {
 
 #[derive(Clone, Copy, Debug, thiserror::Error)]
 enum Unusable {
-    #[error("it is not for signatures")]
+    #[error("the key is not for signatures")]
     OtherUse,
-    #[error("it is not for EdDSA (Ed25519), ES256 or RS256")]
+    #[error("the key is not for EdDSA (Ed25519), ES256 or RS256")]
     OtherKind,
     #[error("an RSA key must have 2048 to 8192 bits")]
     RsaSize,
-    #[error("it is not a valid public key")]
+    #[error("the key is not a valid public key")]
     Broken,
 }
 
@@ -65,7 +65,7 @@ impl fmt::Display for SkippedKey {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match &self.id {
             Some(id) => write!(f, "key {id:?}: {}", self.why),
-            None => write!(f, "a key without an id: {}", self.why),
+            None => write!(f, "a key without an ID: {}", self.why),
         }
     }
 }

@@ -17,7 +17,7 @@ pub(crate) struct Verified {
 pub(crate) enum Revoked {
     #[error("the token was revoked: get a new one")]
     Dated,
-    #[error("this name's certificates and its tokens without `iat` are revoked, until an operator restores them")]
+    #[error("certificates and tokens without `iat` are revoked for this caller, until an operator restores them")]
     Undated,
 }
 

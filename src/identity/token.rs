@@ -47,7 +47,7 @@ pub enum Unverified {
     #[error("the token needs the claims `sub`, `exp`, `aud` and `roles`, such as \"roles\": [\"platform\"]")]
     Incomplete,
     /// The token's name and roles do not form a valid caller.
-    #[error("the token is of no use here: {0}")]
+    #[error("the token does not identify a valid caller: {0}")]
     NotACaller(#[from] NotACaller),
 }
 
@@ -154,7 +154,7 @@ impl Claims {
     }
 
     fn caller(&self, roles: Vec<Role>, Micros(now): Micros) -> Result<Caller, Unverified> {
-        #[expect(clippy::cast_precision_loss, reason = "it is exact for the next 200 years")]
+        #[expect(clippy::cast_precision_loss, reason = "the conversion is exact for the next 200 years")]
         let now = now as f64 / 1e6;
         if self.exp <= now {
             return Err(Unverified::Expired);
@@ -166,7 +166,7 @@ impl Claims {
     }
 }
 
-#[expect(clippy::cast_possible_truncation, reason = "a conversion from f64 stops at the largest number")]
+#[expect(clippy::cast_possible_truncation, reason = "a conversion from f64 saturates")]
 fn micros(seconds: f64) -> Micros {
     Micros((seconds * 1e6) as i64)
 }

@@ -63,7 +63,7 @@ mod tests {
             (format!("cc-{TRACE}-{SPAN}-01-more"), "01"),
         ];
         for (text, flags) in good {
-            let told = Caller::read(&text).unwrap_or_else(|| panic!("{text} is one")).to_string();
+            let told = Caller::read(&text).unwrap_or_else(|| panic!("{text} should be valid")).to_string();
             assert_eq!(told, format!("00-{TRACE}-{SPAN}-{flags}"));
         }
         let zeros = |digits: usize| "0".repeat(digits);

@@ -152,7 +152,7 @@ impl Environment {
             "always_off" => Sampler::AlwaysOff,
             "traceidratio" => Sampler::TraceIdRatioBased(self.ratio()),
             _ => {
-                self.ignore(&given, "always_on, always_off or traceidratio, also with the prefix parentbased_");
+                self.ignore(&given, "always_on, always_off or traceidratio, optionally prefixed with parentbased_");
                 return usual;
             }
         };

@@ -150,7 +150,7 @@ pub(super) fn start(meter: &Meter) {
         conflicts: counter(
             metric::CONFLICTS,
             "{conflict}",
-            "Commands that were decided again because another dealer was faster.",
+            "Commands that were decided again because another dealer committed first.",
         ),
         hands: counter(metric::HANDS_FINISHED, "{hand}", "Hands that this dealer has settled or voided."),
         expired_clocks: counter(metric::CLOCKS_EXPIRED, "{clock}", "How often a player's time ran out."),
@@ -158,12 +158,12 @@ pub(super) fn start(meter: &Meter) {
         failed_settlements: counter(
             metric::SETTLEMENTS_FAILED,
             "{settlement}",
-            "Attempts of this dealer to settle a hand that have failed. It tries again.",
+            "Failed attempts by this dealer to settle a hand. The dealer retries them.",
         ),
         closed_connections: counter(
             metric::CONNECTIONS_CLOSED,
             "{connection}",
-            "Connections that this dealer has closed because of a fault of the client, or because of a limit.",
+            "Connections that this dealer has closed because of a client error or a connection limit.",
         ),
         gauges,
     };
@@ -202,11 +202,11 @@ fn observe(meter: &Meter, gauges: &Arc<Mutex<Gauges>>) {
         let _ = gauge.with_callback(observe).build();
     };
     gauge(metric::HANDS_OPEN, "{hand}", "Open hands in the whole database.", |gauges| Some(gauges.in_play?.0));
-    let about = "Chips in the default currency of the players at all tables with an open hand in the whole database.";
+    let about = "Players' chips at tables with an open hand, in the whole database. Default currency only.";
     gauge(metric::CHIPS_IN_PLAY, "{chip}", about, |gauges| Some(gauges.in_play?.1));
-    gauge(metric::CACHE_SIZE, "By", "Memory of the cached tables.", |gauges| Some(gauges.cache_bytes));
+    gauge(metric::CACHE_SIZE, "By", "Memory used by cached tables.", |gauges| Some(gauges.cache_bytes));
     gauge(metric::CACHE_TABLES, "{table}", "Cached tables.", |gauges| Some(gauges.cache_tables));
-    let about = "1 while the database answers and takes writes, otherwise 0.";
+    let about = "1 while the database responds and accepts writes, otherwise 0.";
     gauge(metric::READY, "{dealer}", about, |_| Some(IS_READY.load(Ordering::Relaxed).into()));
     let about = "When the TLS certificate expires, in seconds since 1970.";
     gauge(metric::CERTIFICATE_EXPIRY, "s", about, |_| {

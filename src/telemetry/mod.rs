@@ -69,10 +69,10 @@ pub enum TelemetryError {
     #[error("the OTLP endpoint is not valid: expected http://HOST:PORT or https://HOST:PORT")]
     Endpoint,
     /// The OTLP exporter cannot be created.
-    #[error("the exporter to the collector cannot be created")]
+    #[error("cannot create the OTLP exporter")]
     Otlp(#[from] opentelemetry_otlp::ExporterBuildError),
     /// The Prometheus exporter cannot be created.
-    #[error("the exporter for Prometheus cannot be created")]
+    #[error("cannot create the Prometheus exporter")]
     Prometheus(#[from] OTelSdkError),
     /// The process cannot listen on the metrics address.
     #[error("cannot listen on {address} for metrics")]

@@ -77,8 +77,8 @@ fn answer(request: &Request<Incoming>, registry: &Registry) -> Response<Full<Byt
             response
         }
         Err(error) => {
-            tracing::error!(%error, "metrics cannot be written");
-            refuse(StatusCode::INTERNAL_SERVER_ERROR, "metrics cannot be written; see the log for the reason\n")
+            tracing::error!(%error, "cannot encode the metrics");
+            refuse(StatusCode::INTERNAL_SERVER_ERROR, "cannot encode the metrics; see the log for the reason\n")
         }
     }
 }

@@ -40,11 +40,11 @@ pub(super) fn observe(meter: &Meter) {
     };
     gauge(metric::LOG_SIZE, "{leaf}", "Hashed leaves of the log.", |log| log.size);
     gauge(metric::LOG_SIGNED_SIZE, "{leaf}", "Leaves that the latest checkpoint covers.", |log| log.signed_size);
-    let about = "Time since this dealer last saw the log complete, and signed if it has a key.";
+    let about = "Time since this dealer last saw the log fully hashed and, if it has a key, signed.";
     gauge(metric::LOG_LAG, "s", about, |log| log.lag.as_secs());
     let about = "1 while the stored log contradicts its checkpoint or what this dealer has seen, otherwise 0.";
     gauge(metric::LOG_FORKED, "{log}", about, |log| log.is_forked.into());
     gauge(metric::LOG_KEYS, "{key}", "Keys that this dealer has for signing the log.", |log| log.keys);
-    let about = "Time since this dealer last saw the reports complete.";
+    let about = "Time since this dealer last saw the reports up to date.";
     gauge(metric::REPORT_LAG, "s", about, |log| log.report_lag.as_secs());
 }

@@ -54,6 +54,6 @@ pub(super) fn observe(meter: &Meter) {
             }
         }
     };
-    let posts = meter.u64_observable_counter(metric::WEBHOOK_POSTS).with_description("Posts of this dealer.");
+    let posts = meter.u64_observable_counter(metric::WEBHOOK_POSTS).with_description("Webhook delivery attempts.");
     let _ = posts.with_unit("{post}").with_callback(observe).build();
 }

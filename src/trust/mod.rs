@@ -14,8 +14,8 @@ use crate::input;
 pub(crate) use verifier::Verifier;
 
 /// The advice for a certificate whose signature OpenSSL can verify but rustls cannot.
-pub(crate) const SIGNATURE_ADVICE: &str = "Sign the certificate with SHA-256 or SHA-384, and a key of RSA, P-256 or \
-    P-384. RSA-PSS needs `-sigopt rsa_pss_saltlen:digest`";
+pub(crate) const SIGNATURE_ADVICE: &str = "Sign the certificate with SHA-256 or SHA-384, and an RSA, P-256 or \
+    P-384 key. RSA-PSS needs `-sigopt rsa_pss_saltlen:digest`";
 
 /// The system's CA bundle on macOS, which has no certificate directory.
 const BUNDLE: &str = "/etc/ssl/cert.pem";

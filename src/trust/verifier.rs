@@ -14,7 +14,7 @@ use x509_cert::ext::pkix::{ExtendedKeyUsage, NameConstraints, SubjectAltName};
 use x509_cert::spki::ObjectIdentifier;
 
 pub(super) const NO_ROOTS: &str =
-    "this system has no root certificates: install them, or name a PEM file in SSL_CERT_FILE";
+    "this system has no root certificates: install them, or set SSL_CERT_FILE to a PEM file";
 
 const SERVER_AUTH: ObjectIdentifier = ObjectIdentifier::new_unwrap("1.3.6.1.5.5.7.3.1");
 
@@ -46,7 +46,7 @@ impl Verifier {
             roots.retain(|root| Certificate::from_der(root).map_or(true, |root| is_valid_at(&root, UnixTime::now())));
         }
         Verifier::new(roots, revoked, Rules::Libpq { checks_name }).map_err(|error| match error {
-            VerifierBuilderError::InvalidCrl(why) => format!("sslcrl needs revocation lists of version 2: {why:?}"),
+            VerifierBuilderError::InvalidCrl(why) => format!("sslcrl needs version 2 revocation lists: {why:?}"),
             _ => "there is no root certificate, or all have expired: check sslrootcert".to_owned(),
         })
     }

@@ -96,7 +96,7 @@ struct State {
 pub(super) enum NotAuthenticated {
     #[error("send a token with each call, as in `authorization: Bearer TOKEN`")]
     Nothing,
-    #[error("the header `authorization` must be `Bearer TOKEN`, once")]
+    #[error("expected exactly one `authorization` header, of the form `Bearer TOKEN`")]
     BadHeader,
     #[error("this service accepts client certificates, but no tokens")]
     NoKeys,
@@ -302,7 +302,7 @@ impl Pass {
     /// Waits until the token or certificate is revoked, or the token's key is removed from the key set.
     pub async fn withdrawn(mut self) -> NotAuthenticated {
         loop {
-            // `changed` cannot fail, because `self.checked` keeps the sender alive.
+            // `changed` cannot fail, because `self` keeps the sender alive.
             _ = self.changes.changed().await;
             if let Err(why) = self.check_again() {
                 return why;
@@ -339,7 +339,7 @@ impl State {
                 tracing::info!(path = %source, "the token keys have changed");
             }
             Err(error) => {
-                tracing::error!(path = %source, error, "the token keys cannot be used, and the old ones stay");
+                tracing::error!(path = %source, error, "the new token keys are unusable; keeping the old ones");
             }
         }
         self.last_read = read;

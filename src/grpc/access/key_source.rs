@@ -48,8 +48,14 @@ pub(super) fn url_in(given: &Path) -> anyhow::Result<Option<Url>> {
     let is_url = |text: &&str| text.split_once("://").is_some_and(|(scheme, _)| !scheme.contains('/'));
     let Some(text) = given.to_str().filter(is_url) else { return Ok(None) };
     let url = Url::parse(text).context("the URL is not valid")?;
-    ensure!(url.scheme() == "https", "a URL must begin with https://, so that nobody can replace the keys on the way");
-    ensure!(url.username().is_empty() && url.password().is_none(), "the URL cannot have a user or a password");
+    ensure!(
+        url.scheme() == "https",
+        "the URL must begin with https://, so that the keys cannot be replaced in transit"
+    );
+    ensure!(
+        url.username().is_empty() && url.password().is_none(),
+        "the URL must not contain a user name or a password"
+    );
     Ok(Some(url))
 }
 
@@ -69,7 +75,7 @@ impl KeySource {
             KeySource::File(path) => Ok(input::read(path)?),
             // Download on a new thread, because the current one may belong to a runtime, and runtimes cannot nest.
             KeySource::Provider(provider) => std::thread::scope(|scope| scope.spawn(|| provider.download()).join())
-                .map_err(|_| anyhow!("the download has panicked"))?,
+                .map_err(|_| anyhow!("the download thread panicked"))?,
         }
     }
 

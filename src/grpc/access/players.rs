@@ -59,7 +59,7 @@ pub(in crate::grpc) fn open<T: NamesPlayers>(request: Request<T>) -> Result<(Req
     // `AccessLayer` inserted the caller.
     let caller = extensions
         .remove::<Arc<Caller>>()
-        .ok_or_else(|| status::access::not_authenticated(None, "it is not known who calls".to_owned()))?;
+        .ok_or_else(|| status::access::not_authenticated(None, "the caller was not identified".to_owned()))?;
     if let Some(own) = &caller.player {
         if let Some(named) = message.player()
             && !named.is_empty()
@@ -206,7 +206,7 @@ impl NamesPlayers for pb::LeaveSeatRequest {
     }
 
     fn not_for_managers(&self) -> Option<&'static str> {
-        self.after_hand.then_some("set after_hand for a player, because it can fold their hand: use play_on")
+        self.after_hand.then_some("set after_hand for a player, because that can fold their hand: use play_on")
     }
 }
 

@@ -37,7 +37,7 @@ impl RevocationPoll {
         let mut is_logged = false;
         while let Err(error) = self.catch_up().await {
             if !std::mem::replace(&mut is_logged, true) {
-                tracing::warn!(%error, "cannot read the revoked tokens; the known ones stay revoked");
+                tracing::warn!(%error, "cannot read token revocations; those already loaded still apply");
             }
             sleep(INTERVAL).await;
         }
@@ -53,7 +53,7 @@ impl RevocationPoll {
         // A restore or a failover can lose records, whose numbers are then reused. In that case, reload everything.
         if cursor.is_some() && records.first() != cursor.as_ref() {
             records = self.dealer.revocations(0).await?;
-            tracing::error!("the database has lost revocations: repeat them, or they end when this dealer restarts");
+            tracing::error!("the database has lost revocations: redo them, or they lapse when this dealer restarts");
         } else if records.last() == cursor.as_ref() {
             return Ok(());
         }

@@ -329,7 +329,7 @@ mod tests {
         let callers = Arc::new(CallerLimits::new(Allowances { player: all, platform: all, lists: 1 }));
         let list = service_fn(|_| ready(Ok::<_, Infallible>(Response::new(Body::empty()))));
         let service = BudgetLayer(Some(Arc::clone(&callers))).layer(list);
-        let _unread = service.oneshot(request(LIST, &Peer::default())).await.expect("an answer");
+        let _unread = service.oneshot(request(LIST, &Peer::default())).await.expect("a response");
         assert!(callers.begin(None, None, false).expect("a call").begin_list(Kind::Lobby).now_or_never().is_some());
     }
 }

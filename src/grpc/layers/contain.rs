@@ -83,7 +83,7 @@ mod tests {
         }));
         for path in ["/unary", "/stream"] {
             let request = Request::post(path).body(Body::empty()).expect("a request");
-            let (head, body) = service.clone().oneshot(request).await.expect("an answer").into_parts();
+            let (head, body) = service.clone().oneshot(request).await.expect("a response").into_parts();
             let body = body.collect().await.expect("a body");
             assert_eq!(body.trailers().unwrap_or(&head.headers)["grpc-status"], "13", "{path}");
         }

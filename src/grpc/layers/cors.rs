@@ -76,7 +76,7 @@ where
         if request.headers().get_all(ORIGIN).iter().all(|origin| self.allowed.contains(origin)) {
             return Box::pin(self.inner.call(request));
         }
-        let message = "pages of this origin may not call: allow it with --grpc-web-origin";
+        let message = "calls from this origin are not allowed: add the origin to --grpc-web-origin";
         let error = status::access::not_allowed("WRONG_ORIGIN", message.to_owned());
         Box::pin(connect::refuse(request, StatusCode::FORBIDDEN, error).map(Ok))
     }

@@ -128,7 +128,7 @@ impl Usage {
     /// Counts a call if `allowance` permits it. The map is locked, so the only concurrent change is a call ending.
     fn begin(self: &Arc<Usage>, allowance: &Allowance, now: u64, is_stream: bool) -> Result<Counted, Exceeded> {
         let (what, limit) =
-            if is_stream { ("open streams", allowance.streams) } else { ("calls at a time", allowance.calls) };
+            if is_stream { ("open streams", allowance.streams) } else { ("concurrent calls", allowance.calls) };
         let in_progress = self.in_progress(is_stream);
         if in_progress.load(Ordering::Relaxed) >= limit {
             return Err(Exceeded { what, limit, retry_after: RETRY_AFTER });
@@ -216,9 +216,9 @@ mod tests {
             let mut open: Vec<_> = (0..most).map(|_| callers.begin(caller, address, false).ok()).collect();
             assert!(open.iter().all(Option::is_some), "{caller:?}");
             let exceeded = callers.begin(caller, address, false).err().expect("one too many");
-            assert_eq!((exceeded.what, exceeded.limit), ("calls at a time", most));
+            assert_eq!((exceeded.what, exceeded.limit), ("concurrent calls", most));
             let stream = callers.begin(caller, address, true);
-            assert!(stream.is_ok(), "streams count for themselves");
+            assert!(stream.is_ok(), "streams are counted separately");
             assert!(callers.begin(caller, address, true).is_err());
             drop((open.pop(), stream));
             assert!(callers.begin(caller, address, false).is_ok(), "a call that has ended makes room");

@@ -91,7 +91,7 @@ impl Transport {
             }
         };
         if let Err(error) = ended {
-            tracing::debug!(error, "a connection has failed");
+            tracing::debug!(error, "a connection failed");
         }
     }
 }

@@ -204,8 +204,8 @@ impl Acceptor {
         for (limit, count) in self.tickets.take_closed() {
             let (fault, limit, which) = match limit {
                 Limit::Total(limit) => (Fault::Limit, limit, "the limit were closed (--max-connections)"),
-                Limit::Address(limit) => (Fault::AddressLimit, limit, "the limit of one address were closed"),
-                Limit::Player(limit) => (Fault::Limit, limit, "the limit of one player were closed"),
+                Limit::Address(limit) => (Fault::AddressLimit, limit, "the per-address limit were closed"),
+                Limit::Player(limit) => (Fault::Limit, limit, "the per-player limit were closed"),
             };
             count_closed(fault, count);
             tracing::warn!(count, limit, "connections over {which}");
@@ -213,11 +213,11 @@ impl Acceptor {
         let closed = &self.shared.closed;
         if let Some((error, count)) = closed.no_tls.take() {
             count_closed(Fault::Tls, count);
-            tracing::warn!(error = error.to_string(), count, "connections were closed: the TLS handshake has failed");
+            tracing::warn!(error = error.to_string(), count, "connections were closed: the TLS handshake failed");
         }
         let faults = [
             (Fault::Protocol, &closed.no_preface, "speak HTTP/2"),
-            (Fault::NotReading, &closed.not_reading, "read their answers"),
+            (Fault::NotReading, &closed.not_reading, "read their responses"),
         ];
         for (fault, counter, what) in faults {
             let count = counter.swap(0, Ordering::Relaxed);

@@ -150,7 +150,7 @@ impl Connection {
                 self.blocked += u32::from(self.blocked > 0);
                 if !self.budget.next_period() || self.blocked > 2 {
                     self.closed.not_reading.fetch_add(1, Ordering::Relaxed);
-                    return Err(io::Error::new(ErrorKind::TimedOut, "the client does not read its answers"));
+                    return Err(io::Error::new(ErrorKind::TimedOut, "the client is not reading its responses"));
                 }
             }
         }

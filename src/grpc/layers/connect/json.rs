@@ -62,7 +62,8 @@ pub(super) fn to_proto(descriptor: &MessageDescriptor, text: &[u8]) -> Result<Ve
     }
     // Parsing to `RawValue` checks the syntax without recursion. Later steps go only as deep as the message type.
     let object: &RawValue = serde_json::from_slice(text).map_err(|error| unreadable(&error))?;
-    let members = object.deserialize_map(Members).map_err(|_| unreadable(&"the body is another kind of value"))?;
+    let members =
+        object.deserialize_map(Members).map_err(|_| unreadable(&"the body is valid JSON, but not an object"))?;
     check_members(descriptor, members, "")?;
     Ok(DynamicMessage::deserialize(descriptor.clone(), object).map_err(|error| unreadable(&error))?.encode_to_vec())
 }
@@ -147,7 +148,7 @@ fn describe(kind: &Kind) -> String {
         }
         Kind::Message(message) => match message.full_name() {
             "google.protobuf.Duration" => "a string with seconds, such as \"30s\" or \"0.5s\"",
-            "google.protobuf.Timestamp" => "a string in RFC 3339, such as \"2026-01-31T18:00:00Z\"",
+            "google.protobuf.Timestamp" => "a string in RFC 3339 format, such as \"2026-01-31T18:00:00Z\"",
             "google.protobuf.FieldMask" => "one string of camelCase paths, such as \"rake,rules.maxRaises\"",
             _ => "an object",
         },

@@ -206,13 +206,13 @@ mod tests {
         });
         let request = Request::post("/").header(CONTENT_TYPE, TEXT).body(Body::empty()).expect("a request");
         let answer = TextService(GrpcWebLayer::new().layer(service)).oneshot(request).await;
-        let mut text = answer.expect("an answer").into_body();
+        let mut text = answer.expect("a response").into_body();
         let mut next = || text.frame().now_or_never().map(|frame| frame?.ok()?.into_data().ok());
-        let first = next().flatten().expect("a piece");
+        let first = next().flatten().expect("a chunk");
         assert_eq!(first, "BwcH".repeat(PIECE_BYTES / 3));
-        assert_eq!(next(), None, "the next piece waits for the transport");
+        assert_eq!(next(), None, "the next chunk waits for the transport");
         drop(first);
-        let last = next().flatten().expect("a piece");
+        let last = next().flatten().expect("a chunk");
         assert!(last == "Bw==" && has_unread());
         drop(last);
         assert!(!has_unread());

@@ -91,7 +91,7 @@ impl TlsFiles {
             _ => builder.with_no_client_auth(),
         };
         let mut config = builder.with_single_cert(certificates, key).with_context(|| {
-            format!("{} does not have the key of {}", self.key.display(), self.certificate.display())
+            format!("{} does not contain the private key for {}", self.key.display(), self.certificate.display())
         })?;
         config.alpn_protocols = vec![b"h2".to_vec(), b"http/1.1".to_vec()];
         // Disable session resumption, which would skip checking the client's certificate. Connections are long-lived,

@@ -87,12 +87,12 @@ impl Tls {
                 Ok((config, renewed)) => {
                     validity = renewed;
                     self.config.send_replace(Arc::new(config));
-                    tracing::info!("new connections use the new files for TLS");
+                    tracing::info!("new connections use the reloaded TLS files");
                     warn_if_it_expires(validity);
                 }
                 Err(error) => {
                     let error = format!("{error:#}");
-                    tracing::error!(error, "the new files for TLS cannot be used, so the old ones stay in use");
+                    tracing::error!(error, "the new TLS files cannot be used, so the old ones stay in use");
                 }
             }
         }
@@ -104,7 +104,7 @@ fn warn_if_it_expires(validity: Validity) {
     telemetry::set_certificate_expiry(u64::try_from(validity.ends).unwrap_or_default());
     let left = validity.ends - World::system().now() / 1_000_000;
     if left <= 0 {
-        tracing::warn!("the TLS certificate has expired: clients will refuse it");
+        tracing::warn!("the TLS certificate has expired: clients will reject it");
     } else if left < (validity.ends - validity.begins) / 10 {
         tracing::warn!(hours = left / 3600, "the TLS certificate expires soon");
     }
