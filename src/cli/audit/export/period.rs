@@ -68,7 +68,7 @@ impl Args for Options {
                 day.conflicts_with_all(["from", "until"])
                     .help("Export only hands that began on this day, e.g. yesterday"),
             )
-            .arg(zone.help("The time zone of --from, --until and --day. Defaults to UTC. Does not affect the output"))
+            .arg(zone.help("The time zone of --from, --until and --day. Defaults to UTC. Exported times are unchanged"))
     }
 
     fn augment_args_for_update(command: Command) -> Command {
