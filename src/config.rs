@@ -39,22 +39,22 @@ pub struct ServeConfig {
     #[arg(long, env = "RAZZ_TRUST_CALLERS", value_parser = switch)]
     pub trust_callers: bool,
 
-    /// Who may call.
+    /// Authentication options.
     #[command(flatten)]
     pub identity: IdentityConfig,
 
-    /// TLS for clients.
+    /// TLS options.
     #[command(flatten)]
     pub tls: TlsConfig,
 
-    /// The maximum number of connections. At the limit, a new connection evicts one of a caller with more than a fair
-    /// share, or else its calls are refused. Health checks are always accepted. The maximum is lower if the limit of
-    /// open files is too low.
+    /// The maximum number of connections. At the limit, a new connection evicts one from a caller that has more than
+    /// its fair share. If there is no such caller, calls on the new connection are refused. Health checks are always
+    /// accepted. The maximum is reduced if the open file limit is too low.
     #[arg(long, env = "RAZZ_MAX_CONNECTIONS", default_value = "1000", value_name = "N",
           value_parser = clap::value_parser!(u32).range(1..=1_000_000))]
     pub max_connections: u32,
 
-    /// What one client may use.
+    /// Per-client limits.
     #[command(flatten)]
     pub limits: LimitsConfig,
 
@@ -63,22 +63,22 @@ pub struct ServeConfig {
     #[arg(long, env = "RAZZ_HTTP_JSON", value_parser = switch)]
     pub http_json: bool,
 
-    /// Accept gRPC-Web calls from pages of these origins, for example `https://poker.example`. For several, repeat the
-    /// option or put commas between them. Without an origin, browsers cannot call the service.
+    /// Accept gRPC-Web calls from pages with these origins, such as `https://poker.example`. For several origins,
+    /// repeat the option or separate them with commas. Without this option, browsers cannot call the service.
     #[arg(long = "grpc-web-origin", env = "RAZZ_GRPC_WEB_ORIGINS", value_name = "ORIGIN", value_delimiter = ',',
           value_parser = origin)]
     pub grpc_web_origins: Vec<String>,
 
-    /// Serve the console for browsers at this address, such as 127.0.0.1:8080. It uses the certificate of
-    /// --tls-certificate, if there is one. Without --token-keys, the address must be on loopback.
+    /// Serve the web console at this address, such as 127.0.0.1:8080. The console uses the certificate from
+    /// --tls-certificate, if set. Without --token-keys, the address must be a loopback address.
     #[arg(long, env = "RAZZ_CONSOLE", value_name = "ADDR", default_value = "", hide_default_value = true,
           value_parser = address)]
     pub console: std::option::Option<SocketAddr>,
 
-    /// An SQLite file or a Postgres URL. Write `sqlite:PATH`, a path alone, or
+    /// An SQLite file or a Postgres URL. Use `sqlite:PATH`, a bare path, or
     /// `postgres://ROLE@HOST:PORT/NAME?sslmode=verify-full`. An SQLite file is created if it does not exist. Several
-    /// dealers can share a Postgres database. With several hosts in the URL, as in `@HOST1,HOST2/NAME`, the service
-    /// uses the one that is the primary, and follows a failover.
+    /// dealers can share a Postgres database. If the URL lists several hosts, as in `@HOST1,HOST2/NAME`, the service
+    /// connects to the primary and follows a failover.
     #[arg(
         long,
         env = "RAZZ_DATABASE",
@@ -88,11 +88,11 @@ pub struct ServeConfig {
     )]
     pub database: String,
 
-    /// How to use a Postgres database.
+    /// Postgres connection options.
     #[command(flatten)]
     pub postgres: PostgresConfig,
 
-    /// Update the schema of a Postgres database before the start, with the role in --owner-database.
+    /// Update the schema of a Postgres database at start-up, using the role in --owner-database.
     #[arg(long, env = "RAZZ_MIGRATE", value_parser = switch)]
     pub migrate: bool,
 
@@ -108,35 +108,36 @@ pub struct ServeConfig {
     #[command(flatten)]
     pub log_keys: LogKeysConfig,
 
-    /// A verifier key from before a rotation or a new log, or a file with such keys. The console and its link to the
-    /// players' page need it for older evidence. For several keys, repeat the option, or put spaces between them. Those
-    /// in the `.tlog-key.pub` file of an SQLite database need no option. Never give a key that was stolen.
+    /// A verifier key from before a key rotation or a new log, or a file with such keys. The console and its link to
+    /// the players' page need these keys to verify older evidence. For several keys, repeat the option or separate them
+    /// with spaces. Keys in the `.tlog-key.pub` file of an SQLite database are used automatically. Never pass a stolen
+    /// key.
     #[arg(long, env = "RAZZ_OLD_VERIFIER_KEY", value_name = "KEY", hide_env_values = true, value_parser = public_key)]
     pub old_verifier_key: Vec<String>,
 
-    /// Where the feed is posted.
+    /// The webhooks that receive the feed.
     #[command(flatten)]
     pub webhooks: WebhooksConfig,
 
-    /// The route of outgoing HTTPS.
+    /// The proxy for outgoing HTTPS requests.
     #[command(flatten)]
     pub proxy: ProxyConfig,
 
-    /// Memory for cached tables, in MiB. When it is full, the least recently used tables are dropped. They are loaded
-    /// again when needed.
+    /// The size of the table cache, in MiB. When the cache is full, the least recently used tables are evicted, and are
+    /// reloaded when needed.
     #[arg(long, env = "RAZZ_CACHE_MIB", default_value = "256", value_name = "MIB",
           value_parser = clap::value_parser!(u32).range(1..=1_048_576))]
     pub cache_mib: u32,
 
-    /// The maximum number of concurrent commands. Further ones are refused with `RESOURCE_EXHAUSTED`.
+    /// The maximum number of concurrent commands. Additional commands are rejected with `RESOURCE_EXHAUSTED`.
     #[arg(long, env = "RAZZ_MAX_COMMANDS", default_value = "4096", value_name = "N",
           value_parser = clap::value_parser!(u32).range(1..=1_000_000))]
     pub max_commands: u32,
 
     /// Send traces, metrics and log lines to this collector over OTLP/gRPC, for example `http://collector:4317`.
-    /// `OTEL_SERVICE_NAME` and `OTEL_RESOURCE_ATTRIBUTES` identify the sender. If the caller sends a trace context, it
-    /// decides whether the trace is recorded. Otherwise one trace in a hundred is recorded, unless
-    /// `OTEL_TRACES_SAMPLER` and `OTEL_TRACES_SAMPLER_ARG` change this.
+    /// `OTEL_SERVICE_NAME` and `OTEL_RESOURCE_ATTRIBUTES` identify the sender. If a caller sends a trace context, that
+    /// context decides whether the trace is recorded. Otherwise one trace in a hundred is recorded, unless
+    /// `OTEL_TRACES_SAMPLER` and `OTEL_TRACES_SAMPLER_ARG` override this.
     #[arg(long, env = "OTEL_EXPORTER_OTLP_ENDPOINT", value_name = "URL", hide_env_values = true)]
     pub otlp_endpoint: Option<String>,
 
@@ -145,8 +146,8 @@ pub struct ServeConfig {
           value_parser = address)]
     pub metrics_listen: std::option::Option<SocketAddr>,
 
-    /// What to log: a level, or a filter such as `info,razz_dealer=debug`. A level without a name applies to this
-    /// service. Other crates log only warnings and errors, unless the filter names them, as in `debug,h2=debug`.
+    /// The log level, or a filter such as `info,razz_dealer=debug`. A bare level applies only to this service. Other
+    /// crates log only warnings and errors, unless the filter lists them, as in `debug,h2=debug`.
     #[arg(long, env = "RAZZ_LOG", default_value = "info", value_name = "FILTER")]
     pub log: String,
 
@@ -159,11 +160,11 @@ pub struct ServeConfig {
 /// place as the database.
 #[derive(Clone, Debug, clap::Args)]
 pub struct KeysConfig {
-    /// The file with the deck key, which encrypts stored decks. `razz-dealer keys new` creates one. Back it up, because
-    /// it cannot be replaced. For more files, repeat the option or put a colon between the paths. The first key of the
-    /// first file encrypts new decks. By default, the key file of an SQLite database has the same path with `.key`
-    /// added, and is created at the first start. Dealers that share a database need the same keys: copy the file to
-    /// each dealer. The environment variable `RAZZ_KEYS` can contain more keys, in the format of a key file.
+    /// The file with the deck key, which encrypts stored decks. Create one with `razz-dealer keys new`, and back it up,
+    /// because it cannot be replaced. For several files, repeat the option or separate the paths with colons. The first
+    /// key of the first file encrypts new decks. For SQLite, the default is the database path with `.key` appended, and
+    /// that file is created on the first start. Dealers that share a database need the same keys, so copy the file to
+    /// each dealer. The environment variable `RAZZ_KEYS` can hold additional keys, in the key file format.
     #[arg(long, env = "RAZZ_KEY_FILE", value_name = "PATH", value_delimiter = ':',
           value_parser = PathBufValueParser::new().try_map(key_path))]
     pub key_file: Vec<PathBuf>,
@@ -173,9 +174,9 @@ pub struct KeysConfig {
 #[derive(Clone, Debug, clap::Args)]
 #[doc(hidden)]
 pub struct LogKeysConfig {
-    /// The file with the key that signs the log. `razz-dealer tlog new-key` creates one. To rotate the key, repeat the
-    /// option or put a colon between the paths: all keys sign, and they must have the same name. By default, the key
-    /// file of an SQLite database has the same path with `.tlog-key` added, and `serve` creates it. With Postgres, the
+    /// The file with the key that signs the log. Create one with `razz-dealer tlog new-key`. To rotate the key, repeat
+    /// the option or separate the paths with colons. Every key then signs, and all must have the same name. For SQLite,
+    /// the default is the database path with `.tlog-key` appended, and `serve` creates that file. With Postgres, the
     /// log is not signed without this option.
     #[arg(long, env = "RAZZ_TLOG_KEY_FILE", value_name = "FILE", value_delimiter = ':',
           value_parser = OsStringValueParser::new().map(PathBuf::from).try_map(key_path))]
@@ -189,11 +190,12 @@ impl LogKeysConfig {
     }
 }
 
-/// How to use a Postgres database. TLS settings are in the URL, as in libpq: `sslmode`, `sslrootcert`, `sslcert`,
-/// `sslkey`.
+/// Postgres connection options. As in libpq, the TLS settings are URL parameters: `sslmode`, `sslrootcert`, `sslcert`
+/// and `sslkey`.
 #[derive(Clone, Debug, clap::Args)]
 pub struct PostgresConfig {
-    /// Connections to Postgres for reads, and for changes to tables and wallets. Writers have their own.
+    /// The number of Postgres connections for reads, and for changes to tables and wallets. The connections of
+    /// --database-writers are additional.
     #[arg(long, env = "RAZZ_DATABASE_CONNECTIONS", default_value = "8", value_name = "N",
           value_parser = clap::value_parser!(u32).range(1..=1_000))]
     pub database_connections: u32,
@@ -208,12 +210,12 @@ pub struct PostgresConfig {
           value_parser = clap::value_parser!(u32).range(10..=600_000))]
     pub database_timeout_ms: u32,
 
-    /// The time limit for getting a connection to Postgres, in milliseconds.
+    /// The time limit for acquiring a Postgres connection, in milliseconds.
     #[arg(long, env = "RAZZ_DATABASE_WAIT_MS", default_value = "2000", value_name = "MS",
           value_parser = clap::value_parser!(u32).range(10..=600_000))]
     pub database_wait_ms: u32,
 
-    /// The URL names a connection pooler in transaction mode, such as pgbouncer with `pool_mode = transaction`.
+    /// Set this if the URL points to a pooler in transaction mode, such as pgbouncer with `pool_mode = transaction`.
     #[arg(long, env = "RAZZ_DATABASE_POOLER", value_parser = switch)]
     pub database_pooler: bool,
 }

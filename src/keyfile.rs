@@ -26,7 +26,7 @@ const MAX_BYTES: u64 = 64 * 1024;
 #[derive(Debug, thiserror::Error)]
 pub enum KeyFileError {
     /// The file cannot be read.
-    #[error("key file {path}: it cannot be read")]
+    #[error("key file {path} cannot be read")]
     Unreadable {
         /// The path of the key file.
         path: PathBuf,
@@ -34,7 +34,7 @@ pub enum KeyFileError {
         source: std::io::Error,
     },
     /// The file does not exist and cannot be created.
-    #[error("key file {path}: it does not exist and cannot be created")]
+    #[error("key file {path} does not exist and cannot be created")]
     Unwritable {
         /// The path of the key file.
         path: PathBuf,
@@ -42,7 +42,7 @@ pub enum KeyFileError {
         source: std::io::Error,
     },
     /// Users other than the file's owner can access it.
-    #[error("key file {path}: other users can access it (mode {mode:04o}); run chmod 600 on it")]
+    #[error("key file {path} is accessible to other users (mode {mode:04o}); run chmod 600 on it")]
     TooOpen {
         /// The path of the key file.
         path: PathBuf,
@@ -50,7 +50,7 @@ pub enum KeyFileError {
         mode: u32,
     },
     /// The file was written by a newer version of `razz-dealer`.
-    #[error("key file {path}: its version is {found:?}; this version of razz-dealer reads only {VERSION}")]
+    #[error("key file {path} has version {found:?}, but this version of razz-dealer reads only {VERSION}")]
     UnknownVersion {
         /// The path of the key file.
         path: PathBuf,
@@ -58,7 +58,7 @@ pub enum KeyFileError {
         found: String,
     },
     /// The file is damaged or is not a key file.
-    #[error("key file {path}: {what}; restore the right file, because a new key cannot open old decks")]
+    #[error("key file {path}: {what}; restore the right file, because a new key cannot decrypt existing decks")]
     Damaged {
         /// The path of the key file.
         path: PathBuf,
@@ -117,12 +117,12 @@ fn read(path: &Path) -> Result<Option<Contents>, KeyFileError> {
     // Check the open file rather than the path, which could point to a different file by now.
     let metadata = file.metadata().map_err(unreadable)?;
     let damaged = |what| KeyFileError::Damaged { path: path.to_owned(), what };
-    let too_long = || damaged("it is too long for a key file, which has at most 64 KiB");
+    let too_long = || damaged("the file is too long for a key file, which has at most 64 KiB");
     if metadata.len() > MAX_BYTES {
         return Err(too_long());
     }
     if metadata.file_type().is_char_device() {
-        return Err(damaged("it is a device"));
+        return Err(damaged("the path refers to a device"));
     }
     let mut text = Zeroizing::new(Vec::new());
     // Reserve the maximum size up front, because growing the buffer would leave copies of the key in memory.
@@ -149,35 +149,35 @@ fn parse(path: &Path, text: &[u8]) -> Result<SealingKeys, KeyFileError> {
     let text = saved::text(text);
     let lines = text.lines().map(str::trim).filter(|line| !line.is_empty());
     let mut keys = lines.map(|line| parse_line(path, line)).collect::<Result<Vec<_>, _>>()?.into_iter();
-    let current = keys.next().ok_or_else(|| damaged("it contains no key"))?;
+    let current = keys.next().ok_or_else(|| damaged("the file contains no key"))?;
     Ok(SealingKeys::new(current, keys))
 }
 
 fn parse_line(path: &Path, line: &str) -> Result<SealingKey, KeyFileError> {
     let damaged = |what| KeyFileError::Damaged { path: path.to_owned(), what };
     if line.starts_with(log::PREFIX) {
-        return Err(damaged("it has the key of a log, which belongs to --tlog-key-file"));
+        return Err(damaged("the file contains a log key, which belongs in --tlog-key-file"));
     }
     let mut words = line.split_whitespace();
     if words.next() != Some(NAME) {
-        return Err(damaged("it is not a key file of razz-dealer"));
+        return Err(damaged("the file is not a key file of razz-dealer"));
     }
-    let version = words.next().ok_or_else(|| damaged("it ends too early"))?;
+    let version = words.next().ok_or_else(|| damaged("a line ends too early"))?;
     // The error below quotes the version, so first make sure that this word is not a misplaced key.
     let digits = version.strip_prefix('v').filter(|digits| (1..=4).contains(&digits.len()));
     if !digits.is_some_and(|digits| digits.bytes().all(|byte| byte.is_ascii_digit())) {
-        return Err(damaged("its version is missing"));
+        return Err(damaged("the format version is missing"));
     }
     if version != VERSION {
         return Err(KeyFileError::UnknownVersion { path: path.to_owned(), found: version.to_owned() });
     }
     let (Some(id), Some(key), None) = (words.next(), words.next(), words.next()) else {
-        return Err(damaged("a line does not have exactly one key id and one key"));
+        return Err(damaged("a line does not have exactly one key ID and one key"));
     };
     let mut bytes = Zeroizing::new([0; KEY_BYTES]);
-    hex::decode_to_slice(key, &mut *bytes).map_err(|_| damaged("its key is not 64 hexadecimal digits"))?;
+    hex::decode_to_slice(key, &mut *bytes).map_err(|_| damaged("a key is not 64 hexadecimal digits"))?;
     let key = SealingKey::new(*bytes);
-    if key.id().to_string() == id { Ok(key) } else { Err(damaged("its key does not belong to its key id")) }
+    if key.id().to_string() == id { Ok(key) } else { Err(damaged("a key does not match its key ID")) }
 }
 
 fn create(path: &Path, world: &World) -> Result<(), KeyFileError> {

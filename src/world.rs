@@ -36,7 +36,7 @@ enum Entropy {
 
 /// The operating system failed to provide random bytes.
 #[derive(Clone, PartialEq, Eq, Debug, thiserror::Error)]
-#[error("the operating system provides no random numbers: {why}")]
+#[error("the operating system failed to provide random numbers: {why}")]
 pub struct NoEntropy {
     /// The operating system's error message.
     pub why: String,
@@ -100,7 +100,7 @@ impl World {
                 stream.set_stream(draws.fetch_add(1, Ordering::Relaxed));
                 stream.fill_bytes(&mut bytes);
             }
-            Entropy::Failing => return Err(NoEntropy { why: "it is made to fail".to_owned() }),
+            Entropy::Failing => return Err(NoEntropy { why: "simulated failure".to_owned() }),
         }
         Ok(bytes)
     }

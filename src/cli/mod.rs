@@ -48,9 +48,9 @@ pub use play::{bots, demo, watch};
     about = "Deals, referees and settles fixed-limit Razz for poker platforms over gRPC. Every deal can be proved.",
     help_template = help::template(&Command::augment_subcommands(clap::Command::new(""))),
     after_help = "`razz-dealer COMMAND --help` explains a command.\n\n\
-                  Exit codes: 0 everything is right, 1 something wrong was found, 2 wrong usage or unreadable input,\n\
+                  Exit codes: 0 success, 1 a problem was found, 2 invalid usage or unreadable input,\n\
                   3 something is unavailable.\n\n\
-                  Start with `razz-dealer demo --web`. It starts a room with bots, for your browser.\n\
+                  Start with `razz-dealer demo --web`. It starts a room with bots that you can open in your browser.\n\
                   Then run `razz-dealer serve` and call razz.dealer.v1 from any gRPC client. It supports reflection."
 )]
 pub struct Cli {
@@ -65,34 +65,35 @@ pub struct Cli {
     inputs: args::file_kinds::Inputs,
 }
 
-/// The commands in the order of `--help`. [`help::HEADINGS`] divides them.
+/// The commands, in the order in which `--help` lists them. [`help::HEADINGS`] divides them into groups.
 #[derive(Debug, Subcommand)]
 enum Command {
-    /// Play one hand through the real service and print it, or with --web start a room in the browser.
-    #[command(after_help = "The database is temporary. With --seed, the same number always gives the same cards and \
-                            actions. The deck is then scripted, and its record says so. With --web, --seed decides \
-                            only what the bots do.")]
+    /// Play one hand through the real service and print it, or start a room in the browser with --web.
+    #[command(after_help = "The database is temporary. The same --seed always produces the same cards and \
+                            actions. The deck is then recorded as scripted. With --web, --seed determines only the \
+                            bots' actions.")]
     Demo(demo::DemoArgs),
     /// Run the service until it receives SIGINT or SIGTERM.
-    #[command(after_help = "Only one service at a time can use an SQLite file. A second one ends with exit code 3. \
+    #[command(after_help = "Only one service at a time can use an SQLite file. A second one exits with code 3. \
                             Any number of services can share a Postgres database. Every option can also be set as an \
-                            environment variable, or in the file of --config.")]
+                            environment variable, or in the --config file.")]
     Serve(crate::config::ServeConfig),
-    /// Check whether a service is ready. Exit codes: 0 if it is ready within 2 seconds, otherwise 3.
+    /// Check whether a service is ready. Exits with 0 if it is ready within 2 seconds, and with 3 otherwise.
     Health(health::HealthArgs),
     /// Set up a new dealer: its keys, schema, signed log, first token and configuration file.
     #[command(after_help = serve::init::HELP)]
     Init(Box<serve::init::InitArgs>),
     /// Run a temporary service for your platform's tests, in which you can choose the cards.
-    #[command(after_help = "This is the real service with JSON calls on, plus SandboxService/ScriptHand. It ignores \
-                            RAZZ_* and OTEL_* variables and configuration files, so it cannot touch real data.\n\n\
+    #[command(after_help = "This is the real service with JSON calls enabled, plus SandboxService/ScriptHand. It \
+                            ignores RAZZ_* and OTEL_* variables and configuration files, so it cannot touch real \
+                            data.\n\n\
                             When it is ready, it prints one line of JSON with \"address\" and \"verifier_key\". \
                             SIGINT, SIGTERM or SIGHUP stops it at once, with exit code 0. It leaves no files behind.")]
     Sandbox(Box<serve::sandbox::SandboxArgs>),
     /// Show a hand street by street: cards, bets, and who won what.
     Show(Box<show::ShowArgs>),
 
-    /// Serve the console of a running service: its tables, hands and players in a browser.
+    /// Serve the web console for a running service, to browse its tables, hands and players.
     #[command(after_help = "The console has no rights of its own. If the service requires tokens, visitors sign in \
                             with a token. `serve --console ADDR` runs both in one process.")]
     Console(Box<serve::console::ConsoleArgs>),
@@ -111,12 +112,12 @@ enum Command {
     Report(Box<office::report::Report>),
     #[command(flatten)]
     Staff(Box<office::staff::Change>),
-    /// List the suspensions, revocations and pauses, newest first: who asked, when and why.
+    /// List suspensions, revocations and pauses, newest first, with who requested each, when and why.
     StaffRecords(Box<office::staff_records::StaffRecordsArgs>),
 
     /// Show a table of a running service, live.
-    #[command(after_help = "Ctrl-C ends it. If the output is not a terminal, each event is printed as a line. Set \
-                            NO_COLOR=1 to turn colours off.")]
+    #[command(after_help = "Press Ctrl-C to stop. If the output is not a terminal, each event is printed as a line. \
+                            Set NO_COLOR=1 to turn colours off.")]
     Watch(watch::WatchArgs),
     /// Fill a table of a running service with simple players. Never use it in production.
     #[command(
@@ -126,11 +127,11 @@ enum Command {
     )]
     Bots(bots::BotsArgs),
 
-    /// Cut each of your decks with a client seed, so that you can check that nobody picked the deal.
+    /// Cut each deck that you are dealt from with a client seed, to check that the deal was not rigged.
     Cut(Box<play::cut::CutArgs>),
-    /// Write one file that proves a whole hand to anybody, offline.
+    /// Write an evidence file with which anyone can verify a whole hand offline.
     Evidence(Box<audit::evidence::EvidenceArgs>),
-    /// Check evidence of hands and proofs of cards, offline.
+    /// Verify evidence files and card proofs offline.
     Verify(verify::Options),
     /// Create the key of the signed log, start the log, and print or watch its checkpoints.
     #[command(subcommand)]
@@ -139,19 +140,19 @@ enum Command {
     Openings(Box<audit::openings::OpeningsArgs>),
     /// Write proofs of a hand's cards to files, from a service or from a database.
     Proof(Box<proof::ProofArgs>),
-    /// Create the key of a player, and decrypt cards that are encrypted for it.
+    /// Create a player's card key, and decrypt the cards that were encrypted for it.
     #[command(subcommand)]
     Cards(cards::Cards),
 
-    /// Write hands to files, in formats that other programs read.
+    /// Export hands to files, in formats that other programs can read.
     Export(Box<export::Options>),
     /// Check that the records, balances and signed log of a database agree, and list each difference.
     Reconcile(Box<reconcile::Options>),
     /// Copy an SQLite database while it is in use, and check the copy.
     Backup(admin::backup::BackupArgs),
-    /// Show what open hands wait for, and settle those that are due.
+    /// Show what each open hand is waiting for, and settle the hands that are due.
     Recover(recover::RecoverArgs),
-    /// Cancel a hand of a running service: every player gets their chips back.
+    /// Cancel a hand on a running service, and refund every player's chips.
     Void(void::VoidArgs),
     /// Manage the keys that encrypt decks.
     #[command(subcommand)]
@@ -159,29 +160,29 @@ enum Command {
     /// Show the options of `serve`.
     #[command(subcommand)]
     Config(config::ConfigCommand),
-    /// Issue tokens for callers, if you have no identity provider. Revoke the tokens of any issuer.
+    /// Issue tokens for callers if you have no identity provider, or revoke tokens from any issuer.
     #[command(subcommand)]
     Tokens(TokenCommand),
-    /// Update the schema of a Postgres database, as the role that owns it.
+    /// Update the schema of a Postgres database, using the role that owns it.
     Migrate(admin::migrate::MigrateArgs),
 
-    /// Play recorded hands (PHH files, variant FR), and compare the results.
+    /// Replay recorded hands (PHH files, variant FR), and compare the results.
     Replay(replay::Options),
     /// Shuffle many times as the service does, and test the results statistically.
     #[command(after_help = "If the shuffle fails a test, the exit code is 1. A fair shuffle fails in about one of \
                             10,000 runs.")]
     RngReport(rng_report::RngReportArgs),
-    /// Play many tables at once through the real service, and measure it.
+    /// Play many tables concurrently through the real service, and measure its performance.
     #[command(
         after_help = "Never use --connect with a production service. This command creates tables, players and chips in \
                       its database, and they cannot be deleted.\n\n\
-                      If there is no response, the request is sent again with the same request_id, to another address \
-                      if there are several. Exit codes: 1 if the service refuses a request, 3 if it does not respond \
+                      A request that gets no response is retried with the same request_id, at another address if \
+                      there are several. Exit codes: 1 if the service rejects a request, 3 if it does not respond \
                       for a minute."
     )]
     Load(load::LoadArgs),
 
-    /// Print a script that completes commands and options in a shell.
+    /// Print a shell completion script.
     Completions(shell::CompletionsArgs),
     /// Write the manual pages of all commands to a folder.
     Man(shell::ManArgs),
@@ -191,7 +192,7 @@ enum Command {
 enum TokenCommand {
     #[command(flatten)]
     Offline(tokens::Tokens),
-    /// Write a private HTML file with a link and a QR code for each person. A link signs them in to the console.
+    /// Write a private HTML file with a console sign-in link and QR code for each person.
     Invite(Box<admin::invite::InviteArgs>),
     #[command(flatten)]
     AtService(Box<office::staff::TokenChange>),

@@ -63,7 +63,7 @@ fn exit(mut errors: Vec<clap::Error>, others: &[String], inputs: &Inputs) -> ! {
     if let ([error], []) = (&errors[..], others) {
         error.exit();
     }
-    eprintln!("error: {} options are wrong:", errors.len() + others.len());
+    eprintln!("error: {} options are invalid:", errors.len() + others.len());
     for text in errors.iter().map(ToString::to_string) {
         // Keep only the first paragraph. The rest is the usage text or a pointer to `--help`.
         eprintln!("- {}", text.split("\n\n").next().unwrap_or_default().trim_start_matches("error: "));

@@ -18,7 +18,7 @@ For example:
   zsh   razz-dealer completions zsh >_razz-dealer    (in a folder of $fpath)
 Then start a new shell.")]
 pub struct CompletionsArgs {
-    /// The shell.
+    /// The shell to generate the script for.
     #[arg(value_name = "SHELL")]
     shell: Shell,
 }
@@ -28,7 +28,7 @@ pub struct CompletionsArgs {
 #[command(after_help = "\
 For example: `razz-dealer man ~/.local/share/man/man1`, and then `man razz-dealer` or `man razz-dealer-serve`.")]
 pub struct ManArgs {
-    /// The folder. It is created if it does not exist, and older pages are replaced.
+    /// The output folder. It is created if it does not exist, and existing pages are replaced.
     #[arg(value_name = "DIR")]
     folder: PathBuf,
 }

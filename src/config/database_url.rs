@@ -36,7 +36,7 @@ pub enum NoDatabase {
     Kind(String),
     /// The Postgres URL is malformed. The message does not quote it, because any part may belong to a password.
     #[error(
-        "invalid URL of a Postgres database: {0}. Use the form \
+        "invalid Postgres URL: {0}. Use the form \
          postgres://ROLE:PASSWORD@HOST:PORT/NAME. In a role or password, write %3A for :, %2F for /, %3F for ?, \
          %23 for #, %40 for @ and %25 for %"
     )]
@@ -67,8 +67,8 @@ impl DatabaseUrl {
         let name = path.to_str().filter(|_| path.exists())?;
         let (plain, _) = sqlite::split_query(name)?;
         Some(format!(
-            "the database file is literally named {name:?}. While no dealer runs, rename it to {plain:?}, and its \
-             files that end in .key and -wal likewise"
+            "the database file is literally named {name:?}. While no dealer is running, rename it to {plain:?}, and \
+             rename its .key and -wal files to match"
         ))
     }
 

@@ -15,7 +15,7 @@ const MAX_KIB: usize = 256;
 pub(crate) fn load_file(path: &Path) -> io::Result<String> {
     let bytes = input::read_up_to(path, MAX_KIB)?;
     input::decode_text(bytes)
-        .map_err(|_| io::Error::other("it is not UTF-8 or UTF-16; expected a TOML file with options"))
+        .map_err(|_| io::Error::other("the file is not UTF-8 or UTF-16; expected a TOML file with options"))
 }
 
 /// An option set in the configuration file.
@@ -57,7 +57,7 @@ pub fn read_file(text: &str) -> Result<(Vec<FileOption>, Vec<FileMistake>), File
             Some(values) => options.push(FileOption { name: name.to_owned(), values, line }),
             None => mistakes.push(FileMistake {
                 line,
-                message: format!("{name} must be a text, a number, true, false, or a list of texts"),
+                message: format!("{name} must be a string, an integer, true, false, or a list of strings"),
             }),
         }
     }

@@ -2,7 +2,7 @@
 
 use clap::builder::RangedI64ValueParser;
 
-/// What one client may use, so that it cannot take everything.
+/// Per-client limits, which keep one client from using up the service's resources.
 #[derive(Clone, Debug, clap::Args)]
 pub struct LimitsConfig {
     /// The maximum number of connections from one address. All clients behind a proxy have the same address. The
@@ -10,8 +10,8 @@ pub struct LimitsConfig {
     #[arg(long, env = "RAZZ_MAX_CONNECTIONS_PER_ADDRESS", value_name = "N", value_parser = at_least_one())]
     pub max_connections_per_address: Option<u32>,
 
-    /// Close connections at this age, in seconds, or up to a fifth earlier. Their calls are answered first, and streams
-    /// can resume on a new connection. This lets clients discover new dealers. 0 keeps connections open.
+    /// Close connections at this age, in seconds, or up to 20% earlier. Calls in progress finish first, and streams can
+    /// resume on a new connection. This lets clients discover new dealers. 0 keeps connections open indefinitely.
     #[arg(long, env = "RAZZ_MAX_CONNECTION_AGE", default_value = "600", value_name = "SECONDS")]
     pub max_connection_age: u32,
 
@@ -19,24 +19,24 @@ pub struct LimitsConfig {
     #[arg(long, env = "RAZZ_PLAYER_RATE", default_value = "20", value_name = "N")]
     pub player_rate: u32,
 
-    /// How many calls of a player may be in progress.
+    /// The maximum number of concurrent calls per player.
     #[arg(long, env = "RAZZ_PLAYER_CALLS", default_value = "16", value_name = "N", value_parser = at_least_one())]
     pub player_calls: u32,
 
-    /// How many streams a player may have open. A player may have as many connections as calls and streams together.
+    /// The maximum number of open streams per player. A player's connection limit is this number plus --player-calls.
     #[arg(long, env = "RAZZ_PLAYER_STREAMS", default_value = "32", value_name = "N", value_parser = at_least_one())]
     pub player_streams: u32,
 
-    /// The same as --player-rate for each other caller, such as a platform. Callers without an identity are told apart
-    /// by their addresses.
+    /// Like --player-rate, but for each caller that is not a player, such as a platform. Unauthenticated callers are
+    /// distinguished by their addresses.
     #[arg(long, env = "RAZZ_PLATFORM_RATE", default_value = "0", value_name = "N")]
     pub platform_rate: u32,
 
-    /// The same as --player-calls for each other caller.
+    /// Like --player-calls, but for each caller that is not a player.
     #[arg(long, env = "RAZZ_PLATFORM_CALLS", default_value = "3000", value_name = "N", value_parser = at_least_one())]
     pub platform_calls: u32,
 
-    /// The same as --player-streams for each other caller.
+    /// Like --player-streams, but for each caller that is not a player.
     #[arg(long, env = "RAZZ_PLATFORM_STREAMS", default_value = "20000", value_name = "N",
           value_parser = at_least_one())]
     pub platform_streams: u32,

@@ -6,9 +6,9 @@ use std::fmt;
 #[derive(Clone, clap::Args)]
 #[doc(hidden)]
 pub struct ProxyConfig {
-    /// Reach the https URLs of --webhook-url and --token-keys through this proxy, with CONNECT:
-    /// `http://USER:PASSWORD@HOST:PORT`, or the same with https. User and password are optional. The variable
-    /// `HTTPS_PROXY` is not used.
+    /// Connect to the https URLs of --webhook-url and --token-keys through this proxy, using CONNECT. The format is
+    /// `http://USER:PASSWORD@HOST:PORT`, or the same with https. The user and password are optional. The variable
+    /// `HTTPS_PROXY` is ignored.
     // The URL is validated later, because a clap error would quote it, including any password.
     #[arg(
         long,
@@ -20,8 +20,8 @@ pub struct ProxyConfig {
     )]
     pub(crate) https_proxy: String,
 
-    /// Reach these hosts without --https-proxy: a domain with its subdomains, an IP address, or a network such as
-    /// 10.0.0.0/8. For several, repeat the option or put commas between them.
+    /// Bypass --https-proxy for these hosts: a domain and its subdomains, an IP address, or a network such as
+    /// 10.0.0.0/8. For several hosts, repeat the option or separate them with commas.
     #[arg(long, env = "RAZZ_NO_PROXY", value_name = "HOST", value_delimiter = ',')]
     pub(crate) no_proxy: Vec<String>,
 }

@@ -2,8 +2,8 @@
 
 use std::path::PathBuf;
 
-/// TLS for clients. All files have the PEM format. They are read again when they change, so that a renewed certificate
-/// needs no restart.
+/// TLS options for client connections. All files are in PEM format. They are reloaded when they change, so a renewed
+/// certificate needs no restart.
 #[derive(Clone, Debug, clap::Args)]
 pub struct TlsConfig {
     /// Accept only TLS, with this PEM certificate chain, leaf first. A renewed file is used within seconds, without a
@@ -15,9 +15,9 @@ pub struct TlsConfig {
     #[arg(long, env = "RAZZ_TLS_KEY", value_name = "FILE")]
     pub tls_key: Option<PathBuf>,
 
-    /// Ask clients for a certificate too (mutual TLS), and refuse one that was not signed by a CA in this file. It
-    /// identifies the caller by a URI such as `razz://platform/NAME`. A client without a certificate is refused, unless
-    /// it can send a token (--token-keys).
+    /// Require a client certificate (mutual TLS) signed by a CA in this file. The certificate identifies the caller by
+    /// a URI such as `razz://platform/NAME`. A client without a certificate is rejected, unless --token-keys allows it
+    /// to send a token instead.
     #[arg(long, env = "RAZZ_CLIENT_CA", value_name = "FILE")]
     pub client_ca: Option<PathBuf>,
 }

@@ -8,33 +8,34 @@ use url::{Host, Url};
 const DEFAULT_NAME: &str = "default";
 const MAX_NAME: usize = 40;
 
-/// The webhooks. Dealers that share a database need the same ones.
+/// Webhook options. Dealers that share a database must have the same webhooks.
 #[derive(Clone, Debug, clap::Args)]
 #[doc(hidden)]
 #[expect(clippy::struct_field_names, reason = "they are the names of the options")]
 pub struct WebhooksConfig {
-    /// Post finished hands, changes of tables and transfers to this URL, signed as Standard Webhooks. The database
-    /// keeps the position under NAME, so the URL can change. Without a name, it is `default`. For several webhooks,
-    /// repeat the option or put spaces between them.
+    /// Post finished hands, table changes and transfers to this URL, signed as Standard Webhooks. The database stores
+    /// the webhook's position in the feed under NAME, so the URL can change. If NAME is omitted, it is `default`. For
+    /// several webhooks, repeat the option or separate them with spaces.
     #[arg(long, env = "RAZZ_WEBHOOK_URL", value_name = "[NAME=]URL", value_delimiter = ' ', hide_env_values = true,
           value_parser = named_url)]
     webhook_url: Vec<Option<Named<Url>>>,
 
-    /// The file with the secrets of the webhook NAME, one on each line. All of them sign. It is read again before each
-    /// post. For several webhooks, repeat the option or put a colon between the values.
+    /// The file with the signing secrets of the webhook NAME, one per line. Each delivery is signed with all of them,
+    /// and the file is reloaded before each delivery. For several webhooks, repeat the option or separate the values
+    /// with colons.
     #[arg(long, env = "RAZZ_WEBHOOK_SECRET_FILE", value_name = "[NAME=]FILE", value_delimiter = ':',
           value_parser = named_file)]
     webhook_secret_file: Vec<Option<Named<PathBuf>>>,
 
-    /// Let a webhook with a new name begin at the end of the feed. By default, it gets all entries from the first one.
+    /// Start a webhook with a new name at the end of the feed. By default, it receives the feed from the beginning.
     #[arg(long, env = "RAZZ_WEBHOOK_FROM_NOW", value_parser = super::switch)]
     pub(crate) webhook_from_now: bool,
 
-    /// Allow webhooks without TLS to other machines. Anyone on the network can then read the posts.
+    /// Allow plain HTTP webhooks to other machines. Anyone on the network can then read the deliveries.
     #[arg(long, env = "RAZZ_WEBHOOK_ALLOW_HTTP", value_parser = super::switch)]
     webhook_allow_http: bool,
 
-    /// The time limit for a post to a webhook, in milliseconds. If the dealer that posts is killed, another one takes
+    /// The time limit for a webhook delivery, in milliseconds. If the delivering dealer is killed, another dealer takes
     /// over after twice this time.
     #[arg(long, env = "RAZZ_WEBHOOK_TIMEOUT_MS", default_value = "15000", value_name = "MS",
           value_parser = clap::value_parser!(u32).range(1_000..=120_000))]
@@ -61,7 +62,7 @@ impl WebhooksConfig {
         let mut webhooks = Vec::new();
         for Named { name, value: url } in self.webhook_url.iter().flatten() {
             if webhooks.iter().any(|(other, _, _)| *other == name.as_str()) {
-                return Err(format!("two webhooks have the name {name}: give each its own, as --webhook-url NAME=URL"));
+                return Err(format!("two webhooks have the name {name}: name each one with --webhook-url NAME=URL"));
             }
             if url.scheme() == "http" && !is_local(url) && !self.webhook_allow_http {
                 return Err(format!("webhook {name}: use https, or add --webhook-allow-http if you trust the network"));

@@ -28,7 +28,7 @@ pub(crate) fn create(path: &Path, key: &Signer) -> anyhow::Result<()> {
     let text = Zeroizing::new([&key.to_secret_text(), "\n"].concat());
     match write_new(path, text.as_bytes()) {
         Err(error) if error.kind() == ErrorKind::AlreadyExists => {
-            bail!("key file {}: it already exists, and was not changed", path.display())
+            bail!("key file {} already exists, and was not changed", path.display())
         }
         written => Ok(written.map_err(|source| KeyFileError::Unwritable { path: path.to_owned(), source })?),
     }
@@ -51,13 +51,13 @@ pub(crate) fn load(path: &Path) -> anyhow::Result<Option<Vec<Signer>>> {
 
 fn parse(bytes: &[u8]) -> anyhow::Result<Vec<Signer>> {
     let keys: Vec<Signer> = saved::text(bytes).split_whitespace().map(parse_key).collect::<Result<_, _>>()?;
-    ensure!(!keys.is_empty(), "it contains no key");
+    ensure!(!keys.is_empty(), "the file contains no key");
     Ok(keys)
 }
 
 fn parse_key(word: &str) -> anyhow::Result<Signer> {
-    let expected = "expected the file that `razz-dealer tlog new-key` has created";
-    ensure!(word != super::NAME, "it has a key of decks, which belongs to --key-file; {expected}");
-    ensure!(word.parse::<Verifier>().is_err(), "it has a verifier key, which cannot sign; {expected}");
+    let expected = "expected a file created by `razz-dealer tlog new-key`";
+    ensure!(word != super::NAME, "the file contains a deck key, which belongs in --key-file; {expected}");
+    ensure!(word.parse::<Verifier>().is_err(), "the file contains a verifier key, which cannot sign; {expected}");
     Ok(word.parse()?)
 }

@@ -31,7 +31,7 @@ pub(crate) struct Parts<'a> {
 
 impl<'a> Parts<'a> {
     pub fn of(text: &'a str) -> Result<Parts<'a>, &'static str> {
-        let (scheme, rest) = text.split_once("://").ok_or("it is not a valid URL")?;
+        let (scheme, rest) = text.split_once("://").ok_or("the text is not a valid URL")?;
         let (login, rest) = split_login(rest);
         let (rest, query) = rest.split_once('?').unwrap_or((rest, ""));
         let (hosts, path) = rest.split_at(rest.find('/').unwrap_or(rest.len()));
@@ -43,7 +43,7 @@ impl<'a> Parts<'a> {
         let Parts { hosts, path, query, .. } = *self;
         // If a password contains `/`, `?` or `#`, the rest of it and the `@` end up after the host.
         if [hosts, path].concat().contains(['#', '@']) || (path.is_empty() && query.contains('@')) {
-            return Err("it contains a #, or an @ after the host");
+            return Err("the URL contains a #, or an @ after the host");
         }
         let (role, _) = self.role_and_password();
         if role.to_lowercase().contains("%3a") {
@@ -95,7 +95,7 @@ impl<'a> Parts<'a> {
     pub fn asks_for_primary(&self) -> Result<bool, &'static str> {
         let given = self.get("target_session_attrs");
         if given.as_deref().is_some_and(|given| !rules::TARGETS.contains(&given)) {
-            return Err("target_session_attrs is not read-write, and only a primary will do");
+            return Err("target_session_attrs is not read-write, but the dealer needs a primary");
         }
         let target = given.or_else(|| rules::variable("target_session_attrs"));
         Ok(matches!(target.as_deref(), Some("read-write" | "primary")))
@@ -183,10 +183,10 @@ fn check_query(query: &str) -> Result<(), &'static str> {
             let is_word =
                 name.len() <= 40 && name.bytes().all(|byte| byte.is_ascii_alphanumeric() || b"_-".contains(&byte));
             if is_suspect || !is_word {
-                return Err("it has an unknown parameter");
+                return Err("the URL has an unknown parameter");
             }
             // The public error type needs a static string. Leaking is harmless, because the command then exits.
-            return Err(format!("it has an unknown parameter, {name}").leak());
+            return Err(format!("the URL has an unknown parameter, {name}").leak());
         }
         let is_secret = is_secret(&name);
         if !is_secret && has_server_words(&decode(value)) {
@@ -212,7 +212,7 @@ fn encode_host(host: &str) -> Result<String, &'static str> {
     if host.starts_with(['/', '@']) || host.chars().all(|c| c.is_alphanumeric() || "-_.".contains(c)) {
         return Ok(encode(host));
     }
-    Err("a host is neither a name, nor an IP address, nor the folder of a socket")
+    Err("a host is not a valid name, IP address or socket folder")
 }
 
 fn encode(text: &str) -> String {

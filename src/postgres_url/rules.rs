@@ -21,7 +21,7 @@ pub(super) enum Rule {
 }
 
 const SSL_MODES: &[&str] = &["disable", "allow", "prefer", "require", "verify-ca", "verify-full"];
-const NO_OAUTH: Rule = Ignored("there is no login with OAuth");
+const NO_OAUTH: Rule = Ignored("OAuth authentication is not supported");
 
 /// Each parameter of libpq 18, its environment variable, and its rule.
 pub(super) const PARAMETERS: &[(&str, &str, Rule)] = &[
@@ -65,13 +65,13 @@ pub(super) const PARAMETERS: &[(&str, &str, Rule)] = &[
     ("gssdelegation", "", Harmless),
     ("sslnegotiation", "", Ignored(NEGOTIATION)),
     ("sslpassword", "", Ignored("the key in sslkey must not be encrypted")),
-    ("sslkeylogfile", "", Ignored("the keys of TLS are never logged")),
+    ("sslkeylogfile", "", Ignored("TLS keys are never logged")),
     ("oauth_issuer", "", NO_OAUTH),
     ("oauth_client_id", "", NO_OAUTH),
     ("oauth_client_secret", "", NO_OAUTH),
     ("oauth_scope", "", NO_OAUTH),
     ("gssencmode", "PGGSSENCMODE", Only(&["disable", "prefer"], "use sslmode=verify-full instead")),
-    ("sslcrldir", "PGSSLCRLDIR", Only(&[], "put the revocation lists into one file, and name it in sslcrl")),
+    ("sslcrldir", "PGSSLCRLDIR", Only(&[], "put the revocation lists into one file, and set sslcrl to it")),
     ("requirepeer", "PGREQUIREPEER", Only(&[], "use a socket in a folder that only the server can write to")),
     ("service", "", Only(&[], NO_SERVICE)),
     ("replication", "", Only(&["0", "false", "off", "no"], "leave it out")),
@@ -81,8 +81,8 @@ pub(super) const PARAMETERS: &[(&str, &str, Rule)] = &[
 ];
 
 const NO_SERVICE: &str = "write the parameters of the service into the URL";
-const NO_GSSAPI: &str = "there is no login with GSSAPI";
-const PROTOCOL: &str = "the driver speaks version 3.0";
+const NO_GSSAPI: &str = "GSSAPI authentication is not supported";
+const PROTOCOL: &str = "the driver uses protocol version 3.0";
 const NEGOTIATION: &str = "TLS is negotiated in the way that every Postgres server accepts";
 
 /// The values of `target_session_attrs` that a primary satisfies.
@@ -92,7 +92,7 @@ pub(super) const TARGETS: &[&str] = &["any", "prefer-standby", "read-write", "pr
 /// Other values are not rejected, because they may be meant for other programs.
 const VARIABLES: &[(&str, &[&str], &str)] = &[
     ("PGTARGETSESSIONATTRS", TARGETS, "use any, read-write or primary"),
-    ("PGLOADBALANCEHOSTS", &["disable"], "of several servers, only the primary is used"),
+    ("PGLOADBALANCEHOSTS", &["disable"], "only the primary server is used"),
     ("PGSERVICE", &[], "write its parameters into the URL"),
     ("PGSERVICEFILE", &[], NO_SERVICE),
     ("PGSYSCONFDIR", &[], NO_SERVICE),
@@ -104,7 +104,7 @@ const VARIABLES: &[(&str, &[&str], &str)] = &[
     ("PGKRBSRVNAME", &[], NO_GSSAPI),
     ("PGGSSLIB", &[], NO_GSSAPI),
     ("PGGSSDELEGATION", &["0"], NO_GSSAPI),
-    ("PGOAUTHDEBUG", &[], "there is no login with OAuth"),
+    ("PGOAUTHDEBUG", &[], "OAuth authentication is not supported"),
     ("PGCLIENTENCODING", &["UTF8", "utf8", "UTF-8", "utf-8", "auto"], "sessions use UTF8"),
     ("PGTZ", &["UTC"], "sessions use UTC"),
     ("PGDATESTYLE", &["ISO", "ISO, MDY"], "sessions use ISO"),

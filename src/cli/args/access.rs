@@ -10,7 +10,7 @@ use crate::client::{Address, Client, Tls};
 use crate::config::TokenConfig;
 use crate::input;
 
-/// How to reach a service that uses TLS or checks who calls.
+/// Options for connecting to a service that uses TLS or authentication.
 #[derive(Clone, Debug, clap::Args)]
 pub struct AccessArgs {
     /// Use TLS, and trust the CAs in this PEM file. Without this option, TLS is used if the address begins with
@@ -18,19 +18,19 @@ pub struct AccessArgs {
     #[arg(long, env = "RAZZ_CA", value_name = "FILE")]
     ca: Option<PathBuf>,
 
-    /// The certificate of the client.
+    /// The client certificate.
     #[command(flatten)]
     certificate: CertificateArgs,
 
-    /// Who calls.
+    /// The caller's token.
     #[command(flatten)]
     token: TokenConfig,
 }
 
-/// The certificate of the client.
+/// Client certificate options.
 #[derive(Clone, Debug, clap::Args)]
 pub struct CertificateArgs {
-    /// The client's own certificate, as a PEM file, for mutual TLS with a service that has --client-ca.
+    /// The client certificate, as a PEM file, for mutual TLS with a service that has --client-ca.
     #[arg(long, env = "RAZZ_CERTIFICATE", value_name = "FILE", requires = "certificate_key")]
     certificate: Option<PathBuf>,
 

@@ -40,7 +40,7 @@ pub(in crate::cli) fn check_not_lost(url: &DatabaseUrl, has_configured_keys: boo
     let sign = if was_created { "a dealer has used it before" } else { "its key file exists" };
     bail!(
         "database {url}: the file is {state}, but {sign}. Restore it from a backup, with its -wal file if it had one. \
-         To start a new house without any chips or hands, delete {delete}"
+         To start a new room without any chips or hands, delete {delete}"
     )
 }
 
@@ -71,7 +71,7 @@ pub(in crate::cli) async fn open(
     if !marker.exists()
         && let Err(error) = std::fs::write(&marker, MARKER_TEXT)
     {
-        tracing::warn!(%error, marker = %marker.display(), "cannot record that the database exists");
+        tracing::warn!(%error, marker = %marker.display(), "cannot write the database's marker file");
     }
     Ok((store.clone(), store))
 }

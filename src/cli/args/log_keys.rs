@@ -25,7 +25,7 @@ pub(in crate::cli) fn beside(url: &DatabaseUrl) -> anyhow::Result<Vec<Signer>> {
 /// Loads the keys from a file, and fails if the file does not exist.
 pub(in crate::cli) fn load_existing(path: &Path) -> anyhow::Result<Vec<Signer>> {
     let advice = "check the path. For a new log, create a key with `razz-dealer tlog new-key`";
-    keyfile::log::load(path)?.with_context(|| format!("key file {}: it does not exist: {advice}", path.display()))
+    keyfile::log::load(path)?.with_context(|| format!("key file {} does not exist: {advice}", path.display()))
 }
 
 /// Checks that all keys have the same name, and removes duplicates.
@@ -90,7 +90,7 @@ impl DefaultKey {
             Err(error) if error.kind() == io::ErrorKind::NotFound => Ok(()),
             removed => removed
                 .and_then(|()| files::sync_name(&self.permit))
-                .with_context(|| format!("the log is started, but {} must be deleted", self.permit.display())),
+                .with_context(|| format!("the log was started, but {} must be deleted", self.permit.display())),
         }
     }
 

@@ -23,12 +23,12 @@ pub(super) fn parse_player(text: &str) -> Result<PlayerId, String> {
 pub(super) fn parse_hand(text: &str) -> Result<uuid::Uuid, String> {
     uuid::Uuid::try_parse(text).map_err(|_| {
         let hint = ". For a file, use `razz-dealer verify` (evidence and proofs) or `razz-dealer replay` (PHH)";
-        format!("expected the id of a hand, a UUID{}", if std::path::Path::new(text).is_file() { hint } else { "" })
+        format!("expected a hand ID, which is a UUID{}", if std::path::Path::new(text).is_file() { hint } else { "" })
     })
 }
 
 pub(super) fn parse_table(text: &str) -> Result<TableId, String> {
-    let id = uuid::Uuid::try_parse(text).map_err(|_| "expected the id of a table, a UUID".to_owned())?;
+    let id = uuid::Uuid::try_parse(text).map_err(|_| "expected a table ID, which is a UUID".to_owned())?;
     Ok(TableId(id.into_bytes()))
 }
 

@@ -110,7 +110,7 @@ impl Target {
         } else if self.address.has_token() || !why.contains("certificate") {
             format!("needs a valid token in --token-file: {why}. Get one for this service {NEW_TOKEN}")
         } else {
-            format!("needs another --certificate, or a token in --token-file: {why}")
+            format!("needs a different --certificate, or a token in --token-file: {why}")
         }
     }
 
@@ -142,11 +142,11 @@ impl Target {
                 "requires a client certificate (mutual TLS): add --certificate FILE and --certificate-key FILE"
             }
             (Diagnosis::ClientCertificateExpired, _) => {
-                "refuses the client certificate, which has expired or is not valid yet: renew the one in --certificate"
+                "refuses the client certificate, which has expired or is not valid yet: renew the --certificate file"
             }
             (Diagnosis::ClientCertificateRefused, _) => {
-                "refuses the client certificate: --certificate needs one for client authentication, signed by a CA in \
-                 the dealer's --client-ca"
+                "refuses the client certificate: --certificate must be valid for client authentication, and signed by \
+                 a CA in the dealer's --client-ca"
             }
             (Diagnosis::WebServer, _) => {
                 return format!("serves HTTP but not gRPC, as the console and metrics ports do: {RIGHT_PORT}");
@@ -206,5 +206,5 @@ fn unusable_files(tls: &Tls) -> String {
         (None, Some(_)) => "--ca needs CA certificates as PEM",
         (None, None) => "no trusted CA was found on this system: check SSL_CERT_FILE, or add --ca FILE",
     };
-    format!("the files for TLS cannot be used: {expected}")
+    format!("the TLS files cannot be used: {expected}")
 }

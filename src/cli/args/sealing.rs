@@ -59,8 +59,8 @@ pub(in crate::cli) fn available_keys(url: &DatabaseUrl, config: &KeysConfig) -> 
 
 /// Loads the keys from a file, and fails if the file does not exist.
 fn load_existing(path: &Path) -> anyhow::Result<SealingKeys> {
-    let advice = "check the path. A key from `razz-dealer keys new` cannot open existing decks";
-    let missing = || format!("key file {}: it does not exist: {advice}", path.display());
+    let advice = "check the path. A key from `razz-dealer keys new` cannot decrypt existing decks";
+    let missing = || format!("key file {} does not exist: {advice}", path.display());
     keyfile::load(path)?.with_context(missing)
 }
 
@@ -71,7 +71,7 @@ pub(in crate::cli) fn load_or_create(path: &Path, is_new: bool, world: &World) -
     if !is_new && is_missing {
         tracing::warn!(
             key = %path.display(),
-            "the key file was missing, so a new key is created: open hands with another key can only be voided"
+            "the key file was missing, so a new key is created: open hands that need the old key can only be voided"
         );
     }
     let keys = keyfile::load_or_create(path, world)?;

@@ -121,7 +121,7 @@ impl Time {
             },
         };
         // Clamp to the Unix epoch, since no record is older than 1970.
-        Ok(time.ok().context("the time is too far away")?.max(Timestamp::UNIX_EPOCH))
+        Ok(time.ok().context("the time is out of range")?.max(Timestamp::UNIX_EPOCH))
     }
 }
 
@@ -151,7 +151,7 @@ impl Period {
             Time::StartOf(day) => day,
             _ => Day::Date(now.time_zone().to_datetime(time.resolve(now).context("--day")?).date()),
         };
-        let next = Day::Date(day.date(now)?.tomorrow().ok().context("--day: the day is too far away")?);
+        let next = Day::Date(day.date(now)?.tomorrow().ok().context("--day: the day is out of range")?);
         Period::between(Some(Time::StartOf(day)), Some(Time::StartOf(next)), now)
     }
 

@@ -9,8 +9,8 @@ use crate::{input, text};
 /// The verifier keys of a log.
 #[derive(Clone, Debug, Default, clap::Args)]
 pub(in crate::cli) struct VerifierKeys {
-    /// The public key of the log, as in `poker.example/razz/1+fb9cc27c+AepK...`, or a file that has it. Take it from
-    /// where the house has published it. For several keys, repeat the option, or put spaces between them.
+    /// The log's public key, such as `poker.example/razz/1+fb9cc27c+AepK...`, or a file containing it. Use the key that
+    /// the house has published. For several keys, repeat the option or separate them with spaces.
     // The value is parsed later, because clap would quote an invalid one, which may be the secret key.
     #[arg(long, env = "RAZZ_VERIFIER_KEY", value_name = "KEY", hide_env_values = true)]
     verifier_key: Vec<String>,
@@ -36,7 +36,7 @@ pub(in crate::cli) fn load<'a>(
 fn read(value: &str) -> Result<Vec<Verifier>, String> {
     match saved::verifier_keys(&saved::text(value.as_bytes())) {
         Ok(keys) => Ok(keys),
-        Err(why) if !Path::new(value).exists() => Err(format!("{why}. There is no such file either")),
+        Err(why) if !Path::new(value).exists() => Err(format!("{why}. No file has that name either")),
         Err(_) => {
             let file = input::read_raw(value).map_err(|error| format!("file {value}: {error}"))?;
             saved::verifier_keys(&saved::text(&file)).map_err(|why| format!("file {value}: {why}"))

@@ -8,13 +8,13 @@ pub(super) use options::shorten;
 
 /// The headings of the command list, each paired with the first command under it.
 const HEADINGS: [(&str, &str); 7] = [
-    ("demo", "Every day"),
-    ("console", "The back office"),
+    ("demo", "Getting started"),
+    ("console", "Back office"),
     ("watch", "Try a live table"),
     ("cut", "Prove a hand"),
     ("export", "Administration"),
     ("replay", "Test and measure"),
-    ("completions", "Your shell"),
+    ("completions", "Shell integration"),
 ];
 
 /// Example command lines, one per line, without the program name.

@@ -94,7 +94,7 @@ fn in_one_error(mut mistakes: Vec<Mistake>) -> anyhow::Error {
         return mistakes.remove(0).error;
     }
     let list: Vec<_> = mistakes.iter().map(|mistake| format!("\n- {}", in_words(&mistake.error))).collect();
-    anyhow!("{} options are wrong:{}", list.len(), list.concat())
+    anyhow!("{} options are invalid:{}", list.len(), list.concat())
 }
 
 /// Runs every check on the options of `serve`.
@@ -115,7 +115,7 @@ pub(in crate::cli) fn find(config: &ServeConfig) -> Result<Checked, Vec<Mistake>
         None => database.clone(),
     };
     if let (true, Some(DatabaseUrl::Postgres(_)), Some(DatabaseUrl::Sqlite(_))) = (config.migrate, &database, &owner) {
-        mistakes.wrong::<(), _>(Err(anyhow!("--owner-database names an SQLite file; expected postgres://...")));
+        mistakes.wrong::<(), _>(Err(anyhow!("--owner-database is an SQLite file; expected postgres://...")));
     }
     for url in [database.as_ref(), config.owner_database.as_ref().and(owner.as_ref())].into_iter().flatten() {
         if let DatabaseUrl::Postgres(servers) = url {

@@ -31,12 +31,13 @@ pub(in crate::cli) struct ConsoleArgs {
     #[arg(long, default_value = "127.0.0.1:50051", value_name = "HOST:PORT")]
     connect: Address,
 
-    /// Use TLS to the dealer, and trust the CAs in this PEM file. Without this option, TLS is used if the address
-    /// begins with `https://`, and the system's CAs are trusted.
+    /// Connect to the dealer over TLS, and trust the CAs in this PEM file. Without this option, TLS is used if the
+    /// address begins with `https://`, and the system's CAs are trusted.
     #[arg(long, env = "RAZZ_CA", value_name = "FILE")]
     ca: Option<PathBuf>,
 
-    /// The address for browsers. Port 0 selects a free port. It must be on loopback unless the dealer checks tokens.
+    /// The address to serve the console on. Port 0 selects a free port. Unless the dealer checks tokens, this must be a
+    /// loopback address.
     #[arg(long, env = "RAZZ_CONSOLE_LISTEN", default_value = "127.0.0.1:8080", value_name = "ADDR",
           value_parser = own_address)]
     listen: SocketAddr,
@@ -52,7 +53,7 @@ pub(in crate::cli) struct ConsoleArgs {
     #[command(flatten)]
     verifier_keys: VerifierKeys,
 
-    /// The zone of all times and days, such as Europe/Berlin. The default is that of this machine.
+    /// The time zone for all times and dates, such as Europe/Berlin. The default is this machine's time zone.
     #[arg(long, value_name = "ZONE", value_parser = zone::parse)]
     time_zone: Option<TimeZone>,
 
@@ -61,7 +62,7 @@ pub(in crate::cli) struct ConsoleArgs {
           value_name = "N", value_parser = clap::value_parser!(u32).range(1..=1_000_000))]
     max_connections: u32,
 
-    /// What to log: a level, or a filter such as `info,razz_dealer=debug`.
+    /// The log level, or a filter such as `info,razz_dealer=debug`.
     #[arg(long, env = "RAZZ_LOG", default_value = "info", value_name = "FILTER")]
     log: String,
 
@@ -107,12 +108,12 @@ async fn ask_for_access(pool: &Pool, dealer: &Address) -> anyhow::Result<Access>
     match pool.identify(None).await {
         Ok(caller) if caller.caller_name.is_empty() => Ok(Access::Open),
         Ok(caller) => bail!(
-            "a proxy at {dealer} calls the dealer as {:?}, and every visitor would get these rights: connect to the \
-             dealer itself",
+            "a proxy at {dealer} calls the dealer as {:?}, so every visitor would get that caller's rights: connect \
+             to the dealer directly",
             caller.caller_name
         ),
         Err(status) if Problem::from(status.clone()).kind == ProblemKind::NotAuthenticated => Ok(Access::Tokens),
-        Err(status) => Err(status).context(format!("the dealer at {dealer} does not answer")),
+        Err(status) => Err(status).context(format!("the dealer at {dealer} does not respond")),
     }
 }
 
@@ -137,7 +138,7 @@ pub(super) fn check(config: &ServeConfig) -> anyhow::Result<()> {
         config.tls.client_ca.is_none() || config.identity.token_keys.is_some(),
         "--console: visitors sign in with a token, but this dealer accepts only certificates. Add --token-keys"
     );
-    ensure!(address != config.listen || address.port() == 0, "--console needs another port than --listen");
+    ensure!(address != config.listen || address.port() == 0, "--console and --listen need different ports");
     check_address("--console", address, &access_of(config))
 }
 
@@ -166,7 +167,7 @@ impl Bound {
         pool: Pool,
         access: Access,
     ) -> anyhow::Result<Bound> {
-        let listener = TcpListener::bind(address).await.with_context(|| format!("address {address} of the console"))?;
+        let listener = TcpListener::bind(address).await.with_context(|| format!("console address {address}"))?;
         if tls.is_none() && !process::is_local(address) {
             tracing::warn!(
                 "the console uses plain HTTP, so others on the network can read its visitors' tokens: add \

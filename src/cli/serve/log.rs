@@ -37,15 +37,17 @@ pub(super) async fn prepare(
         None if !keys.is_empty() => {}
         Some(default) => match set_up(&default, store, world).await {
             Ok(found) => keys = found,
-            Err(error) => tracing::error!("this dealer does not sign the log, and play goes on: {}", in_words(&error)),
+            Err(error) => {
+                tracing::error!("this dealer does not sign the log, but play continues: {}", in_words(&error))
+            }
         },
         None => tracing::warn!(
-            "this dealer has no key, so it leaves the log unsigned, and hands get no evidence. To sign it, run \
+            "this dealer has no log key, so it leaves the log unsigned, and hands get no evidence. To sign it, run \
              `razz-dealer tlog new-key` and `razz-dealer tlog start` once, and give every dealer --tlog-key-file"
         ),
     }
     for key in &keys {
-        tracing::info!(verifier_key = %key.verifier(), "the key of the log");
+        tracing::info!(verifier_key = %key.verifier(), "loaded the log key");
     }
     keys
 }
@@ -59,7 +61,7 @@ async fn set_up(default: &DefaultKey, store: &Arc<dyn Store>, world: &World) -> 
     }
     if default.may_start(&keys) {
         let log = Log::new(Arc::clone(store), keys.clone());
-        log.start().await.context("the log cannot be started; the next start of the dealer tries again")?;
+        log.start().await.context("the log cannot be started; the dealer will retry when it next starts")?;
         default.set_started()?;
         tracing::info!(key_file = %default.secret.display(), "started the signed log with a new key: back it up");
     }
@@ -82,7 +84,7 @@ pub(super) fn house_keys(url: &DatabaseUrl, signers: &[Signer], old: Vec<Verifie
     });
     let keys = verifier_keys::distinct(signers.iter().map(Signer::verifier).cloned().chain(old).chain(published));
     for key in keys.iter().skip(signers.len()) {
-        tracing::info!(old_verifier_key = %key, "an old key still checks evidence");
+        tracing::info!(old_verifier_key = %key, "an old verifier key is still accepted for evidence");
     }
     keys
 }
@@ -95,14 +97,14 @@ async fn create(default: &DefaultKey, store: &Arc<dyn Store>, world: &World) -> 
         Err(error) => return Err(error.into()),
         Ok(latest) => bail!(
             "the database has a checkpoint of the log {origin}, but the key file {path} is missing. Restore it from a \
-             backup, or name it with --tlog-key-file. If it is lost, stop the dealer, run `razz-dealer tlog new-key \
-             {path} --name NEW_NAME` and `razz-dealer tlog start`, and tell the watchers",
+             backup, or pass it with --tlog-key-file. If it is lost, stop the dealer, run `razz-dealer tlog new-key \
+             {path} --name NEW_NAME` and `razz-dealer tlog start`, and notify the log watchers",
             origin = latest.checkpoint.origin(),
             path = default.secret.display(),
         ),
     }
     let key = keyfile::log::generate(&keyfile::log::random_name(world)?, world)?;
-    let advice = "no key can be created: make the folder of the database writable, or give --tlog-key-file";
+    let advice = "cannot create a log key: make the database's folder writable, or pass --tlog-key-file";
     default.create(&key).context(advice)?;
     Ok(key)
 }
@@ -112,7 +114,7 @@ pub(super) async fn last_turn(log: &Log) {
     let why = match tokio::time::timeout(LAST_TURN, log.catch_up()).await {
         Ok(Ok(())) => return,
         Ok(Err(error)) => error.to_string(),
-        Err(_) => format!("its last turn took more than {} seconds", LAST_TURN.as_secs()),
+        Err(_) => format!("the final update took more than {} seconds", LAST_TURN.as_secs()),
     };
-    tracing::warn!("this dealer leaves the end of the log to the next one: {why}");
+    tracing::warn!("the log was not brought up to date before shutdown, so the next dealer will do that: {why}");
 }

@@ -111,7 +111,7 @@ async fn serve(config: &ServeConfig, checked: Checked) -> anyhow::Result<u8> {
     tokio::join!(log::last_turn(dealer.log()), webhooks.stop());
     store.close().await;
     if !is_told_to_stop.load(Ordering::Relaxed) {
-        tracing::error!("a part of the server has ended by itself, so the dealer ends");
+        tracing::error!("a server task stopped unexpectedly, so the dealer is exiting");
         return Ok(UNAVAILABLE);
     }
     tracing::info!("stopped");

@@ -26,11 +26,11 @@ pub(super) const POOL_FILES: u64 = 2 * Pool::MAX_CONNECTIONS as u64;
 /// If the operating system rejects the change.
 pub(in crate::cli) fn forbid_core_dumps() -> anyhow::Result<()> {
     let none = Rlimit { current: Some(0), maximum: Some(0) };
-    setrlimit(Resource::Core, none).context("core dumps cannot be switched off, and they would contain keys")?;
+    setrlimit(Resource::Core, none).context("cannot disable core dumps, which would contain keys")?;
     // If core dumps are piped to a program, Linux ignores the size limit and checks only the dumpable flag.
     #[cfg(target_os = "linux")]
     rustix::process::set_dumpable_behavior(rustix::process::DumpableBehavior::NotDumpable)
-        .context("core dumps cannot be switched off, and they would contain keys")?;
+        .context("cannot disable core dumps, which would contain keys")?;
     Ok(())
 }
 
@@ -47,10 +47,10 @@ pub(super) fn exit_on_panic() {
         let backtrace = Some(Backtrace::capture()).filter(|trace| trace.status() == BacktraceStatus::Captured);
         let backtrace = backtrace.map(|trace| trace.to_string());
         if panics::is_contained() {
-            tracing::error!(panic, location, backtrace, "a panic has failed one call or table; the dealer goes on");
+            tracing::error!(panic, location, backtrace, "one call or table panicked; the dealer keeps running");
             return;
         }
-        tracing::error!(panic, location, backtrace, "a background task has panicked, so the dealer ends");
+        tracing::error!(panic, location, backtrace, "a background task panicked, so the dealer is exiting");
         if !tracing::enabled!(tracing::Level::ERROR) {
             // `eprintln!` would panic if standard error is a closed pipe.
             _ = writeln!(std::io::stderr(), "razz-dealer: {info}");
@@ -69,7 +69,7 @@ fn checks_callers(config: &ServeConfig) -> bool {
 /// If `--trust-callers` is set together with `--token-keys` or `--client-ca`.
 pub(super) fn check_trust(config: &ServeConfig) -> anyhow::Result<()> {
     let is_both = checks_callers(config) && config.trust_callers;
-    ensure!(!is_both, "--token-keys and --client-ca check all callers: remove --trust-callers");
+    ensure!(!is_both, "--trust-callers conflicts with --token-keys and --client-ca: remove --trust-callers");
     Ok(())
 }
 

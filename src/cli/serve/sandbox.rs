@@ -31,16 +31,16 @@ pub(in crate::cli) struct SandboxArgs {
     #[arg(long, default_value = "127.0.0.1:0", value_name = "ADDR", value_parser = own_address)]
     listen: SocketAddr,
 
-    /// Stop when standard input closes. If that is a pipe from your tests, the sandbox ends even when they are killed.
+    /// Stop when standard input closes. With a pipe from your tests, the sandbox then exits even if they are killed.
     #[arg(long)]
     until_stdin_closes: bool,
 
-    /// Serve the console for browsers at this address, such as 127.0.0.1:8080. The printed line then has its URL as
-    /// "console". Without --token-keys, the address must be on loopback.
+    /// Serve the web console at this address, such as 127.0.0.1:8080. The printed JSON line then includes its URL as
+    /// "console". Without --token-keys, the address must be a loopback address.
     #[arg(long, value_name = "ADDR", value_parser = own_address)]
     console: Option<SocketAddr>,
 
-    /// Accept gRPC-Web and JSON calls from pages of these origins, such as `http://localhost:5173`.
+    /// Accept gRPC-Web and JSON calls from pages with these origins, such as `http://localhost:5173`.
     #[arg(long = "grpc-web-origin", value_name = "ORIGIN", value_delimiter = ',', value_parser = origin)]
     grpc_web_origins: Vec<String>,
 
@@ -52,12 +52,12 @@ pub(in crate::cli) struct SandboxArgs {
     #[command(flatten)]
     identity: IdentityConfig,
 
-    /// What to log to standard error: a level, or a filter such as `info,razz_dealer=debug`.
+    /// The log level, or a filter such as `info,razz_dealer=debug`. Log lines go to standard error.
     // The default is `warn`, because a line per hand would soon fill a pipe that the tests do not read.
     #[arg(long, default_value = "warn", value_name = "FILTER")]
     log: String,
 
-    /// Ignored. It replaces the global option, so that the help does not offer that.
+    /// Ignored. This hidden option overrides the global `--config`, to keep it out of the help.
     #[arg(long, hide = true)]
     config: Option<PathBuf>,
 }

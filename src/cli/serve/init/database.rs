@@ -15,15 +15,15 @@ use crate::store::postgres::PostgresStore;
 use crate::store::{Store, StoreError, sqlite};
 use crate::tlog::Log;
 
-const IN_USE: &str = "it is already in use: it has records or a signed log, and new keys would not match those. For \
-                      another dealer, copy the first dealer's folder, or restore it from a backup. For a new room, use \
-                      an empty database";
-const OLDER: &str = "an earlier release has set it up. Keep the first dealer's keys and options, or copy its folder, \
-                     and upgrade with `razz-dealer migrate`";
+const IN_USE: &str = "the database is already in use: it has records or a signed log, which new keys would not match. \
+                      To add a dealer, copy the first dealer's folder, or restore it from a backup. For a new room, \
+                      use an empty database";
+const OLDER: &str = "the database was set up by an earlier release. Keep the first dealer's keys and options, or copy \
+                     its folder, and upgrade with `razz-dealer migrate`";
 const NOT_THE_SAME: &str = "--database and --owner-database must name the same Postgres database";
 const NO_SCHEMA: &str = "the schema was not created. First check that --owner-database has the owner's role, because \
                          the dealer's role should not create it";
-const ROLE_IS_OWNER: &str = "warning: the dealer's role owns the schema, so whoever takes over the dealer can rewrite \
+const ROLE_IS_OWNER: &str = "warning: the dealer's role owns the schema, so anyone who compromises it can rewrite \
                              records and balances. A separate role can only add records: see --owner-database";
 const ROLE_IS_NO_CASHIER: &str =
     "warning: the dealer's role cannot deposit or withdraw chips. To allow that, run `GRANT razz_cashier TO ROLE`";
@@ -141,7 +141,7 @@ async fn start_log(store: &Arc<dyn Store>, keys: &[Signer]) -> anyhow::Result<()
 async fn check_deck_key(store: &dyn Store, checked: &Checked) -> anyhow::Result<()> {
     let Some(first) = store.decks(None, 1).await?.pop() else { return Ok(()) };
     let has_key = checked.keys.iter().any(|keys| keys.ids().any(|id| id.to_vec() == first.deck.key_id));
-    ensure!(has_key, "its first deck needs the key {}: restore the right deck.key", hex::encode(&first.deck.key_id));
+    ensure!(has_key, "the first deck needs the key {}: restore the right deck.key", hex::encode(&first.deck.key_id));
     Ok(())
 }
 

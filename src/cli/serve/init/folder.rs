@@ -49,14 +49,14 @@ impl Folder {
         let is_usable = path.to_str().is_some_and(|text| !text.contains(|it: char| it == ':' || it.is_control()));
         ensure!(is_usable, "expected a path in UTF-8, without colons or control characters");
         if !path.is_dir() {
-            DirBuilder::new().recursive(true).mode(0o700).create(&path).context("it cannot be created")?;
+            DirBuilder::new().recursive(true).mode(0o700).create(&path).context("the folder cannot be created")?;
             files::sync_name(&path)?;
         }
         let lock = File::open(&path)?;
         // Ignore lock errors, since some network file systems cannot lock a folder. One of two concurrent runs may then
         // fail, but no file is overwritten.
         if let Err(TryLockError::WouldBlock) = lock.try_lock() {
-            warn("waiting for another `init` of this folder");
+            warn("waiting for another `init` of this folder to finish");
             lock.lock()?;
         }
         Ok(Folder { path, world: World::system(), _lock: lock })
@@ -104,7 +104,11 @@ impl Folder {
             return keyfile::log::create(&self.path(LOG_KEY), &new);
         };
         let has_name = log_name.is_none_or(|name| old.iter().all(|key| key.verifier().name() == name));
-        ensure!(has_name, "{} has another name: remove --tlog-name, or use an empty folder", self.name(LOG_KEY));
+        ensure!(
+            has_name,
+            "{} has a different log name: remove --tlog-name, or use an empty folder",
+            self.name(LOG_KEY)
+        );
         Ok(())
     }
 
@@ -115,7 +119,7 @@ impl Folder {
     pub fn create_token_key(&self) -> anyhow::Result<()> {
         self.check_not_orphaned(TOKEN_KEYS, TOKEN_KEY)?;
         self.check_not_orphaned(TOKEN, TOKEN_KEY)?;
-        let new = SigningKey::new(&Zeroizing::new(self.world.random()?)).context("no token key can be created")?;
+        let new = SigningKey::new(&Zeroizing::new(self.world.random()?)).context("cannot create a token key")?;
         self.create(TOKEN_KEY, PRIVATE, &new.pem())?;
         self.create(TOKEN_KEYS, PUBLIC, &format!("{:#}\n", json!({ "keys": [self.token_key()?.public()] })))
     }
@@ -139,7 +143,7 @@ impl Folder {
         let expires = Micros(now + days * 24 * 60 * 60 * SECOND);
         let caller = Caller::new("platform", vec![Role::Platform, Role::Cashier], Some(expires))?;
         self.create(TOKEN, PRIVATE, &(self.token_key()?.issue(&caller, &rules, Micros(now))? + "\n"))?;
-        expiry(&self.read(TOKEN)?).with_context(|| format!("{} is not a token: move it away", self.name(TOKEN)))
+        expiry(&self.read(TOKEN)?).with_context(|| format!("{} is not a token: move or rename it", self.name(TOKEN)))
     }
 }
 

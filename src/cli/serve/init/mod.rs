@@ -24,8 +24,9 @@ use crate::keyfile;
 use crate::text::for_terminal;
 
 pub(in crate::cli) const HELP: &str = "\
-It takes the options of `serve`, and writes them to DIR/razz.toml, with access control on. It never overwrites a file,
-and refuses a database that is in use. After a failure, run it again. With a finished folder, it changes nothing.";
+This command accepts the options of `serve`, and writes them to DIR/razz.toml with access control enabled. It never
+overwrites a file, and refuses a database that is in use. If it fails, run it again. If the folder is already set up,
+nothing is changed.";
 
 /// The environment variables that affect where and how a Postgres URL connects.
 const POSTGRES_VARIABLES: &str = "PGHOST PGHOSTADDR PGPORT PGDATABASE PGUSER PGPASSWORD PGPASSFILE PGSSLMODE \
@@ -37,15 +38,15 @@ pub(in crate::cli) struct InitArgs {
     #[arg(value_name = "DIR")]
     folder: PathBuf,
 
-    /// The name of the signed log, such as poker.example/razz/1. By default, it is random.
+    /// The name of the signed log, such as poker.example/razz/1. The default is a random name.
     #[arg(long, value_name = "NAME")]
     tlog_name: Option<String>,
 
-    /// How many days the first token is valid. With --token-keys, no token or token key is created.
+    /// The lifetime of the first token, in days. With --token-keys, no token or token key is created.
     #[arg(long, value_name = "N", default_value_t = 30, value_parser = clap::value_parser!(i64).range(1..=3650))]
     token_days: i64,
 
-    /// Refused. It replaces the global option, so that the help does not offer that.
+    /// Always rejected. This hidden option overrides the global `--config`, to keep it out of the help.
     #[arg(long, hide = true)]
     config: Option<PathBuf>,
 
@@ -54,7 +55,7 @@ pub(in crate::cli) struct InitArgs {
 }
 
 pub(in crate::cli) async fn run(args: &InitArgs) -> anyhow::Result<u8> {
-    ensure!(args.config.is_none(), "init writes DIR/{CONFIG}, and reads no such file: remove --config");
+    ensure!(args.config.is_none(), "init writes DIR/{CONFIG} and reads no configuration file: remove --config");
     // Reject a URL given as the folder, because later messages quote the folder and a URL can contain a password.
     ensure!(!args.folder.to_string_lossy().contains(":/"), "expected a folder: `razz-dealer init DIR --database URL`");
     let mut options = args.options.with_absolute_paths()?;

@@ -16,14 +16,14 @@ use crate::config::{DatabaseUrl, ServeConfig, load_file, read_file};
 
 /// The options of `serve` that `init` rejects, each with the reason.
 const REFUSED: [(&str, &str); 4] = [
-    ("key-file", "it creates the key, or uses an existing DIR/deck.key"),
-    ("tlog-key-file", "it creates the key, or uses an existing DIR/tlog.key"),
-    ("migrate", "it creates the schema, and the dealer must not know the owner's URL"),
-    ("trust-callers", "it turns access control on"),
+    ("key-file", "init creates the key, or uses an existing DIR/deck.key"),
+    ("tlog-key-file", "init creates the key, or uses an existing DIR/tlog.key"),
+    ("migrate", "init creates the schema, and the dealer must not know the owner's URL"),
+    ("trust-callers", "init always enables access control"),
 ];
 
 const DATABASE_HELP: &str = "The database, with the dealer's role. The default is the SQLite file DIR/razz.db";
-const OWNER_HELP: &str = "The same Postgres database, with the role that will own the schema. It is not saved";
+const OWNER_HELP: &str = "The same Postgres database, with the role that will own the schema. The URL is not saved";
 
 /// The Postgres URL parameters whose values are file paths.
 const URL_FILES: [&str; 9] =
@@ -107,7 +107,7 @@ impl Options {
     pub fn complete(&mut self, folder: &Folder) -> anyhow::Result<()> {
         if let Some((name, why)) = REFUSED.iter().find(|(name, _)| self.has(name)) {
             let variable = name.to_uppercase().replace('-', "_");
-            bail!("init takes neither --{name} nor RAZZ_{variable}: {why}");
+            bail!("--{name} and RAZZ_{variable} are not allowed here: {why}");
         }
         let hides_room = !self.has("database") && folder.has("razz-dealer.db");
         ensure!(
@@ -152,9 +152,9 @@ impl Options {
         let (saved, _) = read_file(&load_file(&folder.path(CONFIG))?)?;
         let saved = |name: &str| saved.iter().find(|option| option.name == name).map_or(&[][..], |it| &it.values);
         let key_files = [saved("key-file"), saved("tlog-key-file")].concat();
-        ensure!(!key_files.is_empty() || folder.has(VERIFIER_KEY), "init did not write it: use an empty folder");
+        ensure!(!key_files.is_empty() || folder.has(VERIFIER_KEY), "init did not write this file: use an empty folder");
         if let Some(lost) = key_files.iter().flat_map(|list| list.split(':')).find(|path| !Path::new(path).exists()) {
-            bail!("its key file {lost} is missing: restore that from a backup, or correct the path");
+            bail!("its key file {lost} is missing: restore it from a backup, or correct the path");
         }
         let own_key = folder.path(DECK_KEY).canonicalize().ok();
         if own_key.is_some() && !key_files.iter().any(|path| Path::new(path).canonicalize().ok() == own_key) {
@@ -162,7 +162,7 @@ impl Options {
         }
         if let (Some([given]), [saved]) = (self.0.get("database").map(Vec::as_slice), saved("database")) {
             let (given, saved) = (DatabaseUrl::parse(given)?.to_string(), DatabaseUrl::parse(saved)?.to_string());
-            ensure!(given == saved, "it is for the database {saved}. For {given}, use another folder");
+            ensure!(given == saved, "the file is for the database {saved}. For {given}, use another folder");
         }
         for (name, values) in &self.0 {
             let is_same = if values.is_empty() { saved(name) == ["true"] } else { saved(name) == values };
