@@ -108,24 +108,17 @@ impl Command<'_> {
         };
         let span = telemetry::Step::decide();
         telemetry::describe_call(|call| self.request.describe(self.table, call));
-        if let Some(hand) = cached.latest().filter(|latest| self.request.hand() == Some(latest.number()))
-            && (self.context.check_hand(hand.log.id).is_err() || repeat::seq_in(hand, self.context).is_some())
-        {
+        if let Some(hand) = self.retried_or_mismatched_hand(&cached) {
             return Box::pin(self.repeated_or_wrong_hand(&cached, hand)).await;
         }
-        if (self.request.deals() || self.request.changes_settings())
-            && cached.table.state().settings.tournament.is_some()
-            && Box::pin(copy_clock(self.dealer, self.slot, &cached)).await?
-        {
+        if self.needs_tournament_clock(&cached) && Box::pin(copy_clock(self.dealer, self.slot, &cached)).await? {
             return Ok(None);
         }
         let (mut effect, at) = match decide(self.state, &cached, self.context, self.request, self.arrived).await {
             Ok(Some(decided)) => decided,
             no_effect => return Box::pin(self.without_effect(cached, no_effect.err())).await,
         };
-        if let Effect::Table(event) = &effect
-            && let Err(refusal) = self.rights.check(cached.table.state(), event)
-        {
+        if let Err(refusal) = self.check_rights(&cached, &effect) {
             return Box::pin(self.without_effect(cached, Some(refusal))).await;
         }
         if depends_on_connection(&cached, &effect) && Box::pin(self.is_stale(&cached)).await? {
@@ -140,6 +133,26 @@ impl Command<'_> {
                 Ok(None)
             }
             Err(error) => Box::pin(self.not_committed(error)).await,
+        }
+    }
+
+    /// Returns the latest hand if the request is for its number, but the hand already contains the request's ID or is
+    /// not the hand that the request specifies.
+    fn retried_or_mismatched_hand<'a>(&self, cached: &'a CachedTable) -> Option<HandAt<'a>> {
+        let hand = cached.latest().filter(|latest| self.request.hand() == Some(latest.number()))?;
+        (self.context.check_hand(hand.log.id).is_err() || repeat::seq_in(hand, self.context).is_some()).then_some(hand)
+    }
+
+    /// Whether the table's copy of its tournament's clock must be up to date before the request is decided.
+    fn needs_tournament_clock(&self, cached: &CachedTable) -> bool {
+        (self.request.deals() || self.request.changes_settings()) && cached.table.state().settings.tournament.is_some()
+    }
+
+    /// Checks that the caller may cause `effect`. Only table events need this check.
+    fn check_rights(&self, cached: &CachedTable, effect: &Effect) -> Result<(), DealerError> {
+        match effect {
+            Effect::Table(event) => self.rights.check(cached.table.state(), event),
+            Effect::Hand(_) | Effect::Deal(..) => Ok(()),
         }
     }
 

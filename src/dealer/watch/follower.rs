@@ -51,6 +51,22 @@ impl Subject {
     }
 }
 
+/// What a follower must do next.
+enum Step {
+    /// The viewer has no access to this state of the table: fail, or end the stream where they left their seat.
+    CheckAccess(Arc<CachedTable>),
+    /// The viewer has left a private table, and has received all changes up to that moment.
+    End,
+    /// The first pending change may be shown. `is_seated` means that the viewer is exempt from the delay.
+    Deliver { is_seated: bool },
+    /// Read the next change before `goal` from the store.
+    ReadMissed,
+    /// Split off the part of the first pending change whose delay has passed.
+    Split,
+    /// Wait at most this long for a new change.
+    Wait(Duration),
+}
+
 pub(super) struct Follower {
     pub state: Arc<State>,
     pub viewer: Viewer,
@@ -156,56 +172,75 @@ impl Follower {
     pub async fn next(&mut self) -> Result<Option<Arc<Change>>, DealerError> {
         let silent = Stopwatch::start();
         loop {
-            // Use the newest known state, because a viewer who has since taken a seat is not delayed. If the queue is
-            // full, only `goal` has that state.
-            let newest = self.goal.as_ref().or(self.pending.back().map(|last| &last.table));
-            // End a removed guest's stream immediately, even if delayed changes are still pending.
-            if let Some(closed) = newest.filter(|newest| self.subject.check(newest, &self.viewer).is_err()).cloned() {
-                self.check_access(closed).await?;
-                continue;
-            }
-            let has_left = matches!(self.subject, Subject::LeftTable);
-            if has_left && newest.is_none() {
-                return Err(DealerError::TableUnknown(self.table));
-            }
-            // A viewer who has left was seated up to the last remaining change, so no delay applies.
-            let is_seated = has_left || newest.is_some_and(|newest| !is_spectator(newest, &self.viewer));
-            let held =
-                if self.hold.1.is_zero() { self.hold.1 } else { self.hold.1.saturating_sub(self.hold.0.elapsed()) };
-            let time_left =
-                |first: &Arc<Change>| if is_seated { Duration::ZERO } else { first.time_left(&self.state).max(held) };
-            let mut wait = self.pending.front().map(time_left);
-            if wait.is_some_and(|wait| wait.is_zero()) {
-                self.is_released = is_seated;
-                return Ok(self.pending.pop_front());
-            }
-            if self.goal.is_some() && self.pending.len() < MAX_PENDING {
-                // Box this rare path, so that it does not enlarge the future of every waiting watcher.
-                Box::pin(self.read_missed()).await?;
-                continue;
-            }
-            if let Some(until_split) = wait.and_then(|wait| self.time_to_split(wait, held)) {
-                if until_split.is_zero() {
-                    Box::pin(self.split_first()).await?;
-                    continue;
+            // The rare steps are boxed, so that they do not enlarge the future of every waiting watcher.
+            match self.next_step() {
+                Step::CheckAccess(newest) => drop(self.check_access(newest).await?),
+                Step::End => return Err(DealerError::TableUnknown(self.table)),
+                Step::Deliver { is_seated } => {
+                    self.is_released = is_seated;
+                    return Ok(self.pending.pop_front());
                 }
-                wait = Some(until_split);
-            }
-            let left = HEARTBEAT.saturating_sub(silent.elapsed());
-            if left.is_zero() {
-                return Ok(None);
-            }
-            let timeout = wait.map_or(left, |wait| wait.min(left));
-            let Ok(received) = tokio::time::timeout(timeout, self.receiver.recv()).await else { continue };
-            match received {
-                Ok(change) if change.from == self.cursor && self.pending.len() < MAX_PENDING => self.push(change),
-                // Skip a change that was already read from the store.
-                Ok(change) if self.cursor.covers(&change.to) => {}
-                Ok(_) => self.goal = Some(Box::pin(self.state.snapshot(self.table)).await?),
-                Err(RecvError::Lagged(_)) => return Err(DealerError::TooSlow),
-                Err(RecvError::Closed) => return Err(DealerError::Closed),
+                Step::ReadMissed => Box::pin(self.read_missed()).await?,
+                Step::Split => Box::pin(self.split_first()).await?,
+                Step::Wait(limit) => {
+                    let until_heartbeat = HEARTBEAT.saturating_sub(silent.elapsed());
+                    if until_heartbeat.is_zero() {
+                        return Ok(None);
+                    }
+                    self.receive(limit.min(until_heartbeat)).await?;
+                }
             }
         }
+    }
+
+    /// Decides what [`Follower::next`] does next, without changing anything.
+    fn next_step(&self) -> Step {
+        // Use the newest known state, because a viewer who has since taken a seat is not delayed. If the queue is full,
+        // only `goal` has that state.
+        let newest = self.goal.as_ref().or(self.pending.back().map(|last| &last.table));
+        // End a removed guest's stream immediately, even if delayed changes are still pending.
+        if let Some(closed) = newest.filter(|newest| self.subject.check(newest, &self.viewer).is_err()) {
+            return Step::CheckAccess(Arc::clone(closed));
+        }
+        let has_left = matches!(self.subject, Subject::LeftTable);
+        if has_left && newest.is_none() {
+            return Step::End;
+        }
+        // A viewer who has left was seated up to the last remaining change, so no delay applies.
+        let is_seated = has_left || newest.is_some_and(|newest| !is_spectator(newest, &self.viewer));
+        let held = self.hold_left();
+        let time_left =
+            |first: &Arc<Change>| if is_seated { Duration::ZERO } else { first.time_left(&self.state).max(held) };
+        match self.pending.front().map(time_left) {
+            Some(Duration::ZERO) => Step::Deliver { is_seated },
+            _ if self.goal.is_some() && self.pending.len() < MAX_PENDING => Step::ReadMissed,
+            Some(delay) => match self.time_to_split(delay, held) {
+                Some(Duration::ZERO) => Step::Split,
+                until_split => Step::Wait(until_split.unwrap_or(delay)),
+            },
+            None => Step::Wait(Duration::MAX),
+        }
+    }
+
+    /// Returns what remains of the wait that [`Follower::hold_until_hand`] began.
+    fn hold_left(&self) -> Duration {
+        let (start, length) = &self.hold;
+        if length.is_zero() { Duration::ZERO } else { length.saturating_sub(start.elapsed()) }
+    }
+
+    /// Waits up to `timeout` for a change from the hub, and queues it. If the change does not follow the cursor, or the
+    /// queue is full, sets `goal` so that it is read from the store instead.
+    async fn receive(&mut self, timeout: Duration) -> Result<(), DealerError> {
+        let Ok(received) = tokio::time::timeout(timeout, self.receiver.recv()).await else { return Ok(()) };
+        match received {
+            Ok(change) if change.from == self.cursor && self.pending.len() < MAX_PENDING => self.push(change),
+            // Skip a change that was already read from the store.
+            Ok(change) if self.cursor.covers(&change.to) => {}
+            Ok(_) => self.goal = Some(Box::pin(self.state.snapshot(self.table)).await?),
+            Err(RecvError::Lagged(_)) => return Err(DealerError::TooSlow),
+            Err(RecvError::Closed) => return Err(DealerError::Closed),
+        }
+        Ok(())
     }
 
     /// Returns the time until part of the first pending change can be shown, or `None` if the whole change is released
