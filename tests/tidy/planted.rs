@@ -27,6 +27,7 @@ fn a_module_that_names_another_is_found() {
         ("src/fairness/order.rs", "use self::super::super::world::World;", "may not name world"),
         ("src/fairness/mod.rs", "use super::{engine::Card, world::World};", "may not name world"),
         ("src/fairness/mod.rs", "mod tests { use super::super::world::World; }", "may not name world"),
+        ("src/engine/hand.rs", "use crate::{engine::Card, store::Store};", "engine may not name store"),
         ("src/world.rs", "pub(in crate::cli) fn f() {}", "may not name cli"),
         ("src/world.rs", "use crate::*;", "may not name *"),
         ("src/world.rs", "use crate as house;", "may not name the whole crate"),
@@ -85,7 +86,6 @@ fn a_method_call_that_does_not_lead_down_is_found() {
 #[test]
 fn a_word_out_of_place_is_found() {
     let plants = [
-        ("src/engine/hand.rs", "// see crate::store", "engine/hand.rs:1: paths inside the engine begin with super::"),
         ("src/engine/hand.rs", "\nlet share: f64 = pot;", "hand.rs:2: f64 may not stand in engine"),
         ("src/engine/hand.rs", "let share = 1f32;", "f32 may not stand in engine"),
         ("src/fairness/order.rs", "use std::collections::{BTreeMap, HashMap};", "HashMap may not stand in fairness"),

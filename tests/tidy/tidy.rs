@@ -187,9 +187,6 @@ fn wall_breaches(path: &str, text: &str) -> Vec<(usize, String)> {
             source.modules_named(depth).into_iter().filter(|(_, named)| *named != module && !may.contains(named));
         breaches.extend(foreign.map(|(line, named)| (line, format!("{module} may not name {named}"))));
     }
-    if let (true, Some(at)) = (module == "engine", text.lines().position(|line| line.contains("crate::"))) {
-        breaches.push((at + 1, "paths inside the engine begin with super::".to_owned()));
-    }
     if let Some(at) = text.lines().position(|line| line.contains("Sealed::next"))
         && module == "dealer"
         && path != FORMAT_GATE

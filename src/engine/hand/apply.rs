@@ -3,15 +3,15 @@
 
 use std::sync::Arc;
 
-use super::super::values::card::Card;
-use super::super::values::chips::Chips;
-use super::super::values::cut::Cut;
-use super::super::values::seat::Seat;
 use super::betting::Offer;
 use super::event::{Action, Event, Street};
 use super::opening::Opening;
 use super::player::{Player, Showing};
 use super::{Due, Hand, Outcome, Stage};
+use crate::engine::values::card::Card;
+use crate::engine::values::chips::Chips;
+use crate::engine::values::cut::Cut;
+use crate::engine::values::seat::Seat;
 
 /// The error for an event that cannot have happened in the current state, which means that the record is invalid.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, thiserror::Error)]

@@ -1,12 +1,12 @@
 //! The rules of a betting round (R12 to R22): the price to call, full raises, the cap, and the legal actions with their
 //! amounts.
 
-use super::super::rules::HeadsUpCap;
-use super::super::values::chips::Chips;
-use super::super::values::seat::{Seat, SeatSet};
 use super::event::{Action, Street};
 use super::round::Round;
 use super::{Due, Hand};
+use crate::engine::rules::HeadsUpCap;
+use crate::engine::values::chips::Chips;
+use crate::engine::values::seat::{Seat, SeatSet};
 
 /// A legal action and its amount. In fixed limit, each action has exactly one valid amount.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -59,7 +59,7 @@ impl Legal {
 
 impl Round {
     /// Starts the betting round for the hand's current street.
-    pub(in super::super) fn begin(hand: &Hand) -> Round {
+    pub(in crate::engine) fn begin(hand: &Hand) -> Round {
         let heads_up = hand.rules().heads_up_cap == HeadsUpCap::NotHeadsUp && hand.able().len() == 2;
         Round { uncapped: heads_up, opened: hand.street > Street::Third, ..Round::default() }
     }

@@ -1,11 +1,11 @@
 //! Tracks each player's time bank and missed turns during a hand (R38, R40).
 
-use super::super::values::seat::Seat;
-use super::super::values::time::TimeUsed;
 use super::apply::Impossible;
 use super::betting::Offer;
 use super::event::{Action, Event};
 use super::{Due, Hand};
+use crate::engine::values::seat::Seat;
+use crate::engine::values::time::TimeUsed;
 
 /// The number of consecutive missed turns after which a player counts as absent.
 const ABSENT: u8 = 2;

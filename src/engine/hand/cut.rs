@@ -2,10 +2,10 @@
 
 use std::sync::Arc;
 
-use super::super::values::cut::{Cut, Pledge, Positions};
-use super::super::values::seat::{PerSeat, Seat, SeatSet};
 use super::rejection::Rejection;
 use super::{Due, Hand};
+use crate::engine::values::cut::{Cut, Pledge, Positions};
+use crate::engine::values::seat::{PerSeat, Seat, SeatSet};
 
 /// The cuts that a hand has received so far.
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
@@ -44,7 +44,7 @@ impl Hand {
     }
 
     /// Returns the pledge for the next hand that `seat` sent with its cut.
-    pub(in super::super) fn next_pledge(&self, seat: Seat) -> Option<&Pledge> {
+    pub(in crate::engine) fn next_pledge(&self, seat: Seat) -> Option<&Pledge> {
         self.cut_of(seat)?.1.as_ref()
     }
 

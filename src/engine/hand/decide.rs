@@ -2,15 +2,15 @@
 
 use std::sync::Arc;
 
-use super::super::values::card::Deck;
-use super::super::values::chips::Chips;
-use super::super::values::low::Low;
-use super::super::values::seat::Seat;
 use super::apply::{Impossible, taken};
 use super::betting::{Barred, Legal, Offer};
 use super::event::{Action, Command, Event};
 use super::rejection::Rejection;
 use super::{Due, Hand, Outcome};
+use crate::engine::values::card::Deck;
+use crate::engine::values::chips::Chips;
+use crate::engine::values::low::Low;
+use crate::engine::values::seat::Seat;
 
 /// The error returned by [`decide`].
 #[derive(Clone, Copy, PartialEq, Eq, Debug, thiserror::Error)]

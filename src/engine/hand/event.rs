@@ -2,11 +2,11 @@
 
 use std::sync::Arc;
 
-use super::super::values::card::Card;
-use super::super::values::chips::Chips;
-use super::super::values::cut::{Cut, Pledge, Positions};
-use super::super::values::seat::Seat;
 use super::opening::Opening;
+use crate::engine::values::card::Card;
+use crate::engine::values::chips::Chips;
+use crate::engine::values::cut::{Cut, Pledge, Positions};
+use crate::engine::values::seat::Seat;
 
 /// One of the five deals of a hand, each of which is followed by a betting round.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Default)]

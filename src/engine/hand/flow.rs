@@ -1,15 +1,15 @@
 //! Determines the next step of a hand. The order of antes, cards, betting, showdown and awards follows from the hand's
 //! state alone. Play and replay share this code, so replay rejects any sequence that could not have been played.
 
-use super::super::pots;
-use super::super::values::card::Card;
-use super::super::values::chips::Chips;
-use super::super::values::low::Low;
-use super::super::values::seat::Seat;
 use super::event::Street;
 use super::player::Player;
 use super::round::Round;
 use super::{Due, Hand, Stage};
+use crate::engine::pots;
+use crate::engine::values::card::Card;
+use crate::engine::values::chips::Chips;
+use crate::engine::values::low::Low;
+use crate::engine::values::seat::Seat;
 
 impl Hand {
     /// Advances through the stages until one needs an event, and returns the step that is due.

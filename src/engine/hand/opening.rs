@@ -2,15 +2,15 @@
 
 use std::sync::Arc;
 
-use super::super::rules::HouseRules;
-use super::super::rules::stakes::Stakes;
-use super::super::values::chips::Chips;
-use super::super::values::currency::Currency;
-use super::super::values::cut::Pledge;
-use super::super::values::player_id::PlayerId;
-use super::super::values::player_name::PlayerName;
-use super::super::values::seat::Seat;
-use super::super::values::time::{Clock, TimeUsed};
+use crate::engine::rules::HouseRules;
+use crate::engine::rules::stakes::Stakes;
+use crate::engine::values::chips::Chips;
+use crate::engine::values::currency::Currency;
+use crate::engine::values::cut::Pledge;
+use crate::engine::values::player_id::PlayerId;
+use crate::engine::values::player_name::PlayerName;
+use crate::engine::values::seat::Seat;
+use crate::engine::values::time::{Clock, TimeUsed};
 
 /// The source of a hand's deck.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -102,7 +102,7 @@ impl Settings {
 pub struct Opening {
     /// The hand's number at its table, starting at 1.
     pub number: u64,
-    /// The [`super::super::rules::RULES_REVISION`] of the engine that opened the hand.
+    /// The [`crate::engine::rules::RULES_REVISION`] of the engine that opened the hand.
     pub rules_revision: u32,
     /// The complete settings, so that the record can be read without looking up a preset.
     pub settings: Settings,

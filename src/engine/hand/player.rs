@@ -1,11 +1,11 @@
 //! The state of one player in a hand.
 
-use super::super::values::card::Card;
-use super::super::values::chips::Chips;
-use super::super::values::held::Held;
-use super::super::values::time::TimeUsed;
 use super::event::Street;
 use super::opening::DealtIn;
+use crate::engine::values::card::Card;
+use crate::engine::values::chips::Chips;
+use crate::engine::values::held::Held;
+use crate::engine::values::time::TimeUsed;
 
 /// A player who was dealt in.
 #[expect(clippy::struct_excessive_bools, reason = "the four flags are independent, and each has its own rule")]
@@ -26,19 +26,19 @@ pub struct Player {
     /// Whether the player has acted in the current round.
     pub(super) acted: bool,
     /// Whether the betting is closed to the player: they have acted, and there has been no full raise since (R19).
-    pub(in super::super) closed: bool,
+    pub(in crate::engine) closed: bool,
     /// The deck positions of the down cards, in the order dealt.
-    pub(in super::super) down: Held<u8, 3>,
+    pub(in crate::engine) down: Held<u8, 3>,
     /// The up cards, starting with the door card.
     pub(super) up: Held<Card, 4>,
     /// The down cards, once they are shown.
     pub(super) shown: Held<Card, 3>,
     /// The player's status in the showdown.
-    pub(in super::super) showing: Showing,
+    pub(in crate::engine) showing: Showing,
     /// The street of the player's last bet or raise, and its ordinal among all bets and raises of the hand.
     pub(super) aggression: Option<(Street, u32)>,
     /// The player's time bank usage and missed turns since they sat down.
-    pub(in super::super) time_used: TimeUsed,
+    pub(in crate::engine) time_used: TimeUsed,
 }
 
 /// A player's status in the showdown.
@@ -56,7 +56,7 @@ pub enum Showing {
 }
 
 impl Player {
-    pub(in super::super) fn dealt_in(dealt: &DealtIn) -> Player {
+    pub(in crate::engine) fn dealt_in(dealt: &DealtIn) -> Player {
         Player { brought: dealt.stack, stack: dealt.stack, ..Player::default() }
     }
 

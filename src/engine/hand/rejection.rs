@@ -2,11 +2,11 @@
 
 use std::fmt;
 
-use super::super::values::chips::Chips;
-use super::super::values::seat::Seat;
-use super::super::values::time::Micros;
 use super::betting::{Legal, Offer};
 use super::event::Action;
+use crate::engine::values::chips::Chips;
+use crate::engine::values::seat::Seat;
+use crate::engine::values::time::Micros;
 
 /// The reason why a request was rejected. The request was invalid, and nothing has changed. Variants are listed in
 /// order of precedence: if several apply, the first is returned. No variant contains anything that depends on a hidden

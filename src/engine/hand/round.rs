@@ -1,7 +1,7 @@
 //! The state of a betting round (R17, R19).
 
-use super::super::values::chips::Chips;
 use super::event::{Action, Street};
+use crate::engine::values::chips::Chips;
 
 /// The state of a betting round, including the levels that determine how a short all-in counts (R19).
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
@@ -34,7 +34,7 @@ impl Round {
     }
 
     /// Classifies an increase to `to` as a bet, a completion or a raise.
-    pub(in super::super) fn name(&self, to: Chips, bet: Chips, street: Street) -> Action {
+    pub(in crate::engine) fn name(&self, to: Chips, bet: Chips, street: Street) -> Action {
         if street > Street::Third && self.highest.is_zero() {
             Action::Bet
         } else if self.is_full(to, bet) && self.highest > self.full_level {

@@ -1,13 +1,13 @@
 //! The showdown (R29 to R32, R41) and the awards (R34 to R37).
 
-use super::super::pots::{self, Pot, Winner};
-use super::super::rules::{FirstToShow, LosingHands};
-use super::super::values::card::{Card, CardSet, Deck};
-use super::super::values::low::Low;
-use super::super::values::seat::{Seat, SeatSet};
 use super::event::{Award, Street};
 use super::player::Showing;
 use super::{Due, Hand};
+use crate::engine::pots::{self, Pot, Winner};
+use crate::engine::rules::{FirstToShow, LosingHands};
+use crate::engine::values::card::{Card, CardSet, Deck};
+use crate::engine::values::low::Low;
+use crate::engine::values::seat::{Seat, SeatSet};
 
 impl Hand {
     /// Returns the live players in the order in which they show: clockwise from the player chosen by R29.
@@ -92,7 +92,7 @@ impl Hand {
     }
 
     /// Computes the award of a pot. Either all its winners have shown their cards (R31), or only one player can win it.
-    pub(in super::super) fn award(&self, number: u8) -> Option<Award> {
+    pub(in crate::engine) fn award(&self, number: u8) -> Option<Award> {
         let pots = self.pots();
         let pot = pots.get(usize::from(number))?;
         let rake = *pots::share_rake(&pots, self.rake()).get(usize::from(number))?;

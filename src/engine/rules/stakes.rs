@@ -1,7 +1,7 @@
 //! The ante, bring-in and bet sizes of a table, and their validation (R5 to R7).
 
-use super::super::values::chips::Chips;
 use super::Preset;
+use crate::engine::values::chips::Chips;
 
 /// The stakes of a fixed-limit table. The constructors ensure that they satisfy R7.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -43,7 +43,7 @@ pub enum StakesError {
 
 impl Stakes {
     /// The lowest stakes that R7 allows.
-    pub(in super::super) const LOWEST: Stakes =
+    pub(in crate::engine) const LOWEST: Stakes =
         Stakes { ante: Chips::ZERO, bring_in: Chips::ONE, small_bet: Chips::ONE.double() };
 
     /// Creates stakes from the given amounts.

@@ -1,11 +1,11 @@
 //! The commands that the dealer applies to a table automatically, and the reasons for which a player leaves.
 
-use super::super::values::chips::Chips;
-use super::super::values::seat::Seat;
-use super::super::values::time::Micros;
 use super::Table;
 use super::event::{LeaveCause, TableCommand};
 use super::occupant::Occupant;
+use crate::engine::values::chips::Chips;
+use crate::engine::values::seat::Seat;
+use crate::engine::values::time::Micros;
 
 /// A change that the dealer makes to a table automatically.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]

@@ -1,8 +1,8 @@
 //! Computes the time allowed for a turn, and determines which players are absent (R38, R40).
 
-use super::super::values::seat::Seat;
-use super::super::values::time::{Micros, TimeUsed};
 use super::Table;
+use crate::engine::values::seat::Seat;
+use crate::engine::values::time::{Micros, TimeUsed};
 
 /// The time allowed for the current turn, in microseconds.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]

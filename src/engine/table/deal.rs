@@ -2,18 +2,18 @@
 
 use std::sync::Arc;
 
-use super::super::hand::Hand;
-use super::super::hand::apply::Impossible;
-use super::super::hand::decide::{Refused, decide};
-use super::super::hand::event::{Command, Event};
-use super::super::hand::opening::{DealtIn, DeckBond, Opening, Settings};
-use super::super::hand::rejection::Rejection;
-use super::super::rules::RULES_REVISION;
-use super::super::values::card::Deck;
-use super::super::values::seat::{Seat, SeatSet};
-use super::super::values::time::Micros;
 use super::Table;
 use super::occupant::Occupant;
+use crate::engine::hand::Hand;
+use crate::engine::hand::apply::Impossible;
+use crate::engine::hand::decide::{Refused, decide};
+use crate::engine::hand::event::{Command, Event};
+use crate::engine::hand::opening::{DealtIn, DeckBond, Opening, Settings};
+use crate::engine::hand::rejection::Rejection;
+use crate::engine::rules::RULES_REVISION;
+use crate::engine::values::card::Deck;
+use crate::engine::values::seat::{Seat, SeatSet};
+use crate::engine::values::time::Micros;
 
 impl Table {
     /// Returns the players to deal into the next hand: those who have chips and are neither leaving nor sitting out

@@ -2,18 +2,18 @@
 
 use std::sync::Arc;
 
-use super::super::hand::rejection::Rejection;
-use super::super::values::chips::Chips;
-use super::super::values::cut::Pledge;
-use super::super::values::player_id::PlayerId;
-use super::super::values::player_name::PlayerName;
-use super::super::values::seat::Seat;
-use super::super::values::time::{Micros, Now};
 use super::Table;
 use super::chores::Chore;
 use super::event::{LeaveCause, TableCommand, TableEvent};
 use super::occupant::Occupant;
 use super::settings::TableSettings;
+use crate::engine::hand::rejection::Rejection;
+use crate::engine::values::chips::Chips;
+use crate::engine::values::cut::Pledge;
+use crate::engine::values::player_id::PlayerId;
+use crate::engine::values::player_name::PlayerName;
+use crate::engine::values::seat::Seat;
+use crate::engine::values::time::{Micros, Now};
 
 /// The kind of caller that issued a command.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]

@@ -3,13 +3,13 @@
 
 use std::sync::Arc;
 
-use super::super::hand::opening::CardKey;
-use super::super::values::chips::Chips;
-use super::super::values::cut::Pledge;
-use super::super::values::player_id::PlayerId;
-use super::super::values::player_name::PlayerName;
-use super::super::values::seat::Seat;
 use super::settings::TableSettings;
+use crate::engine::hand::opening::CardKey;
+use crate::engine::values::chips::Chips;
+use crate::engine::values::cut::Pledge;
+use crate::engine::values::player_id::PlayerId;
+use crate::engine::values::player_name::PlayerName;
+use crate::engine::values::seat::Seat;
 
 /// A request to change a table, as opposed to its current hand.
 #[derive(Clone, PartialEq, Eq, Debug)]

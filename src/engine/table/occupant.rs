@@ -1,11 +1,11 @@
 //! The state of a seated player, which persists between hands.
 
-use super::super::hand::opening::CardKey;
-use super::super::values::cut::Pledge;
-use super::super::values::player_id::PlayerId;
-use super::super::values::player_name::PlayerName;
-use super::super::values::time::Micros;
 use super::event::TableEvent;
+use crate::engine::hand::opening::CardKey;
+use crate::engine::values::cut::Pledge;
+use crate::engine::values::player_id::PlayerId;
+use crate::engine::values::player_name::PlayerName;
+use crate::engine::values::time::Micros;
 
 /// A player who has a seat at a table.
 #[derive(Clone, PartialEq, Eq, Debug)]
@@ -86,7 +86,7 @@ impl Occupant {
     }
 
     /// Applies an event that concerns this player. The `Table` handles any movement of chips.
-    pub(in super::super) fn apply(&mut self, event: &TableEvent, at: Micros) {
+    pub(in crate::engine) fn apply(&mut self, event: &TableEvent, at: Micros) {
         match event {
             TableEvent::SatOut { sitting_out, .. } => {
                 self.sitting_out = *sitting_out;

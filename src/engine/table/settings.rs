@@ -2,17 +2,17 @@
 
 use std::sync::Arc;
 
-use super::super::hand::Hand;
-use super::super::hand::opening::Settings;
-use super::super::values::chips::Chips;
-use super::super::values::currency::Currency;
-use super::super::values::cut::Pledge;
-use super::super::values::player_id::PlayerId;
-use super::super::values::seat::{PerSeat, Seat};
-use super::super::values::time::{Micros, Now};
 use super::occupant::Occupant;
 use super::stops::{Stops, TournamentKey};
 use super::tournament::Tournament;
+use crate::engine::hand::Hand;
+use crate::engine::hand::opening::Settings;
+use crate::engine::values::chips::Chips;
+use crate::engine::values::currency::Currency;
+use crate::engine::values::cut::Pledge;
+use crate::engine::values::player_id::PlayerId;
+use crate::engine::values::seat::{PerSeat, Seat};
+use crate::engine::values::time::{Micros, Now};
 
 /// The settings of a table. Changes apply from the next hand on.
 #[derive(Clone, PartialEq, Eq, Debug)]
@@ -210,7 +210,7 @@ impl TableState {
 
     /// Returns the minimum and maximum buy-in for `player`. The maximum is raised if necessary, so that a returning
     /// player can always bring back their previous stack.
-    pub(in super::super) fn buy_in(&self, player: &PlayerId, now: Now) -> (Chips, Option<Chips>) {
+    pub(in crate::engine) fn buy_in(&self, player: &PlayerId, now: Now) -> (Chips, Option<Chips>) {
         let left = self.departures.iter().find(|left| left.player == *player && now.since(left.at) < self.window());
         let brings = left.map_or(Chips::ZERO, |left| left.chips);
         (self.settings.min_buy_in.max(brings), self.settings.max_buy_in.map(|most| most.max(brings)))

@@ -1,7 +1,7 @@
 //! The shared clock of a tournament, which stops during pauses and outages (R43).
 
-use super::super::values::currency::Currency;
-use super::super::values::time::Micros;
+use crate::engine::values::currency::Currency;
+use crate::engine::values::time::Micros;
 
 /// A summary of the times when a tournament's clock was stopped. Each table stores a copy, so that a hand's level can
 /// be derived from the table's records alone.

@@ -1,9 +1,9 @@
 //! The schedule of a tournament (R43). The current level is computed from the time and the clock's stops, so there is
 //! no timer that could be lost.
 
-use super::super::rules::stakes::Stakes;
-use super::super::values::time::Micros;
 use super::stops::Stops;
+use crate::engine::rules::stakes::Stakes;
+use crate::engine::values::time::Micros;
 
 /// One entry in a tournament's schedule: a level of play or a break.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]

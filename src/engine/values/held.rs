@@ -14,7 +14,7 @@ impl<T: Copy, const N: usize> Default for Held<T, N> {
 
 impl<T: Copy, const N: usize> Held<T, N> {
     /// Appends a value, or returns `false` if the list is full.
-    pub(in super::super) fn push(&mut self, item: T) -> bool {
+    pub(in crate::engine) fn push(&mut self, item: T) -> bool {
         let free = self.items.iter_mut().find(|slot| slot.is_none());
         free.map(|slot| *slot = Some(item)).is_some()
     }

@@ -1,13 +1,13 @@
 //! Decides who may see which down cards, and when (R32, and promise 3 in `docs/guarantees.md`). This module never reads
 //! a card.
 
-use super::super::hand::Hand;
-use super::super::hand::opening::CardKey;
-use super::super::hand::player::Showing;
-use super::super::rules::MuckedHands;
-use super::super::values::player_id::PlayerId;
-use super::super::values::seat::Seat;
 use super::{Status, status};
+use crate::engine::hand::Hand;
+use crate::engine::hand::opening::CardKey;
+use crate::engine::hand::player::Showing;
+use crate::engine::rules::MuckedHands;
+use crate::engine::values::player_id::PlayerId;
+use crate::engine::values::seat::Seat;
 
 /// The person for whom a view of a hand is built.
 #[derive(Clone, PartialEq, Eq, Debug)]

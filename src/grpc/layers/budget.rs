@@ -273,8 +273,8 @@ mod tests {
     use tokio::time::timeout;
     use tower::{ServiceExt, service_fn};
 
-    use super::super::limits::{Allowance, Allowances};
     use super::*;
+    use crate::grpc::layers::limits::{Allowance, Allowances};
 
     const WAIT: Duration = Duration::from_millis(200);
     const LIST: &str = "/razz.dealer.v1.TableService/ListTables";
