@@ -1,49 +1,49 @@
-//! A planted breach of every rule must be found. Code that only looks like a breach must pass.
+//! Tests that each rule detects a planted violation, and accepts code that only resembles one.
 
-use super::floors::method_breaches;
-use super::{MACHINE, WORLD_LINT, breaches};
+use super::layers::method_violations;
+use super::{LOCAL_FOLDERS, WORLD_LINT, violations};
 
-fn found(path: &str, text: &str, what: &str) {
-    let all = breaches(path, text);
-    assert!(all.iter().any(|breach| breach.contains(what)), "{path}: {text}\nnot found: {what}, but {all:?}");
+fn assert_detected(path: &str, text: &str, what: &str) {
+    let all = violations(path, text);
+    assert!(all.iter().any(|violation| violation.contains(what)), "{path}: {text}\nnot found: {what}, but {all:?}");
 }
 
 #[test]
-fn a_module_that_names_another_is_found() {
+fn forbidden_module_import_is_detected() {
     let plants = [
         (
             "src/ledger.rs",
             "use crate::engine::Hand;\nuse crate::store::Store;",
-            "src/ledger.rs:2: ledger may not name store",
+            "src/ledger.rs:2: ledger may not import store",
         ),
         (
             "src/store/sqlite.rs",
             "use crate::{\n    ledger::Account,\n    grpc,\n};",
-            "sqlite.rs:3: store may not name grpc",
+            "sqlite.rs:3: store may not import grpc",
         ),
-        ("src/store/sqlite.rs", "use crate::{ledger::{Account, Transfer}, dealer::{self}};", "may not name dealer"),
-        ("src/fairness/order.rs", "fn f() -> crate::world::World { todo() }", "may not name world"),
-        ("src/fairness/order.rs", "use super::super::world::World;", "may not name world"),
-        ("src/fairness/order.rs", "use self::super::super::world::World;", "may not name world"),
-        ("src/fairness/mod.rs", "use super::{engine::Card, world::World};", "may not name world"),
-        ("src/fairness/mod.rs", "mod tests { use super::super::world::World; }", "may not name world"),
-        ("src/engine/hand.rs", "use crate::{engine::Card, store::Store};", "engine may not name store"),
-        ("src/world.rs", "pub(in crate::cli) fn f() {}", "may not name cli"),
-        ("src/world.rs", "use crate::*;", "may not name *"),
-        ("src/world.rs", "use crate as house;", "may not name the whole crate"),
-        ("src/world.rs", "use crate::{self as house};", "may not name self"),
-        ("src/world.rs", "use razz_dealer::engine::Card;", "may not name the whole crate"),
-        ("src/world.rs", "use super as house;", "may not name the whole crate"),
-        ("src/store/mod.rs", "use self::{super::dealer::Dealer};", "may not name the whole crate"),
-        ("src/parlour.rs", "", "parlour is a module that the table of walls does not have"),
+        ("src/store/sqlite.rs", "use crate::{ledger::{Account, Transfer}, dealer::{self}};", "may not import dealer"),
+        ("src/fairness/order.rs", "fn f() -> crate::world::World { todo() }", "may not import world"),
+        ("src/fairness/order.rs", "use super::super::world::World;", "may not import world"),
+        ("src/fairness/order.rs", "use self::super::super::world::World;", "may not import world"),
+        ("src/fairness/mod.rs", "use super::{engine::Card, world::World};", "may not import world"),
+        ("src/fairness/mod.rs", "mod tests { use super::super::world::World; }", "may not import world"),
+        ("src/engine/hand.rs", "use crate::{engine::Card, store::Store};", "engine may not import store"),
+        ("src/world.rs", "pub(in crate::cli) fn f() {}", "may not import cli"),
+        ("src/world.rs", "use crate::*;", "may not import *"),
+        ("src/world.rs", "use crate as house;", "may not import the whole crate"),
+        ("src/world.rs", "use crate::{self as house};", "may not import self"),
+        ("src/world.rs", "use razz_dealer::engine::Card;", "may not import the whole crate"),
+        ("src/world.rs", "use super as house;", "may not import the whole crate"),
+        ("src/store/mod.rs", "use self::{super::dealer::Dealer};", "may not import the whole crate"),
+        ("src/parlour.rs", "", "parlour is missing from ALLOWED_IMPORTS"),
     ];
     for (path, text, what) in plants {
-        found(path, text, what);
+        assert_detected(path, text, what);
     }
 }
 
 #[test]
-fn an_import_that_does_not_lead_down_is_found() {
+fn import_from_higher_layer_is_detected() {
     let plants = [
         ("state/cache.rs", "\nuse crate::dealer::view::show;", "cache.rs:2: state may not use view"),
         ("state/cache.rs", "use super::super::watch::Hub;", "state may not use watch"),
@@ -57,17 +57,17 @@ fn an_import_that_does_not_lead_down_is_found() {
         ),
         ("command/hands.rs", "use crate::dealer::query::Lobby;", "command may not use query"),
         ("error.rs", "use super::state::State;", "error may not use state"),
-        ("watch/hub.rs", "use crate::dealer::TableRequest;", "import TableRequest from its floor"),
-        ("watch/hub.rs", "use crate::dealer::*;", "import * from its floor"),
-        ("attic/mod.rs", "", "attic has no floor in src/dealer"),
+        ("watch/hub.rs", "use crate::dealer::TableRequest;", "import TableRequest from its layer"),
+        ("watch/hub.rs", "use crate::dealer::*;", "import * from its layer"),
+        ("attic/mod.rs", "", "attic has no layer in src/dealer"),
     ];
     for (path, text, what) in plants {
-        found(&format!("src/dealer/{path}"), text, what);
+        assert_detected(&format!("src/dealer/{path}"), text, what);
     }
 }
 
 #[test]
-fn a_method_call_that_does_not_lead_down_is_found() {
+fn method_call_into_higher_layer_is_detected() {
     let play =
         ("src/dealer/command/hands.rs".to_owned(), "impl Dealer {\n    pub async fn play(&self) {}\n}".to_owned());
     let plants = [
@@ -78,48 +78,52 @@ fn a_method_call_that_does_not_lead_down_is_found() {
         ("watch/hub.rs", "impl Hub {\n    fn f(&self) { self.play() }\n}", None),
     ];
     for (path, text, what) in plants {
-        let all = method_breaches(&[play.clone(), (format!("src/dealer/{path}"), text.to_owned())]);
+        let all = method_violations(&[play.clone(), (format!("src/dealer/{path}"), text.to_owned())]);
         assert!(what.map_or(all.is_empty(), |what| all.iter().any(|it| it.contains(what))), "{path}: {text}\n{all:?}");
     }
 }
 
 #[test]
-fn a_word_out_of_place_is_found() {
+fn banned_word_is_detected() {
     let plants = [
-        ("src/engine/hand.rs", "\nlet share: f64 = pot;", "hand.rs:2: f64 may not stand in engine"),
-        ("src/engine/hand.rs", "let share = 1f32;", "f32 may not stand in engine"),
-        ("src/fairness/order.rs", "use std::collections::{BTreeMap, HashMap};", "HashMap may not stand in fairness"),
-        ("src/ledger.rs", "use std::{fmt, time::Duration};", "std::time may not stand in ledger"),
-        ("src/record/mod.rs", "let now = std::time::now();", "std::time may not stand in record"),
-        ("src/ledger.rs", "async fn think() {}", "async* may not stand in ledger"),
-        ("src/engine/card.rs", "#[derive(serde::Serialize)]", "serde* may not stand in engine"),
-        ("src/record/mod.rs", "use tokio_stream::Stream;", "tokio* may not stand in record"),
-        ("src/dealer/mod.rs", "use tonic_types::Status;", "tonic* may not stand in dealer"),
-        ("src/dealer/mod.rs", "Sealed::next(&stream, tip, bytes)", "make records with State::chain"),
-        ("src/cli/mod.rs", "use sqlx::Row;", "sqlx* may not stand in cli"),
-        ("src/grpc/mod.rs", "use crate::store::sqlite::SqliteStore;", "sqlite may not stand in grpc"),
-        ("src/audit/mod.rs", "let q =\n    \"SELECT 1\";", "src/audit/mod.rs:2: SQL stands in the store only"),
-        ("src/audit/mod.rs", "let q = r#\"\n  UPDATE heads SET \"seq\" = 1\"#;", "SQL stands in the store only"),
+        ("src/engine/hand.rs", "\nlet share: f64 = pot;", "hand.rs:2: f64 is not allowed in engine"),
+        ("src/engine/hand.rs", "let share = 1f32;", "f32 is not allowed in engine"),
+        ("src/fairness/order.rs", "use std::collections::{BTreeMap, HashMap};", "HashMap is not allowed in fairness"),
+        ("src/ledger.rs", "use std::{fmt, time::Duration};", "std::time is not allowed in ledger"),
+        ("src/record/mod.rs", "let now = std::time::now();", "std::time is not allowed in record"),
+        ("src/ledger.rs", "async fn think() {}", "async* is not allowed in ledger"),
+        ("src/engine/card.rs", "#[derive(serde::Serialize)]", "serde* is not allowed in engine"),
+        ("src/record/mod.rs", "use tokio_stream::Stream;", "tokio* is not allowed in record"),
+        ("src/dealer/mod.rs", "use tonic_types::Status;", "tonic* is not allowed in dealer"),
+        ("src/dealer/mod.rs", "Sealed::next(&stream, tip, bytes)", "create records with State::chain"),
+        ("src/cli/mod.rs", "use sqlx::Row;", "sqlx* is not allowed in cli"),
+        ("src/grpc/mod.rs", "use crate::store::sqlite::SqliteStore;", "sqlite is not allowed in grpc"),
+        ("src/audit/mod.rs", "let q =\n    \"SELECT 1\";", "src/audit/mod.rs:2: SQL is allowed only in the store"),
+        ("src/audit/mod.rs", "let q = r#\"\n  UPDATE heads SET \"seq\" = 1\"#;", "SQL is allowed only in the store"),
     ];
     for (path, text, what) in plants {
-        found(path, text, what);
+        assert_detected(path, text, what);
     }
 }
 
 #[test]
-fn a_file_out_of_bounds_is_found() {
-    found("src/main.rs", &"\n".repeat(61), "61 lines, at most 60");
-    found("tests/rules/low.rs", &"\n".repeat(401), "401 lines, at most 400");
-    found("proto/razz/dealer/v1/types.proto", &"\n".repeat(401), "401 lines, at most 400");
-    found(".ci/run", &"x".repeat(121), "121 characters, at most 120");
-    found("src/cli/mod.rs", &format!("#![allow(clippy::{WORLD_LINT})]"), "only src/world.rs may read a clock");
-    for folder in MACHINE {
-        found("README.md", &format!("Look into `{folder}dealer`."), "is a folder of somebody's machine");
+fn oversized_or_machine_specific_file_is_detected() {
+    assert_detected("src/main.rs", &"\n".repeat(61), "61 lines, at most 60");
+    assert_detected("tests/rules/low.rs", &"\n".repeat(401), "401 lines, at most 400");
+    assert_detected("proto/razz/dealer/v1/types.proto", &"\n".repeat(401), "401 lines, at most 400");
+    assert_detected(".ci/run", &"x".repeat(121), "121 characters, at most 120");
+    assert_detected(
+        "src/cli/mod.rs",
+        &format!("#![allow(clippy::{WORLD_LINT})]"),
+        "only src/world.rs may read a clock",
+    );
+    for folder in LOCAL_FOLDERS {
+        assert_detected("README.md", &format!("Look into `{folder}dealer`."), "is specific to one machine");
     }
 }
 
 #[test]
-fn what_only_looks_like_a_breach_is_let_alone() {
+fn code_that_only_resembles_a_violation_passes() {
     let innocent = [
         ("src/ledger.rs", "// crate::store\n/* crate::store /* crate::grpc */ */ use crate::engine::{Hand, Seat};"),
         (
@@ -141,9 +145,9 @@ fn what_only_looks_like_a_breach_is_let_alone() {
         ("Cargo.lock", "a line may be as long as it likes"),
     ];
     for (path, text) in innocent {
-        let all = breaches(path, text);
+        let all = violations(path, text);
         assert!(all.is_empty(), "{path}: {text}\n{all:?}");
     }
     // The folder's name may be in the middle of another path.
-    assert_eq!(breaches("README.md", &format!("deploy{}x", MACHINE[0])), Vec::<String>::new());
+    assert_eq!(violations("README.md", &format!("deploy{}x", LOCAL_FOLDERS[0])), Vec::<String>::new());
 }

@@ -1,4 +1,4 @@
-//! Reads Rust source only as far as the walls need it: the paths, the words and the string literals of a file.
+//! A minimal Rust lexer for the dependency rules. It extracts a file's paths, identifiers and string literals.
 
 /// A source file without its comments: tokens with their line numbers, and string literals in a separate list.
 pub struct Source {
@@ -8,7 +8,7 @@ pub struct Source {
 }
 
 impl Source {
-    /// Reads a source file.
+    /// Splits a source file into tokens and string literals.
     pub fn read(text: &str) -> Source {
         let chars: Vec<char> = text.chars().collect();
         let mut source = Source { tokens: Vec::new(), texts: Vec::new() };
@@ -19,12 +19,12 @@ impl Source {
             let taken = if rest.starts_with(&['/', '/']) {
                 rest.iter().take_while(|c| **c != '\n').count()
             } else if rest.starts_with(&['/', '*']) {
-                block_comment(rest)
-            } else if let Some((open, inside, close)) = text_literal(rest) {
+                block_comment_length(rest)
+            } else if let Some((open, inside, close)) = string_literal_lengths(rest) {
                 source.texts.push((line, rest[open..open + inside].iter().collect()));
                 open + inside + close
             } else if rest[0] == '\'' {
-                quote(rest)
+                char_literal_length(rest)
             } else if word > 0 {
                 source.tokens.push((line, rest[..word].iter().collect()));
                 word
@@ -47,8 +47,8 @@ impl Source {
         self.tokens.get(at).map_or("", |(_, token)| token)
     }
 
-    /// The next name in the path at `at`. If a group in braces follows, the first name of each of its paths.
-    fn heads(&self, at: usize) -> Vec<(usize, &str)> {
+    /// Returns the path segment at `at`. For a group in braces, returns the first segment of each of its paths.
+    fn first_segments(&self, at: usize) -> Vec<(usize, &str)> {
         let head = |at: usize| (self.tokens.get(at).map_or(0, |(line, _)| *line), self.token(at));
         if self.token(at) != "{" {
             return vec![head(at)];
@@ -70,10 +70,9 @@ impl Source {
         heads
     }
 
-    /// The names from the crate's root that a file uses. `file_depth` is the depth of the file's own module. Code that
-    /// could hide such a name is returned as `the whole crate`: another name for the crate, or `super` in the middle of
-    /// a group.
-    pub fn modules_named(&self, file_depth: usize) -> Vec<(usize, &str)> {
+    /// Returns the top-level modules that a file uses. `file_depth` is the depth of the file's own module. Code that
+    /// could hide such a use is returned as `the whole crate`: an alias of the crate, or `super` inside a group.
+    pub fn modules_used(&self, file_depth: usize) -> Vec<(usize, &str)> {
         let (mut named, mut braces) = (Vec::new(), Vec::new());
         let mut in_use = false;
         for (at, (line, token)) in self.tokens.iter().enumerate() {
@@ -83,7 +82,7 @@ impl Source {
                 "}" => drop(braces.pop()),
                 "use" => in_use = true,
                 ";" => in_use = false,
-                "crate" if self.token(at + 1) == "::" => named.extend(self.heads(at + 2)),
+                "crate" if self.token(at + 1) == "::" => named.extend(self.first_segments(at + 2)),
                 "crate" if before(2) != "pub" => named.push((*line, "the whole crate")),
                 "razz_dealer" => named.push((*line, "the whole crate")),
                 "super" if in_use && ["{", ","].contains(&before(1)) => named.push((*line, "the whole crate")),
@@ -92,7 +91,7 @@ impl Source {
                     let ups = (at..self.tokens.len()).step_by(2).take_while(|up| self.token(*up) == "super").count();
                     let after = at + 2 * ups;
                     if ups >= depth && self.token(after - 1) == "::" {
-                        named.extend(self.heads(after));
+                        named.extend(self.first_segments(after));
                     } else if ups >= depth && before(2) != "pub" {
                         named.push((*line, "the whole crate"));
                     }
@@ -103,8 +102,8 @@ impl Source {
         named
     }
 
-    /// All paths that begin with `crate` or `super`, from the crate's root, with groups expanded. `module` is the path
-    /// of the file's own module.
+    /// Returns all paths that begin with `crate` or `super` as absolute paths, with groups expanded. `module` is the
+    /// path of the file's own module.
     pub fn paths(&self, module: &[&str]) -> Vec<(usize, Vec<String>)> {
         let (mut paths, mut braces) = (Vec::new(), Vec::new());
         for at in 0..self.tokens.len() {
@@ -122,7 +121,7 @@ impl Source {
         paths
     }
 
-    /// Adds the paths of the tree that begins at `at`, and returns where it ends.
+    /// Adds the paths of the use tree that begins at `at`, and returns where it ends.
     fn expand(&self, mut at: usize, mut path: Vec<String>, paths: &mut Vec<(usize, Vec<String>)>) -> usize {
         match self.token(at) {
             "{" => {
@@ -142,12 +141,14 @@ impl Source {
         at + if self.token(at + 1) == "as" { 3 } else { 1 }
     }
 
-    /// The first line that uses a word. The word is an identifier, the start of identifiers followed by `*`, or a
-    /// module of `std`.
-    pub fn uses(&self, word: &str) -> Option<usize> {
+    /// Returns the first line that uses `word`, which is an identifier, a prefix followed by `*`, or a module of `std`.
+    pub fn first_use(&self, word: &str) -> Option<usize> {
         if let Some(module) = word.strip_prefix("std::") {
             let paths = (0..self.tokens.len()).filter(|at| self.token(*at) == "std" && self.token(at + 1) == "::");
-            return paths.flat_map(|at| self.heads(at + 2)).find(|(_, head)| *head == module).map(|(line, _)| line);
+            return paths
+                .flat_map(|at| self.first_segments(at + 2))
+                .find(|(_, head)| *head == module)
+                .map(|(line, _)| line);
         }
         let fits = |token: &str| match word.strip_suffix('*') {
             Some(start) => token.starts_with(start),
@@ -158,8 +159,8 @@ impl Source {
     }
 }
 
-/// The length of a block comment. Block comments can be nested.
-fn block_comment(rest: &[char]) -> usize {
+/// Returns the length of a block comment. Block comments can be nested.
+fn block_comment_length(rest: &[char]) -> usize {
     let (mut depth, mut at) = (0, 0);
     while at < rest.len() {
         let step = match rest[at..] {
@@ -176,8 +177,8 @@ fn block_comment(rest: &[char]) -> usize {
     at
 }
 
-/// The lengths of the opening, the content and the end of a string literal, plain or raw.
-fn text_literal(rest: &[char]) -> Option<(usize, usize, usize)> {
+/// Returns the lengths of the opening delimiter, content and closing delimiter of a plain or raw string literal.
+fn string_literal_lengths(rest: &[char]) -> Option<(usize, usize, usize)> {
     let prefix = rest.iter().take_while(|c| ['b', 'c', 'r'].contains(*c)).count();
     let hashes = rest[prefix..].iter().take_while(|c| **c == '#').count();
     let open = prefix + hashes + 1;
@@ -196,8 +197,8 @@ fn text_literal(rest: &[char]) -> Option<(usize, usize, usize)> {
     Some((open, inside, (1 + hashes).min(rest.len() - open - inside)))
 }
 
-/// The length of what a single quote begins: a character literal, or the quote of a lifetime.
-fn quote(rest: &[char]) -> usize {
+/// Returns the length of a character literal, or 1 if the quote begins a lifetime.
+fn char_literal_length(rest: &[char]) -> usize {
     match rest {
         [_, '\\', _, tail @ ..] => 3 + tail.iter().take_while(|c| **c != '\'').count() + 1,
         [_, _, '\'', ..] => 3,

@@ -1,7 +1,7 @@
-//! The rules of the source tree: which module or floor may use which, what belongs where, and how long a file may be.
-//! Each rule is also tested on a deliberate breach, so a rule that no longer works is noticed.
+//! Checks the rules of the source tree: the dependencies between modules and layers, file locations and file sizes.
+//! `planted` tests each rule on a deliberate violation, so that a broken rule is noticed.
 
-mod floors;
+mod layers;
 mod planted;
 mod source;
 
@@ -10,8 +10,8 @@ use std::path::Path;
 
 use source::Source;
 
-/// The modules of `src/`, and the modules that each may name. [`ARCHITECTURE`] shows the same table.
-const WALLS: &[(&str, &[&str])] = &[
+/// The modules of `src/`, and the modules that each may use. [`ARCHITECTURE`] shows the same table.
+const ALLOWED_IMPORTS: &[(&str, &[&str])] = &[
     ("engine", &[]),
     ("input", &[]),
     ("text", &[]),
@@ -100,14 +100,14 @@ const WALLS: &[(&str, &[&str])] = &[
 ];
 const ALL: &[&str] = &["all"];
 
-/// The only place where the dealer makes a record.
-const FORMAT_GATE: &str = "src/dealer/state/upgrade.rs";
+/// The only file in which the dealer may create a record.
+const RECORD_CREATOR: &str = "src/dealer/state/upgrade.rs";
 
 const ARCHITECTURE: &str = "docs/architecture.md";
 
-/// Words that must not occur in these modules. A word is a whole identifier, or its start before `*`; `std::x` is that
-/// module of the standard library, however it is named.
-const BANS: &[(&[&str], &[&str])] = &[
+/// Words that must not occur in the listed modules. A word is an identifier, or a prefix followed by `*`. `std::x`
+/// matches that module of the standard library, also inside a group of imports.
+const BANNED_WORDS: &[(&[&str], &[&str])] = &[
     (
         &["engine", "fairness", "ledger", "record", "replay", "sha256", "text"],
         &["tokio*", "async*", "await", "std::time", "std::fs", "std::net", "std::env", "HashMap", "HashSet", "serde*"],
@@ -118,8 +118,8 @@ const BANS: &[(&[&str], &[&str])] = &[
     (&["grpc"], &["sqlite", "SqliteStore", "postgres", "PostgresStore"]),
 ];
 
-/// Words that may occur in these modules only.
-const HOMES: &[(&[&str], &[&str])] = &[
+/// Words that may occur only in the listed modules.
+const RESTRICTED_WORDS: &[(&[&str], &[&str])] = &[
     (&["grpc", "client", "pb", "telemetry"], &["tonic*"]),
     (&["grpc", "client", "pb"], &["tower"]),
     (&["store"], &["sqlx*"]),
@@ -155,104 +155,104 @@ const TOP: &[&str] = &[
     ".gitignore",
 ];
 
-/// The lint that keeps clocks and randomness in the world; joined from parts, so that this file does not contain the
-/// name.
+/// The lint that confines clocks and randomness to `world`. It is concatenated so that this file passes its own check.
 const WORLD_LINT: &str = concat!("disallowed", "_methods");
 
-/// Folders that exist only on somebody's machine.
-const MACHINE: &[&str] = &[concat!("/ho", "me/"), concat!("/ro", "ot/"), concat!("/tm", "p/"), concat!("/wo", "rk/")];
+/// Folders that are specific to one developer's machine.
+const LOCAL_FOLDERS: &[&str] =
+    &[concat!("/ho", "me/"), concat!("/ro", "ot/"), concat!("/tm", "p/"), concat!("/wo", "rk/")];
 
 const FILE_LINES: usize = 400;
 const MAIN_LINES: usize = 60;
 const LINE_CHARS: usize = 120;
 
-/// The module of a file in `src/`, and how deep in modules the file is.
-fn module(path: &str) -> Option<(&str, usize)> {
+/// Returns the top-level module of a file in `src/`, and the nesting depth of the file's own module.
+fn top_module(path: &str) -> Option<(&str, usize)> {
     let inner = path.strip_prefix("src/")?.strip_suffix(".rs")?;
     let inner = inner.strip_suffix("/mod").unwrap_or(inner);
     let depth = if ["lib", "main"].contains(&inner) { 0 } else { inner.split('/').count() };
     Some((inner.split('/').next()?, depth))
 }
 
-/// All breaches of the walls in a source file.
-fn wall_breaches(path: &str, text: &str) -> Vec<(usize, String)> {
-    let Some((module, depth)) = module(path) else { return Vec::new() };
-    let Some((_, may)) = WALLS.iter().find(|(name, _)| *name == module) else {
-        return vec![(1, format!("{module} is a module that the table of walls does not have"))];
+/// Returns all violations of the dependency rules in a source file.
+fn dependency_violations(path: &str, text: &str) -> Vec<(usize, String)> {
+    let Some((module, depth)) = top_module(path) else { return Vec::new() };
+    let Some((_, allowed)) = ALLOWED_IMPORTS.iter().find(|(name, _)| *name == module) else {
+        return vec![(1, format!("{module} is missing from ALLOWED_IMPORTS"))];
     };
     let source = Source::read(text);
-    let mut breaches = Vec::new();
-    if *may != ALL {
+    let mut violations = Vec::new();
+    if *allowed != ALL {
         let foreign =
-            source.modules_named(depth).into_iter().filter(|(_, named)| *named != module && !may.contains(named));
-        breaches.extend(foreign.map(|(line, named)| (line, format!("{module} may not name {named}"))));
+            source.modules_used(depth).into_iter().filter(|(_, named)| *named != module && !allowed.contains(named));
+        violations.extend(foreign.map(|(line, named)| (line, format!("{module} may not import {named}"))));
     }
     if let Some(at) = text.lines().position(|line| line.contains("Sealed::next"))
         && module == "dealer"
-        && path != FORMAT_GATE
+        && path != RECORD_CREATOR
     {
-        breaches.push((at + 1, "make records with State::chain, which checks their format".to_owned()));
+        violations.push((at + 1, "create records with State::chain, which checks their format".to_owned()));
     }
-    let banned = BANS.iter().filter(|(modules, _)| modules.contains(&module));
-    let homeless = HOMES.iter().filter(|(modules, _)| !modules.contains(&module));
-    for word in banned.chain(homeless).flat_map(|(_, words)| *words) {
-        breaches.extend(source.uses(word).map(|line| (line, format!("{word} may not stand in {module}"))));
+    let banned = BANNED_WORDS.iter().filter(|(modules, _)| modules.contains(&module));
+    let restricted = RESTRICTED_WORDS.iter().filter(|(modules, _)| !modules.contains(&module));
+    for word in banned.chain(restricted).flat_map(|(_, words)| *words) {
+        violations.extend(source.first_use(word).map(|line| (line, format!("{word} is not allowed in {module}"))));
     }
     for (line, text) in source.texts.iter().filter(|_| module != "store") {
         let mut words = text.split_whitespace();
         if words.next().is_some_and(|word| SQL.contains(&word)) && words.next().is_some() {
-            breaches.push((*line, "SQL stands in the store only".to_owned()));
+            violations.push((*line, "SQL is allowed only in the store".to_owned()));
         }
     }
-    breaches
+    violations
 }
 
-/// All breaches of the rules of size and place in a file.
-fn size_breaches(path: &str, text: &str) -> Vec<(usize, String)> {
-    let mut breaches = Vec::new();
+/// Returns all violations of the size and location rules in a file.
+fn size_violations(path: &str, text: &str) -> Vec<(usize, String)> {
+    let mut violations = Vec::new();
     let lines = text.lines().count();
     let limit = if path == "src/main.rs" { MAIN_LINES } else { FILE_LINES };
-    // What a script has recorded of a release, in a folder with the name of its commit.
+    // A frozen release is generated, and its folder is named after its commit.
     let folder = path.strip_prefix("tests/compat/").and_then(|rest| rest.split_once('/'));
     let is_frozen = folder.is_some_and(|(name, _)| name.len() == 7 && name.chars().all(|c| c.is_ascii_hexdigit()));
     let kind = Path::new(path).extension().and_then(|kind| kind.to_str()).unwrap_or("script");
     if ["rs", "proto", "sql", "hand", "script"].contains(&kind) && lines > limit && !is_frozen {
-        breaches.push((lines, format!("{lines} lines, at most {limit} are allowed")));
+        violations.push((lines, format!("{lines} lines, at most {limit} are allowed")));
     }
     for (number, line) in (1..).zip(text.lines()) {
         let length = line.chars().count();
         let is_free = is_frozen || ["lock", "md"].contains(&kind) || path.starts_with("tests/fuzz/inputs/");
         if !is_free && length > LINE_CHARS {
-            breaches.push((number, format!("{length} characters, at most {LINE_CHARS} are allowed")));
+            violations.push((number, format!("{length} characters, at most {LINE_CHARS} are allowed")));
         }
         if kind == "rs" && path != "src/world.rs" && line.contains(WORLD_LINT) {
-            breaches.push((number, "only src/world.rs may read a clock or draw at random".to_owned()));
+            violations.push((number, "only src/world.rs may read a clock or draw random numbers".to_owned()));
         }
-        for folder in MACHINE {
-            // In the middle of a path it is another folder.
+        for folder in LOCAL_FOLDERS {
+            // A match in the middle of a path is a different folder.
             let inside = |before: &str| before.ends_with(|c: char| c.is_alphanumeric() || "._-})".contains(c));
             if line.match_indices(folder).any(|(at, _)| !inside(&line[..at])) {
-                breaches.push((number, format!("{folder} is a folder of somebody's machine")));
+                violations.push((number, format!("{folder} is specific to one machine")));
             }
         }
     }
-    breaches
+    violations
 }
 
-fn breaches(path: &str, text: &str) -> Vec<String> {
-    let all = wall_breaches(path, text)
+fn violations(path: &str, text: &str) -> Vec<String> {
+    let all = dependency_violations(path, text)
         .into_iter()
-        .chain(floors::import_breaches(path, text))
-        .chain(size_breaches(path, text));
+        .chain(layers::import_violations(path, text))
+        .chain(size_violations(path, text));
     all.map(|(line, what)| format!("{path}:{line}: {what}")).collect()
 }
 
-/// The walls as [`ARCHITECTURE`] shows them.
-fn walls_in_markdown() -> String {
+/// Renders the dependency rules as the table in [`ARCHITECTURE`].
+fn rules_as_markdown() -> String {
     let mut table = "| module | may use |\n| --- | --- |\n".to_owned();
-    for (module, may) in WALLS {
-        let names: Vec<String> = may.iter().map(|name| format!("`{name}`")).collect();
-        let names = if *may == ALL { "all".to_owned() } else { names.join(", ") };
+    for (module, allowed) in ALLOWED_IMPORTS {
+        let names: Vec<String> = allowed.iter().map(|name| format!("`{name}`")).collect();
+        let names = if *allowed == ALL { "all".to_owned() } else { names.join(", ") };
         table += &["| `", module, "` | ", if names.is_empty() { "nothing" } else { &names }, " |\n"].concat();
     }
     table
@@ -262,15 +262,15 @@ fn root() -> &'static Path {
     Path::new(env!("CARGO_MANIFEST_DIR")).ancestors().nth(2).expect("this is tests/tidy")
 }
 
-/// Files that git ignores too: build output and files left by a run.
-fn is_by_product(name: &str) -> bool {
+/// Whether `name` is build output or a file left by a run. Git ignores these too.
+fn is_generated(name: &str) -> bool {
     [".git", "target", "node_modules", "gen", "__pycache__", ".venv", "venv"].contains(&name)
         || name.starts_with("razz-dealer.db")
         || name.starts_with("mutants.out")
         || name.ends_with(".rs.bk")
 }
 
-/// Files that the examples of the manual leave at the top. Git ignores them too.
+/// Whether `name` is a file that the manual's examples leave at the top level. Git ignores these too.
 fn is_from_an_example(name: &str) -> bool {
     name == "hand.json" || [".pem", ".token", ".key"].iter().any(|end| name.ends_with(end))
 }
@@ -279,18 +279,18 @@ fn names_in(folder: &Path) -> Vec<String> {
     let entries = fs::read_dir(folder).expect("the folder can be listed");
     let name = |entry: std::io::Result<fs::DirEntry>| entry.expect("is listed").file_name().into_string();
     let mut names: Vec<String> = entries.map(|entry| name(entry).expect("a name in UTF-8")).collect();
-    names.retain(|name| !(is_by_product(name) || folder == root() && is_from_an_example(name)));
+    names.retain(|name| !(is_generated(name) || folder == root() && is_from_an_example(name)));
     names.sort();
     names
 }
 
-/// Every text file of the repository: its path from the root, and its text.
-fn files(folder: &str, found: &mut Vec<(String, String)>) {
-    // Other files at the top, such as the settings of an editor, are no reason for `cargo test` to fail.
+/// Adds the path and content of every text file under `folder` to `found`.
+fn collect_files(folder: &str, found: &mut Vec<(String, String)>) {
+    // Skip unknown top-level files, such as an editor's settings, so that they do not fail `cargo test`.
     for name in names_in(&root().join(folder)).into_iter().filter(|name| !folder.is_empty() || TOP.contains(&&**name)) {
         let path = if folder.is_empty() { name } else { format!("{folder}/{name}") };
         if root().join(&path).is_dir() {
-            files(&path, found);
+            collect_files(&path, found);
         } else if let Ok(text) = fs::read_to_string(root().join(&path)) {
             found.push((path, text));
         }
@@ -298,13 +298,13 @@ fn files(folder: &str, found: &mut Vec<(String, String)>) {
 }
 
 #[test]
-fn the_walls_stand() {
+fn modules_follow_the_dependency_rules() {
     let mut found = Vec::new();
-    files("", &mut found);
-    let mut all: Vec<String> = found.iter().flat_map(|(path, text)| breaches(path, text)).collect();
-    all.extend(floors::method_breaches(&found));
-    for (name, _) in WALLS {
-        if !found.iter().any(|(path, _)| module(path).is_some_and(|(module, _)| module == *name)) {
+    collect_files("", &mut found);
+    let mut all: Vec<String> = found.iter().flat_map(|(path, text)| violations(path, text)).collect();
+    all.extend(layers::method_violations(&found));
+    for (name, _) in ALLOWED_IMPORTS {
+        if !found.iter().any(|(path, _)| top_module(path).is_some_and(|(module, _)| module == *name)) {
             all.push(format!("tests/tidy/tidy.rs: the module {name} of the table is not in src"));
         }
     }
@@ -313,17 +313,17 @@ fn the_walls_stand() {
 
 #[test]
 #[ignore = "needs a clean checkout: tests/run"]
-fn the_top_level_holds_nothing_else() {
-    let strangers: Vec<String> = names_in(root()).into_iter().filter(|name| !TOP.contains(&name.as_str())).collect();
-    assert!(strangers.is_empty(), "these do not belong at the top level: {strangers:?}");
+fn top_level_has_only_listed_files() {
+    let unlisted: Vec<String> = names_in(root()).into_iter().filter(|name| !TOP.contains(&name.as_str())).collect();
+    assert!(unlisted.is_empty(), "these do not belong at the top level: {unlisted:?}");
 }
 
 #[test]
-fn the_manual_shows_the_walls() {
+fn manual_shows_the_current_dependency_rules() {
     let page = fs::read_to_string(root().join(ARCHITECTURE)).unwrap_or_default();
     let shown =
         page.split_once("<!-- dependencies -->").and_then(|(_, rest)| rest.split_once("<!-- /dependencies -->"));
-    let expected = walls_in_markdown();
+    let expected = rules_as_markdown();
     let shown = shown.map(|(table, _)| table.trim());
     assert!(
         shown == Some(expected.trim()),
@@ -332,7 +332,7 @@ fn the_manual_shows_the_walls() {
 }
 
 #[test]
-fn the_client_libraries_have_the_version_of_the_service() {
+fn client_library_versions_match_the_service() {
     let read = |path: &str| fs::read_to_string(root().join(path)).expect("the file");
     let manifest = read("Cargo.toml");
     let version = manifest.lines().find_map(|line| line.strip_prefix("version = ")).expect("a version");

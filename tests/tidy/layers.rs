@@ -1,0 +1,103 @@
+//! Checks that the parts of a large module use only parts in lower layers.
+
+use super::source::Source;
+
+/// The layers of each folder, from the bottom up. A module may use only lower layers, not others in its own layer.
+/// Capitalised names are items of the folder's `mod.rs`. For example, the layers below `Dealer` may not use that type.
+#[rustfmt::skip]
+pub const LAYERS: &[(&str, &[&str])] = &[
+    ("src/dealer", &[
+        "turn", "error", "cancel", "limits", "state", "view", "Dealer", "watch", "command query", "jobs",
+    ]),
+    ("src/engine", &["values", "rules", "pots", "hand", "table view"]),
+    ("src/grpc", &["methods", "net", "convert", "status", "access", "layers", "services", "server site", "echo"]),
+    ("src/console", &[
+        "Access Console http steps verify", "assets guard visit", "html known", "cases layout", "forms pages",
+        "routes",
+    ]),
+    ("src/cli", &[
+        "exit", "files named output signals bytes console_server", "args", "admin audit lab office play serve",
+        "Cli Command", "help", "parse shell",
+    ]),
+    ("src/store/postgres", &[
+        "clock error settings values warnings", "link", "migrate notify read write", "PostgresStore",
+        "deck_keys log reports staff store tournaments wallet_lists webhooks",
+    ]),
+];
+
+/// Returns the module path of a file or folder in `src/`.
+fn module_path(path: &str) -> Vec<&str> {
+    let path = path.strip_suffix(".rs").unwrap_or(path);
+    path.strip_suffix("/mod").unwrap_or(path).split('/').skip(1).collect()
+}
+
+fn layer_of(layers: &[&str], name: &str) -> Option<usize> {
+    layers.iter().position(|layer| layer.split(' ').any(|part| part == name))
+}
+
+/// Returns the child module of `folder` that contains a Rust file, or `None` for the folder's own `mod.rs`.
+fn child_module<'a>(path: &'a str, folder: &str) -> Option<&'a str> {
+    path.strip_prefix(folder)?.strip_prefix('/')?.strip_suffix(".rs")?.split('/').next().filter(|part| *part != "mod")
+}
+
+/// Returns the imports in a file that are not from a lower layer.
+pub fn import_violations(path: &str, text: &str) -> Vec<(usize, String)> {
+    let mut violations = Vec::new();
+    for (folder, layers) in LAYERS {
+        let Some(own) = child_module(path, folder) else { continue };
+        let Some(own_layer) = layer_of(layers, own) else {
+            violations.push((1, format!("{own} has no layer in {folder}: add it to tests/tidy/layers.rs")));
+            continue;
+        };
+        for (line, used) in Source::read(text).paths(&module_path(path)) {
+            let used: Vec<&str> = used.iter().map(String::as_str).collect();
+            let Some(&[name, ..]) = used.strip_prefix(&module_path(folder)[..]) else { continue };
+            match layer_of(layers, name) {
+                Some(layer) if layer < own_layer || name == own => {}
+                Some(_) => violations.push((line, format!("{own} may not use {name}, which is not in a lower layer"))),
+                None => violations.push((line, format!("import {name} from its layer, not through {folder}/mod.rs"))),
+            }
+        }
+    }
+    violations
+}
+
+/// Returns the lines inside `impl TYPE` blocks, with their numbers. This relies on rustfmt's layout.
+fn impl_lines<'a>(text: &'a str, of: &str) -> impl Iterator<Item = (usize, &'a str)> {
+    let (start, mut is_inside) = (format!("impl {of} {{"), false);
+    (1..).zip(text.lines()).filter(move |(_, line)| {
+        is_inside = *line == start || (is_inside && *line != "}");
+        is_inside
+    })
+}
+
+/// Finds calls of `Dealer` methods that are not in a lower layer, and methods that a higher layer adds to `State`.
+/// Neither needs an import, so the check of imports would miss them.
+pub fn method_violations(files: &[(String, String)]) -> Vec<String> {
+    let (folder, layers) = LAYERS[0];
+    let files: Vec<_> =
+        files.iter().filter_map(|(path, text)| Some((path, child_module(path, folder)?, text))).collect();
+    let mut methods = Vec::new();
+    for (_, part, text) in &files {
+        let names = impl_lines(text, "Dealer").filter_map(|(_, line)| line.split_once(" fn ")?.1.split_once('('));
+        methods.extend(names.map(|(name, _)| (name, *part)));
+    }
+    let mut violations = Vec::new();
+    for (path, own, text) in &files {
+        if let Some((line, _)) = impl_lines(text, "State").next().filter(|_| *own != "state") {
+            violations.push(format!("{path}:{line}: only state may add methods to State"));
+        }
+        let not_below =
+            methods.iter().filter(|(_, part)| part != own && layer_of(layers, part) >= layer_of(layers, own));
+        for (name, part) in not_below {
+            let calls = |line: &str, on: &[&str]| on.iter().any(|on| line.contains(&format!("{on}{name}(")));
+            let on_self = impl_lines(text, "Dealer").filter(|(_, line)| calls(line, &["self.", "self).", "Self::"]));
+            let on_dealer =
+                (1..).zip(text.lines()).filter(|(_, line)| calls(line, &["dealer.", "dealer).", "Dealer::"]));
+            let lines = on_self.chain(on_dealer).map(|(line, _)| line);
+            violations
+                .extend(lines.map(|line| format!("{path}:{line}: {own} may not call {name}, which is in {part}")));
+        }
+    }
+    violations
+}
