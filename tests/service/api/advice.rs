@@ -1,4 +1,4 @@
-//! A refusal says what would work, and then it works.
+//! Tests that error messages say how to fix the request, and that following the advice works.
 
 use razz_dealer::client::reason;
 use razz_dealer::pb::{self, ActionType};

@@ -1,4 +1,4 @@
-//! Calls as values, so that a test can keep them in a table, send them and repeat them.
+//! Represents API calls and their expected errors as values, so that a test can list, send and retry them.
 
 use std::pin::Pin;
 
@@ -12,17 +12,17 @@ use tonic_types::StatusExt;
 
 use super::promise::{Promise, is_named_by};
 
-/// The whole answer as text, or the status.
+/// The response in its `Debug` format, or the error status.
 pub type Answer = Result<String, Status>;
 pub type Answering = Pin<Box<dyn Future<Output = Answer> + Send>>;
 
 pub struct Call {
-    /// The name of the rpc.
+    /// The name of the RPC.
     pub name: &'static str,
     pub send: Box<dyn Fn(Client, String) -> Answering>,
 }
 
-/// A call that changes something. It is sent with a request id.
+/// Builds a `Call` for a command. The request ID is set each time the call is sent.
 macro_rules! change {
     ($service:ident.$rpc:ident($request:expr)) => {{
         let request = $request;
@@ -38,7 +38,7 @@ macro_rules! change {
 }
 pub(crate) use change;
 
-/// A call that is sent as it is.
+/// Builds a `Call` that sends the request unchanged, without setting a request ID.
 macro_rules! read {
     ($service:ident.$rpc:ident($request:expr)) => {{
         let request = $request;
@@ -59,17 +59,17 @@ impl Call {
     }
 }
 
-/// An expected refusal: its reason, its facts by name, its wrong fields, and parts of its message. Its code and its
-/// details are those that the proto files promise.
+/// An expected error: its reason, metadata, invalid fields and message substrings. The expected status code and details
+/// are read from the comments in the proto files.
 pub struct Refusal {
     pub reason: &'static str,
     pub facts: Vec<(&'static str, String)>,
-    /// Each wrong field, and a part of what would be right.
+    /// The path of each invalid field, with a substring of the violation's description.
     pub fields: Vec<(String, String)>,
     pub words: Vec<String>,
 }
 
-/// `refusal!("REASON" { "fact": value, ... }, "word", ...)`.
+/// Builds a `Refusal`. Usage: `refusal!("REASON" { "metadataKey": value, ... }, "message substring", ...)`.
 macro_rules! refusal {
     ($reason:literal $({ $($name:literal: $value:expr),* })? $(, $words:expr)*) => {
         $crate::api::calls::Refusal {
@@ -82,12 +82,12 @@ macro_rules! refusal {
 }
 pub(crate) use refusal;
 
-/// One wrong field, and a part of what would be right.
+/// Returns an expected `FIELD_INVALID` error for one field, whose description must contain `expected`.
 pub fn wrong(field: &str, expected: &str) -> Refusal {
     Refusal { fields: vec![(field.to_owned(), expected.to_owned())], ..refusal!("FIELD_INVALID") }
 }
 
-/// Whose turn it is, if the status says so.
+/// Returns the `Turn` in the details of `status`, if there is one.
 pub fn turn(status: &Status) -> Option<pb::Turn> {
     let details = tonic_types::pb::Status::decode(status.details()).expect("details").details;
     let turn = details.into_iter().find(|detail| detail.type_url == "type.googleapis.com/razz.dealer.v1.Turn")?;
@@ -95,7 +95,7 @@ pub fn turn(status: &Status) -> Option<pb::Turn> {
 }
 
 impl Refusal {
-    /// Checks that the answer is this refusal.
+    /// Asserts that the call failed with this error, and returns the status.
     pub fn check(&self, name: &str, answer: Answer) -> Status {
         let status = answer.expect_err(name);
         let (said, promise) = (status.message(), Promise::of(self.reason));
@@ -130,8 +130,8 @@ impl Refusal {
     }
 }
 
-/// Checks that each call is refused as expected and changes nothing. Refused calls are not remembered, so a second try
-/// with the same id is refused in the same way.
+/// Checks that each call fails with its expected error and changes nothing. Rejected calls are not recorded, so a retry
+/// with the same request ID must fail in the same way.
 pub async fn check_all(scene: &mut Scene, rows: Vec<(Call, Refusal)>) {
     let before = scene.state().await;
     let hand = before.table.as_ref().and_then(|table| table.hand.as_ref());

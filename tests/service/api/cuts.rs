@@ -1,4 +1,4 @@
-//! `cut_time`, `PledgeCut` and `Cut`: the wait, and each refusal.
+//! Tests `cut_time`, `PledgeCut` and `Cut`: how a hand waits for cuts, and which requests are rejected.
 
 use prost_types::Duration;
 use razz_dealer::engine::{Action, Cut};
@@ -21,7 +21,7 @@ pub fn cut_time(millis: i32) -> pb::TableSettings {
     pb::TableSettings { cut_time, time_to_act: AN_HOUR, ..settings(pb::RulesPreset::Pokerstars) }
 }
 
-/// The cut of a player for a hand.
+/// Returns the secret cut that player `number` uses in the given hand.
 fn secret(number: i32, hand: i32) -> Cut {
     Cut([u8::try_from(8 * hand + number).expect("few hands"); 32])
 }
@@ -81,7 +81,7 @@ async fn a_bad_cut_is_refused_and_the_hand_still_waits(ground: &Ground) {
     s.seat_three(pb::RulesPreset::Pokerstars, true).await;
     s.client.tables.update_table(switch_on()).await.expect("updated");
     let replaced = pledge(1, 9);
-    // The late repeat must not bring its pledge back.
+    // The last request is a late retry of the first, and must not restore the replaced pledge.
     for request in [replaced.clone(), pledge(1, 1), pledge(2, 1), replaced] {
         s.client.fairness.pledge_cut(request).await.expect("pledged");
     }

@@ -1,4 +1,4 @@
-//! Refusals about decks that are opened and proofs, a row each.
+//! Tests when decks can be opened and card proofs requested, and the errors of `OpenDeck`.
 
 use razz_dealer::pb;
 use support::requests::{card_proofs, close_table, open_deck, player};

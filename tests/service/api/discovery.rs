@@ -1,4 +1,4 @@
-//! What every client finds at the socket: health checks and reflection.
+//! Tests the standard gRPC services: health checks and reflection.
 
 use support::scene::Scene;
 use support::wait::InTime;
@@ -30,7 +30,7 @@ async fn health_answers_for_every_service() {
     scene.stop().await;
 }
 
-/// Clients that watch the health of a service are told when it stops. They do not keep it from stopping.
+/// Clients that watch a service's health are notified of a shutdown, and their streams do not delay it.
 #[tokio::test]
 async fn watchers_are_told_of_the_end_and_let_go() {
     let scene = Scene::start().await;
@@ -56,7 +56,7 @@ async fn watchers_are_told_of_the_end_and_let_go() {
     tokio::join!(scene.stop(), told);
 }
 
-/// Server reflection of this version lists all services.
+/// Defines a test that the given version of server reflection lists all services.
 macro_rules! reflects {
     ($test:ident, $version:ident) => {
         #[tokio::test]
@@ -92,7 +92,7 @@ macro_rules! reflects {
 reflects!(reflection_v1_lists_the_services, v1);
 reflects!(reflection_v1alpha_lists_the_services, v1alpha);
 
-/// A stream of one request.
+/// Wraps `item` in a request stream with a single message.
 fn tokio_stream<T: Send + Unpin + 'static>(item: T) -> impl tonic::IntoStreamingRequest<Message = T> {
     struct Once<T>(Option<T>);
     impl<T: Unpin> tonic::codegen::tokio_stream::Stream for Once<T> {

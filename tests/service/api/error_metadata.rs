@@ -1,4 +1,4 @@
-//! The metadata of errors that are hard to provoke. `tests/console/` provokes the others.
+//! Tests the metadata of errors that are hard to trigger. `tests/console/` covers the other errors.
 
 use razz_dealer::client::fact;
 use razz_dealer::dealer::{Crowd, DealerError};

@@ -1,4 +1,4 @@
-//! Refusals about the log, evidence, stored records and the list of openings, a row each.
+//! Tests the errors of the calls that read the signed log, evidence, stored records and deck openings.
 
 use std::sync::Arc;
 
@@ -16,7 +16,8 @@ use support::wait::InTime;
 use super::calls::{Answering, Call, Refusal, change, check_all, read, refusal, wrong};
 use crate::log::evidence::{opening, signer};
 
-/// A scene with an open hand. Its dealer has no key for the log.
+/// Starts a test server whose dealer has no signing key for the log, and deals a hand. Returns the server and the
+/// hand's ID.
 async fn dealt(ground: &Ground) -> (Scene, String) {
     let store = ground.store().await;
     let dealer = Arc::new(Dealer::new(Arc::clone(&store), World::system(), key(1), decks(11)));
@@ -26,7 +27,7 @@ async fn dealt(ground: &Ground) -> (Scene, String) {
     (s, hand)
 }
 
-/// The log of another dealer, who has signed all that is there.
+/// Starts the signed log as another dealer would, and signs all existing entries.
 async fn signed(s: &Scene) -> Log {
     let log = Log::new(Arc::clone(&s.store), vec![signer()]);
     log.start().await.expect("started");
@@ -34,13 +35,14 @@ async fn signed(s: &Scene) -> Log {
     log
 }
 
-/// `GetEvidence` without and with the deck. The seq of the table shows that a refusal records no opening.
+/// Returns test cases for `GetEvidence` without and with `open_deck`. `check_all` compares the table's `seq`, which
+/// shows that a rejected call records no opening.
 fn both(hand: &str, refusal: impl Fn() -> Refusal) -> Vec<(Call, Refusal)> {
     let with_deck = pb::GetEvidenceRequest { open_deck: Some(opening()), ..evidence(hand, "") };
     vec![(read!(log.get_evidence(evidence(hand, ""))), refusal()), (read!(log.get_evidence(with_deck)), refusal())]
 }
 
-/// The first message of the feed.
+/// Builds a `WatchLog` call that returns the first message of the feed.
 fn watch_log(resume_token: &'static str) -> Call {
     let send = move |mut client: razz_dealer::client::Client, _| {
         Box::pin(async move {
@@ -92,7 +94,7 @@ async fn wrong_fields() {
     let missing = [("request_id", "1 to 64"), ("opened_by", "1 to 64"), ("reason", "1 to 200")];
     let missing = missing.map(|(field, expected)| (format!("open_deck.{field}"), expected.to_owned())).to_vec();
     let changes = |id: &str, page_token| pb::ListTableChangesRequest { table_id: id.into(), page_token, page_size: 0 };
-    // A token of the list without a filter.
+    // This page token is valid only for `ListDeckOpenings` without a filter.
     let page_token = || format!("o{:016x}", 1);
     let rows = vec![
         (

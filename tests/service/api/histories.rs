@@ -1,4 +1,4 @@
-//! Past hands: each history says the same as its hand, whoever looks, and the lists add up.
+//! Tests that each hand history matches its hand for every viewer, and that the amounts in hand lists add up.
 
 use razz_dealer::pb::{self, GameEventType as Type};
 use support::requests::{OTHER, TABLE, create, player, settings, take_seat, void};
@@ -19,7 +19,7 @@ fn time(time: Option<prost_types::Timestamp>) -> (i64, i32) {
     (time.seconds, time.nanos)
 }
 
-/// The events lead to the hand: the same cards, and the same chips.
+/// Asserts that `events` account for the cards and chips shown in `hand`.
 fn leads_to(events: &[pb::GameEvent], hand: &pb::Hand) {
     assert_eq!(events[0].r#type(), Type::HandStarted);
     assert!(events.is_sorted_by_key(|event| time(event.time)), "{events:#?}");
@@ -66,7 +66,7 @@ async fn a_history_says_the_same_as_its_hand() {
     }
 }
 
-/// All hands that match, over pages of this size.
+/// Lists all hands that match `filter`, fetching `page_size` hands per page.
 async fn hands(s: &mut Scene, filter: &pb::HandFilter, page_size: i32) -> Vec<pb::HandSummary> {
     let (mut page_token, mut all) = (String::new(), Vec::new());
     loop {
@@ -80,7 +80,7 @@ async fn hands(s: &mut Scene, filter: &pb::HandFilter, page_size: i32) -> Vec<pb
     }
 }
 
-/// The line of a list says the same as the hand, and its amounts add up.
+/// Asserts that a hand summary matches its hand, and that its amounts add up.
 fn sums_up(line: &pb::HandSummary, hand: &pb::Hand) {
     assert_eq!((&line.hand_id, &line.table_id, line.hand_number), (&hand.hand_id, &hand.table_id, hand.hand_number));
     assert_eq!((line.status, line.stakes), (hand.status, hand.stakes));
@@ -127,12 +127,12 @@ async fn every_hand_is_listed_and_adds_up() {
     }
     let named = pb::TableSettings { display_name: "Kitchen".to_owned(), ..pb::TableSettings::default() };
     s.update(named, &["display_name"]).await;
-    // Two hands were voided, which this format leaves out, and one is still played.
+    // The export has six of the nine hands: this format omits the two voided hands, and the last hand is still open.
     let format = pb::ExportFormat::Pokerstars.into();
     let export = pb::ExportHandsRequest { format, ..pb::ExportHandsRequest::default() };
     let mut parts = s.client.histories.export_hands(export).await.expect("an export").into_inner();
     let part = parts.message().in_time("a message").await.expect("a part").expect("the hands");
-    // The table had no name when they were dealt.
+    // The export shows the table's ID, because the table had no name when the hands were dealt.
     let table = format!("\nTable '{TABLE}' 8-max\n");
     assert_eq!((part.hand_count, part.text.matches(&table).count()), (6, 6), "{}", part.text);
     let middle = all[4].start_time;
@@ -141,7 +141,7 @@ async fn every_hand_is_listed_and_adds_up() {
         table_id: table_id.to_owned(),
         ..pb::HandFilter::default()
     };
-    // Player 4 sits down during the last hand, and so is in none.
+    // Player 4 takes a seat during the last hand, and so has played in no hand.
     s.deposit(4, 100).await;
     s.client.tables.take_seat(take_seat(4, 100)).await.expect("a seat");
     let cases = [

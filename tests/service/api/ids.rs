@@ -1,4 +1,4 @@
-//! Invalid ids, unknown ids, and invalid players, wallets and pages.
+//! Tests that invalid or unknown IDs and invalid list parameters are rejected.
 
 use razz_dealer::engine::Action;
 use razz_dealer::pb;
@@ -12,7 +12,7 @@ use support::scene::Scene;
 use super::calls::{Call, change, check_all, read, refusal, wrong};
 use super::cuts::{cut, pledge};
 
-/// Every changing call that names a table.
+/// Returns a call for every command that specifies a table ID.
 fn changing_table(id: &str) -> Vec<Call> {
     macro_rules! at {
         ($request:expr) => {{
@@ -38,7 +38,7 @@ fn changing_table(id: &str) -> Vec<Call> {
     ]
 }
 
-/// Every changing call that names a hand.
+/// Returns a call for every command that specifies a hand ID.
 fn changing_hand(id: &str) -> Vec<Call> {
     let hand = pb::Hand { hand_id: id.to_owned(), seq: 1, ..pb::Hand::default() };
     vec![
@@ -78,7 +78,7 @@ async fn tables_and_hands_that_are_none() {
     s.stop().await;
 }
 
-/// Every changing call with every kind of invalid request id.
+/// Sends every command with every kind of invalid request ID.
 #[tokio::test]
 async fn request_ids_that_are_none() {
     let mut s = Scene::seated(pb::RulesPreset::Pokerstars, false).await;
@@ -97,7 +97,7 @@ async fn request_ids_that_are_none() {
     assert_eq!(s.state().await, before);
     let tables = s.client.tables.list_tables(pb::ListTablesRequest::default()).await.expect("tables").into_inner();
     assert_eq!(tables.tables.len(), 1);
-    // An id of sixty-four characters is valid.
+    // A request ID of exactly 64 characters is valid.
     let request = pb::DepositRequest { request_id: " ~".repeat(32), ..deposit(1, 1) };
     s.client.wallets.deposit(request).await.expect("a deposit");
     s.stop().await;
@@ -163,7 +163,7 @@ async fn pages_that_are_none() {
         (read!(wallets.list_transfers(of("", "x"))), wrong("table_id", "UUID")),
     ];
     let tokens = ["x", "t", "zz", &"t0".repeat(20), &format!("t{}", "0g".repeat(24)), &format!("x{}", "é".repeat(8))];
-    // Each list has tokens of its own.
+    // Each list has its own page token format, and must reject the other list's tokens.
     let (of_transfers, of_tables) = (format!("x{}", "0".repeat(16)), format!("t{}", "0".repeat(48)));
     for token in tokens.into_iter().chain([of_tables.as_str()]) {
         let list = pb::ListTransfersRequest { page_token: token.to_owned(), ..of("x", "") };

@@ -1,5 +1,5 @@
-//! Answers that are lost after the commit. The caller is told that the outcome is unknown, or does not wait for the
-//! answer. Repeating the call returns an answer, and changes nothing.
+//! Tests responses that are lost after the commit: the caller either gets `OUTCOME_UNKNOWN` or disconnects early. A
+//! retry must return a response and change nothing.
 
 use std::sync::Arc;
 
@@ -15,7 +15,7 @@ use support::wait::InTime;
 use super::calls::change;
 use super::repeats::{Calls, all_calls};
 
-/// An answer without ids, times and hashes, which are never the same twice.
+/// Removes hand IDs, timestamps, hashes and seeds from a response, because they differ between runs.
 fn plain(answer: &str) -> String {
     let mut rest = answer.to_owned();
     for field in ["hand_id: \"", "_hash: [", "deck_root: [", "seed: [", "_time: Some("] {
@@ -31,8 +31,8 @@ fn plain(answer: &str) -> String {
     rest
 }
 
-/// Loses the first answer to every changing call over this store. The repeats must get the same answers as from a
-/// service that loses nothing.
+/// Drops the first response to every command, and checks that the retries get the same responses as from a server
+/// without faults.
 async fn every_answer_is_had_by_a_repeat(store: Arc<dyn Store>) {
     let faulty = Arc::new(Faulty::new(store, Fault::AnswerLost, 0));
     let mut s = Scene::over(Arc::clone(&faulty) as Arc<dyn Store>).await;
@@ -64,7 +64,8 @@ async fn an_answer_lost_over_a_server_is_had_by_a_repeat() {
     every_answer_is_had_by_a_repeat(database.store().await).await;
 }
 
-/// A caller disconnects while its action is committed. Everybody else sees the hand with this action, and plays on.
+/// Disconnects a caller while its action is being committed, and checks that other callers see the action and can
+/// continue the hand.
 async fn a_caller_that_goes_away_leaves_no_old_picture(store: Arc<dyn Store>) {
     let faulty = Arc::new(Faulty::new(store, Fault::DeathAfter, 0));
     let mut s = Scene::over(Arc::clone(&faulty) as Arc<dyn Store>).await;
@@ -100,7 +101,7 @@ async fn a_caller_goes_away_over_a_server() {
     a_caller_that_goes_away_leaves_no_old_picture(database.store().await).await;
 }
 
-/// A dealer that has not heard of the next hand still answers a repeat with the hand that the request names.
+/// A retry returns the hand that the request specifies, even from a dealer that has not yet seen the next hand.
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "needs Postgres: tests/run"]
 async fn a_repeat_at_a_dealer_that_is_behind_shows_the_hand_that_it_names() {

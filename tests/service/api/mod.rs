@@ -1,5 +1,5 @@
-//! The service over a real socket, call by call: every refusal with its facts, every changing call repeated, every
-//! answer searched for cards, the chips of every account, and bytes that are no request.
+//! Tests each API call over a real socket: errors and their metadata, retries of every command, card visibility in
+//! responses, chip accounting, and malformed requests.
 
 mod advice;
 pub mod calls;

@@ -1,4 +1,5 @@
-//! Promise 2 over the wire: which chips play, under which rules, and when they are paid.
+//! Tests through the API which chips are in play, under which rules, and when they are paid (promise 2 in
+//! `docs/guarantees.md`).
 
 use std::sync::Arc;
 
@@ -14,20 +15,20 @@ fn seats(hand: &pb::Hand) -> Vec<i32> {
     hand.players.iter().map(|seat| seat.seat).collect()
 }
 
-/// From the next hand on, the house takes a chip of every 10 in a pot.
+/// Sets a rake of 1 chip for every 10 in a pot, starting with the next hand.
 pub async fn raked(s: &mut Scene) {
     let rake = pb::Rake { amount: 1, step: 10, ..pb::Rake::default() };
     s.update(pb::TableSettings { rake: Some(rake), ..pb::TableSettings::default() }, &["rake"]).await;
 }
 
-/// R1: a player who sits out keeps seat and chips, and is dealt in again from the first hand after the return.
+/// R1: a player who sits out keeps their seat and chips, and is dealt into the first hand after they return.
 #[tokio::test]
 async fn sitting_out() {
     let mut s = Scene::seated(pb::RulesPreset::Pokerstars, true).await;
     s.client.tables.sit_out(sit_out(2)).await.expect("out");
     let hand = s.deal().await;
     assert_eq!(seats(&hand), [1, 3]);
-    // A change in the middle of a hand counts from the next one.
+    // Sitting out or in during a hand takes effect with the next hand.
     s.client.tables.sit_out(sit_out(3)).await.expect("out");
     s.client.tables.sit_in(sit_in(2)).await.expect("in");
     assert_eq!(seats(&s.latest().await), [1, 3]);
@@ -42,8 +43,8 @@ async fn sitting_out() {
     s.stop().await;
 }
 
-/// The last action's own record pays the hand. With `settle_after` it only records who won, and Settle pays. A hand
-/// moves neither the table's stream nor a wallet.
+/// By default, the record of the last action also pays the winners. With `settle_after`, it only records who won, and
+/// `Settle` pays them. In both cases, the table's stream and the wallets are unchanged.
 #[tokio::test]
 async fn who_pays() {
     for at_once in [true, false] {
@@ -66,7 +67,7 @@ async fn who_pays() {
     }
 }
 
-/// The rake of a table waits there until the house collects it.
+/// Rake stays at the table until `CollectRake` moves it to the house's wallet.
 #[tokio::test]
 async fn the_house_collects_its_rake() {
     let mut s = Scene::seated(pb::RulesPreset::Pokerstars, true).await;
@@ -78,7 +79,7 @@ async fn the_house_collects_its_rake() {
     }
     assert!(expected > 0, "no hand was raked");
     assert_eq!(s.balance("house").await, 0);
-    // A hand in play does not matter. There is nothing left for the second call.
+    // Rake can be collected while a hand is open. The second call finds nothing left to collect.
     s.deal().await;
     for amount in [expected, 0] {
         let answer = s.client.wallets.collect_rake(collect_rake()).await.expect("collected").into_inner();
@@ -95,7 +96,7 @@ async fn the_house_collects_its_rake() {
     s.stop().await;
 }
 
-/// A dealer whose role is no member of `razz_cashier` does everything but bring chips in and take them out.
+/// A dealer whose database role is not a member of `razz_cashier` can do everything except deposits and withdrawals.
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "needs Postgres: tests/run"]
 async fn a_dealer_that_is_no_cashier() {

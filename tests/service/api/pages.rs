@@ -1,4 +1,4 @@
-//! Lists: everything once, whatever the size of the pages, and the transfers of a wallet make its balance.
+//! Tests that lists return each item once for any page size, and that a wallet's transfers add up to its balance.
 
 use std::collections::BTreeSet;
 use std::time::Duration;
@@ -19,7 +19,7 @@ async fn every_table_is_listed_once() {
         expected.insert(0, format!("0198c0de-0000-7000-8000-00000000000{number}"));
         let create = create(&expected[0], settings(pb::RulesPreset::Club));
         s.client.tables.create_table(create).await.expect("a table");
-        // SQLite stores the time in milliseconds.
+        // SQLite stores times in milliseconds, so wait to give each table a distinct creation time.
         tokio::time::sleep(Duration::from_millis(2)).await;
     }
     for page_size in [0, 1, 2, 3, 7, 8, 1000] {
@@ -79,7 +79,7 @@ fn of(player_id: &str, table_id: &str) -> pb::ListTransfersRequest {
     pb::ListTransfersRequest { player_id, table_id, oldest_first: true, ..Default::default() }
 }
 
-/// All transfers of a list, over pages of this size.
+/// Lists all transfers that match `list`, fetching `page_size` transfers per page.
 async fn transfers(s: &mut Scene, list: pb::ListTransfersRequest, page_size: i32) -> Vec<pb::Transfer> {
     let (mut page_token, mut all) = (String::new(), Vec::new());
     loop {
@@ -98,7 +98,7 @@ fn time(transfer: &pb::Transfer) -> (i64, i32) {
     (time.seconds, time.nanos)
 }
 
-/// Checks the transfers of a wallet: none is missing, and each balance is the one before with the amount.
+/// Asserts that a wallet's transfers have no gaps, and that each balance equals the previous balance plus the amount.
 fn make_the_balance(transfers: &[pb::Transfer], player_id: &str, balance: i64) {
     let mut held = 0;
     for (seq, transfer) in (1..).zip(transfers) {
@@ -136,14 +136,14 @@ async fn transfers_make_the_balances() {
         assert_eq!(transfers(&mut s, of(&player_id, TABLE), 2).await, here, "one wallet and one table");
         at_table.extend(here);
     }
-    // The table lists the same transfers in the order in which they were made.
+    // Listing by table returns the same transfers in chronological order.
     at_table.sort_by_key(time);
     for page_size in [0, 1, 2, 5, 1000] {
         assert_eq!(transfers(&mut s, of("", TABLE), page_size).await, at_table, "pages of {page_size}");
     }
     let last = at_table.last().expect("a transfer");
     assert_eq!((last.r#type(), last.seat, &last.request_id), (pb::TransferType::CashOut, 2, &leave.request_id));
-    // The newest come first, unless the caller wants it otherwise.
+    // Unless `oldest_first` is set, the newest transfers are listed first.
     let (far, newest_first) =
         (Some(prost_types::Timestamp { seconds: 4_000_000_000, nanos: 0 }), at_table.iter().rev());
     let before = pb::ListTransfersRequest { end_time: far, oldest_first: false, ..of("", TABLE) };
@@ -161,7 +161,7 @@ async fn transfers_make_the_balances() {
     s.stop().await;
 }
 
-/// Somebody who reads page after page while transfers are made never misses one.
+/// A client that pages through the list during concurrent deposits never misses a transfer.
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "needs an optimised build: tests/run"]
 async fn no_transfer_is_skipped() {

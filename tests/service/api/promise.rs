@@ -1,4 +1,4 @@
-//! What the proto files promise about errors, read from their comments. So no comment promises what is not so.
+//! Parses the error documentation in the comments of the proto files, so that tests can check it against real errors.
 
 use razz_dealer::pb::ErrorReason;
 use tonic::Code;
@@ -18,28 +18,28 @@ const SERVICES: [&str; 8] = [
 
 const PREFIX: &str = "ERROR_REASON_";
 
-/// Reasons below this number can come from every rpc.
+/// Any RPC can return a reason below this number. An RPC's comment must list the higher reasons that it returns.
 const OF_ONE_RPC: i32 = 20;
 
-/// What the comment of a reason promises.
+/// The status code and details that the proto comment documents for an error reason.
 #[derive(Debug)]
 pub struct Promise {
     pub code: String,
-    /// The names in the metadata.
+    /// The metadata keys of the error.
     pub facts: Vec<String>,
     pub wrong_fields: bool,
     pub delay: bool,
     pub turn: bool,
 }
 
-/// The names of all reasons that can be sent.
+/// Returns the names of all error reasons that the server can send.
 pub fn reasons() -> impl Iterator<Item = &'static str> {
     (1..1000)
         .filter_map(|number| ErrorReason::try_from(number).ok())
         .map(|reason| &reason.as_str_name()[PREFIX.len()..])
 }
 
-/// The comment before the line that begins like this.
+/// Returns the comment above the first line of `file` that starts with the given prefix.
 fn comment(file: &'static str, begins: &str) -> Option<String> {
     let lines: Vec<&str> = file.lines().map(str::trim).collect();
     let end = lines.iter().position(|line| line.starts_with(begins))?;
@@ -55,7 +55,7 @@ fn words(text: &str) -> impl Iterator<Item = &str> {
     text.split(|letter: char| !letter.is_ascii_alphanumeric() && letter != '_').filter(|word| !word.is_empty())
 }
 
-/// `FailedPrecondition` is `FAILED_PRECONDITION`.
+/// Converts a name such as `FailedPrecondition` to `FAILED_PRECONDITION`.
 fn shouted(camel: &str) -> String {
     let mut name = String::new();
     for letter in camel.chars() {
@@ -88,7 +88,8 @@ impl Promise {
     }
 }
 
-/// Checks that the comment of an rpc names a reason. `rpc` is its name in Rust.
+/// Returns whether the proto comment of `rpc` lists `reason`, or any RPC can return that reason. `rpc` is the name of
+/// the Rust method.
 pub fn is_named_by(rpc: &str, reason: &str) -> bool {
     let number = ErrorReason::from_str_name(&format!("{PREFIX}{reason}")).expect("a reason") as i32;
     let name: String = rpc.split('_').map(|word| word[..1].to_uppercase() + &word[1..]).collect();

@@ -1,5 +1,5 @@
-//! Readers and commands side by side: a crowd that polls a table does not delay its players, a command under way does
-//! not delay its readers, and one flooded table leaves the others alone.
+//! Tests concurrent reads and commands. Clients that poll a table must not delay its players, a pending command must
+//! not delay readers, and an overloaded table must not affect other tables.
 
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
@@ -18,7 +18,7 @@ use support::on_both;
 use support::wait::{InTime, eventually};
 use tokio::task::JoinSet;
 
-/// A house whose store can have this fault at a commit.
+/// Creates a test dealer with three seated players, whose store can inject `fault` at a commit.
 async fn house(ground: &Ground, fault: Fault) -> (Arc<House>, Arc<Faulty>) {
     let faulty = Arc::new(Faulty::new(ground.store().await, fault, 0));
     let house = House::with(Arc::clone(&faulty) as Arc<dyn Store>, key(1), Decks::OsEntropy);
@@ -26,7 +26,7 @@ async fn house(ground: &Ground, fault: Fault) -> (Arc<House>, Arc<Faulty>) {
     (Arc::new(house), faulty)
 }
 
-/// Carries out a request in the background.
+/// Executes `request` in a background task.
 fn spawn(
     house: &Arc<House>,
     request: TableRequest,
@@ -79,7 +79,8 @@ async fn a_crowd_of_readers_shares_its_lookups(ground: &Ground) {
     assert!(lookups < 250, "{lookups} lookups for 500 readers");
 }
 
-/// The answer to `CollectRake` has what the wallet of the house holds then.
+/// The response to `CollectRake` includes the current balance of the house's wallet, so it needs a read after the
+/// commit. This test makes that read fail.
 async fn a_failure_after_the_commit_is_no_sign_that_nothing_was_done(ground: &Ground) {
     let faulty = Arc::new(Faulty::new(ground.store().await, Fault::UnreadableAfter, 0));
     let store = Arc::clone(&faulty) as Arc<dyn Store>;
@@ -114,7 +115,7 @@ async fn an_earlier_hand_says_how_it_ended(ground: &Ground) {
         let refused = house.play(late).await.expect_err("it is over");
         assert!(matches!(&refused, DealerError::Rejected { why, .. } if *why == expected), "{refused:?}");
     }
-    // Settling it again is not an error.
+    // Settling a hand that is already settled is not an error.
     house.play(TableRequest::Settle { hand: 1 }).await.expect("settled before");
 }
 
@@ -146,7 +147,7 @@ async fn a_damaged_table_hides_no_other(ground: &Ground) {
         house.dealer.create_table(TableId([id; 16]), settings().into(), &context()).await.expect("a table");
     }
     faulty.damaged.set(TableId([2; 16])).expect("it is set once");
-    // Another dealer, which has none of them in memory.
+    // Read through a second dealer, which has none of the tables in its cache.
     let reader = House::with(Arc::clone(&faulty) as Arc<dyn Store>, key(1), Decks::OsEntropy);
     for size in 1..=5 {
         let (mut next, mut listed) = (None, Vec::new());

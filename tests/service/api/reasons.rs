@@ -1,4 +1,4 @@
-//! Every reason that a client can cause, provoked over the wire at one table.
+//! Triggers every error reason that a client can cause, through the API and at a single table.
 
 use std::collections::BTreeSet;
 
@@ -18,8 +18,8 @@ use super::calls::{Call, Refusal, change, check_all, read, refusal, wrong};
 use super::promise;
 use super::wire;
 
-/// These need a stream, a fault of the database, an archive, a lost key, a signed log, an upgrade, a tournament, a
-/// cut, a sandbox or another role. They have tests of their own.
+/// The reasons that other tests cover, because they need a stream, a database fault, an archive, a lost key, a signed
+/// log, an upgrade, a tournament, a cut, a sandbox or another role.
 const ELSEWHERE: [&str; 26] = [
     "NOT_AUTHENTICATED",
     "NOT_ALLOWED",
@@ -51,7 +51,7 @@ const ELSEWHERE: [&str; 26] = [
 
 type Rows = Vec<(Call, Refusal)>;
 
-/// Refused before the first hand. Players 1 to 3 sit at a table of three seats.
+/// Returns calls that are rejected before the first hand, while players 1 to 3 fill a table of three seats.
 fn before_a_hand(used: String) -> Rows {
     let of = |number, seat| pb::TakeSeatRequest { player_id: player(number), seat, ..take_seat(4, 50) };
     let reused = pb::DepositRequest { request_id: used, ..deposit(4, 7) };
@@ -78,7 +78,7 @@ fn before_a_hand(used: String) -> Rows {
     ]
 }
 
-/// Refused while somebody has to act.
+/// Returns calls that are rejected while `hand` waits for a player to act.
 fn during(hand: &pb::Hand) -> Rows {
     let turn = hand.turn.as_ref().expect("a turn").seat;
     let (id, next, open) = (&hand.hand_id, turn % 3 + 1, || refusal!("HAND_IN_PROGRESS" { "handId": &hand.hand_id }));
@@ -99,7 +99,7 @@ fn during(hand: &pb::Hand) -> Rows {
     ]
 }
 
-/// A raise that is refused to the player whose turn it is.
+/// Returns a test case in which the player to act raises and gets the given error.
 fn no_raise(hand: &pb::Hand, refusal: Refusal) -> Rows {
     let turn = hand.turn.as_ref().expect("a turn").seat;
     vec![(change!(dealer.act(act(hand, turn, Action::Raise))), refusal)]
@@ -116,13 +116,13 @@ impl Story {
         check_all(&mut self.scene, rows).await;
     }
 
-    /// The player whose turn it is does this.
+    /// Performs `action` for the player whose turn it is.
     async fn next(&mut self, hand: &pb::Hand, action: Action) -> pb::Hand {
         let turn = hand.turn.as_ref().expect("a turn").seat;
         self.scene.act(act(hand, turn, action)).await
     }
 
-    /// Everybody raises until the cap is reached. Then the hand is voided.
+    /// Plays a hand up to the raise cap and then voids it, checking the errors at each stage.
     async fn a_voided_hand(&mut self) {
         let mut hand = self.scene.deal().await;
         self.refuses(during(&hand)).await;
@@ -136,9 +136,10 @@ impl Story {
         self.refuses(vec![(change!(dealer.act(fold)), refusal!("HAND_VOIDED", "hand 1"))]).await;
     }
 
-    /// One player goes all-in with a raise that is too small to reopen the betting, another with a bet.
+    /// Plays and settles a hand, checking the errors at each stage. One player goes all-in with a raise that is too
+    /// small to reopen the betting, and another goes all-in with a bet.
     async fn a_settled_hand(&mut self) {
-        // In the order in which they act. Player 2 has the highest door card.
+        // The players are listed in the order in which they act. Player 2 has the highest door card.
         for (number, chips) in [(2, 200), (3, 14), (1, 22)] {
             self.scene.client.tables.leave_seat(leave_seat(number)).await.expect("left");
             self.scene.client.tables.take_seat(take_seat(number, chips)).await.expect("a seat");
@@ -164,7 +165,7 @@ impl Story {
     }
 }
 
-/// A dealer that takes no command at all.
+/// Starts a server whose command limit is zero. Returns the server and a call that is always sent to it.
 async fn overloaded() -> (Embedded, Call) {
     let limits = Limits { commands: 0, ..Limits::default() };
     let world = World::scripted(1_750_000_000_000_000, 1000, 12);

@@ -1,5 +1,6 @@
-//! Commands that come at the wrong time, to the wrong table, or for more chips than there are. Each row has a call and
-//! its refusal. `reasons` has every reason once; here are the other ways to them.
+//! Tests commands that are sent at the wrong time, to the wrong table, or for more chips than are available. Each case
+//! pairs a call with its expected error. `reasons` triggers every error reason once, and this module covers their other
+//! causes.
 
 use razz_dealer::engine::Action;
 use razz_dealer::pb;
@@ -30,12 +31,12 @@ async fn a_hand_that_is_over() {
     ];
     check_all(&mut s, rows).await;
     let second = s.deal().await;
-    // A reason may have 200 characters, however many bytes they take.
+    // The limit on a void reason is 200 characters, not 200 bytes.
     s.client.dealer.void_hand(void(&second.hand_id, &"é".repeat(200))).await.expect("voided");
     let rows = vec![
         (change!(dealer.settle(settle(&second.hand_id))), refusal!("HAND_VOIDED", "hand 2")),
         (change!(dealer.act(act(&second, 1, Action::Fold))), refusal!("HAND_VOIDED", "hand 2")),
-        // An earlier hand.
+        // These calls specify the previous hand.
         (change!(dealer.act(act(&first, 1, Action::Fold))), settled()),
         (change!(dealer.void_hand(void(&first.hand_id, "late"))), settled()),
     ];
@@ -117,9 +118,9 @@ async fn the_most_that_a_wallet_and_a_table_hold(ground: &Ground) {
     s.deposit(4, MOST).await;
     let rows = vec![
         (change!(wallets.deposit(deposit(1, 1))), limit()),
-        // The wallet is full, so the chips of the seat have no place in it.
+        // The wallet is full, so the seat's chips cannot be returned to it.
         (change!(tables.leave_seat(leave_seat(1))), limit()),
-        // There are 600 chips at the table.
+        // The table already holds 600 chips, so these buy-ins would exceed the limit.
         (change!(tables.take_seat(take_seat(4, MOST))), limit()),
         (change!(tables.take_seat(take_seat(4, MOST - 599))), limit()),
     ];
@@ -130,7 +131,8 @@ async fn the_most_that_a_wallet_and_a_table_hold(ground: &Ground) {
     filling.send(&s, &id).await.expect("added");
     check_all(&mut s, vec![(change!(tables.add_chips(add_chips(4, 1))), limit())]).await;
     filling.send(&s, &id).await.expect("a repeat brings no chips");
-    // A late copy of a leave: the player sits there again, and the wallet is full by now.
+    // A late retry of `LeaveSeat` succeeds without effect, although the player is seated again and their wallet is
+    // full.
     let (left, id) = (change!(tables.leave_seat(leave_seat(3))), fresh());
     left.send(&s, &id).await.expect("left");
     s.client.tables.take_seat(take_seat(3, 200)).await.expect("a seat");

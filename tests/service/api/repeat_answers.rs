@@ -1,4 +1,4 @@
-//! A repeated request is done once, and is answered with the present state.
+//! Tests that a retried request is executed once, and that its response shows the current state.
 
 use razz_dealer::client::reason;
 use razz_dealer::pb;
@@ -23,12 +23,12 @@ async fn a_repeat_changes_nothing_and_gets_the_present_state() {
     let before = s.state().await;
     assert_eq!(tables.add_chips(add).await.expect("again").into_inner().table, before.table);
     let again = wallets.deposit(deposit).await.expect("again").into_inner().wallet.expect("a wallet");
-    // Two deposits before, two buy-ins, and the deposit after it.
+    // The wallet has five records: two deposits, the buy-in, the added chips and the later deposit.
     assert_eq!((again.balance, again.seq), (500 - 200 - 7 + 9 + 100, 5));
-    // The answers show the hand that was named, although the next one has begun.
+    // The responses show the hand that each request specified, although the next hand has begun.
     assert_eq!(dealer.deal(deal).await.expect("again").into_inner().hand.as_ref(), Some(&settled));
     assert_eq!(dealer.act(act).await.expect("again").into_inner().hand.as_ref(), Some(&settled));
-    // Settling a hand again is not an error, even with a new id.
+    // Settling a hand again is not an error, even with a new request ID.
     assert_eq!(s.settle(&over.hand_id).await, settled);
     assert_eq!(s.state().await, before);
     s.stop().await;
@@ -65,7 +65,8 @@ async fn two_deals_at_once_open_one_hand() {
     s.stop().await;
 }
 
-/// A request id counts within the hand that the call names, else within its table, else within its wallet.
+/// A request ID is scoped to the hand that the call specifies. Without a hand it is scoped to the table, and without a
+/// table to the wallet.
 #[tokio::test]
 async fn one_request_id_serves_a_wallet_a_table_and_each_hand() {
     let mut s = Scene::seated(pb::RulesPreset::Pokerstars, false).await;
@@ -122,7 +123,7 @@ async fn every_page_is_read_once() {
     s.stop().await;
 }
 
-/// A request that had nothing to change still counts as done. A late copy of it does not undo later changes.
+/// A request is recorded even if it changes nothing, so that a late retry cannot undo later changes.
 #[tokio::test]
 async fn a_late_copy_of_a_request_that_changed_nothing_changes_nothing() {
     let mut s = Scene::seated(pb::RulesPreset::Pokerstars, false).await;

@@ -1,5 +1,5 @@
-//! Each changing call has one effect, however often and however late it is repeated. A repeat is answered with the
-//! present state.
+//! Tests that each command takes effect once, no matter how often or how late it is retried, and that a retry returns
+//! the current state.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -16,50 +16,52 @@ use support::scene::{Scene, down_cards};
 use super::calls::{Call, change, read, refusal};
 use super::money::raked;
 
-/// How many copies of each call are sent at once.
+/// The number of copies of each call that are sent concurrently.
 const COPIES: usize = 8;
 
-/// What a call names. Its request id counts there, and its answer shows the present state of it.
+/// The resource that a call acts on. It determines the scope of the request ID, and the response shows its current
+/// state.
 #[derive(Clone)]
 pub enum Named {
     Table,
-    /// A seat, and the wallet of its player.
+    /// A seat and its player's wallet.
     Seat(i32),
-    /// A hand, as this player sees it.
+    /// A hand, as seen by the given player.
     Hand(String),
     Wallet(i32),
-    /// The wallet of the house. The request ids count at the table.
+    /// The house's wallet. The request ID is scoped to the table.
     House,
-    /// Something that never changes. The request ids count at the table.
+    /// The response contains no state that can change. The request ID is scoped to the table.
     Lasting,
 }
 
-/// A call that was done.
+/// A completed call and its response.
 pub struct Done {
     pub call: Call,
     pub answer: String,
     id: String,
     named: Named,
-    /// The answer without what it tells of the present state.
+    /// The response with the current state removed.
     rest: String,
 }
 
-/// All calls that were done.
+/// The calls that a test has completed so far.
 #[derive(Default)]
 pub struct Calls {
     pub all: Vec<Done>,
-    /// If set, this store loses the first answer to each call. Otherwise several copies of each call are sent at once.
+    /// If set, this store drops the first response to each call. Otherwise, several copies of each call are sent
+    /// concurrently.
     pub lost_to: Option<Arc<Faulty>>,
 }
 
-/// The hand that an answer is about.
+/// Extracts the hand ID from a response.
 fn hand_id(answer: &str) -> &str {
     let (_, rest) = answer.split_once("hand_id: \"").expect("a hand");
     rest.split('"').next().unwrap_or_default()
 }
 
 impl Named {
-    /// Takes the present state, as reads tell it, out of an answer. What is left is what the call itself did.
+    /// Reads the current state and removes it from a response, leaving only the result of the call itself.
     async fn rest(&self, s: &Scene, name: &str, answer: &str) -> String {
         let wallet = |player_id| read!(wallets.get_wallet(pb::GetWalletRequest { player_id, ..Default::default() }));
         let table = || read!(tables.get_table(get_table(TABLE)));
@@ -81,7 +83,7 @@ impl Named {
         rest
     }
 
-    /// Another request whose ids count at the same place.
+    /// Returns a different call whose request ID has the same scope.
     fn other(&self, answer: &str) -> Call {
         match self {
             Named::Hand(_) => change!(dealer.void_hand(void(hand_id(answer), "another reason"))),
@@ -91,7 +93,7 @@ impl Named {
     }
 }
 
-/// Sends the call more than once: one effect, and the answer is the present state.
+/// Sends `call` several times with one request ID, and checks that it takes effect once and returns the current state.
 async fn once(s: &mut Scene, done: &mut Calls, named: Named, call: Call) {
     let id = fresh();
     let answers = match &done.lost_to {
@@ -112,7 +114,7 @@ async fn once(s: &mut Scene, done: &mut Calls, named: Named, call: Call) {
 }
 
 impl Done {
-    /// Repeats the call, and checks that the answer is the present state, and what the call did.
+    /// Retries the call, and checks that the response has the current state and the call's original result.
     async fn is_answered_as_now(&self, s: &Scene) {
         let name = self.call.name;
         let answer = self.call.send(s, &self.id).await.expect(name);
@@ -120,7 +122,7 @@ impl Done {
     }
 }
 
-/// The answers to copies that are sent at once.
+/// Sends `COPIES` copies of `call` concurrently, and returns their responses.
 async fn copies(s: &Scene, call: &Call, id: &str) -> Vec<String> {
     let copies: Vec<_> = (0..COPIES).map(|_| tokio::spawn((call.send)(s.client.clone(), id.to_owned()))).collect();
     let mut answers = Vec::new();
@@ -130,7 +132,7 @@ async fn copies(s: &Scene, call: &Call, id: &str) -> Vec<String> {
     answers
 }
 
-/// All changing calls of the contract.
+/// Sends the API's commands with retries, from creating a table to closing it.
 pub async fn all_calls(s: &mut Scene, done: &mut Calls) {
     open(s, done).await;
     play(s, done).await;
@@ -146,7 +148,7 @@ async fn open(s: &mut Scene, done: &mut Calls) {
         once(s, done, Named::Wallet(number), change!(wallets.deposit(deposit(number, 300)))).await;
         once(s, done, Named::Seat(number), change!(tables.take_seat(take_seat(number, 200)))).await;
     }
-    // This takes everything in the wallet, so a second effect could not be paid. The repeat must succeed anyway.
+    // This call empties the wallet, so it could not be executed twice. Its retry must still succeed.
     once(s, done, Named::Seat(1), change!(tables.add_chips(add_chips(1, 100)))).await;
     once(s, done, Named::Table, change!(tables.sit_out(sit_out(3)))).await;
     once(s, done, Named::Table, change!(tables.sit_in(sit_in(3)))).await;
@@ -195,10 +197,10 @@ async fn every_changing_call_is_done_once() {
     all_calls(&mut s, &mut done).await;
     let before = s.state().await;
     assert_eq!(before.balances[..8], [0; 8], "everybody has gone with all chips");
-    // The table has changed since and is even closed. Each repeat is answered with what is so now.
+    // Each retry returns the current state, although the table has since changed and been closed.
     for done in &done.all {
         done.is_answered_as_now(&s).await;
-        // The id cannot be used for another request.
+        // The request ID cannot be reused for a different request.
         let other = done.named.other(&done.answer);
         refusal!("REQUEST_ID_REUSED", "request_id").check(other.name, other.send(&s, &done.id).await);
     }
@@ -206,8 +208,8 @@ async fn every_changing_call_is_done_once() {
     s.stop().await;
 }
 
-/// A repeat is answered even if the wallet could not pay a second time. Other content under the same id still gets the
-/// error for a reused id.
+/// A retry succeeds even if the wallet could not pay a second time. A different request with the same ID still fails
+/// with `REQUEST_ID_REUSED`.
 #[tokio::test]
 async fn a_repeat_does_not_ask_the_wallet() {
     let mut s = Scene::seated(pb::RulesPreset::Pokerstars, false).await;
@@ -219,7 +221,7 @@ async fn a_repeat_does_not_ask_the_wallet() {
     let other = change!(tables.add_chips(add_chips(1, 301)));
     refusal!("REQUEST_ID_REUSED").check("add_chips", other.send(&s, &id).await);
     assert_eq!(s.state().await, before);
-    // The same holds for a seat that was taken and left, with a wallet that is now empty.
+    // A retry of `TakeSeat` also succeeds after the player has left and emptied their wallet.
     s.deposit(4, 50).await;
     let sit = take_seat(4, 50);
     s.client.tables.take_seat(sit.clone()).await.expect("seated");
@@ -233,8 +235,8 @@ async fn a_repeat_does_not_ask_the_wallet() {
     s.stop().await;
 }
 
-/// `as_player` is not part of the request's content. The expected sequence number is: with another one, the player acts
-/// again.
+/// A retry may change `as_player`, which is not part of the request's content. It may not change `expected_seq`,
+/// because that would be a new action.
 #[tokio::test]
 async fn a_repeat_may_be_for_another_player() {
     let mut s = Scene::seated(pb::RulesPreset::Pokerstars, false).await;
@@ -250,7 +252,8 @@ async fn a_repeat_may_be_for_another_player() {
     s.stop().await;
 }
 
-/// Settling under new ids pays nothing again, at once or one after the other; so does voiding.
+/// Settling or voiding a hand again with a new request ID pays nothing more, whether the calls are concurrent or
+/// sequential.
 #[tokio::test]
 async fn an_end_is_made_once() {
     let mut s = Scene::seated(pb::RulesPreset::Pokerstars, false).await;
@@ -275,7 +278,7 @@ async fn an_end_is_made_once() {
     s.stop().await;
 }
 
-/// One wallet, many callers: each withdrawal that it can pay is paid, and no other.
+/// Concurrent withdrawals from one wallet succeed for exactly as long as the balance covers them.
 #[tokio::test]
 async fn many_callers_of_one_wallet() {
     let mut s = Scene::start().await;

@@ -1,4 +1,4 @@
-//! Who may sit down where, and with how much.
+//! Tests seat assignment and buy-in limits.
 
 use razz_dealer::pb;
 use support::requests::{TABLE, add_chips, leave_seat, player, settings, take_seat, update};
@@ -67,7 +67,8 @@ async fn the_limits_of_a_table() {
     s.stop().await;
 }
 
-/// Whoever leaves with winnings and comes back soon brings them back, even above the maximum.
+/// A player who leaves with winnings and returns within the window must bring them back, even if that exceeds the
+/// maximum buy-in.
 #[tokio::test]
 async fn the_return_window() {
     let mut s = Scene::start().await;
@@ -92,7 +93,7 @@ async fn the_return_window() {
     ];
     check_all(&mut s, rows).await;
     s.client.tables.take_seat(take_seat(winner.seat, winner.chips)).await.expect("back with the winnings");
-    // The clock of the scene moves a millisecond at each look.
+    // The test server's clock advances 1 ms each time it is read, so the deposits below use up the 100 ms window.
     s.client.tables.leave_seat(leave_seat(winner.seat)).await.expect("left");
     for _ in 0..100 {
         s.deposit(8, 1).await;

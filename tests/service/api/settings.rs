@@ -1,4 +1,4 @@
-//! The settings of a table: what is wrong is named field by field, and only what a mask names is changed.
+//! Tests table settings: errors identify each invalid field, and an update changes only the fields in its mask.
 
 use razz_dealer::pb;
 use support::requests::{AN_HOUR, OTHER, STAKES, create, get_table, preset, settings, update};
@@ -33,10 +33,11 @@ const fn duration(seconds: i64, nanos: i32) -> prost_types::Duration {
     prost_types::Duration { seconds, nanos }
 }
 
-/// Settings with one mistake each, the path of the wrong field, and what would be right.
+/// Returns settings that each have one invalid field, with the field's path and a substring of the expected
+/// description.
 fn mistakes() -> Vec<(pb::TableSettings, &'static str, &'static str)> {
     vec![
-        // R7.
+        // R7: these stakes are invalid.
         (stakes(1, Some(0), 1), "stakes.small_bet", "from 2 to"),
         (stakes(-2, Some(0), 1), "stakes.small_bet", "not -2"),
         (stakes(1_000_000_000_000_000, Some(1), 2), "stakes.small_bet", "from 2 to 500000000000000"),
@@ -57,7 +58,7 @@ fn mistakes() -> Vec<(pb::TableSettings, &'static str, &'static str)> {
         (rules(|rules| rules.losing_hands = 77), "rules.losing_hands", "this version knows"),
         (rules(|rules| rules.mucked_hands = 9), "rules.mucked_hands", "this version knows"),
         (rules(|rules| rules.odd_chip = 3), "rules.odd_chip", "this version knows"),
-        // Nobody forgets the rake.
+        // The rake must be set explicitly, so that it cannot be forgotten.
         (pb::TableSettings { rake: None, ..usual() }, "rake", "{none: true}"),
         (rake(0, 0, &[]), "rake", "{none: true}"),
         (rake(1, 0, &[]), "rake.step", "from 1"),
@@ -89,7 +90,7 @@ fn mistakes() -> Vec<(pb::TableSettings, &'static str, &'static str)> {
     ]
 }
 
-/// Each mistake is refused to a new table, and to one that exists.
+/// Both `CreateTable` and `UpdateTable` reject each invalid setting.
 #[tokio::test]
 #[ignore = "needs an optimised build: tests/run"]
 async fn settings_that_cannot_be() {
@@ -159,7 +160,7 @@ async fn all_wrong_fields_are_named_at_once() {
     s.stop().await;
 }
 
-/// A table with every setting.
+/// Returns settings in which the optional fields are also set.
 fn full() -> pb::TableSettings {
     pb::TableSettings {
         display_name: "Kitchen".to_owned(),
@@ -168,14 +169,14 @@ fn full() -> pb::TableSettings {
         max_buy_in: 400,
         return_window: Some(duration(60, 500_000_000)),
         settle_after: AN_HOUR,
-        // Zero is not the same as nothing: then the next hand is dealt at once.
+        // Zero differs from unset: it means that the next hand is dealt immediately.
         deal_after: Some(duration(0, 0)),
         open_decks: true,
         ..rake(1, 20, &[(2, 3), (8, 9)])
     }
 }
 
-/// Each setting is changed alone, and all others stay.
+/// Updates one setting at a time, and checks that all other settings are unchanged.
 #[tokio::test]
 async fn what_a_mask_does_not_name_stays() {
     let mut s = Scene::start().await;
@@ -193,7 +194,7 @@ async fn what_a_mask_does_not_name_stays() {
         ("display_name", |now| now.display_name = "Cellar".to_owned()),
         ("stakes", |now| now.stakes = Some(pb::Stakes { small_bet: 20, ante: Some(3), bring_in: 5 })),
         ("rake", |now| now.rake = Some(pb::Rake { none: true, ..pb::Rake::default() })),
-        // These are absent, so they are cleared.
+        // The following fields are unset in `new`, so the update clears them.
         ("seat_count", |now| now.seat_count = 8),
         ("min_buy_in", |now| now.min_buy_in = 1),
         ("max_buy_in", |now| now.max_buy_in = 0),
@@ -220,7 +221,7 @@ async fn masks_that_cannot_be() {
     let bare = pb::TableSettings::default;
     let mut rows = vec![
         (change!(tables.update_table(update(usual(), &[]))), wrong("update_mask", "at least one setting")),
-        // What is required can be changed, but not cleared.
+        // Required settings can be changed, but not cleared.
         (change!(tables.update_table(update(bare(), &["rake"]))), wrong("settings.rake", "{none: true}")),
         (change!(tables.update_table(update(bare(), &["stakes"]))), wrong("settings.stakes", "small_bet")),
         (change!(tables.update_table(update(bare(), &["rules"]))), wrong("settings.rules", "preset")),
@@ -228,7 +229,7 @@ async fn masks_that_cannot_be() {
             change!(tables.update_table(update(bare(), &["stakes.small_bet"]))),
             wrong("settings.stakes.small_bet", "from 2"),
         ),
-        // The new maximum does not fit to the minimum that stays.
+        // The new maximum buy-in is below the unchanged minimum.
         (
             change!(tables.update_table(update(pb::TableSettings { max_buy_in: 19, ..bare() }, &["max_buy_in"]))),
             wrong("settings.max_buy_in", "at least min_buy_in, 20"),
@@ -247,7 +248,7 @@ async fn masks_that_cannot_be() {
     s.stop().await;
 }
 
-/// A hand keeps the settings that it began with. Changes count from the next hand.
+/// A hand keeps the settings that it began with. Changes take effect with the next hand.
 #[tokio::test]
 async fn settings_change_between_hands() {
     let mut s = Scene::seated(pb::RulesPreset::Pokerstars, false).await;

@@ -1,4 +1,5 @@
-//! Tournament tables, names and closing after the hand, over the wire. The simulation has all that needs a clock.
+//! Tests tournament tables, display names and `CloseTable` with `after_hand` through the API. The simulation tests
+//! cover everything that needs a clock.
 
 use prost::Message;
 use prost_types::{Duration, Timestamp};
@@ -13,7 +14,7 @@ use tonic::Status;
 use tonic_types::StatusExt;
 use uuid::Uuid;
 
-/// In the year 2286.
+/// A time in the year 2286.
 const LATER: Option<Timestamp> = Some(Timestamp { seconds: 10_000_000_000, nanos: 0 });
 const EARLIER: Option<Timestamp> = Some(Timestamp { seconds: 1_000_000_000, nanos: 0 });
 const HIGH: Option<pb::Stakes> = Some(pb::Stakes { small_bet: 20, ante: Some(2), bring_in: 5 });
@@ -42,7 +43,8 @@ fn wrong_fields(refusal: &Status) -> Vec<String> {
 
 #[tokio::test]
 async fn a_tournament_table_names_each_setting_that_it_cannot_have() {
-    // The mistake, the field that is named, and the mask that makes the same mistake later.
+    // Each case has an invalid change, the field that the error must report, and the mask that applies the same change
+    // in `UpdateTable`.
     let mistakes: [(Change, &str, &str); 14] = [
         (|it| it.currency.clear(), "currency", "currency"),
         (|it| it.currency = "Cup 1".to_owned(), "currency", "currency"),
@@ -147,7 +149,7 @@ async fn without_an_open_hand_one_call_pays_everybody_and_closes_the_table() {
 
 support::on_both!(the_lobby_goes_by_the_present_level);
 
-/// The pages of a lobby, each with the names of its tables.
+/// Pages through `ListTables`, and returns the display names of the tables on each page.
 async fn lobby(scene: &mut Scene, mut request: pb::ListTablesRequest) -> Vec<Vec<String>> {
     let mut pages = Vec::new();
     while pages.is_empty() || !request.page_token.is_empty() {

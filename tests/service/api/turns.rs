@@ -1,4 +1,4 @@
-//! Only the player whose turn it is can act, and only on the hand that they saw.
+//! Tests that a player can act only on their turn, and only on the state of the hand that they last saw.
 
 use razz_dealer::engine::Action;
 use razz_dealer::pb;
@@ -7,7 +7,7 @@ use support::scene::{Scene, seat};
 
 use super::calls::{change, check_all, refusal};
 
-/// Players 1 to 3, and one who is not in the hand, try every action at every turn of a hand.
+/// At every turn of a hand, the waiting players and one player who is not in the hand try every legal action.
 #[tokio::test]
 async fn nobody_acts_for_somebody_else() {
     let mut s = Scene::seated(pb::RulesPreset::Pokerstars, false).await;
@@ -28,7 +28,7 @@ async fn nobody_acts_for_somebody_else() {
     s.stop().await;
 }
 
-/// A second click reaches the dealer when the same player has to act again, at a higher price.
+/// The second click of a double click reaches the dealer when the same player must act again, and calling costs more.
 #[tokio::test]
 async fn a_late_click_pays_nothing() {
     let mut s = Scene::seated(pb::RulesPreset::Pokerstars, false).await;
@@ -46,7 +46,7 @@ async fn a_late_click_pays_nothing() {
     let late = pb::ActRequest { request_id: fresh(), ..click.clone() };
     let changed = refusal!("HAND_CHANGED" { "seq": hand.seq }, format!("expected_seq is {}", after_bring_in.seq));
     check_all(&mut s, vec![(change!(dealer.act(late)), changed)]).await;
-    // The same click sent again is a repeat, and is answered with the present state.
+    // With the original request ID, the click is a retry and returns the current state.
     assert_eq!(s.act(click).await, hand);
     assert_eq!(seat(&s.latest().await, second).stack, 200 - 1 - 2);
     s.stop().await;

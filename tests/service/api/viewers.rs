@@ -1,5 +1,5 @@
-//! Promise 3: an answer has a down card only if it is for the card's owner, or once the rules have revealed the card.
-//! Promise 2: the chips are in the right places before, during and after a hand.
+//! Tests that a response shows a down card only to its owner until the rules reveal it, and that chips are accounted
+//! for before, during and after a hand (promises 3 and 2 in `docs/guarantees.md`).
 
 use razz_dealer::engine::Card;
 use razz_dealer::lab::players::deck;
@@ -7,8 +7,8 @@ use razz_dealer::pb;
 use support::requests::{add_chips, player, void};
 use support::scene::{Scene, down_cards, seat};
 
-/// The first two down cards of a seat, from the deck that the scene deals (R9). Three players are dealt in, so the
-/// cards are at positions seat - 1 and seat + 2.
+/// Returns the first two down cards of a seat, from the deck that the test server deals (R9). Three players are dealt
+/// in, so the cards are at positions `seat - 1` and `seat + 2`.
 fn first_down(seat: i32) -> Vec<String> {
     let deck = deck(11, 1);
     let place = u8::try_from(seat).expect("a seat");
@@ -39,7 +39,7 @@ async fn down_cards_are_hidden_from_all_but_their_owner() {
     assert_eq!(down_cards(seat(&s.hand(&hand.hand_id, &player(2)).await, 2)), first_down(2));
     while let Some(act) = s.choose(&hand) {
         for viewer in 0..=4 {
-            // Everybody, the three players, and a player who is not in the hand.
+            // Viewer 0 is the public, 1 to 3 are the players, and 4 is a player who is not in the hand.
             let as_player = if viewer > 0 { player(viewer) } else { String::new() };
             check(&s.hand(&hand.hand_id, &as_player).await, (1..=3).contains(&viewer).then_some(viewer), false);
         }
@@ -50,7 +50,7 @@ async fn down_cards_are_hidden_from_all_but_their_owner() {
     s.stop().await;
 }
 
-/// R32, both values: after the hand, its players see mucked hands under `pokerstars` rules, but not under `club` rules.
+/// R32: after the hand, its players see mucked hands under `pokerstars` rules, but not under `club` rules.
 #[tokio::test]
 async fn mucked_hands_are_seen_where_the_house_has_it_so() {
     for (rules, seen) in [(pb::RulesPreset::Pokerstars, true), (pb::RulesPreset::Club, false)] {
@@ -79,7 +79,7 @@ async fn mucked_hands_are_seen_where_the_house_has_it_so() {
     }
 }
 
-/// What the table shows in front of seats 1 to 3.
+/// Returns the chips in front of each seated player, as `GetTable` reports them.
 async fn in_front(s: &mut Scene) -> Vec<i64> {
     s.table().await.players.iter().map(|seated| seated.chips).collect()
 }
@@ -109,7 +109,7 @@ async fn chips_are_in_the_middle_until_they_are_paid() {
     }
 }
 
-/// R39 through the API: every chip goes back, even if the awards are recorded already.
+/// R39: voiding a hand through the API returns every chip, even if the awards are already recorded.
 #[tokio::test]
 async fn a_voided_hand_gives_every_chip_back() {
     for played in [false, true] {

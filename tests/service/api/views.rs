@@ -1,5 +1,5 @@
-//! Promise 3 over gRPC. The test keeps every answer of a hand and checks them when the hand is over. By then the
-//! players' own views have shown all down cards.
+//! Tests over gRPC that nobody sees a card too early (promise 3 in `docs/guarantees.md`). Responses are collected
+//! during a hand and checked after it ends, when the players' own views have shown all down cards.
 
 use razz_dealer::engine::Action;
 use razz_dealer::lab::players::deck;
@@ -7,17 +7,17 @@ use razz_dealer::pb;
 use support::requests::{TABLE, act, get_table, leave_seat, player, take_seat};
 use support::scene::{Scene, down_cards, seat};
 
-/// Everybody, three players, and a player who is not in the hand.
+/// The public, the three players, and a player who is not in the hand.
 const VIEWERS: [Option<i32>; 5] = [None, Some(1), Some(2), Some(3), Some(4)];
 
 fn as_player(who: Option<i32>) -> String {
     who.map(player).unwrap_or_default()
 }
 
-/// A viewer, and an answer to that viewer.
+/// A viewer, and the hand as it was shown to that viewer.
 type Answer = (Option<i32>, pb::Hand);
 
-/// Plays the next hand, and keeps every answer.
+/// Plays the next hand, and returns every view of it that the server sent.
 async fn play(s: &mut Scene) -> Vec<Answer> {
     let mut hand = s.deal().await;
     let mut answers = vec![(None, hand.clone())];
@@ -29,7 +29,7 @@ async fn play(s: &mut Scene) -> Vec<Answer> {
             let table = s.client.tables.get_table(get).await.expect("a table").into_inner().table.expect("a table");
             answers.push((who, table.hand.expect("a hand")));
         }
-        // The player to act decides from its own view.
+        // The player to act chooses an action from their own view.
         let Some(to_act) = hand.turn.as_ref() else { break };
         let own = s.hand(&hand.hand_id, &to_act.player_id).await;
         let act = s.choose(&own).expect("an act");
@@ -50,7 +50,7 @@ fn owned(answers: &[Answer], number: i32) -> Vec<String> {
     down_cards(seat(&own.1, number))
 }
 
-/// Counts the cases that were tested, so that a missing case is noticed.
+/// Counts how often each case was checked, so that the test can fail if a case never occurred.
 #[derive(Default)]
 struct Seen {
     folded: u32,
@@ -58,8 +58,8 @@ struct Seen {
     mucked: u32,
 }
 
-/// Checks that no answer shows a card too early. `mucked_are_seen` says whether the house rules let the players of the
-/// hand see mucked hands (R32).
+/// Checks that no response shows a card too early. `mucked_are_seen` says whether the house rules let the players of
+/// the hand see mucked hands (R32).
 fn judge(answers: &[Answer], mucked_are_seen: bool, seen: &mut Seen) {
     let number = u64::try_from(answers[0].1.hand_number).expect("positive");
     for owner in 1..=3 {
@@ -83,7 +83,7 @@ fn judge(answers: &[Answer], mucked_are_seen: bool, seen: &mut Seen) {
             }
             seen.folded += u32::from(over && player.status() == pb::HandPlayerStatus::Folded);
             assert!(down.iter().all(|card| card == "??"), "{who:?} sees {player:?}");
-            // Four up cards are no hand yet.
+            // At most four up cards are visible, which is too few for a best hand.
             assert!(player.best_hand.is_empty(), "{who:?} sees {player:?}");
             assert!(who.is_some() || !hand.confidential, "everybody may see what everybody sees");
             let text = format!("{hand:?}");
@@ -119,7 +119,7 @@ async fn no_answer_holds_a_card_too_early() {
     }
 }
 
-/// Only the player who was dealt in may see the cards, not the player who has the seat now.
+/// Only the player who was dealt the cards may see them, not a later occupant of the seat.
 #[tokio::test]
 async fn a_seat_of_another_day_sees_nothing() {
     let mut s = Scene::seated(pb::RulesPreset::Pokerstars, true).await;

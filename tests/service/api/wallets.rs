@@ -1,4 +1,4 @@
-//! Wallets in several currencies, and references.
+//! Tests wallets in several currencies, and the references of deposits and withdrawals.
 
 use razz_dealer::audit::reconcile;
 use razz_dealer::pb;
@@ -32,7 +32,8 @@ fn outline(wallet: Option<pb::Wallet>) -> String {
     format!("{player_id}/{currency}/{balance}")
 }
 
-/// Two players have 70 in the default currency. In "cup", each has 200 at the table and 300 in the wallet.
+/// Starts a test server with two seated players. Each has 70 chips in the default currency, and in the currency "cup"
+/// 200 at the table and 300 in their wallet.
 async fn seated(ground: &Ground) -> Scene {
     let mut s = Scene::over(ground.store().await).await;
     s.create(settings_in("cup")).await;
@@ -74,7 +75,7 @@ async fn each_call_uses_the_wallet_of_its_currency(ground: &Ground) {
     stop_and_reconcile(s).await;
 }
 
-/// `*` stands for all currencies.
+/// Converts `currency` to the request fields `currency` and `all_currencies`. `*` means all currencies.
 fn scope(currency: &str) -> (String, bool) {
     (currency.replace('*', ""), currency == "*")
 }
@@ -177,14 +178,14 @@ async fn wrong_fields_are_refused() {
     }
     let both = pb::ListWalletsRequest { currency: "cup".to_owned(), all_currencies: true, ..wallets() };
     rows.push((read!(wallets.list_wallets(both)), wrong("currency", "all_currencies")));
-    // The key of a wallet is not the id of a player.
+    // A wallet's key (player ID, space, currency) must not be accepted as a player ID.
     let key = pb::DepositRequest { player_id: "ann cup".to_owned(), ..deposit(1, 5) };
     rows.push((change!(wallets.deposit(key)), wrong("player_id", "without spaces")));
     check_all(&mut s, rows).await;
     s.stop().await;
 }
 
-/// A released dealer ignores these fields: it would book play money as cash.
+/// An older dealer ignores these fields, so it would book play money as cash, for example.
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "needs Postgres: tests/run"]
 async fn what_older_dealers_do_not_know_waits_for_the_end_of_the_upgrade() {

@@ -1,4 +1,4 @@
-//! Invalid request bytes, and a service without randomness. Each gives an error, and the service continues.
+//! Tests malformed requests and a server without randomness. Each must produce an error and leave the server running.
 
 use std::sync::Arc;
 
@@ -61,7 +61,7 @@ const PATHS: [&str; 35] = [
     "WalletService/CollectRake",
 ];
 
-/// Noise can be a valid request for these, because unknown fields are not an error.
+/// Random bytes can be a valid request for these methods, because unknown fields are not an error.
 const WITHOUT_REQUIRED_FIELDS: [&str; 5] = [
     "WalletService/ListWallets",
     "TableService/ListTables",
@@ -74,12 +74,12 @@ async fn send(channel: &Channel, path: &str, bytes: Vec<u8>) -> Result<Vec<u8>, 
     let mut raw = tonic::client::Grpc::new(channel.clone());
     raw.ready().await.expect("ready");
     let path: PathAndQuery = format!("/razz.dealer.v1.{path}").parse().expect("a path");
-    // Only the first message, because the feed has no end.
+    // Read only the first message, because the feed never ends.
     let mut answers = raw.server_streaming(tonic::Request::new(bytes), path, Raw).await?.into_inner();
     Ok(answers.message().in_time("a message").await?.expect("a message"))
 }
 
-/// Checks that the error blames the caller's bytes, and is not an internal error of the server.
+/// Asserts that the call failed with a client error, not with an internal server error.
 fn is_refused(path: &str, answer: Result<Vec<u8>, Status>) {
     let status = answer.expect_err(path);
     let told = [Code::InvalidArgument, Code::NotFound, Code::FailedPrecondition];
@@ -108,7 +108,7 @@ async fn truncated_requests() {
     s.stop().await;
 }
 
-/// Paths and bytes that are no request, each with its refusal.
+/// Returns calls with unknown paths or undecodable bodies, each with its expected error.
 pub fn unreadable(channel: &Channel) -> Vec<(Call, Refusal)> {
     let row = |path: &'static str, bytes: Vec<u8>, refusal| {
         let channel = channel.clone();
@@ -119,7 +119,7 @@ pub fn unreadable(channel: &Channel) -> Vec<(Call, Refusal)> {
         (Call { name: path, send: Box::new(answer) }, refusal)
     };
     let no_method = |path| row(path, Vec::new(), refusal!("METHOD_NOT_FOUND", "no such method"));
-    // Its buy-in has the number of the text request_id in a DealRequest.
+    // Field 3 is the integer `buy_in` in this request, but the string `request_id` in a `DealRequest`.
     let other = take_seat(1, 7).encode_to_vec();
     vec![
         no_method("DealerService/ChooseCards"),
@@ -135,7 +135,7 @@ pub fn unreadable(channel: &Channel) -> Vec<(Call, Refusal)> {
     ]
 }
 
-/// This refusal has the code that gRPC demands.
+/// gRPC requires the status code `UNIMPLEMENTED` for an unsupported compression.
 #[tokio::test]
 async fn a_compression_that_is_not_supported() {
     let s = Scene::start().await;
@@ -181,7 +181,7 @@ async fn noise_for_every_method() {
     s.stop().await;
 }
 
-/// Frames of gRPC that end before they should, and bytes that are no HTTP/2 at all.
+/// Sends gRPC frames that end prematurely, and checks that they fail and change nothing.
 #[tokio::test]
 async fn broken_connections() {
     use tonic::client::GrpcService;
@@ -190,7 +190,8 @@ async fn broken_connections() {
     let mut s = Scene::seated(pb::RulesPreset::Pokerstars, false).await;
     let mut channel = s.channel().await;
     let before = s.state().await;
-    // A frame that announces a hundred bytes and sends three, one that announces two gigabytes, and half a header.
+    // The cases are a frame that declares 100 bytes but has three, a frame that declares two gigabytes, and half a
+    // header.
     for frame in ["\0\0\0\0\u{64}abc", "\0\u{7f}\u{7f}\u{7f}\u{7f}abc", "\0\0"] {
         std::future::poll_fn(|context| GrpcService::<tonic::body::Body>::poll_ready(&mut channel, context))
             .await
@@ -219,7 +220,7 @@ async fn bytes_that_are_no_http2() {
         let mut socket = tokio::net::TcpStream::connect(service.addr()).await.expect("connected");
         socket.write_all(bytes.as_bytes()).await.expect("written");
         socket.shutdown().await.expect("no more");
-        // The server must hang up, whatever it answers. A connection reset counts too.
+        // The server must close the connection, whatever it responds. A connection reset is also acceptable.
         let mut rest = Vec::new();
         let _ = socket.read_to_end(&mut rest).in_time("the end of the answer").await;
     }
@@ -230,7 +231,7 @@ async fn bytes_that_are_no_http2() {
     service.shut_down().await.expect("stopped");
 }
 
-/// Without randomness no hand is dealt, the caller is told so, and everything else goes on.
+/// Without randomness, `Deal` returns an error and deals no hand, while other calls keep working.
 #[tokio::test]
 async fn no_entropy_over_the_wire() {
     let folder = tempfile::tempdir().expect("a folder");

@@ -1,4 +1,4 @@
-//! A JSON call is the same call as in gRPC.
+//! Tests that a JSON call behaves like the same call over gRPC.
 
 use prost::Message;
 use prost_reflect::DynamicMessage;
@@ -69,7 +69,7 @@ async fn views_and_refusals_are_those_of_grpc() {
     }
 }
 
-/// Many clients send the body after the headers, and so possibly after the dealer has decided to refuse it.
+/// Many clients send the body after the headers, so it may arrive after the dealer has rejected the request.
 #[tokio::test]
 async fn a_refusal_keeps_the_connection_or_says_that_it_closes() {
     let scene = Guarded::start().await;

@@ -1,4 +1,4 @@
-//! Unary calls as JSON over HTTP. `identity::roles` compares every method and role with gRPC.
+//! Tests unary calls as JSON over HTTP. `identity::roles` compares JSON with gRPC for every method and role.
 
 mod calls;
 mod refusals;
@@ -104,7 +104,7 @@ impl Reply {
         assert!(self.headers.contains_key("razz-reason") && self.body.len() < 4096, "{self:?}");
     }
 
-    /// Compares the code, the message and the details with an error of gRPC.
+    /// Asserts that this response has the same code, message and details as the gRPC `error`.
     pub fn is_same_as(&self, error: &Status) {
         let (code, status) = match error.code() {
             Code::InvalidArgument => ("invalid_argument", 400),
@@ -122,7 +122,7 @@ impl Reply {
         assert_eq!(self.headers["razz-reason"], reason(error));
         assert_eq!(json["details"][0]["debug"]["reason"], reason(error));
         let details = tonic_types::pb::Status::decode(error.details()).expect("details").details;
-        // The first is the reason, whose metadata has no fixed order.
+        // Skip the first detail, which holds the reason, because its metadata is encoded in no fixed order.
         for (index, any) in details.iter().enumerate().skip(1) {
             let detail = &json["details"][index];
             assert_eq!(detail["type"].as_str(), any.type_url.rsplit('/').next());

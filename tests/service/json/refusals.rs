@@ -1,4 +1,4 @@
-//! Bad requests get a clear error, never the status 200, and book nothing.
+//! Tests that invalid JSON calls get a clear error, never HTTP status 200, and move no chips.
 
 use futures_util::future::join_all;
 use futures_util::{StreamExt, stream};
@@ -16,7 +16,7 @@ use super::{DEPOSIT, Http, JSON, deposit, nothing_was_booked, serve};
 const VALID: &str = r#"{"playerId": "ann", "amount": 5, "requestId": "a"}"#;
 const PAGE: &str = "https://poker.example";
 
-/// A body without a declared length, which has this chunk so many times, and then stalls.
+/// Returns a body without a declared length that sends `chunk` the given number of times and then stalls.
 fn unfinished(chunk: &'static [u8], times: usize) -> Body {
     let frames = stream::repeat_with(move || Ok::<_, Status>(Frame::data(Bytes::from_static(chunk))));
     Body::new(StreamBody::new(frames.take(times).chain(stream::pending())))
@@ -104,7 +104,7 @@ async fn a_body_is_limited_in_size_and_time() {
     nothing_was_booked(&serve).await;
 }
 
-/// The missing rest could have been the currency.
+/// A truncated deposit may still be a valid message, but the missing bytes could have specified its currency.
 #[tokio::test]
 async fn the_beginning_of_a_cancelled_request_is_not_booked() {
     let (_folder, serve) = serve(&["--http-json"]);
@@ -140,7 +140,7 @@ async fn in_no_mode_can_a_page_of_another_origin_deposit() {
                 let headers = &headers[..if kind.is_empty() { 1 } else { 2 }];
                 for body in [framed(&deposit()), VALID.into()] {
                     http.post(DEPOSIT, headers, body.clone()).await.is_error(status, advice);
-                    // A proxy may drop the origin.
+                    // The request must also fail without its `Origin` header, which a proxy may drop.
                     http.post(DEPOSIT, &headers[1..], body).await.is_error(415, "json");
                 }
             }

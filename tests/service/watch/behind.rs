@@ -1,4 +1,5 @@
-//! Spectators who are far behind their table. They see nothing too early (promise 3), and never go back.
+//! Tests spectators who are far behind their table. They must see nothing too early (promise 3 in
+//! `docs/guarantees.md`), and their view must never move backwards.
 
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
@@ -12,7 +13,8 @@ use support::wait::InTime;
 
 const MINUTE: i64 = 60_000_000;
 
-/// Two players at a table that is delayed by an hour. The test moves the clock of the database.
+/// Seats two players at a table with a spectator delay of one hour. The returned store lets the test move the
+/// database's clock.
 async fn delayed(ground: &Ground) -> (House, Arc<Faulty>) {
     let store = Arc::new(Faulty::new(ground.store().await, Fault::Waits, 0));
     let house = House::with(store.clone(), key(1), Decks::OsEntropy);

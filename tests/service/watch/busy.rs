@@ -1,4 +1,4 @@
-//! Commands go before watchers, but they cannot hold back an update for long.
+//! Tests that commands, which have priority over watchers, cannot delay an update for long.
 
 use std::sync::Arc;
 
@@ -17,7 +17,7 @@ async fn a_command_that_hangs_does_not_stop_watchers() {
     let house = House::with(store.clone(), key(1), Decks::OsEntropy).feeding();
     house.sit(settings(), 2).await;
     let mut watch = house.watch(&Viewer::Public, None).await;
-    // Now the watcher has read everything, and must be woken for the next step.
+    // Drain the stream, so that the watcher is idle and must be woken for the next update.
     hear(&house, &mut watch).await;
 
     store.next();

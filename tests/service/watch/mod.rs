@@ -1,5 +1,6 @@
-//! Streams of tables and hands: every event once and in order, whoever plays and whichever dealer is asked, and no card
-//! too early (promises 3 and 5). `tests/simulation/watch.rs` checks how soon updates come, on a paused clock.
+//! Tests the live updates of tables and hands. Every event must arrive once and in order, whichever dealer executes the
+//! command or serves the stream, and no card may be shown too early (promises 3 and 5 in `docs/guarantees.md`).
+//! `tests/simulation/watch.rs` checks the latency of updates on a paused clock.
 
 mod behind;
 mod busy;
@@ -29,15 +30,15 @@ support::on_both! {
     a_place_that_is_not_in_the_record_is_refused,
 }
 
-/// How long a test listens for an update that must not come.
+/// How long a test waits to confirm that no further update arrives.
 const SILENCE: Duration = Duration::from_millis(300);
 
-/// A table with players, whose dealer feeds its watchers.
+/// Creates a test dealer with seated players, and starts its task that sends updates to watchers.
 async fn seated(ground: &Ground, players: u8) -> House {
     House::seated(ground, settings(), players).await.feeding()
 }
 
-/// All updates up to the present state of the table, and any that follow.
+/// Receives updates until the stream reaches the table's current state, and then until none arrives for `SILENCE`.
 async fn hear(house: &House, watch: &mut TableWatch) -> Vec<Arc<TableUpdate>> {
     let now = house.table().await;
     let is_last = |update: &Arc<TableUpdate>| {
@@ -60,12 +61,13 @@ async fn hear(house: &House, watch: &mut TableWatch) -> Vec<Arc<TableUpdate>> {
     heard
 }
 
-/// The events in words, without down cards: afterwards more of them are known.
+/// Returns the text of each event without down cards, so that live events can be compared with a later history, which
+/// reveals more cards.
 fn texts(events: &[GameEvent]) -> Vec<String> {
     events.iter().map(|event| event.text(&KnownCards::default())).collect()
 }
 
-/// The story that a watcher hears is the same as the one that is read from the record afterwards.
+/// The events that a watcher receives live match the hand history that is later read from the store.
 async fn a_table_is_told_as_it_happens(ground: &Ground) {
     let mut house = seated(ground, 3).await;
     let mut watch = house.watch(&Viewer::Public, None).await;
@@ -141,8 +143,8 @@ async fn a_past_hand_is_told_at_once(ground: &Ground) {
     house.close().await;
 }
 
-/// After a failover, the record may have lost what a watcher has seen. The watcher must not go on as if nothing had
-/// happened.
+/// After a failover, the store may have lost records that a watcher has already seen. Resuming must then fail, so that
+/// the watcher notices the loss.
 async fn a_place_that_is_not_in_the_record_is_refused(ground: &Ground) {
     let house = seated(ground, 2).await;
     let mut watch = house.watch(&Viewer::Public, None).await;

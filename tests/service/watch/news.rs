@@ -1,4 +1,4 @@
-//! Notifications between dealers. While they work, a dealer polls its watched tables only slowly.
+//! Tests notifications between dealers. While notifications work, a dealer polls its watched tables only infrequently.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -20,11 +20,11 @@ async fn a_new_dealer_announces_at_once_and_a_lost_listener_is_noticed() {
     let ground = Ground::server().await;
     let watching = ground.store().await;
     assert!(!watching.gets_announcements(), "nobody knows of its watchers yet");
-    // A poll also tells the others that there are watchers.
+    // Polling also notifies other dealers that this dealer has watchers.
     let works = async || watching.moved(&[]).await.is_ok() && watching.gets_announcements();
     eventually("its own notification", works).await;
 
-    // There are no more polls, so the new dealer has to ask.
+    // The watching dealer has stopped polling, so the new dealer must ask whether any dealer has watchers.
     let playing = ground.store().await;
     let announced = async || {
         playing.announce(TABLE);
@@ -42,14 +42,15 @@ async fn a_new_dealer_announces_at_once_and_a_lost_listener_is_noticed() {
     watching.close().await;
 }
 
-/// Promise 5. The poll continues while announcements work.
+/// A dealer keeps polling even while announcements work, so that its watchers miss nothing (promise 5 in
+/// `docs/guarantees.md`).
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "needs Postgres: tests/run"]
 async fn a_step_without_an_announcement_still_reaches_the_watchers() {
     let ground = Ground::server().await;
     let Ground::Server(Fleet { database, .. }) = &ground else { panic!("a server") };
     let house = seated(&ground, 2).await;
-    // A dealer behind a pooler announces nothing.
+    // A dealer behind a connection pooler sends no announcements.
     let settings = PostgresSettings { pooler: true, ..PostgresSettings::new(&database.dealer()) };
     let silent = House::with(Arc::new(PostgresStore::open(settings).await.expect("a store")), key(1), Decks::OsEntropy);
     let mut watch = house.watch(&Viewer::Public, None).await;

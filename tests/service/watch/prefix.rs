@@ -1,4 +1,5 @@
-//! Spectators see a prefix of the record, and it only grows. The tests move the clock of the database.
+//! Tests that spectators see a prefix of a table's history, and that this prefix only grows. The tests move the
+//! database's clock to let the spectator delay pass.
 
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
@@ -13,7 +14,7 @@ use support::house::{Ground, House, TABLE, act, chips, context, key, player, sea
 use support::wait::InTime;
 use tokio::time::{sleep, timeout};
 
-/// In seconds. No test takes that long by itself.
+/// The spectator delay in seconds. It is longer than any test runs, so it passes only when a test moves the clock.
 const DELAY: i64 = 600;
 
 fn delayed(seconds: i64) -> Settings {
@@ -44,7 +45,8 @@ impl Room {
         self.house.play(act(hand, seat, action)).await.expect("a legal action")
     }
 
-    /// What a spectator sees, at the dealer that has run all along and at a new one.
+    /// Returns the table as a spectator sees it, after checking that a newly started dealer shows the same as the
+    /// running dealer.
     async fn seen(&self) -> TableAnswer {
         let new = Dealer::new(self.store.clone(), World::system(), key(1), Decks::OsEntropy);
         let seen = self.house.dealer.table(TABLE, &viewer(9)).await.expect("the table");
@@ -53,7 +55,7 @@ impl Room {
     }
 }
 
-/// What a screen shows.
+/// Returns the parts of a table that a client displays: the hand's position, the stacks and the next hand number.
 fn drawn(table: &TableAnswer) -> (Option<Tip>, Vec<i64>, u64) {
     let stacks = table.chips.iter().map(|(_, chips)| chips.units()).collect();
     (table.hand.as_ref().map(|hand| hand.tip), stacks, table.next_hand)
@@ -67,7 +69,7 @@ async fn every_call_shows_the_table_as_it_was() {
     let mut past = vec![drawn(&room.house.table().await)];
     for number in 1..=2 {
         let mut hand = room.house.deal().await;
-        // Each state lasts for two thirds of the delay, so the spectator sees the one before.
+        // Each state lasts for two thirds of the delay, so the spectator sees the previous state.
         for _ in 0..4 {
             let before = past.last().cloned().expect("a state");
             past.push(drawn(&room.house.table().await));
@@ -196,7 +198,7 @@ async fn watch_hand_sends_heartbeats_while_all_of_the_hand_is_hidden() {
     assert!(first.hand.tip == dealt.tip && !first.events.is_empty(), "{first:?}");
 }
 
-/// The machine's clock was an hour ahead for a while, and the dealer is started again with the right time.
+/// A hand is played while the machine's clock is an hour ahead, and the dealer is then restarted with the correct time.
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "needs an idle machine: tests/run"]
 async fn times_in_the_future_freeze_nothing() {

@@ -1,4 +1,4 @@
-//! Watchers who come back with the place of any earlier update hear exactly the rest.
+//! Tests that a watcher who resumes from any earlier update receives exactly the events that followed it.
 
 use std::sync::Arc;
 
@@ -20,7 +20,7 @@ async fn every_place_leads_to_exactly_the_rest(ground: &Ground) {
     let mut watch = house.watch(&viewer(2), None).await;
     for round in 0..4 {
         let hand = house.deal().await;
-        // Changes to the table come between the actions of a hand.
+        // Change the table during the hand, so that table events are interleaved with the hand's events.
         let sitting_out = round % 2 == 0;
         let toggle = TableCommand::SetSittingOut { player: player(4), sitting_out };
         house.change(toggle).await.expect("sits out or in");
@@ -47,7 +47,7 @@ async fn every_place_leads_to_exactly_the_rest(ground: &Ground) {
         wait.in_time("the last update").await;
         assert_eq!(missed.last().expect("an update").table.tip, rest);
         let (mut missed, mut expected) = (heard(&missed), heard(&told[index + 1..]));
-        // What happened at the table and in the hand at the same time may come in another order, but all of it comes.
+        // Concurrent table and hand events may arrive in a different order, so sort both lists before comparing them.
         missed.sort();
         expected.sort();
         assert_eq!(missed, expected, "after update {index}");
@@ -55,7 +55,7 @@ async fn every_place_leads_to_exactly_the_rest(ground: &Ground) {
     house.close().await;
 }
 
-/// A table keeps 256 steps for a slow watcher.
+/// A table buffers 256 updates for a slow watcher, so 300 changes overflow the buffer.
 #[tokio::test(flavor = "multi_thread")]
 async fn a_watcher_who_reads_too_slowly_is_told_so_and_misses_nothing() {
     const STEPS: usize = 300;
@@ -82,7 +82,7 @@ async fn a_watcher_who_reads_too_slowly_is_told_so_and_misses_nothing() {
     house.close().await;
 }
 
-/// Promise: no gap, nothing twice, whichever dealer plays and whichever is watched.
+/// A watcher gets no gaps and no duplicates, whichever dealer executes the commands and whichever serves the stream.
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "needs Postgres: tests/run"]
 async fn a_watcher_of_one_dealer_sees_what_another_one_does() {
@@ -100,7 +100,7 @@ async fn a_watcher_of_one_dealer_sees_what_another_one_does() {
     let wait = async {
         loop {
             let update = watch.next().await.expect("an update");
-            // The table of an update can be ahead of its events.
+            // The table state in an update can be ahead of the update's events, so check `place` instead.
             let is_last =
                 update.place.table == end.tip && Some(update.place.hand_tip) == end.hand.as_ref().map(|hand| hand.tip);
             told.push(update);

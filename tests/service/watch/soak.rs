@@ -1,7 +1,7 @@
-//! Many watchers of many tables, over two dealers. One of them is killed now and then, and watchers change to the other
-//! one whenever they like. Each must hear everything once and in order, with only the cards that they may see.
+//! Soak test with many watchers of many tables on two dealers. One dealer is killed periodically, and watchers switch
+//! dealers at random. Each watcher must receive every event once and in order, with only the cards that they may see.
 //!
-//! The long form: `RAZZ_SOAK_TABLES=50 RAZZ_SOAK_WATCHERS=200 RAZZ_SOAK_SECONDS=120 tests/run --test service soak`.
+//! For a long run: `RAZZ_SOAK_TABLES=50 RAZZ_SOAK_WATCHERS=200 RAZZ_SOAK_SECONDS=120 tests/run --test service soak`.
 
 use std::collections::BTreeMap;
 use std::net::SocketAddr;
@@ -22,7 +22,7 @@ use tokio::task::JoinSet;
 
 const VIEWERS: [&str; 3] = ["", "bot-ada", "bot-bela"];
 
-/// After the end of play, a watcher listens this long for an event that must not come.
+/// How long a watcher waits after the end of play to confirm that no extra event arrives.
 const SILENCE: Duration = Duration::from_secs(3);
 
 fn setting(name: &str, usual: usize) -> usize {
@@ -51,7 +51,7 @@ async fn resume_token(client: &mut Client, table_id: &str) -> String {
     stream.message().in_time("a message").await.expect("no error").expect("a first message").resume_token
 }
 
-/// A player's connection comes and goes, so that events of the table race with those of its hands.
+/// Repeatedly connects and disconnects a player, so that table events race with hand events.
 async fn flap(mut client: Client, table_id: String, stopped: watch::Receiver<bool>) {
     for number in (0..u32::MAX).take_while(|_| !*stopped.borrow()) {
         let request = pb::SetConnectedRequest {
@@ -60,22 +60,23 @@ async fn flap(mut client: Client, table_id: String, stopped: watch::Receiver<boo
             connected: Some(number % 2 == 0),
             request_id: format!("flap-{number}"),
         };
-        // It is refused while the bot has no seat. The test counts how many were recorded.
+        // Ignore errors, since the call fails while the bot has no seat. The test counts the calls that were recorded.
         let _ = client.tables.set_connected(request).await;
         tokio::time::sleep(Duration::from_millis(500)).await;
     }
 }
 
-/// Which of the seven cards of a player are dealt face down.
+/// The positions of a player's down cards among their seven cards.
 const DOWN: [usize; 3] = [0, 1, 6];
 
-/// Checks the cards of each message when it comes (R32). Afterwards, a card that came too early looks right.
+/// Checks the cards in each message as it arrives (R32). A check after the hand could not detect a card that was shown
+/// too early.
 #[derive(Default)]
 struct CardCheck {
     viewer: &'static str,
-    /// The hand that the events have reached.
+    /// The number of the hand that the events have reached.
     hand_number: i32,
-    /// How many cards each seat has got in it.
+    /// The number of cards dealt to each seat in the current hand.
     dealt: BTreeMap<i32, usize>,
 }
 
@@ -87,8 +88,8 @@ impl CardCheck {
         };
         let viewer = self.viewer;
         assert_eq!(support::low_cards::mismatch(hand), None, "for {viewer:?}");
-        // The table can be ahead of its events, even by whole hands. What is open there is no secret any more. For the
-        // events of a hand that is over, `compare` knows what may be seen.
+        // The table state can be ahead of the events, even by whole hands, and cards that it shows are not secret. For
+        // the events of a finished hand, `compare` checks which cards may be seen.
         let check = |hand_number: i32, owner: &str, first: usize, cards: &[String]| {
             let is_over = hand_number < hand.hand_number || hand.status() != pb::HandStatus::Playing;
             let is_shown =
@@ -117,8 +118,8 @@ impl CardCheck {
     }
 }
 
-/// What a watcher has heard of a table, through as many streams as it took. After the end of play, `total` says how
-/// many events to wait for.
+/// Watches a table, reconnecting as often as needed, and returns all received events. After the end of play, `total`
+/// holds the number of events to wait for.
 async fn listen(
     addrs: [SocketAddr; 2],
     table_id: String,
@@ -127,7 +128,7 @@ async fn listen(
     seed: u64,
     total: watch::Receiver<usize>,
 ) -> Vec<GameEvent> {
-    // A connection carries a limited number of streams, so each watcher has its own.
+    // A connection carries a limited number of streams, so each watcher uses separate connections.
     let clients = addrs.map(Client::lazy);
     let (mut dice, mut heard) = (Dice::new(seed, 0), Vec::new());
     let mut check = CardCheck { viewer: as_player, ..CardCheck::default() };
@@ -160,7 +161,7 @@ fn is_in_hand(event: &GameEvent) -> bool {
     event.r#type < GameEventType::SeatTaken.into() && event.r#type() != GameEventType::DeckOpened
 }
 
-/// The same story, read from the record afterwards.
+/// Reads the events of all the table's hands from their stored histories.
 async fn told(client: &mut Client, table_id: &str, as_player: &str) -> Vec<GameEvent> {
     let filter = Some(pb::HandFilter { table_id: table_id.to_owned(), ..pb::HandFilter::default() });
     let (mut hands, mut page_token) = (Vec::new(), String::new());
@@ -177,14 +178,14 @@ async fn told(client: &mut Client, table_id: &str, as_player: &str) -> Vec<GameE
     for hand_id in hands.into_iter().rev() {
         let get = pb::GetHandHistoryRequest { hand_id, as_player: as_player.to_owned() };
         let history = client.histories.get_hand_history(get).await.expect("a history").into_inner();
-        // Without authentication the caller is an auditor, but watchers never get actors.
+        // Without authentication the caller is an auditor and sees each `actor`. Watchers never do, so clear the field.
         events.extend(history.events.into_iter().filter(is_in_hand).map(|event| GameEvent { actor: None, ..event }));
     }
     events
 }
 
-/// Checks that both are the same events. A card can be hidden when it is dealt, and shown afterwards.
-/// [`CardCheck`] has checked which cards were hidden.
+/// Asserts that the received events match the recorded events. A card may be hidden when it is dealt and shown in the
+/// history. [`CardCheck`] has already checked which cards were hidden.
 fn compare(who: &str, heard: &[GameEvent], told: &[GameEvent]) {
     for (heard, told) in heard.iter().zip(told) {
         let bare = |event: &GameEvent| GameEvent { text: String::new(), cards: Vec::new(), ..event.clone() };
@@ -197,10 +198,10 @@ fn compare(who: &str, heard: &[GameEvent], told: &[GameEvent]) {
     assert_eq!(heard.len(), told.len(), "{who}");
 }
 
-/// The time of each record of the table itself.
+/// Returns the timestamp of each table record after the first, in microseconds.
 async fn times_of_changes(store: &dyn Store, table_id: &str) -> Vec<i64> {
     let table = TableId(uuid::Uuid::parse_str(table_id).expect("an id").into_bytes());
-    // The first record has created the table.
+    // Skip the first record, which created the table.
     let records = store.table_records(table, Seq(1), 1_000_000).await.expect("records");
     records.iter().map(|it| TableRecord::decode(&it.record.bytes).expect("a record").origin.at.0).collect()
 }

@@ -1,4 +1,5 @@
-//! Spectators see a table later than its players (`spectator_delay`), whichever way they ask. Promise 3.
+//! Tests that every call shows a table to spectators later than to its players, as set by `spectator_delay` (promise 3
+//! in `docs/guarantees.md`).
 
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
@@ -26,7 +27,7 @@ support::on_both! {
         ["needs an idle machine: tests/run", "needs Postgres and an idle machine: tests/run"],
 }
 
-/// A table whose delay passes only by [`pass_the_delay`].
+/// Seats players at a table with a spectator delay. A long delay elapses only when the test calls [`pass_the_delay`].
 async fn held_back(ground: &Ground, players: u8, spectator_delay_ms: u32) -> (House, Arc<Faulty>) {
     let store = Arc::new(Faulty::new(ground.store().await, Fault::Waits, 0));
     let house = House::with(store.clone(), key(1), Decks::OsEntropy);
@@ -63,7 +64,7 @@ async fn nothing_about_a_hand_is_told_early(ground: &Ground) {
     house.close().await;
 }
 
-/// Somebody who has left could otherwise follow the next hand by leaving again and again.
+/// Without the delay, a player who has left could follow the next hand by retrying `LeaveSeat`.
 async fn a_repeated_request_shows_a_former_player_nothing(ground: &Ground) {
     let (mut house, store) = held_back(ground, 3, LONG_DELAY_MS).await;
     let leave = TableCommand::LeaveSeat { player: player(3), after_hand: false };
@@ -80,7 +81,7 @@ async fn a_repeated_request_shows_a_former_player_nothing(ground: &Ground) {
     house.close().await;
 }
 
-/// A platform can ask for the answer of any player.
+/// A platform can request the response to an action as any player, including a spectator.
 async fn an_action_is_not_answered_for_a_spectator(ground: &Ground) {
     let (mut house, _) = held_back(ground, 2, LONG_DELAY_MS).await;
     let hand = house.deal().await;
@@ -110,7 +111,7 @@ async fn a_hand_keeps_the_delay_that_it_began_with(ground: &Ground) {
     house.play_out(hand).await;
     house.play(TableRequest::Settle { hand: 2 }).await.expect("settled");
     let next = house.deal().await;
-    // The next hand has no delay, but its stacks say how the hands before it ended.
+    // The next hand has no delay, but it must stay hidden because its stacks reveal the results of the earlier hands.
     assert!(dealer.hand(next.id, &guest).await.is_err(), "GetHand");
     let table = dealer.table(TABLE, &guest).await.expect("the table");
     assert!(table.hand.is_none() && [1, 2].iter().all(|&at| table.chips[seat(at)] == chips(500)), "{table:?}");
@@ -162,7 +163,7 @@ async fn a_spectator_begins_with_the_last_hand_that_is_not_kept_back(ground: &Gr
     house.close().await;
 }
 
-/// A stream ends with the token of its caller, and tokens can expire sooner than the delay is over.
+/// A stream ends when its caller's token expires, and a token's lifetime can be shorter than the delay.
 async fn a_spectator_whose_stream_breaks_all_the_time_still_sees_the_table(ground: &Ground) {
     let mut house = delayed(ground, 2).await;
     let (mut place, mut told) = (None, 0);
@@ -181,7 +182,7 @@ async fn a_spectator_whose_stream_breaks_all_the_time_still_sees_the_table(groun
     house.close().await;
 }
 
-/// More happens before the delay is over than is kept in memory.
+/// More changes happen during the delay than the dealer buffers in memory.
 async fn a_spectator_misses_nothing_of_a_busy_table(ground: &Ground) {
     const CHANGES: usize = 400;
     let house = delayed(ground, 2).await;

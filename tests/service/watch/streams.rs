@@ -1,4 +1,4 @@
-//! Streams have no end of their own, so other calls must never wait for them.
+//! Tests that open streams never block other calls, since a stream can stay open indefinitely.
 
 use razz_dealer::client::reason;
 use razz_dealer::pb;
@@ -31,7 +31,7 @@ async fn a_connection_full_of_streams_still_has_room_for_calls() {
     assert_eq!((streams.len(), reason(&refused).as_str()), (100, "OVERLOADED"), "{refused}");
     let get = pb::GetTableRequest { table_id, ..pb::GetTableRequest::default() };
     client.tables.get_table(get).await.expect("an answer");
-    // The service hears a moment later that a stream has ended.
+    // The server notices a closed stream only after a moment, so retry until a new stream is accepted.
     streams.pop();
     eventually("room for a stream", async || client.watch.watch_table(request.clone()).await.is_ok()).await;
 }

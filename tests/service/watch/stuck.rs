@@ -1,4 +1,4 @@
-//! One duty of the dealer that fails does not keep it from the others.
+//! Tests that one failing scheduled task does not block the dealer's other tasks.
 
 use std::time::Duration;
 
@@ -6,7 +6,7 @@ use razz_dealer::engine::{Chips, TableCommand, TableSettings};
 use support::house::{Ground, House, chips, context, player, settings};
 use support::wait::eventually_within;
 
-/// The wallet of a player who leaves is full, so the seat cannot be freed.
+/// The wallet of a player who leaves is full, so their seat cannot be freed.
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "needs an idle machine: tests/run"]
 async fn a_seat_that_cannot_be_freed_does_not_stop_its_table() {
@@ -15,7 +15,7 @@ async fn a_seat_that_cannot_be_freed_does_not_stop_its_table() {
     let room = Chips::MAX.units() - (10_000 - 500);
     house.dealer.deposit(player(3), chips(room), &context()).await.expect("a full wallet");
     let leave = TableCommand::LeaveSeat { player: player(3), after_hand: true };
-    // Without a hand it is refused at once; during one it has to wait.
+    // Deal first: between hands, `LeaveSeat` would be rejected immediately, but during a hand it is deferred.
     house.deal().await;
     house.change(leave).await.expect("it leaves when the hand is over");
     let void = razz_dealer::dealer::TableRequest::Void { hand: 1, reason: "a test".into() };
