@@ -1,4 +1,5 @@
-//! No hand without entropy: if the operating system gives no randomness, nothing is dealt, and no other source is used.
+//! Tests that the dealer does not deal, or fall back to another source, when the operating system provides no
+//! randomness.
 
 use std::sync::Arc;
 
@@ -26,8 +27,8 @@ async fn no_hand_without_entropy() {
     assert!(matches!(refused, DealerError::NoEntropy), "{refused}");
     let table = dealer.table(TABLE, &Viewer::Public).await.expect("a table");
     assert_eq!((table.tip, table.next_hand), (before, 1));
-    // The same request works once there is entropy, as the failure was not stored. The record names the origin of the
-    // deck.
+    // The failure was not stored, so the same request succeeds once entropy is available. The record shows where the
+    // deck came from.
     let dealer = over(World::system());
     let hand = dealer.play(TABLE, &asked, &deal, &Viewer::Public).await.expect("a deal");
     let records = store.hand(hand.id).await.expect("read").records;

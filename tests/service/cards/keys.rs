@@ -1,5 +1,5 @@
-//! Promise 3 for stored decks. They are sealed under several keys, and keys are added, replaced and retired. If a key
-//! is missing, the error names it, and no wrong card is ever shown.
+//! Tests promise 3 for stored decks while their encryption keys are added, replaced and retired. If a key is missing,
+//! the error includes its ID, and a wrong card is never shown.
 
 use std::fs;
 use std::os::unix::fs::PermissionsExt;
@@ -24,7 +24,7 @@ on_both!(
     a_service_lists_loaded_missing_and_retired_keys
 );
 
-/// Makes a file with these keys, as `keys new` would.
+/// Writes a key file in the format of `keys new`, with one key for each of `bytes`, and returns its path.
 pub fn key_file(folder: &tempfile::TempDir, name: &str, bytes: &[u8]) -> String {
     let path = folder.path().join(name);
     let line = |byte: &u8| format!("razz-dealer-key v1 {} {}\n", key(*byte).id(), format!("{byte:02x}").repeat(32));
@@ -56,8 +56,8 @@ async fn a_hand_needs_its_own_key(ground: &Ground) {
     let dealt = house.dealer.play(TABLE, &context(), &TableRequest::Deal { hand: 1 }, &viewer(1)).await.expect("dealt");
     house.close().await;
 
-    // Without the key, everything that needs a card of this hand fails, and the error names the key. The rest still
-    // works.
+    // Without the key, any call that needs a card of this hand fails with the key's ID in the error. Other calls still
+    // work.
     let house = House::over(ground, SealingKeys::new(key(2), [key(3)])).await;
     let why = unreadable(house.dealer.hand(dealt.id, &viewer(1)).await);
     assert!(why.contains(&key(1).id().to_string()) && why.contains("to --key-file"), "{why}");
@@ -66,7 +66,7 @@ async fn a_hand_needs_its_own_key(ground: &Ground) {
     house.dealer.hand(dealt.id, &razz_dealer::engine::Viewer::Public).await.expect("the public view needs no key");
     house.close().await;
 
-    // With the key, at any place in the list, the hand goes on with the same cards.
+    // With the key at any position in the list, the hand has the same cards as before.
     for keys in [SealingKeys::from(key(1)), SealingKeys::new(key(2), [key(3), key(1)])] {
         let house = House::over(ground, keys).await;
         let again = house.dealer.hand(dealt.id, &viewer(1)).await.expect("readable");
@@ -88,7 +88,7 @@ async fn rewrapped_decks_need_the_old_key_no_more(ground: &Ground) {
     let folder = tempfile::tempdir().expect("a folder");
     let (old, new) = (key_file(&folder, "old", &[1]), key_file(&folder, "new", &[2]));
     let url = ground.url();
-    // Without the old key no deck can be sealed again. The command reports this and exits with code 1.
+    // Without the old key, no deck can be re-encrypted. The command reports this and exits with code 1.
     ended(
         &["rewrap", "--database", &url, "--key-file", &new],
         1,
@@ -96,7 +96,7 @@ async fn rewrapped_decks_need_the_old_key_no_more(ground: &Ground) {
     );
     let both = format!("{new}:{old}");
     if let Ground::Server(Fleet { database, .. }) = ground {
-        // The dealer's role may not change a deck.
+        // The dealer's database role is not allowed to change a deck.
         ended(&["rewrap", "--database", &database.dealer(), "--key-file", &both], 2, "permission denied");
     }
     ended(&["rewrap", "--database", &url, "--key-file", &both], 0, "4 decks were encrypted");
@@ -107,7 +107,7 @@ async fn rewrapped_decks_need_the_old_key_no_more(ground: &Ground) {
     house.close().await;
 }
 
-/// Seals each deck again. If somebody else was faster, that deck stays as it is.
+/// Re-encrypts every deck with `key(byte)`, skipping any deck that another task has changed in the meantime.
 async fn rewrap(store: &dyn Store, byte: u8) {
     for StoredDeck { hand, number, deck, .. } in store.decks(None, 100).await.expect("decks") {
         let secret = SealingKeys::new(key(1), [key(2), key(3)]).open(hand.0, number, &deck.sealed);
@@ -144,11 +144,11 @@ async fn a_needed_key_is_not_retired(ground: &Ground) {
     house.close().await;
     let (url, id) = (ground.url(), key(1).id().to_string());
     ended(&["retire", "--database", &url, &id], 1, "1 decks use it. The newest deck is among them");
-    // `rewrap` would seal the decks with the same key again.
+    // The key is still the current one, so `rewrap` would not help, and the error suggests `keys new`.
     let folder = tempfile::tempdir().expect("a folder");
     ended(&["retire", "--database", &url, "--key-file", &key_file(&folder, "own", &[1]), &id], 1, "keys new");
-    // A text that is not a key id may be a key, so the error does not repeat it. An id that never sealed a deck is a
-    // typing mistake.
+    // An argument that is not a key ID might be a secret key, so the error must not echo it. An ID that has never
+    // encrypted a deck is treated as a typo.
     let slip = "ab".repeat(32);
     let refused = keys(&["retire", "--database", &url, &slip]);
     assert!(refused.code == Some(2) && refused.err.contains("32 hexadecimal digits"), "{}", refused.err);
@@ -163,7 +163,7 @@ async fn a_retired_key_seals_nothing(ground: &Ground) {
     let (new, old) = (key_file(&folder, "new", &[2]), key_file(&folder, "old", &[1]));
     let both = format!("{new}:{old}");
     let (url, id) = (ground.url(), key(1).id().to_string());
-    // On Postgres the dealer goes on meanwhile. A SQLite file can be open in one process only.
+    // On Postgres, the dealer keeps running. On SQLite it must stop, because only one process can have the file open.
     let house = if matches!(ground, Ground::Server(_)) {
         Some(house)
     } else {
@@ -171,12 +171,12 @@ async fn a_retired_key_seals_nothing(ground: &Ground) {
         None
     };
     ended(&["rewrap", "--database", &url, "--key-file", &both], 0, "1 decks were encrypted");
-    // The old key can be found without its file.
+    // `keys list` shows the old key even without its key file.
     let free = format!("key {id}: decks: 0, for open hands: 0; not available, no longer needed: it can be retired");
     ended(&["list", "--database", &url], 0, &free);
     ended(&["retire", "--database", &url, &id], 0, "is retired");
     ended(&["retire", "--database", &url, &id], 0, "is retired");
-    // Stored decks are not sealed with it again either.
+    // `rewrap` refuses to encrypt stored decks with the retired key.
     ended(&["rewrap", "--database", &url, "--key-file", &format!("{old}:{new}")], 2, "is retired");
     let house = match house {
         Some(house) => house,
@@ -191,7 +191,7 @@ async fn a_retired_key_seals_nothing(ground: &Ground) {
     let house = House::with(ground.store().await, SealingKeys::new(key(2), [key(1)]), Decks::OsEntropy);
     house.deal().await;
     house.close().await;
-    // A service whose first key is retired does not start.
+    // The dealer refuses to start if its first key is retired.
     let url = if let Ground::Server(fleet) = ground { fleet.database.dealer() } else { url };
     let refused = run(&["serve", "--listen", "127.0.0.1:0", "--database", &url, "--key-file", &old]);
     assert_eq!(refused.code, Some(2), "{}", refused.err);
@@ -214,12 +214,12 @@ async fn the_list_says_what_rests_where(ground: &Ground) {
     assert_eq!((&one["key_id"], &one["in_use"]), (&serde_json::json!(key(1).id().to_string()), &serde_json::json!(1)));
 }
 
-/// `ListDeckKeys`: first the keys of the dealer in their order, then the others by id.
+/// `ListDeckKeys` returns the dealer's loaded keys in their configured order, and then the other keys sorted by ID.
 async fn a_service_lists_loaded_missing_and_retired_keys(ground: &Ground) {
     let house = House::seated(ground, settings(), 3).await;
     house.deal().await;
     house.close().await;
-    // Key 1 is retired, the open hand needs key 2, and the service has 4 and 3.
+    // Key 1 is retired, the open hand needs key 2, and the dealer has loaded keys 4 and 3.
     let (folder, url) = (tempfile::tempdir().expect("a folder"), ground.url());
     let (both, own) = (key_file(&folder, "both", &[2, 1]), key_file(&folder, "own", &[4, 3]));
     ended(&["rewrap", "--database", &url, "--key-file", &both], 0, "1 decks were encrypted");
@@ -245,7 +245,7 @@ async fn a_service_lists_loaded_missing_and_retired_keys(ground: &Ground) {
     serve.kill();
 }
 
-/// If a key is missing that an open hand needs, the service names it at the start. It starts anyway.
+/// If an open hand needs a key that is missing, the dealer logs the key's ID at startup and keeps running.
 #[tokio::test]
 async fn a_service_tells_which_key_is_missing() {
     let ground = Ground::file();
@@ -268,7 +268,7 @@ async fn a_service_tells_which_key_is_missing() {
     assert!(line.contains(&key(1).id().to_string()) && line.contains("hands=1"), "{line}");
 }
 
-/// Keys from the environment work like keys from a file.
+/// Keys in `RAZZ_KEYS` work like keys in a file.
 #[test]
 fn keys_come_from_the_environment_too() {
     let folder = tempfile::tempdir().expect("a folder");
@@ -282,7 +282,7 @@ fn keys_come_from_the_environment_too() {
     };
     assert_eq!(serve(&format!("{}; {}", line(5), line(6))).terminate(), Some(0));
     assert!(!folder.path().join("x.db.key").exists(), "no key file is made if keys are given");
-    // An empty variable is ignored. The service uses the key file beside the database.
+    // An empty `RAZZ_KEYS` is ignored, so the dealer uses the key file next to the database.
     assert_eq!(serve("").terminate(), Some(0));
     assert!(folder.path().join("x.db.key").exists());
     let mut bad = command(&["serve", "--listen", "127.0.0.1:0", "--database", &url]);

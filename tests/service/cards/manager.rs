@@ -1,4 +1,5 @@
-//! The leak hunt with a table manager: every call of the contract, during a hand and after it (promise 3).
+//! Tests promise 3 for table managers: searches the response to every API call for hidden cards, during and after a
+//! hand.
 
 use std::collections::BTreeSet;
 
@@ -15,7 +16,7 @@ use tonic::{Request, Status};
 
 use crate::identity::guarded::{Guarded, key, token};
 
-/// A request that succeeds if the caller and the state of the table allow it.
+/// Builds a request for `method` that succeeds if the caller's role and the table's state allow it.
 fn request(method: &MethodDescriptor, hand: &pb::Hand, as_player: &str, format: i32) -> Vec<u8> {
     let settings = requests::settings(pb::RulesPreset::FullTilt);
     match method.name() {
@@ -45,12 +46,12 @@ fn request(method: &MethodDescriptor, hand: &pb::Hand, as_player: &str, format: 
     message.encode_to_vec()
 }
 
-/// The messages of an answer. Of an endless stream, it reads the first.
+/// Calls `method` and returns the response messages. Only the first message of a `Watch` stream is read.
 async fn call(scene: &Guarded, role: Role, method: &MethodDescriptor, request: Vec<u8>) -> Result<Vec<Value>, Status> {
     let mut raw = tonic::client::Grpc::new(scene.channel().await);
     raw.ready().await.expect("ready");
     let mut request = Request::new(request);
-    // The name of a player gives staff no cards.
+    // The token has a player's name, which must not give staff access to that player's cards.
     let bearer = format!("Bearer {}", token(&key(1), &[role], "ann", 3600));
     request.metadata_mut().insert("authorization", bearer.parse().expect("a header"));
     let path = format!("/{}/{}", method.parent_service().full_name(), method.name()).parse().expect("a path");
@@ -65,7 +66,8 @@ async fn call(scene: &Guarded, role: Role, method: &MethodDescriptor, request: V
     Ok(messages)
 }
 
-/// Whether any text has one of these cards, alone or in a row as in PHH. Hashes and ids have codes by chance.
+/// Returns whether any string in `value` contains one of `cards`, alone or in a run of cards as in PHH. Other words are
+/// ignored, because hashes and IDs can contain a card code by chance.
 fn has_card(value: &Value, cards: &[String]) -> bool {
     let is_card =
         |code: &[u8]| matches!(code, [rank, suit] if b"23456789TJQKA".contains(rank) && b"shdc".contains(suit));
@@ -81,9 +83,9 @@ fn has_card(value: &Value, cards: &[String]) -> bool {
 
 #[derive(Default)]
 struct Hunt {
-    /// The calls that the manager got an answer to.
+    /// The calls that succeeded for the table manager.
     answered: BTreeSet<String>,
-    /// The calls in which the same search finds the cards that a platform gets.
+    /// The calls whose response to a platform contained hidden cards, which shows that the search works.
     found: BTreeSet<String>,
 }
 
@@ -142,7 +144,7 @@ async fn no_call_shows_a_table_manager_a_hidden_card() {
         hand = platform.dealer.act(act).await.expect("an action").into_inner().hand.expect("a hand");
     }
     hunt.run(&scene, &hand).await;
-    // A cash table has no pause.
+    // The tournament calls are excluded, because a cash table cannot be paused.
     let allowed =
         ROLES.iter().filter(|(name, roles)| roles.contains(&Role::TableManager) && !name.ends_with("Tournament"));
     let allowed: BTreeSet<_> = allowed.filter_map(|(name, _)| Some(name.split_once('/')?.1.to_owned())).collect();

@@ -1,4 +1,4 @@
-//! Promises 3 and 4: hidden cards stay hidden, and every deal can be proved.
+//! Tests promises 3 and 4: hidden cards stay hidden, and every deal can be proved.
 
 mod cut;
 mod deals;

@@ -1,5 +1,5 @@
-//! Promise 3, end to end: the down cards of a player with a key leave the service only sealed to that key. A Python
-//! program that shares no code with this crate can open the same sealed texts.
+//! Tests promise 3 end to end: if a player has a card key, their down cards leave the dealer only sealed to that key. A
+//! Python program that shares no code with this crate can open the same ciphertexts.
 
 use std::fs;
 use std::path::PathBuf;
@@ -52,7 +52,7 @@ fn some_cards() -> Vec<Revealed> {
         .to_vec()
 }
 
-/// The texts were sealed by a Python program that shares no code with this crate.
+/// The test vectors were sealed by a Python program that shares no code with this crate.
 #[test]
 #[ignore = "needs Python: tests/run"]
 fn the_vectors_come_out_as_they_say_in_both() {
@@ -92,11 +92,11 @@ fn every_bit_of_a_sealed_text_counts() {
     for at in 0..8 * sealed.len() {
         let mut changed = sealed.clone();
         changed[at / 8] ^= 1 << (at % 8);
-        // X25519 ignores the highest bit of a point (RFC 7748). The key schedule includes it, so this change is found
-        // too.
+        // X25519 ignores the highest bit of a point (RFC 7748), but the key schedule includes that bit, so flipping it
+        // is detected too.
         assert_eq!(take_over(&secret, OF, third(), &changed), Err(HandoverError::NotOpened), "bit {at}");
     }
-    // Other entropy gives another text of the same length. Equal bytes occur only by chance.
+    // Different entropy produces a different ciphertext of the same length, in which bytes match only by chance.
     let other = hand_over(&secret.card_key(), &Zeroizing::new([2; 32]), OF, third(), &some_cards()).expect("sealed");
     assert_eq!(other.len(), sealed.len());
     let same = sealed.iter().zip(&other).filter(|(one, other)| one == other).count();
@@ -104,7 +104,8 @@ fn every_bit_of_a_sealed_text_counts() {
     assert_eq!(format!("{secret:?}"), "CardSecret(hidden)");
 }
 
-/// Points of low order have only a few multiples, so anybody could open what is sealed to them (RFC 7748, section 6.1).
+/// A low-order point has only a few multiples, so anyone could open cards that are sealed to it (RFC 7748, section
+/// 6.1).
 #[test]
 fn keys_of_low_order_are_refused() {
     let low = [
@@ -120,7 +121,7 @@ fn keys_of_low_order_are_refused() {
     }
     let sound = CardSecret::new([1; 32]).card_key();
     assert_eq!(usable(&sound), Ok(()));
-    // A valid key in another encoding is refused too: its owner could never open what is sealed to it.
+    // A non-canonical encoding of a valid key is rejected too, because its owner could never open cards sealed to it.
     let mut high = *sound.bytes();
     high[31] |= 0x80;
     let beyond = |low: u8| {
@@ -134,7 +135,7 @@ fn keys_of_low_order_are_refused() {
     assert_ne!(usable(&beyond(0xeb)), Err(HandoverError::KeyNotCanonical));
 }
 
-/// The scene's table, where the player in seat 1 has a key.
+/// Starts a test server with a table at which the player in seat 1 has a card key.
 async fn keyed(secret: &CardSecret) -> Scene {
     let mut s = Scene::seated(pb::RulesPreset::Pokerstars, true).await;
     s.client.fairness.set_card_key(set_card_key(1, secret.card_key().bytes())).await.expect("a key");
@@ -145,7 +146,8 @@ fn is_hidden(player: &pb::HandPlayer) -> bool {
     down_cards(player).iter().all(|card| card == "??")
 }
 
-/// Arguments and key files that are spelled in another way, and how both programs end.
+/// Checks that `cards open` and the Python program exit with the same expected code for variations of the arguments and
+/// the key file.
 fn both_read_the_same(args: &[&str; 8]) {
     let both = |args: &[&str; 8], code: i32| {
         let ours = run(&[&["cards", "open"], &args[..]].concat());
@@ -189,7 +191,7 @@ fn both_read_the_same(args: &[&str; 8]) {
     }
 }
 
-/// The two down cards that the scripted deck deals to a seat on third street, if three players are dealt in.
+/// Returns the two down cards that the scripted deck deals to seat `number` on third street of a three-player hand.
 fn first_down(number: usize) -> Vec<(u8, Card)> {
     let dealt = [number - 1, number + 2].map(|position| u8::try_from(position).expect("small"));
     dealt.map(|position| (position, deck(11, 1).card(position).expect("a card"))).to_vec()
@@ -211,7 +213,7 @@ async fn a_keyed_players_cards_leave_only_sealed() {
     let opened = take_over(&secret, of_hand(&id), Seat::new(1).expect("a seat"), &own.sealed_cards).expect("opened");
     assert_eq!(opened.iter().map(|shown| (shown.position, shown.card)).collect::<Vec<_>>(), first_down(1));
 
-    // Our command and the Python program both open the sealed cards.
+    // Both `cards open` and the Python program can open the sealed cards.
     let folder = tempfile::tempdir().expect("a folder");
     let key = folder.path().join("key").display().to_string();
     fs::write(&key, hex(&[0x42; 32])).expect("written");
@@ -224,13 +226,13 @@ async fn a_keyed_players_cards_leave_only_sealed() {
     assert_eq!(python(&args), (Some(0), ours.out));
     both_read_the_same(&args);
 
-    // The cards are sealed anew for each answer, and no other field contains them.
+    // The cards are sealed again for each response, and no other field contains them.
     let again = s.hand(&id, &player(1)).await;
     assert_ne!(seat(&again, 1).sealed_cards, own.sealed_cards);
     let text = format!("{again:?}");
     assert!(first_down(1).iter().all(|(_, card)| !text.contains(&format!("\"{card}\""))), "{text}");
 
-    // Nobody else gets them, sealed or not.
+    // No other viewer gets the cards, sealed or unsealed.
     for other in [&player(2), &player(3), "stranger", ""] {
         let seen = s.hand(&id, other).await;
         assert!(is_hidden(seat(&seen, 1)) && seat(&seen, 1).sealed_cards.is_empty(), "{other:?}: {seen:?}");
@@ -263,7 +265,7 @@ async fn a_keyed_players_cards_are_proved_without_being_told() {
     s.stop().await;
 }
 
-/// R32 with keys: nobody sees the mucked hands of a player with a key, and that player sees nobody else's.
+/// R32: a player with a card key neither reveals their own mucked hands nor sees those of other players.
 #[tokio::test]
 #[ignore = "needs an optimised build: tests/run"]
 async fn mucked_hands_of_and_for_keyed_players() {
@@ -274,7 +276,7 @@ async fn mucked_hands_of_and_for_keyed_players() {
         let dealt = s.deal().await;
         let hand = s.play_out(dealt).await;
         let (keyed, plain) = (s.hand(&hand.hand_id, &player(1)).await, s.hand(&hand.hand_id, &player(2)).await);
-        // The proofs come with the player's own cards, and with nobody else's.
+        // The proofs include the player's own sealed cards, and no other player's.
         let proofs = s.client.fairness.get_card_proofs(card_proofs(&hand.hand_id, &player(1))).await.expect("proofs");
         let (own, first) = (&proofs.get_ref().sealed_cards, Seat::new(1).expect("a seat"));
         if seat(&hand, 1).status() == pb::HandPlayerStatus::Shown {
@@ -295,7 +297,6 @@ async fn mucked_hands_of_and_for_keyed_players() {
     s.stop().await;
 }
 
-/// A key counts from the next hand on, and so does its end.
 #[tokio::test]
 async fn a_key_is_set_and_taken_back() {
     let mut s = Scene::seated(pb::RulesPreset::Pokerstars, true).await;

@@ -1,4 +1,4 @@
-//! Many visitors, old connections, and the end.
+//! Tests the console's connections: many concurrent visitors, the limits on number and age, and shutdown.
 
 use razz_dealer::client::{Address, Client};
 use razz_dealer::identity::Role;
@@ -7,7 +7,7 @@ use support::requests::{self, TABLE};
 
 use super::{Page, folder, in_folder, serve, start, status, token};
 
-/// The end of a stream that was finished, and not cut off.
+/// The final chunk of a response, which shows that the stream ended cleanly.
 const LAST_CHUNK: &str = "\r\n0\r\n\r\n";
 
 async fn create_table(client: &mut Client) {
@@ -67,7 +67,7 @@ async fn a_full_console_refuses_newcomers() {
     let line = format!("console --connect {} --listen 127.0.0.1:0 --max-connections 2", dealer.addr());
     let (_running, console) = start(in_folder(&folder, &line)).await;
     let mut held = Vec::new();
-    // Eight more are admitted from its own machine.
+    // Eight loopback connections are admitted beyond the limit.
     for expected in [200; 2 + 8].into_iter().chain([503]) {
         let mut page = Page::get(console, "/healthz", "").await;
         assert_eq!(page.status().await, expected, "after {} connections", held.len());

@@ -1,4 +1,4 @@
-//! How the console starts, connects and stops. `tests/console` tests its pages in a browser.
+//! Tests how the console starts, connects and stops. `tests/console` tests its pages in a browser.
 
 mod connections;
 mod start;
@@ -22,7 +22,7 @@ fn token(role: Role, name: &str) -> String {
     guarded::token(&guarded::key(1), &[role], name, 3600)
 }
 
-/// A folder with `keys.json`, which accepts the tokens of [`token`].
+/// Creates a temporary folder with a `keys.json` that verifies the tokens from [`token`].
 fn folder() -> TempDir {
     let folder = tempfile::tempdir().expect("a folder");
     let keys = serde_json::json!({ "keys": [guarded::key(1).public()] });
@@ -36,7 +36,7 @@ fn in_folder(folder: &TempDir, line: &str) -> Command {
     command
 }
 
-/// Starts `serve --console`, and returns the address of its console too.
+/// Starts `serve --console`, and returns the process and the console's address.
 fn serve(folder: &TempDir, options: &str) -> (Serve, SocketAddr) {
     let line = format!("serve --listen 127.0.0.1:0 --console 127.0.0.1:0 --log-json {options}");
     let serve = Serve::spawn(in_folder(folder, &line));
@@ -44,7 +44,7 @@ fn serve(folder: &TempDir, options: &str) -> (Serve, SocketAddr) {
     (serve, address.expect("the URL in the log"))
 }
 
-/// Starts `console`, and waits for its URL.
+/// Starts `console`, and waits until it prints its URL.
 async fn start(mut command: Command) -> (Running, SocketAddr) {
     let output = NamedTempFile::new().expect("a file");
     command.stdout(File::create(output.path()).expect("a file"));
@@ -59,7 +59,7 @@ fn address_in(text: &str) -> Option<SocketAddr> {
     text.split_once("://")?.1.split_once('/')?.0.parse().ok()
 }
 
-/// A response over HTTP/1.1, as far as it has been read.
+/// An HTTP/1.1 connection, and the part of the response that has been read so far.
 struct Page {
     socket: TcpStream,
     bytes: Vec<u8>,

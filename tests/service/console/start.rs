@@ -1,4 +1,4 @@
-//! The options of `console` and `serve --console`.
+//! Tests the options of `console` and `serve --console`.
 
 use std::fs;
 use std::net::SocketAddr;

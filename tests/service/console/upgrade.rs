@@ -1,4 +1,4 @@
-//! The console during a rolling upgrade.
+//! Tests the console during a rolling upgrade.
 
 use std::net::SocketAddr;
 
@@ -10,7 +10,7 @@ use tokio::net::TcpStream;
 
 use super::{Page, folder, serve, token};
 
-/// Submits the form, and returns the head of the response.
+/// Submits the form that suspends a player, and returns the response's status line and headers.
 async fn suspend(address: SocketAddr, token: &str, request_id: &str) -> String {
     let form = format!("player_id=ann&reason=why&allow_no_wallet=on&stage=confirmed&request_id={request_id}");
     let request = format!(

@@ -1,4 +1,4 @@
-//! Only a platform may script hands, and only in a sandbox.
+//! Tests that only a platform may script hands, and only in a sandbox.
 
 use std::net::SocketAddr;
 use std::path::Path;
@@ -27,7 +27,7 @@ fn serve(folder: &Path, args: &[&str]) -> Serve {
     Serve::spawn(serve)
 }
 
-/// Sends a valid script for a table that does not exist.
+/// Sends a valid script for a table that does not exist, and returns the error.
 async fn refusal(address: SocketAddr, path: &str, role: Option<Role>) -> Status {
     let mut request = Request::new(script(1, TWO_SEATS).encode_to_vec());
     if let Some(role) = role {

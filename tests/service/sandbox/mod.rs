@@ -1,4 +1,4 @@
-//! `razz-dealer sandbox`, run as a process.
+//! Tests `razz-dealer sandbox` as a separate process.
 
 mod access;
 mod process;
@@ -26,7 +26,7 @@ struct Sandbox {
     process: Running,
     stdin: Option<ChildStdin>,
     stdout: Box<dyn Iterator<Item = String>>,
-    /// The line that it printed.
+    /// The JSON line that the sandbox printed at startup.
     ready: Value,
     address: SocketAddr,
     client: Client,
@@ -45,7 +45,7 @@ impl Sandbox {
         Sandbox { process, stdin, stdout, ready, address, client, scripts }
     }
 
-    /// A sandbox with one empty table.
+    /// Starts a sandbox with one empty table.
     async fn with_table(settings: pb::TableSettings) -> Sandbox {
         let mut sandbox = Sandbox::spawn(command(&["sandbox", "--until-stdin-closes"]).stdin(Stdio::piped()));
         sandbox.client.tables.create_table(create(TABLE, settings)).await.expect("a table");
@@ -75,7 +75,8 @@ impl Sandbox {
         eventually("a deal", async || self.table().await.hand.filter(|hand| hand.hand_number == number)).await
     }
 
-    /// A seat that lists fewer than six cards folds once it has them. The others bet and call.
+    /// Plays the hand to its end. A seat with fewer than six scripted cards folds once it has received them all. The
+    /// other seats bet and call.
     async fn play(&mut self, mut hand: pb::Hand, seats: &[(i32, &str)]) -> pb::Hand {
         while let Some(turn) = &hand.turn {
             let held = support::scene::seat(&hand, turn.seat).cards.len();
@@ -102,7 +103,7 @@ impl Sandbox {
         }
     }
 
-    /// Stops it with a signal or by closing its input. It must have printed nothing else.
+    /// Stops the sandbox with `signal`, or by closing its standard input, and checks that it printed nothing more.
     fn stop(mut self, signal: Option<&str>) {
         match signal {
             Some(signal) => self.process.signal(signal),

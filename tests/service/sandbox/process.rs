@@ -1,4 +1,4 @@
-//! How the sandbox starts and stops, and what it leaves alone.
+//! Tests how the sandbox starts and stops, and that it does not touch a real dealer's files or configuration.
 
 use std::ffi::OsStr;
 use std::io::{Read, Write};
@@ -16,7 +16,7 @@ use support::wait::{InTime, PATIENCE};
 
 use super::{Sandbox, club};
 
-/// The command, with this as its working and temporary folder.
+/// Builds a `sandbox` command that uses `folder` as both its working directory and its temporary directory.
 fn in_folder(folder: &Path, args: &[&str]) -> Command {
     let mut sandbox = command(&["sandbox"]);
     sandbox.args(args).current_dir(folder).env("TMPDIR", folder);
@@ -31,7 +31,8 @@ fn files(folder: &Path) -> std::collections::BTreeMap<std::path::PathBuf, Vec<u8
 #[tokio::test]
 async fn it_stops_despite_open_streams_and_leaves_nothing() {
     let folder = tempfile::tempdir().expect("a folder");
-    // Under `nohup`, the sandbox would inherit that SIGHUP is ignored. It does not inherit a handler.
+    // Under `nohup`, the sandbox would inherit an ignored SIGHUP. Installing a handler prevents that, because handlers
+    // are not inherited.
     let _hangups = tokio::signal::unix::signal(tokio::signal::unix::SignalKind::hangup()).expect("a handler");
     let hangup = cfg!(target_os = "linux").then_some(Some("HUP"));
     for signal in [None, Some("TERM"), Some("INT"), Some("KILL")].into_iter().chain(hangup) {
@@ -112,7 +113,7 @@ async fn it_reads_no_variable_and_no_configuration_file() {
     assert!(help.contains("--token-keys") && !help.contains("[env:") && !help.contains("--config"), "{help}");
 }
 
-/// The whole response to an HTTP/1.1 request. `target` is a method and a path.
+/// Sends an HTTP/1.1 request and returns the whole response. `target` is the method and the path.
 pub(super) fn http(host: &str, target: &str, json: &str) -> String {
     let mut socket = TcpStream::connect(host).expect("connected");
     socket.set_read_timeout(Some(PATIENCE)).expect("a socket");

@@ -1,4 +1,4 @@
-//! Scripts that cannot be dealt.
+//! Tests that the sandbox rejects scripts that cannot be dealt.
 
 use razz_dealer::client::fact;
 use razz_dealer::pb;

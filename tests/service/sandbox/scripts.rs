@@ -1,4 +1,4 @@
-//! Scripted hands get their cards, and are otherwise like any other hand.
+//! Tests that a scripted hand deals the chosen cards, and otherwise behaves like any other hand.
 
 use razz_dealer::pb;
 use support::command::run;
@@ -22,7 +22,7 @@ async fn the_short_stack_wins_the_main_pot_and_the_others_split_the_side_pot() {
     sandbox.stop(None);
 }
 
-/// R9, R24, R27.
+/// Covers R9, R24 and R27.
 #[tokio::test]
 async fn each_seat_gets_its_cards() {
     let folds = vec![(7, "As 2s 3s 4s 5s Ks Qs"), (2, "?? ?? 9c"), (5, "Ac ?? Kh 4h ?? 6h Qh"), (4, "7d 8d 9d Td")];

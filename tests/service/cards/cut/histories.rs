@@ -1,4 +1,4 @@
-//! `show`, exports, lists, the feed and the reports.
+//! Tests how hands with a cut deck appear in `show`, exports, lists, the feed and reports.
 
 use prost_types::Duration;
 use razz_dealer::pb::{self, GameEventType as Type, log_entry::Kind};

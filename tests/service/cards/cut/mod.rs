@@ -1,4 +1,4 @@
-//! All that shows a hand also shows one whose deck the players cut (R46, R47).
+//! Tests that every way of viewing a hand also works when the players have cut the deck (R46, R47).
 
 mod histories;
 mod proofs;
@@ -19,7 +19,7 @@ use support::house::key;
 use support::requests::{self as ask, AN_HOUR, TABLE, fresh, player};
 use support::scene::Scene;
 
-/// With gaps, so that a seat is not its index.
+/// The occupied seats. They have gaps, so that a seat number differs from the player's index.
 const SEATS: [i32; 3] = [2, 3, 6];
 
 fn settings() -> pb::TableSettings {
@@ -27,13 +27,13 @@ fn settings() -> pb::TableSettings {
     pb::TableSettings { cut_time, time_to_act: AN_HOUR, ..ask::settings(pb::RulesPreset::Pokerstars) }
 }
 
-/// A dealer with shuffled decks. Its timers run only in `do_due`.
+/// Starts a test server that deals shuffled decks. Its timers fire only when a test calls `do_due`.
 async fn serve(store: Arc<dyn Store>) -> Scene {
     let dealer = Dealer::new(Arc::clone(&store), World::system(), key(1), Decks::OsEntropy);
     Scene::serve(store, Arc::new(dealer), Incoming::from).await
 }
 
-/// A table at which everybody has pledged.
+/// Starts a test server with a table at which every player has pledged a cut.
 async fn seated(store: Arc<dyn Store>, settings: pb::TableSettings) -> Scene {
     let mut s = serve(store).await;
     s.create(settings).await;
@@ -55,7 +55,7 @@ async fn pledge(s: &mut Scene, seat: i32, hand_number: i32) {
     s.client.fairness.pledge_cut(request).await.expect("pledged");
 }
 
-/// These seats cut, and pledge for the next hand.
+/// Sends the cut of each of `seats` with a pledge for the next hand, and returns the updated hand.
 async fn cut(s: &mut Scene, hand: &pb::Hand, seats: &[i32]) -> pb::Hand {
     for &seat in seats {
         let request = pb::CutRequest {
@@ -70,7 +70,7 @@ async fn cut(s: &mut Scene, hand: &pb::Hand, seats: &[i32]) -> pb::Hand {
     s.latest().await
 }
 
-/// One action. The second seat folds as soon as it can, and the others go to the showdown.
+/// Plays one action. The second player folds as soon as possible, and the others play to the showdown.
 async fn step(s: &mut Scene, hand: &pb::Hand) -> pb::Hand {
     let turn = hand.turn.as_ref().expect("a turn");
     let wishes = [Action::Fold, Action::BringIn, Action::Bet, Action::Call, Action::Check, Action::Show];
@@ -101,7 +101,7 @@ async fn open_deck(s: &mut Scene, hand_id: &str) -> pb::OpenDeckResponse {
     s.client.audits.open_deck(ask::open_deck(hand_id)).await.expect("a deck").into_inner()
 }
 
-/// The seven positions of the player with this index, each with its card.
+/// Returns the seven deck positions assigned to the player at `index`, each with its card.
 fn due(opened: &pb::OpenDeckResponse, index: usize) -> [(i32, &str); 7] {
     std::array::from_fn(|card| {
         let position = opened.commitment.as_ref().expect("a commitment").positions[card * SEATS.len() + index];
@@ -109,14 +109,14 @@ fn due(opened: &pb::OpenDeckResponse, index: usize) -> [(i32, &str); 7] {
     })
 }
 
-/// The output of a command, which must end with this code.
+/// Runs a command, checks that it exits with `code`, and returns its standard output.
 fn output(args: &[&str], code: i32) -> String {
     let ended = tokio::task::block_in_place(|| run(args));
     assert_eq!(ended.code, Some(code), "{args:?}\n{}{}", ended.out, ended.err);
     ended.out
 }
 
-/// The output of a command that asks the scene.
+/// Runs a command against the test server, and returns its standard output.
 fn asked(s: &Scene, line: &str) -> String {
     output(&format!("{line} --connect {}", s.address()).split(' ').collect::<Vec<_>>(), 0)
 }

@@ -1,4 +1,4 @@
-//! Proofs, sealed cards and opened decks. Promises 3 and 4.
+//! Tests card proofs, sealed cards and opened decks for hands with a cut deck (promises 3 and 4).
 
 use std::collections::BTreeSet;
 use std::fs;
@@ -96,14 +96,15 @@ async fn sealed_cards_keep_the_order_dealt() {
     s.stop().await;
 }
 
-/// All that the calls say to a viewer about a hand.
+/// Returns the table, hand, history and card proofs that `viewer` receives, formatted as one string.
 async fn answers(s: &mut Scene, id: &str, viewer: &str) -> String {
     let request = pb::GetTableRequest { table_id: TABLE.into(), as_player: viewer.into() };
     let table = s.client.tables.get_table(request).await.expect("a table").into_inner();
     format!("{:?}", (table, s.hand(id, viewer).await, history(s, id, viewer).await, proofs(s, id, viewer).await))
 }
 
-/// The two worlds of `leaks` cannot be cut: another deck has another root, so the same cuts give other positions.
+/// The `leaks` tests cannot cover cuts. They compare runs with two different decks, and a different deck has a
+/// different root, so the same cuts would give different positions.
 #[tokio::test(flavor = "multi_thread")]
 async fn each_viewer_gets_exactly_the_cards_that_they_may_see() {
     let ground = Ground::file();

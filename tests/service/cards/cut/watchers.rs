@@ -1,4 +1,5 @@
-//! Streams and spectators. A pledge and a single cut have no event.
+//! Tests what streams and spectators see while players pledge and cut. Neither a pledge nor an individual cut has an
+//! event.
 
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
@@ -76,7 +77,8 @@ async fn watchers_see_each_cut_live_resumed_and_at_a_second_dealer() {
     }
 }
 
-/// What a guest sees, without the latest record of the table, which is not delayed. Their cut must not find the hand.
+/// Returns the table as a spectator sees it, without `seq` and `record_hash`, which are not delayed. Also checks that a
+/// cut by the spectator fails as if `hand` did not exist.
 async fn spectate(s: &mut Scene, hand: Option<&pb::Hand>) -> pb::Table {
     if let Some(hand) = hand {
         let id = HandId(Uuid::parse_str(&hand.hand_id).expect("an id").into_bytes());
@@ -117,7 +119,7 @@ async fn pledges_and_refusals_do_not_give_away_a_hidden_hand() {
     assert_eq!(resumed.events, watched_events(&mut s, &hand).await);
 }
 
-/// The history of a hand without its actors, which watchers never get.
+/// Returns the events of a hand's history without their actors, which watchers never receive.
 async fn watched_events(s: &mut Scene, hand: &pb::Hand) -> Vec<pb::GameEvent> {
     let events = history(s, &hand.hand_id, "").await.events;
     events.into_iter().map(|event| pb::GameEvent { actor: None, cut_actors: Vec::new(), ..event }).collect()

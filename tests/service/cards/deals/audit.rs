@@ -1,4 +1,4 @@
-//! An auditor opens a whole deck. Who does it, when and why is recorded before the deck is shown.
+//! Tests that when an auditor opens a deck, their name, the time and the reason are recorded before the deck is shown.
 
 use razz_dealer::dealer::{DealerError, OpenedHand, RequestContext, TableRequest};
 use razz_dealer::engine::{Rejection, TableEvent};
@@ -35,7 +35,7 @@ async fn a_deck_is_opened_on_the_record(ground: &Ground) {
     let hand = house.deal().await;
     assert_eq!(refused(&house, 1).await, Rejection::HandOpen { hand: 1 });
     let played = house.play_out(hand).await;
-    // The hand is played out, but not paid. It may still be voided, so the deck stays closed.
+    // The hand is played out but not settled. It could still be voided, so its deck cannot be opened yet.
     assert_eq!(refused(&house, 1).await, Rejection::HandOpen { hand: 1 });
     house.play(TableRequest::Settle { hand: 1 }).await.expect("settled");
     assert_eq!(openings(&house).await, []);
@@ -64,7 +64,7 @@ async fn a_deck_that_cannot_be_opened_is_not_recorded_as_opened(ground: &Ground)
     assert!(matches!(refused, Err(DealerError::DeckUnreadable { hand: 1, .. })));
     assert_eq!(openings(&house).await, []);
     house.close().await;
-    // A deck that can be read is refused too if it is not the one that the hand was committed to.
+    // Opening also fails if the deck can be decrypted but does not match the hand's commitment.
     let house = House::over(ground, key(1)).await;
     house.close().await;
     let other = DeckSecret::Seed(Seed::new([7; 32]));

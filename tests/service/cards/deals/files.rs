@@ -1,4 +1,4 @@
-//! Proof files of real hands: written by the command, and the same to both verifiers.
+//! Tests the proof files that `proof` writes for real hands. The Rust and Python verifiers must agree on them.
 
 use std::fs;
 use std::path::Path;
@@ -10,7 +10,8 @@ use razz_dealer::pb;
 use support::command::{OutputInTime, Serve, run};
 use support::requests::{OTHER, TABLE, act, create, deal, deposit, open_deck, player, settings, take_seat};
 
-/// What both verifiers say of every file in a folder: the first word.
+/// Runs both verifiers on every file in `folder` and checks that they agree. Returns each file's name and verdict,
+/// which is the first word of the output.
 fn verdicts(folder: &Path, root: Option<&str>) -> Vec<(String, String)> {
     let verifier = support::root().join("docs/examples/verify_proof.py");
     let mut names: Vec<_> = fs::read_dir(folder).expect("lists").map(|entry| entry.expect("a file").path()).collect();
@@ -30,8 +31,8 @@ fn verdicts(folder: &Path, root: Option<&str>) -> Vec<(String, String)> {
     found
 }
 
-/// A real process, whose decks come from the operating system alone: a whole hand, its proofs as files, and
-/// the same hand from the record alone.
+/// Plays a hand on a real dealer process, whose decks use only the operating system's entropy. Verifies the proof files
+/// from the API, and then the proof built from the stored records alone.
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "needs Python: tests/run"]
 async fn a_served_hand_is_proved_in_both_languages() {
@@ -62,13 +63,13 @@ async fn a_served_hand_is_proved_in_both_languages() {
     let opening = ["--deck", "--auditor", "board", "--reason", "a test"];
     let told = proof(&id, &opening);
     assert_eq!(told.code, Some(0), "{}{}", told.out, told.err);
-    // Not opened again where its file is there.
+    // The deck is not opened again if its file already exists.
     assert_eq!(proof(&id, &opening).code, Some(2));
     let found = verdicts(&out, Some(&root));
     assert!(found.len() > 8 && found.iter().all(|(_, word)| word == "PROVED"), "{found:?}");
     assert!(found.iter().any(|(name, _)| name == "deck.json"));
-    // What is there is left alone, and a service refuses by name.
-    // If some of the files are there, the others are not written.
+    // If some of the files already exist, `proof` leaves them unchanged and does not write the others. It also fails
+    // for a hand that the dealer does not know.
     let one = fs::read_dir(&out).expect("a folder").next().expect("a file").expect("an entry").path();
     let aside = folder.path().join("aside.json");
     fs::rename(&one, &aside).expect("moved");
@@ -83,7 +84,7 @@ async fn a_served_hand_is_proved_in_both_languages() {
     assert!(!commitment.scripted && commitment.seed.len() == 32, "the deck came from the operating system");
     assert_eq!(serve.terminate(), Some(0));
 
-    // The record alone proves the cards that lay open, without a key.
+    // The records alone prove the cards that were face up, without the key file.
     let alone = folder.path().join("alone");
     let (url, place) = (path.display().to_string(), alone.display().to_string());
     fs::remove_file(format!("{url}.key")).expect("no key is needed");
@@ -108,7 +109,7 @@ async fn play_out(client: &mut Client, mut hand: pb::Hand) {
 
 type Change<'a> = Box<dyn Fn(&mut serde_json::Value) + 'a>;
 
-/// Each part of a real hand's proofs, changed: refused by name in both.
+/// Tampers with each part of a real hand's proofs, and checks that both verifiers return the expected error code.
 fn tampered(folder: &Path, root: &str) {
     let out = tempfile::tempdir().expect("a folder");
     let load = |name: &str| -> serde_json::Value {
@@ -168,7 +169,7 @@ fn tampered(folder: &Path, root: &str) {
         let word = found.iter().find(|(found, _)| found == name).map(|(_, word)| word.as_str());
         assert_eq!(word, Some(*expected), "{name}");
     }
-    // The root that is known is believed, not the one in the file.
+    // A root passed with `--root` takes precedence over the root in the file.
     let foreign = found.iter().filter(|(name, _)| name.contains("root")).count();
     let held = verdicts(out.path(), Some(root));
     assert_eq!(held.iter().filter(|(name, word)| name.contains("root") && word == "PROVED").count(), foreign);

@@ -1,5 +1,5 @@
-//! A forger can write to the database. The dealer does not go on from a changed record or deck, and says why. What an
-//! audit finds is tested in `reconcile`.
+//! Tests that the dealer fails with a clear error if a record or deck was tampered with in the database. The
+//! `reconcile` tests cover what an audit finds.
 
 use razz_dealer::dealer::{DealerError, TableRequest};
 use razz_dealer::fairness::{DeckSecret, SealingKeys, Seed};
@@ -11,7 +11,7 @@ use support::on_both;
 
 on_both!(a_deck_that_was_exchanged_is_never_a_wrong_card);
 
-/// Replaces the sealed deck in the database in many ways, with and without its key.
+/// Replaces the encrypted deck in the database with several forgeries, some of them made with the correct key.
 async fn a_deck_that_was_exchanged_is_never_a_wrong_card(ground: &Ground) {
     let mut house = House::seated(ground, settings(), 3).await;
     house.whole_hand().await;
@@ -37,12 +37,12 @@ async fn a_deck_that_was_exchanged_is_never_a_wrong_card(ground: &Ground) {
         (earlier.deck.sealed, "the deck of another hand"),
         (own.sealed[..100].to_vec(), "it has 100 bytes"),
         (under(9), "to --key-file"),
-        // Sealed with the right key for the right hand, but not the deck that the root commits to.
+        // This deck is encrypted with the correct key for the correct hand, but does not match the deck root.
         (under(1), "does not match the commitment in the record"),
     ];
     let mut stored = own.clone();
     for (number, (sealed, expected)) in (0..).zip(cases) {
-        // A deck changes only together with the id of its key.
+        // The database allows a deck to change only if its key ID changes too.
         let forged = SealedDeck { key_id: vec![number], sealed };
         exchange(ground, hand, &mut stored, forged).await;
         let house = House::over(ground, SealingKeys::new(key(1), [key(2)])).await;
@@ -58,7 +58,7 @@ async fn a_deck_that_was_exchanged_is_never_a_wrong_card(ground: &Ground) {
     house.close().await;
 }
 
-/// Exchanges the deck of a hand as the owner of the schema. The serving role cannot change a deck.
+/// Replaces a hand's stored deck. Connects as the schema owner, because the dealer's role cannot change a deck.
 async fn exchange(ground: &Ground, hand: HandId, stored: &mut SealedDeck, other: SealedDeck) {
     let store = ground.owner_store().await;
     store.reseal_deck(hand, stored, &other).await.expect("exchanged");

@@ -1,4 +1,5 @@
-//! Promises 3 and 4 on real hands: what the record alone proves, who gets which proof, and who has opened which deck.
+//! Tests promises 3 and 4 on real hands: what the records alone prove, which proofs each viewer gets, and how the
+//! opening of a deck is recorded.
 
 mod audit;
 mod evidence;

@@ -1,5 +1,5 @@
-//! The record alone, without a key, proves the root before the first card and each card that was shown, and reveals
-//! nothing more.
+//! Tests what a hand's records prove without a key: the deck root, which precedes the first card, and every card that
+//! was shown. They must reveal nothing else.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -20,13 +20,13 @@ on_both!(
     every_viewer_is_given_the_proofs_of_what_they_see: slow,
 );
 
-/// What the records of a hand say about its cards.
+/// Reads the card data from a hand's stored records.
 async fn cards(house: &House, hand: u64) -> HandCards {
     let hand = house.store.hand_id(TABLE, hand).await.expect("an answer").expect("the hand");
     HandCards::of(hand, &house.store.hand(hand).await.expect("the records").records).expect("readable")
 }
 
-/// The decks that settlements have opened to everybody, each with the record.
+/// Returns the decks that were made public at settlement, each with the record that contains it.
 async fn open_decks(house: &House) -> Vec<(HandRecord, OpenDeck)> {
     let mut opened = Vec::new();
     for hand in 1..house.next_hand().await {
@@ -53,7 +53,7 @@ async fn every_hand_proves_what_it_showed(ground: &Ground) {
         open.sort_unstable();
         let proved: Vec<_> = proof.cards.iter().map(|shown| (shown.position, shown.card)).collect();
         assert_eq!(proved, open);
-        // The root comes first and the nodes come at the end. Each occurs once.
+        // The root is in the first record. The proof nodes are stored once, in the record that awards the pot.
         assert!(matches!(records[0].events.first(), Some(Event::HandOpened(_))));
         let with_nodes = records.iter().filter(|record| !record.proof.nodes.is_empty());
         let with_nodes: Vec<&HandRecord> = with_nodes.collect();
@@ -67,19 +67,20 @@ async fn every_hand_proves_what_it_showed(ground: &Ground) {
 
 async fn a_hand_ends_without_its_key_and_then_proves_less(ground: &Ground) {
     let mut house = House::seated(ground, settings(), 3).await;
-    // Voided in the middle, with the key: the cards shown until then are proved.
+    // If a hand is voided during play while the key is available, the cards shown so far are proved.
     house.deal().await;
     house.play(TableRequest::Void { hand: 1, reason: "a misdeal".into() }).await.expect("voided");
     let voided = cards(&house, 1).await;
     let proof = voided.proof().expect("a proof");
     assert_eq!((proof.cards.len(), proof.verify(voided.of, Root(voided.bond.root))), (3, Ok(())));
-    // Played out, then voided: the proof from the end of play stays.
+    // If a hand is voided after it was played out, it keeps the proof from the end of play.
     let hand = house.deal().await;
     house.play_out(hand).await;
     let before = cards(&house, 2).await.proof();
     house.play(TableRequest::Void { hand: 2, reason: "a complaint".into() }).await.expect("voided");
     assert!(before.is_some() && cards(&house, 2).await.proof() == before);
-    // Played out with the key, settled without it; and voided without it.
+    // A hand that was played out with the key keeps its proof when it is settled without the key. A hand that is voided
+    // during play without the key has no proof.
     let hand = house.deal().await;
     house.play_out(hand).await;
     house.close().await;
@@ -108,7 +109,7 @@ async fn a_deck_is_opened_to_all_where_the_table_says_so(ground: &Ground) {
     assert_eq!(deck.verify(cards.of, Root(cards.bond.root)), Ok(()));
     verify_table(&*house.store, TABLE).await.expect("whole");
     house.close().await;
-    // Without its key the hand is settled anyway, but its deck is not opened.
+    // Without the key, the hand is still settled, but its deck is not opened.
     let mut house = House::over(ground, key(1)).await;
     let hand = house.deal().await;
     house.play_out(hand).await;
@@ -117,7 +118,7 @@ async fn a_deck_is_opened_to_all_where_the_table_says_so(ground: &Ground) {
     house.play(TableRequest::Settle { hand: 2 }).await.expect("settled");
     assert_eq!(open_decks(&house).await.len(), 1);
     house.close().await;
-    // The command that settles overdue hands opens the deck too, if it gets the key.
+    // `recover` also opens the deck when it settles an overdue hand, provided that it has the key.
     let mut house = House::over(ground, key(1)).await;
     let due = Settings { settle_after_ms: 1, open_decks: true, ..settings() };
     house.change(TableCommand::ChangeSettings(due.into())).await.expect("changed");
@@ -143,7 +144,7 @@ async fn a_deck_is_opened_to_all_where_the_table_says_so(ground: &Ground) {
     house.close().await;
 }
 
-/// During the hand and after it, under both values of R32.
+/// Checks the proofs during and after each hand, with both values of `mucked_hands` (R32).
 async fn every_viewer_is_given_the_proofs_of_what_they_see(ground: &Ground) {
     use MuckedHands::{Owner, PlayersOfTheHand};
     let mut house = House::seated(ground, settings(), 4).await;

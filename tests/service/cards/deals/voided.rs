@@ -1,5 +1,5 @@
-//! A repeated request is answered with the hand as it is now. So it shows no mucked cards of a hand that was voided
-//! since.
+//! Tests that a retry returns the current state of the hand, and so shows no mucked cards if the hand has since been
+//! voided.
 
 use razz_dealer::dealer::{HandAnswer, TableRequest};
 use razz_dealer::engine::{SeatView, Showing, Status, Viewer};

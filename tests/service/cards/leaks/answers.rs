@@ -1,4 +1,4 @@
-//! Compares the answers of two runs. All must be the same but for the cards that their viewer may see.
+//! Compares the responses of two runs. They may differ only in cards that their viewer is allowed to see.
 
 use std::collections::BTreeMap;
 
@@ -10,22 +10,22 @@ use super::body::{Answer, Body};
 use super::play::{KEYED, opens};
 use super::signed;
 
-/// What a viewer may see of others, by the viewer's latest answer.
+/// What a viewer may see of other players' cards, according to the latest hand that the viewer received.
 #[derive(Clone, Default)]
 struct Sight {
     /// The seats whose hands were mucked.
     mucked: Vec<i32>,
-    /// The deck is open to everybody.
+    /// Whether the deck is public.
     opened: bool,
 }
 
 type Known = BTreeMap<String, Sight>;
 
-/// The places of a player's down cards.
+/// The indices of the down cards among a player's cards.
 const DOWN: [usize; 3] = [0, 1, 6];
 
-/// All differences that are not allowed, answers that say wrongly whether they are confidential, and lows that do not
-/// follow from the visible cards.
+/// Returns all forbidden differences between the runs. Also reports responses with a wrong `confidential` flag, and
+/// lows that do not follow from the visible cards.
 pub fn leaks(one: &[Answer], other: &[Answer]) -> Vec<String> {
     let mut found = Vec::new();
     let mut known = [Known::new(), Known::new()];
@@ -50,7 +50,7 @@ fn is_opened(hand: &pb::Hand) -> bool {
     opens(hand.hand_number) && hand.status() == pb::HandStatus::Settled
 }
 
-/// Whether down cards are in it that not everybody may see.
+/// Returns whether `hand` contains down cards that are not public.
 fn has_secrets(hand: &pb::Hand) -> bool {
     let is_secret = |player: &pb::HandPlayer| {
         let mut down = DOWN.into_iter().filter_map(|place| player.cards.get(place));
@@ -59,7 +59,8 @@ fn has_secrets(hand: &pb::Hand) -> bool {
     hand.players.iter().any(|player| !player.sealed_cards.is_empty() || !is_opened(hand) && is_secret(player))
 }
 
-/// The answer without the bytes that may differ, and without the hidden cards that this viewer may see.
+/// Returns the response body with two things masked: the bytes that may differ between runs, and the hidden cards that
+/// the viewer may see.
 fn blank(answer: &Answer, known: &mut Known) -> Body {
     let (viewer, mut body) = (answer.viewer.as_str(), answer.body.clone());
     if let Some(hand) = body.hand() {
@@ -73,7 +74,7 @@ fn blank(answer: &Answer, known: &mut Known) -> Body {
             let table = heard.table.as_mut().expect("a table");
             blank_events(&mut heard.events, table.hand.as_ref(), viewer);
             blank_table(table, viewer);
-            // It has hashes of records.
+            // The resume token contains record hashes, which differ between the runs.
             erase_text(&mut heard.resume_token);
         }
         Body::HandStream(heard) => {
@@ -116,7 +117,7 @@ pub fn blank_summary(hand: &mut pb::HandSummary) {
     (hand.start_time, hand.end_time) = (None, None);
 }
 
-/// An exported hand without times, ids and hashes.
+/// Returns an exported hand without its times, IDs and hashes.
 fn blank_export(text: &str) -> String {
     if let Ok(mut json) = serde_json::from_str(text) {
         blank_json(&mut json);
@@ -177,8 +178,8 @@ fn blank_hand(hand: &mut pb::Hand, viewer: &str) {
     }
 }
 
-/// Removes the times, and the cards of the seats whose down cards the viewer may see in this hand. Their up cards are
-/// compared in the hand itself.
+/// Removes the timestamps, and masks the cards dealt to seats whose down cards the viewer may see. The up cards of
+/// those seats are still compared as part of the hand.
 fn blank_events(events: &mut [pb::GameEvent], hand: Option<&pb::Hand>, viewer: &str) {
     let shown = |seat: i32| {
         let player = hand.iter().flat_map(|hand| &hand.players).find(|player| player.seat == seat);
@@ -189,14 +190,14 @@ fn blank_events(events: &mut [pb::GameEvent], hand: Option<&pb::Hand>, viewer: &
         event.time = None;
         if event.r#type() == pb::GameEventType::CardsDealt && !shown(event.seat) && may_see(viewer, event.seat, &sight)
         {
-            // The words name the same cards.
+            // The event's text lists the same cards.
             event.text.clear();
             event.cards.iter_mut().for_each(|card| "??".clone_into(card));
         }
     }
 }
 
-/// Whether a viewer may see the down cards of a seat in clear.
+/// Returns whether `viewer` may see the down cards of `seat` unsealed.
 fn may_see(viewer: &str, seat: i32, sight: &Sight) -> bool {
     let own = viewer.strip_prefix("player ").and_then(|own| own.parse().ok());
     let has_key = own == Some(KEYED) || seat == KEYED;
@@ -204,17 +205,17 @@ fn may_see(viewer: &str, seat: i32, sight: &Sight) -> bool {
     sight.opened || told
 }
 
-/// The id of a hand begins with the time at which it was made. Over Postgres that is the time of the server.
+/// Strips the creation time from the start of a hand ID. On Postgres, that time comes from the database server's clock.
 pub fn without_time(hand_id: &str) -> String {
     hand_id[13..].to_owned()
 }
 
-/// Sets all bytes to zero, so that only their number is compared.
+/// Zeroes the bytes, so that only their length is compared.
 pub fn erase(bytes: &mut [u8]) {
     bytes.fill(0);
 }
 
-/// Replaces a text by its length.
+/// Replaces a string with its length.
 pub fn erase_text(text: &mut String) {
     *text = text.len().to_string();
 }

@@ -1,9 +1,9 @@
-//! What the service has answered, in the form in which it is compared.
+//! The service's responses, in the form in which two runs are compared.
 
 use razz_dealer::pb;
 use serde_json::Value;
 
-/// An answer of the service.
+/// A response that one viewer received.
 #[derive(Clone)]
 pub struct Answer {
     pub viewer: String,
@@ -11,7 +11,7 @@ pub struct Answer {
     pub body: Body,
 }
 
-/// The message of an answer.
+/// The message or error in a response.
 #[derive(Clone, PartialEq, Debug)]
 pub enum Body {
     Error(String),
@@ -25,7 +25,7 @@ pub enum Body {
     Export(String),
     Entry(pb::LogEntry),
     Checkpoint(pb::GetCheckpointResponse),
-    /// The file, and whether it is confidential.
+    /// The evidence file, and whether it is confidential.
     Evidence(Value, bool),
     Records(pb::GetHandRecordsResponse),
     Openings(pb::ListDeckOpeningsResponse),
@@ -62,7 +62,7 @@ bodies! {
 }
 
 impl Body {
-    /// The hand in it, if there is one.
+    /// Returns the hand that the message contains, if any.
     pub fn hand(&self) -> Option<&pb::Hand> {
         match self {
             Body::Hand(hand) => Some(hand),

@@ -1,4 +1,4 @@
-//! Reads everything that a run left behind, and finds the differences between two runs that are not allowed.
+//! Reads all output of a run, and finds forbidden differences between two runs.
 
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
@@ -20,19 +20,19 @@ use super::service::{LOG_SEED, Plan, world};
 use super::worlds::Played;
 use super::{Twins, answers, dump, records, scan, signed};
 
-/// Everything that a run left behind.
+/// The responses, database contents, log and telemetry of one run.
 #[derive(Clone)]
 pub struct Run {
     pub answers: Vec<Answer>,
     pub dump: dump::Dump,
     pub log: PathBuf,
-    /// What the service sent to the telemetry collector: as lines, and as bytes.
+    /// The folder with the telemetry that the service sent to the collector, both as text lines and as raw bytes.
     pub told: PathBuf,
     /// The files and folders of the database.
     pub files: Vec<PathBuf>,
     /// The names and bytes of keys that must not appear anywhere.
     pub secrets: Vec<(String, Vec<u8>)>,
-    /// The numbers of the hands whose records hold their whole deck.
+    /// The numbers of the hands whose records contain the whole deck.
     pub opened: Vec<i32>,
     /// The events of each hand.
     hands: Vec<Vec<razz_dealer::engine::Event>>,
@@ -57,7 +57,7 @@ impl Run {
         };
         let dump = dump::of(&url).await;
         let store: Arc<dyn Store> = if plan.is_postgres() {
-            // The machine may be busy with the other tests.
+            // Use a long timeout, because other tests may be keeping the machine busy.
             let settings = PostgresSettings { acquire_timeout: Duration::from_mins(1), ..PostgresSettings::new(&url) };
             Arc::new(PostgresStore::open(settings).await.expect("a store"))
         } else {
@@ -92,7 +92,7 @@ impl Run {
     }
 }
 
-/// Where leaks are looked for.
+/// A kind of output that is checked for leaks.
 #[derive(Clone, Copy, PartialEq)]
 pub enum Source {
     Answers,
@@ -111,7 +111,7 @@ const CHECKS: [(Source, Check); 4] = [
     (Source::Bytes, secrets),
 ];
 
-/// All differences between the runs that are not allowed, and all secrets that are found.
+/// Returns all forbidden differences between the runs, and all secrets found in their output.
 pub fn leaks(twins: &Twins) -> Vec<String> {
     let one = &twins.runs[0];
     // Comparing empty runs proves nothing.
@@ -119,7 +119,7 @@ pub fn leaks(twins: &Twins) -> Vec<String> {
     CHECKS.iter().flat_map(|(_, check)| check(twins)).collect()
 }
 
-/// The part of [`leaks`] that comes from one source.
+/// Like [`leaks`], but checks only `source`.
 pub fn leaks_in(twins: &Twins, source: Source) -> Vec<String> {
     CHECKS.iter().filter(|(of, _)| *of == source).flat_map(|(_, check)| check(twins)).collect()
 }
@@ -136,11 +136,11 @@ fn log_lines(Twins { runs: [one, other], .. }: &Twins) -> Vec<String> {
 
 fn secrets(twins: &Twins) -> Vec<String> {
     let secrets = scan::secrets(&twins.worlds, &twins.runs);
-    // The records of a hand with an open deck hold it.
+    // An open deck is not a secret, because the hand's records contain it by design.
     let is_secret = |leak: &String| {
         !(1..).take(twins.worlds.count()).any(|hand| opens(hand) && leak.ends_with(&format!(" of hand {hand}")))
     };
-    // Over Postgres, both runs have the same server.
+    // On Postgres, both runs share a server, so remove duplicate paths.
     let files: BTreeSet<&PathBuf> = twins.runs.iter().flat_map(|run| &run.files).collect();
     let mut found: Vec<String> = files.into_iter().flat_map(|place| secrets.search(place)).filter(is_secret).collect();
     for run in &twins.runs {
@@ -162,7 +162,7 @@ fn databases(one: &dump::Dump, other: &dump::Dump) -> Vec<String> {
     }
     for (table, rows) in one {
         let others = other.get(table).map_or(&[][..], Vec::as_slice);
-        // The bytes that may differ can change the order of the rows. So sort the rows again without them.
+        // Bytes that may differ between the runs can affect the row order, so sort the rows after masking them.
         let mut blanked: Vec<String> = rows.iter().map(|row| blank_row(table, row)).collect();
         let mut others: Vec<String> = others.iter().map(|row| blank_row(table, row)).collect();
         blanked.sort();
@@ -176,7 +176,8 @@ fn databases(one: &dump::Dump, other: &dump::Dump) -> Vec<String> {
     found
 }
 
-/// A row without what may differ: times, hashes, ciphertext, and in records the roots, salts and proof nodes.
+/// Masks the parts of a row that may differ: times, hashes, ciphertext, and the roots, salts and proof nodes in
+/// records.
 fn blank_row(table: &str, row: &str) -> String {
     let (mut out, of_server) = (row.to_owned(), row.starts_with('{'));
     for name in ["last_hash", "hash", "root", "sealed", "bytes", "leaf"] {
@@ -197,12 +198,12 @@ fn blank_row(table: &str, row: &str) -> String {
     }
     replace(&mut out, "checkpoint='", '\'', signed::blank_note);
     replace(&mut out, "\"checkpoint\":\"", '"', |note| signed::blank_note(&note.replace("\\n", "\n")));
-    // In Postgres, the id of a hand begins with the time of the server.
+    // On Postgres, a hand ID begins with a timestamp from the database server's clock.
     replace(&mut out, "\"hand\":\"", '"', |id| id[13..].to_owned());
     out
 }
 
-/// Replaces the value between these two, if there is one.
+/// Replaces the first value between the delimiters `begin` and `end`, if the row has one.
 fn replace(row: &mut String, begin: &str, end: char, new: impl Fn(&str) -> String) {
     let Some(start) = row.find(begin).map(|at| at + begin.len()) else { return };
     let stop = start + row[start..].find(end).expect("it ends");

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use sqlx::{AssertSqlSafe, Connection, PgConnection, Row, SqliteConnection};
 
-/// The rows of each table. Bytes are hexadecimal.
+/// The rows of each table, with binary values in hexadecimal.
 pub type Dump = BTreeMap<String, Vec<String>>;
 
 pub async fn of(url: &str) -> Dump {

@@ -1,7 +1,7 @@
-//! Searches for leaks of hidden cards (promise 3). The same hands are played twice, in two worlds that differ only in
-//! cards that stay hidden to the end. Everything that the service sends, stores or logs must be the same in both. The
-//! only exceptions are ciphertext, roots, salts, proof paths and hashes, and their lengths must be equal. Each kind of
-//! leak is also planted once, and must be found.
+//! Searches for leaks of hidden cards (promise 3). The same hands are played in two runs, whose decks differ only in
+//! cards that are never revealed. Everything that the service sends, stores or logs must be the same in both. The only
+//! exceptions are ciphertext, roots, salts, proof paths and hashes, whose lengths must still be equal. One test plants
+//! each kind of leak, to check that the comparison finds it.
 
 mod answers;
 mod body;
@@ -25,19 +25,19 @@ use body::Body;
 use service::Plan;
 use worlds::Worlds;
 
-/// Logs everything from every crate: thousands of lines per hand, most of them about HTTP/2 frames.
+/// A log filter that enables everything. It produces thousands of lines per hand, mostly about HTTP/2 frames.
 const ALL: &str = "trace,sqlx=trace,h2=trace,hyper=trace,hyper_util=trace,tower=trace,tonic=trace,mio=trace,want=trace";
-/// The same without the transport crates, for runs with many hands.
+/// A log filter without the directives for the transport crates, for runs with many hands.
 const OWN: &str = "trace,sqlx=trace";
 
-/// The number of hands and the log filter of a short and a long comparison. `RAZZ_LEAK_HANDS` sets the number of hands
-/// of the long one: `tests/run --long` plays 150. A small sample has only the short one.
+/// Returns the number of hands and the log filter for a short and a long comparison. `RAZZ_LEAK_HANDS` sets the number
+/// of hands in the long one, and is 150 under `tests/run --long`. With a small sample, only the short comparison runs.
 fn pairs(usual: [u64; 2]) -> Vec<(u64, &'static str)> {
     let many = support::sample::size("RAZZ_LEAK_HANDS", 8, usual[1]);
     if many > usual[0] { vec![(usual[0], ALL), (many, OWN)] } else { vec![(many, ALL)] }
 }
 
-/// Both runs of a comparison. Each has a service of its own, with its real log at its most detailed level.
+/// The two runs of a comparison. Each runs its own service, which writes its real log at the most detailed level.
 pub struct Twins {
     _folder: tempfile::TempDir,
     pub worlds: Worlds,
@@ -75,7 +75,7 @@ impl Twins {
 }
 
 fn nothing_leaks(twins: &Twins, (hands, log): (u64, &str)) {
-    // An empty log proves nothing. But without the transport crates, a run over SQLite may log almost nothing.
+    // An empty log would prove nothing. Without the transport crates, however, a run on SQLite may log very little.
     let logged = std::fs::metadata(&twins.runs[0].log).expect("a log").len();
     assert!(log == OWN || logged > 100_000, "only {logged} bytes were logged");
     let told = std::fs::read_to_string(twins.runs[0].told.join("lines")).expect("what the collector was told");
@@ -100,7 +100,7 @@ async fn nothing_hidden_shows_over_sqlite() {
 #[tokio::test]
 #[ignore = "needs an optimised build: tests/run"]
 async fn each_planted_leak_is_found() {
-    // Each plant repeats a part of the comparison, so the runs must be short.
+    // Part of the comparison is repeated for each planted leak, so the runs must be short.
     plants::each_is_found(Twins::over_sqlite((8, OWN), 7).await);
 }
 

@@ -1,4 +1,4 @@
-//! Plants a leak of each kind in the results of one run. The comparison must find each leak in the right place.
+//! Plants each kind of leak in the output of one run, and checks that the comparison finds it in the right place.
 
 use std::fs::OpenOptions;
 use std::io::Write;
@@ -19,7 +19,7 @@ use super::compare::Source::{self, Answers, Bytes, LogLines, Rows};
 use super::compare::{Run, leaks, leaks_in};
 use super::play::opens;
 
-/// The name of a leak, the function that plants it in a run, and the source and a part of the expected finding.
+/// A leak's name, the function that plants it in a run, the output to check, and part of the expected finding.
 type Plant = (&'static str, fn(&mut Run, &Deck), Source, &'static str);
 
 const PLANTS: [Plant; 28] = [
@@ -53,7 +53,7 @@ const PLANTS: [Plant; 28] = [
     ("a table that exists in one world only", another_table, Rows, "database: other tables"),
 ];
 
-/// The name of a leak, the bytes that are appended to a file, and a part of the expected finding.
+/// A leak's name, a function that returns the bytes to append to a file, and part of the expected finding.
 type Spill = (&'static str, fn(&Deck, &Run) -> Vec<u8>, &'static str);
 
 const SPILLS: [Spill; 8] = [
@@ -125,7 +125,7 @@ fn append(place: &Path, bytes: &[u8]) {
     OpenOptions::new().append(true).open(place).expect("opens").write_all(bytes).expect("written");
 }
 
-/// The latest answer of this kind.
+/// Returns the body of the latest response of this kind that `viewer` received.
 fn latest<'a>(run: &'a mut Run, viewer: &str, what: &str) -> &'a mut Body {
     let answer = run.answers.iter_mut().rev().find(|answer| answer.viewer == viewer && answer.what == what);
     &mut answer.expect("such an answer").body
@@ -213,7 +213,7 @@ fn card_in_proofs(run: &mut Run, deck: &Deck) {
     proofs.cards[0].card = card(deck);
 }
 
-/// The next such answer for player 1 after seat 2 has folded.
+/// Returns the first response of this kind that player 1 received after seat 2 folded.
 fn after_fold<'a>(run: &'a mut Run, what: &str) -> &'a mut Body {
     let folded = |hand: &pb::Hand| !opens(hand.hand_number) && hand.players[1].status() == pb::HandPlayerStatus::Folded;
     let own = run.answers.iter_mut().filter(|answer| answer.viewer == "player 1");
@@ -245,7 +245,7 @@ fn change_evidence(run: &mut Run, change: impl Fn(&mut pb::record::HandRecord)) 
 }
 
 fn card_in_evidence(run: &mut Run, deck: &Deck) {
-    // The record keeps its length.
+    // Overwrite two bytes, so that the record's length does not change.
     change_evidence(run, |record| record.origin.as_mut().expect("an origin").actor.replace_range(..2, &card(deck)));
 }
 
@@ -279,7 +279,7 @@ fn card_in_checkpoint(run: &mut Run, deck: &Deck) {
     change_row(run, "tlog_head", "\n\n", &format!("\n{}\n\n", card(deck)));
 }
 
-/// Replaces this text in the first row of the table that contains it.
+/// Replaces `from` with `to` in the first matching row of `table`.
 fn change_row(run: &mut Run, table: &str, from: &str, to: &str) {
     let rows = run.dump.get_mut(table).expect("the table");
     let row = rows.iter_mut().find(|row| row.contains(from)).expect("such a row");

@@ -1,4 +1,4 @@
-//! Plays the hands of one run, and writes down every answer to viewers who may not see all hidden cards.
+//! Plays the hands of one run, and records every response to a viewer who may not see all hidden cards.
 
 use std::collections::BTreeMap;
 use std::path::Path;
@@ -19,7 +19,7 @@ use super::service::{Plan, Service};
 use super::streams::Streams;
 
 const PLAYERS: i32 = 5;
-/// The player whose cards leave the service only sealed to a key.
+/// The seat of the player with a card key, whose cards leave the service only sealed.
 pub const KEYED: i32 = 5;
 const CHIPS: i64 = 300;
 const FORMATS: [pb::ExportFormat; 4] =
@@ -29,15 +29,16 @@ pub struct Playing {
     pub client: Client,
     service: Service,
     bots: Bots,
-    /// Whether somebody follows each hand by streams. Over Postgres, the dealer looks for news of other dealers while a
-    /// stream is open. How often it does so, and logs it, depends on the speed of the machine.
+    /// Whether each hand is also watched through streams. This is off on Postgres, where the dealer polls for other
+    /// dealers' changes while a stream is open. The number of polls, and so of log lines, depends on the machine's
+    /// speed.
     with_streams: bool,
     answers: Vec<Answer>,
-    /// How many request ids are used.
+    /// The number of request IDs used so far.
     asked: u32,
 }
 
-/// The request with the next id of this run. Ids are stored, so both runs must use the same ones.
+/// Gives a request the run's next request ID. Request IDs are stored, so both runs must use the same ones.
 macro_rules! numbered {
     ($playing:ident, $request:expr) => {{
         let mut request = $request;
@@ -47,7 +48,7 @@ macro_rules! numbered {
     }};
 }
 
-/// Everything that an error contains. The facts are a map, so their order on the wire has no meaning.
+/// Formats all contents of an error. The metadata is sorted, because the order of a map on the wire is arbitrary.
 fn told(status: &Status) -> String {
     let all = tonic_types::pb::Status::decode(status.details()).expect("details");
     let detail = |detail: &prost_types::Any| match ErrorInfo::decode(&detail.value[..]) {
@@ -62,20 +63,20 @@ fn told(status: &Status) -> String {
     format!("{:?} {} {} {} {details:?}", status.code(), status.message(), all.code, all.message)
 }
 
-/// All viewers, each with the player that the answer is for. The name says whose down cards the viewer may see.
+/// Returns each viewer's name and `as_player` value. The name determines whose down cards the viewer may see.
 pub fn viewers() -> Vec<(String, String)> {
     let mut viewers = vec![("public".to_owned(), String::new()), ("stranger".to_owned(), "stranger".to_owned())];
     viewers.extend((1..=PLAYERS).map(|seat| (format!("player {seat}"), player(seat))));
     viewers
 }
 
-/// Whether the settlement of this hand opens its deck. Such hands wait to be settled.
+/// Returns whether the deck of hand `number` is opened at settlement. Such hands are settled by a separate call.
 pub const fn opens(number: i32) -> bool {
     number % 4 == 1
 }
 
 impl Playing {
-    /// Writes an answer down.
+    /// Records a response for the comparison.
     pub fn keep(&mut self, name: &str, what: &'static str, answer: Result<Response<impl Into<Body>>, Status>) {
         let body = answer.map_or_else(|status| Body::Error(told(&status)), |answer| answer.into_inner().into());
         self.answers.push(Answer { viewer: name.to_owned(), what, body });
@@ -95,7 +96,8 @@ impl Playing {
             .expect("a key");
     }
 
-    /// Asks for the hand in one of the ways that there are, as one viewer after the other.
+    /// Fetches the hand during play. Successive values of `turn` cycle through the viewers and the calls that return a
+    /// hand.
     async fn look(&mut self, hand_id: &str, turn: usize) {
         let (name, as_player) = &viewers()[turn % viewers().len()];
         if turn.is_multiple_of(3) {
@@ -114,14 +116,14 @@ impl Playing {
         }
     }
 
-    /// Asks for the history of the hand.
+    /// Fetches the hand's history and records the response.
     async fn tell(&mut self, name: &str, hand_id: &str, as_player: &str) {
         let (hand_id, as_player) = (hand_id.to_owned(), as_player.to_owned());
         let told = self.client.histories.get_hand_history(pb::GetHandHistoryRequest { hand_id, as_player }).await;
         self.keep(name, "history", told);
     }
 
-    /// Every viewer asks for the hand, its history, its proofs and its evidence.
+    /// Fetches the hand, its history, its proofs and its evidence as every viewer.
     async fn prove(&mut self, hand_id: &str) {
         for (name, as_player) in viewers() {
             let seen = self.client.dealer.get_hand(requests::get_hand(hand_id, &as_player)).await;
@@ -140,10 +142,10 @@ impl Playing {
         self.keep("public", "hands", listed);
     }
 
-    /// Exports the hand for viewers who may see no down card but those that were shown.
+    /// Exports the hand as each viewer who may see only the down cards that were shown.
     async fn export(&mut self, hand: &pb::Hand) {
         let start_time = hand.start_time.expect("a time");
-        // The id is made a little before the first record, and has its time in milliseconds.
+        // The hand ID is generated shortly before the first record, and its timestamp has millisecond precision.
         let later = |millis: i32| {
             let nanos = start_time.nanos + millis * 1_000_000;
             Some(prost_types::Timestamp { nanos, ..start_time }.normalized())
@@ -159,13 +161,13 @@ impl Playing {
                 let part = parts.message().in_time("a message").await.expect("a part").expect("the hand");
                 assert_eq!(part.hand_count, 1, "{}", part.text);
                 self.keep(&name, "export", Ok(Response::new(part)));
-                // Otherwise the log says that the call was cancelled, or not, as it happens.
+                // Drain the stream. Otherwise, whether the call is logged as cancelled would depend on timing.
                 while parts.message().in_time("a message").await.expect("the rest").is_some() {}
             }
         }
     }
 
-    /// The hand as everybody sees it.
+    /// Fetches the public view of the latest hand.
     async fn latest(&mut self) -> pb::Hand {
         let seen = self.client.tables.get_table(requests::get_table(TABLE)).await.expect("the table");
         let hand = seen.get_ref().table.as_ref().and_then(|table| table.hand.clone()).expect("a hand");
@@ -173,7 +175,8 @@ impl Playing {
         hand
     }
 
-    /// Acts that are refused: out of turn, too late, and not possible. Their errors are answers too.
+    /// Sends actions that are out of turn, stale or illegal, and records the errors, which are compared like other
+    /// responses.
     async fn refused(&mut self, hand: &pb::Hand, right: &pb::ActRequest) {
         let legal = &hand.turn.as_ref().expect("a turn").legal_actions;
         let action = (1..=9).find(|code| legal.iter().all(|legal| legal.action != *code)).expect("not all are legal");
@@ -190,7 +193,7 @@ impl Playing {
         }
     }
 
-    /// What an auditor sees must not show anywhere else.
+    /// Opens the deck as an auditor, to check that this does not leak it into any other output.
     async fn open_deck(&mut self, hand_id: &str, quiet: bool) {
         let open = pb::OpenDeckRequest { quiet, ..requests::open_deck(hand_id) };
         self.client.audits.open_deck(numbered!(self, open)).await.expect("the deck");
@@ -201,7 +204,8 @@ impl Playing {
         self.client.log.get_evidence(get).await.expect("evidence with the deck");
     }
 
-    /// Reads the whole feed and the list of openings. Without access control, they have what an auditor gets.
+    /// Reads the whole feed and the list of deck openings. Access control is off, so the responses are those for an
+    /// auditor.
     async fn read_log(&mut self) {
         self.service.catch_up();
         let checkpoint = self.client.log.get_checkpoint(pb::GetCheckpointRequest { old_size: 3 }).await;
@@ -223,7 +227,7 @@ impl Playing {
         self.keep("auditor", "openings", openings);
     }
 
-    /// Deals the hand with this number.
+    /// Deals hand `number` and returns its ID.
     pub async fn deal(&mut self, number: i32) -> String {
         let dealt = self.client.dealer.deal(numbered!(self, requests::deal(number))).await.expect("a deal");
         let hand_id = dealt.get_ref().hand.as_ref().expect("a hand").hand_id.clone();
@@ -289,7 +293,7 @@ impl Playing {
     }
 }
 
-/// One run of a pair. The service leaves its log and its telemetry in this folder.
+/// Plays one run and returns the responses. The service writes its log and telemetry to `folder`.
 pub async fn run(folder: &Path, plan: &Plan) -> Vec<Answer> {
     let (service, address) = Service::start(folder, plan);
     let client = Client::connect(address).await.expect("a client");

@@ -1,5 +1,5 @@
-//! Records without the bytes that may differ between the runs: roots, salts, proof nodes and hashes. With `of_server`,
-//! their times come from the clock of a database server, and differ too.
+//! Masks the parts of records that may differ between the runs: roots, salts, proof nodes and hashes. If `of_server` is
+//! set, timestamps are masked too, because they come from a database server's clock.
 
 use prost::Message;
 use razz_dealer::pb::record::hand_event::Kind;
@@ -17,12 +17,12 @@ pub fn of_hand(bytes: &[u8], of_server: bool) -> String {
     blank_hand_record(HandRecord::decode(bytes).expect("a record"), bytes.len(), of_server)
 }
 
-/// A record that was decoded from `length` bytes.
+/// Masks a hand record, and formats it together with its encoded `length`.
 pub fn blank_hand_record(mut record: HandRecord, length: usize, of_server: bool) -> String {
     blank_origin(record.origin.as_mut(), of_server);
     erase(&mut record.salts);
     erase(&mut record.proof_nodes);
-    // Only hands with an open deck have one: see `compare::rows`.
+    // Only a hand with an open deck may have this field, which `compare::rows` checks.
     if let Some(deck) = &mut record.deck {
         deck.from = None;
     }

@@ -1,4 +1,4 @@
-//! The secrets that must not be in any log or database file.
+//! Collects the secrets that must not appear in any log or database file.
 
 use razz_dealer::engine::Card;
 use support::search::{Secrets, hex};
@@ -6,11 +6,11 @@ use support::search::{Secrets, hex};
 use super::compare::Run;
 use super::worlds::Worlds;
 
-/// How many consecutive cards of a deck make a finding. At least `HIDDEN` of them must be hidden cards.
+/// The number of consecutive cards of a deck that count as a leak. At least `HIDDEN` of them must be hidden cards.
 const ROW: usize = 8;
 const HIDDEN: usize = 6;
 
-/// The secrets of both runs.
+/// Returns the card sequences and keys to search for in both runs.
 pub fn secrets(worlds: &Worlds, runs: &[Run]) -> Secrets {
     let mut secrets = Secrets::default();
     for (number, (decks, hidden)) in worlds.each().enumerate() {

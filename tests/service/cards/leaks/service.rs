@@ -1,5 +1,5 @@
-//! The service of one run. It has a process of its own, so that its log has nothing of the test and its client. Its
-//! time and ids are fixed.
+//! The service for one run. It runs in a separate process, so that its log contains nothing from the test or the
+//! client. Its clock and IDs are deterministic.
 
 use std::io::Write;
 use std::net::SocketAddr;
@@ -26,15 +26,15 @@ use tokio::task::spawn_blocking;
 
 use super::told;
 
-/// The environment variable that holds the folder of the run's plan.
+/// The environment variable that tells the child process which folder contains its plan.
 const CHILD: &str = "RAZZ_LEAK_RUN";
-/// Begins each line of the service on its standard output. The test harness writes there too.
+/// The prefix of the service's lines on standard output, which distinguishes them from the test harness's lines.
 const REPLY: &str = "reply: ";
 
 /// The secret key of the signed log.
 pub const LOG_SEED: [u8; 32] = *b"nobody may ever see this log key";
 
-/// The plan of a run.
+/// The configuration of one run.
 pub struct Plan {
     pub url: String,
     pub seed: u64,
@@ -72,12 +72,12 @@ impl Plan {
     }
 }
 
-/// The world of both runs: every clock and every draw is the same.
+/// Returns a scripted clock and random source, which produce the same values in both runs.
 pub fn world(seed: u64) -> World {
     World::scripted(1_750_000_000_000_000, 1_000, seed)
 }
 
-/// The process. It ends when its standard input does.
+/// A handle to the service process, which exits when its standard input is closed.
 pub struct Service {
     child: Child,
     replies: Box<dyn Iterator<Item = String> + Send>,
@@ -85,12 +85,12 @@ pub struct Service {
 }
 
 impl Service {
-    /// Starts a service that writes its log and its telemetry into this folder.
+    /// Starts a service that writes its log and telemetry to `folder`.
     pub fn start(folder: &Path, plan: &Plan) -> (Service, SocketAddr) {
         std::fs::write(folder.join("plan.json"), plan.text()).expect("written");
         let log = folder.join("log");
         let mut command = Command::new(std::env::current_exe().expect("this test"));
-        // Nothing that it tells a collector may be left out.
+        // Make sure that no telemetry is sampled out or dropped from a full queue.
         command.env("OTEL_TRACES_SAMPLER", "always_on");
         command.env("OTEL_BSP_MAX_QUEUE_SIZE", "100000").env("OTEL_BLRP_MAX_QUEUE_SIZE", "100000");
         command.args(["--exact", "cards::leaks::service::one_run", "--ignored", "--nocapture"]).env(CHILD, folder);
@@ -102,13 +102,13 @@ impl Service {
         (service, address)
     }
 
-    /// Waits until the signed log has all that was stored. Retried calls would make the runs differ.
+    /// Waits until the signed log includes everything stored so far. Retrying calls instead would make the runs differ.
     pub fn catch_up(&mut self) {
         writeln!(self.child.stdin.as_mut().expect("a pipe")).expect("written");
         self.reply();
     }
 
-    /// Waits until the service has written all files, and has ended.
+    /// Stops the service, and waits until it has written all its files.
     pub fn end(mut self) {
         drop(self.child.stdin.take());
         self.reply();
@@ -172,7 +172,7 @@ fn one_run() {
         telemetry.end().await;
         told::write(&received, &folder.join("told"));
         println!("{REPLY}done");
-        // Exit without a shutdown, so that the write-ahead log stays as it is.
+        // Exit without a clean shutdown, so that the write-ahead log is left in place.
         std::process::exit(0);
     });
 }

@@ -1,5 +1,5 @@
-//! The answers about the signed log: the feed, checkpoints, evidence, stored records and openings of decks. Hashes and
-//! signatures may differ between the runs, but not their lengths.
+//! Masks responses about the signed log: the feed, checkpoints, evidence, stored records and deck openings. Hashes and
+//! signatures may differ between the runs, but their lengths may not.
 
 use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
@@ -15,7 +15,7 @@ use super::answers::{blank_summary, erase, erase_text, without_time};
 use super::body::Body;
 use super::records;
 
-/// A leaf without its hash, and without the time in the id of its hand.
+/// Returns the leaf with its hash and the timestamp in its hand ID zeroed.
 pub fn blank_leaf(leaf: &[u8]) -> Vec<u8> {
     let mut subject = Leaf::decode(leaf).expect("a leaf").subject;
     if let Subject::Hand { hand, .. } = &mut subject {
@@ -35,7 +35,7 @@ pub fn blank_entry(entry: &mut pb::LogEntry) {
     }
 }
 
-/// A checkpoint or a proof of the log, with the length of each hash and signature in its place.
+/// Replaces each hash and signature in a checkpoint or log proof with its length.
 pub fn blank_note(note: &str) -> String {
     let word = |word: &str| match STANDARD.decode(word.trim_end()).map(|bytes| bytes.len()) {
         Ok(length @ (32 | 68)) => format!("{length} bytes\n"),
@@ -63,7 +63,7 @@ pub fn blank_openings(answer: &mut pb::ListDeckOpeningsResponse) {
     }
 }
 
-/// Changes a text, or each text of a list.
+/// Applies `new` to a JSON string, or to each string in an array.
 fn change(value: &mut Value, new: fn(&str) -> String) {
     match value {
         Value::String(text) => *text = new(text),
@@ -80,7 +80,8 @@ fn records_in(evidence: &Value) -> impl Iterator<Item = Vec<u8>> {
     evidence["records"].as_array().expect("records").iter().map(base64)
 }
 
-/// All fields that are not named here must be equal. `may_see` says whose down cards the viewer may see.
+/// Masks the fields of an evidence file that may differ between the runs. `may_see` returns whether the viewer may see
+/// a seat's down cards.
 pub fn blank_evidence(evidence: &mut Value, may_see: impl Fn(i32) -> bool) {
     let (mut blanked, mut visible) = (Vec::new(), Vec::new());
     for bytes in records_in(evidence) {
@@ -108,8 +109,8 @@ pub fn blank_evidence(evidence: &mut Value, may_see: impl Fn(i32) -> bool) {
     }
 }
 
-/// The bytes of an answer that are searched for secrets, with base64 decoded. So a secret is
-/// also found where the comparison sees only a length.
+/// Returns the bytes of a response to search for secrets, with base64 decoded. The search finds secrets even in fields
+/// of which only the length is compared.
 pub fn decoded(body: &Body) -> Vec<Vec<u8>> {
     match body {
         Body::Entry(entry) => vec![entry.encode_to_vec()],

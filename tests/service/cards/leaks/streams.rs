@@ -1,4 +1,4 @@
-//! Follows hands by streams while they are played. Their messages are compared like all other answers.
+//! Watches hands through streams while they are played. Stream messages are compared like all other responses.
 
 use razz_dealer::client::Client;
 use razz_dealer::pb;
@@ -8,16 +8,16 @@ use tonic::{Response, Streaming};
 
 use super::play::{Playing, viewers};
 
-/// A stream of the table and a stream of its hand, each for another viewer.
+/// A table stream and a hand stream, each opened as a different viewer.
 pub struct Streams {
     client: Client,
     of_table: (String, Streaming<pb::WatchTableResponse>),
     of_hand: (String, Streaming<pb::WatchHandResponse>),
-    /// Watches the table from before the hand.
+    /// A request that resumes the table stream from before the hand was dealt.
     resume: pb::WatchTableRequest,
 }
 
-/// Whoever watches the hand with this number. All viewers get their turn.
+/// Returns the viewer who watches hand `number`, cycling through all viewers.
 fn viewer(number: i32) -> (String, String) {
     let viewers = viewers();
     let turn = usize::try_from(number).expect("small") % viewers.len();
@@ -25,7 +25,7 @@ fn viewer(number: i32) -> (String, String) {
 }
 
 impl Streams {
-    /// Deals the hand while somebody watches the table, and then watches the hand too.
+    /// Opens a table stream, deals the hand, and then opens a hand stream.
     pub async fn deal(playing: &mut Playing, number: i32) -> Streams {
         let mut client = playing.client.clone();
         let ((name, as_player), table_id) = (viewer(number), TABLE.to_owned());
@@ -45,7 +45,7 @@ impl Streams {
         streams
     }
 
-    /// Writes down what the streams say of the latest action.
+    /// Records the message that each stream sends for the latest action.
     pub async fn hear(&mut self, playing: &mut Playing) {
         self.hear_table(playing).await;
         let (name, hand) = &mut self.of_hand;
@@ -59,7 +59,8 @@ impl Streams {
         playing.keep(name, "table stream", Ok(Response::new(heard)));
     }
 
-    /// The hand is over. Asks for all of it once more, as somebody who had lost the connection.
+    /// Checks that the hand stream has ended, then reads the whole hand again by resuming the table stream, as a client
+    /// would after a disconnect.
     pub async fn end(mut self, playing: &mut Playing) {
         let end = self.of_hand.1.message().in_time("a message").await.expect("no error");
         assert!(end.is_none(), "a hand is told to its end: {end:?}");

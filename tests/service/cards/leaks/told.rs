@@ -1,5 +1,5 @@
-//! Writes the telemetry of a run like a log, one line each, so that both runs can be compared and searched like their
-//! logs. The first word of a line has no meaning. The raw data is written too.
+//! Writes a run's telemetry as one line per item, so that it can be compared and searched like a log. The first word of
+//! each line is a placeholder. The raw bytes are written too.
 
 use std::fmt::Write;
 use std::path::Path;
@@ -30,7 +30,8 @@ pub fn write(received: &Received, folder: &Path) {
     std::fs::write(folder.join("bytes"), bytes).expect("written");
 }
 
-/// Writes counters, and the number of measurements. The measured times differ from run to run.
+/// Writes the values of a counter or gauge. For a histogram, writes only the count, because timings differ between
+/// runs.
 fn write_metric(lines: &mut String, metric: &Metric) {
     let numbers = |points: &[NumberDataPoint], lines: &mut String| {
         for point in points {

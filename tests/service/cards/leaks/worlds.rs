@@ -1,4 +1,5 @@
-//! Pairs of decks that differ only in hidden cards: no event of the hand shows them, and they do not change its result.
+//! Builds pairs of decks that differ only in hidden cards, which no event reveals and which do not affect the hand's
+//! result.
 
 use std::sync::Arc;
 
@@ -7,7 +8,7 @@ use razz_dealer::lab::players::{self, Dice};
 
 use super::compare::Run;
 
-/// The decks of both worlds and the positions that stay hidden, for each hand.
+/// For each hand, the decks of both runs and the positions that stay hidden.
 pub struct Worlds {
     one: Vec<Deck>,
     other: Vec<Deck>,
@@ -26,7 +27,7 @@ impl Worlds {
         if self.other.is_empty() { &self.one } else { &self.other }
     }
 
-    /// For each hand, its deck in both worlds and the positions that stay hidden.
+    /// Iterates over the hands, yielding the decks of both runs and the positions that stay hidden.
     pub fn each(&self) -> impl Iterator<Item = ([&Deck; 2], &[u8])> {
         let pairs = self.one.iter().zip(&self.other);
         pairs.zip(&self.hidden).map(|((one, other), hidden)| ([one, other], hidden.as_slice()))
@@ -37,18 +38,18 @@ impl Worlds {
         self.one.len()
     }
 
-    /// The number of hands whose decks differ between the worlds.
+    /// Returns the number of hands whose decks differ between the runs.
     pub fn differing(&self) -> usize {
         self.one.iter().zip(&self.other).filter(|(one, other)| one != other).count()
     }
 
-    /// Makes the decks of the second world, from the hands that were played in the first.
+    /// Derives the decks for the second run from the hands played in the first.
     pub fn make_other(&mut self, run: &Run) {
         let mut dice = Dice::new(self.seed, 77);
         for (deck, hand) in self.one.iter().zip(run.hands()) {
             let hidden: Vec<u8> = (0..52).filter(|position| !hand.revealed(*position)).collect();
-            // Shuffle all hidden cards, if the hand stays the same. Otherwise shuffle only the cards that were never
-            // compared: those of folded hands and the undealt ones.
+            // Shuffle all hidden cards if that leaves the hand's events unchanged. Otherwise, shuffle only the cards
+            // that were never compared at showdown: folded and undealt cards.
             let live = hand.showed_down();
             let unseen: Vec<u8> = hidden.iter().copied().filter(|position| !live.contains(position)).collect();
             let other = [&hidden, &unseen].into_iter().map(|among| shuffled(deck, among, &mut dice));
@@ -81,8 +82,8 @@ impl Played {
         self.events.iter().flat_map(Event::revealed).any(|(open, _)| open == position)
     }
 
-    /// The positions of all cards of players who mucked at showdown, or could have. The dealer has compared these
-    /// hands.
+    /// Returns the deck positions of all cards of players who mucked at showdown, or were offered the choice. The
+    /// dealer has compared those hands.
     fn showed_down(&self) -> Vec<u8> {
         let asked: Vec<Seat> = self.events.iter().filter_map(asked).collect();
         let of_asked = self.events.iter().filter_map(|event| match event {
@@ -92,7 +93,7 @@ impl Played {
         of_asked.collect()
     }
 
-    /// Whether the same commands have the same results with this deck.
+    /// Returns whether the same commands produce the same events with `deck`.
     fn is_the_same_with(&self, deck: &Deck) -> bool {
         let mut hand = Hand::default();
         let mut done = 0;
@@ -118,7 +119,7 @@ fn asked(event: &Event) -> Option<Seat> {
     }
 }
 
-/// The command whose first event this is.
+/// Returns the command that produces `event` as its first event.
 fn command(event: &Event) -> Option<Command> {
     use razz_dealer::engine::Action;
     let act = |seat: &Seat, action| Some(Command::Act { seat: *seat, action, to: None });

@@ -1,4 +1,4 @@
-//! `razz-dealer verify FILE...`: what it says, and how it ends.
+//! Tests the output and exit codes of `razz-dealer verify FILE...`.
 
 use std::fs;
 
@@ -14,7 +14,7 @@ use tempfile::TempDir;
 use super::damaged::plain_hand;
 use super::rigged::muck_the_winner;
 
-/// A folder in which the command runs. It has the verifier key in the file `key`.
+/// A temporary working directory for the command, with the verifier key in the file `key`.
 struct Desk(TempDir);
 
 impl Desk {
@@ -29,7 +29,7 @@ impl Desk {
         fs::create_dir_all(path.parent().expect("a folder")).and_then(|()| fs::write(path, text)).expect("written");
     }
 
-    /// Runs `verify`, and checks its exit code and that it says all of this.
+    /// Runs `verify`, checks its exit code and that its output contains every string in `says`, and returns the output.
     #[track_caller]
     fn verify(&self, args: &str, code: i32, says: &[&str]) -> String {
         let mut verify = command(&["verify"]);
@@ -42,7 +42,7 @@ impl Desk {
     }
 }
 
-/// All cards of a seat, in the order dealt.
+/// Returns all cards of a seat, in the order in which they were dealt.
 fn cards_of(forged: &mut Forged, own: Seat) -> Vec<String> {
     let deck = forged.secret.dealt().deck;
     let card = |event: &mut Event| match event {
@@ -52,7 +52,7 @@ fn cards_of(forged: &mut Forged, own: Seat) -> Vec<String> {
     forged.events().filter_map(card).map(|card| card.to_string()).collect()
 }
 
-/// The proof file of a position.
+/// Returns the contents of the proof file for the card at `position`.
 pub(super) fn card_proof(forged: &Forged, position: u8) -> String {
     let commitment = forged.commitment();
     let cards = vec![commitment.card_proof(position).expect("a card")];

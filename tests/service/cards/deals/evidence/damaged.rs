@@ -1,4 +1,4 @@
-//! Evidence of an honest hand that somebody has changed, or only saved in another way.
+//! Tests evidence files of an honest hand that were tampered with, or merely saved in a different encoding or layout.
 
 use razz_dealer::engine::{Outcome, Seat, Viewer};
 use razz_dealer::evidence::{Signer, answer, first_word};
@@ -8,7 +8,7 @@ use support::verifiers::verdict;
 
 type Change<'a> = &'a dyn Fn(&mut Value);
 
-/// A settled hand without a showdown or a warning, and with a closed deck, and two of its seats.
+/// Returns a settled hand that has no showdown, no warning and no open deck, together with two of its seats.
 pub(super) fn plain_hand() -> (Forged, [Seat; 2]) {
     let plain = |forged: Forged| {
         let hand = forged.replayed().filter(|hand| hand.shown().count() == 0 && hand.rake_taken().units() > 0)?;

@@ -1,4 +1,4 @@
-//! Promise 4: the evidence of a hand is proved if the hand was honest, and names what is wrong if it was not.
+//! Tests promise 4: the evidence of an honest hand verifies, and any other evidence fails with a verdict that says why.
 
 mod command;
 mod damaged;
@@ -16,7 +16,7 @@ use support::command::OutputInTime;
 use support::forger::{self, Forged, view_of};
 use support::verifiers::verdict;
 
-/// `RAZZ_EVIDENCE_HANDS` asks for more.
+/// Returns the number of hands to test, which `RAZZ_EVIDENCE_HANDS` overrides.
 fn hands() -> usize {
     std::env::var("RAZZ_EVIDENCE_HANDS").map_or(400, |text| text.parse().expect("a number"))
 }
@@ -36,7 +36,7 @@ fn no_honest_hand_fails() {
         events.extend(forged.events().map(|event| event.name()));
         has_no_pot |=
             forged.replayed().is_some_and(|it| it.outcome() == Some(&Outcome::Settled) && it.awards().is_empty());
-        // A void and a settlement of their own need no key.
+        // A record that only voids or settles the hand can be written without the key, so it need not contain a proof.
         let last = forged.records.last_mut().expect("a record");
         if matches!(last.events[..], [Event::HandVoided { .. } | Event::HandSettled { .. }]) {
             (last.proof.nodes, last.proof.deck) = (Vec::new(), None);
@@ -47,7 +47,7 @@ fn no_honest_hand_fails() {
     assert!(has_no_pot, "in some hand, all fold before there is a pot");
 }
 
-/// The test of the players' page looks for these texts.
+/// The test of the players' page searches for the strings used here.
 #[test]
 fn a_hand_with_markup_in_its_texts_is_proved() {
     let (mut forged, [own, _]) = damaged::plain_hand();
@@ -73,6 +73,6 @@ async fn the_hands_of_the_release_are_proved() {
         verdict(forger::signed(hand, rows.iter().map(|row| row.1.clone()).collect()).to_json(Root([0; 32])))
     };
     let verdicts: Vec<&str> = rows.chunk_by(|one, other| one.0 == other.0).map(verdict_of).collect();
-    // Some hands of the release are still open.
+    // Some hands in the released version's database are still open.
     assert_eq!(verdicts, ["PROVED", "PROVED", "PROVED", "NOT_ENDED", "PROVED", "NOT_ENDED", "NOT_ENDED"]);
 }

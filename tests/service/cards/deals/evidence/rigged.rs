@@ -1,4 +1,4 @@
-//! Hands that the house has rigged, chained again and signed.
+//! Tests evidence for hands that the house has rigged and then rehashed and signed.
 
 use razz_dealer::engine::{Card, CardSet, Chips, Deck, DeckOrigin, Event, Low, Seat, Showing, Viewer};
 use razz_dealer::fairness::{DeckSecret, SaltsKey};
@@ -6,10 +6,10 @@ use razz_dealer::record::HandRecord;
 use support::forger::{self, Forged, HAND, view_of};
 use support::verifiers::verdict;
 
-/// Changes a hand. `None` if the hand does not lend itself to it.
+/// A function that rigs a hand, or returns `None` if the hand is unsuitable.
 type Rig = fn(&mut Forged) -> Option<()>;
 
-/// The record whose first event is one of these.
+/// Returns the index of the first record whose first event matches the predicate.
 fn record_with(forged: &Forged, is_it: fn(&Event) -> bool) -> Option<usize> {
     forged.records.iter().position(|record| is_it(&record.events[0]))
 }
@@ -25,7 +25,7 @@ fn time_out_before(forged: &mut Forged, is_it: fn(&Event) -> bool) -> Option<usi
     Some(at)
 }
 
-/// A replay accepts all of these.
+/// Rule violations that a replay accepts, but that verification must reject.
 const UNSEEN_BY_REPLAY: [(&str, Rig); 4] = [
     ("a raise for a player who is timed out", |it| {
         time_out_before(it, |event| matches!(event, Event::Raised { .. })).map(drop)
@@ -50,7 +50,7 @@ const UNSEEN_BY_REPLAY: [(&str, Rig); 4] = [
     }),
 ];
 
-/// The proofs are made after these changes.
+/// Changes to a hand's events, each with the expected verdict. The proofs are generated after the change.
 const EVENTS: [(&str, &str, Rig); 11] = [
     ("two seats swap a down card", "WRONG_DEAL", |it| {
         let mut seats =
@@ -107,7 +107,7 @@ const EVENTS: [(&str, &str, Rig); 11] = [
     }),
 ];
 
-/// These change the proofs.
+/// Changes to a hand's proofs, each with the expected verdict.
 const PROOFS: [(&str, &str, Rig); 5] = [
     ("a settled hand without a proof", "MISSING_NODES", |it| {
         it.records.iter_mut().for_each(|record| record.proof.nodes.clear());
@@ -135,14 +135,14 @@ const PROOFS: [(&str, &str, Rig); 5] = [
     }),
 ];
 
-/// Voids the hand after the deal.
+/// Voids the hand right after the deal, without adding a proof.
 pub(super) fn void_without_key(forged: &mut Forged) -> Option<()> {
     forged.records.truncate(1);
     forged.records.push(forger::record(vec![Event::HandVoided { reason: "the key is lost".into() }]));
     forged.records[0].proof.nodes.is_empty().then_some(())
 }
 
-/// Some hands with this change.
+/// Returns eight random hands with `rig` applied.
 fn rigged(rig: Rig) -> Vec<Forged> {
     let hands = Forged::randoms().take(2000).filter_map(|mut forged| rig(&mut forged).map(|()| forged));
     let hands: Vec<Forged> = hands.take(8).collect();
@@ -173,7 +173,7 @@ fn a_rigged_hand_is_false_although_it_is_signed() {
     }
 }
 
-/// Gives a seat that has mucked the best hand, by another deck with the same open cards.
+/// Gives the best hand to a seat that mucked, by substituting a deck with the same visible cards. Returns that seat.
 pub(super) fn muck_the_winner(forged: &mut Forged) -> Option<Seat> {
     let hand = forged.replayed().filter(|hand| !hand.opening().settings.open_decks)?;
     let (seat, player) = hand.players().find(|(_, player)| player.showing() == Showing::Mucked)?;
@@ -243,7 +243,7 @@ fn the_deck_shows_a_false_up_card_in_a_hand_that_was_voided_without_its_key() {
 #[test]
 fn signed_bytes_that_are_no_record_are_false_unless_they_are_newer() {
     let forged = Forged::randoms().find(|forged| forged.records.len() > 2).expect("a hand");
-    // An unknown field, and the format once more.
+    // The first case appends an unknown field, and the second overrides `format` with a newer version.
     for (added, name) in [([0x78, 1], "BAD_RECORD"), ([0x08, 99], "UNREADABLE")] {
         let mut records: Vec<Vec<u8>> = forged.records.iter().map(HandRecord::encode).collect();
         records[1].extend(added);

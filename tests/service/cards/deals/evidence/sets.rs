@@ -1,4 +1,5 @@
-//! Files that are proved alone, but cannot all be true. Both verifiers that take several files find it.
+//! Tests sets of files that each verify but contradict one another. Both the Rust and the Python verifier must detect
+//! this.
 
 use razz_dealer::engine::{Currency, Event, PlayerId, Stakes, TimeUsed, Viewer};
 use razz_dealer::evidence::Signer;
@@ -15,16 +16,16 @@ use super::damaged::plain_hand;
 use super::rigged::{muck_the_winner, void_without_key};
 use crate::log::second_opinion::python;
 
-/// A hand in a log.
+/// A hand and its position in a signed log.
 #[derive(Clone)]
 struct Logged {
     id: HandId,
     hand: Forged,
     index: usize,
     size: usize,
-    /// The number in the name of the log.
+    /// The number at the end of the log's name.
     log: u8,
-    /// Here its log has another leaf than that of the other hand.
+    /// The index of a leaf at which this hand's log differs from the other hand's log.
     forks_at: Option<usize>,
 }
 
@@ -53,7 +54,7 @@ impl Logged {
     }
 }
 
-/// Hands 1 and 2 of a table. They were voided without their keys, so no proof binds them to their ids.
+/// Returns hands 1 and 2 of a table. Both were voided without their keys, so no proof binds them to their IDs.
 fn two_hands() -> [Logged; 2] {
     let mut first = Logged { id: HAND, hand: plain_hand().0, index: 2, size: 7, log: 1, forks_at: None };
     void_without_key(&mut first.hand).expect("voided");
@@ -64,7 +65,7 @@ fn two_hands() -> [Logged; 2] {
     [first, second]
 }
 
-/// A change to the second hand, and what there are two versions of then.
+/// A change to the second hand, and the subject of the `TWO_VERSIONS` error that it causes, if any.
 type Change = (fn(&mut Logged), Option<&'static str>);
 
 const CHANGES: &[Change] = &[
@@ -94,7 +95,7 @@ const CHANGES: &[Change] = &[
     (|it| *it = Logged { index: 5, ..two_hands()[0].clone() }, Some("the place of hand")),
     (|it| (it.index, it.size, it.forks_at) = (3, 7, Some(6)), Some("the first 7 entries")),
     (|it| (it.index, it.forks_at) = (5, Some(0)), Some("the first 4 entries")),
-    // The two proofs have no range with that leaf in common.
+    // The two inclusion proofs share no range that contains leaf 6.
     (|it| it.forks_at = Some(6), Some("the first 7 entries")),
 ];
 
@@ -102,7 +103,8 @@ fn double_the_bets(stakes: &mut Stakes) {
     *stakes = Stakes::new(stakes.ante(), stakes.bring_in(), stakes.big_bet()).expect("stakes");
 }
 
-/// Checks that both verifiers give these first words. The files are named from `0.json` on. Returns both outputs.
+/// Writes `files` as `0.json`, `1.json` and so on, and checks that both verifiers give the expected verdict for each.
+/// Returns the output of both verifiers.
 #[track_caller]
 fn check(files: &[&str], words: &[&str]) -> [String; 2] {
     let folder = tempfile::tempdir().expect("a folder");
@@ -150,7 +152,7 @@ fn a_proof_file_is_joined_with_the_evidence_of_its_hand() {
     check(&[&card_proof(&hand, 0)], &["UNCHECKED"]);
     check(&[&card_proof(&hand, 51), &card_proof(&hand, 0), &honest], &["NOT_DEALT", "PROVED", "PROVED"]);
 
-    // The house shows a hidden card face up at another seat.
+    // The house deals a copy of a hidden card face up to another seat.
     let hidden = hand.secret.dealt().deck.card(0).expect("a card");
     let shown = hand.events().find_map(|it| if let Event::CardDealt { card, .. } = it { card.as_mut() } else { None });
     *shown.expect("an up card") = hidden;
