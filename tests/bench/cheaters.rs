@@ -1,7 +1,7 @@
-//! How many simulated cheaters are found: the tables of `docs/audit/fraud.md`.
+//! Measures how many simulated cheaters the fraud reports detect, and prints the tables of `docs/audit/fraud.md`.
 //!
-//! `cargo bench -p razz-dealer-bench --bench cheaters` prints all, and with `-- quick-losses` only those. Tune only on
-//! seeds below 1,000, so that these stay a fair test.
+//! `cargo bench -p razz-dealer-bench --bench cheaters` prints all tables. Add `-- quick-losses` for only the quick
+//! losses. Tune the detectors only on seeds below 1,000, so that this benchmark stays a fair test.
 
 #[path = "../rules/quick_losses/rooms.rs"]
 mod newcomers;
@@ -12,7 +12,7 @@ use newcomers::{examine, listed, newcomer};
 use razz_dealer::lab::room::{Manner, Newcomer, Plan};
 use rooms::{CHEATERS, Score, room, score};
 
-/// For each figure.
+/// The number of cheating pairs that each detection rate is based on.
 const PAIRS: usize = 30;
 
 fn header(first: &str) {

@@ -1,8 +1,9 @@
-//! Benchmarks of the pure rooms: the value of seven cards, whole hands through decide and apply, and a deck with its
-//! commitment.
+//! Benchmarks the pure modules: evaluating seven cards, playing whole hands through `decide` and `apply`, and shuffling
+//! and committing to a deck.
 //!
-//! `cargo bench -p razz-dealer-bench --bench engine`. Targets on one core: a hundred million values a second, a million
-//! actions a second, the state of a table in 2 KiB, and a deck with its commitment in 60 microseconds.
+//! Run with `cargo bench -p razz-dealer-bench --bench engine`. The targets on one core are 100 million evaluations a
+//! second, a million actions a second, 2 KiB for the state of a table, and 60 microseconds for a deck and its
+//! commitment.
 
 use std::hint::black_box;
 use std::mem::size_of;
@@ -46,7 +47,7 @@ fn opening() -> Arc<Opening> {
     })
 }
 
-/// Plays a hand with random legal actions. Returns their number.
+/// Plays a hand with random legal actions, and returns the number of actions.
 fn play(opening: &Arc<Opening>, deck: &Deck, bots: &mut Bots) -> u64 {
     let mut hand = Hand::default();
     let mut command = Command::Deal(Arc::clone(opening));

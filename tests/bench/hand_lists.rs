@@ -1,5 +1,5 @@
-//! Measures "my last 50 hands" and "this table's last 50 hands" over ten years with ten million hands. Fills a database
-//! of its own, `hand_lists`, the first time. `RAZZ_TEST_POSTGRES_URL` must be the URL of a superuser.
+//! Times the queries "my last 50 hands" and "this table's last 50 hands" on ten million hands that span ten years. The
+//! first run creates and fills the database `hand_lists`. `RAZZ_TEST_POSTGRES_URL` must be the URL of a superuser.
 //!
 //! `cargo bench -p razz-dealer-bench --bench hand_lists [-- HANDS_A_MONTH]`
 
@@ -20,10 +20,10 @@ use sqlx::{AssertSqlSafe, Connection, PgConnection};
 
 const MONTHS: i32 = 120;
 const HANDS_A_MONTH: i32 = 83_334;
-/// The tables whose hands have records, each with its own players.
+/// The number of tables whose hands have real records. Each table has different players.
 const TABLES: u8 = 20;
 const PLAYERS: u8 = 6;
-/// The hands of each of these tables, and how many are asked for.
+/// The number of hands stored for each queried table. A query requests `PAGE` of them.
 const PLAYED: i64 = 60;
 const PAGE: u32 = 50;
 const DAY: i64 = 24 * 60 * 60 * 1_000_000;
@@ -34,7 +34,7 @@ async fn main() {
     let (base, _) = server.rsplit_once('/').expect("a URL with a database");
     let url = format!("{base}/hand_lists");
     let mut admin = PgConnection::connect(&server).await.expect("a server");
-    // It may be there already.
+    // Ignore the error, because the database may exist from an earlier run.
     let _ = sqlx::query("CREATE DATABASE hand_lists").execute(&mut admin).await;
     migrate(&PostgresSettings::new(&url)).await.expect("a schema");
     let mut owner = PgConnection::connect(&url).await.expect("a database");
@@ -63,7 +63,7 @@ async fn main() {
         ways[usize::from(is_old)].1.extend(players.into_iter().map(of));
         ways[2 + usize::from(is_old)].1.push(HandQuery { table: Some(table), ..HandQuery::default() });
     }
-    // Past the latest hand, which was just played.
+    // Time each kind of query. Every page includes older hands as well as the hand that was just played.
     for (name, queries) in ways {
         let mut times = Vec::new();
         for query in queries.iter().cycle().take(queries.len().max(200)) {
@@ -79,7 +79,7 @@ async fn main() {
     store.close().await;
 }
 
-/// Makes the months that are missing.
+/// Generates the hands of each month that has not been filled yet.
 async fn fill(owner: &mut PgConnection) {
     let hands: i32 = std::env::args().find_map(|arg| arg.parse().ok()).unwrap_or(HANDS_A_MONTH);
     println!("filling {MONTHS} months with {hands} hands each");
@@ -101,7 +101,7 @@ fn player(table: TableId, seat: u8) -> PlayerId {
     PlayerId::new(&format!("{table}-{seat}")).expect("an id")
 }
 
-/// Plays a hand of these players at a new table.
+/// Creates a table, seats `players` and plays one hand.
 async fn play(dealer: &Dealer, table: TableId, players: &[PlayerId]) -> HandId {
     let chips = |units| Chips::new(units).expect("chips");
     let stakes = Stakes::new(chips(2), chips(5), chips(20)).expect("stakes");
@@ -135,7 +135,7 @@ async fn play(dealer: &Dealer, table: TableId, players: &[PlayerId]) -> HandId {
     hand.id
 }
 
-/// Stores the same hand as one of an earlier time.
+/// Stores a copy of a hand, backdated to `at`.
 async fn play_again(owner: &mut PgConnection, (hand, records): (HandId, &[Sealed]), at: Micros, ago: i64) {
     let played = PlayedHand::replay(hand, records).expect("a whole hand");
     let mut id = HandId::first_at(at);

@@ -1,6 +1,6 @@
-//! Compares the service's CPU time for an action as JSON and as gRPC, and times the start of the sandbox. Linux only.
+//! Compares the dealer's CPU time per action over JSON and over gRPC, and times the start of the sandbox. Linux only.
 //!
-//! `cargo bench -p razz-dealer-bench --bench json -- DEALER URL`, where the URL names an empty database.
+//! Run with `cargo bench -p razz-dealer-bench --bench json -- DEALER URL`, where `URL` is an empty database.
 
 use std::process::Stdio;
 use std::time::Duration;
@@ -66,7 +66,7 @@ struct Table {
 }
 
 impl Table {
-    /// Returns the number of actions. Deals always use gRPC.
+    /// Plays hands for `RUN`, and returns the number of actions. Deals always use gRPC.
     async fn play(&mut self, mut grpc: Client, json: Option<&JsonClient>) -> u32 {
         let (start, mut actions) = (Stopwatch::start(), 0);
         while start.elapsed() < RUN {

@@ -1,5 +1,7 @@
-//! Measures the memory of an open hand, and whether calls slow down as tables are added: 100,000 tables with a hand in
-//! play, all in one process over `SQLite`. `cargo bench -p razz-dealer-bench --bench open_hands [-- TABLES]`.
+//! Measures the memory used by an open hand, and whether calls slow down as tables are added. Opens a hand at each of
+//! 100,000 tables, in one process on SQLite.
+//!
+//! `cargo bench -p razz-dealer-bench --bench open_hands [-- TABLES]`
 
 use std::sync::Arc;
 
@@ -13,7 +15,7 @@ use razz_dealer::world::World;
 
 /// The number of concurrent callers.
 const CALLERS: u32 = 128;
-/// The number of tables in a row at which latency is measured.
+/// The number of consecutive tables over which latency is averaged.
 const SAMPLE: u32 = 2_000;
 
 fn main() {
@@ -52,7 +54,7 @@ async fn measure(tables: u32) {
     store.close().await;
 }
 
-/// Makes tables `from` to `to`, each with six players and a hand in play.
+/// Creates the tables numbered `from..to`, each with six players and an open hand.
 async fn open(dealer: &Arc<Dealer>, from: u32, to: u32) {
     let mut callers = tokio::task::JoinSet::new();
     for caller in 0..CALLERS {
@@ -73,7 +75,7 @@ async fn open(dealer: &Arc<Dealer>, from: u32, to: u32) {
     callers.join_all().await;
 }
 
-/// The average time to read the hand and to act, in microseconds, with one caller.
+/// Returns the average time, in microseconds, that a single caller needs to read a hand and act in it.
 async fn acts(dealer: &Dealer, from: u32, to: u32, round: u32) -> f64 {
     let clock = World::system();
     let start = clock.now();
@@ -116,7 +118,7 @@ fn settings() -> Settings {
     Settings::new(stakes, rules)
 }
 
-/// The resident memory of this process in MiB, as Linux reports it.
+/// Returns the resident memory of this process in MiB, as Linux reports it.
 fn resident() -> f64 {
     let status = std::fs::read_to_string("/proc/self/status").unwrap_or_default();
     let line = status.lines().find_map(|line| line.strip_prefix("VmRSS:"));

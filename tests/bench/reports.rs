@@ -1,10 +1,10 @@
 //! Times the reports at 100,000 and at 1,000,000 hands.
 //!
-//! `cargo bench -p razz-dealer-bench --bench reports [-- POSTGRES_URL]` uses SQLite, and also that Postgres database,
-//! which must be empty.
+//! `cargo bench -p razz-dealer-bench --bench reports [-- POSTGRES_URL]` runs on SQLite, and also on Postgres if a URL
+//! is given. The Postgres database must be empty.
 //!
-//! The engine plays the hands of 200 simulated players. They are counted as if at 25 tables that each deal
-//! a hand a minute. Their records are not stored, so the results are timed without the names of a page.
+//! The engine plays the hands of 200 simulated players. The hands are counted as if 25 tables each dealt one a minute.
+//! No records are stored, so the timings of the results report exclude looking up the names for a page.
 
 use jiff::tz::TimeZone;
 use razz_dealer::engine::{Currency, Micros, PlayerId};
@@ -20,13 +20,14 @@ use razz_dealer::store::reports::{Batch, ReportStore, SeatChange, SeatRow, Stamp
 use razz_dealer::store::sqlite::SqliteStore;
 use razz_dealer::world::Stopwatch;
 
-/// As in the program.
+/// Use the same allocator as the `razz-dealer` binary.
 #[global_allocator]
 static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
 
 const TABLES: usize = 25;
 const MINUTE: i64 = 60_000_000;
-/// Just after a midnight, so that the period begins with single hands and a day of quarters.
+/// The start of play. It is just after midnight, so the period begins with individual hands and a day of quarter-hour
+/// sums.
 const START: i64 = (20_000 * 1440 + 1) * MINUTE;
 
 #[tokio::main]
@@ -55,7 +56,7 @@ async fn run(name: &str, store: &dyn LogStore, hands: &[Facts]) {
     }
 }
 
-/// Counts one session at each table, and returns when they end.
+/// Adds one session at each table to the reports, and returns the time at which the sessions end.
 async fn add_shift(store: &dyn ReportStore, hands: &[Facts], mut now: i64) -> i64 {
     let cursor = store.report_cursor().await.expect("a cursor");
     let (mut batch, mut index) = (Batch::default(), cursor.head.size);
@@ -117,7 +118,7 @@ async fn measure(store: &dyn ReportStore, period: &Period) {
     .await;
 }
 
-/// `work` returns how many hands its answer covers.
+/// Runs `work` five times and prints the timings. `work` returns the number of hands that its report covers.
 async fn time<T: std::fmt::Display>(name: &str, work: impl AsyncFn() -> T) {
     let (mut millis, mut hands) = ([0; 5], String::new());
     for run in &mut millis {

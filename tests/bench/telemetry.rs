@@ -1,5 +1,5 @@
-//! Measures the cost of telemetry: the same load on `serve` without and with a collector, in turn. The service inherits
-//! the environment, such as `OTEL_TRACES_SAMPLER`.
+//! Measures the cost of telemetry by running the same load against `serve` with and without a collector. The dealer
+//! inherits environment variables such as `OTEL_TRACES_SAMPLER`.
 //!
 //! `cargo bench -p razz-dealer-bench --bench telemetry [-- PAIRS]`
 
@@ -18,7 +18,7 @@ use tokio::net::TcpListener;
 /// The result of one run.
 struct Run {
     acts_per_second: f64,
-    /// The CPU time of the service alone, in microseconds for each act.
+    /// The CPU time of the dealer process, in microseconds per action.
     cpu: f64,
 }
 
@@ -29,7 +29,7 @@ fn main() {
     let endpoint = format!("http://{collector}");
     let mut ratios = Vec::new();
     for pair in 0..pairs {
-        // The two take turns at going first.
+        // Alternate which configuration runs first.
         let (without, with) = if pair % 2 == 0 {
             let without = run(None);
             (without, run(Some(&endpoint)))
@@ -53,7 +53,7 @@ fn main() {
     println!("median ratio {median:.3}");
 }
 
-/// A collector that accepts everything and reads nothing, so that it costs as little as possible itself.
+/// Starts a collector that discards every export without decoding it, so that it uses as little CPU as possible.
 async fn collect() -> SocketAddr {
     let listener = TcpListener::bind("127.0.0.1:0").await.expect("a port");
     let address = listener.local_addr().expect("an address");
@@ -75,14 +75,14 @@ async fn take(
     }
     let mut status = HeaderMap::new();
     status.insert("grpc-status", hyper::header::HeaderValue::from_static("0"));
-    // An empty message.
+    // Five zero bytes are the gRPC frame of an empty message.
     let answer = Full::new(Bytes::from_static(&[0; 5])).with_trailers(std::future::ready(Some(Ok(status))));
     let mut response = Response::new(answer);
     response.headers_mut().insert("content-type", hyper::header::HeaderValue::from_static("application/grpc"));
     Ok(response)
 }
 
-/// Runs 64 tables for eight seconds on a new database.
+/// Starts a dealer on a new database, and plays at 64 tables for eight seconds.
 fn run(collector: Option<&str>) -> Run {
     let folder = tempfile::tempdir().expect("a folder");
     let url = format!("sqlite:{}", folder.path().join("x.db").display());
@@ -104,7 +104,7 @@ fn run(collector: Option<&str>) -> Run {
     assert!(told.status.success(), "{}", String::from_utf8_lossy(&told.stderr));
     let report: Value = serde_json::from_slice(&told.stdout).expect("JSON");
     let acts_per_second = report["acts_per_second"].as_f64().expect("a number");
-    // The CPU time includes one second of warm-up, so the acts of that second must count too.
+    // The CPU time includes one second of warm-up, so count the actions of nine seconds.
     let acts = acts_per_second * 9.0;
     let cpu = cpu_of(serve.id()) / acts;
     let stopped = Command::new("sh").args(["-c", &format!("kill -TERM {}", serve.id())]).status();
@@ -113,7 +113,7 @@ fn run(collector: Option<&str>) -> Run {
     Run { acts_per_second, cpu }
 }
 
-/// The CPU time of a process so far, in microseconds. The system counts it in hundredths of a second.
+/// Returns the CPU time of a process so far, in microseconds. Linux counts it in hundredths of a second.
 fn cpu_of(process: u32) -> f64 {
     let stat = std::fs::read_to_string(format!("/proc/{process}/stat")).expect("the process");
     let (_, fields) = stat.rsplit_once(')').expect("a name in parentheses");

@@ -1,10 +1,10 @@
-//! Messages as bytes, so that a test can send anything.
+//! A gRPC codec for raw bytes, so that a test can send arbitrary messages.
 
 use prost::bytes::{Buf, BufMut};
 use tonic::Status;
 use tonic::codec::{Codec, DecodeBuf, Decoder, EncodeBuf, Encoder};
 
-/// Sends the bytes as they are.
+/// A codec that passes bytes through unchanged.
 pub struct Raw;
 
 impl Codec for Raw {

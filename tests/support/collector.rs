@@ -1,4 +1,4 @@
-//! A collector that keeps everything it receives.
+//! An OpenTelemetry collector that stores everything it receives, for tests to inspect.
 
 use std::net::SocketAddr;
 use std::sync::{Arc, Mutex};
@@ -21,7 +21,7 @@ use tonic::transport::Server;
 use tonic::transport::server::TcpIncoming;
 use tonic::{Request, Response, Status};
 
-/// Everything received so far.
+/// The traces, metrics and logs that the collector has received so far.
 #[derive(Clone, Default)]
 pub struct Received {
     pub traces: Arc<Mutex<Vec<ExportTraceServiceRequest>>>,
@@ -46,12 +46,12 @@ receives!(MetricsService, ExportMetricsServiceRequest, ExportMetricsServiceRespo
 receives!(LogsService, ExportLogsServiceRequest, ExportLogsServiceResponse, logs);
 
 impl Received {
-    /// Receives until the test ends. Also returns the address.
+    /// Starts a collector that runs until the test ends. Returns a handle to the received data, and the address.
     pub async fn start() -> (Received, SocketAddr) {
         Received::over(Server::builder()).await
     }
 
-    /// The same with a transport of the test's own.
+    /// Starts a collector with a custom server configuration, such as TLS.
     pub async fn over(mut transport: Server) -> (Received, SocketAddr) {
         let received = Received::default();
         let listener = TcpListener::bind("127.0.0.1:0").await.expect("a port");
@@ -76,7 +76,7 @@ impl Received {
         scopes.flat_map(|scope| scope.log_records.clone()).collect()
     }
 
-    /// The metrics of the latest export.
+    /// Returns the metrics of the latest export.
     pub fn last_metrics(&self) -> Vec<Metric> {
         let requests = self.metrics.lock().expect("kept");
         let scopes = requests.last().into_iter().flat_map(|one| &one.resource_metrics);
@@ -84,12 +84,12 @@ impl Received {
     }
 }
 
-/// An attribute as text. It is empty if there is none.
+/// Returns the value of the attribute `name` as text, or an empty string if the attribute is missing.
 pub fn told(attributes: &[KeyValue], name: &str) -> String {
     attributes.iter().find(|one| one.key == name).map(|one| text(one.value.as_ref())).unwrap_or_default()
 }
 
-/// A value as text.
+/// Formats an OpenTelemetry value as text.
 pub fn text(value: Option<&AnyValue>) -> String {
     match value.and_then(|value| value.value.as_ref()) {
         Some(Value::StringValue(text)) => text.clone(),

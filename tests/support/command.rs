@@ -1,4 +1,4 @@
-//! The real command, as a separate process on 127.0.0.1. Each test stops the processes that it started.
+//! Runs the `razz-dealer` binary as a child process on 127.0.0.1. Each test stops the processes that it started.
 
 use std::io::{BufRead, BufReader, Read};
 use std::net::{SocketAddr, TcpListener};
@@ -15,24 +15,25 @@ use razz_dealer::world::World;
 pub use crate::program::program;
 use crate::wait::{PATIENCE, eventually_blocking};
 
-/// How long `serve` may take to end. This is below the webhook timeout of the tests, which it must not wait for.
+/// How long `serve` may take to exit. This is shorter than the tests' webhook timeout, so a shutdown that waits for a
+/// webhook fails the test.
 const SHUTDOWN: Duration = Duration::from_mins(1);
-/// How long a tool may run. Some check thousands of hands, or install a server.
+/// How long an external tool may run. Some tools check thousands of hands or install a server.
 const TOOL: Duration = Duration::from_mins(10);
 
-/// How a command ended.
+/// The exit code and output of a finished command.
 pub struct Ended {
     pub code: Option<i32>,
     pub out: String,
     pub err: String,
 }
 
-/// The command with these arguments, and without environment variables that would configure it.
+/// Builds a `razz-dealer` command with `args`, and removes the environment variables that would configure it.
 pub fn command(args: &[&str]) -> Command {
     command_of(&program(), args)
 }
 
-/// The same for another build.
+/// Builds a command like `command` does, but for the binary at the path `program`.
 pub fn command_of(program: &str, args: &[&str]) -> Command {
     let mut command = Command::new(program);
     for name in std::env::vars_os().filter_map(|(name, _)| name.into_string().ok()) {
@@ -44,12 +45,12 @@ pub fn command_of(program: &str, args: &[&str]) -> Command {
     command
 }
 
-/// Runs a command that ends by itself.
+/// Runs `razz-dealer` with `args` and waits for it to exit.
 pub fn run(args: &[&str]) -> Ended {
     Running::start(args).ended(PATIENCE)
 }
 
-/// A command that ends by itself. Dropped before that, it is killed.
+/// A child process that is expected to exit. It is killed if it is still running when dropped.
 pub struct Running(Child);
 
 impl Running {
@@ -61,7 +62,7 @@ impl Running {
         Running(command.spawn().expect("the command starts"))
     }
 
-    /// Sends a signal by its name without the SIG.
+    /// Sends a signal to the process. `name` has no `SIG` prefix, as in `TERM`.
     pub fn signal(&self, name: &str) {
         signal(&self.0, name);
     }
@@ -70,13 +71,13 @@ impl Running {
         self.0.try_wait().expect("a process to wait for").is_none()
     }
 
-    /// How long it has computed, in hundredths of a second.
+    /// Returns the user CPU time of the process so far, in hundredths of a second.
     pub fn cpu_ticks(&self) -> u64 {
         let stat = std::fs::read_to_string(format!("/proc/{}/stat", self.0.id())).expect("a process");
         stat.rsplit_once(") ").and_then(|(_, fields)| fields.split(' ').nth(11)?.parse().ok()).expect("its user time")
     }
 
-    /// How it ended; it must within this time.
+    /// Waits for the process to exit, and returns its exit code and output. Panics after `within`.
     #[track_caller]
     pub fn ended(self, within: Duration) -> Ended {
         let Output { status, stdout, stderr } = self.output(within);
@@ -86,7 +87,8 @@ impl Running {
 
     #[track_caller]
     fn output(mut self, within: Duration) -> Output {
-        // There is no pipe if the output went to a file. A full pipe would stop the process, so it is read meanwhile.
+        // Read the pipes while waiting, because a full pipe would block the process. Output that is redirected to a
+        // file has no pipe.
         let pipes = [self.0.stdout.take().map(read_all), self.0.stderr.take().map(read_all)];
         let status = wait(&mut self.0, within);
         let read = |pipe: mpsc::Receiver<_>| pipe.recv_timeout(PATIENCE).expect("the end of the output");
@@ -102,7 +104,7 @@ impl From<Child> for Running {
 }
 
 pub trait OutputInTime {
-    /// [`Command::output`] with a deadline. Both outputs are always captured.
+    /// Runs the command like [`Command::output`], but with a timeout. Always captures stdout and stderr.
     fn output_in_time(&mut self) -> std::io::Result<Output>;
 }
 
@@ -113,7 +115,7 @@ impl OutputInTime for Command {
     }
 }
 
-/// Reads everything that a process writes.
+/// Reads `pipe` to its end on another thread, and sends the bytes to the returned receiver.
 fn read_all(mut pipe: impl Read + Send + 'static) -> mpsc::Receiver<Vec<u8>> {
     let (sender, all) = mpsc::channel();
     thread::spawn(move || {
@@ -124,7 +126,8 @@ fn read_all(mut pipe: impl Read + Send + 'static) -> mpsc::Receiver<Vec<u8>> {
     all
 }
 
-/// The lines that a process writes, each with a deadline. Once they are dropped, the next line closes the pipe.
+/// Iterates over the lines of `pipe`, with a timeout for each line. After the iterator is dropped, the pipe is closed
+/// when the next line arrives.
 pub fn lines_in_time(pipe: impl Read + Send + 'static) -> impl Iterator<Item = String> {
     let (sender, lines) = mpsc::channel();
     thread::spawn(move || BufReader::new(pipe).lines().map_while(Result::ok).try_for_each(|line| sender.send(line)));
@@ -137,19 +140,19 @@ pub fn lines_in_time(pipe: impl Read + Send + 'static) -> impl Iterator<Item = S
 
 impl Drop for Running {
     fn drop(&mut self) {
-        // Gone already where it was waited for; then this does nothing.
+        // Both calls do nothing if the process has already exited and been waited for.
         let _ = self.0.kill();
         let _ = self.0.wait();
     }
 }
 
-/// Waits for a process that is about to end.
+/// Waits for `child` to exit, and panics if that takes longer than `within`.
 #[track_caller]
 pub fn wait(child: &mut Child, within: Duration) -> ExitStatus {
     eventually_blocking(within, "the end of a process", || child.try_wait().expect("a process to wait for"))
 }
 
-/// A running `serve`. Dropped, it is killed as by `kill -9`.
+/// A running `razz-dealer serve` process. Dropping this value kills the process with SIGKILL.
 pub struct Serve {
     child: Child,
     addr: SocketAddr,
@@ -157,13 +160,13 @@ pub struct Serve {
 }
 
 impl Serve {
-    /// Serves this database on a free port.
+    /// Starts a dealer on a free port, with the SQLite file `database`.
     pub fn start(database: &Path) -> Serve {
         let url = format!("sqlite:{}", database.display());
         Serve::spawn(command(&["serve", "--listen", "127.0.0.1:0", "--database", &url, "--log-json"]))
     }
 
-    /// Starts the command, which must log JSON, and waits until it logs its address.
+    /// Spawns `command`, which must log JSON, and waits until the process logs its address.
     pub fn spawn(mut command: Command) -> Serve {
         let mut child = command.spawn().expect("serve starts");
         let log = BufReader::new(child.stderr.take().expect("piped"));
@@ -175,7 +178,7 @@ impl Serve {
                 lines.lock().expect("nobody panics here").extend([&line, "\n"]);
             }
         });
-        // It is killed if the wait fails.
+        // Construct the value before waiting, so that the process is killed if the wait panics.
         let mut serve = Serve { child, addr: ([127, 0, 0, 1], 0).into(), log: said };
         serve.addr = eventually_blocking(PATIENCE, "the address of serve", || {
             let (has_ended, log) = (reader.is_finished(), serve.log());
@@ -192,12 +195,12 @@ impl Serve {
         self.child.id()
     }
 
-    /// What it has logged so far.
+    /// Returns everything that the process has logged so far.
     pub fn log(&self) -> String {
         self.log.lock().expect("nobody panics here").clone()
     }
 
-    /// Waits until it has logged this text.
+    /// Waits until the log of the process contains `text`.
     #[track_caller]
     pub fn logs(&self, text: &str) {
         eventually_blocking(PATIENCE, text, || self.log().contains(text).then_some(()).ok_or_else(|| self.log()));
@@ -207,24 +210,24 @@ impl Serve {
         Client::connect(self.addr).await.expect("serve listens")
     }
 
-    /// Ends the process like `kill -9` and waits for its end. Then another process can use the database.
+    /// Kills the process with SIGKILL and waits for it to exit, so that another process can use the database.
     pub fn kill(mut self) {
         self.child.kill().expect("killed");
         self.child.wait().expect("gone");
     }
 
-    /// SIGTERM, and how it ended.
+    /// Sends SIGTERM, waits for the process to exit, and returns its exit code.
     pub fn terminate(self) -> Option<i32> {
         self.signal("TERM");
         self.ended()
     }
 
-    /// How it ended; it must have been told to.
+    /// Waits for the process to exit, and returns its exit code. The caller must already have triggered the shutdown.
     pub fn ended(mut self) -> Option<i32> {
         wait(&mut self.child, SHUTDOWN).code()
     }
 
-    /// Sends a signal by its name without the SIG.
+    /// Sends a signal to the process. `name` has no `SIG` prefix, as in `TERM`.
     pub fn signal(&self, name: &str) {
         signal(&self.child, name);
     }
@@ -237,23 +240,23 @@ fn signal(child: &Child, name: &str) {
 
 impl Drop for Serve {
     fn drop(&mut self) {
-        // Gone already after `kill` and `terminate`; then this does nothing.
+        // Both calls do nothing if `kill` or `terminate` has already stopped the process.
         let _ = self.child.kill();
         let _ = self.child.wait();
     }
 }
 
-/// The address on which it listens.
+/// Finds the listening address in a dealer's JSON log.
 fn address(log: &str) -> Option<SocketAddr> {
     let mut lines = log.lines().filter_map(|line| serde_json::from_str::<serde_json::Value>(line).ok());
     lines.find_map(|line| Some(line["fields"]["address"].as_str()?.parse().expect("an address")))
 }
 
-/// A free address, for a process that cannot use port 0. No other test of this run gets it, and its port is below those
-/// that the system assigns. So it stays free until the process starts, and during a restart.
+/// Returns a free address for a process that cannot use port 0. No other test in this run gets the same port, and the
+/// port is below the ephemeral range, so it stays free until the process starts and during a restart.
 pub fn free_address() -> SocketAddr {
     const PORTS: u16 = 12_000;
-    // The random start keeps two runs on one machine apart.
+    // Start at a random port, so that concurrent test runs on one machine are unlikely to collide.
     static NEXT: LazyLock<AtomicU16> =
         LazyLock::new(|| (u16::from_be_bytes(World::system().random().expect("randomness")) % PORTS).into());
     let ports = (0..PORTS).map(|_| 20_000 + NEXT.fetch_add(1, Ordering::Relaxed) % PORTS);

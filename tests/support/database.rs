@@ -1,5 +1,5 @@
-//! Postgres databases for the tests. Each test has its own, copied from a template that the role `owner` has migrated.
-//! The service connects as the role `dealer`, which has only the rights of `razz_dealer`.
+//! Postgres databases for the tests. Each test gets a copy of a template database that the role `owner` has migrated.
+//! Dealers connect as the role `dealer`, which has only the privileges of `razz_dealer` and `razz_cashier`.
 
 use std::path::{Path, PathBuf};
 use std::process::{Child, Command, Stdio};
@@ -17,12 +17,12 @@ use crate::wait::PATIENCE;
 /// The environment variable with the URL of the server's superuser. `tests/run` sets it.
 const SERVER: &str = "RAZZ_TEST_POSTGRES_URL";
 
-/// How long a dealer waits for a connection, unless its test is about that limit.
+/// How long a dealer waits for a database connection, except in the tests of that timeout.
 pub const CONNECTION_WAIT: Duration = Duration::from_secs(30);
 
 static TEMPLATE: OnceCell<String> = OnceCell::const_new();
 
-/// A database for one test. It is deleted at the end.
+/// A Postgres database for one test. Dropping this value deletes the database.
 pub struct Database {
     server: String,
     name: String,
@@ -33,13 +33,13 @@ fn server() -> String {
         .unwrap_or_else(|_| panic!("{SERVER} is not set: this test needs Postgres, which tests/run starts"))
 }
 
-/// The URL of a database on this server, for this role. `None` is the superuser.
+/// Builds the URL with which `role` connects to `database` on `server`. A `role` of `None` means the superuser.
 pub fn url(server: &str, role: Option<&str>, database: &str) -> String {
     let (scheme, rest) = server.split_once("://").expect("a URL");
     let (authority, path) = rest.split_once('/').expect("a URL with a database");
     let (user, host) = authority.rsplit_once('@').expect("a URL with a role");
     let query = path.split_once('?').map(|(_, query)| format!("?{query}")).unwrap_or_default();
-    // The roles of the tests need no password, or they have the same one as the superuser.
+    // The test roles have the same password as the superuser, if the superuser has one.
     let role = role.map_or_else(
         || user.to_owned(),
         |role| user.split_once(':').map_or(role.to_owned(), |(_, password)| format!("{role}:{password}")),
@@ -47,7 +47,7 @@ pub fn url(server: &str, role: Option<&str>, database: &str) -> String {
     format!("{scheme}://{role}@{host}/{database}{query}")
 }
 
-/// Runs SQL statements in the database at this URL.
+/// Executes SQL statements in the Postgres database at `url`.
 pub async fn run(url: &str, sql: &str) {
     let mut conn = PgConnection::connect(url).await.expect("the server");
     sqlx::raw_sql(AssertSqlSafe(sql)).execute(&mut conn).await.unwrap_or_else(|error| panic!("{sql:.999}: {error}"));
@@ -59,7 +59,7 @@ fn fresh_name() -> String {
     format!("razz_test_{:016x}", u64::from_be_bytes(random))
 }
 
-/// Makes the roles, and the template: a database that `owner` has migrated.
+/// Creates the test roles and a template database that `owner` has migrated. Returns the template's name.
 async fn template(server: &str) -> String {
     let password = server.split_once("://").and_then(|(_, rest)| rest.split_once('@')).map(|(user, _)| user);
     let password = password.and_then(|user| user.split_once(':')).map(|(_, password)| password);
@@ -84,7 +84,7 @@ async fn template(server: &str) -> String {
 }
 
 impl Database {
-    /// A new database on the tests' server.
+    /// Creates a migrated database on the shared test server.
     pub async fn fresh() -> Database {
         let server = server();
         let template = TEMPLATE.get_or_init(async || template(&server).await).await;
@@ -93,54 +93,55 @@ impl Database {
         Database { server, name }
     }
 
-    /// The same database on another server, which has taken over.
+    /// Points this handle at `cluster`, after that server has taken over the database.
     pub fn move_to(&mut self, cluster: &Cluster) {
         self.server.clone_from(&cluster.url);
     }
 
-    /// A copy of this database. Nobody may be connected to the original meanwhile.
+    /// Creates a copy of this database. The original must have no open connections.
     pub async fn copy(&self) -> Database {
         let name = fresh_name();
         run(&self.server, &format!("CREATE DATABASE {name} TEMPLATE {} OWNER owner", self.name)).await;
         Database { server: self.server.clone(), name }
     }
 
-    /// The URL with which the superuser connects to the tests' server.
+    /// Returns the superuser's URL for the shared test server.
     pub fn server() -> String {
         server()
     }
 
-    /// Its name on the server.
+    /// The name of the database.
     pub fn name(&self) -> &str {
         &self.name
     }
 
-    /// The URL with which the service connects.
+    /// Returns the URL with which dealers connect.
     pub fn dealer(&self) -> String {
         url(&self.server, Some("dealer"), &self.name)
     }
 
-    /// The URL of a service that cannot bring chips in or take them out.
+    /// Returns the URL for the role `clerk`, which cannot deposit or withdraw chips.
     pub fn clerk(&self) -> String {
         url(&self.server, Some("clerk"), &self.name)
     }
 
-    /// The URL with which the owner of the schema connects.
+    /// Returns the URL with which the schema's owner connects.
     pub fn owner(&self) -> String {
         url(&self.server, Some("owner"), &self.name)
     }
 
-    /// A store in this database.
+    /// Opens a store on this database.
     pub async fn store(&self) -> Arc<PostgresStore> {
         Arc::new(self.connect().await)
     }
 
-    /// Like [`Database::store`], but not shared.
+    /// Opens a store like [`Database::store`], but does not wrap it in an `Arc`.
     pub async fn connect(&self) -> PostgresStore {
         PostgresStore::open(self.settings()).await.expect("a store")
     }
 
-    /// The defaults of `serve`, except for the wait for a connection: a busy machine can need more than two seconds.
+    /// Returns the default store settings with a longer connection timeout, because a busy machine can need more than
+    /// the default two seconds.
     pub fn settings(&self) -> PostgresSettings {
         PostgresSettings { acquire_timeout: CONNECTION_WAIT, ..PostgresSettings::new(&self.dealer()) }
     }
@@ -159,8 +160,8 @@ impl Drop for Database {
     }
 }
 
-/// A Postgres server for one test, on this machine, which the test may crash. It is removed with all its files, however
-/// the test ends.
+/// A local Postgres server for one test, which the test may crash. The server and its files are removed however the
+/// test ends.
 pub struct Cluster {
     folder: PathBuf,
     url: String,
@@ -168,38 +169,39 @@ pub struct Cluster {
 }
 
 impl Cluster {
-    /// Starts a server.
+    /// Starts a new Postgres server.
     pub fn start() -> Cluster {
         Cluster::new("start", &[])
     }
 
-    /// Starts a server of the version in `RAZZ_TEST_NEWER_POSTGRES`, if that is set.
+    /// Starts a server with the Postgres version in `RAZZ_TEST_NEWER_POSTGRES`, or the usual version if that is unset.
     pub fn newer() -> Cluster {
         Cluster::new("newer", &[])
     }
 
-    /// The folder with the programs of its version.
+    /// Returns the directory that contains this server's Postgres binaries.
     pub fn programs(&self) -> String {
         script("programs", &[&self.folder])
     }
 
-    /// Starts a standby of this server. From now on, commits wait for it.
+    /// Starts a synchronous standby of this server. Later commits wait for the standby.
     pub fn standby(&self) -> Cluster {
         Cluster::new("standby", &[&self.folder])
     }
 
-    /// Makes a base backup, and keeps the write-ahead log from now on. The server is restarted.
+    /// Takes a base backup and starts archiving the write-ahead log. This restarts the server.
     pub fn archive(&self) {
         script("archive", &[&self.folder]);
     }
 
-    /// Starts a copy of the server as it was at this time.
+    /// Starts a new server from this server's backup, recovered to the point in time `time`.
     pub fn restore(&self, time: &str) -> Cluster {
         Cluster::new("restore", &[&self.folder, Path::new(time)])
     }
 
     fn new(verb: &str, more: &[&Path]) -> Cluster {
-        // Without this, a test that lacks its `#[ignore]` would pass `cargo test` wherever Postgres is installed.
+        // Panic unless `tests/run` has set up the environment. Otherwise a test that lacks its `#[ignore]` would pass
+        // `cargo test` wherever Postgres is installed.
         server();
         let folder = tempfile::Builder::new().prefix("razz-cluster-").tempdir().expect("a folder").keep();
         let keeper = tests_postgres("keep", &[&folder]).stdin(Stdio::piped()).spawn().expect("the keeper starts");
@@ -208,32 +210,32 @@ impl Cluster {
         cluster
     }
 
-    /// A new database that `owner` has migrated.
+    /// Creates a database on this server, migrated by the role `owner`.
     pub async fn database(&self) -> Database {
         Database { server: self.url.clone(), name: template(&self.url).await }
     }
 
-    /// The URL of its superuser.
+    /// The superuser's URL for this server.
     pub fn url(&self) -> &str {
         &self.url
     }
 
-    /// Where it keeps its files.
+    /// The directory that holds this server's files.
     pub fn folder(&self) -> &Path {
         &self.folder
     }
 
-    /// Stops the server as a power cut would.
+    /// Stops the server abruptly, as a power cut would.
     pub fn crash(&self) {
         script("crash", &[&self.folder]);
     }
 
-    /// Makes a standby the primary.
+    /// Promotes this standby to primary.
     pub fn promote(&self) {
         script("promote", &[&self.folder]);
     }
 
-    /// Starts the server after a crash, at the same address. Returns its URL.
+    /// Restarts the server at the same address after a crash, and returns its URL.
     pub fn start_again(&self) -> String {
         script("start", &[&self.folder])
     }
@@ -242,7 +244,7 @@ impl Cluster {
 impl Drop for Cluster {
     fn drop(&mut self) {
         drop(self.keeper.stdin.take());
-        // Its exit code does not matter: the folder is checked below.
+        // Ignore the cleanup script's exit code, because the folder is checked below.
         crate::command::wait(&mut self.keeper, PATIENCE);
         let is_gone = !self.folder.exists();
         assert!(is_gone || std::thread::panicking(), "{} was not removed", self.folder.display());
@@ -261,7 +263,7 @@ fn script(verb: &str, folders: &[&Path]) -> String {
     String::from_utf8(ended.stdout).expect("text").trim().to_owned()
 }
 
-/// Changes a SQLite file in plain SQL. Its owner can first take away all that would refuse the change.
+/// Runs SQL on an SQLite file with its triggers and constraints disabled, as the file's owner could.
 pub async fn tamper(path: &Path, changes: &str) {
     let options = sqlx::sqlite::SqliteConnectOptions::new().filename(path).foreign_keys(false);
     let options = options.synchronous(sqlx::sqlite::SqliteSynchronous::Off);

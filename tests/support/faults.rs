@@ -1,4 +1,4 @@
-//! A store that fails at a chosen commit. Everything else goes to the real store behind it.
+//! A store wrapper that injects a fault into a chosen commit, and forwards all other calls to the real store.
 
 #![deny(clippy::missing_trait_methods, reason = "a default method would hide that of the wrapped store")]
 
@@ -21,48 +21,48 @@ use tokio::sync::Notify;
 
 use crate::wait::InTime;
 
-/// The fault that happens at a commit.
+/// A fault to inject into a commit.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum Fault {
-    /// The commit never reaches the store, and its caller waits forever.
+    /// The commit never reaches the store, and the call never returns.
     DeathBefore,
-    /// The commit is done, but its caller waits forever.
+    /// The commit succeeds, but the call never returns.
     DeathAfter,
-    /// The commit is done, but its caller gets the error that the outcome is unknown.
+    /// The commit succeeds, but the call returns `StoreError::OutcomeUnknown`.
     AnswerLost,
-    /// The commit is done, but from then on the store cannot be read.
+    /// The commit succeeds, but later reads from the store fail.
     UnreadableAfter,
-    /// The commit waits until [`Faulty::release`].
+    /// The commit blocks until [`Faulty::release`] is called.
     Waits,
 }
 
-/// A real store with a fault in front of it.
+/// A wrapper around a real store that injects faults and counts calls.
 pub struct Faulty {
     store: Arc<dyn Store>,
     fault: Fault,
-    /// The number of commits up to and including the one that fails. 0 means no fault.
+    /// The number of commits up to and including the faulty one. 0 means that no fault is pending.
     until: AtomicU64,
     struck: Notify,
     released: Notify,
     unreadable: AtomicBool,
-    /// How often somebody asked where a table stands.
+    /// The number of times that a table's position was read.
     pub positions: AtomicU64,
-    /// How often a hand was read.
+    /// The number of calls to `Store::hand`.
     pub hands: AtomicU64,
-    /// How often the records of several hands were read by their ids.
+    /// The number of calls to `records_of`, which reads several hands by ID.
     pub hand_lists: AtomicU64,
-    /// How many changes to tables were sent to the store.
+    /// The number of `Commit::Table` commits attempted.
     pub changes: AtomicU64,
-    /// How many ends of hands were sent to the store.
+    /// The number of `Commit::End` commits attempted.
     pub ends: AtomicU64,
-    /// How far the clock of the database is ahead, in microseconds.
+    /// How far the database's clock is ahead of real time, in microseconds.
     pub ahead: AtomicI64,
-    /// The records of this table are damaged.
+    /// The table for which reads return `StoreError::Corrupt`.
     pub damaged: OnceLock<TableId>,
 }
 
 impl Faulty {
-    /// The `nth` commit from now has the fault. 0 means no fault.
+    /// Wraps `store`, and injects `fault` into the `nth` commit. An `nth` of 0 injects no fault.
     pub fn new(store: Arc<dyn Store>, fault: Fault, nth: u64) -> Faulty {
         Faulty {
             store,
@@ -81,12 +81,12 @@ impl Faulty {
         }
     }
 
-    /// Lets the waiting commit continue.
+    /// Unblocks the commit that is held by `Fault::Waits`.
     pub fn release(&self) {
         self.released.notify_one();
     }
 
-    /// Makes the store readable again.
+    /// Makes the store readable again after `Fault::UnreadableAfter`.
     pub fn heal(&self) {
         self.unreadable.store(false, Ordering::Relaxed);
     }
@@ -96,17 +96,17 @@ impl Faulty {
         if self.unreadable.load(Ordering::Relaxed) { Err(unreachable()) } else { Ok(()) }
     }
 
-    /// The next commit has the fault.
+    /// Injects the fault into the next commit.
     pub fn next(&self) {
         self.until.store(1, Ordering::Relaxed);
     }
 
-    /// Whether the fault is still to come.
+    /// Whether the fault has yet to be injected.
     pub fn is_pending(&self) -> bool {
         self.until.load(Ordering::Relaxed) > 0
     }
 
-    /// Waits until the fault has happened.
+    /// Waits until a commit hangs or blocks because of the fault.
     pub async fn dies(&self) {
         self.struck.notified().in_time("the fault").await;
     }
@@ -157,7 +157,7 @@ impl Store for Faulty {
 
     fn now(&self) -> Option<Micros> {
         let ahead = self.ahead.load(Ordering::Relaxed);
-        // SQLite has no clock of its own, until a test moves it.
+        // The SQLite store has no clock, so use the system's clock if the test has set an offset.
         let now = self.store.now().or_else(|| (ahead != 0).then(|| Micros(World::system().now())));
         now.map(|now| Micros(now.0 + ahead))
     }

@@ -1,5 +1,5 @@
-//! Several dealers over one Postgres database. Some run inside the test and deal scripted decks. Others are processes.
-//! All of them share the key that seals decks.
+//! Several dealers that share one Postgres database and one key for sealing decks. A dealer runs either in-process,
+//! with scripted decks, or as a child process.
 
 use std::path::PathBuf;
 use std::sync::Arc;
@@ -20,7 +20,7 @@ use crate::database::{CONNECTION_WAIT, Database};
 use crate::scene::{Scene, decks};
 use crate::wait::eventually;
 
-/// A database, and the key file of its dealers.
+/// A Postgres database and the key file that its dealers share.
 pub struct Fleet {
     pub database: Database,
     folder: TempDir,
@@ -31,7 +31,7 @@ impl Fleet {
         Fleet::over(Database::fresh().await)
     }
 
-    /// Dealers over this database.
+    /// Creates a fleet on `database`, with a new key file.
     pub fn over(database: Database) -> Fleet {
         let fleet = Fleet { database, folder: tempfile::tempdir().expect("a folder") };
         let made = run(&["keys", "new", &fleet.key_file()]);
@@ -43,7 +43,7 @@ impl Fleet {
         self.path("razz.key").display().to_string()
     }
 
-    /// Creates a key for the log, and starts the log. Returns the file for `--tlog-key-file`, and the verifier key.
+    /// Creates a signing key and starts the signed log. Returns the path for `--tlog-key-file`, and the verifier key.
     pub fn start_log(&self) -> (String, String) {
         let file = self.path("razz.tlog-key").display().to_string();
         let made = run(&["tlog", "new-key", &file, "--name", "test.example/razz/1"]);
@@ -52,29 +52,29 @@ impl Fleet {
         (file, made.out.trim().to_owned())
     }
 
-    /// A path in a folder that is removed with the fleet.
+    /// Returns a path in the fleet's temporary folder.
     pub fn path(&self, name: &str) -> PathBuf {
         self.folder.path().join(name)
     }
 
-    /// Starts a service over this database, as a process.
+    /// Starts a dealer process on the fleet's database.
     pub fn serve(&self) -> Serve {
         self.serve_at(&self.database.dealer(), &["--database-wait-ms", &CONNECTION_WAIT.as_millis().to_string()])
     }
 
-    /// Like [`Fleet::serve`], but with this URL for the database, and with more options.
+    /// Starts a dealer process like [`Fleet::serve`], but with the database URL `url` and the extra arguments `more`.
     pub fn serve_at(&self, url: &str, more: &[&str]) -> Serve {
         let key = self.key_file();
         let args = ["serve", "--listen", "127.0.0.1:0", "--database", url, "--key-file", &key, "--log-json"];
         Serve::spawn(command(&[&args[..], more].concat()))
     }
 
-    /// Starts a dealer inside the test. It deals the decks of this seed.
+    /// Starts an in-process dealer whose decks are derived from `seed`.
     pub async fn member(&self, seed: u64) -> Scene {
         self.member_by(self.database.settings(), seed).await
     }
 
-    /// Like [`Fleet::member`], with these settings for the store.
+    /// Starts an in-process dealer like [`Fleet::member`], but with custom store settings.
     pub async fn member_by(&self, settings: PostgresSettings, seed: u64) -> Scene {
         let store = Arc::new(PostgresStore::open(settings).await.expect("a store"));
         let key = keyfile::load(&self.path("razz.key")).expect("a key file").expect("a key");
@@ -90,12 +90,12 @@ impl Fleet {
         members
     }
 
-    /// Checks that all records and chips agree.
+    /// Audits the whole database, and asserts that there are no findings.
     pub async fn reconcile(&self) {
         assert_eq!(self.findings().await, []);
     }
 
-    /// What an audit of the whole database finds.
+    /// Audits the whole database and returns the findings.
     pub async fn findings(&self) -> Vec<Finding> {
         let store = self.database.store().await;
         let reconciled = audit::reconcile(&*store as &dyn Store, None, &mut |_| {}).await.expect("reconciled");
@@ -115,8 +115,8 @@ pub async fn shut_down(members: Vec<Scene>) {
     }
 }
 
-/// How often two sessions of this database have waited for each other. A session reports its counts when it ends, so
-/// all dealers must have ended.
+/// Returns the number of deadlocks that Postgres has detected in the fleet's database. Stop all dealers first, because
+/// a session reports its statistics when it ends.
 pub async fn deadlocks(fleet: &Fleet) -> i64 {
     let mut conn = PgConnection::connect(&fleet.database.owner()).await.expect("the server");
     let sql = "SELECT deadlocks, xact_commit FROM pg_stat_database WHERE datname = current_database()";

@@ -1,5 +1,5 @@
-//! A house that signs whatever it is given. It plays honest hands by the engine. A test can rig their records, and
-//! still gets a perfect chain, valid proofs of the cards, and a signed log.
+//! Simulates a dishonest house that signs any records. It plays honest hands with the engine, and a test can then rig
+//! their records and still get a valid hash chain, valid card proofs and a signed log.
 
 use std::sync::Arc;
 
@@ -17,16 +17,16 @@ use razz_dealer::record::{HandRecord, HandStart, Hash, OpenDeck, Origin, Proof, 
 
 use crate::{played, world};
 
-/// The id of every hand.
+/// The ID that all forged hands share.
 pub const HAND: HandId = HandId([1; 16]);
 const TABLE: TableId = TableId([9; 16]);
 
-/// The key of the house.
+/// Returns the key with which the forger signs its log.
 pub fn signer() -> Signer {
     Signer::new("poker.example/razz/1", &[3; 32]).expect("a key")
 }
 
-/// The answer of the verifier that has the key of the house.
+/// Verifies an evidence file against the forger's key, and returns the first word of the verdict.
 pub fn verdict(file: impl Into<Vec<u8>>) -> &'static str {
     first_word(file.into(), &[signer().verifier().clone()])
 }
@@ -40,7 +40,7 @@ pub fn chained(hand: HandId, records: &[Vec<u8>]) -> Vec<Sealed> {
     records.iter().scan(Tip::default(), next).collect()
 }
 
-/// The leaf of any records, also of those that are no valid ones.
+/// Encodes the log leaf for a hand's records, even if the records are invalid.
 pub fn leaf(hand: HandId, records: &[Vec<u8>]) -> Vec<u8> {
     let first = records.first().and_then(|bytes| pb::HandRecord::decode(&bytes[..]).ok()).unwrap_or_default();
     let table = first.start.and_then(|start| start.table_id.try_into().ok()).map_or(TABLE, TableId);
@@ -52,7 +52,7 @@ pub fn leaf(hand: HandId, records: &[Vec<u8>]) -> Vec<u8> {
     Leaf { subject: Subject::Hand { table, number, hand }, hash }.encode()
 }
 
-/// The signed proof of one leaf in a log.
+/// Returns a signed inclusion proof for the leaf at `index` in a log of `leaves`.
 pub fn inclusion(leaves: &[Vec<u8>], index: usize, signer: Signer) -> String {
     let head = |range: std::ops::Range<u64>| {
         let mut tree = Frontier::default();
@@ -67,7 +67,7 @@ pub fn inclusion(leaves: &[Vec<u8>], index: usize, signer: Signer) -> String {
     Inclusion::new(index, path, &note).expect("a checkpoint").to_string()
 }
 
-/// The evidence of any records, without hidden cards. The log has some other leaves too.
+/// Builds signed evidence for arbitrary records, without hidden cards. The log also contains four unrelated leaves.
 pub fn signed(hand: HandId, records: Vec<Vec<u8>>) -> Evidence {
     let mut leaves = vec![b"another leaf".to_vec(); 5];
     leaves[2] = leaf(hand, &records);
@@ -75,7 +75,7 @@ pub fn signed(hand: HandId, records: Vec<Vec<u8>>) -> Evidence {
     Evidence { hand, player: None, records, ended, cards: vec![], sealed_cards: None, sealed_paths: vec![], deck: None }
 }
 
-/// The records of a hand, and its deck.
+/// The records and deck of a hand, which a test can modify before they are signed.
 #[derive(Clone)]
 pub struct Forged {
     pub secret: DeckSecret,
@@ -83,8 +83,8 @@ pub struct Forged {
 }
 
 impl Forged {
-    /// An honest hand with random rules. It may have a clock, a scripted deck, the first revision of the rules, a
-    /// settlement in a record of its own, or a void. `None` if too few players have chips.
+    /// Plays an honest hand with random rules. The hand may have a clock, a scripted deck, rules revision 1 or a
+    /// separate settlement record, and it may be voided. Returns `None` if too few players have chips.
     pub fn random(index: u64) -> Option<Forged> {
         let dice = &mut Dice::new(3001, index);
         let (mut table, temper) = (world::table(dice), world::temper(dice));
@@ -121,7 +121,8 @@ impl Forged {
         Some(forged)
     }
 
-    /// The honest hands of the first 5,000 seeds. The bound makes a search fail instead of hang if nothing matches.
+    /// Iterates over the honest hands of the first 5,000 seeds. The limit makes a search for a matching hand fail
+    /// rather than hang.
     pub fn randoms() -> impl Iterator<Item = Forged> {
         (0..5_000).filter_map(Forged::random)
     }
@@ -139,7 +140,7 @@ impl Forged {
         self.secret.dealt().commit(HandRef(HAND.0))
     }
 
-    /// Writes the root, and the proofs that a dealer with its key gives for these events.
+    /// Fills in the deck root and the card proofs that a real dealer would record for the current events.
     pub fn prove(&mut self) {
         let (commitment, deck) = (self.commitment(), self.secret.dealt());
         self.opening().bond.root = commitment.root().0;
@@ -150,7 +151,7 @@ impl Forged {
             record.proof = Proof { salts: deck.salts(&positions), ..Proof::default() };
             revealed.extend(positions);
             revealed.sort_unstable();
-            // A rigged record may not apply.
+            // The engine may reject the events of a rigged record.
             let applies = record.events.iter().all(|event| hand.apply(event).is_ok());
             let ends = (applies && hand.is_played_out())
                 || record.events.iter().any(|it| matches!(it, Event::PotAwarded(_) | Event::HandVoided { .. }));
@@ -163,14 +164,14 @@ impl Forged {
         }
     }
 
-    /// The hand, if a replay accepts its events.
+    /// Replays the events and returns the hand, or `None` if the engine rejects an event.
     pub fn replayed(&self) -> Option<Hand> {
         let mut hand = Hand::default();
         let mut events = self.records.iter().flat_map(|record| &record.events);
         events.try_for_each(|event| hand.apply(event)).ok().map(|()| hand)
     }
 
-    /// The signed evidence. A player's view needs events that a replay accepts.
+    /// Builds the signed evidence for `viewer`. If the viewer is a player, the events must replay without error.
     pub fn evidence(&self, viewer: &Viewer) -> Evidence {
         let mut evidence = signed(HAND, self.records.iter().map(HandRecord::encode).collect());
         match viewer {
@@ -197,7 +198,7 @@ impl Forged {
     }
 }
 
-/// The view of the player in a seat.
+/// Returns the `Viewer` for the player in `seat`.
 pub fn view_of(seat: Seat) -> Viewer {
     Viewer::Player(world::player(seat))
 }
@@ -218,7 +219,7 @@ pub fn record(events: Vec<Event>) -> HandRecord {
     HandRecord { origin, start: None, events, proof: Proof::default() }
 }
 
-/// The events of a random command. `None` once the hand has ended.
+/// Picks a random command and returns its events, or `None` if the hand has ended.
 fn next_events(table: &Table, secret: &DeckSecret, temper: &world::Temper, dice: &mut Dice) -> Option<Vec<Event>> {
     let hand = table.hand();
     let timed = hand.waits_for().filter(|_| hand.opening().settings.clock.is_on());

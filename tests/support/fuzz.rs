@@ -1,6 +1,6 @@
-//! The stored inputs of the fuzz targets.
+//! Runs the fuzz targets on their stored inputs.
 
-/// Runs a target with all its stored inputs.
+/// Runs `target` on each file in `tests/fuzz/inputs/NAME`.
 pub fn run_stored(name: &str, target: impl Fn(&[u8])) {
     let folder = crate::root().join("tests/fuzz/inputs").join(name);
     let files = std::fs::read_dir(&folder).unwrap_or_else(|error| panic!("{}: {error}", folder.display()));
@@ -8,13 +8,13 @@ pub fn run_stored(name: &str, target: impl Fn(&[u8])) {
     paths.sort();
     assert!(paths.len() >= 10, "{} has {} files", folder.display(), paths.len());
     for path in paths {
-        // If the target fails, this is the last line of its output.
+        // Print the path first, so that the output identifies the input if the target panics.
         println!("{}", path.display());
         target(&std::fs::read(&path).expect("it can be read"));
     }
 }
 
-/// Splits an input into records. Each has its length before it, in two bytes.
+/// Splits a fuzz input into records, each of which is prefixed with a two-byte length.
 pub fn split(mut data: &[u8]) -> Vec<&[u8]> {
     let mut records = Vec::new();
     while let Some((length, rest)) = data.split_first_chunk() {

@@ -1,4 +1,5 @@
-//! A dealer on either kind of store, with decks from the operating system's randomness, and short helpers to call it.
+//! A test database on SQLite or Postgres, and a test dealer that is called directly rather than over gRPC. By default,
+//! the dealer shuffles with the operating system's randomness.
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU32, Ordering};
@@ -31,7 +32,7 @@ pub const TABLE: TableId = TableId([3; 16]);
 
 static ASKED: AtomicU32 = AtomicU32::new(0);
 
-/// The database of a test. It is kept until the test ends.
+/// A temporary SQLite or Postgres database for one test.
 pub enum Ground {
     File(TempDir),
     Server(Fleet),
@@ -46,7 +47,7 @@ impl Ground {
         Ground::Server(Fleet::fresh().await)
     }
 
-    /// Opens the store as a dealer does.
+    /// Opens the store with a dealer's privileges.
     pub async fn store(&self) -> Arc<dyn Store> {
         match self {
             Ground::File(folder) => Arc::new(SqliteStore::open(&folder.path().join("x.db")).await.expect("a store")),
@@ -65,7 +66,7 @@ impl Ground {
         }
     }
 
-    /// Starts a service over this database, as a process.
+    /// Starts a dealer process on this database.
     pub fn serve(&self) -> Serve {
         match self {
             Ground::File(folder) => Serve::start(&folder.path().join("x.db")),
@@ -73,7 +74,7 @@ impl Ground {
         }
     }
 
-    /// Checks that all records and chips agree.
+    /// Audits the whole database, and asserts that there are no findings.
     pub async fn reconcile(&self) {
         let store = self.store().await;
         let reconciled = audit::reconcile(&*store, None, &mut |_| {}).await.expect("reconciled");
@@ -81,7 +82,7 @@ impl Ground {
         store.close().await;
     }
 
-    /// Runs SQL that the guards of the database would refuse.
+    /// Runs SQL with the database's triggers disabled, so that a test can corrupt the data.
     pub async fn damage(&self, sql: &str) {
         match self {
             Ground::File(_) => tamper(self.url().as_ref(), sql).await,
@@ -92,14 +93,14 @@ impl Ground {
         }
     }
 
-    /// The rows of Postgres, or the pages of SQLite, that were read so far by stores that are closed.
+    /// Returns the number of Postgres rows or SQLite pages read so far. Close all stores first.
     pub async fn reads(&self) -> i64 {
         if let Ground::File(_) = self {
             let io = std::fs::read_to_string("/proc/self/io").expect("the counts of this process");
             return io.split_whitespace().nth(1).and_then(|bytes| bytes.parse::<i64>().ok()).expect("rchar") / 4_096;
         }
         let mut conn = <sqlx::PgConnection as sqlx::Connection>::connect(&self.url()).await.expect("the server");
-        // A session reports its counts when it ends.
+        // A session reports its statistics when it ends, so wait until no other session is left.
         let sql = "SELECT (SELECT sum(idx_tup_read) FROM pg_stat_user_indexes)::bigint \
                        + (SELECT sum(seq_tup_read) FROM pg_stat_user_tables)::bigint \
                    WHERE NOT EXISTS (SELECT FROM pg_stat_activity WHERE datname = current_database() \
@@ -110,7 +111,7 @@ impl Ground {
         .await
     }
 
-    /// The URL with which the service connects.
+    /// Returns the URL with which dealers connect.
     pub fn dealer_url(&self) -> String {
         match self {
             Ground::File(_) => format!("sqlite:{}", self.url()),
@@ -118,7 +119,7 @@ impl Ground {
         }
     }
 
-    /// The URL for a command, as the schema's owner.
+    /// Returns the `--database` argument for the schema's owner: a file path for SQLite, or a URL for Postgres.
     pub fn url(&self) -> String {
         match self {
             Ground::File(folder) => folder.path().join("x.db").display().to_string(),
@@ -127,8 +128,8 @@ impl Ground {
     }
 }
 
-/// Runs each test on SQLite and on Postgres. `name: slow` marks a test that needs an optimised build. A test that needs
-/// anything else gives its reasons for `#[ignore]`: `name: ["for SQLite", "for Postgres"]`.
+/// Runs each listed test on SQLite and on Postgres. Write `name: slow` for a test that needs an optimised build. For
+/// any other requirement, give the two `#[ignore]` reasons: `name: ["for SQLite", "for Postgres"]`.
 #[macro_export]
 macro_rules! on_both {
     ($($test:ident $(: $needs:tt)?),+ $(,)?) => {
@@ -195,10 +196,10 @@ pub fn viewer(number: u8) -> Viewer {
     Viewer::Player(player(number))
 }
 
-/// Long enough that a hand waits for `Settle` or `VoidHand` in every test. In milliseconds.
+/// One hour in milliseconds. With this settlement delay, a hand stays open until the test calls `Settle` or `VoidHand`.
 pub const AN_HOUR: u32 = 60 * 60 * 1000;
 
-/// What the tables are played by. A hand that is played out waits to be settled.
+/// Returns the default settings of test tables, with which a played-out hand waits to be settled.
 pub fn settings() -> Settings {
     Settings {
         settle_after_ms: AN_HOUR,
@@ -206,7 +207,7 @@ pub fn settings() -> Settings {
     }
 }
 
-/// An action of the player in this seat, who has seen this state of the hand.
+/// Builds the request for an action by the player in `seat`, based on the hand state `seen`.
 pub fn act(seen: &HandAnswer, seat: Seat, action: Action) -> TableRequest {
     let player = seen.view.seats.iter().find(|view| view.seat == seat).expect("a player of the hand").player.clone();
     TableRequest::Act { hand: seen.view.number, player, action, expected_seq: Some(seen.tip.seq.0) }
@@ -229,7 +230,7 @@ impl House {
         House { store, dealer, bots: Bots::new(7), feeder: None }
     }
 
-    /// The table, with players in seats 1 to `players`, 500 each.
+    /// Creates a dealer and a table, with 500 chips in each of seats 1 to `players`.
     pub async fn seated(ground: &Ground, settings: impl Into<TableSettings>, players: u8) -> House {
         let house = House::over(ground, key(1)).await;
         house.sit(settings, players).await;
@@ -250,7 +251,8 @@ impl House {
         }
     }
 
-    /// The same at a tournament table with this name, where no turn times out.
+    /// Creates a tournament table called `name`, and seats `players` players. Their time to act is too long to expire
+    /// in a test.
     pub async fn sit_at_tournament(&self, name: &str, players: u8) {
         let levels = vec![Level { stakes: Some(settings().stakes), length_ms: 0 }];
         let tournament = Some(Arc::new(Tournament::new(Micros(1_000_000), levels).expect("a schedule")));
@@ -274,7 +276,7 @@ impl House {
         self.play(TableRequest::Deal { hand }).await.expect("a deal")
     }
 
-    /// The number of the next hand.
+    /// Returns the number of the next hand.
     pub async fn next_hand(&self) -> u64 {
         self.table().await.next_hand
     }
@@ -283,7 +285,7 @@ impl House {
         self.dealer.table(TABLE, &Viewer::Public).await.expect("a table")
     }
 
-    /// Plays the hand until nobody has to act any more.
+    /// Plays the hand with bots until no player has to act.
     pub async fn play_out(&mut self, mut hand: HandAnswer) -> HandAnswer {
         while let Some((seat, action)) = self.bots.choose(&hand.view) {
             hand = self.play(act(&hand, seat, action)).await.expect("a legal action");
@@ -291,7 +293,7 @@ impl House {
         hand
     }
 
-    /// Deals, plays out and settles a hand. Afterwards every seat has at least its chips from the beginning.
+    /// Deals, plays and settles one hand, and then tops up every seat to 500 chips.
     pub async fn whole_hand(&mut self) -> HandAnswer {
         let hand = self.deal().await;
         let number = self.play_out(hand).await.view.number;
@@ -300,7 +302,7 @@ impl House {
         settled
     }
 
-    /// Fills every seat up to 500 chips again, so that nobody ever runs out of chips.
+    /// Tops up every occupied seat to 500 chips, so that no player runs out.
     pub async fn top_up(&self) {
         let table = self.table().await;
         for (seat, occupant) in table.state.seats.iter() {
@@ -312,34 +314,34 @@ impl House {
         }
     }
 
-    /// The hand as this viewer sees it.
+    /// Returns the hand with the number `hand` as `viewer` sees it.
     pub async fn seen(&self, hand: u64, viewer: &Viewer) -> HandAnswer {
         self.dealer.hand(self.hand_id(hand).await, viewer).await.expect("a hand")
     }
 
-    /// The id of a hand.
+    /// Looks up the ID of the hand with this number.
     async fn hand_id(&self, number: u64) -> HandId {
         self.store.hand_id(TABLE, number).await.expect("an answer").expect("the hand")
     }
 
-    /// All records of a hand.
+    /// Reads and decodes all records of a hand.
     pub async fn hand_records(&self, number: u64) -> Vec<HandRecord> {
         let records = self.store.hand(self.hand_id(number).await).await.expect("the records").records;
         records.iter().map(|sealed| HandRecord::decode(&sealed.bytes).expect("a record")).collect()
     }
 
-    /// All records of the table.
+    /// Reads and decodes all records of the table.
     pub async fn table_records(&self) -> Vec<TableRecord> {
         let records = self.store.table_records(TABLE, Seq(0), u32::MAX).await.expect("the records");
         records.iter().map(|stored| TableRecord::decode(&stored.record.bytes).expect("a record")).collect()
     }
 
-    /// Starts the task that feeds watchers, as a service does.
+    /// Starts the background task that sends updates to watchers, as `serve` does.
     pub fn feeding(self) -> House {
         House { feeder: Some(tokio::spawn(Arc::clone(&self.dealer).feed_watchers())), ..self }
     }
 
-    /// Watches the table. Updates come only if the house is [`House::feeding`].
+    /// Starts watching the table. Updates arrive only if [`House::feeding`] has been called.
     pub async fn watch(&self, viewer: &Viewer, from: Option<TablePlace>) -> TableWatch {
         self.dealer.watch_table(TABLE, viewer, from).await.expect("a stream")
     }
@@ -347,7 +349,7 @@ impl House {
     pub async fn close(self) {
         if let Some(feeder) = self.feeder {
             feeder.abort();
-            // The task holds the dealer until it has ended.
+            // Wait for the aborted task, because it holds a reference to the dealer until it ends.
             let _ = feeder.await;
         }
         drop(self.dealer);
@@ -355,7 +357,7 @@ impl House {
     }
 }
 
-/// These rules with another setting for who may see mucked hands.
+/// Returns `rules` with a different setting for who may see mucked hands.
 pub fn with_mucked(rules: HouseRules, mucked_hands: razz_dealer::engine::MuckedHands) -> HouseRules {
     HouseRules { mucked_hands, ..rules }
 }

@@ -1,4 +1,4 @@
-//! Badly behaved clients, with HTTP/2 written by hand.
+//! Low-level HTTP/2 clients that misbehave on purpose, for testing the server's limits.
 
 use std::net::{IpAddr, Ipv4Addr, SocketAddr};
 use std::time::Duration;
@@ -14,15 +14,15 @@ use tokio::task::JoinHandle;
 use tokio_rustls::TlsConnector;
 use tonic::codegen::http::Request;
 
-/// The first bytes of an HTTP/2 client: the preface, and settings without content.
+/// The first bytes that an HTTP/2 client sends: the connection preface and an empty SETTINGS frame.
 pub const HELLO: &[u8] = b"PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n\0\0\0\x04\0\0\0\0\0";
 const PING: &[u8] = b"\0\0\x08\x06\0\0\0\0\0whothere";
 
-/// The way from a client to a service.
+/// The addresses and TLS settings with which a client connects to a server.
 #[derive(Clone)]
 pub struct Way {
     pub to: SocketAddr,
-    /// The client's own address. All addresses that begin with 127 belong to this machine.
+    /// The client's source address. Every address in 127.0.0.0/8 is local.
     pub from: IpAddr,
     pub tls: Option<TlsConnector>,
 }
@@ -48,22 +48,22 @@ impl Way {
     }
 }
 
-/// A connection that speaks HTTP/2 and answers pings.
+/// A low-level HTTP/2 client connection that responds to pings.
 pub struct Raw {
     calls: SendRequest<Bytes>,
     windows: mpsc::Sender<u32>,
-    /// Ends with the connection.
+    /// A task that finishes when the connection closes.
     pub ended: JoinHandle<()>,
 }
 
-/// A call whose request may go on.
+/// A call in progress, whose request stream is still open.
 pub struct Call {
     pub answer: ResponseFuture,
     pub request: SendStream<Bytes>,
 }
 
 impl Raw {
-    /// The client accepts at most `window` bytes of each answer.
+    /// Connects with a flow-control window of `window` bytes for each response.
     pub async fn connect(way: impl Into<Way>, window: u32) -> Raw {
         let socket = way.into().open().await;
         let mut settings = h2::client::Builder::new();
@@ -72,7 +72,7 @@ impl Raw {
         let ended = tokio::spawn(async move {
             loop {
                 tokio::select! {
-                    // Only the time of the end matters, not the reason.
+                    // Ignore the result, because the tests check only when the connection closes, not why.
                     _ = &mut connection => return,
                     Some(window) = changed.recv() => connection.set_initial_window_size(window).expect("a window"),
                 }
@@ -81,13 +81,13 @@ impl Raw {
         Raw { calls, windows, ended }
     }
 
-    /// From now on, the client accepts so many bytes of each answer.
+    /// Sets the flow-control window of each response to `bytes`.
     pub async fn open_window(&self, bytes: u32) {
         self.windows.send(bytes).await.expect("the connection is open");
     }
 
-    /// Begins a call with these bytes and as many headers as a call may have. Returns `None` if the server accepts no
-    /// more calls for now.
+    /// Starts a call with as many headers as the server allows, and sends `bytes` without ending the request. Returns
+    /// `None` if the server is not accepting more calls.
     pub async fn call(&mut self, path: &str, bytes: Bytes) -> Option<Call> {
         let names: Vec<String> = (0..200).map(|number| format!("h{number}")).collect();
         let headers: Vec<_> = names.iter().map(|name| (name.as_str(), "")).collect();
@@ -96,7 +96,7 @@ impl Raw {
         Some(call)
     }
 
-    /// Begins a call with these headers, without a request.
+    /// Starts a call by sending only its headers.
     pub async fn begin(&mut self, path: &str, headers: &[(&str, &str)]) -> Option<Call> {
         let ready = tokio::time::timeout(Duration::from_millis(500), self.calls.clone().ready()).await;
         let request = Request::post(format!("http://127.0.0.1/{path}"));
@@ -107,7 +107,7 @@ impl Raw {
     }
 }
 
-/// A message as gRPC frames it.
+/// Encodes `message` as a length-prefixed gRPC frame.
 pub fn framed(message: &impl Message) -> Bytes {
     let mut bytes = BytesMut::new();
     bytes.put_u8(0);
@@ -116,16 +116,16 @@ pub fn framed(message: &impl Message) -> Bytes {
     bytes.freeze()
 }
 
-/// Sends these bytes and then nothing, and waits until the server hangs up.
+/// Sends `bytes`, and then stays silent until the server closes the connection.
 pub async fn silent_after(way: impl Into<Way>, bytes: &[u8]) {
     let mut socket = way.into().open().await;
-    // The server may have hung up already. A connection reset counts as an end too.
+    // Ignore errors, because the server may already have closed or reset the connection.
     let _ = socket.write_all(bytes).await;
     let _ = socket.flush().await;
     let _ = socket.read_to_end(&mut Vec::new()).await;
 }
 
-/// Pings without end and never reads, until the server hangs up.
+/// Sends pings without ever reading, until the server closes the connection.
 pub async fn deaf(way: impl Into<Way>) {
     let mut socket = way.into().open().await;
     let pings = PING.repeat(1000);

@@ -1,6 +1,5 @@
-//! Compares the journal of a client with the records in the database. The tests read the records with their own SQL,
-//! not through the service. Each line of the journal is `hand ID REQUEST_ID`, `table ID REQUEST_ID` or
-//! `wallet PLAYER REQUEST_ID`.
+//! Compares a client's journal with the records in the database, which it reads with SQL rather than through the
+//! dealer. Each line of the journal is `hand ID REQUEST_ID`, `table ID REQUEST_ID` or `wallet PLAYER REQUEST_ID`.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
@@ -11,10 +10,10 @@ use sqlx::sqlite::SqliteConnectOptions;
 use sqlx::types::Uuid;
 use sqlx::{ConnectOptions, Connection};
 
-/// The stream that a request id counts in, as in `hand ID`, and the request id.
+/// One journal entry: a stream, such as `hand ID`, and a request ID that is unique within that stream.
 pub type Line = (String, String);
 
-/// Reads a journal: the requests that callers got an answer to.
+/// Reads a journal, which lists the requests that the dealer has acknowledged.
 pub fn read(path: &Path) -> Vec<Line> {
     let text = std::fs::read_to_string(path).expect("the journal");
     assert!(text.is_empty() || text.ends_with('\n'), "the last line is whole");
@@ -27,12 +26,12 @@ fn parse(line: &str) -> Option<Line> {
     ["hand", "table", "wallet"].contains(&kind).then(|| (format!("{kind} {id}"), request.to_owned()))
 }
 
-/// A record as SQL reads it: the kind of its stream, a hand or a table, a player, its number in the stream, its bytes,
-/// and whether its request id counts in this stream. That of a buy-in counts at the table, and the wallet has a second
-/// record of it.
+/// A row of `RECORDS`: the kind of stream, the hand or table ID, the player, the sequence number, the record's bytes,
+/// and whether the request ID belongs to this stream. A buy-in's request ID belongs to the table, although the wallet
+/// also gets a record.
 type Row = (String, Option<Uuid>, String, i64, Vec<u8>, i64);
 
-/// Both kinds of database understand this.
+/// The query for all records. It works on both SQLite and Postgres.
 const RECORDS: &str = "\
     SELECT 'hand' AS kind, hand AS id, '' AS player, CAST(seq AS bigint) AS seq, bytes, CAST(1 AS bigint) AS named \
         FROM hand_records \
@@ -44,15 +43,15 @@ const RECORDS: &str = "\
 struct Record {
     stream: String,
     seq: i64,
-    /// Who made the request, and its id. `None` if it names another stream.
+    /// The actor and the request ID, or `None` if the request ID belongs to another stream.
     request: Option<(String, String)>,
 }
 
-/// All records of a database, by stream and number.
+/// All records of a database, ordered by stream and sequence number.
 pub struct Records(Vec<Record>);
 
 impl Records {
-    /// The records of an `SQLite` file that no process has open.
+    /// Reads the records from an SQLite file. No process may have the file open.
     pub async fn in_file(path: &Path) -> Records {
         let mut file = SqliteConnectOptions::new().filename(path).connect().await.expect("a file that nobody holds");
         let rows: Vec<Row> = sqlx::query_as(RECORDS).fetch_all(&mut file).await.expect("the records");
@@ -60,7 +59,7 @@ impl Records {
         Records(rows.into_iter().map(record).collect())
     }
 
-    /// The records of a Postgres database.
+    /// Reads the records from a Postgres database.
     pub async fn on_server(url: &str) -> Records {
         let mut conn = PgConnection::connect(url).await.expect("a connection");
         let rows: Vec<Row> = sqlx::query_as(RECORDS).fetch_all(&mut conn).await.expect("the records");
@@ -68,7 +67,7 @@ impl Records {
         Records(rows.into_iter().map(record).collect())
     }
 
-    /// Checks that no stream has a gap or the same request twice, and that each line of the journal has its record.
+    /// Asserts that no stream has a gap or a duplicate request, and that every journal entry has a record.
     pub fn bear_out(&self, journal: &[Line]) {
         let (mut requests, mut last) = (BTreeSet::new(), BTreeMap::new());
         for Record { stream, seq, request } in &self.0 {
@@ -84,12 +83,12 @@ impl Records {
         }
     }
 
-    /// Like [`Records::bear_out`], but also checks that the journal has every recorded request. So every caller got an
-    /// answer.
+    /// Runs the checks of [`Records::bear_out`], and also asserts that every recorded request is in the journal, which
+    /// means that every caller got a response.
     pub fn are_all_in(&self, journal: &[Line]) {
         self.bear_out(journal);
         let answered: BTreeSet<(&String, &String)> = journal.iter().map(|(stream, id)| (stream, id)).collect();
-        // A hand that nobody can act in is settled by the dealer, without a request.
+        // Skip the dealer's records: it settles a hand without a request if no player can act.
         let asked = |record: &&Record| record.request.as_ref().is_some_and(|(actor, _)| actor != "dealer");
         for Record { stream, request, .. } in self.0.iter().filter(asked) {
             let Some((_, id)) = request else { continue };
@@ -97,7 +96,7 @@ impl Records {
         }
     }
 
-    /// How many streams there are.
+    /// Returns the number of distinct streams.
     pub fn streams(&self) -> usize {
         self.0.iter().map(|record| &record.stream).collect::<BTreeSet<_>>().len()
     }
@@ -109,7 +108,7 @@ fn record((kind, id, player, seq, bytes, is_named): Row) -> Record {
     Record { stream, seq, request: (is_named == 1).then_some((origin.actor, origin.request_id)) }
 }
 
-/// The request that led to a record.
+/// Decodes a record and returns its origin, which identifies the request that caused it.
 fn origin(kind: &str, bytes: &[u8]) -> Origin {
     match kind {
         "hand" => HandRecord::decode(bytes).expect("a record of a hand").origin,

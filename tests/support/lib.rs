@@ -1,12 +1,13 @@
-//! What the tests share. Unlike the service tests, `tests/run` optimises this, so CPU-heavy helpers belong here too.
+//! Fixtures and helpers shared by the tests. `tests/run` optimises this crate but not the service tests, so CPU-heavy
+//! helpers belong here too.
 //!
-//! Most service tests begin with one of these:
-//! - [`scene::Scene`]: a dealer behind a real socket inside the test, with a client. [`requests`] makes its requests.
-//! - [`house::House`]: a dealer that is called directly. [`on_both`] runs a test over SQLite and over Postgres.
-//! - [`command::Serve`]: `razz-dealer serve` as a process. [`sixes`] plays at its tables.
-//! - [`fleet::Fleet`]: several scenes or processes over one Postgres database.
+//! Most service tests start with one of these fixtures:
+//! - [`scene::Scene`]: an in-process dealer on a real socket, with a client. [`requests`] builds its requests.
+//! - [`house::House`]: a dealer that the test calls directly. [`on_both`] runs a test on SQLite and on Postgres.
+//! - [`command::Serve`]: a `razz-dealer serve` child process. [`sixes`] plays at its tables.
+//! - [`fleet::Fleet`]: several test servers or processes that share one Postgres database.
 //!
-//! Tests wait with [`wait::eventually`].
+//! Use [`wait::eventually`] to wait for a condition.
 
 #![allow(
     missing_docs,
@@ -49,7 +50,7 @@ pub mod world;
 
 use std::path::Path;
 
-/// The root of the repository.
+/// Returns the root directory of the repository.
 pub fn root() -> &'static Path {
     Path::new(env!("CARGO_MANIFEST_DIR")).ancestors().nth(2).expect("this is tests/support")
 }

@@ -1,19 +1,20 @@
-//! Compares the logs of two runs that did the same.
+//! Compares the log output of two runs that performed the same operations.
 
 use std::collections::BTreeMap;
 use std::io::{BufRead, BufReader};
 use std::path::Path;
 
-/// The crates whose log lines must be the same in both runs: our own and the database driver. The transport crates log
+/// The crates whose log lines must match in both runs: the dealer and the database driver. The transport crates log
 /// frames, whose order and number vary, so their lines are only searched for secrets.
 const OURS: [&str; 2] = [" razz_dealer", " sqlx"];
 
-/// All statements about the signed log name one of its tables. The time decides how many turns it takes, and how many
-/// leaves each gets. So both runs must have the same such lines, but their counts and rows may differ. The time also
-/// decides how many sessions the pool opens, and each of them sets the interval once.
+/// Substrings of the SQL statements whose frequency depends on timing. Both runs must log the same such statements, but
+/// their number and row counts may differ. Timing determines how often the signed log advances and by how many leaves,
+/// and each of its statements mentions a `tlog_` table. Timing also determines how many sessions the pool opens, and
+/// each session sets the check interval once.
 const PERIODIC: [&str; 2] = [" FROM tlog_", "set_config('client_connection_check_interval'"];
 
-/// The first few lines that one log has more often than the other.
+/// Returns up to five lines that occur more often in one log than in the other.
 pub fn differences(one: &Path, other: &Path) -> Vec<String> {
     let (mut one, other) = (lines(one), lines(other));
     for (line, count) in other {
@@ -44,22 +45,22 @@ fn lines(log: &Path) -> BTreeMap<String, i64> {
     found
 }
 
-/// The service asks each second whether the database answers, for a table that does not exist. It checks its idle
-/// listener with a bare `LISTEN`. How often it does either depends on the time.
+/// Whether `line` comes from a health check, whose frequency depends on timing. The dealer queries a nonexistent table
+/// every second, and checks its idle listener with a bare `LISTEN`.
 fn is_health_check(line: &str) -> bool {
     let is_listen = line.contains(r#"summary="LISTEN razz_dealer" db.statement="" "#)
         || line.ends_with("summary=LISTEN razz_dealer");
     (is_listen || line.contains("-- Where a table stands")) && line.contains("rows_returned=0")
 }
 
-/// On a busy machine, any statement can be logged as slow. Each of these stands for the usual text, in the log and in
-/// what the collector was told.
+/// Slow-statement warnings, each paired with the normal text that replaces it, because any statement can be slow on a
+/// busy machine. The first pair is for the log file, and the second for the collector.
 const SLOW: [(&str, &str); 2] = [
     (" WARN sqlx::query: slow statement: execution time exceeded alert threshold", "DEBUG sqlx::query:"),
     ("WARN razz_dealer slow statement: execution time exceeded alert threshold", "DEBUG razz_dealer None"),
 ];
 
-/// A log line without its time, durations and local addresses.
+/// Removes the timestamp, durations and local addresses from a log line.
 fn timeless(line: &str) -> String {
     let line = SLOW.iter().fold(line.to_owned(), |line, (slow, usual)| line.replace(slow, usual));
     let words = line.split(' ').skip(1);

@@ -1,5 +1,5 @@
-//! A brute-force oracle for `HandPlayer.low_cards`. It reads only the message, and shares no code with the engine. So a
-//! low that agrees with it says nothing about hidden cards (promise 3).
+//! A brute-force oracle for `HandPlayer.low_cards`. It reads only the API message and shares no code with the engine,
+//! so a low that matches the oracle cannot reveal hidden cards (promise 3 in `docs/guarantees.md`).
 
 use std::cmp::Reverse;
 
@@ -10,7 +10,7 @@ use razz_dealer::ledger::{HandId, TableId};
 use razz_dealer::record::Tip;
 use razz_dealer::{grpc, pb};
 
-/// Describes the first seat whose `low_cards` are not the best of its visible cards.
+/// Describes the first seat whose `low_cards` are not the best low of its visible cards, if there is such a seat.
 pub fn mismatch(hand: &pb::Hand) -> Option<String> {
     hand.players.iter().find_map(|player| {
         let held = player.cards.iter().chain([&hand.common_card]).map(String::as_str);
@@ -20,7 +20,8 @@ pub fn mismatch(hand: &pb::Hand) -> Option<String> {
     })
 }
 
-/// Tries every choice of five cards, or takes all if there are fewer. Of equal choices, the earliest cards win.
+/// Finds the best low by trying every choice of five cards, or uses all cards if there are fewer. Ties go to the
+/// earliest cards.
 fn best<'a>(cards: &[&'a str]) -> Vec<&'a str> {
     let rank = |card: &str| "A23456789TJQK".find(&card[..1]).expect("a rank");
     let masks = (0..1_u32 << cards.len()).filter(|mask| mask.count_ones() as usize == cards.len().min(5));
@@ -35,7 +36,7 @@ fn best<'a>(cards: &[&'a str]) -> Vec<&'a str> {
     choices.min().expect("at least one choice").1
 }
 
-/// The API's message for a view, for tests without a server.
+/// Converts a view to the API's `Hand` message, for tests that run no server.
 pub fn message(view: View) -> pb::Hand {
     let hand = HandAnswer {
         id: HandId([0; 16]),

@@ -1,5 +1,5 @@
-//! Makes valid commands for a store. The engine decides them, and their records are real: they can be replayed, and
-//! their cards can be proved.
+//! Builds valid commits for store tests. The engine decides their events, so the records can be replayed and their
+//! cards can be proved.
 
 use std::collections::BTreeMap;
 
@@ -20,7 +20,7 @@ use razz_dealer::world::World;
 
 use crate::house::AN_HOUR;
 
-/// A table with its latest hand and the wallets of its players, as the store should have them.
+/// The expected state of a table, its latest hand and its players' wallets in the store.
 #[derive(Clone)]
 pub struct Model {
     pub id: TableId,
@@ -33,7 +33,7 @@ pub struct Model {
     pub epoch: Epoch,
 }
 
-/// Makes a command with this request id.
+/// A function that builds a commit from a model and a request ID.
 pub type Make = fn(&Model, &str) -> Commit;
 
 /// The latest hand of a table.
@@ -43,7 +43,7 @@ pub struct Hand {
     pub tip: Tip,
 }
 
-/// What the deck of the hand with this number follows from.
+/// Returns the deterministic deck secret for the hand with this number.
 fn secret(number: u64) -> DeckSecret {
     DeckSecret::Seed(Seed::new([u8::try_from(number).expect("a small number"); 32]))
 }
@@ -64,7 +64,7 @@ pub fn seat(number: u8) -> Seat {
     Seat::new(number).expect("a seat")
 }
 
-/// The key of a request, as all commands here have it.
+/// Builds the idempotency key for a request ID, with the actor that all of the model's commits use.
 pub fn key(request: &str) -> RequestKey {
     RequestKey { actor: "tester".to_owned(), id: request.to_owned() }
 }
@@ -74,7 +74,8 @@ fn origin(request: &RequestKey) -> Origin {
     Origin { at, actor: request.actor.clone(), request_id: request.id.clone(), ..Origin::default() }
 }
 
-/// Stakes of 10 and 20 with an ante of 2, and one chip of rake for each 5. All hands are shown, so nobody is asked.
+/// Returns settings with stakes of 10/20, an ante of 2, and a rake of one chip in five. All hands are shown, so no
+/// player has to choose whether to muck.
 pub fn settings() -> Settings {
     let mut rules = Preset::Romanian.rules();
     rules.rake = Some(Rake::new(chips(1), chips(5), [None; 7], false).expect("a rake"));
@@ -82,7 +83,7 @@ pub fn settings() -> Settings {
     Settings { settle_after_ms: AN_HOUR, ..Settings::new(stakes, rules) }
 }
 
-/// The next transfer of a wallet. It may be one that the wallet cannot pay.
+/// Builds the next transfer of `wallet`, without checking that the balance covers it.
 pub fn transfer(wallet: &PlayedWallet, request: &RequestKey, amount: Chips, kind: TransferKind) -> NewTransfer {
     let transfer = Transfer::of_wallet(&wallet.player, amount, kind);
     let balance = transfer.balance_after(wallet.balance).unwrap_or(Chips::ZERO);
@@ -92,7 +93,7 @@ pub fn transfer(wallet: &PlayedWallet, request: &RequestKey, amount: Chips, kind
 }
 
 impl Model {
-    /// A table that is not created yet. Its number is at the start of its id, and in the ids of its players.
+    /// Returns the model of a table that is not stored yet. `number` makes the table ID and the player IDs unique.
     pub async fn new(store: &dyn Store, number: u16) -> Model {
         let mut id = [7; 16];
         id[..2].copy_from_slice(&number.to_be_bytes());
@@ -102,12 +103,12 @@ impl Model {
         Model { id, table, tip: Tip::default(), hand: None, wallets: BTreeMap::new(), key, epoch }
     }
 
-    /// A table with players in the first seats, who have brought these chips.
+    /// Creates a table in the store, and seats one player for each of `stacks`, starting at seat 1.
     pub async fn seated(store: &dyn Store, number: u16, stacks: &[i64]) -> Model {
         Model::seated_in(store, number, Currency::default(), stacks).await
     }
 
-    /// The same in any currency.
+    /// Creates a table like `seated` does, but in `currency`.
     pub async fn seated_in(store: &dyn Store, number: u16, currency: Currency, stacks: &[i64]) -> Model {
         let mut model = Model::new(store, number).await;
         model.table = Table::new(TableSettings { currency, ..settings().into() }, model.table.state().created_at);
@@ -120,14 +121,14 @@ impl Model {
         model
     }
 
-    /// Two players in an open hand.
+    /// Creates a table with two players and deals a hand.
     pub async fn dealt(store: &dyn Store, number: u16) -> Model {
         let mut model = Model::seated(store, number, &[1_000, 1_000]).await;
         model.commit(store, model.deal("deal")).await.expect("dealt");
         model
     }
 
-    /// Two players in a hand that is played out, but not settled.
+    /// Creates a table with two players and plays out a hand, but does not settle it.
     pub async fn played(store: &dyn Store, number: u16) -> Model {
         let mut model = Model::dealt(store, number).await;
         model.play(store).await;
@@ -142,14 +143,14 @@ impl Model {
         }
     }
 
-    /// Commits a command. If the store accepts it, the model moves on too.
+    /// Sends `commit` to the store, and applies it to the model if the store accepts it.
     pub async fn commit(&mut self, store: &dyn Store, commit: Commit) -> Result<(), StoreError> {
         store.commit(self.epoch, commit.clone()).await?;
         self.take(&commit);
         Ok(())
     }
 
-    /// Moves on as the store did.
+    /// Updates the model with a commit that the store has accepted.
     pub fn take(&mut self, commit: &Commit) {
         match commit {
             Commit::Act(act) => self.take_hand_record(&act.record),
@@ -185,7 +186,7 @@ impl Model {
         self.wallets.insert(wallet.player.clone(), wallet);
     }
 
-    /// The player of a seat, who has a wallet of their own.
+    /// Returns the ID of the player for `seat`. No other seat or table uses the same player or wallet.
     pub fn player(&self, seat: u8) -> PlayerId {
         player(&format!("p{seat}-of-{}", u16::from_be_bytes([self.id.0[0], self.id.0[1]])))
     }
@@ -194,7 +195,7 @@ impl Model {
         self.table.state().settings.currency.clone()
     }
 
-    /// The wallet with this key.
+    /// Returns the expected state of the wallet whose key is `player`.
     pub fn wallet(&self, player: &PlayerId) -> PlayedWallet {
         self.wallets.get(player).cloned().unwrap_or_else(|| PlayedWallet::empty(player.clone()))
     }
@@ -226,12 +227,12 @@ impl Model {
         self.change(request, &TableCommand::LeaveSeat { player: self.player(seat), after_hand: false })
     }
 
-    /// A change that moves no chips.
+    /// Builds a commit that sits a player out. This table change moves no chips.
     pub fn sit_out(&self, seat: u8, request: &str) -> Commit {
         self.change(request, &TableCommand::SetSittingOut { player: self.player(seat), sitting_out: true })
     }
 
-    /// Any change to the table.
+    /// Builds the commit for any legal table command.
     pub fn change(&self, request: &str, command: &TableCommand) -> Commit {
         let event = self.table.decide(command, Micros(World::system().now())).expect("a legal command");
         self.changed(request, event.expect("an event"))
@@ -289,7 +290,7 @@ impl Model {
         self.hand.as_ref().map(|hand| LatestHand { id: hand.id, is_open: self.table.hand().is_open() })
     }
 
-    /// The next hand. If nobody can act in it, it is settled at once.
+    /// Builds the commit that deals the next hand. If no player can act, the same commit settles the hand.
     pub fn deal(&self, request: &str) -> Commit {
         let number = self.table.next_number();
         let (id, nonce) = (
@@ -327,7 +328,7 @@ impl Model {
         }))
     }
 
-    /// The next action. Nobody folds, and nobody raises.
+    /// Builds the commit for the next action, which is never a fold or a raise.
     pub fn act(&self, request: &str) -> Commit {
         let legal = self.table.hand().legal();
         let offer = legal.offers().find(|offer| offer.action != Action::Fold).expect("an action");

@@ -1,14 +1,15 @@
-//! Hand histories in the format PHH.
+//! Sample hand histories in the PHH format, and helpers to parse and edit them.
 
 use razz_dealer::history::phh::{self, RecordedHand};
 
-/// The first hand of a text.
+/// Parses the first hand in `text`.
 pub fn read(text: &str) -> Result<RecordedHand, String> {
     let entry = phh::read("hand.phh", text).next().expect("a hand");
     entry.hand.map_err(|error| error.to_string())
 }
 
-/// The second player brings in with the king and folds to the completion. The first player wins 1 + 1 + 2 + 2.
+/// A hand in which the second player brings in with a king and folds to the completion. The first player wins 1 + 1 + 2
+/// + 2.
 pub const STOLEN: &str = "\
 variant = 'FR'
 ante_trimming_status = true
@@ -27,7 +28,7 @@ actions = [
 finishing_stacks = [103, 97]
 ";
 
-/// Both players check to the end. The wheel wins 1 + 1 + 2 + 2.
+/// A hand that both players check down to the showdown. The wheel wins 1 + 1 + 2 + 2.
 pub const SHOWDOWN: &str = "\
 variant = 'FR'
 antes = [1.0, 1]
@@ -50,13 +51,14 @@ actions = [
 finishing_stacks = [103, 97]
 ";
 
-/// Replaces one part of a text. The part must occur exactly once.
+/// Replaces `from` with `to` in `text`, and asserts that `from` occurs exactly once.
 pub fn changed(text: &str, from: &str, to: &str) -> String {
     assert_eq!(text.matches(from).count(), 1, "{from:?} in\n{text}");
     text.replace(from, to)
 }
 
-/// The first player is all-in on third street, so both hands are shown before the remaining cards are dealt (R41).
+/// A hand in which the first player is all-in on third street, so both hands are shown before the remaining cards are
+/// dealt (R41).
 pub const TABLED: &str = "\
 variant = 'FR'
 antes = [1, 1]
@@ -73,13 +75,13 @@ finishing_stacks = [6, 97]
 _show_order = 'p1 p2'
 ";
 
-/// Eight players check to the end. The action `seventh` deals the last street. The first player has the wheel on sixth
-/// street.
+/// Builds a hand that eight players check down. `seventh` is the action that deals the last street. The first player
+/// has the wheel on sixth street.
 pub fn eight_players(seventh: &str) -> String {
     let first = ["5c", "6c", "Ac", "2c", "3c", "4c"];
     let king = "Ks";
     let names = "A23456789TJQK".chars().flat_map(|rank| "cdhs".chars().map(move |suit| format!("{rank}{suit}")));
-    // The four queens are left for seventh street.
+    // Reserve the four queens for seventh street.
     let others = names.filter(|card| !first.contains(&card.as_str()) && card != king);
     let mut others = others.filter(|card| !["Qc", "Qd", "Qh", "Qs"].contains(&card.as_str()));
     let mut actions = Vec::new();

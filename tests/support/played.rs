@@ -1,4 +1,4 @@
-//! Plays hands by the engine alone: random ones at tables with random rules, and recorded ones.
+//! Plays hands with the engine alone, either at random with random rules, or following a recorded hand history.
 
 use razz_dealer::engine::{
     Action, Chips, Command, Deck, DeckBond, DeckOrigin, Hand, Micros, Outcome, PlayerId, Preset, Rake, Settings,
@@ -14,25 +14,25 @@ use crate::world;
 /// The seed of the random hands that are exported as PHH.
 pub const SEED: u64 = 1301;
 
-/// When the first hand begins: 17 December 2026, 14:05:03 in UTC.
+/// The start time of the first hand: 17 December 2026, 14:05:03 UTC.
 const START: i64 = 1_797_516_303_000_000;
 
-/// A hand that was played, and all that is needed to show it to anybody.
+/// A finished hand with its deck, so that it can be shown to any viewer.
 pub struct Played {
     pub deck: Deck,
     pub ended: EndedHand,
 }
 
 impl Played {
-    /// The hand as this viewer may see it.
+    /// Returns the hand with only the cards that `viewer` may see.
     pub fn seen_by(&self, viewer: &Viewer) -> EndedHand {
         let known = KnownCards::of(&self.ended.hand, viewer, Some(&self.deck));
         EndedHand { known, viewer: viewer.clone(), ..self.ended.clone() }
     }
 }
 
-/// Plays a hand, as the public sees it. The commands come from `next`, until there is none. `None` if too few players
-/// have chips, or the hand was voided.
+/// Plays a hand with the commands from `next`, and returns its public view. Returns `None` if too few players have
+/// chips or the hand is voided.
 fn play(
     mut table: Table,
     deck: Deck,
@@ -70,7 +70,7 @@ fn play(
     matches!(ended.hand.outcome(), Some(Outcome::Settled)).then_some(Played { deck, ended })
 }
 
-/// A random hand at a random table.
+/// Plays a random hand at a random table.
 pub fn random(seed: u64, index: u64, open_decks: bool) -> Option<Played> {
     let mut dice = Dice::new(seed, index);
     let mut table = world::table(&mut dice);
@@ -81,7 +81,7 @@ pub fn random(seed: u64, index: u64, open_decks: bool) -> Option<Played> {
     play(table, world::deck(seed, index), index, |table| random_command(table, &temper, &mut dice))
 }
 
-/// A random hand in which the first player to act leaves the table. The dealer acts for them (R38).
+/// Plays a random hand in which the first player to act leaves the table, so that the dealer acts for them (R38).
 pub fn with_departure(seed: u64, index: u64) -> Option<Played> {
     let mut dice = Dice::new(seed, index);
     let (table, temper) = (world::table(&mut dice), world::temper(&mut dice));
@@ -100,12 +100,12 @@ pub fn with_departure(seed: u64, index: u64) -> Option<Played> {
     })
 }
 
-/// The first random hands of a seed.
+/// Plays the first `count` random hands of `seed`.
 pub fn randoms(seed: u64, open_decks: bool, count: usize) -> impl Iterator<Item = Played> {
     (0..).filter_map(move |index| random(seed, index, open_decks)).take(count)
 }
 
-/// A random command, or `None` once the hand is settled.
+/// Picks a random legal command, or returns `None` if the hand has ended.
 pub fn random_command(table: &Table, temper: &world::Temper, dice: &mut Dice) -> Option<Command> {
     let hand = table.hand();
     let legal = hand.legal();
@@ -131,7 +131,7 @@ fn chips(units: i64) -> Chips {
     Chips::new(units).expect("an amount")
 }
 
-/// A recorded hand at a table with open decks. Its players are p1, p2 and so on.
+/// Replays a recorded hand at a table with open decks. The players are called p1, p2 and so on.
 pub fn recorded(recorded: &RecordedHand, usual: Preset) -> Played {
     let rake = recorded.rake.map(|rake| {
         let caps = [rake.cap.map(chips); 7];
@@ -173,7 +173,7 @@ pub fn recorded(recorded: &RecordedHand, usual: Preset) -> Played {
     play(table, recorded.deck.clone(), 0, next).expect("a settled hand")
 }
 
-/// How many random hands the service plays again, or `PokerKit` reads. `RAZZ_EXPORT_HANDS` sets both.
+/// Returns how many random hands the dealer replays or `PokerKit` reads. `RAZZ_EXPORT_HANDS` overrides both numbers.
 pub fn hands(full: usize) -> usize {
     crate::sample::size("RAZZ_EXPORT_HANDS", full / 5, full)
 }

@@ -1,4 +1,4 @@
-//! A pgbouncer in transaction mode.
+//! Runs pgbouncer in transaction mode, for the tests of connection pooling.
 
 use std::process::Command;
 
@@ -30,19 +30,20 @@ impl Pooler {
         Pooler::before(&Database::server())
     }
 
-    /// Starts one in front of the server with this URL.
+    /// Starts a pgbouncer in front of the Postgres server at the URL `server`.
     pub fn before(server: &str) -> Pooler {
         let folder = tempfile::tempdir().expect("a folder");
         let url = script(&["pooler", &folder.path().display().to_string(), server]);
         Pooler { folder, url }
     }
 
-    /// The same URL, but with the address of the pooler.
+    /// Rewrites `url` to connect through the pooler.
     pub fn through(&self, url: &str) -> String {
         url.replace(&server_of(url), &server_of(&self.url))
     }
 
-    /// Makes the pooler open several sessions for the role and database of this URL. It then uses them in turn.
+    /// Makes the pooler open several server sessions for the role and database in `url`. The pooler then uses the
+    /// sessions in turn.
     pub async fn fill(&self, url: &str) {
         let url = self.through(url);
         let mut open = Vec::new();
@@ -57,7 +58,7 @@ impl Pooler {
         }
     }
 
-    /// The settings with which a dealer reaches the database through the pooler.
+    /// Returns the store settings for connecting to `database` through the pooler.
     pub fn settings(&self, database: &Database) -> PostgresSettings {
         let url = url(&self.url, Some("dealer"), database.name());
         PostgresSettings { pooler: true, ..PostgresSettings::new(&url) }

@@ -4,23 +4,24 @@ use std::env;
 use std::process::Command;
 use std::sync::LazyLock;
 
-/// The path of `razz-dealer`: the value of `RAZZ_DEALER`, or else a build of the present source.
+/// Returns the path of `razz-dealer`. Uses `RAZZ_DEALER` if it is set, and otherwise builds the current source.
 pub fn program() -> String {
     static PATH: LazyLock<Result<String, String>> = LazyLock::new(|| env::var("RAZZ_DEALER").or_else(|_| build()));
     PATH.clone().unwrap_or_else(|errors| panic!("cannot build razz-dealer:\n{errors}"))
 }
 
-/// `cargo test --test service` does not build the binary of another package, so the one in the target folder could be
-/// stale. This asks cargo for it, with the profile of this test. After a plain `cargo test`, nothing is compiled.
+/// Builds the binary with this test's profile, and returns its path. `cargo test --test service` does not build another
+/// package's binary, so the one in the target folder could be stale. After a plain `cargo test`, there is nothing to
+/// compile.
 fn build() -> Result<String, String> {
-    // This test is TARGET/PROFILE/deps/NAME.
+    // The path of the test binary is TARGET/PROFILE/deps/NAME.
     let test = env::current_exe().expect("the path of this test");
     let folder = test.ancestors().nth(2).expect("the folder of the profile");
     let profile = folder.file_name().filter(|name| *name != "debug").unwrap_or("dev".as_ref());
     let mut cargo = Command::new(env!("CARGO"));
     cargo.args(["build", "--locked", "--message-format=json-render-diagnostics"]);
     cargo.arg("--profile").arg(profile).arg("--target-dir").arg(folder.parent().expect("the target folder"));
-    // Cargo sets these for a test. Some build scripts watch them, and would run again.
+    // Remove the variables that Cargo sets for tests, because some build scripts watch them and would run again.
     for name in env::vars_os().filter_map(|(name, _)| name.into_string().ok()) {
         if name.starts_with("CARGO_PKG_") || name.starts_with("CARGO_MANIFEST_") || name == "OUT_DIR" {
             cargo.env_remove(name);

@@ -1,5 +1,5 @@
-//! What the records of a hand, a table or a wallet say, without what differs between two runs: times, trace contexts,
-//! and the random parts of the proofs. So two runs can be compared.
+//! Normalises the records of hands, tables and wallets so that two runs can be compared. Removes timestamps, trace
+//! contexts and the random parts of proofs.
 
 use std::sync::Arc;
 
@@ -11,20 +11,20 @@ use razz_dealer::store::{Store, TransferQuery, TransfersOf};
 
 use crate::sixes::{Done, Request, hand_id, player_id, table_id};
 
-/// A record: the request that led to it, and what happened.
+/// A normalised record: the request that caused it, and its effect.
 pub type Said = (Origin, Happened);
 
 #[derive(Clone, PartialEq, Debug)]
 pub enum Happened {
-    /// In this hand of a table.
+    /// The number of a hand, and the record's events in that hand.
     Hand(u64, Vec<Event>),
-    /// At a table, and the table after it.
+    /// A table event, and the resulting state of the table.
     Table(Box<(TableEvent, TableState)>),
-    /// To a wallet, and its balance after it.
+    /// A transfer, and the resulting balance of the wallet.
     Wallet(Transfer, Chips),
 }
 
-/// All records of a table, then those of its hands.
+/// Reads all records of a table, followed by the records of its hands.
 pub async fn of_table_and_hands(store: &dyn Store, table: TableId) -> Vec<Said> {
     let mut records = of_table(store, table).await;
     for hand in store.hands_of(table, 0, u32::MAX).await.expect("the hands") {
@@ -34,7 +34,7 @@ pub async fn of_table_and_hands(store: &dyn Store, table: TableId) -> Vec<Said> 
     records
 }
 
-/// The records of the hand, the table or the wallet that the request names.
+/// Reads the records of the hand, table or wallet that `request` targets.
 pub async fn of_named(store: &dyn Store, request: &Request) -> Vec<Said> {
     let table = match request {
         Request::Deposit(asked) => return of_wallet(store, &player_id(&asked.player_id)).await,
@@ -98,7 +98,7 @@ fn request(origin: Origin) -> Origin {
     Origin { at: Micros(0), trace: String::new(), ..origin }
 }
 
-/// An answer without what differs between two runs: ids of hands, times, hashes, and the random part of each deck.
+/// Clears the fields of a response that differ between runs: hand IDs, timestamps, hashes and deck roots.
 pub fn comparable(done: &Done) -> Done {
     let wallet = done.wallet.clone().map(|wallet| pb::Wallet { record_hash: Vec::new(), ..wallet });
     let table = done.table.clone().map(|table| pb::Table {
@@ -110,7 +110,7 @@ pub fn comparable(done: &Done) -> Done {
     Done { seq: done.seq, hand: done.hand.as_ref().map(comparable_hand), table, wallet }
 }
 
-/// As [`comparable`].
+/// Clears the fields of a hand that differ between runs, as [`comparable`] does for a whole response.
 pub fn comparable_hand(hand: &pb::Hand) -> pb::Hand {
     pb::Hand {
         hand_id: String::new(),

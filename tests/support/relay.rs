@@ -1,5 +1,4 @@
-//! A relay between the service and its database. It can refuse and cut connections, hold up the traffic, and drop
-//! answers.
+//! A TCP proxy between a dealer and its database. It can refuse or cut connections, stall traffic and drop responses.
 
 use std::net::SocketAddr;
 use std::sync::Arc;
@@ -11,20 +10,20 @@ use tokio::net::tcp::{OwnedReadHalf, OwnedWriteHalf};
 use tokio::net::{TcpListener, TcpStream};
 use tokio::sync::watch;
 
-/// What the relay does at present.
+/// The faults that the relay is currently injecting.
 #[derive(Clone, Debug, Default)]
 struct State {
-    /// New connections are closed at once.
+    /// Whether new connections are closed immediately.
     refuses: bool,
-    /// Nothing goes through, but the connections stay open.
+    /// Whether all traffic is held back while the connections stay open.
     stalls: bool,
-    /// Connections with a lower number than this are cut.
+    /// Connections numbered below this value are cut.
     cut_before: u64,
-    /// Connections with a lower number than this stay open, but nothing goes through them.
+    /// Connections numbered below this value stay open, but forward nothing.
     lost_before: u64,
-    /// The answer to a message with these bytes in it is not passed on. The connection is cut instead.
+    /// If a client sends these bytes, the relay drops the server's response and cuts the connection.
     keeps_answer_to: Option<Vec<u8>>,
-    /// A connection whose client sends these bytes is silent from then on. The bytes are not passed on.
+    /// If a client sends these bytes, the relay forwards neither them nor anything that the client sends later.
     stops_at: Option<Vec<u8>>,
     has_stopped: Arc<AtomicBool>,
 }
@@ -36,7 +35,7 @@ pub struct Relay {
 }
 
 impl Relay {
-    /// Starts a relay in front of the server at this address.
+    /// Starts a relay in front of the server at the address `server`.
     pub async fn start(server: String) -> Relay {
         let listener = TcpListener::bind("127.0.0.1:0").await.expect("a port");
         let addr = listener.local_addr().expect("a port");
@@ -54,7 +53,7 @@ impl Relay {
         Relay { addr, state, made }
     }
 
-    /// The same URL, but with the address of the relay instead of the server's.
+    /// Rewrites `url` to connect through the relay.
     pub fn before(&self, url: &str) -> String {
         let (server, addr) = (server_of(url), self.addr.to_string());
         url.replace(&server, &addr)
@@ -62,43 +61,44 @@ impl Relay {
 
     /// Cuts every connection, and refuses new ones.
     pub fn cut(&self) {
-        // Counted under the lock, so that no connection slips in between.
+        // Read the connection count under the lock, so that no new connection escapes the cut.
         self.state.send_modify(|state| (state.refuses, state.cut_before) = (true, *self.made.borrow()));
     }
 
-    /// Lets nothing through, but keeps the connections open.
+    /// Stops forwarding traffic, but keeps the connections open.
     pub fn stall(&self) {
         self.state.send_modify(|state| state.stalls = true);
     }
 
-    /// Drops the answer to any message with these bytes in it, and cuts its connection.
+    /// Drops the response to any message that contains `bytes`, and cuts that connection.
     pub fn keep_answer_to(&self, bytes: &[u8]) {
         self.state.send_modify(|state| state.keeps_answer_to = Some(bytes.to_vec()));
     }
 
-    /// The next client that sends these bytes seems to stop: neither they nor anything after them is passed on.
+    /// Simulates a client that freezes just before it sends `bytes`: neither those bytes nor any later ones are
+    /// forwarded.
     pub fn stop_at(&self, bytes: &[u8]) {
         self.state.send_modify(|state| state.stops_at = Some(bytes.to_vec()));
     }
 
-    /// Whether a client has sent the bytes of [`Relay::stop_at`].
+    /// Whether a client has sent the bytes that were passed to [`Relay::stop_at`].
     pub fn has_stopped(&self) -> bool {
         self.state.borrow().has_stopped.load(Ordering::Relaxed)
     }
 
-    /// Works normally again. Connections that were held up go on.
+    /// Clears all faults. Stalled connections resume.
     pub fn restore(&self) {
         self.state.send_modify(|state| *state = State { cut_before: state.cut_before, ..State::default() });
     }
 
-    /// Works normally again for new connections. The old ones stay open, but nothing goes through them any more.
+    /// Clears all faults for new connections. Existing connections stay open, but forward nothing.
     pub fn restore_for_new_connections(&self) {
         let made = *self.made.borrow();
         self.state.send_modify(|state| *state = State { lost_before: made, ..State::default() });
     }
 }
 
-/// Host and port of a URL.
+/// Extracts the host and port from a database URL.
 pub fn server_of(url: &str) -> String {
     let (_, rest) = url.split_once('@').expect("a URL with a role");
     rest.split(['/', '?']).next().expect("a URL with a host").to_owned()
@@ -129,7 +129,8 @@ async fn relay(connection: u64, client: TcpStream, server: String, watched: watc
     }
 }
 
-/// The side that a pump reads from. The flag says whether the client has sent the message whose answer must be dropped.
+/// The side of the connection that `pump` reads from. The shared flag is set once the client has sent the message whose
+/// response must be dropped.
 enum Side {
     Client(watch::Sender<bool>),
     Server(watch::Receiver<bool>),
@@ -151,13 +152,14 @@ async fn pump(
         let contains = |bytes: &[u8]| bytes.is_empty() || buffer[..length].windows(bytes.len()).any(|at| at == bytes);
         if matches!(side, Side::Client(_)) && state.stops_at.is_some_and(|bytes| contains(&bytes)) {
             state.has_stopped.store(true, Ordering::Relaxed);
-            // The connection stays open for as long as the relay runs.
+            // Never return, so that the connection stays open for as long as the relay runs.
             return std::future::pending().await;
         }
         match (&side, &state.keeps_answer_to) {
             (Side::Client(asked), Some(bytes)) if contains(bytes) => _ = asked.send_replace(true),
             (Side::Server(is_asked), Some(_)) if *is_asked.borrow() => {
-                // Read the whole answer first. Then the server has done what the client asked for.
+                // Read the whole response before cutting the connection, to be sure that the server has executed the
+                // request.
                 while tokio::time::timeout(Duration::from_millis(50), from.read(&mut buffer))
                     .await
                     .is_ok_and(|read| read.is_ok_and(|length| length > 0))

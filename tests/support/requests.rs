@@ -1,4 +1,4 @@
-//! Requests for the table of a scene, each with a new request id.
+//! Builds API requests for the test server's table. Each command gets a new request ID.
 
 use std::sync::atomic::{AtomicU32, Ordering};
 
@@ -7,15 +7,15 @@ use razz_dealer::pb::{self, Coded};
 
 pub const TABLE: &str = "0198c0de-0000-7000-8000-0000000000aa";
 
-/// An id that no table and no hand has.
+/// An ID that belongs to no table or hand.
 pub const OTHER: &str = "0198c0de-0000-7000-8000-0000000000bb";
 
-/// Stands for the latest hand in the inputs of fuzzers.
+/// A placeholder for the ID of the latest hand in fuzz inputs.
 pub const HAND: &str = "0198c0de-0000-7000-8000-0000000000cc";
 
 static ASKED: AtomicU32 = AtomicU32::new(0);
 
-/// A request id that no other call has.
+/// Returns a request ID that is unique within this process.
 pub fn fresh() -> String {
     format!("r{}", ASKED.fetch_add(1, Ordering::Relaxed))
 }
@@ -26,15 +26,15 @@ pub fn player(number: i32) -> String {
 
 pub const STAKES: Option<pb::Stakes> = Some(pb::Stakes { small_bet: 10, ante: Some(1), bring_in: 2 });
 
-/// Long enough that a hand waits for `Settle` or `VoidHand` in every test.
+/// A settlement delay so long that a hand stays open until the test calls `Settle` or `VoidHand`.
 pub const AN_HOUR: Option<prost_types::Duration> = Some(prost_types::Duration { seconds: 3600, nanos: 0 });
 
-/// House rules without changes.
+/// Returns the house rules of `preset`, without overrides.
 pub fn preset(preset: pb::RulesPreset) -> pb::HouseRules {
     pb::HouseRules { preset: preset.into(), ..pb::HouseRules::default() }
 }
 
-/// What a table must have, without rake. A hand is paid with its last action.
+/// Returns minimal table settings: no rake, and each hand is settled with its last action.
 pub fn settings(rules: pb::RulesPreset) -> pb::TableSettings {
     let rake = Some(pb::Rake { none: true, ..pb::Rake::default() });
     pb::TableSettings { stakes: STAKES, rules: Some(preset(rules)), rake, ..pb::TableSettings::default() }
@@ -66,7 +66,7 @@ pub fn resume(table_id: &str) -> pb::ResumeTournamentRequest {
     pb::ResumeTournamentRequest { table_id: table_id.to_owned(), reason: String::new(), request_id: fresh() }
 }
 
-/// A player sits down in the seat with the same number.
+/// Builds a request that seats player `number` in the seat with the same number.
 pub fn take_seat(number: i32, buy_in: i64) -> pb::TakeSeatRequest {
     let (table_id, player_id) = (TABLE.to_owned(), player(number));
     pb::TakeSeatRequest {
@@ -118,12 +118,12 @@ pub fn collect_rake() -> pb::CollectRakeRequest {
     pb::CollectRakeRequest { table_id: TABLE.to_owned(), request_id: fresh() }
 }
 
-/// Deals the hand with this number.
+/// Builds a request to deal the hand with this number.
 pub fn deal(hand_number: i32) -> pb::DealRequest {
     pb::DealRequest { table_id: TABLE.to_owned(), hand_number, request_id: fresh(), during_pause: false }
 }
 
-/// An action of this player, who has seen this state of the hand.
+/// Builds the request for an action by player `number`, based on the hand state `seen`.
 pub fn act(seen: &pb::Hand, number: i32, action: Action) -> pb::ActRequest {
     pb::ActRequest {
         hand_id: seen.hand_id.clone(),

@@ -1,11 +1,13 @@
-//! The sizes of random samples. `cargo test` uses small ones. `tests/run` sets `RAZZ_FULL_SAMPLES` for the full ones.
+//! Chooses the sizes of random samples. `cargo test` uses small samples, and `tests/run` sets `RAZZ_FULL_SAMPLES` to
+//! get full ones.
 
 use std::env;
 use std::fmt::Display;
 use std::io::Write;
 use std::str::FromStr;
 
-/// The number in this environment variable, or else the small or the full size.
+/// Returns the sample size in the environment variable `variable`. If that is unset, returns `full` when
+/// `RAZZ_FULL_SAMPLES` is set, and `small` otherwise.
 pub fn size<N: Copy + Display + FromStr + PartialOrd>(variable: &str, small: N, full: N) -> N {
     let size = match env::var(variable) {
         Ok(text) => text.parse().unwrap_or_else(|_| panic!("{variable} is {text:?}, but must be a whole number")),
@@ -13,8 +15,8 @@ pub fn size<N: Copy + Display + FromStr + PartialOrd>(variable: &str, small: N, 
         Err(_) => small,
     };
     if size < full {
-        // A small sample can miss rare cases, so `tests/run` looks for this line, and CI fails on it. The test harness
-        // would capture `eprintln!`.
+        // A small sample can miss rare cases, so `tests/run` looks for this line, and CI fails if it appears. Write to
+        // stderr directly, because the test harness would capture `eprintln!`.
         let line = format!("small sample: {variable}={size}, where tests/run uses {full}\n");
         std::io::stderr().write_all(line.as_bytes()).expect("written");
     }

@@ -1,4 +1,4 @@
-//! The scene of a service test: a dealer that is served inside the test, a client, and short helpers to call it.
+//! The test server: an in-process dealer that serves gRPC on a local port, with a client and helpers for common calls.
 
 use std::net::SocketAddr;
 use std::sync::Arc;
@@ -24,7 +24,7 @@ use crate::requests::{
 };
 use crate::wait::InTime;
 
-/// The decks of this seed.
+/// Returns scripted decks that are derived from `seed`.
 pub fn decks(seed: u64) -> Decks {
     Decks::Scripted(Arc::new(move |_, hand| Some(deck(seed, hand))))
 }
@@ -32,7 +32,7 @@ pub fn decks(seed: u64) -> Decks {
 pub struct Scene {
     pub store: Arc<dyn Store>,
     pub dealer: Arc<Dealer>,
-    /// It has no token.
+    /// A client that sends no token.
     pub client: Client,
     pub bots: Bots,
     address: SocketAddr,
@@ -41,14 +41,14 @@ pub struct Scene {
 }
 
 impl Scene {
-    /// A service without tables, over SQLite. Its time is scripted, and its decks come from seed 11.
+    /// Starts a server on an empty SQLite database, with a scripted clock and the decks of seed 11.
     pub async fn start() -> Scene {
-        // The store keeps its files open, so it can use them after they are deleted.
+        // The temporary folder is deleted here, but the store can still use its open files.
         let store = Ground::file().store().await;
         Scene::over(store).await
     }
 
-    /// The same service on this store.
+    /// Starts a server on `store`, with a scripted clock and the decks of seed 11.
     pub async fn over(store: Arc<dyn Store>) -> Scene {
         let world = World::scripted(1_750_000_000_000_000, 1000, 11);
         let key = SealingKey::new(world.random().expect("scripted"));
@@ -56,7 +56,7 @@ impl Scene {
         Scene::serve(store, Arc::new(dealer), Incoming::from).await
     }
 
-    /// Serves any dealer on a free port. `incoming` says how connections are accepted.
+    /// Serves `dealer` on a free port. `incoming` determines how connections are accepted.
     pub async fn serve(
         store: Arc<dyn Store>,
         dealer: Arc<Dealer>,
@@ -71,15 +71,15 @@ impl Scene {
         Scene { store, dealer, client, bots: Bots::new(11), address, stop, server }
     }
 
-    /// A service with a table of three. Each player has 200 at the table and 300 in the wallet. If hands are not paid
-    /// at once, they wait for `Settle`.
+    /// Starts a server with a table of three players, who each have 200 chips at the table and 300 in their wallet.
+    /// Unless `paid_at_once` is set, hands wait for `Settle`.
     pub async fn seated(rules: pb::RulesPreset, paid_at_once: bool) -> Scene {
         let mut scene = Scene::start().await;
         scene.seat_three(rules, paid_at_once).await;
         scene
     }
 
-    /// Creates that table.
+    /// Creates the table and seats three players, who each deposit 500 chips and buy in for 200.
     pub async fn seat_three(&mut self, rules: pb::RulesPreset, paid_at_once: bool) {
         let settle_after = if paid_at_once { None } else { AN_HOUR };
         self.create(pb::TableSettings { settle_after, ..settings(rules) }).await;
@@ -89,24 +89,24 @@ impl Scene {
         }
     }
 
-    /// Creates the table with these settings.
+    /// Creates the table with `settings`.
     pub async fn create(&mut self, settings: pb::TableSettings) -> pb::Table {
         let answer = self.client.tables.create_table(create(TABLE, settings)).await.expect("a table");
         answer.into_inner().table.expect("a table")
     }
 
-    /// Changes the settings that the paths name.
+    /// Updates the table settings that are listed in `paths`.
     pub async fn update(&mut self, settings: pb::TableSettings, paths: &[&str]) -> pb::Table {
         let answer = self.client.tables.update_table(update(settings, paths)).await.expect("updated");
         answer.into_inner().table.expect("a table")
     }
 
-    /// Where it listens.
+    /// The address on which the server listens.
     pub fn address(&self) -> SocketAddr {
         self.address
     }
 
-    /// A separate connection, for calls that the client does not offer.
+    /// Opens a separate connection, for calls that `Client` does not offer.
     pub async fn channel(&self) -> Channel {
         let channel = Channel::from_shared(format!("http://{}", self.address)).expect("an address");
         channel.connect().await.expect("connected")
@@ -132,24 +132,24 @@ impl Scene {
         answer.into_inner().hand.expect("a hand")
     }
 
-    /// The hand as this player sees it. An empty name is everybody.
+    /// Fetches a hand as `as_player` sees it. An empty `as_player` gives the public view.
     pub async fn hand(&mut self, hand_id: &str, as_player: &str) -> pb::Hand {
         let answer = self.client.dealer.get_hand(get_hand(hand_id, as_player)).await.expect("a hand");
         answer.into_inner().hand.expect("a hand")
     }
 
-    /// The latest hand as everybody sees it.
+    /// Fetches the public view of the latest hand.
     pub async fn latest(&mut self) -> pb::Hand {
         self.table().await.hand.expect("a hand")
     }
 
-    /// Chooses an action for the player to act.
+    /// Lets a bot choose the next action. Returns `None` if no player has to act.
     pub fn choose(&mut self, hand: &pb::Hand) -> Option<pb::ActRequest> {
         let (_, action) = self.bots.choose(&view(hand))?;
         Some(pb::ActRequest { player_id: hand.turn.as_ref()?.player_id.clone(), ..act(hand, 0, action) })
     }
 
-    /// Plays until all play is over.
+    /// Plays the hand with bots until no player has to act.
     pub async fn play_out(&mut self, mut hand: pb::Hand) -> pb::Hand {
         while let Some(act) = self.choose(&hand) {
             hand = self.act(act).await;
@@ -157,14 +157,14 @@ impl Scene {
         hand
     }
 
-    /// What the wallet of this player holds.
+    /// Returns the balance of a player's wallet.
     pub async fn balance(&mut self, player_id: &str) -> i64 {
         let get = pb::GetWalletRequest { player_id: player_id.to_owned(), ..Default::default() };
         let answer = self.client.wallets.get_wallet(get).await.expect("a wallet");
         answer.into_inner().wallet.expect("a wallet").balance
     }
 
-    /// The balances of players 1 to 8, and of the house.
+    /// Returns the wallet balances of players 1 to 8, followed by that of the house.
     pub async fn balances(&mut self) -> Vec<i64> {
         let mut balances = Vec::new();
         for player_id in (1..=8).map(player).chain(["house".to_owned()]) {
@@ -173,7 +173,8 @@ impl Scene {
         balances
     }
 
-    /// Checks the whole database, and returns all chips in wallets and at tables.
+    /// Asserts that an audit of the whole database has no findings, and returns the total chips in wallets and at
+    /// tables.
     pub async fn total_chips(&mut self) -> i64 {
         let mut answers = self.client.audits.reconcile(pb::ReconcileRequest::default()).await.expect("it starts");
         loop {
@@ -200,7 +201,7 @@ impl Scene {
         self.client.tables.get_table(get_table(TABLE)).await.expect("a table").into_inner().table.expect("a table")
     }
 
-    /// Fills each seat up to 200 chips again.
+    /// Tops up every occupied seat to 200 chips.
     pub async fn top_up(&mut self) {
         for seated in self.table().await.players {
             let missing = 200 - seated.chips;
@@ -214,7 +215,7 @@ impl Scene {
     /// Stops the server, and leaves the store open.
     pub async fn stop_server(self) -> Arc<dyn Store> {
         drop(self.client);
-        // If the server has ended by itself, its result says why.
+        // Sending fails if the server has already exited. The next line then reports its error.
         let _ = self.stop.send(());
         self.server.in_time("the server to stop").await.expect("joined").expect("a clean end");
         self.store
@@ -234,13 +235,13 @@ pub fn seat(hand: &pb::Hand, number: i32) -> &pb::HandPlayer {
     hand.players.iter().find(|player| player.seat == number).expect("a seat")
 }
 
-/// The places of the down cards that are dealt to this player, `??` for a hidden one.
+/// Returns the down cards of `player`, with `??` for each hidden card.
 pub fn down_cards(player: &pb::HandPlayer) -> Vec<String> {
     let down = player.cards.iter().enumerate().filter(|(place, _)| [0, 1, 6].contains(place));
     down.map(|(_, card)| card.clone()).collect()
 }
 
-/// Everything that a refused request must not change. The table has its latest hand in it.
+/// A snapshot of everything that a rejected request must leave unchanged. `table` includes the latest hand.
 #[derive(Debug, PartialEq)]
 pub struct State {
     pub table: Option<pb::Table>,

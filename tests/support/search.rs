@@ -5,13 +5,13 @@ use std::path::Path;
 
 use razz_dealer::engine::Card;
 
-/// The filter has `2^FILTER_BITS` bits. With the 40,000 secrets of 40 hands, one position in 100 passes it.
+/// The filter has `2^FILTER_BITS` bits. With the 40,000 secrets of 40 hands, one file offset in 100 passes the filter.
 const FILTER_BITS: u32 = 22;
 
-/// The secrets that must not be in any file, by their first eight bytes.
+/// A set of secrets that must not appear in any file, indexed by their first eight bytes.
 pub struct Secrets {
     starts: HashMap<u64, Vec<(Vec<u8>, String)>>,
-    /// A bit for the hash of each start. It saves most lookups.
+    /// A bit set of the hashes of the secrets' prefixes, which avoids most map lookups.
     filter: Vec<u64>,
 }
 
@@ -22,7 +22,7 @@ impl Default for Secrets {
 }
 
 impl Secrets {
-    /// Adds a row of cards, in all the forms in which it is likely to be written.
+    /// Adds a sequence of cards as a secret, in every encoding in which it is likely to leak.
     pub fn add_cards(&mut self, cards: &[Card], hand: usize) {
         let name = format!("the deck of hand {hand}");
         let raw: Vec<u8> = cards.iter().map(|card| card.index()).collect();
@@ -47,7 +47,7 @@ impl Secrets {
         self.starts.entry(start).or_default().push((secret, name.to_owned()));
     }
 
-    /// The secrets that are found in a file, or in all files of a folder.
+    /// Searches a file, or a folder recursively, and describes each secret that it finds.
     pub fn search(&self, place: &Path) -> Vec<String> {
         if place.is_dir() {
             let inside = std::fs::read_dir(place).expect("lists").map(|entry| entry.expect("a file").path());
@@ -59,7 +59,7 @@ impl Secrets {
         self.find(&data).into_iter().map(|secret| format!("file {name}: {secret}")).collect()
     }
 
-    /// The names of the secrets that are found in these bytes.
+    /// Returns the names of the secrets that occur in `data`.
     pub fn find(&self, data: &[u8]) -> Vec<String> {
         let mut found = Vec::new();
         let mut at = 0;
@@ -70,7 +70,8 @@ impl Secrets {
                 let here = self.starts.get(&start).into_iter().flatten();
                 found.extend(here.filter(|(secret, _)| data[at..].starts_with(secret)).map(|(_, name)| name.clone()));
             } else if start == 0 {
-                // Database files are mostly zeros. A secret can begin only in the last seven of them.
+                // Skip runs of zeros, which make up most of a database file. A secret can begin only in the last seven
+                // bytes of a run.
                 while data[at..].starts_with(&[0; 72]) {
                     at += 64;
                 }
@@ -82,18 +83,19 @@ impl Secrets {
     }
 }
 
-/// The word of the filter for a start, and its bit there.
+/// Returns the word index and the bit mask in the filter for an eight-byte prefix.
 const fn filter_bit(start: u64) -> (usize, u64) {
     let hash = start.wrapping_mul(0x9e37_79b9_7f4a_7c15) >> (64 - FILTER_BITS);
     ((hash / 64) as usize, 1 << (hash % 64))
 }
 
-/// Bytes as hexadecimal digits. It is not generic, so it is optimised even where a service test calls it.
+/// Encodes bytes as hexadecimal. Unlike `hex::encode`, this is not generic, so it is optimised even when a service test
+/// calls it.
 pub fn hex(bytes: &[u8]) -> String {
     hex::encode(bytes)
 }
 
-/// The reverse of [`hex()`].
+/// Decodes hexadecimal digits. This is the inverse of [`hex()`].
 pub fn bytes(digits: &str) -> Vec<u8> {
     hex::decode(digits).expect("hexadecimal digits")
 }

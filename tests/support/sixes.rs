@@ -1,4 +1,4 @@
-//! Requests that can be repeated unchanged, and a table of six to send them to.
+//! A six-player test table, and requests for it that can be stored and retried unchanged.
 
 use razz_dealer::client::{Client, view_of};
 use razz_dealer::engine::{Action, PlayerId, View};
@@ -10,10 +10,10 @@ use tonic::Status;
 pub const PLAYERS: u8 = 6;
 pub const SMALL_BET: i64 = 10;
 
-/// For `settle_after`: a hand is settled together with its last action.
+/// The value of `settle_after_ms` that settles a hand together with its last action.
 pub const AT_ONCE: u32 = 0;
 
-/// A changing call.
+/// A request that changes a table, a hand or a wallet.
 #[derive(Clone, PartialEq, Debug)]
 pub enum Request {
     Create(pb::CreateTableRequest),
@@ -27,16 +27,16 @@ pub enum Request {
     Update(pb::UpdateTableRequest),
 }
 
-/// What the service answered.
+/// The dealer's response to a successful `Request`.
 #[derive(Clone, PartialEq, Debug, Default)]
 pub struct Done {
-    /// The seq of the hand, the table or the wallet that the request names.
+    /// The sequence number of the hand, table or wallet that the request targets.
     pub seq: i32,
-    /// The hand, if the call is about one.
+    /// The hand, if the request targets a hand.
     pub hand: Option<pb::Hand>,
-    /// The table, if the call is about one.
+    /// The table, if the request targets a table.
     pub table: Option<pb::Table>,
-    /// The wallet, if the call moves chips into or out of one.
+    /// The wallet, if the request moves chips into or out of a wallet.
     pub wallet: Option<pb::Wallet>,
 }
 
@@ -109,24 +109,24 @@ pub fn read(hand: &pb::Hand) -> View {
     view_of(hand).expect("a hand as this version sends it")
 }
 
-/// As `settle_after`. None if a hand is settled together with its last action.
+/// Converts milliseconds to a duration field such as `settle_after`. Zero leaves the field unset.
 pub fn millis(millis: u32) -> Option<prost_types::Duration> {
     let nanos = i32::try_from(millis % 1000 * 1_000_000).expect("less than a second");
     (millis > 0).then(|| prost_types::Duration { seconds: (millis / 1000).into(), nanos })
 }
 
-/// A table of six that makes its own request ids.
+/// Builds the requests for a six-player table, and generates their request IDs.
 #[derive(Clone)]
 pub struct Sixes {
     pub id: String,
-    /// Each player's buy-in. The same amount stays in the wallet.
+    /// Each player's buy-in. The same amount stays in the player's wallet.
     pub chips: i64,
     settle_after_ms: u32,
     asked: u64,
 }
 
 impl Sixes {
-    /// The `number`th table.
+    /// Returns the table with this number, which makes its table, player and request IDs unique.
     pub fn new(number: u8, chips: i64, settle_after_ms: u32) -> Sixes {
         Sixes { id: format!("0198c0de-0000-7000-8000-0000000000{number:02x}"), chips, settle_after_ms, asked: 0 }
     }
@@ -144,7 +144,7 @@ impl Sixes {
         format!("{}-{}", &self.id[34..], self.asked)
     }
 
-    /// The settings of the table.
+    /// Returns the table's settings: Full Tilt rules, with a rake of one chip in 20.
     pub fn settings(&self) -> pb::TableSettings {
         let preset = pb::RulesPreset::FullTilt.into();
         pb::TableSettings {
@@ -156,7 +156,7 @@ impl Sixes {
         }
     }
 
-    /// Makes the table and seats everybody.
+    /// Builds the requests that create the table, fund the players' wallets and seat the players.
     pub fn set_up(&mut self) -> Vec<Request> {
         let (table_id, settings, request_id) = (self.id.clone(), Some(self.settings()), self.request_id());
         let mut requests = vec![Request::Create(pb::CreateTableRequest { table_id, settings, request_id })];
@@ -177,13 +177,14 @@ impl Sixes {
         requests
     }
 
-    /// Deals the hand with this number.
+    /// Builds a request to deal the hand with this number.
     pub fn deal(&mut self, hand_number: i32) -> Request {
         let (table_id, request_id) = (self.id.clone(), self.request_id());
         Request::Deal(pb::DealRequest { table_id, hand_number, request_id, during_pause: false })
     }
 
-    /// The player whose turn it is acts. The answer shows what `as_player` may see. Empty: open cards only.
+    /// Builds the request for an action by the player whose turn it is. The response shows the cards that `as_player`
+    /// may see, or only the public cards if `as_player` is empty.
     pub fn act(&mut self, hand: &pb::Hand, action: Action, as_player: &str) -> Request {
         Request::Act(pb::ActRequest {
             hand_id: hand.hand_id.clone(),
@@ -215,19 +216,19 @@ impl Sixes {
         })
     }
 
-    /// The table as this player sees it. Empty: as everybody sees it.
+    /// Fetches the table as `as_player` sees it. An empty `as_player` gives the public view.
     pub async fn shown(&self, client: &mut Client, as_player: &str) -> Result<pb::Table, Status> {
         let get = pb::GetTableRequest { table_id: self.id.clone(), as_player: as_player.to_owned() };
         Ok(client.tables.get_table(get).await?.into_inner().table.expect("a table"))
     }
 
-    /// The latest hand as this player sees it. Empty: as everybody sees it.
+    /// Fetches the latest hand as `as_player` sees it. An empty `as_player` gives the public view.
     pub async fn hand(&self, client: &mut Client, as_player: &str) -> Result<pb::Hand, Status> {
         Ok(self.shown(client, as_player).await?.hand.expect("a hand"))
     }
 }
 
-/// Sends a request that must succeed.
+/// Sends a request, and panics if it fails.
 pub async fn sent(client: &mut Client, request: &Request) -> Done {
     request.send(client).await.unwrap_or_else(|status| panic!("{request:?}: {status:?}"))
 }
@@ -239,8 +240,8 @@ pub async fn void(client: &mut Client, table: &Sixes) -> pb::Hand {
     client.dealer.void_hand(void).await.expect("voided").into_inner().hand.expect("a hand")
 }
 
-/// An answer without the time at which a hand is paid by itself. Each dealer computes it from the age of the last
-/// record, so it differs a little.
+/// Clears `settle_time` in a response. Each dealer computes that time from the age of the last record, so it varies
+/// slightly.
 pub fn undated(mut done: Done) -> Done {
     let in_table = done.table.as_mut().and_then(|table| table.hand.as_mut());
     for hand in done.hand.iter_mut().chain(in_table) {
@@ -249,7 +250,8 @@ pub fn undated(mut done: Done) -> Done {
     done
 }
 
-/// What a repeat of this request is answered: all that the first answer showed, as it is now, [`undated`].
+/// Returns the expected response to a retry of `request`: the current state of everything in the `first` response,
+/// passed through [`undated`].
 pub async fn present(client: &mut Client, request: &Request, first: &Done) -> Done {
     let as_player = if let Request::Act(act) = request { act.as_player.clone() } else { String::new() };
     if let Some(pb::Hand { hand_id, .. }) = &first.hand {
@@ -273,7 +275,7 @@ pub async fn seated(client: &mut Client, table: &mut Sixes) {
     }
 }
 
-/// The next request at a table that plays one hand after another. It is chosen from the public view of the last answer.
+/// Builds the next request at a table that plays continuously, based on the public view in the `last` response.
 pub fn next(table: &mut Sixes, bots: &mut Bots, last: &Done) -> Request {
     let hand = last.hand.as_ref().expect("a hand");
     match bots.choose(&read(hand)) {

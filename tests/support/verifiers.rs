@@ -1,7 +1,7 @@
-//! The answer of `verify` for a file. The other two verifiers must give the same.
+//! Verifies evidence files with the Rust verifier, and saves the verdicts, which the other two verifiers must match.
 //!
-//! For them, each file is kept in the folder that `RAZZ_EVIDENCE_CASES` names. `tests/clients/steps` gives all of them
-//! to the verifier in Python, and to the players' page.
+//! Each file is saved in the folder that `RAZZ_EVIDENCE_CASES` specifies. `tests/clients/steps` then passes all of the
+//! files to the Python verifier and to the players' page.
 
 use std::hash::{DefaultHasher, Hash, Hasher};
 use std::path::Path;
@@ -11,7 +11,7 @@ use razz_dealer::evidence::{Verifier, answer};
 
 use crate::forger;
 
-/// Writes `KEY/WORD.NAME.json`, any warnings in `KEY/WORD.NAME.warnings`, and the key in `KEY/key`.
+/// Saves a test case as `KEY/WORD.NAME.json`, its warnings as `KEY/WORD.NAME.warnings`, and the key as `KEY/key`.
 fn keep(file: &[u8], key: &Verifier, word: &str, warnings: &[&str]) {
     let Some(cases) = env::var_os("RAZZ_EVIDENCE_CASES") else { return };
     let key = key.to_string();
@@ -31,14 +31,15 @@ fn name_of(bytes: &[u8]) -> String {
     format!("{:016x}", hasher.finish())
 }
 
-/// The first word, and the names of the warnings.
+/// Verifies `file` against `key` and saves it as a test case. Returns the first word of the verdict, and the names of
+/// the warnings.
 pub fn answer_with(file: &[u8], key: &Verifier) -> (&'static str, Vec<&'static str>) {
     let (word, warnings) = answer(file.to_vec(), std::slice::from_ref(key));
     keep(file, key, word, &warnings);
     (word, warnings)
 }
 
-/// The first word, with the key of the forger.
+/// Verifies `file` against the forger's key and saves it as a test case. Returns the first word of the verdict.
 pub fn verdict(file: impl Into<Vec<u8>>) -> &'static str {
     answer_with(&file.into(), forger::signer().verifier()).0
 }

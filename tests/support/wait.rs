@@ -1,7 +1,7 @@
-//! Waiting. Each wait has a deadline, and then fails its test with what it waited for.
+//! Helpers for waiting in tests. Every wait has a timeout, after which it panics and reports what it was waiting for.
 //!
-//! Wait for a state with [`eventually`], and for one answer with [`InTime::in_time`]. An assertion inside a check ends
-//! the test at once: nothing is repeated until it passes.
+//! Use [`eventually`] to poll for a condition, and [`InTime::in_time`] to wait for a single future. A failed assertion
+//! inside a check ends the test immediately, and is not retried.
 
 use std::fmt::Display;
 use std::panic::Location;
@@ -10,10 +10,11 @@ use std::time::Duration;
 use razz_dealer::world::Stopwatch;
 use tokio::time::{sleep, timeout};
 
-/// Only a test that fails waits this long.
+/// The default timeout of a wait. It is generous, because only a failing test waits this long.
 pub const PATIENCE: Duration = Duration::from_mins(2);
 
-/// The result of a check. `true`, `Some` and `Ok` end the wait. The last `Err` is shown if none of them comes.
+/// The result of polling a condition. `true`, `Some` and `Ok` end the wait. On a timeout, the panic message includes
+/// the last `Err`.
 pub trait Check {
     type Found;
 
@@ -58,7 +59,8 @@ impl Wait<'_> {
         Wait { what, limit, place: Location::caller(), since: Stopwatch::start(), seen: String::new() }
     }
 
-    /// The pause after a check that found nothing. A long wait looks less often.
+    /// Returns the delay before the next poll, which grows with the time already waited. Panics if the timeout has
+    /// expired.
     fn pause(&mut self, seen: String) -> Duration {
         self.seen = seen;
         if self.since.elapsed() > self.limit {
@@ -72,13 +74,14 @@ impl Wait<'_> {
     }
 }
 
-/// Looks until the check finds something, and returns that.
+/// Polls `check` until it succeeds, and returns its value.
 #[track_caller]
 pub fn eventually<C: Check>(what: &str, check: impl AsyncFnMut() -> C) -> impl Future<Output = C::Found> {
     eventually_within(PATIENCE, what, check)
 }
 
-/// [`eventually`] with a limit of its own. A test with a short limit needs an idle machine, or a paused clock.
+/// Polls like [`eventually`], but with the timeout `limit`. A short timeout is reliable only on an idle machine or with
+/// a paused clock.
 #[track_caller]
 pub fn eventually_within<C: Check>(
     limit: Duration,
@@ -97,7 +100,7 @@ pub fn eventually_within<C: Check>(
     })
 }
 
-/// [`eventually_within`] for code that is not async. The check itself must not hang.
+/// Polls like [`eventually_within`], but blocks the thread. The timeout cannot interrupt a `check` that hangs.
 #[track_caller]
 pub fn eventually_blocking<C: Check>(limit: Duration, what: &str, mut check: impl FnMut() -> C) -> C::Found {
     let mut wait = Wait::begin(limit, what);
@@ -110,7 +113,8 @@ pub fn eventually_blocking<C: Check>(limit: Duration, what: &str, mut check: imp
 }
 
 pub trait InTime: Future + Sized {
-    /// Gives this future a deadline. A stream with heartbeats needs one around the whole loop that reads it.
+    /// Awaits this future, and panics after the default timeout. For a stream with heartbeats, wrap the whole read
+    /// loop, because a single read never times out.
     #[track_caller]
     fn in_time(self, what: &str) -> impl Future<Output = Self::Output> {
         let (wait, future) = (Wait::begin(PATIENCE, what), Box::pin(self));

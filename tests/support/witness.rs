@@ -1,5 +1,5 @@
-//! A witness of the signed log. It collects the checkpoints that dealers give out while a test disturbs them. At the
-//! end it compares them with the leaves, and the leaves with the records, in plain SQL.
+//! A witness for the signed log, which collects the checkpoints that dealers publish while a test disrupts them. At the
+//! end, it reads the database with SQL, and compares the checkpoints with the leaves and the leaves with the records.
 
 use std::collections::BTreeSet;
 use std::fs::OpenOptions;
@@ -18,10 +18,10 @@ use razz_dealer::tlog::Log;
 use sqlx::{AssertSqlSafe, Connection, PgConnection, SqliteConnection};
 use tokio::task::JoinSet;
 
-/// The key of the logs in tests.
+/// The key that signs the log in tests.
 pub static KEY: LazyLock<Signer> = LazyLock::new(|| Signer::new("test.example/razz/1", &[7; 32]).expect("a key"));
 
-/// Writes [`KEY`] to a file, and starts the log with it.
+/// Writes [`KEY`] to `key_file`, and starts the signed log with that key.
 pub async fn start_log(store: Arc<dyn Store>, key_file: &Path) {
     let mut file = OpenOptions::new().write(true).create_new(true).mode(0o600).open(key_file).expect("a new file");
     writeln!(file, "{}", *KEY.to_secret_text()).expect("written");
@@ -29,10 +29,11 @@ pub async fn start_log(store: Arc<dyn Store>, key_file: &Path) {
     store.close().await;
 }
 
-/// What a leaf says: its letter, its id in hexadecimal or the player, its number, and its hash.
+/// The contents of a leaf: its type letter, the table ID in hexadecimal or the player, the hand or sequence number, and
+/// the hash.
 type Fact = (String, String, i64, Vec<u8>);
 
-/// The facts of all records. `ID(x)` stands for a UUID in hexadecimal.
+/// The query for the expected contents of every leaf. `ID(x)` is a placeholder for formatting a UUID as hexadecimal.
 const FACTS: &str = "\
     SELECT 'T', ID(table_id), CAST(seq AS bigint), hash FROM table_records \
     UNION ALL SELECT 'W', player, seq, hash FROM wallet_records \
@@ -42,7 +43,7 @@ const FACTS: &str = "\
 const LEAVES: &str = "SELECT leaf FROM tlog_leaves ORDER BY n";
 const CHECKPOINT: &str = "SELECT checkpoint FROM tlog_head";
 
-/// The log and the records of a database that nobody writes to.
+/// A snapshot of the signed log and the records, read from a database that has no writers.
 pub struct Logged {
     facts: Vec<Fact>,
     leaves: Vec<Vec<u8>>,
@@ -73,7 +74,8 @@ impl Logged {
         logged!(conn, "encode(uuid_send(table_id), 'hex')")
     }
 
-    /// Checks that each record has one leaf, in the order of its stream, and that all are signed.
+    /// Asserts that each table record, wallet record and finished hand has exactly one leaf, in stream order, and that
+    /// all leaves are signed.
     pub fn is_complete(&self) {
         let fact = |bytes: &Vec<u8>| {
             let Leaf { subject, hash } = Leaf::decode(bytes).expect("a leaf");
@@ -112,7 +114,8 @@ fn head_of(note: &str) -> Head {
     checkpoint.head()
 }
 
-/// Asks dealers for their checkpoints until it is dropped. They may be down, or too old to answer.
+/// Polls dealers for their checkpoints until it is dropped. Errors are ignored, because a dealer may be down or too old
+/// to support the call.
 pub struct Witness {
     notes: Arc<Mutex<BTreeSet<String>>>,
     _tasks: JoinSet<()>,
@@ -135,7 +138,7 @@ impl Witness {
         Witness { notes, _tasks: tasks }
     }
 
-    /// Checks that the log is complete, and still has all that was signed.
+    /// Asserts that the log is complete, and that it extends every checkpoint that the witness has seen.
     pub fn confirms(&self, logged: &Logged) {
         logged.is_complete();
         let heads: Vec<Head> = self.notes.lock().expect("the notes").iter().map(|note| head_of(note)).collect();

@@ -1,4 +1,4 @@
-//! Random tables: every field of the house rules, unusual stakes, and many short stacks.
+//! Generates random tables that cover every house rule, unusual stakes and many short stacks.
 
 use razz_dealer::engine::{
     Card, Chips, Clock, Deck, FirstToShow, HeadsUpCap, HouseRules, LosingHands, Micros, MuckedHands, OddChip, PlayerId,
@@ -6,15 +6,15 @@ use razz_dealer::engine::{
 };
 use razz_dealer::lab::players::{self, Dice};
 
-/// Time stands still: no rule of a hand depends on it.
+/// A fixed timestamp. No rule of a hand depends on the time.
 pub const NOW: Micros = Micros(0);
 
-/// An amount of chips.
+/// Converts a number to `Chips`.
 pub fn chips(units: u64) -> Chips {
     Chips::new(i64::try_from(units).expect("small")).expect("an amount")
 }
 
-/// The player who sits in this seat, in every world.
+/// Returns the ID of the player in `seat`, which is the same at every random table.
 pub fn player(seat: Seat) -> PlayerId {
     PlayerId::new(&format!("player-{seat}")).expect("an id")
 }
@@ -23,7 +23,7 @@ fn any<T: Copy>(dice: &mut Dice, from: &[T]) -> T {
     dice.pick(from).expect("something to pick from")
 }
 
-/// The deck of a hand. In every third the low cards come first, so that hands tie and pair up.
+/// Returns the deck for a hand. Every third deck has its low cards first, so that ties and pairs are common.
 pub fn deck(seed: u64, number: u64) -> Deck {
     let deck = players::deck(seed, number);
     if !number.is_multiple_of(3) {
@@ -34,25 +34,25 @@ pub fn deck(seed: u64, number: u64) -> Deck {
     Deck::new(order).expect("the same cards")
 }
 
-/// Between the two, both included.
+/// Returns a random number in `low..=high`.
 fn between(dice: &mut Dice, low: u64, high: u64) -> u64 {
     low + dice.below(high + 1 - low)
 }
 
-/// How the players of a world behave.
+/// How often the simulated players at a table make each kind of decision.
 #[derive(Clone, Copy)]
 pub struct Temper {
     /// The percentage of decisions that are folds, if a fold is legal.
     pub folds: u64,
-    /// The percentage of decisions that are increases, if an increase is legal.
+    /// The percentage of decisions that complete, bet or raise, if that is legal.
     pub raises: u64,
-    /// Of a thousand decisions, this many are timeouts.
+    /// The number of time-outs per thousand decisions.
     pub time_outs: u64,
-    /// At this many of a thousand decisions, the hand is voided instead.
+    /// The number of voided hands per thousand decisions.
     pub voids: u64,
 }
 
-/// Random behaviour, from players who never fold to players who fold often.
+/// Picks a random playing style, ranging from never folding to folding often.
 pub fn temper(dice: &mut Dice) -> Temper {
     Temper {
         folds: any(dice, &[0, 0, 2, 5, 12, 30]),
@@ -62,7 +62,7 @@ pub fn temper(dice: &mut Dice) -> Temper {
     }
 }
 
-/// A table with two to eight players in random seats, ready to deal.
+/// Generates a table that is ready to deal, with two to eight players in random seats.
 pub fn table(dice: &mut Dice) -> Table {
     let settings = settings(dice);
     let mut table = Table::new(settings, NOW);
@@ -90,13 +90,13 @@ fn stack_of(dice: &mut Dice, stakes: &Stakes, kind: u8, before: u64) -> u64 {
         2 => ante + between(dice, 1, 2 * small_bet),
         3 => ante + between(dice, 1, 8 * small_bet),
         4 => before,
-        // Around one bet and two: short all-ins of every size, one after the other (R19).
+        // A stack of one to two small bets, which produces consecutive short all-ins of every size (R19).
         5 => ante + small_bet + between(dice, 1, small_bet),
         _ => ante + between(dice, 30 * small_bet, 70 * small_bet),
     }
 }
 
-/// Random stakes and rules.
+/// Generates random stakes and rules.
 pub fn settings(dice: &mut Dice) -> Settings {
     let small_bet = any(dice, &[2, 3, 4, 5, 7, 9, 10, 10, 11, 20, 25, 40]);
     let bring_in = between(dice, 1, small_bet - 1);
@@ -144,7 +144,7 @@ fn rules(dice: &mut Dice) -> HouseRules {
     }
 }
 
-/// A random rake, from the usual one in twenty to a house that takes everything.
+/// Generates a random rake, ranging from the usual one chip in twenty to the whole pot.
 fn rake(dice: &mut Dice) -> Rake {
     let amount = between(dice, 1, 4);
     let step = any(dice, &[amount, amount + 1, 10, 20, 33]);

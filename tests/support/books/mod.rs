@@ -1,5 +1,6 @@
-//! A forger who makes no mistakes. A history is a list of steps, and [`Books::of`] gives all rows that a database has
-//! after them: records, chains, balances and leaves. So the rows of a changed history agree with each other too.
+//! Forges internally consistent databases. A history is a list of steps, and [`Books::of`] computes all rows that a
+//! database would hold after them: records, hash chains, balances and leaves. The rows of an altered history therefore
+//! also agree with each other.
 
 mod sql;
 
@@ -19,32 +20,32 @@ pub use sql::Dialect;
 use crate::house::key;
 use crate::model::{chips, settings};
 
-/// One command, or a whole hand.
+/// One step of a history: a single command or a whole hand.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct Step {
-    /// Gives it its time, its request id, and the id of its hand.
+    /// A number that determines the step's timestamp, request ID and hand ID.
     pub id: u16,
     pub what: What,
 }
 
-/// What happens in a step. Tables have small numbers.
+/// The operation that a step performs. Tables are identified by small numbers.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub enum What {
     Create(u8),
     Change(u8, TableCommand),
-    /// Somebody folds after `calls` actions.
+    /// Plays a hand in which a player folds after `calls` actions.
     Hand {
         table: u8,
         seed: u8,
         calls: u8,
     },
-    /// Below zero, it is a withdrawal.
+    /// Deposits the amount, or withdraws it if it is negative.
     Deposit(PlayerId, i64),
-    /// Only the record of the wallet.
+    /// Writes a transfer to the wallet only, without a matching table record.
     Transfer(Transfer),
 }
 
-/// All that a database holds.
+/// The complete contents of a database.
 #[derive(Default)]
 pub struct Books {
     tables: BTreeMap<TableId, TableRow>,
@@ -52,7 +53,7 @@ pub struct Books {
     table_records: Vec<(TableId, Origin, Sealed)>,
     wallet_records: Vec<(Transfer, Origin, Sealed)>,
     hands: Vec<HandRows>,
-    /// In the order of the log.
+    /// The leaves of the signed log, in order.
     pub leaves: Vec<Leaf>,
 }
 
@@ -78,7 +79,8 @@ pub const fn table_id(number: u8) -> TableId {
 }
 
 impl Books {
-    /// The books after a history that begins at `start`. `None` if a step is not possible.
+    /// Computes the contents of the database after a history that begins at `start`. Returns `None` if a step is
+    /// invalid.
     pub fn of(start: Micros, history: &[Step]) -> Option<Books> {
         let mut books = Books::default();
         for Step { id, what } in history {
@@ -98,7 +100,7 @@ impl Books {
         Some(books)
     }
 
-    /// The tree of the first leaves.
+    /// Returns the head of the Merkle tree over the first `size` leaves.
     pub fn head(&self, size: usize) -> Head {
         let mut tree = Frontier::default();
         for leaf in &self.leaves[..size] {
@@ -180,7 +182,7 @@ impl Books {
     }
 }
 
-/// The next action, or the settlement.
+/// Returns the events of the next action, or of the settlement if the hand is played out.
 fn next_events(table: &Table, deck: &SaltedDeck, folds: bool) -> Vec<Event> {
     let (number, legal) = (table.hand().number(), table.hand().legal());
     let Some(seat) = legal.seat.filter(|_| !table.hand().is_played_out()) else {

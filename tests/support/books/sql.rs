@@ -1,4 +1,4 @@
-//! The statements with which the owner of a database replaces its rows. No trigger may be in force.
+//! Generates the SQL with which a database's owner could replace all of its rows. Triggers must be disabled first.
 
 use razz_dealer::engine::Seat;
 use razz_dealer::record::{Micros, Origin, Sealed};
@@ -29,12 +29,12 @@ impl Dialect {
         self.pick(at.to_string(), format!("to_timestamp({at} / 1e6)"))
     }
 
-    /// The values of [`RECORD`].
+    /// Formats the values for the columns in [`RECORD`].
     fn record(self, at: Micros, Sealed { seq, hash, bytes }: &Sealed) -> String {
         format!("{}, {}, {}, {}", self.time(at), seq.0, self.bytes(&hash.0), self.bytes(bytes))
     }
 
-    /// The values of [`RECORD`], the actor and the request id.
+    /// Formats the values for the columns in [`RECORD`], followed by the actor and the request ID.
     fn request(self, origin: &Origin, sealed: &Sealed) -> String {
         format!("{}, '{}', '{}'", self.record(origin.at, sealed), origin.actor, origin.request_id)
     }
@@ -42,7 +42,7 @@ impl Dialect {
 
 const RECORD: &str = "stored_at, seq, hash, bytes";
 
-/// Replaces all rows of a table.
+/// Returns SQL that replaces all rows of `table`.
 fn replace(table: &str, columns: &str, rows: impl Iterator<Item = String>) -> String {
     let rows = rows.collect::<Vec<_>>().join("), (");
     let insert =
@@ -55,7 +55,7 @@ fn or_null(value: Option<String>) -> String {
 }
 
 impl Books {
-    /// Replaces all tables, hands and wallets.
+    /// Returns SQL that replaces all tables, hands and wallets.
     pub fn write_records(&self, sql: Dialect) -> String {
         let records = self.table_records.iter();
         let records =
@@ -64,14 +64,15 @@ impl Books {
         [self.write_tables(sql), records, self.write_hands(sql), self.write_wallets(sql)].concat()
     }
 
-    /// Replaces the leaves.
+    /// Returns SQL that replaces the leaves of the signed log.
     pub fn write_leaves(&self, sql: Dialect) -> String {
         let leaves =
             self.leaves.iter().enumerate().map(|(index, leaf)| format!("{index}, {}", sql.bytes(&leaf.encode())));
         replace("tlog_leaves", "n, leaf", leaves)
     }
 
-    /// Replaces the head, but no stored subtree. The owner cannot sign, and so erases the checkpoint.
+    /// Returns SQL that replaces the head of the signed log, but not the stored subtrees. It also erases the
+    /// checkpoint, because the owner cannot sign a new one.
     pub fn write_head(&self, sql: Dialect) -> String {
         let head = self.head(self.leaves.len());
         format!("UPDATE tlog_head SET size = {}, root = {}, checkpoint = NULL;", head.size, sql.bytes(&head.root.0))
